@@ -4,7 +4,7 @@ using Rum.FastPath.Client;
 namespace Rum.Pager.Paging;
 
 // Commands that wait for long.
-internal sealed unsafe partial class CommandRunner
+internal sealed partial class CommandRunner
 {
     /// <summary>
     /// Calls that have not come on for the fault time-out end with Timeout; a flush also where lost shards hold the
@@ -17,7 +17,7 @@ internal sealed unsafe partial class CommandRunner
             PagerCommand command = _active[i]!;
             if (command.Kind == PagerCommandKind.Map)
             {
-                if (CheckTakeOver(command, nowNs))
+                if (mapping.CheckTakeOver(command, nowNs))
                     Finish(i);
                 else
                     i++;
@@ -25,13 +25,13 @@ internal sealed unsafe partial class CommandRunner
             }
 
             long waited = nowNs - command.ProgressNs;
-            bool late = _options.FaultTimeoutNs > 0 && waited >= _options.FaultTimeoutNs;
+            bool late = options.FaultTimeoutNs > 0 && waited >= options.FaultTimeoutNs;
             bool lost =
                 IsFlush(command)
                 && command.Writes == 0
-                && waited >= _options.GoneTimeoutNs
-                && _writes.LostHoldRoom
-                && (late || !_evictor.EvictAnyClean(nowNs));
+                && waited >= options.GoneTimeoutNs
+                && writes.LostHoldRoom
+                && (late || !evictor.EvictAnyClean(nowNs));
             if (!late && !lost)
             {
                 // Pages that are pinned and those that are dropped say so themselves.
@@ -44,14 +44,14 @@ internal sealed unsafe partial class CommandRunner
             command.Result = lost ? RumError.ShardLost : RumError.Timeout;
             Forget(command);
             if (IsPin(command))
-                Unpin(command);
+                pinning.Unpin(command);
             Finish(i);
         }
 
-        _trims.Check(nowNs);
+        trims.Check(nowNs);
         for (int i = 0; i < _activeCount; i++)
             if (_active[i]!.Trims > 0)
-                _trims.Send(_active[i]!);
+                trims.Send(_active[i]!);
     }
 
     /// <summary>
@@ -60,17 +60,17 @@ internal sealed unsafe partial class CommandRunner
     /// </summary>
     private void SayCommandWaits(PagerCommand command, long waited, long nowNs)
     {
-        if (!_alarm.MayReport(nowNs))
+        if (!alarm.MayReport(nowNs))
             return;
-        foreach (ref WriteBack w in _writes.All)
+        foreach (ref WriteBack w in writes.All)
         {
             if (w.Region is null || w.Region != command.At || w.Page < command.First || w.Page >= command.End)
                 continue;
-            _events.Waiting(new PageTrouble(w.Region!.Segment, w.Page, true, Refusals.StatusOf(w.Status), waited));
+            events.Waiting(new PageTrouble(w.Region!.Segment, w.Page, true, Refusals.StatusOf(w.Status), waited));
             return;
         }
 
-        foreach (ref Fetch f in _fetches.All)
+        foreach (ref Fetch f in fetches.All)
         {
             if (
                 f.Count == 0
@@ -80,7 +80,7 @@ internal sealed unsafe partial class CommandRunner
                 || f.First + f.Count <= command.First
             )
                 continue;
-            _events.Waiting(new PageTrouble(f.Region!.Segment, f.First, false, Refusals.StatusOf(f.Status), waited));
+            events.Waiting(new PageTrouble(f.Region!.Segment, f.First, false, Refusals.StatusOf(f.Status), waited));
             return;
         }
     }

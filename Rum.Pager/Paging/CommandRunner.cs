@@ -3,61 +3,37 @@ using Rum.FastPath.Client;
 
 namespace Rum.Pager.Paging;
 
-/// <summary>
-/// Commands of application threads: each is carried on step by step until it ends. What they need of pages on their way
-/// in the engine does.
-/// </summary>
-internal sealed unsafe partial class CommandRunner
+/// <summary>Commands of application threads: each is carried on step by step until it ends.</summary>
+internal sealed partial class CommandRunner(
+    IPageMapper mapper,
+    IPageChannel channel,
+    IPagerEvents events,
+    PagerEngineOptions options,
+    RegionTable regions,
+    FetchTable fetches,
+    WriteBackTable writes,
+    TrimTable trims,
+    Evictor evictor,
+    ResidentPins pins,
+    PrefetchRanges ranges,
+    RegionCloser closer,
+    PagerAlarm alarm,
+    MapCommands mapping,
+    FlushCommands flushing,
+    DiscardCommands discarding,
+    PinCommands pinning
+)
 {
     private const int Slots = 256;
 
-    private readonly PagerEngine _engine;
-    private readonly IPageMapper _mapper;
-    private readonly IPageChannel _channel;
-    private readonly IPagerEvents _events;
-    private readonly PagerEngineOptions _options;
-    private readonly CacheFrames _frames;
-    private readonly ResidentTable _residents;
-    private readonly FetchTable _fetches;
-    private readonly WriteBackTable _writes;
-    private readonly RegionTable _regions;
-    private readonly PageHash _hash;
-    private readonly PagerCounts _counts;
-    private readonly PagerAlarm _alarm;
-    private readonly WriteBackSender _sender;
-    private readonly Evictor _evictor;
-    private readonly ResidentPins _pins;
-    private readonly TrimTable _trims;
     private readonly PagerCommand?[] _active = new PagerCommand?[Slots];
     private int _activeCount;
-
-    internal CommandRunner(PagerEngine engine, in PagerParts parts)
-    {
-        _engine = engine;
-        (_mapper, _channel, _events, _options) = (parts.Mapper, parts.Channel, parts.Events, parts.Options);
-        (_frames, _residents, _fetches, _writes, _regions) = (
-            parts.Frames,
-            parts.Residents,
-            parts.Fetches,
-            parts.Writes,
-            parts.Regions
-        );
-        (_hash, _counts, _alarm, _sender, _evictor, _pins) = (
-            parts.Hash,
-            parts.Counts,
-            parts.Alarm,
-            parts.Sender,
-            parts.Evictor,
-            parts.Pins
-        );
-        _trims = new TrimTable(_channel, _mapper, _events, _regions, _alarm);
-    }
 
     /// <summary>Whether one is being carried out.</summary>
     internal bool Any => _activeCount > 0;
 
     /// <summary>A silo answered that was asked to drop pages.</summary>
-    internal void TrimEnded(ref PageCompletion c) => _trims.Ended(ref c);
+    internal void TrimEnded(ref PageCompletion c) => trims.Ended(ref c);
 
     /// <summary>
     /// Takes a command; it is completed through <see cref="IPagerEvents.Completed"/>, maybe before this returns.
@@ -70,30 +46,30 @@ internal sealed unsafe partial class CommandRunner
         {
             if (error != RumError.None)
                 command.Result = error;
-            _events.Completed(command);
+            events.Completed(command);
             return;
         }
 
         Invariant.Check(_activeCount < Slots);
         command.Active = true;
-        command.ProgressNs = _mapper.NowNs;
+        command.ProgressNs = mapper.NowNs;
         _active[_activeCount++] = command;
-        _alarm.Arm(command.ProgressNs + PagerAlarm.TickNs);
-        _channel.Submit();
+        alarm.Arm(command.ProgressNs + PagerAlarm.TickNs);
+        channel.Submit();
     }
 
     private RumError Begin(PagerCommand command)
     {
         if (command.Kind == PagerCommandKind.Revoke)
         {
-            _engine.Revoke(command.Why);
+            Revoke(command.Why);
             return RumError.None;
         }
 
-        if (_pins.Revoked != RumError.None)
-            return _pins.Revoked;
+        if (pins.Revoked != RumError.None)
+            return pins.Revoked;
         if (command.Kind == PagerCommandKind.Map)
-            return BeginMap(command);
+            return mapping.BeginMap(command);
         return Locate(command);
     }
 
@@ -102,7 +78,7 @@ internal sealed unsafe partial class CommandRunner
     {
         if (command.Kind is PagerCommandKind.Unmap or PagerCommandKind.Resize)
         {
-            Region? whole = _regions.StartingAt(command.Address);
+            Region? whole = regions.StartingAt(command.Address);
             if (whole is null)
                 return RumError.BadPointer;
             command.At = whole;
@@ -124,7 +100,7 @@ internal sealed unsafe partial class CommandRunner
 
         if (command.Length < 0 || command.Length == 0 && !flush)
             return RumError.InvalidArgument;
-        Region? region = _regions.Find(command.Address);
+        Region? region = regions.Find(command.Address);
         if (region is null || command.Length > (region.Pages << Layout.PageShift) - (command.Address - region.Address))
             return RumError.BadPointer;
         long offset = command.Address - region.Address;
@@ -150,7 +126,7 @@ internal sealed unsafe partial class CommandRunner
                     command.RegionCursor
                 );
                 if (reached != command.Reached)
-                    (command.Reached, command.ProgressNs) = (reached, _mapper.NowNs);
+                    (command.Reached, command.ProgressNs) = (reached, mapper.NowNs);
                 i++;
                 continue;
             }
@@ -168,7 +144,7 @@ internal sealed unsafe partial class CommandRunner
         _active[index] = _active[--_activeCount];
         _active[_activeCount] = null;
         command.Active = false;
-        _events.Completed(command);
+        events.Completed(command);
     }
 
     /// <summary>Carries a command on; true: it ended.</summary>
@@ -177,66 +153,77 @@ internal sealed unsafe partial class CommandRunner
         switch (command.Kind)
         {
             case PagerCommandKind.Flush:
-                return AdvanceFlush(command, false);
+                return flushing.AdvanceFlush(command, false);
             case PagerCommandKind.FlushAndDrop:
-                return AdvanceFlush(command, true);
+                return flushing.AdvanceFlush(command, true);
             case PagerCommandKind.Discard:
-                return AdvanceDiscard(command);
+                return discarding.AdvanceDiscard(command);
             case PagerCommandKind.Resize:
-                return AdvanceResize(command);
+                return discarding.AdvanceResize(command);
             case PagerCommandKind.Unmap:
-                if (command.WriteBack && !FlushRange(command))
+                if (command.WriteBack && !flushing.FlushRange(command))
                     return false;
                 if (command.WriteBack && !command.At!.ReadOnly && command.Result == RumError.None)
-                    _channel.Settle(command.At.Segment);
-                _engine.Retire(command.At!);
+                    channel.Settle(command.At.Segment);
+                closer.Close(command.At!);
                 return true;
             case PagerCommandKind.Map:
-                return AdvanceMap(command);
+                return mapping.AdvanceMap(command);
             case PagerCommandKind.Prefetch:
-                _engine.AddPrefetchJob(command.At!, command.First, command.End);
+                ranges.Add(command.At!, command.First, command.End);
                 return true;
             case PagerCommandKind.Pin:
-                return AdvancePin(command);
+                return pinning.AdvancePin(command);
             case PagerCommandKind.Hold:
-                return AdvanceHold(command);
+                return pinning.AdvanceHold(command);
             case PagerCommandKind.Unpin:
-                command.Result = Unpin(command);
+                command.Result = pinning.Unpin(command);
                 return true;
             default:
                 return true;
         }
     }
 
-    private bool AdvanceResize(PagerCommand command)
+    /// <inheritdoc cref="MapCommands.TakeOverEnded"/>
+    internal void TakeOverEnded(ref PageCompletion c)
     {
-        Region region = command.At!;
-        if ((command.Cursor < region.Pages || command.Trims > 0) && !AdvanceDiscard(command))
-            return false;
-        if (command.Result != RumError.None)
-            return true;
-        long pages = Layout.PagesFor(command.Length);
-        command.Result = region.Cover(pages)
-            ? _mapper.ResizeRegion(
-                region.Address,
-                region.Pages << Layout.PageShift,
-                pages << Layout.PageShift,
-                region.ReadOnly
-            )
-            : RumError.OutOfMemory;
-        if (command.Result == RumError.None)
-            region.Pages = pages;
-        return true;
+        foreach (PagerCommand? command in _active.AsSpan(0, _activeCount))
+            if (command!.Kind == PagerCommandKind.Map && command.Cookie == c.Cookie)
+                MapCommands.TakeOverEnded(command, c.Status);
+    }
+
+    /// <summary>The session is over: no silo will answer.</summary>
+    private void Revoke(RumError why)
+    {
+        pins.Revoked = why;
+        while (regions.Open.Length > 0)
+            Abandon(regions.Open[0], why);
+        trims.Cancel();
+        for (int i = 0; i < _activeCount; )
+        {
+            PagerCommand command = _active[i]!;
+            if (command.Kind != PagerCommandKind.Map)
+            {
+                i++;
+                continue;
+            }
+
+            channel.Cancel(command.Cookie);
+            command.Result = why;
+            Finish(i);
+        }
+
+        closer.CancelRequests();
     }
 
     /// <summary>Unmaps a region that can't go on; the commands at work on it end with <paramref name="why"/>.</summary>
     internal void Abandon(Region region, RumError why)
     {
-        _engine.Retire(region);
+        closer.Close(region);
         for (int i = 0; i < _activeCount; )
         {
             PagerCommand command = _active[i]!;
-            if (command.At != region && !(command.All && why == _pins.Revoked && why != RumError.None))
+            if (command.At != region && !(command.All && why == pins.Revoked && why != RumError.None))
             {
                 i++;
                 continue;
@@ -251,9 +238,9 @@ internal sealed unsafe partial class CommandRunner
     /// <summary>Write-backs and trims that still name a command no longer count for it.</summary>
     private void Forget(PagerCommand command)
     {
-        for (int w = 0; w < _writes.All.Length; w++)
-            if (_writes[w].Command == command)
-                _writes[w].Command = null;
-        _trims.Forget(command);
+        for (int w = 0; w < writes.All.Length; w++)
+            if (writes[w].Command == command)
+                writes[w].Command = null;
+        trims.Forget(command);
     }
 }

@@ -21,7 +21,7 @@ internal sealed unsafe class Evictor
     private readonly IPageMapper _mapper;
     private readonly IPageChannel _channel;
     private readonly PagerEngineOptions _options;
-    private readonly CacheFrames _frames;
+    private readonly CacheMemory _cache;
     private readonly ResidentTable _residents;
     private readonly WriteBackTable _writes;
     private readonly WriteBackSender _sender;
@@ -35,7 +35,7 @@ internal sealed unsafe class Evictor
         IPageMapper mapper,
         IPageChannel channel,
         PagerEngineOptions options,
-        CacheFrames frames,
+        CacheMemory cache,
         ResidentTable residents,
         WriteBackTable writes,
         WriteBackSender sender,
@@ -45,7 +45,7 @@ internal sealed unsafe class Evictor
         PagerAlarm alarm
     )
     {
-        (_mapper, _channel, _options, _frames, _residents) = (mapper, channel, options, frames, residents);
+        (_mapper, _channel, _options, _cache, _residents) = (mapper, channel, options, cache, residents);
         (_writes, _sender, _filler, _hash, _counts, _alarm) = (writes, sender, filler, hash, counts, alarm);
         FreeTarget = FreeTargetFor(options);
         _together = Math.Clamp(options.CachePages / TogetherPart, 1, TogetherMax);
@@ -64,6 +64,15 @@ internal sealed unsafe class Evictor
     internal static int FreeTargetFor(PagerEngineOptions options) =>
         Math.Clamp(options.CachePages / (options.EvictionBatch > 1 ? 16 : 64), 4, 64);
 
+    /// <inheritdoc cref="WriteBackTable.LostHoldRoom"/>
+    internal bool LostHoldRoom => _writes.LostHoldRoom;
+
+    /// <summary>Whether <see cref="Replenish"/> is due.</summary>
+    internal bool RoomWanted { get; private set; }
+
+    /// <summary>Free pages were taken, or pages can go that couldn't.</summary>
+    internal void WantRoom() => RoomWanted = true;
+
     /// <summary>An evicted page is at its silo, or back, or nobody's any more.</summary>
     internal void Ended() => UnderWay--;
 
@@ -72,10 +81,11 @@ internal sealed unsafe class Evictor
     /// </summary>
     internal void Replenish()
     {
+        RoomWanted = false;
         int batch = _options.EvictionBatch;
         while (true)
         {
-            int room = _frames.Room - _frames.Kept + Math.Min(UnderWay, FreeTarget / 2);
+            int room = _cache.Room - _cache.Kept + Math.Min(UnderWay, FreeTarget / 2);
             int need = FreeTarget - room;
             if (need < batch)
                 return;
@@ -209,7 +219,7 @@ internal sealed unsafe class Evictor
         if (region.Copies)
             return CopyOut(region, page);
         count = Math.Min(count, Math.Max(_sender.LeftFor(region, page), 1));
-        int slot = _frames.TakeHoles(count, out int got);
+        int slot = _cache.TakeHoles(count, out int got);
         Invariant.Check(slot >= 0);
         MapOutcome outcome = _mapper.MoveOut(slot, region.AddressOf(page), got, out int done);
         if (outcome == MapOutcome.Missing)
@@ -220,7 +230,7 @@ internal sealed unsafe class Evictor
         }
 
         for (int i = done; i < got; i++)
-            _frames.GiveHole(slot + i);
+            _cache.GiveHole(slot + i);
         byte* images = _mapper.ViewSlots(slot, done);
         for (int i = 0; i < done; i++)
             MovedOut(region, page + i, slot + i, images + (i << Layout.PageShift));
@@ -245,13 +255,7 @@ internal sealed unsafe class Evictor
         if (clean)
         {
             region.Set(page, word.DropClean());
-            _frames.Give(slot);
-            return;
-        }
-
-        if (_options.Defect == PagerDefect.AbsentAtMoveOut)
-        {
-            EvictBadly(region, page, slot, hash);
+            _cache.Give(slot);
             return;
         }
 
@@ -262,11 +266,7 @@ internal sealed unsafe class Evictor
             return;
         }
 
-        int write = _sender.Begin(region, page, slot, hash, null);
-        region.Set(page, word.StartEvict(write));
-        UnderWay++;
-        _counts.WriteBacks++;
-        _sender.Send(write);
+        WriteBack(region, page, slot, hash);
     }
 
     private void MapBack(Region region, long page, int slot, ulong hash)
@@ -277,11 +277,15 @@ internal sealed unsafe class Evictor
         region.Set(page, word.DropClean().StartLoad(0, false).LoadDone(entry, region.IsRemote(word)));
     }
 
-    /// <summary>What a careless evictor does; exists so that the stress can show that it would notice.</summary>
-    private void EvictBadly(Region region, long page, int slot, ulong hash)
+    private void WriteBack(Region region, long page, int slot, ulong hash)
     {
         int write = _sender.Begin(region, page, slot, hash, null);
-        region.Set(page, region[page].StartEvict(write).EvictDone(true));
+        region.Set(page, region[page].StartEvict(write));
+        // What a careless evictor does; exists so that the tests can show that they would notice.
+        if (_options.Defect == PagerDefect.AbsentAtMoveOut)
+            region.Set(page, region[page].EvictDone(true));
+        else
+            UnderWay++;
         _counts.WriteBacks++;
         _sender.Send(write);
     }
@@ -297,7 +301,7 @@ internal sealed unsafe class Evictor
             region.Set(page + i, word.DropClean());
         }
 
-        _frames.GiveUnbacked(count);
+        _cache.GiveUnbacked(count);
         _counts.Evictions += count;
         return count;
     }
@@ -316,7 +320,7 @@ internal sealed unsafe class Evictor
         int slot = -1;
         if (word.Dirty || hash != _residents[word.Index].Hash)
         {
-            slot = _sender.LeftFor(region, page) <= 0 ? -1 : _frames.Take(1, out _);
+            slot = _sender.LeftFor(region, page) <= 0 ? -1 : _cache.Take(1, out _);
             if (slot < 0)
             {
                 _mapper.Protect(address, false);
@@ -324,26 +328,17 @@ internal sealed unsafe class Evictor
                 return 0;
             }
 
-            PageFiller.Copy(_frames.AddressOf(slot), view);
+            PageFiller.Copy(_cache.AddressOf(slot), view);
         }
 
         _mapper.Drop(address, 1);
-        _frames.GiveUnbacked(1);
+        _cache.GiveUnbacked(1);
         _residents.Remove(word.Index);
         _counts.Evictions++;
         if (slot < 0)
-        {
             region.Set(page, word.DropClean());
-        }
         else
-        {
-            int write = _sender.Begin(region, page, slot, hash, null);
-            region.Set(page, word.StartEvict(write));
-            UnderWay++;
-            _counts.WriteBacks++;
-            _sender.Send(write);
-        }
-
+            WriteBack(region, page, slot, hash);
         _mapper.Wake(address);
         return 1;
     }

@@ -66,10 +66,10 @@ internal struct Fetch
     internal bool Queued;
 
     /// <summary>Changed since its pages were last mapped.</summary>
-    internal bool Touched;
+    internal bool Changed;
 
     /// <summary>Given up: its pages are absent again; the entry ends when no list names it any more.</summary>
-    internal bool Poisoned;
+    internal bool GivenUp;
 
     /// <summary>The stream that asked for it, -1: none.</summary>
     internal int Stream;
@@ -90,6 +90,9 @@ internal struct Fetch
 
     /// <summary>The last answer that was no page.</summary>
     internal PageStatus Status;
+
+    /// <summary>Nothing is asked for, nobody waits, and no queue names it: it can be dropped.</summary>
+    internal readonly bool IsIdle => Asked == 0 && Wanted == 0 && !Queued && !Changed;
 
     /// <summary>All bits of its pages.</summary>
     internal readonly ulong All => ulong.MaxValue >> (SlotPool.Run - Count);

@@ -12,10 +12,10 @@ internal sealed class FetchTable
 
     private readonly Fetch[] _fetches = new Fetch[Count];
     private readonly int[] _queue = new int[Count];
-    private readonly int[] _touched = new int[Count];
+    private readonly int[] _changed = new int[Count];
     private int _unused = -1;
     private int _head;
-    private int _touchedCount;
+    private int _changedCount;
 
     internal FetchTable()
     {
@@ -97,23 +97,23 @@ internal sealed class FetchTable
     }
 
     /// <summary>Something came for a fetch.</summary>
-    internal void Touch(int fetch)
+    internal void MarkChanged(int fetch)
     {
         ref Fetch f = ref _fetches[fetch];
-        if (f.Touched)
+        if (f.Changed)
             return;
-        f.Touched = true;
-        _touched[_touchedCount++] = fetch;
+        f.Changed = true;
+        _changed[_changedCount++] = fetch;
     }
 
     /// <summary>One for which something came.</summary>
-    internal bool TryTakeTouched(out int fetch)
+    internal bool TryTakeChanged(out int fetch)
     {
         fetch = -1;
-        if (_touchedCount == 0)
+        if (_changedCount == 0)
             return false;
-        fetch = _touched[--_touchedCount];
-        _fetches[fetch].Touched = false;
+        fetch = _changed[--_changedCount];
+        _fetches[fetch].Changed = false;
         return true;
     }
 }

@@ -77,7 +77,7 @@ internal sealed unsafe class InlineFaults
     internal void Want(bool on) => Interlocked.Exchange(ref _table->PagerWants, on ? 1u : 0u);
 
     /// <summary>Messages wait for the pager thread.</summary>
-    internal void CountUntold(int change) => Interlocked.Add(ref *(int*)&_table->Untold, change);
+    internal void CountDeferred(int change) => Interlocked.Add(ref *(int*)&_table->Untold, change);
 
     /// <summary>There is no engine any more: faults that were handed in, now or later, are given back.</summary>
     internal void Close()

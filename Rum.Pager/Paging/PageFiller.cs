@@ -6,10 +6,42 @@ namespace Rum.Pager.Paging;
 /// Puts images where pages of the program are missing, whatever stands there: also where an access was given up, and
 /// where the kernel holds a slot.
 /// </summary>
-internal sealed unsafe class PageFiller(IPageMapper mapper, CacheFrames frames)
+internal sealed unsafe class PageFiller(IPageMapper mapper, CacheMemory cache)
 {
-    /// <summary>As <see cref="Fill"/>, but that the caller says that the slot is a hole.</summary>
-    internal void Refill(Region region, long page, int slot)
+    // Longer runs are moved also where single pages are copied faster.
+    private const int CopiedRunMax = 8;
+
+    /// <summary>Maps a run of slots that were fetched into, and gives them back to the cache.</summary>
+    internal void FillRun(Region region, long page, int slot, int count)
+    {
+        if (!region.Copies && !(mapper.CopiesFaster && count <= CopiedRunMax && cache.TryTakeUnbacked(count)))
+        {
+            MoveRun(region, page, slot, count);
+            return;
+        }
+
+        mapper.CopyIn(region.AddressOf(page), cache.AddressOf(slot), count, out int done);
+        for (int i = 0; i < count; i++)
+        {
+            nint address = region.AddressOf(page + i);
+            if (i >= done && CopyBack(region, address, cache.AddressOf(slot + i)) == MapOutcome.Exists)
+                mapper.Wake(address);
+            cache.Give(slot + i);
+        }
+    }
+
+    /// <summary><see cref="Fill"/> for a run, by one call where nothing is in the way.</summary>
+    internal void MoveRun(Region region, long page, int slot, int count)
+    {
+        mapper.MoveIn(region.AddressOf(page), slot, count, out int done);
+        for (int i = 0; i < done; i++)
+            cache.GiveHole(slot + i);
+        for (int i = done; i < count; i++)
+            Fill(region, page + i, slot + i);
+    }
+
+    /// <summary>Maps one slot that is ours at a missing page; the slot is a hole afterwards.</summary>
+    internal void Fill(Region region, long page, int slot)
     {
         nint address = region.AddressOf(page);
         MapOutcome outcome = mapper.MoveIn(address, slot, 1, out _);
@@ -22,22 +54,17 @@ internal sealed unsafe class PageFiller(IPageMapper mapper, CacheFrames frames)
 
         if (outcome != MapOutcome.Done)
             FillOtherwise(address, slot, outcome);
+        cache.GiveHole(slot);
     }
 
     /// <summary>Maps a copy at a missing page, also where an access to it was given up.</summary>
-    internal void CopyBack(Region region, nint address, byte* image)
+    internal MapOutcome CopyBack(Region region, nint address, byte* image)
     {
-        if (mapper.CopyIn(address, image, 1, out _) != MapOutcome.Exists || !region.Poisoned)
-            return;
+        MapOutcome outcome = mapper.CopyIn(address, image, 1, out _);
+        if (outcome != MapOutcome.Exists || !region.Poisoned)
+            return outcome;
         mapper.Drop(address, 1);
-        mapper.CopyIn(address, image, 1, out _);
-    }
-
-    /// <summary>Maps one slot that is ours at a missing page; the slot is a hole afterwards.</summary>
-    internal void Fill(Region region, long page, int slot)
-    {
-        Refill(region, page, slot);
-        frames.GiveHole(slot);
+        return mapper.CopyIn(address, image, 1, out _);
     }
 
     /// <summary>
@@ -49,7 +76,7 @@ internal sealed unsafe class PageFiller(IPageMapper mapper, CacheFrames frames)
         Invariant.Check(outcome != MapOutcome.Missing);
         if (
             outcome == MapOutcome.Exists
-            || mapper.CopyIn(address, frames.AddressOf(slot), 1, out _) == MapOutcome.Exists
+            || mapper.CopyIn(address, cache.AddressOf(slot), 1, out _) == MapOutcome.Exists
         )
             mapper.Wake(address);
         mapper.UnbackSlots(slot, 1);

@@ -39,7 +39,13 @@ public sealed unsafe class PageHash
         _aes = useAes && Aes.IsSupported;
         _mask = mask;
         _native = useAes ? s_native : null;
+        byte* zeros = stackalloc byte[Layout.PageSize];
+        new Span<byte>(zeros, Layout.PageSize).Clear();
+        OfZeros = Of(zeros);
     }
+
+    /// <summary>The hash of a page of zeros.</summary>
+    internal ulong OfZeros { get; }
 
     /// <summary>The hash of <see cref="Layout.PageSize"/> bytes.</summary>
     public ulong Of(byte* page)

@@ -22,13 +22,13 @@ public sealed partial class Pager
 
     // Then the rest of the wait is the pager thread's, which can sleep for it.
     private const long DriveNs = 100_000;
-    private const int UntoldMax = 64;
+    private const int DeferredMax = 64;
 
     private static Pager? s_inline;
 
     private readonly InlineFaults? _faults;
-    private readonly (PageTrouble Trouble, bool GaveUp)[] _untold = new (PageTrouble, bool)[UntoldMax];
-    private int _untoldCount;
+    private readonly (PageTrouble Trouble, bool GaveUp)[] _deferred = new (PageTrouble, bool)[DeferredMax];
+    private int _deferredCount;
     private bool _watching;
     private bool _driven;
     private ulong _seenDrives;
@@ -55,13 +55,13 @@ public sealed partial class Pager
 
     private static RumError StartInline(
         Userfaultfd uffd,
-        out Userfaultfd? bell,
+        out Userfaultfd? commandUffd,
         out InlineFaults? faults,
         out string why
     )
     {
         faults = null;
-        RumError error = Userfaultfd.Open(false, out bell, out why);
+        RumError error = Userfaultfd.Open(false, out commandUffd, out why);
         if (error != RumError.None)
             return error;
         faults = InlineFaults.Start(uffd.Descriptor, out int number);
@@ -71,7 +71,7 @@ public sealed partial class Pager
             number == PagerNative.Enosys
                 ? "faults are resolved in the faulting thread only where librum.so is loaded as such"
                 : $"the handler of SIGBUS could not be installed: {System.Runtime.InteropServices.Marshal.GetPInvokeErrorMessage(number)}";
-        bell!.Dispose();
+        commandUffd!.Dispose();
         return RumError.BadConfiguration;
     }
 
@@ -96,7 +96,7 @@ public sealed partial class Pager
         }
 
         _driven = false;
-        return _engine.NeedsSteps || _untoldCount > 0 ? FaultTableState.LeaveSteps : FaultTableState.LeaveNothing;
+        return _engine.NeedsSteps || _deferredCount > 0 ? FaultTableState.LeaveSteps : FaultTableState.LeaveNothing;
     }
 
     private unsafe void RunInline()
@@ -173,14 +173,14 @@ public sealed partial class Pager
             bool moved = _faults!.Take(_engine, now);
             if (n % SpinsPerRead == 0)
             {
-                int got = _bell.ReadNow(messages, MessageBatch);
+                int got = _commandUffd.ReadNow(messages, MessageBatch);
                 for (int i = 0; i < got; i++)
                 {
                     if (messages[i].Event != UserfaultfdAbi.EventPagefault)
                         continue;
-                    if (_doorbell.Take((nint)messages[i].Address, out bool isBell) is { } command)
+                    if (_commands.Take((nint)messages[i].Address, out bool isCommand) is { } command)
                         Execute(command);
-                    else if (!isBell)
+                    else if (!isCommand)
                         IsLocking((nint)messages[i].Address & ~(nint)(Layout.PageSize - 1));
                 }
 
@@ -188,8 +188,8 @@ public sealed partial class Pager
             }
 
             moved |= _engine.Step(now);
-            if (_untoldCount > 0)
-                TellUntold();
+            if (_deferredCount > 0)
+                ReportDeferred();
             if (now >= _handlerLookNs)
             {
                 _handlerLookNs = now + HandlerLookNs;
@@ -251,7 +251,7 @@ public sealed partial class Pager
     private unsafe bool Rest(PagerNative.PollDescriptor* polls, int descriptors, long wait)
     {
         polls[0] = new() { Descriptor = _faults!.Event, Events = PagerNative.PollIn };
-        polls[1] = new() { Descriptor = _bell.Descriptor, Events = PagerNative.PollIn };
+        polls[1] = new() { Descriptor = _commandUffd.Descriptor, Events = PagerNative.PollIn };
         PagerNative.TimeSpec timeout = new() { Seconds = wait / 1_000_000_000, Nanoseconds = wait % 1_000_000_000 };
         int called = PagerNative.Ppoll(polls, (ulong)(descriptors + 2), &timeout, null);
         _faults.SetPager(FaultTableState.Awake);
@@ -271,28 +271,28 @@ public sealed partial class Pager
     }
 
     /// <summary>A faulting thread may be anywhere in the program and makes no text: the pager thread does.</summary>
-    private void LeaveUntold(in PageTrouble trouble, bool gaveUp)
+    private void DeferReport(in PageTrouble trouble, bool gaveUp)
     {
-        if (_untoldCount == UntoldMax)
+        if (_deferredCount == DeferredMax)
             return;
-        _untold[_untoldCount++] = (trouble, gaveUp);
-        _faults!.CountUntold(1);
+        _deferred[_deferredCount++] = (trouble, gaveUp);
+        _faults!.CountDeferred(1);
     }
 
-    private void TellUntold()
+    private void ReportDeferred()
     {
-        for (int i = 0; i < _untoldCount; i++)
+        for (int i = 0; i < _deferredCount; i++)
         {
-            (PageTrouble trouble, bool gaveUp) = _untold[i];
+            (PageTrouble trouble, bool gaveUp) = _deferred[i];
             if (gaveUp)
                 SayGaveUp(trouble);
             else
                 SayWaiting(trouble);
-            _untold[i] = default;
+            _deferred[i] = default;
         }
 
-        _faults!.CountUntold(-_untoldCount);
-        _untoldCount = 0;
+        _faults!.CountDeferred(-_deferredCount);
+        _deferredCount = 0;
     }
 
     private void EndInline()

@@ -155,10 +155,10 @@ public sealed partial class Pager
                 continue;
             nint address = (nint)messages[i].Address,
                 page = address & ~(nint)(Layout.PageSize - 1);
-            PagerCommand? command = _doorbell.Take(page, out bool isBell);
+            PagerCommand? command = _commands.Take(page, out bool isCommand);
             if (command is not null)
                 Execute(command);
-            else if (!isBell && !IsLocking(page))
+            else if (!isCommand && !IsLocking(page))
                 _engine.OnFault(address, (messages[i].Flags & UserfaultfdAbi.PagefaultFlagWp) != 0, now);
         }
 
@@ -183,7 +183,7 @@ public sealed partial class Pager
         {
             _stop = true;
             command.Result = RumError.None;
-            _doorbell.Complete(command);
+            _commands.Complete(command);
             return;
         }
 
@@ -224,12 +224,12 @@ public sealed partial class Pager
     /// <summary>What the engine tells: commands that ended, pages that are waited for.</summary>
     private sealed class Events(Pager pager) : IPagerEvents
     {
-        public void Completed(PagerCommand command) => pager._doorbell.Complete(command);
+        public void Completed(PagerCommand command) => pager._commands.Complete(command);
 
         public void Waiting(in PageTrouble trouble)
         {
             if (pager._driven)
-                pager.LeaveUntold(trouble, false);
+                pager.DeferReport(trouble, false);
             else
                 pager.SayWaiting(trouble);
         }
@@ -237,7 +237,7 @@ public sealed partial class Pager
         public void GaveUp(in PageTrouble trouble)
         {
             if (pager._driven)
-                pager.LeaveUntold(trouble, true);
+                pager.DeferReport(trouble, true);
             else
                 pager.SayGaveUp(trouble);
         }

@@ -12,9 +12,9 @@ public sealed partial class Pager : IPager, IResidentAccess
     private readonly Userfaultfd _uffd;
 
     // The same where a thread handles faults; in inline mode one of its own, since there the other sends no messages.
-    private readonly Userfaultfd _bell;
+    private readonly Userfaultfd _commandUffd;
     private readonly LinuxPageMapper _mapper;
-    private readonly Doorbell _doorbell;
+    private readonly CommandPages _commands;
     private readonly LockTripwire _tripwire;
     private readonly SelfFaultHandler? _selfFaults;
     private readonly IPageChannel _channel;
@@ -28,7 +28,7 @@ public sealed partial class Pager : IPager, IResidentAccess
 
     private Pager(
         Userfaultfd uffd,
-        Userfaultfd bell,
+        Userfaultfd commandUffd,
         InlineFaults? faults,
         bool move,
         IPageChannel channel,
@@ -36,14 +36,14 @@ public sealed partial class Pager : IPager, IResidentAccess
     )
     {
         _uffd = uffd;
-        _bell = bell;
+        _commandUffd = commandUffd;
         _faults = faults;
         _channel = channel;
         _options = options;
         int pages = (int)(options.CacheBytes >> Layout.PageShift);
         _mapper = new LinuxPageMapper(uffd, PagerEngine.SlotsFor(pages), move, faults, options.Trace);
-        _doorbell = new Doorbell(bell);
-        _tripwire = new LockTripwire(bell, _mapper);
+        _commands = new CommandPages(commandUffd);
+        _tripwire = new LockTripwire(commandUffd, _mapper);
         _placement = new CpuPlacement(uffd.HasThreadId);
         _engine = new PagerEngine(
             _mapper,
@@ -64,7 +64,7 @@ public sealed partial class Pager : IPager, IResidentAccess
         );
         if (faults is not null)
         {
-            bell.SetNonBlocking(true);
+            commandUffd.SetNonBlocking(true);
             s_inline = this;
         }
         else
@@ -110,9 +110,9 @@ public sealed partial class Pager : IPager, IResidentAccess
             return RumError.None;
         }
 
-        error = StartInline(uffd!, out Userfaultfd? bell, out InlineFaults? faults, out why);
+        error = StartInline(uffd!, out Userfaultfd? commandUffd, out InlineFaults? faults, out why);
         if (error == RumError.None)
-            pager = new Pager(uffd!, bell!, faults, move, channel, options);
+            pager = new Pager(uffd!, commandUffd!, faults, move, channel, options);
         else
             uffd!.Dispose();
         return error;
@@ -138,9 +138,9 @@ public sealed partial class Pager : IPager, IResidentAccess
     /// <inheritdoc/>
     public RumError Map(in RegionOptions options, out nint address, out Incarnation silent)
     {
-        PagerCommand command = _doorbell.Claim(PagerCommandKind.Map);
+        PagerCommand command = _commands.Claim(PagerCommandKind.Map);
         command.Region = options;
-        return _doorbell.Ring(command, out address, out silent);
+        return _commands.Call(command, out address, out silent);
     }
 
     /// <inheritdoc/>
@@ -149,10 +149,10 @@ public sealed partial class Pager : IPager, IResidentAccess
     /// <inheritdoc/>
     public RumError Unmap(nint address, bool writeBack)
     {
-        PagerCommand command = _doorbell.Claim(PagerCommandKind.Unmap);
+        PagerCommand command = _commands.Claim(PagerCommandKind.Unmap);
         command.Address = address;
         command.WriteBack = writeBack;
-        return _doorbell.Ring(command, out _);
+        return _commands.Call(command, out _);
     }
 
     /// <inheritdoc/>
@@ -199,9 +199,9 @@ public sealed partial class Pager : IPager, IResidentAccess
         {
             if (_disposed)
                 return;
-            PagerCommand command = _doorbell.Claim(PagerCommandKind.Revoke);
+            PagerCommand command = _commands.Claim(PagerCommandKind.Revoke);
             command.Why = why;
-            _doorbell.Ring(command, out _);
+            _commands.Call(command, out _);
         }
     }
 
@@ -215,24 +215,24 @@ public sealed partial class Pager : IPager, IResidentAccess
     {
         if (!TryEnd())
             return;
-        PagerCommand stop = _doorbell.Claim(PagerCommandKind.Stop);
-        _doorbell.Ring(stop, out _);
+        PagerCommand stop = _commands.Claim(PagerCommandKind.Stop);
+        _commands.Call(stop, out _);
         _thread.Join();
         if (_faults is null)
             _engine.Dispose();
         else
             EndInline();
         _selfFaults?.Dispose();
-        _doorbell.Dispose();
+        _commands.Dispose();
         _tripwire.Dispose();
         _mapper.Dispose();
         _uffd.Dispose();
-        if (_bell != _uffd)
-            _bell.Dispose();
+        if (_commandUffd != _uffd)
+            _commandUffd.Dispose();
     }
 
     /// <summary>
-    /// Waits for a <see cref="Revoke"/> that is under way: its bell must not be taken from under it. A session may end
+    /// Waits for a <see cref="Revoke"/> that is under way: its page must not be taken from under it. A session may end
     /// at any moment, also while its program ends.
     /// </summary>
     private bool TryEnd()
@@ -247,9 +247,9 @@ public sealed partial class Pager : IPager, IResidentAccess
 
     private RumError Do(PagerCommandKind kind, nint address, long length)
     {
-        PagerCommand command = _doorbell.Claim(kind);
+        PagerCommand command = _commands.Claim(kind);
         command.Address = address;
         command.Length = length;
-        return _doorbell.Ring(command, out _);
+        return _commands.Call(command, out _);
     }
 }

@@ -84,6 +84,12 @@ internal sealed unsafe partial class Region
     /// <summary>Whether a silo may hold something for the page.</summary>
     internal bool IsRemote(PageWord word) => word.Seen ? word.Remote : !Fresh;
 
+    /// <summary>Whether a page is at a silo only.</summary>
+    internal bool IsFetchable(long page) => this[page] is { State: PageState.Absent } word && IsRemote(word);
+
+    /// <summary>Whether a page is mapped, and neither a pin nor a write keeps it so.</summary>
+    internal bool IsDroppable(long page) => this[page] is { State: PageState.Present, Writing: false, Pins: 0 };
+
     internal void Set(long page, PageWord word)
     {
         PageWord old = new(_words[page]);

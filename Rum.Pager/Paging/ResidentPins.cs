@@ -7,7 +7,7 @@ namespace Rum.Pager.Paging;
 /// How many pages are pinned; and pins and copies of pages that are here, by threads of the program, without a word to
 /// the engine's owner. See <see cref="Region"/> for how the two keep out of each other's way.
 /// </summary>
-internal sealed unsafe class ResidentPins(RegionTable regions, CacheFrames frames, int cachePages)
+internal sealed unsafe class ResidentPins(RegionTable regions, CacheMemory cache, int cachePages)
 {
     private const int CopyPinsMax = 64;
 
@@ -23,7 +23,7 @@ internal sealed unsafe class ResidentPins(RegionTable regions, CacheFrames frame
     internal int Count => Volatile.Read(ref _pinned) + Volatile.Read(ref _tried);
 
     /// <summary>Pages that may be pinned: the rest must keep faults going.</summary>
-    internal int Budget => Math.Max(cachePages - Math.Max(cachePages / 8, 8) - frames.LentMost, 0);
+    internal int Budget => Math.Max(cachePages - Math.Max(cachePages / 8, 8) - cache.LentMost, 0);
 
     /// <summary>Owner: pins pages, unless they are too many.</summary>
     internal bool TryAdd(int pages)

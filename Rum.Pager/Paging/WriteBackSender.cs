@@ -8,12 +8,17 @@ internal sealed unsafe class WriteBackSender(
     WriteBackTable writes,
     IPageChannel channel,
     IPageMapper mapper,
-    CacheFrames frames,
+    CacheMemory cache,
     ulong zeroHash
 )
 {
     /// <summary>The bit that tells write-backs from fetches, where the channel names them.</summary>
     internal const ulong Cookie = 1UL << 63;
+
+    /// <inheritdoc cref="WriteBackTable.Queued"/>
+    internal int Queued => writes.Queued;
+
+    internal bool IsIdle => writes.IsIdle;
 
     /// <summary>
     /// Begins a write-back of the image in a slot, which stays as it is until the silo has it. There must be one left.
@@ -31,7 +36,7 @@ internal sealed unsafe class WriteBackSender(
                 Next = -1,
                 Zero =
                     hash == zeroHash
-                    && !new ReadOnlySpan<byte>(frames.AddressOf(slot), Layout.PageSize).ContainsAnyExcept((byte)0),
+                    && !new ReadOnlySpan<byte>(cache.AddressOf(slot), Layout.PageSize).ContainsAnyExcept((byte)0),
                 Silo = channel.SiloOf(region.Segment, page),
             }
         );
@@ -52,7 +57,7 @@ internal sealed unsafe class WriteBackSender(
         return channel.TryWrite(
             w.Region!.Segment,
             w.Page,
-            w.Zero ? null : frames.AddressOf(w.Slot),
+            w.Zero ? null : cache.AddressOf(w.Slot),
             Cookie | (uint)write
         );
     }

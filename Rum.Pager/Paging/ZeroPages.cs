@@ -5,7 +5,7 @@ namespace Rum.Pager.Paging;
 /// <summary>Maps pages that nobody holds anything for.</summary>
 internal sealed unsafe class ZeroPages(
     IPageMapper mapper,
-    CacheFrames frames,
+    CacheMemory cache,
     ResidentTable residents,
     PageFiller filler,
     Evictor evictor,
@@ -13,6 +13,15 @@ internal sealed unsafe class ZeroPages(
     ulong zeroHash
 )
 {
+    /// <summary>Maps the first of some pages at least. False: there is no room now.</summary>
+    internal bool TryMap(Region region, long page, int count)
+    {
+        if (cache.Unbacked < count || !mapper.MovesZeroPages && !region.Copies)
+            return !region.Copies && FromSlots(region, page, count);
+        InPlace(region, page, count);
+        return true;
+    }
+
     /// <summary>Zeros that the kernel makes where they belong, out of physical pages that are unused.</summary>
     internal void InPlace(Region region, long page, int count)
     {
@@ -24,7 +33,7 @@ internal sealed unsafe class ZeroPages(
             outcome = mapper.Zero(region.AddressOf(page), count, out done);
         }
 
-        frames.GiveUnbacked(-done);
+        cache.GiveUnbacked(-done);
         for (int i = 0; i < done; i++)
             InstallZero(region, page + i);
         if (outcome == MapOutcome.Exists && done == 0)
@@ -34,26 +43,17 @@ internal sealed unsafe class ZeroPages(
     /// <summary>
     /// Zeros out of the pool, when the cache is full: one MOVE for as many as there is a run of slots.
     /// </summary>
-    internal bool FromSlots(Region region, long page, int count)
+    private bool FromSlots(Region region, long page, int count)
     {
-        if (count > 1 && frames.Free < count)
+        if (count > 1 && cache.Free < count)
             evictor.EvictSome(count);
-        int slot = frames.Take(count, out int got);
+        int slot = cache.Take(count, out int got);
         if (slot < 0)
             return false;
-        new Span<byte>(frames.AddressOf(slot), got << Layout.PageShift).Clear();
-        if (mapper.MoveIn(region.AddressOf(page), slot, got, out int done) != MapOutcome.Done)
-        {
-            for (int i = done; i < got; i++)
-                filler.Refill(region, page + i, slot + i);
-        }
-
+        new Span<byte>(cache.AddressOf(slot), got << Layout.PageShift).Clear();
+        filler.MoveRun(region, page, slot, got);
         for (int i = 0; i < got; i++)
-        {
             InstallZero(region, page + i);
-            frames.GiveHole(slot + i);
-        }
-
         return true;
     }
 
@@ -71,7 +71,7 @@ internal sealed unsafe class ZeroPages(
     /// </summary>
     private void AdoptStranger(Region region, long page)
     {
-        if (!frames.TryTakeUnbacked(1))
+        if (!cache.TryTakeUnbacked(1))
         {
             mapper.Drop(region.AddressOf(page), 1);
             mapper.Wake(region.AddressOf(page));

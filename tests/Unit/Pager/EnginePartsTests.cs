@@ -39,10 +39,10 @@ public sealed class EnginePartsTests : IDisposable
     public void What_came_for_a_fetch_is_told_once()
     {
         int fetch = _fetches.Take(_region, 5, 1);
-        _fetches.Touch(fetch);
-        _fetches.Touch(fetch);
-        Assert.True(_fetches.TryTakeTouched(out int touched) && touched == fetch);
-        Assert.False(_fetches.TryTakeTouched(out _));
+        _fetches.MarkChanged(fetch);
+        _fetches.MarkChanged(fetch);
+        Assert.True(_fetches.TryTakeChanged(out int touched) && touched == fetch);
+        Assert.False(_fetches.TryTakeChanged(out _));
     }
 
     [Fact]
@@ -89,16 +89,16 @@ public sealed class EnginePartsTests : IDisposable
     public void Pages_are_neither_made_nor_lost_by_slots()
     {
         using var channel = new Rum.Pager.Floor.FloorChannel(new Rum.Pager.Floor.FloorStore(Layout.ExtentSize));
-        var frames = new CacheFrames(_memory, channel, CachePages, kept: 0, unbackRun: 8);
-        int slot = frames.Take(3, out int got);
-        Assert.Equal((3, CachePages - 3, CachePages), (got, frames.Unbacked, frames.Pages));
+        var cache = new CacheMemory(_memory, channel, CachePages, kept: 0, unbackRun: 8);
+        int slot = cache.Take(3, out int got);
+        Assert.Equal((3, CachePages - 3, CachePages), (got, cache.Unbacked, cache.Pages));
         for (int i = 0; i < got; i++)
-            frames.Give(slot + i);
-        Assert.True(frames.TryTakeUnbacked(CachePages));
-        Assert.Equal((0, 0), (frames.Room, frames.Pages));
-        Assert.False(frames.TryTakeUnbacked(1));
-        frames.GiveUnbacked(CachePages);
-        Assert.True(frames.IsIdle);
+            cache.Give(slot + i);
+        Assert.True(cache.TryTakeUnbacked(CachePages));
+        Assert.Equal((0, 0), (cache.Room, cache.Pages));
+        Assert.False(cache.TryTakeUnbacked(1));
+        cache.GiveUnbacked(CachePages);
+        Assert.True(cache.IsIdle);
     }
 
     public void Dispose() => _memory.Dispose();

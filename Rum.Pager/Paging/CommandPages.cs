@@ -6,10 +6,10 @@ namespace Rum.Pager.Paging;
 
 /// <summary>
 /// How application threads give the pager commands while it blocks in read(userfaultfd): each command slot has a page
-/// registered with the same descriptor. Touching it is the bell, and resolving the fault is the completion. The touch
+/// registered with the same descriptor. Touching it is the call, and resolving the fault is the completion. The touch
 /// is a libc call with the GC transition, so that a collection of our own runtime never waits for it.
 /// </summary>
-internal sealed unsafe class Doorbell : IDisposable
+internal sealed unsafe class CommandPages : IDisposable
 {
     private const int Count = 64;
     private const int Idle = 0,
@@ -24,7 +24,7 @@ internal sealed unsafe class Doorbell : IDisposable
     private readonly object _lock = new();
     private int _unusedCount;
 
-    internal Doorbell(Userfaultfd uffd)
+    internal CommandPages(Userfaultfd uffd)
     {
         _uffd = uffd;
         _pages = LinuxPageMapper.Reserve(Count << Layout.PageShift, PagerNative.ProtRead | PagerNative.ProtWrite);
@@ -55,16 +55,16 @@ internal sealed unsafe class Doorbell : IDisposable
     }
 
     /// <summary>Gives the command to the pager, waits for its end, and gives the slot back.</summary>
-    internal RumError Ring(PagerCommand command, out nint address) => Ring(command, out address, out _);
+    internal RumError Call(PagerCommand command, out nint address) => Call(command, out address, out _);
 
     /// <summary>As above; <paramref name="silent"/>: see <see cref="PagerCommand.Silent"/>.</summary>
-    internal RumError Ring(PagerCommand command, out nint address, out Incarnation silent)
+    internal RumError Call(PagerCommand command, out nint address, out Incarnation silent)
     {
         nint page = PageOf(command.Tag);
         LinuxPageMapper.GiveBack(page, Layout.PageSize);
         Volatile.Write(ref _states[command.Tag], Posted);
-        byte bell;
-        PagerNative.Memcpy(&bell, (void*)page, 1);
+        byte ignored;
+        PagerNative.Memcpy(&ignored, (void*)page, 1);
         RumError result = command.Result;
         address = command.ResultAddress;
         silent = command.Silent;
@@ -78,19 +78,19 @@ internal sealed unsafe class Doorbell : IDisposable
     }
 
     /// <summary>
-    /// Pager thread: the command whose bell an address is; null when it is none, or its message is a repetition.
+    /// Pager thread: the command whose page an address is in; null when it is none, or its message is a repetition.
     /// </summary>
-    internal PagerCommand? Take(nint address, out bool isBell)
+    internal PagerCommand? Take(nint address, out bool isCommand)
     {
         long index = (address - _pages) >> Layout.PageShift;
-        isBell = address >= _pages && index < Count;
-        if (!isBell || Volatile.Read(ref _states[index]) != Posted)
+        isCommand = address >= _pages && index < Count;
+        if (!isCommand || Volatile.Read(ref _states[index]) != Posted)
             return null;
         _states[index] = Taken;
         return _commands[index];
     }
 
-    /// <summary>Pager thread: lets the thread that rang go on.</summary>
+    /// <summary>Pager thread: lets the thread that called go on.</summary>
     internal void Complete(PagerCommand command)
     {
         Volatile.Write(ref _states[command.Tag], Idle);

@@ -8,7 +8,7 @@ namespace Rum.Pager.Paging;
 /// unbacked ones that the machine hasn't given yet. Some slots are lent to the channel, for answers to land in. Each
 /// slot that an answer came into has the hash of that.
 /// </summary>
-internal sealed unsafe class CacheFrames
+internal sealed unsafe class CacheMemory
 {
     private readonly IPageMapper _mapper;
     private readonly IPageChannel _channel;
@@ -22,7 +22,7 @@ internal sealed unsafe class CacheFrames
     /// All of <paramref name="pages"/> are unbacked. <paramref name="kept"/> slots stay free when unbacked pages are
     /// wanted; <paramref name="unbackRun"/> are made unbacked at once.
     /// </summary>
-    internal CacheFrames(IPageMapper mapper, IPageChannel channel, int pages, int kept, int unbackRun)
+    internal CacheMemory(IPageMapper mapper, IPageChannel channel, int pages, int kept, int unbackRun)
     {
         _mapper = mapper;
         _channel = channel;

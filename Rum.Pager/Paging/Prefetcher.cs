@@ -1,0 +1,268 @@
+using Rum.Core;
+using Rum.Core.Cache;
+using Rum.FastPath.Client;
+
+namespace Rum.Pager.Paging;
+
+/// <summary>
+/// Chooses the pages that nobody has asked for yet: windows ahead of streams, unmapped until their first fault, and
+/// the neighbours of a page that somebody waits for, as many as have been used before.
+/// </summary>
+internal sealed class Prefetcher(
+    IPageChannel channel,
+    PagerEngineOptions options,
+    FetchTable fetches,
+    AheadList ahead,
+    Fetcher fetcher,
+    CacheMemory cache,
+    Evictor evictor,
+    PagerCounts counts
+)
+{
+    // Windows asked for beyond the one that the program is in: one travels while the next is being read at the silo.
+    private const int WindowsAhead = 2;
+
+    // As many as travel at once have room.
+    private readonly StreamTable _streams = new(
+        Math.Min(Math.Min(options.WindowPages, SlotPool.Run), AheadList.WindowsMax(options.CachePages) / WindowsAhead)
+    );
+    private readonly Neighbourhoods _neighbours = new(
+        options is { Neighbours: true, WindowPages: > 0 } ? Neighbourhoods.MostFor(options.CachePages) : 0
+    );
+
+    /// <summary>
+    /// The block of the heap that an address is in, none of no bytes; a hint, which may be of a moment ago. Null:
+    /// nobody knows.
+    /// </summary>
+    internal Func<nint, (nint Start, int Bytes)>? BlockAt { get; set; }
+
+    /// <summary>
+    /// Fetches an absent page: a stream of faults has its next pages fetched ahead, any other page brings its
+    /// neighbours. <paramref name="touched"/>: the address, as exact as the machine says; 0 for a pin. False: as
+    /// <see cref="Fetcher.StartDemand"/>.
+    /// </summary>
+    internal bool Miss(Region region, long page, nint touched, long nowNs)
+    {
+        int stream = _streams.Window > 0 ? _streams.Of(region, page) : -1;
+        bool streams = stream >= 0 && _streams[stream].Window > 0;
+        if (!streams && touched != 0)
+            return StartBlock(region, page, touched, stream, nowNs);
+        if (!fetcher.StartDemand(region, page, local: false, touches: touched != 0, nowNs))
+            return false;
+        if (streams)
+            StartNext(region, stream, page + _streams[stream].Direction);
+        return true;
+    }
+
+    /// <summary>Waits for a page that is on its way. Where it was a guess, that was right, and more follow.</summary>
+    internal void Hit(Region region, long page, int fetch, bool touches, long nowNs)
+    {
+        ref Fetch f = ref fetches[fetch];
+        bool guessed = f.Ahead && f.Wanted == 0;
+        if (guessed && f.Trial > 0)
+            JudgeTrial(ref f, used: true);
+        // The fetch may end with the call.
+        (int stream, long first, int count) = (f.Stream, f.First, f.Count);
+        fetcher.Want(fetch, page, touches, nowNs);
+        if (!guessed)
+            return;
+        FollowHit(region, stream, first, count);
+        evictor.WantRoom();
+    }
+
+    /// <summary>Notes a fault that needs no fetch; returns whether it continues a stream.</summary>
+    internal bool Continues(Region region, long page) => _streams[_streams.Of(region, page)].Window > 0;
+
+    /// <summary>Fetches and maps a window from the front of a range. Returns its pages; 0: not now.</summary>
+    internal int StartRange(Region region, long page, long end) =>
+        StartWindow(region, page, (int)Math.Min(Math.Max(_streams.Window, 1), end - page), -1, false, atOnce: true);
+
+    /// <summary>A region is gone.</summary>
+    internal void Forget(Region region) => _streams.Forget(region);
+
+    /// <summary>Ends trials whose pages nobody has used while a good part of the cache changed.</summary>
+    internal void EndTrials()
+    {
+        for (int fetch = ahead.Oldest, next; fetch >= 0; fetch = next)
+        {
+            ref Fetch f = ref fetches[fetch];
+            next = f.Next;
+            if (f.Trial == 0)
+                continue;
+            if (counts.Evictions - f.Evictions < options.CachePages / Neighbourhoods.TrialPart)
+                return;
+            if (!f.IsIdle || f.Region!.Closed)
+                continue;
+            JudgeTrial(ref f, used: false);
+            fetcher.DropIfAhead(fetch);
+        }
+    }
+
+    /// <summary>
+    /// After the first fault in a window: as many pages are asked for beyond it as <see cref="WindowsAhead"/> windows
+    /// hold.
+    /// </summary>
+    private void FollowHit(Region region, int s, long first, int count)
+    {
+        if (s < 0)
+            return;
+        ref StreamTable.Stream stream = ref _streams[s];
+        if (stream.Region != region)
+            return;
+        stream.Window = Math.Min(stream.Window * 2, _streams.Window);
+        for (int n = 0; n < WindowsAhead; n++)
+        {
+            long ahead = stream.Direction > 0 ? stream.Last - (first + count - 1) : first - stream.Last;
+            if (ahead < 0 || ahead >= (long)stream.Window * WindowsAhead)
+                return;
+            if (!StartNext(region, s, stream.Last + stream.Direction))
+                return;
+        }
+    }
+
+    private bool StartNext(Region region, int s, long next)
+    {
+        ref StreamTable.Stream stream = ref _streams[s];
+        long first = stream.Direction > 0 ? next : Math.Max(next - stream.Window + 1, 0);
+        int count = stream.Direction > 0 ? stream.Window : (int)(next - first + 1);
+        if (next < 0 || count <= 0)
+            return false;
+        int got = StartWindow(region, first, count, s, stream.Direction < 0, false);
+        if (got == 0)
+            return false;
+        stream.First = stream.Last = stream.Direction > 0 ? first + got - 1 : next - got + 1;
+        return true;
+    }
+
+    /// <summary>
+    /// Asks for up to <paramref name="count"/> pages from <paramref name="first"/> on (or up to its end,
+    /// <paramref name="fromEnd"/>), as far
+    /// as they are remote and absent, in one extent, and there are slots. Returns how many. <paramref name="trial"/>:
+    /// see <see cref="Fetch.Trial"/>.
+    /// </summary>
+    private int StartWindow(Region region, long first, int count, int stream, bool fromEnd, bool atOnce, int trial = 0)
+    {
+        Clip(region, ref first, ref count, fromEnd);
+        count = Math.Min(count, channel.Capacity - channel.Outstanding - 1);
+        if (count <= 0)
+            return 0;
+        if (!(trial > 0 ? ahead.HasRoomForTrial(count) : MakeRoomAhead(count, atOnce)))
+            return 0;
+        if (cache.Room < Math.Max(count + 2, 4))
+            evictor.EvictSome(count);
+        if (cache.Room < 4)
+            return 0;
+        int fetch = fetcher.StartRun(region, first, count, fromEnd ? first + count - 1 : first);
+        if (fetch < 0)
+            return 0;
+        ref Fetch f = ref fetches[fetch];
+        f.Stream = stream;
+        f.AtOnce = atOnce;
+        f.Ahead = true;
+        f.Trial = trial;
+        f.Evictions = counts.Evictions;
+        ahead.Add(fetch);
+        counts.Prefetched += f.Count;
+        return f.Count;
+    }
+
+    private bool MakeRoomAhead(int count, bool asked)
+    {
+        while (!ahead.HasRoom(count, asked))
+            if (!fetcher.DropOneAhead(staleOnly: true))
+                return false;
+        return true;
+    }
+
+    private static void Clip(Region region, ref long first, ref int count, bool fromEnd)
+    {
+        long from = fromEnd ? Math.Min(first + count, region.Pages) - 1 : first;
+        count = FetchableRun(region, from, fromEnd ? -1 : 1, count);
+        first = fromEnd ? from - count + 1 : from;
+    }
+
+    /// <summary>How many pages of one extent can be fetched from a page on, itself included.</summary>
+    private static int FetchableRun(Region region, long from, int step, int most)
+    {
+        int count = 0;
+        for (long page = from; count < most && page >= 0 && page < region.Pages; page += step, count++)
+            if (!region.IsFetchable(page) || Layout.ExtentOfPage(page) != Layout.ExtentOfPage(from))
+                break;
+        return count;
+    }
+
+    /// <summary>
+    /// A fetch of a page that a thread waits for, and of those around it which are likely to be used soon. They take
+    /// only what is free. False: as <see cref="Fetcher.StartDemand"/>.
+    /// </summary>
+    private bool StartBlock(Region region, long page, nint touched, int stream, long nowNs)
+    {
+        long number = region.AddressOf(page) >> Layout.PageShift;
+        int order = _neighbours.OrderOf(number, out int trial);
+        long first = page - (number & ((1 << order) - 1)),
+            end = first + (1 << order);
+        AddBlock(region, touched, ref first, ref end);
+        if (end - first == 1 || !StartTogether(region, page, first, end, stream, nowNs))
+        {
+            if (!fetcher.StartDemand(region, page, local: false, touches: true, nowNs))
+                return false;
+        }
+
+        if (trial >= 0)
+            StartTrial(region, page + ((number >> trial ^ 1) << trial) - number, trial);
+        return true;
+    }
+
+    /// <summary>
+    /// What a program allocated as a little more than a page, such as a database's pages with their headers, it uses as
+    /// one.
+    /// </summary>
+    private void AddBlock(Region region, nint touched, ref long first, ref long end)
+    {
+        if (BlockAt is not { } blockAt || options.WindowPages == 0)
+            return;
+        (nint start, int bytes) = blockAt(touched);
+        if (bytes is <= Layout.PageSize or > 2 * Layout.PageSize)
+            return;
+        long offset = start - region.Address;
+        first = Math.Min(first, offset >> Layout.PageShift);
+        end = Math.Max(end, Layout.PagesFor(offset + bytes));
+    }
+
+    private bool StartTogether(Region region, long page, long first, long end, int stream, long nowNs)
+    {
+        long from = page + 1 - FetchableRun(region, page, -1, (int)(page - first + 1)),
+            to = page + FetchableRun(region, page, 1, (int)(end - page));
+        int count = (int)(to - from);
+        if (
+            count == 1
+            || cache.Room < count + 2
+            || channel.Capacity - channel.Outstanding <= count
+            || fetches.Unused <= FetchTable.ForTouches
+        )
+            return false;
+        int fetch = fetcher.StartRun(region, from, count, page);
+        if (fetch < 0)
+            return false;
+        ref Fetch f = ref fetches[fetch];
+        fetcher.Want(fetch, page, touches: true, nowNs);
+        counts.Prefetched += f.Count - 1;
+        if (stream >= 0)
+            (_streams[stream].First, _streams[stream].Last) = (f.First, f.First + f.Count - 1);
+        return true;
+    }
+
+    /// <summary>Fetches a block and leaves it unmapped, so that its first use is seen.</summary>
+    private void StartTrial(Region region, long first, int order)
+    {
+        if (first < 0 || first >= region.Pages)
+            return;
+        StartWindow(region, first, 1 << order, -1, false, false, order + 1);
+    }
+
+    private void JudgeTrial(ref Fetch f, bool used)
+    {
+        _neighbours.Judge(f.Region!.AddressOf(f.First) >> Layout.PageShift, f.Trial - 1, used);
+        ahead.EndTrial(ref f);
+    }
+}

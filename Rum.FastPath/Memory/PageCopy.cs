@@ -32,7 +32,7 @@ internal static unsafe class PageCopy
 
     /// <summary>
     /// The same past the caches, for pages that come in such numbers that they would only push out others: a processor
-    /// needn't fetch what it overwrites. They are there for others when it returns.
+    /// needn't fetch what it overwrites. Others see them after <see cref="EndStreams"/>.
     /// </summary>
     [MethodImpl(MethodImplOptions.AggressiveOptimization)]
     public static void Stream(byte* from, byte* to)
@@ -48,6 +48,11 @@ internal static unsafe class PageCopy
             c.StoreAlignedNonTemporal(to + 64);
             d.StoreAlignedNonTemporal(to + 96);
         }
+    }
+
+    /// <summary>Orders what <see cref="Stream"/> stored before the stores that follow.</summary>
+    public static void EndStreams()
+    {
         if (Sse.IsSupported)
             Sse.StoreFence();
         else

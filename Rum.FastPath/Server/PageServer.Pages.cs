@@ -245,7 +245,10 @@ public sealed unsafe partial class PageServer
             return false;
         }
         if (header->Count > 1)
+        {
             PageCopy.Stream(frame.Payload, _pool.Address(filled));
+            PageCopy.EndStreams();
+        }
         else
             PageCopy.Copy(frame.Payload, _pool.Address(filled));
         _counters.PagesCopied++;

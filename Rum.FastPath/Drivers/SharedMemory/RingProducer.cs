@@ -1,5 +1,6 @@
 using System.Runtime.CompilerServices;
 using Rum.FastPath.Frames;
+using Rum.FastPath.Memory;
 
 namespace Rum.FastPath.Drivers.SharedMemory;
 
@@ -13,8 +14,11 @@ internal unsafe struct RingProducer(byte* region, int direction, int entries)
     private uint _published;
     private uint _head; // The consumer's head as last read; invariant: _tail - _head <= _size.
 
-    /// <summary>Writes a frame behind those not yet published.</summary>
-    public RingResult TryWrite(in TxFrame frame)
+    /// <summary>
+    /// Writes a frame behind those not yet published. Pages in <paramref name="bulk"/> go past the caches: each line of
+    /// an entry is still in the consumer's, and where the two share none, taking it back costs three times the copy.
+    /// </summary>
+    public RingResult TryWrite(in TxFrame frame, bool bulk = false)
     {
         if (_tail - _head == _size)
         {
@@ -29,7 +33,9 @@ internal unsafe struct RingProducer(byte* region, int direction, int entries)
         byte* entry = _entries + (_tail & _size - 1) * (long)RingLayout.EntryStride;
         *(uint*)(entry + RingLayout.LengthAt) = (uint)frame.PayloadLength;
         Unsafe.CopyBlock(entry + RingLayout.HeaderAt, frame.Header, FrameHeader.Size);
-        if (frame.PayloadLength > 0)
+        if (bulk && frame.PayloadLength == RingLayout.PayloadMax)
+            PageCopy.Stream(frame.Payload, entry + RingLayout.PayloadAt);
+        else if (frame.PayloadLength > 0)
             Buffer.MemoryCopy(frame.Payload, entry + RingLayout.PayloadAt, RingLayout.PayloadMax, frame.PayloadLength);
         _tail++;
         return RingResult.Done;
@@ -41,6 +47,7 @@ internal unsafe struct RingProducer(byte* region, int direction, int entries)
         if (_published == _tail)
             return false;
         _published = _tail;
+        PageCopy.EndStreams();
         Volatile.Write(ref *(uint*)(_words + RingLayout.TailAt), _tail);
         Interlocked.MemoryBarrier(); // Pairs with the fence between RingConsumer.Announce and HasMore.
         ref uint sleeping = ref *(uint*)(_words + RingLayout.SleepingAt);

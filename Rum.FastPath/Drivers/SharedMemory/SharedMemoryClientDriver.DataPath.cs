@@ -35,11 +35,12 @@ public sealed unsafe partial class SharedMemoryClientDriver
     public int Send(ReadOnlySpan<TxFrame> frames)
     {
         int taken = 0;
+        bool bulk = frames.Length >= FramesPerPublish;
         for (; taken < frames.Length; taken++)
         {
             ref readonly TxFrame frame = ref frames[taken];
             Invariant.Check((uint)frame.PayloadLength <= RingLayout.PayloadMax);
-            RingResult result = _disconnected ? RingResult.Done : _out.TryWrite(frame);
+            RingResult result = _disconnected ? RingResult.Done : _out.TryWrite(frame, bulk);
             if (result == RingResult.Violated)
                 Violate();
             else if (result == RingResult.Unavailable)

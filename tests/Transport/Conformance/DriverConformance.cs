@@ -10,13 +10,15 @@ public abstract unsafe partial class DriverConformance
 {
     protected abstract DriverPair Create();
 
-    [Fact]
-    public void A_burst_arrives_whole_and_unaltered()
+    [Theory]
+    [InlineData(48, 29)]
+    [InlineData(16, 1024)]
+    public void A_burst_arrives_whole_and_unaltered(int count, int growth)
     {
         using DriverPair pair = Create();
-        using var frames = new TestFrames(48);
+        using var frames = new TestFrames(count);
         for (int i = 0; i < frames.Count; i++)
-            frames.Fill(i, pair.ServerAddress, (uint)i, Math.Min(pair.Client.Traits.MaxPayload, i * 29));
+            frames.Fill(i, pair.ServerAddress, (uint)i, Math.Min(pair.Client.Traits.MaxPayload, i * growth));
         SendAll(pair, pair.Client, frames.Tx);
         var seen = new HashSet<uint>();
         var order = new List<uint>();

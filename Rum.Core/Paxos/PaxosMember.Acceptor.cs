@@ -1,121 +1,130 @@
 namespace Rum.Core.Paxos;
 
-/// <content>Promising and accepting, and recognising who speaks.</content>
+/// <content>Following: promising, accepting, and learning what others decided.</content>
 public sealed partial class PaxosMember
 {
-    private readonly SortedDictionary<ulong, Witness> _witnesses = [];
-    private readonly SortedSet<ulong> _unwritten = [];
-
-    /// <summary>
-    /// Whether a message is of the present life of its seat, and that life remembers what its seat has said. Else the
-    /// sender is told, should it be alive.
-    /// </summary>
-    private bool Recognize(ulong from, Life life, PaxosMessage message)
-    {
-        bool known = _witnesses.TryGetValue(from, out Witness seen);
-        if (known && life.Start <= seen.Start && (life.Start < seen.Start || life.Nonce != seen.Nonce))
-        {
-            Outbox.Add(new Outgoing(from, new Disown(life), AfterSync: false));
-            return false;
-        }
-        if (known && life.Start > seen.Start && !_rules.Remembers(life, seen))
-        {
-            Outbox.Add(new Outgoing(from, new Disown(life), AfterSync: false));
-            return false;
-        }
-        Witness now =
-            known && life.Start == seen.Start ? seen : new Witness(life.Start, life.Nonce, life.Promised, life.Decree);
-        (Ballot ballot, ulong decree) = message switch
-        {
-            Promise it => (it.Ballot, 0UL),
-            Accepted it => (it.Ballot, it.Decree),
-            LeaderMessage it => (it.Ballot, it.Durable),
-            _ => default,
-        };
-        now = now with { Promised = Ballot.Max(now.Promised, ballot), Decree = Math.Max(now.Decree, decree) };
-        if (known && now == seen)
-            return true;
-        _witnesses[from] = now;
-        _unwritten.Add(from);
-        return true;
-    }
-
-    /// <summary>
-    /// What was seen of others needs no sync of its own: it becomes durable with the next thing that does.
-    /// </summary>
-    private void Write(PaxosRecord record)
-    {
-        foreach (ulong seat in _unwritten)
-            Writes.Add(new WitnessRecord(seat, _witnesses[seat]));
-        _unwritten.Clear();
-        Writes.Add(record);
-    }
-
     private void OnPrepare(ulong from, Prepare prepare)
     {
-        if (!_rules.MayPromise(_promised, prepare.Ballot) || Chosen > prepare.Chosen)
+        if (!_rules.MayPromise(_log.Promised, prepare.Ballot) || Chosen > prepare.Chosen)
         {
-            Send(from, new Refuse(prepare.Ballot, _promised, Chosen), afterSync: false);
+            Send(from, new Refuse(prepare.Ballot, _log.Promised, Chosen), afterSync: false);
             return;
         }
-        if (prepare.Ballot != _promised)
+        if (prepare.Ballot != _log.Promised)
         {
             if (from != Seat)
                 Follow(0);
-            _promised = prepare.Ballot;
-            Write(new PromiseRecord(_promised));
+            _log.Promise(prepare.Ballot);
         }
-        _electAtNs = _nowNs + Patience();
+        _timer.Restart(_nowNs);
         CatchUp(from, prepare);
         ulong decree = prepare.Chosen + 1;
         // What was accepted for an earlier decree is decided already, by others: the asker knows it.
-        AcceptRecord? accepted = _accepted is { } record && record.Decree == decree ? record : null;
+        AcceptRecord? accepted = _log.Accepted is { } record && record.Decree == decree ? record : null;
         Send(from, new Promise(prepare.Ballot, decree, accepted?.Ballot ?? default, accepted?.Value), afterSync: true);
     }
 
     private void OnPropose(ulong from, Propose propose)
     {
-        if (!HearLeader(from, propose))
+        if (!AcceptLeader(from, propose))
             return;
         ulong decree = propose.Chosen + 1;
         // Lacking the one before, it can't say in its log that that one is decided: fetched first, and this comes
         // again.
-        if (decree != Chosen + 1 || _blank)
+        if (decree != Chosen + 1 || _log.Blank)
             return;
-        if (_accepted is not { } last || last.Decree != decree || last.Ballot != propose.Ballot)
-        {
-            _promised = Ballot.Max(_promised, propose.Ballot);
-            _accepted = new AcceptRecord(decree, propose.Ballot, propose.Value);
-            Write(_accepted);
-        }
+        _log.Accept(propose.Ballot, propose.Value);
         Send(from, new Accepted(propose.Ballot, decree, propose.Sequence), afterSync: true);
     }
 
     private void OnBeat(ulong from, Beat beat)
     {
-        if (!HearLeader(from, beat))
+        if (!AcceptLeader(from, beat))
             return;
         Send(from, new BeatAnswer(beat.Ballot, beat.Sequence, Chosen), afterSync: true);
     }
 
     /// <summary>False: a newer ballot is promised, or more is decided here; the sender is told.</summary>
-    private bool HearLeader(ulong from, LeaderMessage message)
+    private bool AcceptLeader(ulong from, LeaderMessage message)
     {
-        if (!_rules.MayAccept(_promised, message.Ballot) || Chosen > message.Chosen)
+        if (!_rules.MayAccept(_log.Promised, message.Ballot) || Chosen > message.Chosen)
         {
-            Send(from, new Refuse(message.Ballot, _promised, Chosen), afterSync: false);
+            Send(from, new Refuse(message.Ballot, _log.Promised, Chosen), afterSync: false);
             return false;
         }
         if (from == Seat)
             return true;
-        if (message.Ballot > _promised)
+        if (message.Ballot > _log.Promised)
         {
             // Elected without this member: its ballot binds it all the same.
-            _promised = message.Ballot;
-            Write(new PromiseRecord(_promised));
+            _log.Promise(message.Ballot);
         }
         Follow(from);
         CatchUp(from, message);
         return true;
+    }
+
+    /// <summary>Takes what a leader's message says about decided decrees.</summary>
+    private void CatchUp(ulong from, LeaderMessage message)
+    {
+        if (
+            message.Chosen == Chosen + 1
+            && _log.Accepted is { } accepted
+            && accepted.Decree == message.Chosen
+            && _rules.Proves(accepted.Ballot, message.Proof)
+        )
+        {
+            _log.Decide(accepted.Decree, accepted.Value, message.Proof);
+        }
+        else if (message.Chosen > Chosen || (_log.Blank && from != Seat))
+        {
+            _transfer.FetchFrom(from, _nowNs);
+        }
+    }
+
+    private void OnLearn(ulong from, Learn learn)
+    {
+        if (_log.Blank)
+            return;
+        bool any = false,
+            up = Role is PaxosRole.Preparing or PaxosRole.Leading;
+        for (int i = 0; i < learn.Values.Count; i++)
+        {
+            ulong decree = learn.First + (ulong)i;
+            if (decree != Chosen + 1)
+                continue;
+            _log.Learn(learn.Values[i]);
+            any = true;
+        }
+        if (!any)
+            return;
+        // What it was about to decide is decided: the promises that it has are for that decree, and the council may be
+        // another one.
+        if (up && IsMember)
+            Prepare();
+        else if (Role != PaxosRole.Following)
+            Follow(0);
+        _transfer.DecreesArrived();
+        _transfer.FetchFrom(from, _nowNs);
+    }
+
+    private void OnStatePiece(ulong from, StatePiece piece)
+    {
+        if (!_transfer.Take(piece))
+            return;
+        if (_transfer.IsComplete)
+        {
+            if (Role != PaxosRole.Following)
+                Follow(0);
+            _transfer.Install();
+        }
+        _transfer.FetchFrom(from, _nowNs);
+    }
+
+    private void OnFetch(ulong from, Fetch fetch)
+    {
+        // Who has everything can take now what it could not take before.
+        if (!_log.Blank && !_transfer.Serve(from, fetch) && OwesVote(from))
+            SendProposal(from);
     }
 }

@@ -5,23 +5,11 @@ public sealed partial class PaxosMember
 {
     private readonly HashSet<ulong> _votes = [];
     private ulong _leader;
-    private long _leaderHeardNs = long.MinValue / 2;
-    private long _electAtNs;
-    private ulong _attempt,
-        _roundSeen;
-    private int _failures;
+    private ulong _attempt;
+    private ulong _roundSeen;
     private Ballot _ballot;
     private Ballot _bestIn;
     private byte[]? _best;
-
-    private bool HasQuorum(IEnumerable<ulong> seats) =>
-        seats.Count(_machine.Council.Contains) >= _rules.Quorum(_machine.Council.Count);
-
-    private long Patience()
-    {
-        long spread = _options.ElectionNs << Math.Min(_failures, 4);
-        return _options.ElectionNs + (_random(1000) * (spread / 1000));
-    }
 
     private void Follow(ulong leader)
     {
@@ -29,11 +17,8 @@ public sealed partial class PaxosMember
         _outstanding = null;
         _leader = leader;
         if (leader != 0)
-        {
-            _leaderHeardNs = _nowNs;
-            _failures = 0;
-        }
-        _electAtNs = _nowNs + Patience();
+            _timer.LeaderSpoke(_nowNs);
+        _timer.Restart(_nowNs);
     }
 
     private void TickElection()
@@ -50,7 +35,7 @@ public sealed partial class PaxosMember
         if (Role != PaxosRole.Following)
         {
             // Neither enough answers nor a refusal: somebody else may try meanwhile.
-            _failures++;
+            _timer.Failed();
             Follow(0);
             return;
         }
@@ -59,32 +44,32 @@ public sealed partial class PaxosMember
         _attempt++;
         _votes.Clear();
         _votes.Add(Seat);
-        _electAtNs = _nowNs + _options.ElectionNs;
+        _timer.AwaitAnswers(_nowNs);
         foreach (ulong seat in _machine.Council)
         {
             if (seat != Seat)
                 Send(seat, new Canvass(_attempt, Chosen), afterSync: false);
         }
-        if (HasQuorum(_votes))
+        if (_followers.HasQuorum(_votes))
             Prepare();
     }
 
     private void OnCanvass(ulong from, Canvass canvass)
     {
-        bool led = Role == PaxosRole.Leading || _nowNs - _leaderHeardNs < _options.ElectionNs / 2;
+        bool led = Role == PaxosRole.Leading || _timer.IsLed(_nowNs);
         Send(from, new CanvassAnswer(canvass.Attempt, !led && canvass.Chosen >= Chosen, Chosen), afterSync: false);
         if (canvass.Chosen > Chosen)
-            FetchFrom(from);
+            _transfer.FetchFrom(from, _nowNs);
     }
 
     private void OnCanvassAnswer(ulong from, CanvassAnswer answer)
     {
         if (answer.Chosen > Chosen)
-            FetchFrom(from);
+            _transfer.FetchFrom(from, _nowNs);
         if (Role != PaxosRole.Canvassing || answer.Attempt != _attempt || !answer.Yes)
             return;
         _votes.Add(from);
-        if (HasQuorum(_votes))
+        if (_followers.HasQuorum(_votes))
             Prepare();
     }
 
@@ -93,11 +78,11 @@ public sealed partial class PaxosMember
         Role = PaxosRole.Preparing;
         _leader = 0;
         _outstanding = null;
-        _ballot = new Ballot(Math.Max(_promised.Round, _roundSeen) + 1, Seat);
+        _ballot = new Ballot(Math.Max(_log.Promised.Round, _roundSeen) + 1, Seat);
         _votes.Clear();
         _bestIn = default;
         _best = null;
-        var prepare = new Prepare(_ballot, Chosen, _proof, Chosen);
+        var prepare = new Prepare(_ballot, Chosen, _log.Proof, Chosen);
         // The own promise first, and durable before anybody hears of the ballot: after a crash it must not be opened a
         // second time.
         Send(Seat, prepare, afterSync: false);
@@ -106,7 +91,7 @@ public sealed partial class PaxosMember
             if (seat != Seat)
                 Send(seat, prepare, afterSync: true);
         }
-        _electAtNs = _nowNs + _options.ElectionNs;
+        _timer.AwaitAnswers(_nowNs);
     }
 
     private void OnPromise(ulong from, Promise promise)
@@ -116,14 +101,14 @@ public sealed partial class PaxosMember
         if (promise.Accepted is not null && _rules.MustAdopt(promise.AcceptedIn, _bestIn))
             (_bestIn, _best) = (promise.AcceptedIn, promise.Accepted);
         _votes.Add(from);
-        if (HasQuorum(_votes))
-            Lead();
+        if (_followers.HasQuorum(_votes))
+            Lead(_votes, _best);
     }
 
     private void OnRefuse(ulong from, Refuse refuse)
     {
         if (refuse.Chosen > Chosen)
-            FetchFrom(from);
+            _transfer.FetchFrom(from, _nowNs);
         if (Role is not (PaxosRole.Preparing or PaxosRole.Leading) || refuse.Ballot != _ballot)
             return;
         if (refuse.Promised > _ballot)
@@ -131,7 +116,7 @@ public sealed partial class PaxosMember
             // So that the next attempt is above it. It is no promise: that would have to be durable.
             _roundSeen = Math.Max(_roundSeen, refuse.Promised.Round);
             if (Role == PaxosRole.Preparing)
-                _failures++;
+                _timer.Failed();
             Follow(0);
         }
         else if (refuse.Chosen > Chosen && Role == PaxosRole.Preparing)

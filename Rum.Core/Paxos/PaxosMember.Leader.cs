@@ -3,18 +3,12 @@ namespace Rum.Core.Paxos;
 /// <content>Leading: one decree outstanding, beats, and the confirmation that nobody else leads.</content>
 public sealed partial class PaxosMember
 {
-    private readonly Dictionary<ulong, Peer> _peers = [];
     private Outstanding? _outstanding;
-    private ulong _sequence,
-        _durable;
-    private long _nextBeatNs,
-        _resendAtNs;
+    private ulong _durable;
+    private long _nextBeatNs;
 
-    /// <summary>
-    /// The last <see cref="Confirm"/> for which a majority has said since that it promised no newer ballot: what was
-    /// asked before it may be answered from this state.
-    /// </summary>
-    public ulong Confirmed { get; private set; }
+    /// <inheritdoc cref="FollowerProgress.Confirmed"/>
+    public ulong Confirmed => _followers.Confirmed;
 
     /// <summary>
     /// Begins to have a value decided and returns its decree. Only when <see cref="CanPropose"/>. It may come to
@@ -38,86 +32,75 @@ public sealed partial class PaxosMember
         if (Role != PaxosRole.Leading)
             return 0;
         SendBeats();
-        return _sequence;
+        return _followers.Sequence;
     }
 
     /// <summary>When a seat last answered this leader, and what it had; false: not since it leads.</summary>
-    public bool TryGetPeer(ulong seat, out long heardNs, out ulong chosen)
-    {
-        bool known = _peers.TryGetValue(seat, out Peer peer);
-        (heardNs, chosen) = (peer.HeardNs, peer.Chosen);
-        return known && Role == PaxosRole.Leading;
-    }
+    public bool TryGetPeer(ulong seat, out long heardNs, out ulong chosen) =>
+        _followers.TryGet(seat, out heardNs, out chosen) && Role == PaxosRole.Leading;
 
-    private void Lead()
+    private void Lead(IEnumerable<ulong> voters, byte[]? adopted)
     {
         Role = PaxosRole.Leading;
-        _failures = 0;
+        _timer.Won();
         _leader = Seat;
         // Its own promise, which was durable first, came behind all its decrees.
         _durable = Chosen;
-        _peers.Clear();
-        foreach (ulong seat in _votes)
-            _peers[seat] = new Peer { HeardNs = _nowNs, Chosen = Chosen };
+        _followers.Begin(voters, Chosen, _nowNs);
         // Nothing accepted is known for this decree, but a member that wasn't heard may have something, and a later
         // leader find it: decided are then things that were judged right long ago. So the place is taken, by an empty
         // value if need be, before anything is answered.
-        Begin(_best ?? [], inherited: true);
+        Begin(adopted ?? [], inherited: true);
     }
 
     private void Begin(byte[] value, bool inherited)
     {
-        _outstanding = new Outstanding(Chosen + 1, value, inherited);
-        _votes.Clear();
-        _sequence++;
+        _outstanding = new Outstanding(Chosen + 1, value, inherited) { ResendAtNs = _nowNs + _options.ResendNs };
+        _followers.NextRound();
         SendProposal(Seat);
         foreach (ulong seat in _machine.Council)
         {
             if (seat != Seat)
                 SendProposal(seat);
         }
-        _resendAtNs = _nowNs + _options.ResendNs;
         _nextBeatNs = Math.Max(_nextBeatNs, _nowNs + _options.BeatNs);
     }
 
     private void SendProposal(ulong seat) =>
-        Send(seat, new Propose(_ballot, Chosen, _proof, _durable, _sequence, _outstanding!.Value), afterSync: false);
+        Send(
+            seat,
+            new Propose(_ballot, Chosen, _log.Proof, _durable, _followers.Sequence, _outstanding!.Value),
+            afterSync: false
+        );
 
     private void SendBeats()
     {
-        _sequence++;
+        _followers.NextRound();
         _nextBeatNs = _nowNs + _options.BeatNs;
-        var beat = new Beat(_ballot, Chosen, _proof, _durable, _sequence);
+        var beat = new Beat(_ballot, Chosen, _log.Proof, _durable, _followers.Sequence);
         foreach (ulong seat in _machine.Council.Concat(Learners).Distinct())
         {
             if (seat != Seat)
                 Send(seat, beat, afterSync: false);
         }
-        CountConfirmed();
+        _followers.CountConfirmed();
     }
 
     private void TickLeading()
     {
-        if (_outstanding is not null && _nowNs >= _resendAtNs)
+        if (_outstanding is not null && _nowNs >= _outstanding.ResendAtNs)
         {
-            _resendAtNs = _nowNs + _options.ResendNs;
+            _outstanding.ResendAtNs = _nowNs + _options.ResendNs;
             foreach (ulong seat in _machine.Council)
             {
-                if (seat != Seat && !_votes.Contains(seat))
+                if (seat != Seat && OwesVote(seat))
                     SendProposal(seat);
             }
         }
         if (_nowNs < _nextBeatNs || Alone)
             return;
         SendBeats();
-        if (
-            !HasQuorum(
-                _machine.Council.Where(seat =>
-                    seat == Seat
-                    || (_peers.TryGetValue(seat, out Peer peer) && _nowNs - peer.HeardNs < _options.StepDownNs)
-                )
-            )
-        )
+        if (!_followers.MajorityAnsweredAfter(_nowNs - _options.StepDownNs))
             Follow(0);
     }
 
@@ -127,11 +110,11 @@ public sealed partial class PaxosMember
             return;
         if (from == Seat)
             _durable = accepted.Decree;
-        Heard(from, accepted.Sequence, accepted.Decree - 1);
+        _followers.Answered(from, accepted.Sequence, accepted.Decree - 1, _nowNs);
         if (_outstanding is not { } outstanding || accepted.Decree != outstanding.Decree)
             return;
-        _votes.Add(from);
-        if (HasQuorum(_votes))
+        outstanding.Votes.Add(from);
+        if (_followers.HasQuorum(outstanding.Votes))
             Decide(outstanding);
     }
 
@@ -139,8 +122,7 @@ public sealed partial class PaxosMember
     {
         ulong[] before = [.. _machine.Council];
         _outstanding = null;
-        _proof = _ballot;
-        ApplyChosen(outstanding.Decree, outstanding.Value);
+        _log.Decide(outstanding.Decree, outstanding.Value, _ballot);
         if (_machine.Council.SequenceEqual(before))
             return;
         // The next decree is the new council's to decide, and its promises are needed for that.
@@ -157,56 +139,21 @@ public sealed partial class PaxosMember
     {
         if (Role != PaxosRole.Leading || answer.Ballot != _ballot)
             return;
-        Heard(from, answer.Sequence, answer.Chosen);
+        _followers.Answered(from, answer.Sequence, answer.Chosen, _nowNs);
         if (answer.Chosen < Chosen)
             return;
         // It lacked decrees when the proposal came, and has them now.
-        if (
-            _outstanding is not null
-            && _nowNs < _resendAtNs
-            && _machine.Council.Contains(from)
-            && !_votes.Contains(from)
-        )
+        if (_nowNs < _outstanding?.ResendAtNs && OwesVote(from))
             SendProposal(from);
     }
 
-    private void Heard(ulong from, ulong sequence, ulong chosen)
+    private bool OwesVote(ulong seat) =>
+        _outstanding is not null && _machine.Council.Contains(seat) && !_outstanding.Votes.Contains(seat);
+
+    private sealed record Outstanding(ulong Decree, byte[] Value, bool Inherited)
     {
-        if (from == Seat)
-            return;
-        _peers.TryGetValue(from, out Peer peer);
-        _peers[from] = new Peer
-        {
-            HeardNs = _nowNs,
-            Sequence = Math.Max(peer.Sequence, sequence),
-            Chosen = Math.Max(peer.Chosen, chosen),
-        };
-        CountConfirmed();
-    }
+        public HashSet<ulong> Votes { get; } = [];
 
-    private void CountConfirmed()
-    {
-        ulong highest = 0;
-        foreach (ulong seat in _machine.Council)
-        {
-            ulong sequence = SequenceOf(seat);
-            if (sequence > highest && HasQuorum(_machine.Council.Where(other => SequenceOf(other) >= sequence)))
-                highest = sequence;
-        }
-        Confirmed = Math.Max(Confirmed, highest);
-    }
-
-    private ulong SequenceOf(ulong seat) =>
-        seat == Seat ? _sequence
-        : _peers.TryGetValue(seat, out Peer peer) ? peer.Sequence
-        : 0;
-
-    private sealed record Outstanding(ulong Decree, byte[] Value, bool Inherited);
-
-    private struct Peer
-    {
-        public long HeardNs;
-        public ulong Sequence;
-        public ulong Chosen;
+        public long ResendAtNs { get; set; }
     }
 }

@@ -17,16 +17,16 @@ namespace Rum.Core.Paxos;
 /// </remarks>
 public sealed partial class PaxosMember
 {
+    private readonly Witnesses _witnesses;
+    private readonly DecreeLog _log;
+    private readonly StateTransfer _transfer;
+    private readonly ElectionTimer _timer;
+    private readonly FollowerProgress _followers;
     private readonly IReplicated _machine;
     private readonly PaxosOptions _options;
     private readonly PaxosRules _rules;
-    private readonly Func<int, int> _random;
-    private readonly List<(ulong Decree, byte[] Value)> _kept = [];
+
     private readonly List<PaxosMessage> _toSelf = [];
-    private Ballot _promised;
-    private AcceptRecord? _accepted;
-    private Ballot _proof;
-    private bool _blank;
     private long _nowNs;
 
     /// <summary>
@@ -59,13 +59,18 @@ public sealed partial class PaxosMember
         _machine = machine;
         _options = options ?? new PaxosOptions();
         _rules = rules ?? new PaxosRules();
-        _random = random;
+        _witnesses = new Witnesses(_rules);
+        _log = new DecreeLog(machine, _witnesses, _options.KeptMax);
+        _transfer = new StateTransfer(_log, machine, _options, Outbox);
+        _timer = new ElectionTimer(_options.ElectionNs, random, nowNs);
+        _followers = new FollowerProgress(seat, machine, _rules);
         _nowNs = nowNs;
-        Recover(disk);
-        ulong last = _accepted?.Decree ?? Chosen;
-        Life = new Life(start, nonce, _promised, last);
+        _log.Recover(disk);
+        ulong last = _log.Accepted?.Decree ?? Chosen;
+        Life = new Life(start, nonce, _log.Promised, last);
         // Nobody to wait for, or somebody who may lead already.
-        _electAtNs = _machine.Council.Count == 1 ? nowNs : nowNs + Patience();
+        if (_machine.Council.Count != 1)
+            _timer.Restart(nowNs);
     }
 
     /// <summary>Its number.</summary>
@@ -74,14 +79,17 @@ public sealed partial class PaxosMember
     /// <summary>This start; goes with every message.</summary>
     public Life Life { get; }
 
-    /// <summary>The last decree that is known here to be decided; it is applied.</summary>
-    public ulong Chosen { get; private set; }
+    /// <inheritdoc cref="DecreeLog.Chosen"/>
+    public ulong Chosen => _log.Chosen;
+
+    /// <inheritdoc cref="DecreeLog.Writes"/>
+    public List<PaxosRecord> Writes => _log.Writes;
+
+    /// <inheritdoc cref="DecreeLog.Promised"/>
+    public Ballot Promised => _log.Promised;
 
     /// <summary>What it does.</summary>
     public PaxosRole Role { get; private set; }
-
-    /// <summary>The highest ballot promised.</summary>
-    public Ballot Promised => _promised;
 
     /// <summary>The seat that leads as far as is known here, 0 for none.</summary>
     public ulong Leader => Role == PaxosRole.Leading ? Seat : _leader;
@@ -111,21 +119,21 @@ public sealed partial class PaxosMember
     private bool Alone => _machine.Council.Count == 1 && Learners.Count == 0;
 
     /// <summary>Decrees that are kept for members who are behind.</summary>
-    public QueueLength Kept => new("decrees for others", _kept.Count, _options.KeptMax);
+    public QueueLength Kept => new("decrees for others", _log.Kept.Count, _options.KeptMax);
 
     /// <summary>Messages to send; the host clears it.</summary>
     public List<Outgoing> Outbox { get; } = [];
-
-    /// <summary>Records to make durable; the host clears it.</summary>
-    public List<PaxosRecord> Writes { get; } = [];
 
     /// <summary>When <see cref="Tick"/> is due next.</summary>
     public long NextDueNs =>
         Disowned ? long.MaxValue
         : Role == PaxosRole.Leading
-            ? Math.Min(Alone ? long.MaxValue : _nextBeatNs, _outstanding is null ? long.MaxValue : _resendAtNs)
-        : _blank ? long.MaxValue
-        : _electAtNs;
+            ? Math.Min(Alone ? long.MaxValue : _nextBeatNs, _outstanding?.ResendAtNs ?? long.MaxValue)
+        : _log.Blank ? long.MaxValue
+        : _timer.DueNs;
+
+    /// <summary>Whether <see cref="Synced"/> has something to do once <see cref="Writes"/> are durable.</summary>
+    public bool AwaitsSync => _toSelf.Count > 0;
 
     /// <summary>A message from another seat.</summary>
     public void Receive(ulong from, Life life, PaxosMessage message, long nowNs)
@@ -139,12 +147,11 @@ public sealed partial class PaxosMember
                 Disowned = true;
             return;
         }
-        if (Recognize(from, life, message))
+        if (_witnesses.Recognize(from, life, message))
             Handle(from, message);
+        else
+            Send(from, new Disown(life), afterSync: false);
     }
-
-    /// <summary>Whether <see cref="Synced"/> has something to do once <see cref="Writes"/> are durable.</summary>
-    public bool AwaitsSync => _toSelf.Count > 0;
 
     /// <summary>
     /// Everything that was in <see cref="Writes"/> is durable: the own vote counts. What this brings about waits for
@@ -167,24 +174,12 @@ public sealed partial class PaxosMember
             return;
         if (Role == PaxosRole.Leading)
             TickLeading();
-        else if (nowNs >= _electAtNs && !_blank)
+        else if (nowNs >= _timer.DueNs && !_log.Blank)
             TickElection();
     }
 
-    /// <summary>
-    /// What stands for everything written so far, when the host replaces the log by a checkpoint of
-    /// <see cref="Chosen"/>.
-    /// </summary>
-    public IReadOnlyList<PaxosRecord> Remainder()
-    {
-        var records = new List<PaxosRecord>();
-        foreach ((ulong seat, Witness witness) in _witnesses)
-            records.Add(new WitnessRecord(seat, witness));
-        records.Add(new PromiseRecord(_promised));
-        if (_accepted is not null)
-            records.Add(_accepted);
-        return records;
-    }
+    /// <inheritdoc cref="DecreeLog.Remainder"/>
+    public IReadOnlyList<PaxosRecord> Remainder() => _log.Remainder();
 
     private void Handle(ulong from, PaxosMessage message)
     {
@@ -237,54 +232,5 @@ public sealed partial class PaxosMember
             _toSelf.Add(message);
         else
             Handle(Seat, message);
-    }
-
-    private void Recover(PaxosDisk disk)
-    {
-        _blank = disk.State is null;
-        Chosen = disk.Decree;
-        if (disk.State is not null)
-            _machine.Restore(disk.Decree, disk.State);
-        foreach (PaxosRecord record in disk.Records)
-        {
-            switch (record)
-            {
-                case PromiseRecord promise:
-                    _promised = Ballot.Max(_promised, promise.Ballot);
-                    break;
-                case WitnessRecord witness:
-                    _witnesses[witness.Seat] = witness.Witness;
-                    break;
-                case AcceptRecord accept:
-                    RecoverAccept(accept);
-                    break;
-            }
-        }
-        if (_accepted is { Ballot.Round: 0 } learned)
-            ApplyChosen(learned.Decree, learned.Value);
-    }
-
-    private void RecoverAccept(AcceptRecord accept)
-    {
-        _promised = Ballot.Max(_promised, accept.Ballot);
-        if (accept.Decree <= Chosen)
-            return;
-        // The next decree was begun: the one before is decided.
-        if (_accepted is { } last && last.Decree + 1 == accept.Decree)
-            ApplyChosen(last.Decree, last.Value);
-        Invariant.Check(accept.Decree == Chosen + 1);
-        _accepted = accept;
-    }
-
-    private void ApplyChosen(ulong decree, byte[] value)
-    {
-        Invariant.Check(decree == Chosen + 1);
-        Chosen = decree;
-        if (_accepted is not null && _accepted.Decree <= decree)
-            _accepted = null;
-        _kept.Add((decree, value));
-        if (_kept.Count > _options.KeptMax)
-            _kept.RemoveRange(0, _kept.Count - _options.KeptMax);
-        _machine.Apply(decree, value);
     }
 }

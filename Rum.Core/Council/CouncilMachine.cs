@@ -1,40 +1,59 @@
-using Rum.Core.Ring;
+using Rum.Core.Council.Machine;
 
 namespace Rum.Core.Council;
 
 /// <summary>
 /// The council's state machine: who is who, what exists, who may write, and the ledger of capacity. Deterministic: the
 /// same commands in the same order give the same state and the same results, so a log of <see cref="Proposal"/>s is all
-/// that must be durable. Owned by one thread.
+/// that must be durable. Owned by one thread. It only hands each command to the part that it is for.
 /// </summary>
 public sealed partial class CouncilMachine
 {
-    private readonly SortedDictionary<ushort, SiloRecord> _silos = [];
-    private readonly NumberedTable<SegmentRecord> _segments = new();
-    private readonly NumberedTable<SessionRecord> _sessions = new();
-    private readonly Dictionary<UInt128, SegmentRecord> _byKey = [];
-    private readonly Dictionary<UInt128, SessionRecord> _byNonce = [];
-    private readonly List<ShardRecord> _shards = [];
+    /// <inheritdoc cref="CouncilLimits.NameMax"/>
+    public const int NameMax = CouncilLimits.NameMax;
 
-    // Block 0 keeps one copy; the others are made when the first segment asks for them.
-    private readonly List<ShardBlock> _blocks = [new ShardBlock(1, false)];
+    /// <inheritdoc cref="SessionTable.DefaultLeaseMs"/>
+    public const int DefaultLeaseMs = SessionTable.DefaultLeaseMs;
 
-    // Where each ring shard belongs, by block; follows from the members, so it isn't part of a snapshot.
-    private readonly List<SiloSet[]> _targets = [];
+    /// <inheritdoc cref="SessionTable.LeaseMsMin"/>
+    public const int LeaseMsMin = SessionTable.LeaseMsMin;
 
-    // Of the members that take shards: what the next one is made from.
-    private HashRing? _ring;
+    /// <inheritdoc cref="SessionTable.LeaseMsMax"/>
+    public const int LeaseMsMax = SessionTable.LeaseMsMax;
 
-    // Shards that a silo is still to drop; follows from its drops.
-    private readonly HashSet<(ushort Silo, int Shard)> _shardDrops = [];
-    private readonly PastViews _pastViews = new();
-    private ClusterView? _view;
+    /// <inheritdoc cref="SeatTable.CouncilMaxDefault"/>
+    public const int CouncilMaxDefault = SeatTable.CouncilMaxDefault;
 
-    private ulong _nextSession = 1;
-    private ulong _nextSegment = 1;
-    private ulong _nextToken = 1;
-    private ulong _nextDrop = 1;
-    private ushort _nextSilo = 1;
+    /// <inheritdoc cref="SnapshotTable.SnapshotsMax"/>
+    public const int SnapshotsMax = SnapshotTable.SnapshotsMax;
+
+    /// <inheritdoc cref="SnapshotTable.SaversMax"/>
+    public const int SaversMax = SnapshotTable.SaversMax;
+
+    // More than any seat lacks: years of decrees.
+    private const ulong UnseenMax = 1_000_000_000;
+
+    private readonly DecreeCounter _decrees;
+    private readonly ClusterPolicy _policy;
+    private readonly SiloTable _silos;
+    private readonly SegmentTable _segments;
+    private readonly SessionTable _sessions;
+    private readonly SeatTable _seats;
+    private readonly DropQueues _drops;
+    private readonly ShardTable _shards;
+    private readonly Ledger _ledger;
+    private readonly SegmentPlacement _placement;
+    private readonly TenantQuotas _quotas;
+    private readonly SnapshotTable _snapshots;
+    private readonly RestoreState _restores;
+    private readonly SiloLifecycle _siloLifecycle;
+    private readonly SegmentLifecycle _segmentLifecycle;
+    private readonly SessionLifecycle _sessionLifecycle;
+    private readonly RestoreLifecycle _restoreLifecycle;
+    private readonly HolderQueries _holders;
+    private readonly SegmentQueries _segmentQueries;
+    private readonly StatusQuery _status;
+    private readonly ViewCache _views;
 
     /// <summary>The council of a newborn cluster: no member, all shards Unassigned.</summary>
     public CouncilMachine(Guid clusterId, uint generation = 1, int ringShards = Layout.DefaultShardCount)
@@ -43,10 +62,58 @@ public sealed partial class CouncilMachine
         ArgumentOutOfRangeException.ThrowIfGreaterThan(ringShards, 1 << 15);
         ClusterId = clusterId;
         Generation = generation;
-        RingShards = ringShards;
-        for (int i = 0; i < ringShards; i++)
-            _shards.Add(ShardRecord.Empty);
-        RecomputeTargets();
+        // Each part knows only parts before it.
+        _decrees = new DecreeCounter();
+        _policy = new ClusterPolicy(_decrees);
+        _silos = new SiloTable();
+        _segments = new SegmentTable(_decrees);
+        _sessions = new SessionTable(_decrees, _segments);
+        _seats = new SeatTable(_decrees, _silos);
+        _drops = new DropQueues(_decrees, _silos);
+        _shards = new ShardTable(_decrees, _silos, _segments, _drops, ringShards);
+        _ledger = new Ledger(_silos, _drops, _shards);
+        _placement = new SegmentPlacement(_policy, _silos, _segments, _shards, _ledger);
+        _quotas = new TenantQuotas(_decrees, _segments, _sessions, _placement);
+        _snapshots = new SnapshotTable(_decrees, _silos, _segments, _shards);
+        _restores = new RestoreState(_decrees, _segments, _sessions);
+        _siloLifecycle = new SiloLifecycle(_decrees, _silos, _seats, _drops, _shards, _snapshots);
+        _segmentLifecycle = new SegmentLifecycle(
+            _decrees,
+            _segments,
+            _sessions,
+            _drops,
+            _ledger,
+            _placement,
+            _quotas,
+            _restores,
+            _siloLifecycle
+        );
+        _sessionLifecycle = new SessionLifecycle(_decrees, _segments, _sessions, _quotas, _restores, _segmentLifecycle);
+        _restoreLifecycle = new RestoreLifecycle(
+            _decrees,
+            _segments,
+            _sessions,
+            _shards,
+            _placement,
+            _restores,
+            _segmentLifecycle,
+            _sessionLifecycle
+        );
+        _holders = new HolderQueries(_decrees, _silos, _segments, _sessions, _shards, _ledger, _placement, _quotas);
+        _segmentQueries = new SegmentQueries(_decrees, _segments, _shards, _restores);
+        _status = new StatusQuery(
+            _decrees,
+            _policy,
+            _silos,
+            _segments,
+            _sessions,
+            _seats,
+            _shards,
+            _quotas,
+            _snapshots
+        );
+        _views = new ViewCache(_decrees, _silos, _seats, _shards, _restores);
+        _shards.RecomputeTargets();
     }
 
     /// <summary>The cluster, drawn at its birth.</summary>
@@ -56,45 +123,7 @@ public sealed partial class CouncilMachine
     public uint Generation { get; private set; }
 
     /// <summary>See <see cref="ClusterView.FrameGeneration"/>.</summary>
-    public uint FrameGeneration => ClusterView.FrameGenerationOf(ClusterId, Generation, Restores);
-
-    /// <summary>Restores into this cluster: each begins a new life of its memory.</summary>
-    public uint Restores { get; private set; }
-
-    /// <summary>Shards that the ring spreads.</summary>
-    public int RingShards { get; }
-
-    /// <summary>Copies of each page of segments that don't ask for a number.</summary>
-    public byte DefaultCopies { get; private set; } = 1;
-
-    /// <summary>Whether the copies of segments that don't say lie in different racks.</summary>
-    public bool DefaultRacks { get; private set; }
-
-    /// <summary>What silos do with who has no key.</summary>
-    public SecurityRule Security { get; private set; }
-
-    /// <summary>The last decree applied.</summary>
-    public ulong Decree { get; private set; }
-
-    /// <summary>The last decree that changed a member or a shard.</summary>
-    public ulong ViewDecree { get; private set; }
-
-    /// <summary>Open sessions, by id.</summary>
-    public IEnumerable<SessionId> Sessions => _sessions.Keys.Select(static id => new SessionId(id));
-
-    /// <summary>How many sessions are open and how many segments there are.</summary>
-    public (int Sessions, int Segments) Counts => (_sessions.Count, _segments.Count);
-
-    /// <summary>The lease of a session in milliseconds, or false when it isn't open.</summary>
-    public bool TryGetLease(SessionId session, out int leaseMs)
-    {
-        bool found = _sessions.TryGetValue(session.Value, out SessionRecord? record);
-        leaseMs = record?.LeaseMs ?? 0;
-        return found;
-    }
-
-    /// <summary>The cluster as of <see cref="ViewDecree"/>; the same object until it changes.</summary>
-    public ClusterView View => _view ??= BuildView();
+    public uint FrameGeneration => ClusterView.FrameGenerationOf(ClusterId, Generation, _restores.Count);
 
     /// <summary>
     /// Applies one command of a decree. The commands of one batch share their decree, which never falls.
@@ -106,12 +135,11 @@ public sealed partial class CouncilMachine
     /// </summary>
     public Result Apply(ulong decree, RequestId request, Command command)
     {
-        Invariant.Check(decree >= Decree);
-        Decree = decree;
+        _decrees.Advance(decree);
         SessionId speaker = command.Speaker;
         if (speaker != request.Session)
         {
-            return Refuse(
+            return _decrees.Refuse(
                 RumError.InvalidArgument,
                 $"{command.GetType().Name} speaks for {speaker}, but its request id names {request.Session}."
             );
@@ -119,8 +147,29 @@ public sealed partial class CouncilMachine
         if (speaker.Value != 0)
             return ExecuteOnce(request, command);
         return NeedsSession(command)
-            ? Refuse(RumError.InvalidArgument, $"{command.GetType().Name} needs a session.")
+            ? _decrees.Refuse(RumError.InvalidArgument, $"{command.GetType().Name} needs a session.")
             : Execute(command);
+    }
+
+    /// <inheritdoc cref="SeatTable.Found"/>
+    public void Found(ulong seat) => _seats.Found(seat);
+
+    /// <summary>
+    /// After the loss of a majority: this seat alone is the council of a new generation. Sessions end, for nobody knows
+    /// what the lost seats had decided for them; named segments and the silos stay as they are known here. No number is
+    /// given that those seats may have given: silos still hold pages, tokens and views by them.
+    /// </summary>
+    public void Refound(ulong seat)
+    {
+        _sessions.SkipNumbers(UnseenMax);
+        _segments.SkipNumbers(UnseenMax);
+        _snapshots.SkipNumbers(UnseenMax);
+        _drops.SkipNumbers(UnseenMax);
+        _sessionLifecycle.EndAll();
+        Generation++;
+        _decrees.Advance(_decrees.Current + UnseenMax);
+        _seats.Found(seat);
+        _decrees.ViewChanged();
     }
 
     private static bool NeedsSession(Command command) =>
@@ -138,10 +187,10 @@ public sealed partial class CouncilMachine
     private Result ExecuteOnce(RequestId request, Command command)
     {
         if (!_sessions.TryGetValue(request.Session.Value, out SessionRecord? session))
-            return Refuse(RumError.SessionExpired, Ended(request.Session));
+            return _decrees.Refuse(RumError.SessionExpired, SessionTable.Ended(request.Session));
         if (request.Slot >= RequestId.MaxSlots)
         {
-            return Refuse(
+            return _decrees.Refuse(
                 RumError.InvalidArgument,
                 $"request slot {request.Slot} is above the limit: a session has slots 0 to {RequestId.MaxSlots - 1}."
             );
@@ -152,7 +201,7 @@ public sealed partial class CouncilMachine
                 return last.Result;
             if (request.Counter < last.Counter)
             {
-                return Refuse(
+                return _decrees.Refuse(
                     RumError.InvalidArgument,
                     $"request {request.Counter} of slot {request.Slot} was overtaken by request {last.Counter}."
                 );
@@ -166,48 +215,42 @@ public sealed partial class CouncilMachine
     private Result Execute(Command command) =>
         command switch
         {
-            Join join => Execute(join),
-            Leave leave => Execute(leave),
-            Suspect suspect => Execute(suspect),
-            SuspectTogether suspect => Execute(suspect),
-            Resume resume => Execute(resume),
-            Drain drain => Execute(drain),
-            CaughtUp caughtUp => Execute(caughtUp),
-            Configure configure => Execute(configure),
-            SetQuota set => Execute(set),
-            Secure secure => Execute(secure),
-            Dropped dropped => Execute(dropped),
-            OpenSession open => Execute(open),
-            CloseSession close => EndSession(close.Session),
-            Expire expire => EndSession(expire.Session),
-            Allocate allocate => Execute(allocate),
-            Open open => Execute(open),
-            Close close => Execute(close),
-            Resize resize => Execute(resize),
-            ChargeExtents charge => Execute(charge),
-            Free free => Execute(free),
-            OfferSeat offer => Execute(offer),
-            ChangeCouncil change => Execute(change),
-            LimitCouncil limit => Execute(limit),
-            BeginSnapshot begin => Execute(begin),
-            CutSnapshot cut => Execute(cut),
-            SavedSnapshot saved => Execute(saved),
-            FailSnapshot fail => Execute(fail),
-            DeleteSnapshot delete => Execute(delete),
-            BeginRestore begin => Execute(begin),
-            OpenRestore open => Execute(open),
-            RestoreSegment restore => Execute(restore),
-            ReportRestore report => Execute(report),
-            CommitRestore commit => Execute(commit),
-            _ => Refuse(RumError.InvalidArgument, $"the council doesn't know the command {command.GetType().Name}."),
+            Join it => _siloLifecycle.Execute(it),
+            Leave it => _siloLifecycle.Execute(it),
+            Suspect it => _siloLifecycle.Execute(it),
+            SuspectTogether it => _siloLifecycle.Execute(it),
+            Resume it => _siloLifecycle.Execute(it),
+            Drain it => _siloLifecycle.Execute(it),
+            CaughtUp it => _siloLifecycle.Execute(it),
+            Dropped it => _siloLifecycle.Execute(it),
+            Configure it => _policy.Execute(it),
+            Secure it => _policy.Execute(it),
+            SetQuota it => _quotas.Execute(it),
+            OfferSeat it => _seats.Execute(it),
+            ChangeCouncil it => _seats.Execute(it),
+            LimitCouncil it => _seats.Execute(it),
+            Allocate it => _segmentLifecycle.Execute(it),
+            Open it => _segmentLifecycle.Execute(it),
+            Close it => _segmentLifecycle.Execute(it),
+            Resize it => _segmentLifecycle.Execute(it),
+            ChargeExtents it => _segmentLifecycle.Execute(it),
+            Free it => _segmentLifecycle.Execute(it),
+            BeginSnapshot it => _snapshots.Execute(it),
+            CutSnapshot it => _snapshots.Execute(it),
+            SavedSnapshot it => _snapshots.Execute(it),
+            FailSnapshot it => _snapshots.Execute(it),
+            DeleteSnapshot it => _snapshots.Execute(it),
+            OpenRestore it => _restores.Execute(it),
+            ReportRestore it => _restores.Execute(it),
+            BeginRestore it => _restoreLifecycle.Execute(it),
+            RestoreSegment it => _restoreLifecycle.Execute(it),
+            CommitRestore it => _restoreLifecycle.Execute(it),
+            OpenSession it => _sessionLifecycle.Execute(it),
+            CloseSession it => _sessionLifecycle.EndSession(it.Session),
+            Expire it => _sessionLifecycle.EndSession(it.Session),
+            _ => _decrees.Refuse(
+                RumError.InvalidArgument,
+                $"the council doesn't know the command {command.GetType().Name}."
+            ),
         };
-
-    private Result Done() => new(RumError.None, "", Decree);
-
-    private Result Refuse(RumError error, string message) => new(error, message, Decree);
-
-    private Result Refuse(Refusal why) => Refuse(why.Error, why.Message);
-
-    private static string Ended(SessionId session) =>
-        $"{session} has ended: its lease ran out or it was closed. Its anonymous memory was freed; open a new session.";
 }

@@ -1,4 +1,4 @@
-using Rum.Core.Council;
+using Rum.Core.Council.Machine;
 
 namespace Rum.Tests.Unit.Core;
 

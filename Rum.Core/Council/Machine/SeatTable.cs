@@ -1,9 +1,9 @@
 using Rum.Core.Wire;
 
-namespace Rum.Core.Council;
+namespace Rum.Core.Council.Machine;
 
-// Who the council is. Decree n + 1 is decided by the council that decree n leaves.
-public sealed partial class CouncilMachine
+/// <summary>Who the council is. Decree n + 1 is decided by the council that decree n leaves.</summary>
+internal sealed class SeatTable(DecreeCounter decrees, SiloTable silos)
 {
     /// <summary>The most silos of a council unless it was said otherwise.</summary>
     public const int CouncilMaxDefault = 3;
@@ -24,34 +24,7 @@ public sealed partial class CouncilMachine
     {
         Invariant.Check(seat != 0);
         _council = [seat];
-        CouncilSince = Decree;
-    }
-
-    // More than any seat lacks: years of decrees.
-    private const ulong UnseenMax = 1_000_000_000;
-
-    /// <summary>
-    /// After the loss of a majority: this seat alone is the council of a new generation. Sessions end, for nobody knows
-    /// what the lost seats had decided for them; named segments and the silos stay as they are known here. No number is
-    /// given that those seats may have given: silos still hold pages, tokens and views by them.
-    /// </summary>
-    public void Refound(ulong seat)
-    {
-        _nextSession += UnseenMax;
-        _nextSegment += UnseenMax;
-        _nextToken += UnseenMax;
-        _nextDrop += UnseenMax;
-        _nextSnapshot += UnseenMax;
-        // Silos may have confirmed these to the lost seats, and would not look at them again.
-        foreach (SiloRecord silo in _silos.Values)
-            for (int i = 0; i < silo.Drops.Count; i++)
-                silo.Drops[i] = silo.Drops[i] with { Sequence = _nextDrop++ };
-        foreach (ulong session in _sessions.Keys.ToArray())
-            EndSession(new SessionId(session));
-        Generation++;
-        Decree += UnseenMax;
-        Found(seat);
-        ViewChanged();
+        CouncilSince = decrees.Current;
     }
 
     /// <summary>The council's seats and the candidates, by seat.</summary>
@@ -60,7 +33,7 @@ public sealed partial class CouncilMachine
         var seats = new SortedDictionary<ulong, CouncilSeat>();
         foreach (ulong seat in _council)
             seats[seat] = new CouncilSeat(seat, default, "", true);
-        foreach (SiloRecord silo in _silos.Values)
+        foreach (SiloRecord silo in silos.Values)
         {
             if (silo.Seat == 0 || (!silo.Up && !_council.Contains(silo.Seat)))
                 continue;
@@ -74,58 +47,58 @@ public sealed partial class CouncilMachine
         return [.. seats.Values];
     }
 
-    private bool IsSeated(SiloRecord silo) => silo.Seat != 0 && _council.Contains(silo.Seat);
+    public bool IsSeated(SiloRecord silo) => silo.Seat != 0 && _council.Contains(silo.Seat);
 
-    private Result Execute(OfferSeat offer)
+    public Result Execute(OfferSeat offer)
     {
         if (offer.Seat == 0)
-            return Refuse(RumError.InvalidArgument, "a seat's number is not 0.");
+            return decrees.Refuse(RumError.InvalidArgument, "a seat's number is not 0.");
         if (
-            !_silos.TryGetValue(offer.Silo.Value, out SiloRecord? silo)
+            !silos.TryGetValue(offer.Silo.Value, out SiloRecord? silo)
             || !silo.Up
             || silo.Member.Incarnation != offer.Incarnation
         )
-            return Refuse(RumError.StaleView, Replaced(offer.Silo));
+            return decrees.Refuse(RumError.StaleView, SiloTable.Replaced(offer.Silo));
         if (silo.Seat == offer.Seat)
-            return Done();
+            return decrees.Done();
         // A disk that moved to another machine: the silo that had it has it no more.
-        foreach (SiloRecord other in _silos.Values)
+        foreach (SiloRecord other in silos.Values)
         {
             if (other.Seat == offer.Seat)
                 other.Seat = 0;
         }
         silo.Seat = offer.Seat;
-        ViewChanged();
-        return Done();
+        decrees.ViewChanged();
+        return decrees.Done();
     }
 
-    private Result Execute(ChangeCouncil change)
+    public Result Execute(ChangeCouncil change)
     {
         if (change.Since != CouncilSince)
-            return Refuse(RumError.StaleView, $"the council changed in decree {CouncilSince}.");
+            return decrees.Refuse(RumError.StaleView, $"the council changed in decree {CouncilSince}.");
         ulong[] seats = [.. change.Seats.Distinct().Order()];
         if (seats.Length is not (1 or 3 or 5) || seats.Length != change.Seats.Count || seats[0] == 0)
-            return Refuse(RumError.InvalidArgument, "a council has 1, 3 or 5 different seats.");
+            return decrees.Refuse(RumError.InvalidArgument, "a council has 1, 3 or 5 different seats.");
         foreach (ulong seat in seats)
         {
-            if (!_council.Contains(seat) && !_silos.Values.Any(silo => silo.Up && silo.Seat == seat))
-                return Refuse(RumError.UnknownSilo, $"no silo that is up offers seat {seat:x16}.");
+            if (!_council.Contains(seat) && !silos.Values.Any(silo => silo.Up && silo.Seat == seat))
+                return decrees.Refuse(RumError.UnknownSilo, $"no silo that is up offers seat {seat:x16}.");
         }
         _council = seats;
-        CouncilSince = Decree;
-        ViewChanged();
-        return Done();
+        CouncilSince = decrees.Current;
+        decrees.ViewChanged();
+        return decrees.Done();
     }
 
-    private Result Execute(LimitCouncil limit)
+    public Result Execute(LimitCouncil limit)
     {
         if (limit.Seats is not (1 or 3 or 5))
-            return Refuse(RumError.InvalidArgument, "a council has 1, 3 or 5 silos.");
+            return decrees.Refuse(RumError.InvalidArgument, "a council has 1, 3 or 5 silos.");
         CouncilMax = limit.Seats;
-        return Done();
+        return decrees.Done();
     }
 
-    private void WriteCouncil(ref SpanWriter to)
+    public void Write(ref SpanWriter to)
     {
         to.U64(CouncilSince);
         to.U8((byte)CouncilMax);
@@ -134,7 +107,7 @@ public sealed partial class CouncilMachine
             to.U64(seat);
     }
 
-    private bool ReadCouncil(ref SpanReader from)
+    public bool Read(ref SpanReader from)
     {
         CouncilSince = from.U64();
         CouncilMax = from.U8();

@@ -1,6 +1,6 @@
 using System.Diagnostics.CodeAnalysis;
 
-namespace Rum.Core.Council;
+namespace Rum.Core.Council.Machine;
 
 /// <summary>
 /// Records by numbers of which the council's count (<see cref="KeyOwner.Counted"/>) is given once and rises: that is

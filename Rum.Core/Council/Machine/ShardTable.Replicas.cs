@@ -1,31 +1,51 @@
-namespace Rum.Core.Council;
+namespace Rum.Core.Council.Machine;
 
 // Replicas of shards that hold extents: who falls out, who learns, who is in sync. Every change raises the shard's
 // epoch, so that what was acknowledged by the old set is never taken for an acknowledgement of the new one.
-public sealed partial class CouncilMachine
+internal sealed partial class ShardTable
 {
-    private Result Execute(CaughtUp caughtUp)
+    /// <summary>A learner is in sync; false: it isn't learning that shard in that epoch.</summary>
+    public bool Promote(CaughtUp caughtUp)
     {
-        if (FindLife(caughtUp.Silo, caughtUp.Incarnation) is null)
-            return Refuse(RumError.StaleView, Replaced(caughtUp.Silo));
         int index = caughtUp.Shard.Value;
         if (index >= _shards.Count || _shards[index].State != ShardState.Served)
-            return Done();
+            return false;
         ShardRecord shard = _shards[index];
         int learner = Array.FindIndex(shard.Replicas, replica =>
             replica.Incarnation == caughtUp.Incarnation && replica.State == ReplicaState.Learning
         );
         // Said of another epoch: it must be said again of this one, in which it may have learned from another lead.
         if (learner < 0 || shard.Epoch != caughtUp.Epoch)
-            return Done();
+            return false;
         Replica[] replicas = [.. shard.Replicas];
         replicas[learner] = replicas[learner] with { State = ReplicaState.InSync };
         Replace(index, replicas);
-        WithdrawSilent(index);
+        WithdrawSilentFrom(index);
         Balance(index);
-        LeaveWhenDrained();
-        return Done();
+        return true;
     }
+
+    /// <summary>Takes silent silos out of all shards that can do without them.</summary>
+    public void WithdrawSilent()
+    {
+        for (int i = 0; i < _shards.Count; i++)
+            WithdrawSilentFrom(i);
+    }
+
+    /// <summary>Takes an incarnation that has ended out of all shards.</summary>
+    public void WithdrawEnded(SiloRecord silo)
+    {
+        for (int i = 0; i < _shards.Count; i++)
+            Withdraw(i, silo, ended: true);
+    }
+
+    /// <summary>Whether a silo is a replica of a shard with extents.</summary>
+    public bool HasExtentsOn(SiloId silo) =>
+        _shards.Exists(shard =>
+            shard.State == ShardState.Served
+            && shard.Held > 0
+            && Array.Exists(shard.Replicas, replica => replica.Silo == silo)
+        );
 
     /// <summary>
     /// One step of a shard towards where it belongs: who isn't needed any more is let go when all that are needed are
@@ -39,7 +59,7 @@ public sealed partial class CouncilMachine
         if (Array.Exists(shard.Replicas, static replica => replica.State == ReplicaState.Learning))
             return;
         // From a silo that isn't heard nobody learns.
-        if (Array.TrueForAll(shard.Replicas, replica => _silos[replica.Silo.Value].Member.State == MemberState.Silent))
+        if (Array.TrueForAll(shard.Replicas, replica => silos[replica.Silo.Value].Member.State == MemberState.Silent))
             return;
         SiloSet target = TargetOf(index);
         if (target.Count == 0)
@@ -47,13 +67,13 @@ public sealed partial class CouncilMachine
         bool complete = true;
         for (int i = 0; i < target.Count; i++)
         {
-            SiloRecord silo = _silos[target[i].Value];
+            SiloRecord silo = silos[target[i].Value];
             if (Array.Exists(shard.Replicas, replica => replica.Incarnation == silo.Member.Incarnation))
                 continue;
             complete = false;
             // What it dropped of an earlier time as a replica must be gone before: old pages under a new epoch would be
             // taken for learned ones.
-            if (!silo.Takes || shard.Bytes > silo.Free || _shardDrops.Contains((silo.Member.Id.Value, index)))
+            if (!silo.Takes || shard.Bytes > silo.Free || drops.IsDroppingShard(silo.Member.Id, index))
                 continue;
             // Who begins now hears nothing of what those before are still to drop, and would learn it from them.
             if (IsDropping(index))
@@ -69,7 +89,7 @@ public sealed partial class CouncilMachine
             return;
         foreach (Replica replica in shard.Replicas)
             if (!target.Contains(replica.Silo))
-                DropShard(_silos[replica.Silo.Value], index, shard.Bytes);
+                drops.DropShard(silos[replica.Silo.Value], index, shard.Bytes);
         // In the order of the ring, so that the lead is where reads are spread evenly.
         Replace(index, InSync(target));
     }
@@ -78,23 +98,21 @@ public sealed partial class CouncilMachine
     private void Replace(int index, Replica[] replicas)
     {
         _shards[index] = _shards[index] with { Replicas = replicas, Epoch = _shards[index].Epoch + 1 };
-        ViewChanged();
+        decrees.ViewChanged();
     }
 
     /// <summary>
     /// Silos that are missed are no replicas of a shard any more in which one that is heard is in sync.
     /// </summary>
-    private void WithdrawSilent(int index)
+    private void WithdrawSilentFrom(int index)
     {
         foreach (Replica replica in _shards[index].Replicas)
         {
-            SiloRecord silo = _silos[replica.Silo.Value];
+            SiloRecord silo = silos[replica.Silo.Value];
             if (silo.Member.State == MemberState.Silent)
                 Withdraw(index, silo, ended: false);
         }
     }
-
-    private bool IsHeard(in Replica replica) => _silos[replica.Silo.Value].Member.State != MemberState.Silent;
 
     /// <summary>
     /// A silo is no replica of a shard with extents any more. <paramref name="ended"/>: that life is over and what it
@@ -112,10 +130,14 @@ public sealed partial class CouncilMachine
             return;
         Replica[] left = [.. shard.Replicas.Where((_, i) => i != gone)];
         bool relied = !ended && shard.Replicas[gone].State == ReplicaState.InSync;
-        if (Array.Exists(left, replica => replica.State == ReplicaState.InSync && (!relied || IsHeard(replica))))
+        if (
+            Array.Exists(left, replica =>
+                replica.State == ReplicaState.InSync && (!relied || silos.IsResponsive(replica))
+            )
+        )
         {
             if (!ended)
-                DropShard(silo, index, shard.Bytes);
+                drops.DropShard(silo, index, shard.Bytes);
             Replace(index, left);
             return;
         }
@@ -123,55 +145,31 @@ public sealed partial class CouncilMachine
             return;
         // Who was still learning holds nothing that can be relied on.
         foreach (Replica replica in left)
-            DropShard(_silos[replica.Silo.Value], index, shard.Bytes);
+            drops.DropShard(silos[replica.Silo.Value], index, shard.Bytes);
         shard.State = ShardState.Lost;
         shard.Replicas = [shard.Replicas[gone]];
         shard.Epoch++;
         _shards[index] = shard;
-        ViewChanged();
+        decrees.ViewChanged();
     }
 
-    private void DropShard(SiloRecord silo, int index, long bytes)
+    /// <summary>Whether a replica of a shard is still to drop pages of it.</summary>
+    private bool IsDropping(int shard)
     {
-        silo.ToDrop += bytes;
-        _shardDrops.Add((silo.Member.Id.Value, index));
-        silo.Drops.Add(Drop.OfShard(_nextDrop++, new ShardId((ushort)index), bytes));
-    }
-
-    /// <summary>Room fell free, or a drop was carried out: shards that waited for that go on.</summary>
-    private void SettleAll()
-    {
-        for (int i = 0; i < _shards.Count; i++)
-            Settle(i);
-        LeaveWhenDrained();
-    }
-
-    /// <summary>An emptied silo has left: this decree is what makes it safe to stop.</summary>
-    private void LeaveWhenDrained()
-    {
-        bool left = false;
-        foreach (SiloRecord silo in _silos.Values)
+        foreach (Replica replica in _shards[shard].Replicas)
         {
-            if (silo.Member.State != MemberState.Draining)
-                continue;
-            bool holds = _shards.Exists(shard =>
-                shard.State == ShardState.Served
-                && shard.Held > 0
-                && Array.Exists(shard.Replicas, replica => replica.Silo == silo.Member.Id)
-            );
-            if (holds)
-                continue;
-            End(silo);
-            left = true;
+            foreach (Drop drop in silos[replica.Silo.Value].Drops)
+            {
+                if (drop.IsShard || drop.Freed || !segments.TryGetValue(drop.Segment.Value, out SegmentRecord? segment))
+                    continue;
+                long first = Layout.ExtentOfPage(drop.FirstPage),
+                    last = Layout.ExtentOfPage(drop.FirstPage + drop.PageCount - 1);
+                // After as many extents as the ring has shards they come again.
+                for (long extent = first; extent <= Math.Min(last, first + RingShards - 1); extent++)
+                    if (ShardOf(segment, extent).Value == shard)
+                        return true;
+            }
         }
-        if (left)
-            MembersChanged();
-    }
-
-    private void ForgetDrops(SiloRecord silo)
-    {
-        silo.ToDrop = 0;
-        silo.Drops.Clear();
-        _shardDrops.RemoveWhere(drop => drop.Silo == silo.Member.Id.Value);
+        return false;
     }
 }

@@ -1,6 +1,6 @@
 using Rum.Core.Wire;
 
-namespace Rum.Core.Council;
+namespace Rum.Core.Council.Machine;
 
 /// <summary>A set of extents as sorted, disjoint, non-touching runs [First, End).</summary>
 internal sealed class ExtentRuns

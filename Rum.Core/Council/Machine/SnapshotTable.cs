@@ -1,9 +1,9 @@
 using Rum.Core.Wire;
 
-namespace Rum.Core.Council;
+namespace Rum.Core.Council.Machine;
 
-// Snapshots: what is in them, who saves which shards, when they are complete.
-public sealed partial class CouncilMachine
+/// <summary>Snapshots: what is in them, who saves which shards, when they are complete.</summary>
+internal sealed class SnapshotTable(DecreeCounter decrees, SiloTable silos, SegmentTable segments, ShardTable shards)
 {
     /// <summary>The most snapshots that are kept at once.</summary>
     public const int SnapshotsMax = 256;
@@ -12,34 +12,38 @@ public sealed partial class CouncilMachine
     public const int SaversMax = 2;
 
     private const int DutySegmentsMax = 1024;
+
     private static readonly Comparer<SnapshotSegment> s_byNumber = Comparer<SnapshotSegment>.Create(
         static (one, other) => one.Id.Value.CompareTo(other.Id.Value)
     );
 
     private readonly SortedDictionary<ulong, SnapshotRecord> _snapshots = [];
     private ulong _nextSnapshot = 1;
-    private ulong _namedDecree;
-    private ulong _snapshotsDecree;
 
     /// <summary>The last decree that changed a snapshot.</summary>
-    public ulong SnapshotsDecree => _snapshotsDecree;
+    public ulong ChangedIn { get; private set; }
 
-    private Result Execute(BeginSnapshot begin)
+    /// <summary>All of them, the oldest first.</summary>
+    public IEnumerable<SnapshotInfo> All => _snapshots.Values.Select(static snapshot => snapshot.Info);
+
+    public SnapshotInfo? UnderWay => _snapshots.Values.LastOrDefault(static snapshot => snapshot.UnderWay)?.Info;
+
+    public Result Execute(BeginSnapshot begin)
     {
         string name = begin.Name.Length > 0 ? begin.Name : $"{_nextSnapshot}";
-        if (!IsSnapshotName(name))
-            return Refuse(
+        if (!CouncilLimits.IsSnapshotName(name))
+            return decrees.Refuse(
                 RumError.InvalidArgument,
-                $"a snapshot's name has at most {NameMax} characters, no slash and no line break."
+                $"a snapshot's name has at most {CouncilLimits.NameMax} characters, no slash and no line break."
             );
-        if (!IsTime(begin.TimeMs))
-            return Refuse(RumError.InvalidArgument, "a snapshot says when it was asked for.");
+        if (!CouncilLimits.IsTime(begin.TimeMs))
+            return decrees.Refuse(RumError.InvalidArgument, "a snapshot says when it was asked for.");
         foreach (SnapshotRecord other in _snapshots.Values.ToArray())
         {
             if (other.Info.TimeMs == begin.TimeMs && (other.Info.Name == begin.Name || begin.Name.Length == 0))
-                return Done();
+                return decrees.Done();
             if (other.UnderWay)
-                return Refuse(
+                return decrees.Refuse(
                     RumError.Pending,
                     $"snapshot {other.Info.Name} is under way; only one is made at a time."
                 );
@@ -47,13 +51,13 @@ public sealed partial class CouncilMachine
             if (other.Info.State == SnapshotState.Failed)
                 _snapshots.Remove(other.Info.Id);
             else if (other.Info.Name == name)
-                return Refuse(
+                return decrees.Refuse(
                     RumError.AlreadyExists,
                     $"there is a snapshot {name} already; rum snapshot delete {name} removes it."
                 );
         }
         if (_snapshots.Count >= SnapshotsMax)
-            return Refuse(RumError.OutOfMemory, $"there are {SnapshotsMax} snapshots; delete some.");
+            return decrees.Refuse(RumError.OutOfMemory, $"there are {SnapshotsMax} snapshots; delete some.");
         ulong id = _nextSnapshot++;
         _snapshots.Add(
             id,
@@ -62,24 +66,24 @@ public sealed partial class CouncilMachine
                 Info = new SnapshotInfo(id, name, begin.TimeMs, SnapshotState.Cutting, "", 0, 0, 0, 0, []),
             }
         );
-        _snapshotsDecree = Decree;
-        return Done();
+        ChangedIn = decrees.Current;
+        return decrees.Done();
     }
 
-    private Result Execute(CutSnapshot cut)
+    public Result Execute(CutSnapshot cut)
     {
         if (!_snapshots.TryGetValue(cut.Snapshot, out SnapshotRecord? snapshot))
-            return Refuse(RumError.NotFound, NoSnapshot(cut.Snapshot));
+            return decrees.Refuse(RumError.NotFound, NoSnapshot(cut.Snapshot));
         if (snapshot.Info.State != SnapshotState.Cutting)
             return snapshot.Info.Cut == cut.Cut
-                ? Done()
-                : Refuse(RumError.StaleView, $"the cut of snapshot {snapshot.Info.Name} is made already.");
-        if (cut.ViewDecree != ViewDecree)
-            return Refuse(RumError.StaleView, "the silos or shards have changed since the cut.");
-        if (_namedDecree > cut.AsOf)
-            return Refuse(RumError.StaleView, "named segments have changed since the cut.");
+                ? decrees.Done()
+                : decrees.Refuse(RumError.StaleView, $"the cut of snapshot {snapshot.Info.Name} is made already.");
+        if (cut.ViewDecree != decrees.ViewDecree)
+            return decrees.Refuse(RumError.StaleView, "the silos or shards have changed since the cut.");
+        if (segments.NamedDecree > cut.AsOf)
+            return decrees.Refuse(RumError.StaleView, "named segments have changed since the cut.");
         var parts = new SortedDictionary<ushort, SnapshotPart>();
-        foreach (SegmentRecord segment in _segments.Values)
+        foreach (SegmentRecord segment in segments.Values)
         {
             if (!segment.IsNamed)
                 continue;
@@ -95,13 +99,13 @@ public sealed partial class CouncilMachine
             );
             foreach ((long first, long end) in segment.Held.Runs)
                 for (long extent = first; extent < end; extent++)
-                    snapshot.Shards.TryAdd(ShardOf(segment, extent).Value, default);
+                    snapshot.Shards.TryAdd(shards.ShardOf(segment, extent).Value, default);
         }
         int lost = 0;
         Span<SiloId> savers = stackalloc SiloId[SaversMax];
         foreach (ushort index in snapshot.Shards.Keys.ToArray())
         {
-            ShardRecord shard = _shards[index];
+            ShardRecord shard = shards[index];
             if (shard.State != ShardState.Served)
             {
                 lost++;
@@ -114,7 +118,7 @@ public sealed partial class CouncilMachine
                     continue;
                 savers[count++] = replica.Silo;
                 SnapshotPart part = parts.GetValueOrDefault(replica.Silo.Value)
-                    ?? new SnapshotPart(replica.Silo, _silos[replica.Silo.Value].Member.Name, 0, false, 0, 0);
+                    ?? new SnapshotPart(replica.Silo, silos[replica.Silo.Value].Member.Name, 0, false, 0, 0);
                 parts[replica.Silo.Value] = part with { Shards = part.Shards + 1 };
             }
             snapshot.Shards[index] = SiloSet.Of(savers[..count]);
@@ -130,17 +134,17 @@ public sealed partial class CouncilMachine
             Parts = [.. parts.Values],
         };
         Settle(snapshot);
-        return Done();
+        return decrees.Done();
     }
 
-    private Result Execute(SavedSnapshot saved)
+    public Result Execute(SavedSnapshot saved)
     {
         if (!_snapshots.TryGetValue(saved.Snapshot, out SnapshotRecord? snapshot))
-            return Refuse(RumError.NotFound, NoSnapshot(saved.Snapshot));
-        if (FindLife(saved.Silo, saved.Incarnation) is null)
-            return Refuse(RumError.StaleView, Replaced(saved.Silo));
+            return decrees.Refuse(RumError.NotFound, NoSnapshot(saved.Snapshot));
+        if (silos.FindIncarnation(saved.Silo, saved.Incarnation) is null)
+            return decrees.Refuse(RumError.StaleView, SiloTable.Replaced(saved.Silo));
         if (snapshot.Info.State != SnapshotState.Saving)
-            return Done();
+            return decrees.Done();
         snapshot.Info = snapshot.Info with
         {
             Parts =
@@ -158,68 +162,30 @@ public sealed partial class CouncilMachine
             ],
         };
         Settle(snapshot);
-        return Done();
+        return decrees.Done();
     }
 
-    private Result Execute(FailSnapshot fail)
+    public Result Execute(FailSnapshot fail)
     {
         if (!_snapshots.TryGetValue(fail.Snapshot, out SnapshotRecord? snapshot) || !snapshot.UnderWay)
-            return Done();
-        Fail(snapshot, fail.Reason.Length > 4 * NameMax ? fail.Reason[..(4 * NameMax)] : fail.Reason);
-        return Done();
+            return decrees.Done();
+        Fail(
+            snapshot,
+            fail.Reason.Length > 4 * CouncilLimits.NameMax ? fail.Reason[..(4 * CouncilLimits.NameMax)] : fail.Reason
+        );
+        return decrees.Done();
     }
 
-    private Result Execute(DeleteSnapshot delete)
+    public Result Execute(DeleteSnapshot delete)
     {
         if (!_snapshots.Remove(delete.Snapshot))
-            return Refuse(RumError.NotFound, NoSnapshot(delete.Snapshot));
-        _snapshotsDecree = Decree;
-        return Done();
-    }
-
-    private static bool IsSnapshotName(string name) =>
-        name.Length <= NameMax && !name.Any(static c => char.IsControl(c) || c is '/' or '\\');
-
-    private Result Execute(BeginRestore begin)
-    {
-        if (begin.Before != Restores)
-            return begin.Before + 1 == Restores
-                ? Done()
-                : Refuse(RumError.StaleView, $"this cluster was restored {Restores} times by now.");
-        if (_restore is { UnderWay: true })
-            return Refuse(RumError.Pending, $"{NameOf(_restore)}, is under way.");
-        if (_sessions.Count > 0 && !begin.GiveUp)
-        {
-            string names = string.Join(
-                ", ",
-                _sessions.Values.Take(3).Select(static session => $"{session.Id} ({session.ClientName})")
-            );
-            return Refuse(
-                RumError.SegmentBusy,
-                $"a restore ends all sessions, and there {(_sessions.Count == 1 ? "is one" : $"are {_sessions.Count}")}: {names}. Stop those programs."
-            );
-        }
-        BeginNewLife();
-        return Done();
-    }
-
-    private void Settle(SnapshotRecord snapshot)
-    {
-        _snapshotsDecree = Decree;
-        if (snapshot.Info.Parts.All(static part => part.Saved))
-            snapshot.Info = snapshot.Info with { State = SnapshotState.Complete };
-    }
-
-    private void Fail(SnapshotRecord snapshot, string reason)
-    {
-        snapshot.Info = snapshot.Info with { State = SnapshotState.Failed, Reason = reason };
-        snapshot.Segments.Clear();
-        snapshot.Shards.Clear();
-        _snapshotsDecree = Decree;
+            return decrees.Refuse(RumError.NotFound, NoSnapshot(delete.Snapshot));
+        ChangedIn = decrees.Current;
+        return decrees.Done();
     }
 
     /// <summary>A life of a silo is over: what it had not saved yet it won't.</summary>
-    private void FailSnapshotsOf(SiloRecord silo)
+    public void FailUnsavedBy(SiloRecord silo)
     {
         foreach (SnapshotRecord snapshot in _snapshots.Values)
         {
@@ -231,16 +197,10 @@ public sealed partial class CouncilMachine
         }
     }
 
-    private void NamedChanged(SegmentRecord segment)
-    {
-        if (segment.IsNamed)
-            _namedDecree = Decree;
-    }
-
-    private CouncilAnswer Duty(GetSnapshotDuty duty)
+    public CouncilAnswer Duty(GetSnapshotDuty duty)
     {
         if (!_snapshots.TryGetValue(duty.Snapshot, out SnapshotRecord? snapshot))
-            return Answer(RumError.NotFound, NoSnapshot(duty.Snapshot));
+            return decrees.Answer(RumError.NotFound, NoSnapshot(duty.Snapshot));
         int after = snapshot.Segments.BinarySearch(default(SnapshotSegment) with { Id = duty.After }, s_byNumber);
         SnapshotSegment[] behind =
         [
@@ -249,8 +209,8 @@ public sealed partial class CouncilMachine
         return new SnapshotDutyAnswer(
             RumError.None,
             "",
-            Decree,
-            ViewDecree,
+            decrees.Current,
+            decrees.ViewDecree,
             behind.Length > DutySegmentsMax ? behind[..DutySegmentsMax] : behind,
             behind.Length > DutySegmentsMax,
             [
@@ -266,15 +226,13 @@ public sealed partial class CouncilMachine
         );
     }
 
-    private static string NoSnapshot(ulong id) =>
-        $"there is no snapshot {id}; rum snapshot list shows those that there are.";
+    public void SkipNumbers(ulong count) => _nextSnapshot += count;
 
-    private void WriteSnapshots(ref SpanWriter to)
+    public void Write(ref SpanWriter to)
     {
-        to.U32(Restores);
         to.U64(_nextSnapshot);
-        to.U64(_namedDecree);
-        to.U64(_snapshotsDecree);
+        to.U64(segments.NamedDecree);
+        to.U64(ChangedIn);
         to.U32((uint)_snapshots.Count);
         foreach (SnapshotRecord snapshot in _snapshots.Values)
         {
@@ -289,12 +247,11 @@ public sealed partial class CouncilMachine
         }
     }
 
-    private bool ReadSnapshots(ref SpanReader from)
+    public bool Read(ref SpanReader from)
     {
-        Restores = from.U32();
         _nextSnapshot = from.U64();
-        _namedDecree = from.U64();
-        _snapshotsDecree = from.U64();
+        segments.ReadNamedDecree(ref from);
+        ChangedIn = from.U64();
         int count = from.Count(SnapshotCodec.InfoBytesMin);
         for (int i = 0; i < count && !from.Failed; i++)
         {
@@ -311,4 +268,22 @@ public sealed partial class CouncilMachine
         }
         return !from.Failed;
     }
+
+    private void Settle(SnapshotRecord snapshot)
+    {
+        ChangedIn = decrees.Current;
+        if (snapshot.Info.Parts.All(static part => part.Saved))
+            snapshot.Info = snapshot.Info with { State = SnapshotState.Complete };
+    }
+
+    private void Fail(SnapshotRecord snapshot, string reason)
+    {
+        snapshot.Info = snapshot.Info with { State = SnapshotState.Failed, Reason = reason };
+        snapshot.Segments.Clear();
+        snapshot.Shards.Clear();
+        ChangedIn = decrees.Current;
+    }
+
+    private static string NoSnapshot(ulong id) =>
+        $"there is no snapshot {id}; rum snapshot list shows those that there are.";
 }

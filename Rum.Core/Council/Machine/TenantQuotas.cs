@@ -1,44 +1,52 @@
 using System.Text;
 using Rum.Core.Wire;
 
-namespace Rum.Core.Council;
+namespace Rum.Core.Council.Machine;
 
-// What tenants have, and may have. Who belongs to nobody has no quota.
-public sealed partial class CouncilMachine
+/// <summary>What tenants have, and may have. Who belongs to nobody has no quota.</summary>
+internal sealed class TenantQuotas(
+    DecreeCounter decrees,
+    SegmentTable segments,
+    SessionTable sessions,
+    SegmentPlacement placement
+)
 {
     // By number, so that equal states are equal bytes. Names and limits are state; what somebody has follows from
     // sessions and segments.
     private readonly SortedDictionary<uint, TenantRecord> _tenants = [];
 
     /// <summary>Whether there are quotas to speak of: only then they are in the state's bytes.</summary>
-    internal bool KnowsQuotas => _tenants.Values.Any(static tenant => tenant.Limits != Quota.Unlimited);
+    public bool HasQuotas => _tenants.Values.Any(static tenant => tenant.Limits != Quota.Unlimited);
 
     /// <summary>
     /// Whether a command is refused because its tenant has what it may have, and not for want of room.
     /// </summary>
-    public bool IsOverQuota(Command command) => QuotaObjection(command, default) is not null;
+    public bool IsOverQuota(Command command) => Check(command, default) is not null;
 
     /// <summary>By whose quota a command is judged.</summary>
     public static KeyOwner PayerOf(Command command) =>
         command is OpenSession open ? open.Owner : KeyOwner.Of(command.Speaker.Value);
 
-    private Result Execute(SetQuota set)
+    public Result Execute(SetQuota set)
     {
         if (set.Tenant.Length is 0 or > KeyOwner.NameMax || !set.Limits.IsSound)
-            return Refuse(RumError.InvalidArgument, "a quota names its tenant, and what that may have at most.");
+            return decrees.Refuse(
+                RumError.InvalidArgument,
+                "a quota names its tenant, and what that may have at most."
+            );
         KeyOwner owner = KeyOwner.OfTenant(Encoding.UTF8.GetBytes(set.Tenant));
         TenantRecord tenant = TenantOf(owner);
         if (tenant.Name.Length > 0 && tenant.Name != set.Tenant && set.Limits != Quota.Unlimited)
-            return Refuse(
+            return decrees.Refuse(
                 RumError.InvalidArgument,
                 $"silos can't tell tenant {set.Tenant} from tenant {tenant.Name}, which has a quota already."
             );
         (tenant.Name, tenant.Limits) = set.Limits == Quota.Unlimited ? ("", set.Limits) : (set.Tenant, set.Limits);
         ForgetIfIdle(owner);
-        return Done();
+        return decrees.Done();
     }
 
-    private IReadOnlyList<TenantStatus> Tenants() =>
+    public IReadOnlyList<TenantStatus> Tenants() =>
         [
             .. _tenants
                 .Values.Where(static tenant => tenant.Limits != Quota.Unlimited)
@@ -46,7 +54,7 @@ public sealed partial class CouncilMachine
         ];
 
     /// <summary>Why a tenant doesn't get what it asks for, if it gives back <paramref name="spare"/> before.</summary>
-    private Refusal? QuotaObjection(Command command, Quota spare)
+    public Refusal? Check(Command command, Quota spare)
     {
         if (!_tenants.TryGetValue(PayerOf(command).Value, out TenantRecord? tenant) || tenant.Limits == Quota.Unlimited)
             return null;
@@ -71,6 +79,99 @@ public sealed partial class CouncilMachine
         );
     }
 
+    /// <summary>Has a tenant's books say what a segment takes, after every change to it.</summary>
+    public void Book(SegmentRecord segment, bool freed = false)
+    {
+        if (KeyOwner.Of(segment.Id.Value) is not { IsTenant: true } owner)
+            return;
+        long bytes = freed ? 0 : BytesOf(segment);
+        TenantRecord tenant = TenantOf(owner);
+        tenant.Used = tenant.Used with
+        {
+            Bytes = tenant.Used.Bytes + bytes - (segment.Booked ?? 0),
+            Segments =
+                tenant.Used.Segments
+                + (
+                    freed ? -1
+                    : segment.Booked is null ? 1
+                    : 0
+                ),
+        };
+        segment.Booked = bytes;
+        if (freed)
+            ForgetIfIdle(owner);
+    }
+
+    public void Book(SessionId session, int change)
+    {
+        if (KeyOwner.Of(session.Value) is not { IsTenant: true } owner)
+            return;
+        TenantRecord tenant = TenantOf(owner);
+        tenant.Used = tenant.Used with { Sessions = tenant.Used.Sessions + change };
+        if (change < 0)
+            ForgetIfIdle(owner);
+    }
+
+    /// <summary>What the ends of sessions give back to their tenant.</summary>
+    public Quota SpareOf(KeyOwner owner, IEnumerable<SessionId> ending)
+    {
+        var spare = default(Quota);
+        foreach (SessionId session in ending.Where(session => KeyOwner.Of(session.Value) == owner))
+        {
+            spare = spare with { Sessions = spare.Sessions + 1 };
+            foreach (SegmentRecord segment in sessions.OwnedBy(session))
+                spare = spare with { Bytes = spare.Bytes + (segment.Booked ?? 0), Segments = spare.Segments + 1 };
+        }
+        return spare;
+    }
+
+    /// <summary>Books sessions and segments that were just read.</summary>
+    public void Recount()
+    {
+        foreach (SessionId session in sessions.Ids)
+            Book(session, 1);
+        foreach (SegmentRecord segment in segments.Values)
+            Book(segment);
+    }
+
+    public void Verify()
+    {
+        foreach ((uint owner, TenantRecord tenant) in _tenants)
+        {
+            SegmentRecord[] its = [.. segments.Values.Where(segment => KeyOwner.Of(segment.Id.Value).Value == owner)];
+            int open = sessions.Ids.Count(session => KeyOwner.Of(session.Value).Value == owner);
+            Invariant.Check(tenant.Used == new Quota(its.Sum(BytesOf), open, its.Length));
+        }
+    }
+
+    public void Write(ref SpanWriter to)
+    {
+        TenantRecord[] limited = [.. _tenants.Values.Where(static tenant => tenant.Limits != Quota.Unlimited)];
+        to.U32((uint)limited.Length);
+        foreach (TenantRecord tenant in limited)
+        {
+            to.String(tenant.Name);
+            Codec.QuotaCodec.Write(ref to, tenant.Limits);
+        }
+    }
+
+    public bool Read(ref SpanReader from)
+    {
+        int count = from.Count(2 + Codec.QuotaCodec.Bytes);
+        for (int i = 0; i < count; i++)
+        {
+            string name = from.String();
+            Quota limits = Codec.QuotaCodec.Read(ref from);
+            if (from.Failed || name.Length == 0)
+                return false;
+            TenantRecord tenant = TenantOf(KeyOwner.OfTenant(Encoding.UTF8.GetBytes(name)));
+            if (tenant.Name.Length > 0)
+                return false;
+            (tenant.Name, tenant.Limits) = (name, limits);
+        }
+        return !from.Failed;
+    }
+
     /// <summary>
     /// What a tenant has more after a command; nothing where the command is refused for other reasons.
     /// </summary>
@@ -80,12 +181,12 @@ public sealed partial class CouncilMachine
         {
             case OpenSession:
                 return new Quota(0, 1, 0);
-            case Allocate allocate when CheckSize(allocate.Size) is null:
-                SegmentRecord made = NewSegment(allocate, default, default);
+            case Allocate allocate when CouncilLimits.CheckSize(allocate.Size) is null:
+                SegmentRecord made = placement.NewSegment(allocate, default, default);
                 return new Quota(BytesOf(made, [(0, Layout.ExtentsFor(allocate.Size))], allocate.Size), 0, 1);
             case Resize resize
-                when CheckSize(resize.Size) is null
-                    && _segments.TryGetValue(resize.Segment.Value, out SegmentRecord? segment):
+                when CouncilLimits.CheckSize(resize.Size) is null
+                    && segments.TryGetValue(resize.Segment.Value, out SegmentRecord? segment):
                 return new Quota(
                     BytesOf(
                         segment,
@@ -96,7 +197,7 @@ public sealed partial class CouncilMachine
                     0
                 );
             case ChargeExtents { Charged: true } charge
-                when _segments.TryGetValue(charge.Segment.Value, out SegmentRecord? segment):
+                when segments.TryGetValue(charge.Segment.Value, out SegmentRecord? segment):
                 return new Quota(
                     BytesOf(
                         segment,
@@ -135,40 +236,7 @@ public sealed partial class CouncilMachine
 
     /// <summary>What counts of a segment.</summary>
     private static long BytesOf(SegmentRecord segment) =>
-        (segment.Sparse ? segment.Size : Info(segment).Charged) * segment.Copies;
-
-    /// <summary>Has a tenant's books say what a segment takes, after every change to it.</summary>
-    private void Book(SegmentRecord segment, bool freed = false)
-    {
-        if (KeyOwner.Of(segment.Id.Value) is not { IsTenant: true } owner)
-            return;
-        long bytes = freed ? 0 : BytesOf(segment);
-        TenantRecord tenant = TenantOf(owner);
-        tenant.Used = tenant.Used with
-        {
-            Bytes = tenant.Used.Bytes + bytes - (segment.Booked ?? 0),
-            Segments =
-                tenant.Used.Segments
-                + (
-                    freed ? -1
-                    : segment.Booked is null ? 1
-                    : 0
-                ),
-        };
-        segment.Booked = bytes;
-        if (freed)
-            ForgetIfIdle(owner);
-    }
-
-    private void Book(SessionId session, int change)
-    {
-        if (KeyOwner.Of(session.Value) is not { IsTenant: true } owner)
-            return;
-        TenantRecord tenant = TenantOf(owner);
-        tenant.Used = tenant.Used with { Sessions = tenant.Used.Sessions + change };
-        if (change < 0)
-            ForgetIfIdle(owner);
-    }
+        (segment.Sparse ? segment.Size : SegmentTable.Info(segment).Charged) * segment.Copies;
 
     private TenantRecord TenantOf(KeyOwner owner)
     {
@@ -185,46 +253,5 @@ public sealed partial class CouncilMachine
             && limits == Quota.Unlimited
         )
             _tenants.Remove(owner.Value);
-    }
-
-    /// <summary>What the ends of sessions give back to their tenant.</summary>
-    private Quota SpareOf(KeyOwner owner, IEnumerable<SessionId> sessions)
-    {
-        var spare = default(Quota);
-        foreach (SessionId session in sessions.Where(session => KeyOwner.Of(session.Value) == owner))
-        {
-            spare = spare with { Sessions = spare.Sessions + 1 };
-            foreach (SegmentRecord segment in OwnedBy(session))
-                spare = spare with { Bytes = spare.Bytes + (segment.Booked ?? 0), Segments = spare.Segments + 1 };
-        }
-        return spare;
-    }
-
-    private void WriteQuotas(ref SpanWriter to)
-    {
-        TenantRecord[] limited = [.. _tenants.Values.Where(static tenant => tenant.Limits != Quota.Unlimited)];
-        to.U32((uint)limited.Length);
-        foreach (TenantRecord tenant in limited)
-        {
-            to.String(tenant.Name);
-            Codec.QuotaCodec.Write(ref to, tenant.Limits);
-        }
-    }
-
-    private bool ReadQuotas(ref SpanReader from)
-    {
-        int count = from.Count(2 + Codec.QuotaCodec.Bytes);
-        for (int i = 0; i < count; i++)
-        {
-            string name = from.String();
-            Quota limits = Codec.QuotaCodec.Read(ref from);
-            if (from.Failed || name.Length == 0)
-                return false;
-            TenantRecord tenant = TenantOf(KeyOwner.OfTenant(Encoding.UTF8.GetBytes(name)));
-            if (tenant.Name.Length > 0)
-                return false;
-            (tenant.Name, tenant.Limits) = (name, limits);
-        }
-        return !from.Failed;
     }
 }

@@ -1,4 +1,4 @@
-namespace Rum.Core.Council;
+namespace Rum.Core.Council.Machine;
 
 /// <summary>
 /// The last views, so that who has one of them is told what has changed since. Not part of the state: a council that

@@ -1,0 +1,61 @@
+using Rum.Core.Council.Codec;
+using Rum.Core.Wire;
+
+namespace Rum.Core.Council.Machine;
+
+/// <summary>What operators have set for the whole cluster.</summary>
+internal sealed class ClusterPolicy(DecreeCounter decrees)
+{
+    /// <summary>Copies of each page of segments that don't ask for a number.</summary>
+    public byte DefaultCopies { get; private set; } = 1;
+
+    /// <summary>Whether the copies of segments that don't say lie in different racks.</summary>
+    public bool DefaultRacks { get; private set; }
+
+    /// <summary>What silos do with who has no key.</summary>
+    public SecurityRule Security { get; private set; }
+
+    public Result Execute(Configure configure)
+    {
+        if (configure.Copies is 0 or > SiloSet.Max)
+            return decrees.Refuse(
+                RumError.InvalidArgument,
+                $"a page has 1 to {SiloSet.Max} copies; {configure.Copies} were asked for."
+            );
+        (DefaultCopies, DefaultRacks) = (configure.Copies, configure.AcrossRacks);
+        return decrees.Done();
+    }
+
+    public Result Execute(Secure secure)
+    {
+        if (Security == secure.Rule)
+            return decrees.Done();
+        Security = secure.Rule;
+        // Silos ask for what is new as soon as the view is.
+        decrees.ViewChanged();
+        return decrees.Done();
+    }
+
+    // What the allocation says, else the cluster's default.
+    public bool AcrossRacks(Allocate allocate) =>
+        (allocate.Flags & (SegmentFlags.Racks | SegmentFlags.AnyRack)) switch
+        {
+            SegmentFlags.None => DefaultRacks,
+            SegmentFlags asked => asked == SegmentFlags.Racks,
+        };
+
+    public void WriteCopies(ref SpanWriter to) => CopiesCodec.Write(ref to, DefaultCopies, DefaultRacks);
+
+    public bool ReadCopies(ref SpanReader from)
+    {
+        DefaultCopies = CopiesCodec.Read(ref from, out bool racks);
+        DefaultRacks = racks;
+        return DefaultCopies is > 0 and <= SiloSet.Max;
+    }
+
+    public bool ReadSecurity(ref SpanReader from)
+    {
+        Security = AnswerCodec.ReadSecurity(ref from);
+        return !from.Failed;
+    }
+}

@@ -1,0 +1,122 @@
+namespace Rum.Core.Council.Machine;
+
+/// <summary>
+/// What a restore makes is its session's alone, and ends with it, until one decree puts all of it in place.
+/// </summary>
+internal sealed class RestoreLifecycle(
+    DecreeCounter decrees,
+    SegmentTable segments,
+    SessionTable sessions,
+    ShardTable shards,
+    SegmentPlacement placement,
+    RestoreState restores,
+    SegmentLifecycle segmentLifecycle,
+    SessionLifecycle sessionLifecycle
+)
+{
+    public Result Execute(BeginRestore begin)
+    {
+        if (begin.Before != restores.Count)
+            return begin.Before + 1 == restores.Count
+                ? decrees.Done()
+                : decrees.Refuse(RumError.StaleView, $"this cluster was restored {restores.Count} times by now.");
+        if (restores.UnderWay is { } other)
+            return decrees.Refuse(RumError.Pending, $"{other}, is under way.");
+        if (sessions.Count > 0 && !begin.GiveUp)
+        {
+            string names = string.Join(
+                ", ",
+                sessions.Values.Take(3).Select(static session => $"{session.Id} ({session.ClientName})")
+            );
+            return decrees.Refuse(
+                RumError.SegmentBusy,
+                $"a restore ends all sessions, and there {(sessions.Count == 1 ? "is one" : $"are {sessions.Count}")}: {names}. Stop those programs."
+            );
+        }
+        FenceOffSessions();
+        return decrees.Done();
+    }
+
+    public Result Execute(RestoreSegment restore)
+    {
+        Allocate segment = restore.Segment;
+        if (!restores.IsRunBy(segment.Session) || segment.Key == UInt128.Zero)
+            return decrees.Refuse(RumError.InvalidArgument, RestoreState.NoRestore(segment.Session));
+        if (restores.IsBeingRestored(segment.Key))
+            return decrees.Refuse(restores.Missing(segment.Key));
+        if (
+            (
+                placement.CheckAllocate(segment)
+                ?? (restores.Replaces ? null : segmentLifecycle.CheckKey(segment.Key, default))
+            ) is
+            { } wrong
+        )
+            return decrees.Refuse(wrong);
+        Result made = segmentLifecycle.Create(segment, segment.Session, restore.Owner);
+        if (made.Error == RumError.None)
+            restores.Add(segment.Key);
+        return made;
+    }
+
+    public Result Execute(CommitRestore commit)
+    {
+        if (!restores.IsRunBy(commit.Session))
+            return decrees.Refuse(RumError.InvalidArgument, RestoreState.NoRestore(commit.Session));
+        SortedSet<ulong> own = sessions[commit.Session.Value].Segments;
+        SegmentRecord[] made =
+        [
+            .. own.Select(number => segments[number]).Where(static segment => !segment.IsAnonymous && !segment.IsNamed),
+        ];
+        // Its pages were written, and a silo that had the only copies has ended since.
+        if (FindLoss(made) is { } loss)
+            return decrees.Refuse(loss);
+        SegmentRecord[] replaced =
+        [
+            .. restores.Keys.Where(segments.ByKey.ContainsKey).Select(key => segments.ByKey[key]),
+        ];
+        if (replaced.Length > 0)
+            FenceOffSessions(except: commit.Session);
+        foreach (SegmentRecord old in replaced)
+        {
+            own.Remove(old.Id.Value);
+            segmentLifecycle.Destroy(old);
+        }
+        foreach (SegmentRecord segment in made)
+        {
+            own.Remove(segment.Id.Value);
+            (segment.Owner, segment.Writer) = (default, default);
+            segments.Publish(segment);
+        }
+        restores.Complete();
+        return decrees.Done();
+    }
+
+    private Refusal? FindLoss(SegmentRecord[] made)
+    {
+        foreach (SegmentRecord segment in made)
+        {
+            foreach ((long first, long end) in segment.Held.Runs)
+            {
+                for (long extent = first; extent < end; extent++)
+                {
+                    ShardId id = shards.ShardOf(segment, extent);
+                    if (shards[id.Value].State == ShardState.Lost)
+                        return new Refusal(
+                            RumError.ShardLost,
+                            $"{shards.WhyLost(id, shards[id.Value])} Run the restore again."
+                        );
+                }
+            }
+        }
+        return null;
+    }
+
+    /// <summary>
+    /// Programs that knew what is replaced must begin anew: sessions end, and their frames are refused.
+    /// </summary>
+    private void FenceOffSessions(SessionId except = default)
+    {
+        sessionLifecycle.EndAll(except);
+        restores.RaiseCount();
+    }
+}

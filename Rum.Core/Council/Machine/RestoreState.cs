@@ -1,0 +1,156 @@
+using System.Globalization;
+using Rum.Core.Wire;
+
+namespace Rum.Core.Council.Machine;
+
+/// <summary>The restore that is under way or ended early, and how many there were.</summary>
+internal sealed class RestoreState(DecreeCounter decrees, SegmentTable segments, SessionTable sessions)
+{
+    private RestoreRecord? _restore;
+
+    /// <summary>Restores into this cluster: each begins a new life of its memory.</summary>
+    public uint Count { get; private set; }
+
+    /// <summary>Whether there is a restore to speak of: only then it is in the state's bytes.</summary>
+    public bool HasRecord => _restore is not null;
+
+    /// <summary>Whether its segments take the places of those that have their keys.</summary>
+    public bool Replaces => _restore is { Replaces: true };
+
+    /// <summary>The keys of its segments.</summary>
+    public IEnumerable<UInt128> Keys => _restore?.Keys ?? [];
+
+    /// <summary>What the restore under way is called in messages; null: there is none.</summary>
+    public string? UnderWay => _restore is { UnderWay: true } ? NameOf(_restore) : null;
+
+    public bool IsRunBy(SessionId session) => _restore?.Session == session;
+
+    public Result Execute(OpenRestore open)
+    {
+        if (!CouncilLimits.IsSnapshotName(open.Snapshot) || !CouncilLimits.IsTime(open.TimeMs))
+            return decrees.Refuse(
+                RumError.InvalidArgument,
+                "a restore names its snapshot, and the time when it begins."
+            );
+        if (_restore is { UnderWay: true })
+            return decrees.Refuse(RumError.Pending, $"{NameOf(_restore)}, is under way; only one is at a time.");
+        _restore = new RestoreRecord
+        {
+            Session = open.Session,
+            Snapshot = open.Snapshot,
+            TimeMs = open.TimeMs,
+            Replaces = open.Replaces,
+        };
+        return decrees.Done();
+    }
+
+    public Result Execute(ReportRestore report)
+    {
+        if (_restore?.Session != report.Session)
+            return decrees.Refuse(RumError.InvalidArgument, NoRestore(report.Session));
+        _restore.Percent = Math.Min(report.Percent, (byte)100);
+        return decrees.Done();
+    }
+
+    public void Add(UInt128 key) => _restore!.Keys.Add(key);
+
+    public void Complete() => _restore = null;
+
+    /// <summary>Frames from before now are refused.</summary>
+    public void RaiseCount()
+    {
+        Count++;
+        decrees.ViewChanged();
+    }
+
+    /// <summary>Its segments are freed. What can't be found for that reason is remembered, to say so.</summary>
+    public void EndEarly(SessionId ended)
+    {
+        if (_restore is not { } restore || restore.Session != ended)
+            return;
+        restore.Session = default;
+        restore.Keys.RemoveWhere(segments.ByKey.ContainsKey);
+        if (restore.Keys.Count == 0)
+            _restore = null;
+    }
+
+    /// <summary>A named segment has the key now, however the restore of another one ended.</summary>
+    public void Forget(UInt128 key)
+    {
+        if (_restore is { UnderWay: false } ended && ended.Keys.Remove(key) && ended.Keys.Count == 0)
+            _restore = null;
+    }
+
+    /// <summary>Why no segment is found by a key.</summary>
+    public Refusal Missing(UInt128 key)
+    {
+        if (IsBeingRestored(key))
+            return new Refusal(
+                RumError.SegmentBusy,
+                $"the segment with key {new SegmentKey(key)} is being restored: {NameOf(_restore!)}, {_restore!.Percent}% done. It can be opened when all of that is whole."
+            );
+        string why = _restore?.Keys.Contains(key) == true ? $": {NameOf(_restore)}, ended early. Run it again." : ".";
+        return new Refusal(RumError.NotFound, $"no segment has the key {new SegmentKey(key)}{why}");
+    }
+
+    public bool IsBeingRestored(UInt128 key) => _restore is { UnderWay: true } && _restore.Keys.Contains(key);
+
+    public static string NoRestore(SessionId session) => $"{session} restores nothing, or something without a key.";
+
+    /// <summary>Whether the segments that are being restored are those that the restore knows.</summary>
+    public bool IsSound()
+    {
+        int count = 0;
+        foreach (SegmentRecord segment in segments.Values)
+        {
+            if (segment.IsAnonymous || segment.IsNamed)
+                continue;
+            if (
+                segment.Owner != _restore?.Session
+                || segment.Writer != segment.Owner
+                || segment.Readers.Count > 0
+                || !IsBeingRestored(segment.Key)
+            )
+                return false;
+            count++;
+        }
+        return _restore is not { UnderWay: true } || count == _restore.Keys.Count;
+    }
+
+    public void ReadCount(ref SpanReader from) => Count = from.U32();
+
+    public void Write(ref SpanWriter to)
+    {
+        if (_restore is not { } restore)
+            return;
+        to.U64(restore.Session.Value);
+        to.String(restore.Snapshot);
+        to.I64(restore.TimeMs);
+        to.Bool(restore.Replaces);
+        to.U8(restore.Percent);
+        to.U32((uint)restore.Keys.Count);
+        foreach (UInt128 key in restore.Keys)
+            to.U128(key);
+    }
+
+    public bool Read(ref SpanReader from)
+    {
+        _restore = new RestoreRecord
+        {
+            Session = new SessionId(from.U64()),
+            Snapshot = from.String(),
+            TimeMs = from.I64(),
+            Replaces = from.Bool(),
+            Percent = from.U8(),
+        };
+        int keys = from.Count(16);
+        for (int i = 0; i < keys; i++)
+            _restore.Keys.Add(from.U128());
+        return !from.Failed
+            && CouncilLimits.IsTime(_restore.TimeMs)
+            && (!_restore.UnderWay || sessions.IsOpen(_restore.Session));
+    }
+
+    private static string NameOf(RestoreRecord restore) =>
+        $"the restore of snapshot {restore.Snapshot}, begun {DateTimeOffset.FromUnixTimeMilliseconds(restore.TimeMs).ToString("yyyy-MM-dd HH:mm:ss", CultureInfo.InvariantCulture)} UTC";
+}

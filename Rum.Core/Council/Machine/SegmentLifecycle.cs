@@ -1,0 +1,260 @@
+namespace Rum.Core.Council.Machine;
+
+/// <summary>Segments are created, opened, resized and freed.</summary>
+internal sealed class SegmentLifecycle(
+    DecreeCounter decrees,
+    SegmentTable segments,
+    SessionTable sessions,
+    DropQueues drops,
+    Ledger ledger,
+    SegmentPlacement placement,
+    TenantQuotas quotas,
+    RestoreState restores,
+    SiloLifecycle siloLifecycle
+)
+{
+    public Result Execute(Allocate allocate)
+    {
+        if (
+            (
+                placement.CheckAllocate(allocate)
+                ?? CheckKey(allocate.Key, KeyOwner.Of(allocate.Session.Value))
+                ?? quotas.Check(allocate, default)
+            ) is
+            { } wrong
+        )
+            return decrees.Refuse(wrong);
+        return Create(
+            allocate,
+            allocate.Key == UInt128.Zero ? allocate.Session : default,
+            KeyOwner.Of(allocate.Session.Value)
+        );
+    }
+
+    public Result Execute(Open open)
+    {
+        if (!segments.ByKey.TryGetValue(open.Key, out SegmentRecord? segment))
+            return decrees.Refuse(restores.Missing(open.Key));
+        SessionId session = open.Session;
+        if (!KeyOwner.Of(session.Value).MayUse(segment.Id))
+            return decrees.Refuse(OfAnother(open.Key));
+        bool write =
+            open.Mode == OpenMode.Write
+            || (open.Mode == OpenMode.WriteElseRead && (segment.Writer.Value == 0 || segment.Writer == session));
+        if (write && segment.Writer.Value != 0 && segment.Writer != session)
+            return decrees.Refuse(RumError.SegmentBusy, Busy(segment));
+
+        if (write)
+        {
+            if (segment.Writer != session)
+                segments.GrantWrite(segment, session);
+            segment.Readers.Remove(session.Value);
+        }
+        else if (segment.Writer != session)
+            segment.Readers.Add(session.Value);
+        sessions[session.Value].Segments.Add(segment.Id.Value);
+        return Opened(segment, write ? segment.Token : 0);
+    }
+
+    public Result Execute(Close close)
+    {
+        if (!segments.TryGetValue(close.Segment.Value, out SegmentRecord? segment))
+            return decrees.Done();
+        if (segment.IsAnonymous)
+            return decrees.Refuse(
+                RumError.InvalidArgument,
+                $"{close.Segment} is anonymous: it has no one to stay for. Free it."
+            );
+        if (!segment.IsNamed)
+            return decrees.Refuse(restores.Missing(segment.Key));
+        SegmentTable.Release(segment, close.Session);
+        sessions[close.Session.Value].Segments.Remove(segment.Id.Value);
+        return decrees.Done();
+    }
+
+    public Result Execute(Resize resize)
+    {
+        if (CheckWriter(resize.Session, resize.Segment, out SegmentRecord? segment) is { } notWriter)
+            return decrees.Refuse(notWriter);
+        if (CouncilLimits.CheckSize(resize.Size) is { } wrong)
+            return decrees.Refuse(wrong);
+        long oldPages = Layout.PagesFor(segment.Size),
+            newPages = Layout.PagesFor(resize.Size);
+        if (newPages > oldPages)
+        {
+            // The extent that it ends in may have been given back, and is charged again with all its pages.
+            long first = Layout.ExtentOfPage(oldPages),
+                firstPage = segment.Held.Contains(first) ? oldPages : first * Layout.PagesPerExtent;
+            if (drops.IsDropping(segment.Id, firstPage, newPages))
+                return decrees.Refuse(RumError.Pending, Dropping(segment.Id));
+            List<(long, long)> ranges = [(first, Layout.ExtentsFor(resize.Size))];
+            if ((quotas.Check(resize, default) ?? ledger.Plan(segment, ranges, resize.Size)) is { } refusal)
+                return decrees.Refuse(refusal);
+            ledger.Charge(segment, ranges, resize.Size);
+        }
+        else if (newPages < oldPages)
+        {
+            ledger.Uncharge(
+                segment,
+                segment.Held.Within(Layout.ExtentOfPage(newPages), Layout.ExtentsFor(segment.Size), present: true),
+                resize.Size
+            );
+        }
+        segment.Size = resize.Size;
+        quotas.Book(segment);
+        segments.MarkChanged(segment);
+        return Opened(segment, segment.Token);
+    }
+
+    public Result Execute(ChargeExtents charge)
+    {
+        if (CheckWriter(charge.Session, charge.Segment, out SegmentRecord? segment) is { } notWriter)
+            return decrees.Refuse(notWriter);
+        long first = charge.FirstExtent,
+            extents = Layout.ExtentsFor(segment.Size);
+        if (first < 0 || charge.Count <= 0 || first >= extents || charge.Count > extents - first)
+        {
+            return decrees.Refuse(
+                RumError.InvalidArgument,
+                $"extents {first} to {first + charge.Count - 1} are not all in {segment.Id}, which has {extents}."
+            );
+        }
+        long end = first + charge.Count;
+        segments.MarkChanged(segment);
+        if (!charge.Charged)
+        {
+            ledger.Uncharge(segment, segment.Held.Within(first, end, present: true), size: 0);
+            quotas.Book(segment);
+            return decrees.Done();
+        }
+        List<(long First, long End)> missing = segment.Held.Within(first, end, present: false);
+        foreach ((long from, long to) in missing)
+        {
+            const int Shift = Layout.ExtentShift - Layout.PageShift;
+            if (drops.IsDropping(segment.Id, from << Shift, to << Shift))
+                return decrees.Refuse(RumError.Pending, Dropping(segment.Id));
+        }
+        if ((quotas.Check(charge, default) ?? ledger.Plan(segment, missing, segment.Size)) is { } refusal)
+            return decrees.Refuse(refusal);
+        ledger.Charge(segment, missing, segment.Size);
+        quotas.Book(segment);
+        return decrees.Done();
+    }
+
+    public Result Execute(Free free)
+    {
+        SegmentRecord? segment;
+        if (free.Segment.Value != 0)
+        {
+            if (
+                !segments.TryGetValue(free.Segment.Value, out segment)
+                || (segment.IsAnonymous && segment.Owner != free.Session)
+            )
+            {
+                return decrees.Refuse(RumError.NotFound, $"{free.Segment} does not exist or is not this session's.");
+            }
+        }
+        else if (free.Key == UInt128.Zero || !segments.ByKey.TryGetValue(free.Key, out segment))
+        {
+            return decrees.Refuse(restores.Missing(free.Key));
+        }
+        if (!segment.IsAnonymous && !segment.IsNamed)
+            return decrees.Refuse(restores.Missing(segment.Key));
+        if (!KeyOwner.Of(free.Session.Value).MayUse(segment.Id))
+            return decrees.Refuse(OfAnother(segment.Key));
+        if (segment.Writer.Value != 0 && segment.Writer != free.Session)
+            return decrees.Refuse(RumError.SegmentBusy, Busy(segment));
+
+        foreach (ulong reader in segment.Readers)
+            sessions[reader].Segments.Remove(segment.Id.Value);
+        if (free.Session.Value != 0)
+            sessions[free.Session.Value].Segments.Remove(segment.Id.Value);
+        Destroy(segment);
+        return decrees.Done();
+    }
+
+    public Result Create(Allocate allocate, SessionId owner, KeyOwner tenant)
+    {
+        SegmentRecord segment = placement.NewSegment(allocate, owner, tenant);
+        List<(long, long)> ranges = [(0, Layout.ExtentsFor(allocate.Size))];
+        Refusal? refusal =
+            allocate.Silos.Count > 0
+                ? placement.PlacePinned(segment, allocate, ranges)
+                : placement.PlaceSpread(segment, allocate, ranges);
+        if (refusal is { } why)
+            return decrees.Refuse(why);
+
+        ledger.Charge(segment, ranges, allocate.Size);
+        segment.Size = allocate.Size;
+        segments.GrantWrite(segment, allocate.Session);
+        segments.Add(segment);
+        quotas.Book(segment);
+        if (segment.IsNamed)
+            restores.Forget(segment.Key);
+        sessions[allocate.Session.Value].Segments.Add(segment.Id.Value);
+        return Opened(segment, segment.Token);
+    }
+
+    /// <summary>
+    /// Forgets a segment; every silo that may know of it is told to. The caller takes it out of its sessions.
+    /// </summary>
+    public void Destroy(SegmentRecord segment)
+    {
+        ledger.UnchargeAll(segment);
+        segments.Remove(segment);
+        quotas.Book(segment, freed: true);
+        siloLifecycle.LeaveWhenDrained();
+    }
+
+    /// <summary>Whether a new segment may have a key.</summary>
+    public Refusal? CheckKey(UInt128 key, KeyOwner asker)
+    {
+        if (segments.ByKey.TryGetValue(key, out SegmentRecord? existing))
+            return !asker.MayUse(existing.Id)
+                ? OfAnother(key)
+                : new Refusal(
+                    RumError.AlreadyExists,
+                    $"a segment with key {new SegmentKey(key)} exists ({ByteText.Format(existing.Size)}); open it, or free it first."
+                );
+        return restores.IsBeingRestored(key) ? restores.Missing(key) : null;
+    }
+
+    private Refusal? CheckWriter(SessionId session, SegmentId id, out SegmentRecord segment)
+    {
+        if (!segments.TryGetValue(id.Value, out segment!))
+            return new Refusal(RumError.NotFound, $"{id} does not exist; it was freed.");
+        if (segment.Writer == session)
+            return null;
+        return segment.IsAnonymous
+            ? new Refusal(RumError.NotFound, $"{id} does not exist or is not this session's.")
+            : new Refusal(
+                RumError.ReadOnly,
+                $"{id} is not open for writing by this session; open it for writing first."
+            );
+    }
+
+    private SegmentResult Opened(SegmentRecord segment, ulong token) =>
+        new(
+            RumError.None,
+            "",
+            decrees.Current,
+            segment.Id,
+            segment.Key,
+            segment.Size,
+            token,
+            segment.FirstShard,
+            segment.Flags
+        );
+
+    private static Refusal OfAnother(UInt128 key) =>
+        new(
+            RumError.Forbidden,
+            $"the segment with key {new SegmentKey(key)} is another tenant's: names are the whole cluster's. Use another name."
+        );
+
+    private string Busy(SegmentRecord segment) =>
+        $"{segment.Id} is open for writing by {segment.Writer} ({sessions[segment.Writer.Value].ClientName}); wait until it is closed, or open it read-only.";
+
+    private static string Dropping(SegmentId id) =>
+        $"the silos are still dropping what was given back of {id}; ask again.";
+}

@@ -1,0 +1,118 @@
+namespace Rum.Core.Council.Machine;
+
+/// <summary>Answers about segments: for operators, and for silos that audit what they hold.</summary>
+internal sealed class SegmentQueries(
+    DecreeCounter decrees,
+    SegmentTable segments,
+    ShardTable shards,
+    RestoreState restores
+)
+{
+    public SegmentsAnswer List(ListSegments list)
+    {
+        int max = Math.Clamp(list.Max, 1, CouncilLimits.ListMax);
+        var found = new List<SegmentInfo>();
+        bool more = false;
+        foreach ((_, SegmentRecord segment) in segments.After(list.After.Value))
+        {
+            if (more = found.Count == max)
+                break;
+            found.Add(SegmentTable.Info(segment));
+        }
+        return new SegmentsAnswer(RumError.None, "", decrees.Current, decrees.ViewDecree, found, more);
+    }
+
+    public SegmentAnswer Show(ShowSegment show)
+    {
+        SegmentRecord? segment;
+        if (
+            show.Key != UInt128.Zero
+                ? !segments.ByKey.TryGetValue(show.Key, out segment)
+                : !segments.TryGetValue(show.Segment.Value, out segment)
+        )
+        {
+            Refusal why =
+                show.Key != UInt128.Zero
+                    ? restores.Missing(show.Key)
+                    : new Refusal(RumError.NotFound, $"{show.Segment} does not exist.");
+            return new SegmentAnswer(
+                why.Error,
+                why.Message + " rum segment list shows all that there are.",
+                decrees.Current,
+                decrees.ViewDecree,
+                null
+            );
+        }
+        var places = new SortedDictionary<ushort, (long Extents, long Bytes)>();
+        foreach ((long first, long end) in segment.Held.Runs)
+        {
+            for (long extent = first; extent < end; extent++)
+            {
+                ShardRecord shard = shards[shards.ShardOf(segment, extent).Value];
+                if (shard.State != ShardState.Served)
+                    Count(0);
+                else
+                    foreach (Replica replica in shard.Replicas)
+                        Count(replica.Silo.Value);
+
+                void Count(ushort silo)
+                {
+                    (long extents, long bytes) = places.GetValueOrDefault(silo);
+                    places[silo] = (extents + 1, bytes + segment.ChargeOf(extent, segment.Size));
+                }
+            }
+        }
+        return new SegmentAnswer(
+            RumError.None,
+            "",
+            decrees.Current,
+            decrees.ViewDecree,
+            new SegmentDetails(
+                SegmentTable.Info(segment),
+                segment.Token,
+                segment.FirstShard,
+                [
+                    .. places.Select(static place => new SegmentPlace(
+                        new SiloId(place.Key),
+                        place.Value.Extents,
+                        place.Value.Bytes
+                    )),
+                ]
+            )
+        );
+    }
+
+    /// <summary>
+    /// Ids are never given twice, so one that was given and is nobody's now stays freed; one that wasn't given yet may
+    /// be known elsewhere.
+    /// </summary>
+    public DropsAnswer Freed(Audit audit)
+    {
+        var freed = new List<Drop>();
+        foreach (SegmentId id in audit.Segments)
+        {
+            if (KeyOwner.Counted(id.Value) < segments.NextNumber && !segments.ContainsKey(id.Value))
+                freed.Add(new Drop(0, id, 0, 0, Freed: true, 0));
+        }
+        return new DropsAnswer(RumError.None, "", decrees.Current, decrees.ViewDecree, freed, More: false);
+    }
+
+    /// <summary>Freed segments are the other audit's.</summary>
+    public DropsAnswer CutOff(AuditExtents audit)
+    {
+        var cut = new List<Drop>();
+        foreach (ExtentId at in audit.Extents)
+        {
+            if (!segments.TryGetValue(at.Segment.Value, out SegmentRecord? segment))
+                continue;
+            long start = (long)at.Extent * Layout.PagesPerExtent,
+                end = start + Layout.PagesPerExtent;
+            long first = segment.Held.Contains(at.Extent)
+                ? Math.Clamp(Layout.PagesFor(segment.Size), start, end)
+                : start;
+            if (first < end)
+                cut.Add(new Drop(0, at.Segment, first, end - first, Freed: false, 0));
+        }
+        return new DropsAnswer(RumError.None, "", decrees.Current, decrees.ViewDecree, cut, More: false);
+    }
+}

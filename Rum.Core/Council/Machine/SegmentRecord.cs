@@ -1,0 +1,44 @@
+namespace Rum.Core.Council.Machine;
+
+/// <summary>A segment.</summary>
+internal sealed class SegmentRecord
+{
+    public required SegmentId Id;
+    public required UInt128 Key;
+    public required byte Copies;
+    public required SegmentFlags Flags;
+
+    /// <summary>
+    /// The session that it ends with: of anonymous memory, and of a named segment while it is being restored. 0 for
+    /// other named ones.
+    /// </summary>
+    public required SessionId Owner;
+
+    public ShardId FirstShard;
+
+    public long Size;
+
+    /// <summary>The last token drawn; it is the writer's while there is one.</summary>
+    public ulong Token;
+
+    public SessionId Writer;
+
+    public SortedSet<ulong> Readers = [];
+
+    /// <summary>
+    /// Extents that may hold pages (and are charged, unless sparse): all below the size but those given back.
+    /// </summary>
+    public ExtentRuns Held = new();
+
+    /// <summary>What of it stands in its tenant's books; null: it isn't there yet.</summary>
+    public long? Booked;
+
+    public bool Sparse => (Flags & SegmentFlags.Sparse) != 0;
+
+    public bool IsAnonymous => Key == UInt128.Zero;
+
+    /// <summary>Whether it is found by its key: named, and not being restored.</summary>
+    public bool IsNamed => !IsAnonymous && Owner.Value == 0;
+
+    public long ChargeOf(long extent, long size) => Sparse ? 0 : SegmentLayout.ChargeOf(extent, size);
+}

@@ -1,0 +1,17 @@
+namespace Rum.Core.Council.Machine;
+
+/// <summary>A session.</summary>
+internal sealed class SessionRecord
+{
+    public required SessionId Id;
+    public required UInt128 Nonce;
+    public required string Tenant;
+    public required string ClientName;
+    public required int LeaseMs;
+
+    /// <summary>Segments that it owns or has open.</summary>
+    public SortedSet<ulong> Segments = [];
+
+    /// <summary>The last request of each slot and its result.</summary>
+    public SortedDictionary<uint, (uint Counter, Result Result)> Slots = [];
+}

@@ -1,0 +1,29 @@
+namespace Rum.Core.Council.Machine;
+
+/// <summary>A shard. Copied into the view when it changes.</summary>
+internal struct ShardRecord
+{
+    public uint Epoch;
+
+    public ShardState State;
+
+    /// <summary>
+    /// Never edited in place, for views share it: those in sync first, one Learning at most behind them. Of a Lost
+    /// shard those that it was lost with.
+    /// </summary>
+    public Replica[] Replicas;
+
+    /// <summary>The silos that a pinned shard was made for, empty for the ring's.</summary>
+    public SiloSet PinnedTo;
+
+    /// <summary>
+    /// Extents of segments that may hold pages in it. An empty shard moves at once, another only by learning.
+    /// </summary>
+    public long Held;
+
+    /// <summary>Bytes charged for those extents at each replica.</summary>
+    public long Bytes;
+
+    /// <summary>An empty shard.</summary>
+    public static ShardRecord Empty => new() { Replicas = [] };
+}

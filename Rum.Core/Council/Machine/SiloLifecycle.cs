@@ -1,0 +1,202 @@
+namespace Rum.Core.Council.Machine;
+
+/// <summary>Silos join, restart, fall silent, are drained and leave; their shards follow.</summary>
+internal sealed class SiloLifecycle(
+    DecreeCounter decrees,
+    SiloTable silos,
+    SeatTable seats,
+    DropQueues drops,
+    ShardTable shards,
+    SnapshotTable snapshots
+)
+{
+    public Result Execute(Join join)
+    {
+        Member silo = join.Silo with { State = MemberState.Up };
+        if (silo.Name.Length == 0)
+            silo = silo with { Name = silo.Endpoint };
+        if (silo.Incarnation.Value == 0 || silo.Endpoint.Length == 0 || silo.Capacity < 0)
+        {
+            return JoinRefused(
+                RumError.InvalidArgument,
+                $"silo '{silo.Name}' must give a non-zero incarnation, its endpoint and a capacity of 0 or more."
+            );
+        }
+        string[] names = [silo.Name, silo.Endpoint, silo.Http, silo.SharedMemory, silo.HostId, silo.Mac, silo.Label];
+        if (names.Any(static name => name.Length > CouncilLimits.NameMax))
+        {
+            return JoinRefused(
+                RumError.InvalidArgument,
+                $"a silo's name, addresses and labels have at most {CouncilLimits.NameMax} characters each."
+            );
+        }
+
+        SiloRecord? known = silos.FindByName(silo.Name);
+        if (known is not null && known.Member.Incarnation == silo.Incarnation)
+        {
+            if (known.Up)
+                return new JoinResult(RumError.None, "", decrees.Current, known.Member.Id);
+            return JoinRefused(
+                RumError.StaleView,
+                $"this life of silo '{silo.Name}' has left the cluster; restart the silo."
+            );
+        }
+        if (known is not null && known.PastLives.Contains(silo.Incarnation))
+        {
+            return JoinRefused(
+                RumError.StaleView,
+                $"this life of silo '{silo.Name}' was replaced by a later one; stop it, or restart it."
+            );
+        }
+        if (known is null && silos.IsFull)
+            return JoinRefused(RumError.InvalidArgument, "the cluster has used up its 65,534 silo numbers.");
+
+        // One endpoint is one process: whoever was known there before is no more.
+        foreach (SiloRecord other in silos.Values)
+        {
+            if (other != known && other.Up && other.Member.Endpoint == silo.Endpoint)
+                End(other);
+        }
+        if (known is null)
+        {
+            known = silos.Add(silo);
+        }
+        else
+        {
+            if (known.Up)
+                End(known);
+            known.RetireIncarnation();
+            known.Member = silo with { Id = known.Member.Id };
+            // Until it offers its disk anew: it may have another one.
+            if (!seats.IsSeated(known))
+                known.Seat = 0;
+        }
+        shards.MembersChanged();
+        return new JoinResult(RumError.None, "", decrees.Current, known.Member.Id);
+    }
+
+    public Result Execute(Leave leave)
+    {
+        if (!silos.TryGetValue(leave.Silo.Value, out SiloRecord? silo))
+            return decrees.Refuse(RumError.UnknownSilo, $"{leave.Silo} is not a member of the cluster.");
+        if (silo.Member.Incarnation != leave.Incarnation)
+            return decrees.Refuse(RumError.StaleView, $"that life of silo {silo.Member.Name} was replaced already.");
+        if (silo.Up)
+        {
+            End(silo);
+            shards.MembersChanged();
+        }
+        return decrees.Done();
+    }
+
+    public Result Execute(Suspect suspect)
+    {
+        if (silos.FindIncarnation(suspect.Silo, suspect.Incarnation) is not { } silo)
+            return decrees.Refuse(RumError.StaleView, SiloTable.Replaced(suspect.Silo));
+        return MarkSilent([silo]);
+    }
+
+    public Result Execute(SuspectTogether suspect) =>
+        MarkSilent([
+            .. suspect.Silos.Select(life => silos.FindIncarnation(life.Silo, life.Incarnation)).OfType<SiloRecord>(),
+        ]);
+
+    public Result Execute(Resume resume)
+    {
+        if (silos.FindIncarnation(resume.Silo, resume.Incarnation) is not { } silo)
+            return decrees.Refuse(RumError.StaleView, SiloTable.Replaced(resume.Silo));
+        if (silo.Member.State != MemberState.Silent)
+            return decrees.Done();
+        silo.Member = silo.Member with { State = MemberState.Up };
+        // Others that it shares shards with may still be missed: it goes on without them.
+        shards.WithdrawSilent();
+        shards.MembersChanged();
+        return decrees.Done();
+    }
+
+    public Result Execute(Drain drain)
+    {
+        if (!silos.TryGetValue(drain.Silo.Value, out SiloRecord? silo) || !silo.Up)
+            return decrees.Refuse(
+                RumError.UnknownSilo,
+                $"{drain.Silo} is not in the cluster now; rum status lists those that are."
+            );
+        if (drain.On && seats.IsSeated(silo) && seats.Council.Count == 1)
+            return decrees.Refuse(
+                RumError.InvalidArgument,
+                $"silo {silo.Member.Name} is the council alone: start another silo with a data directory, and drain this one when the council has grown."
+            );
+        MemberState state = drain.On ? MemberState.Draining : MemberState.Up;
+        if (silo.Member.State == state)
+            return decrees.Done();
+        silo.Member = silo.Member with { State = state };
+        shards.MembersChanged();
+        LeaveWhenDrained();
+        return decrees.Done();
+    }
+
+    public Result Execute(CaughtUp caughtUp)
+    {
+        if (silos.FindIncarnation(caughtUp.Silo, caughtUp.Incarnation) is null)
+            return decrees.Refuse(RumError.StaleView, SiloTable.Replaced(caughtUp.Silo));
+        if (shards.Promote(caughtUp))
+            LeaveWhenDrained();
+        return decrees.Done();
+    }
+
+    public Result Execute(Dropped dropped)
+    {
+        if (!silos.TryGetValue(dropped.Silo.Value, out SiloRecord? silo))
+            return decrees.Refuse(RumError.UnknownSilo, $"{dropped.Silo} is not a member of the cluster.");
+        if (!silo.Up || silo.Member.Incarnation != dropped.Incarnation)
+            return decrees.Refuse(RumError.StaleView, $"that life of silo {silo.Member.Name} was replaced.");
+        if (drops.Confirm(silo, dropped.UpTo))
+        {
+            shards.SettleAll();
+            LeaveWhenDrained();
+        }
+        return decrees.Done();
+    }
+
+    /// <summary>An emptied silo has left: this decree is what makes it safe to stop.</summary>
+    public void LeaveWhenDrained()
+    {
+        bool left = false;
+        foreach (SiloRecord silo in silos.Values)
+        {
+            if (silo.Member.State != MemberState.Draining || shards.HasExtentsOn(silo.Member.Id))
+                continue;
+            End(silo);
+            left = true;
+        }
+        if (left)
+            shards.MembersChanged();
+    }
+
+    private Result MarkSilent(SiloRecord[] missed)
+    {
+        if (Array.TrueForAll(missed, static silo => silo.Member.State == MemberState.Silent))
+            return decrees.Done();
+        foreach (SiloRecord silo in missed)
+        {
+            silo.Member = silo.Member with { State = MemberState.Silent };
+            snapshots.FailUnsavedBy(silo);
+        }
+        shards.WithdrawSilent();
+        shards.MembersChanged();
+        return decrees.Done();
+    }
+
+    /// <summary>The silo's present life is over: what it held is gone, and so is what it had to drop.</summary>
+    private void End(SiloRecord silo)
+    {
+        silo.Member = silo.Member with { State = MemberState.Left };
+        shards.WithdrawEnded(silo);
+        snapshots.FailUnsavedBy(silo);
+        silo.Charged = 0;
+        drops.Forget(silo);
+        decrees.ViewChanged();
+    }
+
+    private JoinResult JoinRefused(RumError error, string message) => new(error, message, decrees.Current, default);
+}

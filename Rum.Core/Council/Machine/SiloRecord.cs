@@ -1,0 +1,46 @@
+namespace Rum.Core.Council.Machine;
+
+/// <summary>A silo, its former lives and its line in the ledger.</summary>
+internal sealed class SiloRecord(Member member)
+{
+    /// <summary>So many former incarnations are remembered, to refuse their late joins.</summary>
+    public const int PastLivesMax = 16;
+
+    public Member Member = member;
+
+    /// <summary>
+    /// The disk for the council's log that it offers, 0 for none. A silo that is gone keeps its number: the disk may
+    /// come back.
+    /// </summary>
+    public ulong Seat;
+
+    public List<Incarnation> PastLives = [];
+
+    /// <summary>
+    /// Invariant: the bytes of all held extents in shards that it serves, plus <see cref="ToDrop"/>; at most its
+    /// capacity.
+    /// </summary>
+    public long Charged;
+
+    /// <summary>Invariant: the sum over <see cref="Drops"/>.</summary>
+    public long ToDrop;
+
+    /// <summary>In the order of their sequences.</summary>
+    public List<Drop> Drops = [];
+
+    /// <summary>A member, whatever it may be given.</summary>
+    public bool Up => Member.State != MemberState.Left;
+
+    /// <summary>Whether shards may be given to it.</summary>
+    public bool Takes => Member.State == MemberState.Up;
+
+    public long Free => Up ? Member.Capacity - Charged : 0;
+
+    /// <summary>Remembers the present incarnation as a former one, before another takes its place.</summary>
+    public void RetireIncarnation()
+    {
+        if (PastLives.Count == PastLivesMax)
+            PastLives.RemoveAt(0);
+        PastLives.Add(Member.Incarnation);
+    }
+}

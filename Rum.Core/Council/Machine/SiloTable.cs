@@ -1,0 +1,112 @@
+using System.Diagnostics.CodeAnalysis;
+using Rum.Core.Council.Codec;
+using Rum.Core.Wire;
+
+namespace Rum.Core.Council.Machine;
+
+/// <summary>Every silo that has ever joined, by number. A name keeps its number across incarnations.</summary>
+internal sealed class SiloTable
+{
+    private readonly SortedDictionary<ushort, SiloRecord> _silos = [];
+    private ushort _nextSilo = 1;
+    public IReadOnlyCollection<SiloRecord> Values => _silos.Values;
+
+    /// <summary>Whether all numbers are used up.</summary>
+    public bool IsFull => _nextSilo == ushort.MaxValue;
+
+    public SiloRecord this[ushort number] => _silos[number];
+
+    public bool TryGetValue(ushort number, [NotNullWhen(true)] out SiloRecord? silo) =>
+        _silos.TryGetValue(number, out silo);
+
+    /// <summary>Enters a silo under the next number.</summary>
+    public SiloRecord Add(Member member)
+    {
+        var silo = new SiloRecord(member with { Id = new SiloId(_nextSilo++) });
+        _silos.Add(silo.Member.Id.Value, silo);
+        return silo;
+    }
+
+    public SiloRecord? FindByName(string name)
+    {
+        foreach (SiloRecord silo in _silos.Values)
+        {
+            if (silo.Member.Name == name)
+                return silo;
+        }
+        return null;
+    }
+
+    public SiloRecord? FindIncarnation(SiloId id, Incarnation incarnation) =>
+        _silos.TryGetValue(id.Value, out SiloRecord? silo) && silo.Up && silo.Member.Incarnation == incarnation
+            ? silo
+            : null;
+
+    public SiloId UpOrNone(SiloId silo) =>
+        _silos.TryGetValue(silo.Value, out SiloRecord? record) && record.Up ? silo : default;
+
+    public bool IsResponsive(in Replica replica) => _silos[replica.Silo.Value].Member.State != MemberState.Silent;
+
+    public static string Replaced(SiloId silo) =>
+        $"that life of {silo} is not in the cluster: it left or was replaced. The silo must join again.";
+
+    /// <summary>Takes a member as a later view has it.</summary>
+    public void Adopt(Member member)
+    {
+        if (!_silos.TryGetValue(member.Id.Value, out SiloRecord? silo))
+        {
+            _silos.Add(member.Id.Value, new SiloRecord(member));
+            _nextSilo = Math.Max(_nextSilo, (ushort)(member.Id.Value + 1));
+            return;
+        }
+        if (silo.Member.Incarnation != member.Incarnation)
+            silo.RetireIncarnation();
+        // What another life had to drop went with it.
+        if (silo.Member.Incarnation != member.Incarnation || member.State == MemberState.Left)
+            silo.Drops.Clear();
+        silo.Member = member;
+    }
+
+    public void WriteCounter(ref SpanWriter to) => to.U16(_nextSilo);
+
+    public void ReadCounter(ref SpanReader from) => _nextSilo = from.U16();
+
+    public void Write(ref SpanWriter to)
+    {
+        to.U32((uint)_silos.Count);
+        foreach (SiloRecord silo in _silos.Values)
+            WriteSilo(ref to, silo);
+    }
+
+    public bool Read(ref SpanReader from)
+    {
+        int count = from.Count(8);
+        for (int i = 0; i < count && !from.Failed; i++)
+        {
+            if (ViewCodec.ReadMember(ref from) is not { } member)
+                return false;
+            var silo = new SiloRecord(member) { Seat = from.U64() };
+            int lives = from.Count(8);
+            for (int life = 0; life < lives; life++)
+                silo.PastLives.Add(new Incarnation(from.U64()));
+            int drops = from.Count(AnswerCodec.DropBytes);
+            for (int drop = 0; drop < drops; drop++)
+                silo.Drops.Add(AnswerCodec.ReadDrop(ref from));
+            if (!_silos.TryAdd(member.Id.Value, silo))
+                return false;
+        }
+        return !from.Failed;
+    }
+
+    private static void WriteSilo(ref SpanWriter to, SiloRecord silo)
+    {
+        ViewCodec.WriteMember(ref to, silo.Member);
+        to.U64(silo.Seat);
+        to.U32((uint)silo.PastLives.Count);
+        foreach (Incarnation life in silo.PastLives)
+            to.U64(life.Value);
+        to.U32((uint)silo.Drops.Count);
+        foreach (Drop drop in silo.Drops)
+            AnswerCodec.WriteDrop(ref to, drop);
+    }
+}

@@ -5,7 +5,6 @@ using Rum.FastPath.Drivers;
 using Rum.Pager.Paging;
 using Rum.Silo.Storage;
 using Rum.Simulation.Client;
-using Rum.Simulation.Pages;
 using Rum.Simulation.Paxos;
 using Rum.Tests.Simulated;
 
@@ -22,23 +21,22 @@ internal sealed partial class ClusterScenario : Surroundings, IDisposable
 
     private const int RingShards = 16;
 
-    // More can't be done in a millisecond: it is less than 100 frames.
-    private const long SpinRounds = 4_000;
     private const long EndsWithinNs = 120_000_000_000;
 
-    private readonly List<SiloMachine> _machines = [];
-    private readonly List<SimulatedProcess> _processes = [];
-    private readonly HashSet<SessionId> _expired = [];
-    private readonly List<SimulatedLine> _operators = [];
-    private readonly Chronicle _chronicle;
+    private readonly RunStory _story = new();
+    private readonly SimulatedCluster _cluster;
+    private readonly PageChecks _pages;
+    private readonly ProgressChecks _progress;
+    private readonly SnapshotChecks _snapshots;
+    private readonly ClusterFaults _faults;
+    private readonly BadLink _badLink;
     private readonly PageLedger _ledger;
     private readonly SimulatedNetwork _network;
     private readonly ClusterTrouble _trouble;
+    private readonly HashSet<SessionId> _expired = [];
+    private readonly Chronicle _chronicle;
     private readonly Workload _workload;
     private readonly Client.Broken _witnessed;
-    private long _calmSinceNs,
-        _rounds,
-        _lookedNs = long.MinValue;
 
     public ClusterScenario(
         int seed,
@@ -49,11 +47,10 @@ internal sealed partial class ClusterScenario : Surroundings, IDisposable
     {
         Broken = broken ?? BrokenCluster.Nothing;
         _trouble = trouble;
-        _clocks = new Random(seed * 104_729);
         _ledger = new PageLedger { Order = Flushes ? new FlushOrder() : null };
         var random = new Random(~seed);
         LinkSettings link = trouble.HasFlag(ClusterTrouble.BadLink)
-            ? GoodLink
+            ? BadLink.GoodLink
             : new LinkSettings
             {
                 Loss = random.Next(3) * 0.02,
@@ -74,6 +71,8 @@ internal sealed partial class ClusterScenario : Surroundings, IDisposable
             }
         );
         World = new World(seed, _network);
+        _cluster = new SimulatedCluster(World);
+        _badLink = new BadLink(World, _story, _cluster);
         if (trouble.HasFlag(ClusterTrouble.Keys))
             _ = new SealWatch(World, Broken.Seal);
         Choose(random);
@@ -92,8 +91,14 @@ internal sealed partial class ClusterScenario : Surroundings, IDisposable
         {
             Expired = Expired,
             Defect = Broken.Decree,
-            Decides = trouble.HasFlag(ClusterTrouble.BadLink) ? CheckNeeded : null,
+            Decides = trouble.HasFlag(ClusterTrouble.BadLink)
+                ? command => _badLink.CheckNeeded(command, Truth!.Machine.Council)
+                : null,
         };
+        _pages = new PageChecks(Truth, _cluster, _ledger, trouble.HasFlag(ClusterTrouble.PowerCuts));
+        _progress = new ProgressChecks(World, Truth, _ledger, _story, _cluster, _pages);
+        _snapshots = new SnapshotChecks(World, Truth, _ledger, _story, _cluster, SnapshotDirectory);
+        _faults = new ClusterFaults(World, Truth, _story, _cluster, _progress, trouble, Copies, LeaseMs);
         for (int i = 0; i < silos; i++)
         {
             var clock = new MachineClock(
@@ -101,17 +106,19 @@ internal sealed partial class ClusterScenario : Surroundings, IDisposable
                 random.NextInt64(1, 1L << 50),
                 random.Next(-MachineClock.PerMilleMax, MachineClock.PerMilleMax)
             );
-            _machines.Add(new SiloMachine(this, $"silo{i}", clock));
+            _cluster.Machines.Add(new SiloMachine(this, $"silo{i}", clock));
         }
-        _machines[0].Disk = seat with { Disk = new SimulatedDisk(newborn) };
-        PeerAddress[] addresses = [.. _machines.Select(static machine => machine.Pages.Address)];
-        foreach (SiloMachine machine in _machines)
+        _cluster.Machines[0].Disk = seat with { Disk = new SimulatedDisk(newborn) };
+        PeerAddress[] addresses = [.. _cluster.Machines.Select(static machine => machine.Pages.Address)];
+        foreach (SiloMachine machine in _cluster.Machines)
             machine.Connect(addresses, SnapshotDirectory);
         // Most come at once; the others later, at once, too.
         int first = random.Next(1, silos + 1);
         for (int i = 0; i < first; i++)
-            _machines[i].Start();
-        World.After(random.NextInt64(1_000_000, 4_000_000_000), () => _machines.ForEach(Start));
+            _cluster.Machines[i].Start();
+        World.After(random.NextInt64(1_000_000, 4_000_000_000), () =>
+            _cluster.Machines.ForEach(SimulatedCluster.Start)
+        );
         _workload = new Workload(World, this);
         _witnessed = new Client.Broken
         {
@@ -126,22 +133,25 @@ internal sealed partial class ClusterScenario : Surroundings, IDisposable
         for (int i = 0; i < clients; i++)
         {
             var process = new SimulatedProcess(World, this, $"client{i}", _witnessed) { Budget = operations / clients };
-            _processes.Add(process);
+            _cluster.Processes.Add(process);
             _workload.Start(process, threads: random.Next(1, 4));
         }
         if (trouble.HasFlag(ClusterTrouble.BadLink))
-            SpoilLink();
+            _badLink.Spoil();
         else
-            ScheduleFault();
+            _faults.Schedule();
         if (trouble.HasFlag(ClusterTrouble.Clocks))
-            ScheduleClock();
+            new ClockFaults(World, _story, _cluster, _faults).Schedule();
         if (Flushes)
-            HinderCuts();
+            _snapshots.HinderCuts();
     }
 
     public World World { get; }
 
     public Truth Truth { get; }
+
+    /// <inheritdoc cref="RunStory.Counts"/>
+    public SortedDictionary<string, long> Story => _story.Counts;
 
     public BrokenCluster Broken { get; }
 
@@ -150,46 +160,35 @@ internal sealed partial class ClusterScenario : Surroundings, IDisposable
 
     public EventTrace Trace => World.Trace;
 
-    /// <summary>What happened, and how often.</summary>
-    public SortedDictionary<string, long> Story { get; } = [];
+    public override bool Flushes => _trouble.HasFlag(ClusterTrouble.Snapshots);
+
+    /// <summary>Where silos keep their files; null: none are made.</summary>
+    private string? SnapshotDirectory =>
+        _trouble.HasFlag(ClusterTrouble.Snapshots)
+            ? Path.Combine(
+                Directory.Exists("/dev/shm") ? "/dev/shm" : Path.GetTempPath(),
+                $"rum-sim-{Environment.ProcessId}-{World.Seed}"
+            )
+            : null;
+
+    /// <inheritdoc cref="PageChecks.AnyLost"/>
+    public override bool AnyLost(Attachment at) => _pages.AnyLost(at);
+
+    /// <inheritdoc cref="PageChecks.CheckStored"/>
+    public override void CheckStored(Attachment at, int index, long notBefore, string who) =>
+        _pages.CheckStored(at, index, notBefore, who);
+
+    /// <inheritdoc cref="PageChecks.CheckGivenUp"/>
+    public override void CheckGivenUp(SimulatedProcess process, in PageTrouble trouble) =>
+        _pages.CheckGivenUp(process, trouble);
 
     /// <summary>What the seed has chosen, in words.</summary>
     public override string ToString() =>
-        $"{_machines.Count} silos, {_processes.Count} clients with a cache of {CachePages} pages, {(Moves ? "moving" : "copying")}, windows of {WindowPages}, "
-        + $"batches of {EvictionBatch}, {Requests} requests, {Copies} copies, frames of {_network.Options.MaxPayload} bytes, {_network.Options.Link.Loss:P0} lost; {_trouble}{_badLink}";
-
-    /// <summary>Runs to the end. Returns a hash over everything that happened.</summary>
-    public ulong Run()
-    {
-        RunProcesses();
-        foreach (SimulatedProcess process in _processes)
-            if (!IsDead(process))
-                process.CheckEnd();
-        Settle();
-        if (Flushes)
-            Until("makes snapshots", MakesSnapshots());
-        if (_badLink.Length > 0)
-            KeepStill();
-        if (_trouble.HasFlag(ClusterTrouble.Clients))
-            Succeed();
-        CheckEqual();
-        CheckNothingLeft();
-        Until("tells silos once what is freed", () =>
-            Truth.Lifetimes.Untold([.. _machines.Select(static machine => machine.Process!.Life)]) == null
-        );
-        Count("sessions that ended", Truth.Lifetimes.Ended.Sessions);
-        Count("segments that were freed", Truth.Lifetimes.Ended.Segments);
-        Count("seconds", World.NowNs / 1_000_000_000);
-        Count("heartbeats", _chronicle.Heartbeats);
-        Count("pages", _ledger.Completed);
-        Count("decrees", (long)Truth.Decree);
-        foreach ((string command, long times) in Truth.Commands)
-            Count(command, times);
-        return World.Trace.Hash ^ _network.TraceHash;
-    }
+        $"{_cluster.Machines.Count} silos, {_cluster.Processes.Count} clients with a cache of {CachePages} pages, {(Moves ? "moving" : "copying")}, windows of {WindowPages}, "
+        + $"batches of {EvictionBatch}, {Requests} requests, {Copies} copies, frames of {_network.Options.MaxPayload} bytes, {_network.Options.Link.Loss:P0} lost; {_trouble}{_badLink.Description}";
 
     public override ClientControl Connect(SimulatedProcess process) =>
-        new SessionControl(process, this, [.. _machines.Select(static machine => machine.Pages.Address)]);
+        new SessionControl(process, this, [.. _cluster.Machines.Select(static machine => machine.Pages.Address)]);
 
     public override ClientRoutes Routes(ClusterView view, IDriver driver) =>
         new(
@@ -215,102 +214,27 @@ internal sealed partial class ClusterScenario : Surroundings, IDisposable
     public void Restart(SiloMachine machine) => World.After(0, () =>
         {
             machine.Kill();
-            World.After(World.Random.Next(1_000_000, 100_000_000), () => Start(machine));
+            World.After(World.Random.Next(1_000_000, 100_000_000), () => SimulatedCluster.Start(machine));
         });
 
     public void Dispose()
     {
-        foreach (SimulatedProcess process in _processes)
+        foreach (SimulatedProcess process in _cluster.Processes)
         {
             ((SessionControl)process.Control).Dispose();
             process.Dispose();
         }
-        foreach (SiloMachine machine in _machines)
+        foreach (SiloMachine machine in _cluster.Machines)
             machine.Dispose();
         _network.Dispose();
         if (Directory.Exists(SnapshotDirectory))
             Directory.Delete(SnapshotDirectory, recursive: true);
     }
 
-    private void Count(string what, long times = 1) => Story[what] = Story.GetValueOrDefault(what) + times;
-
-    private static void Start(SiloMachine machine)
-    {
-        if (machine.Process == null)
-            machine.Start();
-    }
-
-    // What is lost can't be written back and holds the cache, so that each access may have to wait for its time-out.
-    private long PatienceNs => Story.ContainsKey("power cuts") ? 3_600_000_000_000 : EndsWithinNs;
-
-    private static bool IsDead(SimulatedProcess process) => process.PausedUntilNs == long.MaxValue;
-
     private void Expired(SessionId session)
     {
         _expired.Add(session);
-        if (_processes.Find(p => p.Session == session) is { } process)
+        if (_cluster.Processes.Find(p => p.Session == session) is { } process)
             Orphan(process);
-    }
-
-    private void RunProcesses()
-    {
-        while (!_processes.TrueForAll(p => IsDead(p) || (p.Ended && !p.Engine.NeedsSteps)))
-            Round();
-    }
-
-    /// <summary>
-    /// What a writer that died had on its way may be on one replica and not on another, until the next one opens the
-    /// segment.
-    /// </summary>
-    private void Succeed()
-    {
-        if (Named == null)
-            return;
-        var process = new SimulatedProcess(World, this, "successor", _witnessed);
-        _processes.Add(process);
-        _workload.Succeed(process);
-        RunProcesses();
-        process.CheckEnd();
-    }
-
-    private void Round()
-    {
-        Step();
-        if (_calmSinceNs == 0 && _processes.TrueForAll(p => p.Budget <= 0 || p.Ended || IsDead(p)))
-            CalmDown();
-        if ((_calmSinceNs != 0 || _badLink.Length > 0) && World.NowNs > _calmSinceNs + PatienceNs)
-            throw World.Wrong(
-                $"hangs: {string.Join("; ", _processes.SelectMany(p => p.Threads).Where(t => !t.Ended))}; {string.Join("; ", _processes)}; {Shards()}"
-            );
-    }
-
-    private void Step()
-    {
-        World.RunDue();
-        _chronicle.NowNs = World.NowNs;
-        foreach (SiloMachine machine in _machines)
-            if (machine.NextNs <= World.NowNs)
-                machine.Poll();
-        for (int i = _operators.Count - 1; i >= 0; i--)
-            if (_operators[i].NextNs <= World.NowNs)
-                _operators[i].Poll();
-        foreach (SimulatedProcess process in _processes)
-            if (process.NextNs <= World.NowNs)
-                process.Tick();
-        CheckQueues();
-        if (Flushes)
-            CheckSnapshots();
-        if (++_rounds % 16 == 0)
-            CheckAcknowledged();
-        if (_rounds % SpinRounds == 0)
-            CheckSpin();
-        long next = Math.Min(_network.NextArrivalNs, World.NextNs);
-        foreach (SiloMachine machine in _machines)
-            next = Math.Min(next, machine.NextNs);
-        foreach (SimulatedLine line in _operators)
-            next = Math.Min(next, line.NextNs);
-        foreach (SimulatedProcess process in _processes)
-            next = Math.Min(next, process.NextNs);
-        _network.AdvanceTo(Math.Clamp(next, World.NowNs + 100, World.NowNs + 1_000_000_000));
     }
 }

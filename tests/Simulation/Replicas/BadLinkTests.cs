@@ -16,7 +16,7 @@ public sealed class BadLinkTests
         for (int seed = 1; seed <= 20; seed++)
         {
             using var simulation = new ReplicaSimulation(seed);
-            (bool done, long relayed) = simulation.WorkBeside(cut, operations: 300, forNs: 2 * Second);
+            (bool done, long relayed) = simulation.WorkWithBadLink(cut, operations: 300, forNs: 2 * Second);
             Assert.True(
                 done && relayed > 0,
                 $"seed {seed}: done {done}, {relayed} requests relayed\n{simulation.Trace.Tail()}"
@@ -28,6 +28,6 @@ public sealed class BadLinkTests
     public void Without_a_relay_they_wait_until_the_link_is_back()
     {
         using var simulation = new ReplicaSimulation(1, relays: false);
-        Assert.Equal((false, 0), simulation.WorkBeside(Cut.Both, operations: 300, forNs: 60 * Second));
+        Assert.Equal((false, 0), simulation.WorkWithBadLink(Cut.Both, operations: 300, forNs: 60 * Second));
     }
 }

@@ -1,29 +1,11 @@
 using Rum.Core;
 using Rum.Core.Council;
-using Rum.FastPath.Client;
-using Rum.FastPath.Drivers;
 using Rum.FastPath.Server;
 using Rum.Simulation.Client;
 using Rum.Simulation.Pages;
 using Rum.Tests.Simulated;
 
 namespace Rum.Simulation.Replicas;
-
-/// <summary>What is broken in a run: each must be caught.</summary>
-[Flags]
-internal enum BrokenReplica
-{
-    None = 0,
-    RestartKeepsIdentity = 1,
-    LearnerNotAsked = 2,
-    TrimForgets = 4,
-    FencesOneSilo = 8,
-    LevelsNothing = 16,
-    TakesLowerEpoch = 32,
-    LearnerTakesNoToken = 64,
-    RelayAnswersItself = 128,
-    OldPagesLie = 256,
-}
 
 /// <summary>
 /// Silos with several copies of each page, and clients that write to them and read beside the writers, over a bad
@@ -32,9 +14,10 @@ internal enum BrokenReplica
 /// and everybody hears of it late. After every eighth step it is looked up whether each replica in sync has what was
 /// acknowledged.
 /// </summary>
-internal sealed unsafe partial class ReplicaSimulation : IDisposable
+internal sealed class ReplicaSimulation : IDisposable
 {
     private const int RingShards = 8;
+
     private const long LimitNs = 120_000_000_000;
 
     // What is broken often hangs, too, and that isn't what is looked for.
@@ -44,23 +27,18 @@ internal sealed unsafe partial class ReplicaSimulation : IDisposable
     private readonly SimulatedNetwork _network;
     private readonly SimulatedCouncil _council;
     private readonly List<SimulatedSilo> _silos = [];
-    private readonly List<Succession> _segments = [];
-    private readonly Dictionary<PageClient, SimulatedDriver> _drivers = [];
-    private readonly Dictionary<ulong, ClusterView> _views = [];
     private readonly BrokenReplica _broken;
-    private readonly Random _random;
-    private readonly int _copies;
-    private readonly bool _relays;
-    private ulong _told;
-    private bool _calm;
-    private uint _request;
-    private ulong _sessions;
-    private int _endpoints;
+    private readonly ClientViews _views;
+    private readonly ReplicaChecks _checks;
+    private readonly Writers _writers;
+    private readonly SiloFaults _faults;
+    private readonly List<Succession> _segments = [];
+    private ulong _published;
     private long _steps;
 
     public ReplicaSimulation(int seed, BrokenReplica broken = BrokenReplica.None, bool relays = true)
     {
-        (_broken, _relays) = (broken, relays);
+        _broken = broken;
         var link = new LinkSettings
         {
             Loss = 0.05,
@@ -81,10 +59,13 @@ internal sealed unsafe partial class ReplicaSimulation : IDisposable
             }
         );
         _world = new World(seed, _network);
-        _random = _world.Random;
         _council = new SimulatedCouncil(_world, RingShards) { Decided = Decided };
-        int silos = _random.Next(3, 6);
-        _copies = _random.Next(2, 4);
+        int silos = _world.Random.Next(3, 6);
+        int copies = _world.Random.Next(2, 4);
+        _views = new ClientViews(_world, _council, broken, relays);
+        _checks = new ReplicaChecks(_council, _silos);
+        _writers = new Writers(_world, _council, _views, _checks, copies);
+        _faults = new SiloFaults(_world, _council, _silos, _views, broken, copies);
         Broken network = broken.HasFlag(BrokenReplica.RelayAnswersItself)
             ? new Broken { Silo = static driver => new AnswersForOthers(driver) }
             : Broken.Nothing;
@@ -103,17 +84,17 @@ internal sealed unsafe partial class ReplicaSimulation : IDisposable
             );
             _silos[i].Start();
         }
-        _endpoints = silos;
+
         while (_council.Machine.View.Members.Count < silos)
             Step();
         for (int i = 0; i < 2; i++)
-            _segments.Add(Create((UInt128)(i + 1)));
+            _segments.Add(_writers.Create((UInt128)(i + 1)));
     }
 
-    public EventTrace Trace => _world.Trace;
+    /// <inheritdoc cref="Writers.Changes"/>
+    public (long Successions, long Levelled) Changes => _writers.Changes;
 
-    /// <summary>Segments that changed hands, and pages that had to be levelled then.</summary>
-    public (long Successions, long Levelled) Changes { get; private set; }
+    public EventTrace Trace => _world.Trace;
 
     /// <summary>Pages that silos learned out of what they had in earlier lives.</summary>
     public long Recalled => _silos.Sum(static silo => silo.Recalled);
@@ -129,20 +110,56 @@ internal sealed unsafe partial class ReplicaSimulation : IDisposable
         while (!_segments.TrueForAll(static segment => segment.Writer.Done && segment.Opening == null))
         {
             if (_network.NowNs > (_broken == BrokenReplica.None ? LimitNs : BrokenLimitNs))
-                throw new SimulationException($"hangs: {string.Join("; ", _segments)}; {Shards()}");
+                throw new SimulationException($"hangs: {string.Join("; ", _segments)}; {_checks.Shards()}");
             if (
-                !_calm
+                !_faults.IsCalm
                 && _segments.TrueForAll(static segment => segment.Writer.Operations == 0 && segment.Opening == null)
             )
-                BeCalm();
-            if (!_calm)
-                Trouble();
+                _faults.BeCalm();
+            if (!_faults.IsCalm)
+            {
+                if (_world.Random.Next(400) == 0)
+                    _writers.Succeed(_segments[_world.Random.Next(_segments.Count)]);
+                _faults.Step();
+            }
             Step();
         }
         Settle();
-        CheckEqual();
+        _checks.CheckEqual(_segments);
         Relayed = _segments.Sum(static segment => segment.Writer.Client.Counters.Relayed);
         return _network.NowNs;
+    }
+
+    /// <summary>
+    /// Lets a writer work for so long beside a bad link, then mends it and lets the run end. Returns whether all
+    /// operations were done before, and what of them went through another silo.
+    /// </summary>
+    public (bool Done, long Relayed) WorkWithBadLink(Cut cut, int operations, long forNs)
+    {
+        _faults.BeCalm();
+        Succession segment = _segments[0];
+        SimulatedClient writer = segment.Writer;
+        Replica backup = ReplicaChecks.ReplicasOf(_council.Machine.View, writer.Handle, SimulatedClient.PageAt(0))[^1];
+        int silo = _checks.HolderOf(backup)!.Number,
+            client = _views.EndpointOf(writer.Client);
+        if (cut != Cut.Back)
+            _network.Block(client, silo);
+        if (cut != Cut.There)
+            _network.Block(silo, client);
+        writer.Operations = operations;
+        for (long end = _network.NowNs + forNs; _network.NowNs < end && !writer.Done; )
+            Step();
+        (bool, long) result = (writer.Done, writer.Client.Counters.Relayed);
+        _network.Unblock(client, silo);
+        _network.Unblock(silo, client);
+        for (long end = _network.NowNs + 200_000_000; writer.Client.Counters.SilosRelayed > 0; Step())
+        {
+            if (_network.NowNs > end)
+                throw new SimulationException("the link is there again, and frames go through another silo still");
+            writer.Operations = 10;
+        }
+        Run(operations: 50);
+        return result;
     }
 
     public void Dispose()
@@ -154,107 +171,55 @@ internal sealed unsafe partial class ReplicaSimulation : IDisposable
         _network.Dispose();
     }
 
-    private PageClient Connect(SessionId session)
+    /// <summary>Has all silos back, and waits until every shard has its copies in sync.</summary>
+    private void Settle()
     {
-        SimulatedDriver endpoint = _network.CreateEndpoint();
-        _endpoints++;
-        var client = new PageClient(
-            new PageClientOptions
+        long limit = _network.NowNs + 20_000_000_000;
+        while (true)
+        {
+            bool back = true;
+            foreach (SimulatedSilo silo in _silos)
             {
-                Requests = 32,
-                AssembliesMax = 24,
-                ResendNsMin = 300_000,
-                ReadElsewhereNs = 2_000_000,
-                RelayAfter = _relays ? new PageClientOptions().RelayAfter : 0,
-                TryDirectNs = 20_000_000,
-                ClockNs = () => _network.NowNs,
-                ViewIsStale = () => { },
-                Defect =
-                    _broken.HasFlag(BrokenReplica.FencesOneSilo) ? TakeOverDefect.FencesOneSilo
-                    : _broken.HasFlag(BrokenReplica.LevelsNothing) ? TakeOverDefect.LevelsNothing
-                    : TakeOverDefect.None,
+                Member? member = _council.Machine.View.Members.FirstOrDefault(m => m.Name == silo.Name);
+                back &= silo.Up && member!.Incarnation == silo.Life && member.State == MemberState.Up;
+                if (member!.State is MemberState.Silent && silo.Up && member.Incarnation == silo.Life)
+                    _council.Apply(default, new Resume(member.Id, member.Incarnation));
+                if (member.State is MemberState.Draining)
+                    _council.Apply(default, new Drain(member.Id, On: false));
+                if (member.State is MemberState.Left && silo.Up && member.Incarnation == silo.Life)
+                {
+                    silo.Kill();
+                    silo.Start();
+                    if (silo.Life == member.Incarnation)
+                        throw new Pages.SimulationException(
+                            $"does not heal: {silo.Name} says again that it is who has left"
+                        );
+                }
             }
-        )
-        {
-            Session = session,
-        };
-        _drivers[client] = endpoint;
-        Route(client, _council.Machine.View);
-        return client;
-    }
-
-    private void Route(PageClient client, ClusterView view)
-    {
-        if (!_drivers.ContainsKey(client))
-            return;
-        if (_broken.HasFlag(BrokenReplica.LearnerNotAsked))
-        {
-            view = view with
-            {
-                Shards =
-                [
-                    .. view.Shards.Select(shard =>
-                        shard with
-                        {
-                            Replicas = [.. shard.Replicas.Where(replica => replica.State == ReplicaState.InSync)],
-                        }
-                    ),
-                ],
-            };
+            var status = ((StatusAnswer)_council.Machine.Query(new Describe())).Status;
+            if (back && status.Learning == 0 && status.Incomplete == 0 && status.Members.All(m => m.ToDrop == 0))
+                return;
+            if (_network.NowNs > limit)
+                throw new Pages.SimulationException(
+                    $"does not heal: {_checks.Shards()}; {status.Learning} learning, {status.Incomplete} incomplete"
+                );
+            Step();
         }
-        if (client.ViewDecree >= view.Decree && !_broken.HasFlag(BrokenReplica.TakesLowerEpoch))
-            return;
-        client.SetRoutes(
-            new ClientRoutes(
-                new ShardMap(view),
-                [
-                    .. view.Members.Select(member => new SiloRoute(
-                        member.Incarnation,
-                        _drivers[client],
-                        _world.Addresses[member.Endpoint]
-                    )),
-                ]
-            )
-        );
     }
 
     private void Decided()
     {
         ClusterView view = _council.Machine.View;
-        if (view.Decree > _told)
+        if (view.Decree > _published)
         {
-            _told = view.Decree;
-            _views[view.Decree] = view;
-            _world.Note("council", Shards());
+            _published = view.Decree;
+            _world.Note("council", _checks.Shards());
             foreach (SimulatedSilo silo in _silos)
                 silo.Tell(view);
-            foreach (PageClient client in _segments.SelectMany(static segment => segment.Clients))
-            {
-                _world.After(_world.ControlDelayNs() * _random.Next(1, 20), () => Offer(client, view));
-                if (_broken.HasFlag(BrokenReplica.TakesLowerEpoch))
-                    _world.After(_random.Next(1_000_000, 40_000_000), () => Offer(client, view));
-            }
+            _views.Publish(view, _segments.SelectMany(static segment => segment.Clients));
         }
         foreach (SimulatedSilo silo in _silos)
             silo.FetchDrops();
-    }
-
-    // Views may overtake each other on their way; the newest stays.
-    private readonly Dictionary<PageClient, ulong> _offered = [];
-
-    private void Offer(PageClient client, ClusterView view)
-    {
-        if (_offered.GetValueOrDefault(client) >= view.Decree)
-        {
-            if (!_broken.HasFlag(BrokenReplica.TakesLowerEpoch))
-                return;
-            _world.After(_random.Next(1_000_000, 20_000_000), () => Route(client, _council.Machine.View));
-        }
-        else
-        {
-            _offered[client] = view.Decree;
-        }
-        Route(client, view);
     }
 
     private void Step()
@@ -267,7 +232,7 @@ internal sealed unsafe partial class ReplicaSimulation : IDisposable
         foreach (SimulatedSilo silo in _silos)
             silo.Poll();
         if (++_steps % 8 == 0)
-            Check();
+            _checks.Check(_segments);
         long next = Math.Min(_network.NextArrivalNs, _world.NextNs);
         foreach (SimulatedSilo silo in _silos)
             next = Math.Min(next, silo.NextNs);
@@ -275,15 +240,4 @@ internal sealed unsafe partial class ReplicaSimulation : IDisposable
             next = Math.Min(next, segment.NextDeadlineNs);
         _network.AdvanceTo(Math.Clamp(next, _network.NowNs + 2_000, _network.NowNs + 1_000_000));
     }
-
-    private string Shards() =>
-        string.Join(
-            ", ",
-            _council
-                .Machine.View.Shards.Select((shard, i) => (shard, i))
-                .Where(pair => pair.i >= RingShards)
-                .Select(pair =>
-                    $"{pair.i}@{pair.shard.Epoch}:{pair.shard.State}[{string.Join(' ', pair.shard.Replicas.Select(r => $"{r.Silo.Value}{(r.State == ReplicaState.Learning ? "L" : "")}"))}]"
-                )
-        );
 }

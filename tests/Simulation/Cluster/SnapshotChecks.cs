@@ -7,94 +7,85 @@ using Rum.Tests.Simulated;
 
 namespace Rum.Simulation.Cluster;
 
-/// <content>
+/// <summary>
 /// Snapshots are one moment of all named memory, looked through as soon as they are complete: the files are read as a
 /// restore reads them.
-/// </content>
-internal sealed unsafe partial class ClusterScenario
+/// </summary>
+internal sealed unsafe class SnapshotChecks(
+    World world,
+    Truth truth,
+    PageLedger ledger,
+    RunStory story,
+    SimulatedCluster cluster,
+    string? directory
+)
 {
     // Those that were asked for, and what had been written until then.
-    private readonly Dictionary<ulong, long> _snapshots = [];
+    private readonly Dictionary<ulong, long> _begun = [];
     private ulong _snapshotsDecree;
-    private long _complete;
 
-    public override bool Flushes => _trouble.HasFlag(ClusterTrouble.Snapshots);
-
-    /// <summary>Where silos keep their files; null: none are made.</summary>
-    private string? SnapshotDirectory =>
-        _trouble.HasFlag(ClusterTrouble.Snapshots)
-            ? Path.Combine(
-                Directory.Exists("/dev/shm") ? "/dev/shm" : Path.GetTempPath(),
-                $"rum-sim-{Environment.ProcessId}-{World.Seed}"
-            )
-            : null;
+    /// <summary>How many were complete so far.</summary>
+    public long Complete { get; private set; }
 
     /// <summary>
     /// Silos are led to a cut over links that lose much, so that they take its steps milliseconds apart; and somebody
     /// asks for one more snapshot all the time.
     /// </summary>
-    private void HinderCuts()
+    public void HinderCuts()
     {
-        LinkSettings bad = _network.Options.Link with
+        LinkSettings bad = world.Network.Options.Link with
         {
             Loss = 0.3,
             Duplication = 0.2,
             Reordering = 0.2,
             ReorderDelayNs = 10_000_000,
         };
-        foreach (SiloMachine from in _machines)
+        foreach (SiloMachine from in cluster.Machines)
         {
-            foreach (SiloMachine to in _machines)
+            foreach (SiloMachine to in cluster.Machines)
             {
-                _network.SetLink(from.Snapshots!.Cuts.Number, to.Pages.Number, bad);
-                _network.SetLink(to.Pages.Number, from.Snapshots!.Cuts.Number, bad);
+                world.Network.SetLink(from.Snapshots!.Cuts.Number, to.Pages.Number, bad);
+                world.Network.SetLink(to.Pages.Number, from.Snapshots!.Cuts.Number, bad);
             }
         }
         AskForSnapshot(1);
     }
 
-    private void AskForSnapshot(int number) => World.After(World.Random.NextInt64(50_000_000, 300_000_000), () =>
-        {
-            if (_calmSinceNs != 0)
-                return;
-            Ask(new BeginSnapshot($"number {number}", MachineClock.TimeIn(World).ToUnixTimeMilliseconds()));
-            AskForSnapshot(number + 1);
-        });
-
-    /// <summary>Whether one more is complete than now.</summary>
-    private Func<bool> MakesSnapshots()
+    public void Check()
     {
-        long now = _complete;
-        return () => _complete > now;
-    }
-
-    private void CheckSnapshots()
-    {
-        if (Truth.Machine.SnapshotsDecree == _snapshotsDecree)
+        if (truth.Machine.SnapshotsDecree == _snapshotsDecree)
             return;
-        _snapshotsDecree = Truth.Machine.SnapshotsDecree;
-        foreach (SnapshotInfo snapshot in ((SnapshotsAnswer)Truth.Machine.Query(new ListSnapshots())).Snapshots)
+        _snapshotsDecree = truth.Machine.SnapshotsDecree;
+        foreach (SnapshotInfo snapshot in ((SnapshotsAnswer)truth.Machine.Query(new ListSnapshots())).Snapshots)
         {
             if (snapshot.State == SnapshotState.Cutting)
-                _snapshots.TryAdd(snapshot.Id, _ledger.Order!.Now);
-            else if (snapshot.State == SnapshotState.Complete && _snapshots.Remove(snapshot.Id, out long asOf))
+                _begun.TryAdd(snapshot.Id, ledger.Order!.Now);
+            else if (snapshot.State == SnapshotState.Complete && _begun.Remove(snapshot.Id, out long asOf))
                 CheckSnapshot(snapshot, asOf);
-            else if (snapshot.State == SnapshotState.Failed && _snapshots.Remove(snapshot.Id))
-                Count("snapshots that failed");
+            else if (snapshot.State == SnapshotState.Failed && _begun.Remove(snapshot.Id))
+                story.Count("snapshots that failed");
         }
     }
 
+    private void AskForSnapshot(int number) => world.After(world.Random.NextInt64(50_000_000, 300_000_000), () =>
+        {
+            if (cluster.IsCalm)
+                return;
+            cluster.Ask(new BeginSnapshot($"number {number}", MachineClock.TimeIn(world).ToUnixTimeMilliseconds()));
+            AskForSnapshot(number + 1);
+        });
+
     private void CheckSnapshot(SnapshotInfo snapshot, long asOf)
     {
-        _complete++;
-        Count(snapshot.Segments > 0 ? "snapshots" : "empty snapshots");
+        Complete++;
+        story.Count(snapshot.Segments > 0 ? "snapshots" : "empty snapshots");
         if (snapshot.LostShards > 0)
             throw World.Wrong($"snapshot {snapshot.Name} lacks {snapshot.LostShards} shards");
         CheckNewest(snapshot);
         List<SavedPages> parts = [.. snapshot.Parts.Select(part => ReadPart(snapshot.Id, part.Name))];
         List<(SegmentId, long, ulong)> all = [.. parts.SelectMany(static part => part.Images)];
         foreach (SavedPages part in parts)
-            _ledger.Order!.Check($"snapshot {snapshot.Name} of {part.Silo}", asOf, all, part.Covers, part.Versions);
+            ledger.Order!.Check($"snapshot {snapshot.Name} of {part.Silo}", asOf, all, part.Covers, part.Versions);
     }
 
     /// <summary>Who restores without saying what gets the last one.</summary>
@@ -103,7 +94,7 @@ internal sealed unsafe partial class ClusterScenario
         if (snapshot.Parts.Count == 0)
             return;
         using SnapshotSet? newest = SnapshotSet.Find(
-            _machines.Select(static machine => machine.Snapshots!.Directory).Where(Directory.Exists),
+            cluster.Machines.Select(static machine => machine.Snapshots!.Directory).Where(Directory.Exists),
             null,
             [],
             out string none
@@ -118,7 +109,7 @@ internal sealed unsafe partial class ClusterScenario
 
     private SavedPages ReadPart(ulong snapshot, string silo)
     {
-        string path = SnapshotFiles.PathOf(Path.Combine(SnapshotDirectory!, silo), Truth.Machine.View, snapshot);
+        string path = SnapshotFiles.PathOf(Path.Combine(directory!, silo), truth.Machine.View, snapshot);
         using SnapshotFile file = SnapshotFile.Open(path, out string wrong)
             ?? throw World.Wrong($"snapshot {snapshot} is complete, but the file of {silo} {wrong}");
         var part = new SavedPages(silo, file.Header);
@@ -134,7 +125,7 @@ internal sealed unsafe partial class ClusterScenario
                 fixed (byte* image = file.Image(i))
                 {
                     ulong stamp = PageLedger.StampOf(image);
-                    _ledger.Meet(segment, page, version, stamp, $"snapshot {snapshot} of {silo}");
+                    ledger.Meet(segment, page, version, stamp, $"snapshot {snapshot} of {silo}");
                     part.Add(segment, page, version, stamp);
                 }
             }

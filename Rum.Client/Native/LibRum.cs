@@ -184,7 +184,7 @@ internal static unsafe partial class LibRum
     internal static partial int rum_dir_delete(string name);
 
     /// <summary>
-    /// Its files, as Abi/Exports.Files.cs says; returns the bytes of all, or less than 0: an error with the sign
+    /// Its files, as Abi/FileExports.cs says; returns the bytes of all, or less than 0: an error with the sign
     /// turned.
     /// </summary>
     [LibraryImport(Library, StringMarshalling = StringMarshalling.Utf8)]

@@ -3,7 +3,7 @@ using Rum.Core;
 
 namespace Rum.Pager.Abi;
 
-// The structures of Exports.Client.cs. The same fields in the same order as in Rum.Client/Native; a test of the .NET
+// The structures of ClientExports.cs. The same fields in the same order as in Rum.Client/Native; a test of the .NET
 // API compares their sizes.
 
 /// <summary>What rum_client_allocate is asked for.</summary>

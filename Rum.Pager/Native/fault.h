@@ -71,7 +71,7 @@ extern __thread int rum_inside __attribute__((tls_model("initial-exec"), visibil
 /* The block of the calling thread, which from then on may run managed code; NULL in a forked child. */
 struct rum_thread *rum_thread_block(int attach);
 
-/* Defined in Abi/Exports.Faults.cs. */
+/* Defined in Abi/HostExports.cs. */
 void rum_managed_faults(struct rum_faults *table);
 int rum_managed_fault(struct rum_fault *fault);
 

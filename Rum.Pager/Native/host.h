@@ -26,7 +26,7 @@ void rum_host_in_child(void);
 /* Before managed code is entered for the first time in this process: has its runtime begin in a thread of the library. Any thread, any number of times. */
 void rum_host_begin(void);
 
-/* Defined in Abi/Exports.Host.cs. */
+/* Defined in Abi/HostExports.cs. */
 void rum_managed_host(const struct rum_host *host);
 void rum_managed_serve(int apart);
 

@@ -42,7 +42,7 @@ struct rum_thread {
     struct rum_class_cache classes[RUM_CLASSES];
 };
 
-/* What the C# part exports to the C part, and to nobody else. Defined in Abi/Exports.*.cs. Keys and locations go by address; NULL: none. */
+/* What the C# part exports to the C part, and to nobody else. Defined in Abi. Keys and locations go by address; NULL: none. */
 struct rum_thread *rum_managed_thread(void);
 void *rum_managed_alloc(size_t size);
 int rum_managed_free(void *pointer);

@@ -21,9 +21,9 @@ internal sealed class ClusterNews(ICouncil council, WaitNews waits) : IClusterNe
     private string _room = "";
     private long _roomNs;
 
-    public string Place(in SegmentHandle segment, long page) => RumRuntime.Describe(council.View, segment, page);
+    public string Place(in SegmentHandle segment, long page) => PageLocations.Describe(council.View, segment, page);
 
-    public string Name(Incarnation silo) => RumRuntime.NameOf(council.View, silo);
+    public string Name(Incarnation silo) => PageLocations.NameOf(council.View, silo);
 
     /// <summary>Those that are full come first. Asked once a second at most: many may fail at a time.</summary>
     public string Room()
@@ -42,10 +42,10 @@ internal sealed class ClusterNews(ICouncil council, WaitNews waits) : IClusterNe
     public void Waits(in SegmentHandle segment, long page, long waitedNs)
     {
         ClusterView view = council.View;
-        if (!waits.IsDue(RumRuntime.SilosOf(view, segment, page), waitedNs, MonotonicClock.NowNs))
+        if (!waits.IsDue(PageLocations.SilosOf(view, segment, page), waitedNs, MonotonicClock.NowNs))
             return;
         Host.Say(
-            $"rum: page {page} of {segment.Segment}, a directory of files, is waited for since {waitedNs / 1e9:F1} s ({RumRuntime.Describe(view, segment, page)})"
+            $"rum: page {page} of {segment.Segment}, a directory of files, is waited for since {waitedNs / 1e9:F1} s ({PageLocations.Describe(view, segment, page)})"
         );
     }
 

@@ -148,7 +148,7 @@ internal sealed class MappedSegment
     public long Bytes { get; set; }
 
     /// <summary>It shrank while the council was silent, which still has it larger.</summary>
-    public bool ShrankUntold { get; set; }
+    public bool ShrinkUnreported { get; set; }
 
     /// <summary>How often it was opened here; unmapped at the last close.</summary>
     public int Opens { get; set; } = 1;

@@ -18,14 +18,11 @@ using Rum.Pager.Telemetry;
 
 namespace Rum.Pager.Session;
 
-// How a runtime is put together, and taken apart.
+// How a runtime is put together.
 internal sealed partial class RumRuntime
 {
     // What started it and ends it: all its threads and descriptors are as theirs.
     private readonly Workers? _workers = Workers.Current;
-    private readonly Transports _transports;
-    private CouncilSession? _session;
-    private PageClient? _client;
     private MetricsDoor? _metrics;
     private OtlpReporter? _reporter;
 
@@ -88,7 +85,7 @@ internal sealed partial class RumRuntime
                 view =>
                 {
                     client.SetRoutes(transports.RoutesFor(view));
-                    runtime?.ViewChanged();
+                    runtime?._files.ViewChanged();
                 },
                 () =>
                 {
@@ -109,7 +106,7 @@ internal sealed partial class RumRuntime
                     // In this order: whom the heap has told so finds none of its memory any more.
                     pager?.Revoke(RumError.SessionExpired);
                     runtime?.Heap.Revoke(RumError.SessionExpired);
-                    runtime?._files?.Revoke();
+                    runtime?._files.Revoke();
                     Host.Say(
                         $"rum: the session ended: {session?.EndedBecause} Touching remote memory ends in SIGSEGV or SIGBUS from now on"
                     );
@@ -132,11 +129,11 @@ internal sealed partial class RumRuntime
                 Log = Host.Say,
                 Tells = trouble =>
                     waits.IsDue(
-                        SilosOf(session.View, trouble.Segment, trouble.Page),
+                        PageLocations.SilosOf(session.View, trouble.Segment, trouble.Page),
                         trouble.WaitedNs,
                         MonotonicClock.NowNs
                     ),
-                Describe = (segment, page) => Describe(session.View, segment, page),
+                Describe = (segment, page) => PageLocations.Describe(session.View, segment, page),
             };
             RumError error = Paging.Pager.Start(
                 settings.Transport == ClientSettings.Floor ? Floor() : client,
@@ -155,13 +152,8 @@ internal sealed partial class RumRuntime
             )
                 Host.Say(line);
             session.Run();
-            runtime = new RumRuntime(session, pager!, settings, transports)
-            {
-                _session = session,
-                _client = client,
-                _silos = silos,
-                _waits = waits,
-            };
+            var files = new SessionFiles(session, settings, silos, waits);
+            runtime = new RumRuntime(session, pager!, client, files, settings, transports);
             pager!.BlockAt = runtime.Heap.BlockAt;
             // Who ended the session before this line found no heap to tell.
             Interlocked.MemoryBarrier();
@@ -171,7 +163,7 @@ internal sealed partial class RumRuntime
             {
                 runtime._metrics = MetricsDoor.Open(
                     door,
-                    () => ClientMetric.Write(runtime.Measure()),
+                    () => ClientMetric.Write(runtime.Statistics.Measure()),
                     out string closed
                 );
                 if (runtime._metrics is null)
@@ -180,7 +172,9 @@ internal sealed partial class RumRuntime
             if (reporter is not null)
             {
                 session.Answered = reporter.Add;
-                reporter.Start(runtime.Measure, (segment, page) => SilosOf(session.View, segment, page));
+                reporter.Start(runtime.Statistics.Measure, (segment, page) =>
+                    PageLocations.SilosOf(session.View, segment, page)
+                );
                 runtime._reporter = reporter;
             }
             return runtime;
@@ -193,43 +187,6 @@ internal sealed partial class RumRuntime
             client.Dispose();
             throw;
         }
-    }
-
-    /// <summary>
-    /// Writes named segments back, gives up the rest, and disconnects. All is taken down even where a part of it fails;
-    /// then the first failure is thrown.
-    /// </summary>
-    public void End()
-    {
-        if (_workers is null)
-            EndHere();
-        else
-            _workers.Run(EndHere);
-    }
-
-    private void EndHere()
-    {
-        RumException? first = null;
-        EndFiles();
-        _metrics?.Dispose();
-        _reporter?.Dispose();
-        _upkeep.Dispose();
-        TellShrunk();
-        foreach (MappedSegment segment in _segments.All())
-        {
-            if (!segment.Writable || segment.Key == UInt128.Zero)
-                continue;
-            RumError error = _pager.Unmap(segment.Address, writeBack: true);
-            if (error != RumError.None)
-                first ??= new RumException(error, $"{segment.Segment} could not be written back: {Words(error)}");
-        }
-        _pager.Dispose();
-        _session!.Close();
-        _session.Dispose();
-        _client!.Dispose();
-        Heap.Dispose();
-        if (first is not null)
-            throw first;
     }
 
     /// <summary>What the program should know of how its memory works here, a line each.</summary>
@@ -340,50 +297,4 @@ internal sealed partial class RumRuntime
         && IPEndPoint.TryParse(decoded.Message, out IPEndPoint? leader)
             ? UdpPeer.From(leader)
             : null;
-
-    internal static string Describe(ClusterView view, SegmentHandle segment, long page)
-    {
-        ShardId shard = ShardOf(view, segment, page);
-        return shard.Value >= view.Shards.Count
-            ? $"{shard}, not known yet"
-            : $"{shard} ({view.Shards[shard.Value].State}) on {SilosOf(view, segment, page)}";
-    }
-
-    private static ShardId ShardOf(ClusterView view, SegmentHandle segment, long page) =>
-        SegmentLayout.ShardOf(
-            segment.FirstShard,
-            segment.Flags,
-            Layout.ExtentOfPage(page),
-            Math.Max(1, view.RingShards)
-        );
-
-    internal static string SilosOf(ClusterView view, SegmentHandle segment, long page)
-    {
-        ShardId shard = ShardOf(view, segment, page);
-        string silos =
-            shard.Value >= view.Shards.Count
-                ? ""
-                : string.Join(", ", view.Shards[shard.Value].Replicas.Select(replica => NameOf(view, replica.Silo)));
-        return silos.Length == 0 ? "no silo" : silos;
-    }
-
-    internal static string NameOf(ClusterView view, Incarnation life)
-    {
-        foreach (Member member in view.Members)
-        {
-            if (member.Incarnation == life)
-                return member.Endpoint;
-        }
-        return life.ToString();
-    }
-
-    private static string NameOf(ClusterView view, SiloId silo)
-    {
-        foreach (Member member in view.Members)
-        {
-            if (member.Id == silo)
-                return member.Endpoint;
-        }
-        return silo.ToString();
-    }
 }

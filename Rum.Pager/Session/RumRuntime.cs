@@ -1,5 +1,9 @@
 using Rum.Core;
+using Rum.Core.Council;
+using Rum.FastPath.Client;
+using Rum.FastPath.Linux;
 using Rum.Pager.Common;
+using Rum.Pager.Files;
 using Rum.Pager.Heap;
 
 namespace Rum.Pager.Session;
@@ -14,18 +18,30 @@ internal sealed partial class RumRuntime
     // Address space only. A heap of a terabyte is beyond what a session's table of pages should hold at once.
     private const long HeapReservedBytes = 1L << 40;
 
-    private readonly ICouncil _council;
+    private readonly CouncilSession _session;
+    private readonly PageClient _client;
+    private readonly SessionFiles _files;
     private readonly IPager _pager;
     private readonly AnonymousSpace _space;
-    private readonly MappedSegments _segments = new();
     private readonly Upkeep _upkeep;
 
-    private RumRuntime(ICouncil council, IPager pager, ClientSettings settings, Transports transports)
+    private RumRuntime(
+        CouncilSession session,
+        IPager pager,
+        PageClient client,
+        SessionFiles files,
+        ClientSettings settings,
+        Transports transports
+    )
     {
-        (_council, _pager, Settings, _transports) = (council, pager, settings, transports);
-        _space = new AnonymousSpace(council, pager, HeapReservedBytes, settings.Copies);
+        (_session, _pager, _client, _files, Settings) = (session, pager, client, files, settings);
+        _space = new AnonymousSpace(session, pager, HeapReservedBytes, settings.Copies);
         Heap = new RemoteHeap(_space);
-        _upkeep = new Upkeep(Heap, TellShrunk);
+        Resident = (IResidentAccess)pager;
+        Copier = new RemoteCopier(Resident);
+        Segments = new SegmentMapper(session, pager, Copier, settings.Copies);
+        Statistics = new SessionStatistics(session, pager, Heap, client, transports, files);
+        _upkeep = new Upkeep(Heap, Segments.ReportShrinks);
     }
 
     /// <summary>The settings it was started with.</summary>
@@ -37,24 +53,19 @@ internal sealed partial class RumRuntime
     /// <summary>The heap of anonymous memory.</summary>
     public RemoteHeap Heap { get; }
 
-    /// <summary>Throws what an allocation of the heap ended with.</summary>
-    public static void ThrowIfFailed(RumError error, nuint size)
-    {
-        if (error == RumError.None)
-            return;
-        string refusal = AnonymousSpace.Refusal;
-        throw new RumException(
-            error,
-            error switch
-            {
-                RumError.InvalidArgument =>
-                    $"{size} bytes were asked for; an allocation has 1 byte to {Layout.MaxSegmentSize >> 40} TiB, an alignment is a power of two.",
-                RumError.SessionExpired => Words(error),
-                _ when refusal.Length > 0 => refusal,
-                _ => $"{size} bytes could not be had: {error}.",
-            }
-        );
-    }
+    /// <summary>Whether the silos ended the session.</summary>
+    public bool Expired => _session.IsEnded;
+
+    /// <summary>The pager, as far as it needn't be asked.</summary>
+    public IResidentAccess Resident { get; }
+
+    public RemoteCopier Copier { get; }
+
+    public SegmentMapper Segments { get; }
+
+    public SessionStatistics Statistics { get; }
+
+    public FileService Files => _files.Service;
 
     /// <summary>Frees what any allocating call returned.</summary>
     public void Free(nint address)
@@ -63,15 +74,11 @@ internal sealed partial class RumRuntime
         {
             RumError error = Heap.Free(address);
             if (error == RumError.BadPointer)
-                throw BadPointer(address);
-            Check(error, $"0x{address:x} can't be freed");
+                throw Failures.BadPointer(address);
+            Failures.Check(error, $"0x{address:x} can't be freed");
             return;
         }
-        MappedSegment segment = _segments.At(address) ?? throw BadPointer(address);
-        if (!segment.Writable)
-            Close(segment);
-        else
-            FreeSegment(segment);
+        Segments.Free(address);
     }
 
     /// <summary>Allocates zeros.</summary>
@@ -80,7 +87,7 @@ internal sealed partial class RumRuntime
         nuint bytes = unchecked(count * size);
         if (size != 0 && bytes / size != count)
             throw new RumException(RumError.InvalidArgument, $"{count} times {size} bytes exceed 64 bits.");
-        ThrowIfFailed(Heap.AllocateZeroed(bytes, out nint address, out bool zero), bytes);
+        Failures.CheckAllocation(Heap.AllocateZeroed(bytes, out nint address, out bool zero), bytes);
         if (!zero)
             LibC.MemSet(address, 0, bytes);
         return address;
@@ -90,9 +97,9 @@ internal sealed partial class RumRuntime
     public nint Reallocate(nint address, nuint size)
     {
         if (!Heap.Owns(address))
-            return ResizeSegment(_segments.At(address) ?? throw BadPointer(address), size);
+            return Segments.Resize(Segments.At(address), size);
         if (Heap.UsableSize(address, out nuint before) != RumError.None)
-            throw BadPointer(address);
+            throw Failures.BadPointer(address);
         if (Heap.TryResize(address, size))
             return address;
         bool shrinks = size <= before;
@@ -102,7 +109,7 @@ internal sealed partial class RumRuntime
         // It would do elsewhere, but no silo needs to be asked for that.
         if (shrinks && error == RumError.OutOfMemory)
             return address;
-        ThrowIfFailed(error, size);
+        Failures.CheckAllocation(error, size);
         LibC.MemCpy(moved, address, nuint.Min(before, size));
         Free(address);
         return moved;
@@ -112,8 +119,10 @@ internal sealed partial class RumRuntime
     public nuint UsableSize(nint address)
     {
         if (Heap.Owns(address))
-            return Heap.UsableSize(address, out nuint bytes) == RumError.None ? bytes : throw BadPointer(address);
-        return (nuint)(_segments.At(address) ?? throw BadPointer(address)).Bytes;
+            return Heap.UsableSize(address, out nuint bytes) == RumError.None
+                ? bytes
+                : throw Failures.BadPointer(address);
+        return (nuint)Segments.At(address).Bytes;
     }
 
     /// <summary>Starts fetching a range.</summary>
@@ -128,7 +137,7 @@ internal sealed partial class RumRuntime
         _pager.Unpin(address, (long)length);
         throw new RumException(
             RumError.PinBudgetExceeded,
-            $"{length} bytes at 0x{address:x} can't be pinned: {Words(RumError.PinBudgetExceeded)}"
+            $"{length} bytes at 0x{address:x} can't be pinned: {Failures.Explain(RumError.PinBudgetExceeded)}"
         );
     }
 
@@ -152,13 +161,13 @@ internal sealed partial class RumRuntime
     public void Flush(nint address, nuint length)
     {
         if (address == 0 && length == 0)
-            Check(_pager.Flush(0, 0), "everything could not be flushed");
+            Failures.Check(_pager.Flush(0, 0), "everything could not be flushed");
         else
             OnRange(address, length, "flushed", _pager.Flush);
     }
 
     /// <summary>Flushes all and empties the cache.</summary>
-    public void FlushCache() => Check(_pager.FlushAndDrop(0, 0), "the cache could not be flushed");
+    public void FlushCache() => Failures.Check(_pager.FlushAndDrop(0, 0), "the cache could not be flushed");
 
     private void OnRange(nint address, nuint length, string what, Func<nint, long, RumError> act)
     {
@@ -166,39 +175,13 @@ internal sealed partial class RumRuntime
             length <= long.MaxValue
             && (
                 (Heap.Owns(address) && Heap.Owns(address + (nint)length - 1))
-                || _segments.Holding(address, (long)length) is not null
+                || Segments.Contains(address, (long)length)
             );
         if (!known || length == 0)
             throw new RumException(
                 RumError.BadPointer,
                 $"{length} bytes at 0x{address:x} can't be {what}: they are not remote memory of this process."
             );
-        Check(act(address, (long)length), $"{length} bytes at 0x{address:x} can't be {what}");
+        Failures.Check(act(address, (long)length), $"{length} bytes at 0x{address:x} can't be {what}");
     }
-
-    private static void Check(RumError error, string what)
-    {
-        if (error != RumError.None)
-            throw new RumException(error, $"{what}: {Words(error)}");
-    }
-
-    private static string Words(RumError error) =>
-        error switch
-        {
-            RumError.PinBudgetExceeded => "more pages would be pinned than the cache (RUM_CACHE) can hold.",
-            RumError.SessionExpired =>
-                "the session ended: the silos did not hear of it for its lease, or are another cluster now; its memory is gone.",
-            RumError.Timeout => "the silos did not answer within the fault time-out (RUM_FAULT_TIMEOUT).",
-            RumError.ShardLost => "a silo that held some of the pages is gone.",
-            RumError.ReadOnly => "the segment is open read-only.",
-            RumError.OutOfMemory => "the silos are full.",
-            RumError.BadPointer => "the range is not remote memory, or not pinned as given.",
-            _ => $"{error}.",
-        };
-
-    private static RumException BadPointer(nint address) =>
-        new(
-            RumError.BadPointer,
-            $"0x{address:x} is not the start of an allocation: RUM did not give it out, or it was freed already. Nothing was changed."
-        );
 }

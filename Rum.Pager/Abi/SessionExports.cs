@@ -1,28 +1,14 @@
 using System.Runtime.InteropServices;
 using Rum.Core;
-using Rum.FastPath.Linux;
-using Rum.Pager.Common;
 using Rum.Pager.Heap;
-using Rum.Pager.Session;
 
 namespace Rum.Pager.Abi;
 
 /// <summary>
-/// The managed entry points behind include/rum.h; the exported C functions are in Native/librum.c. No exception leaves:
-/// it becomes the thread's last error, and a code or NULL.
+/// Entry points for the start and the end of a session. The exported C functions are in Native/librum.c.
 /// </summary>
-internal static unsafe partial class Exports
+internal static unsafe class SessionExports
 {
-    private static readonly Lock Starting = new();
-    private static volatile RumRuntime? s_runtime;
-
-    private static RumRuntime Runtime =>
-        s_runtime
-        ?? throw new RumException(
-            RumError.NotInitialized,
-            "RUM is not in use: call rum_init first (and nothing after rum_end)."
-        );
-
     /// <summary>The thread's cache and error block.</summary>
     [UnmanagedCallersOnly(EntryPoint = "rum_managed_thread")]
     private static nint Thread() => RemoteHeap.ThreadBlock();
@@ -33,20 +19,12 @@ internal static unsafe partial class Exports
         try
         {
             CheckLayout(layout);
-            lock (Starting)
-            {
-                if (s_runtime is not null)
-                    throw new RumException(
-                        RumError.AlreadyInitialized,
-                        "rum_init was called already; call rum_end before calling it again."
-                    );
-                s_runtime = RumRuntime.Start(machines == null ? null : Marshal.PtrToStringUTF8((nint)machines));
-            }
+            ProcessRuntime.Start(machines == null ? null : Marshal.PtrToStringUTF8((nint)machines));
             return 0;
         }
         catch (Exception failure)
         {
-            return Fail(failure);
+            return LastError.Set(failure);
         }
     }
 
@@ -55,19 +33,12 @@ internal static unsafe partial class Exports
     {
         try
         {
-            lock (Starting)
-            {
-                RumRuntime runtime = Runtime;
-                s_runtime = null;
-                Directories.Clear();
-                OpenFiles.Clear();
-                runtime.End();
-            }
+            ProcessRuntime.End(FileExports.CloseHandles);
             return 0;
         }
         catch (Exception failure)
         {
-            return Fail(failure);
+            return LastError.Set(failure);
         }
     }
 
@@ -76,13 +47,11 @@ internal static unsafe partial class Exports
     {
         try
         {
-            RumRuntime? runtime = s_runtime;
-            s_runtime = null;
-            runtime?.EndAtExit();
+            ProcessRuntime.EndAtExit();
         }
         catch (Exception failure)
         {
-            Fail(failure);
+            LastError.Set(failure);
         }
     }
 
@@ -92,12 +61,12 @@ internal static unsafe partial class Exports
     {
         try
         {
-            (*start, *bytes) = Runtime.AnonymousRange;
+            (*start, *bytes) = ProcessRuntime.Current.AnonymousRange;
             return 0;
         }
         catch (Exception failure)
         {
-            return Fail(failure);
+            return LastError.Set(failure);
         }
     }
 
@@ -106,11 +75,11 @@ internal static unsafe partial class Exports
     {
         try
         {
-            return s_runtime?.Heap.CopyLive(to, room) ?? 0;
+            return ProcessRuntime.IfStarted?.Heap.CopyLive(to, room) ?? 0;
         }
         catch (Exception failure)
         {
-            Fail(failure);
+            LastError.Set(failure);
             return 0;
         }
     }
@@ -120,11 +89,11 @@ internal static unsafe partial class Exports
     {
         try
         {
-            return CopyText(Runtime.Describe(json != 0), buffer, length);
+            return CopyText(ProcessRuntime.Current.Statistics.Describe(json != 0), buffer, length);
         }
         catch (Exception failure)
         {
-            Fail(failure);
+            LastError.Set(failure);
             if (length > 0)
                 *buffer = 0;
             return 0;
@@ -139,32 +108,12 @@ internal static unsafe partial class Exports
     {
         try
         {
-            WriteKey(SegmentKey.FromName(ReadName(name)), key);
+            Arguments.WriteKey(SegmentKey.FromName(Arguments.ReadName(name)), key);
         }
         catch (Exception failure)
         {
-            Fail(failure);
+            LastError.Set(failure);
         }
-    }
-
-    /// <summary>Keeps the failure as the thread's last error and returns its code.</summary>
-    private static int Fail(Exception failure)
-    {
-        (RumError error, string words) = failure switch
-        {
-            RumException known => (known.Error, known.Message),
-            OutOfMemoryException or ErrnoException { Number: Errno.ENOMEM } => (
-                RumError.Internal,
-                $"this process is out of local memory: {failure.Message}"
-            ),
-            ErrnoException { Number: Errno.EMFILE or Errno.ENFILE } => (
-                RumError.Internal,
-                $"this process may not open more files (ulimit -n): {failure.Message}"
-            ),
-            _ => (RumError.Internal, $"a defect in RUM, please report it: {failure}"),
-        };
-        RemoteHeap.SetThreadError(error, words);
-        return (int)error;
     }
 
     private static nuint CopyText(string text, byte* buffer, nuint length)

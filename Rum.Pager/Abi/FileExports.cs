@@ -6,35 +6,45 @@ using Rum.Pager.Files;
 
 namespace Rum.Pager.Abi;
 
-// Files on remote memory. Handles are numbers (FileHandles); buffers are never remote memory, Native/files.c sees to
-// that.
-internal static unsafe partial class Exports
+/// <summary>
+/// Entry points for files on remote memory. Handles are numbers; buffers are never remote memory, Native/files.c sees
+/// to that.
+/// </summary>
+internal static unsafe class FileExports
 {
     private static readonly FileHandles<RemoteDirectory> Directories = new("the directories", kind: 0);
+
     private static readonly FileHandles<FileRecord> OpenFiles = new("the files", kind: 1);
+
+    /// <summary>The session ends, and all handles with it.</summary>
+    public static void CloseHandles()
+    {
+        Directories.Clear();
+        OpenFiles.Clear();
+    }
 
     [UnmanagedCallersOnly(EntryPoint = "rum_managed_dir_open")]
     private static nint DirectoryOpen(byte* name, int write, uint flags, long waitMs)
     {
         try
         {
-            if ((flags & ~CopiesMask) != 0)
+            if ((flags & ~Arguments.CopiesMask) != 0)
                 throw new RumException(
                     RumError.InvalidArgument,
                     $"the flags {flags:x} are unknown; there is RUM_COPIES(n)."
                 );
             return Directories.Add(
-                Runtime.Files.Open(
+                ProcessRuntime.Current.Files.Open(
                     TextOf(name, "directory"),
                     write != 0,
-                    (int)((flags & CopiesMask) >> CopiesShift),
+                    Arguments.CopiesOf(flags),
                     TimeSpan.FromMilliseconds(waitMs)
                 )
             );
         }
         catch (Exception failure)
         {
-            return Null(failure);
+            return LastError.SetAndReturnNull(failure);
         }
     }
 
@@ -55,9 +65,9 @@ internal static unsafe partial class Exports
         {
             string start = Marshal.PtrToStringUTF8((nint)prefix) ?? "";
             RemoteDirectory open = Directories[directory];
-            Runtime.Files.Changes.Refresh(open);
+            ProcessRuntime.Current.Files.Changes.Refresh(open);
             FileRecord[] all;
-            lock (Runtime.Files.Driver.Gate)
+            lock (ProcessRuntime.Current.Files.Driver.Gate)
                 all = [.. open.Table.Files.Where(file => file.Name.StartsWith(start, StringComparison.Ordinal))];
             Array.Sort(all, static (a, b) => string.CompareOrdinal(a.Name, b.Name));
             long used = 0;
@@ -77,7 +87,7 @@ internal static unsafe partial class Exports
         }
         catch (Exception failure)
         {
-            return -Fail(failure);
+            return -LastError.Set(failure);
         }
     }
 
@@ -88,13 +98,13 @@ internal static unsafe partial class Exports
         {
             string text = TextOf(name, "file");
             RemoteDirectory open = Directories[directory];
-            FileRecord file = Runtime.Files.Changes.Open(open, text, create != 0)
+            FileRecord file = ProcessRuntime.Current.Files.Changes.Open(open, text, create != 0)
                 ?? throw new RumException(RumError.NotFound, $"the directory '{open.Name}' has no file '{text}'.");
             return OpenFiles.Add(file);
         }
         catch (Exception failure)
         {
-            return Null(failure);
+            return LastError.SetAndReturnNull(failure);
         }
     }
 
@@ -118,7 +128,7 @@ internal static unsafe partial class Exports
         }
         catch (Exception failure)
         {
-            return -Fail(failure);
+            return -LastError.Set(failure);
         }
     }
 
@@ -141,8 +151,8 @@ internal static unsafe partial class Exports
     {
         try
         {
-            return Runtime
-                .Files.Driver.Do(
+            return ProcessRuntime
+                .Current.Files.Driver.Do(
                     write != 0 ? FileAction.Write : FileAction.Read,
                     FileFor(file, write),
                     CheckRange(offset, length),
@@ -153,7 +163,7 @@ internal static unsafe partial class Exports
         }
         catch (Exception failure)
         {
-            return -Fail(failure);
+            return -LastError.Set(failure);
         }
     }
 
@@ -178,7 +188,7 @@ internal static unsafe partial class Exports
         {
             *bytes = 0;
             if (
-                !Runtime.Files.Driver.Start(
+                !ProcessRuntime.Current.Files.Driver.Start(
                     write != 0 ? FileAction.Write : FileAction.Read,
                     FileFor(file, write),
                     CheckRange(offset, length),
@@ -196,7 +206,7 @@ internal static unsafe partial class Exports
         }
         catch (Exception failure)
         {
-            return Fail(failure);
+            return LastError.Set(failure);
         }
     }
 
@@ -239,12 +249,12 @@ internal static unsafe partial class Exports
     {
         try
         {
-            call(Runtime.Files);
+            call(ProcessRuntime.Current.Files);
             return 0;
         }
         catch (Exception failure)
         {
-            return Fail(failure);
+            return LastError.Set(failure);
         }
     }
 }

@@ -1,22 +1,23 @@
 using System.Runtime.InteropServices;
+using Rum.Core.Council;
 using Rum.Pager.Session;
 
 namespace Rum.Pager.Abi;
 
-// Anonymous memory, and what works on any remote memory.
-internal static unsafe partial class Exports
+/// <summary>Entry points for anonymous memory, and for what works on any remote memory.</summary>
+internal static unsafe class MemoryExports
 {
     [UnmanagedCallersOnly(EntryPoint = "rum_managed_alloc")]
     private static nint Allocate(nuint size)
     {
         try
         {
-            RumRuntime.ThrowIfFailed(Runtime.Heap.Allocate(size, out nint address), size);
+            Failures.CheckAllocation(ProcessRuntime.Current.Heap.Allocate(size, out nint address), size);
             return address;
         }
         catch (Exception failure)
         {
-            return Null(failure);
+            return LastError.SetAndReturnNull(failure);
         }
     }
 
@@ -25,12 +26,12 @@ internal static unsafe partial class Exports
     {
         try
         {
-            Runtime.Free(address);
+            ProcessRuntime.Current.Free(address);
             return 0;
         }
         catch (Exception failure)
         {
-            return Fail(failure);
+            return LastError.Set(failure);
         }
     }
 
@@ -39,11 +40,11 @@ internal static unsafe partial class Exports
     {
         try
         {
-            s_runtime?.Heap.ReturnHalf(sizeClass);
+            ProcessRuntime.IfStarted?.Heap.ReturnHalf(sizeClass);
         }
         catch (Exception failure)
         {
-            Fail(failure);
+            LastError.Set(failure);
         }
     }
 
@@ -52,12 +53,15 @@ internal static unsafe partial class Exports
     {
         try
         {
-            RumRuntime.ThrowIfFailed(Runtime.Heap.AllocateAligned(size, alignment, out nint address), size);
+            Failures.CheckAllocation(
+                ProcessRuntime.Current.Heap.AllocateAligned(size, alignment, out nint address),
+                size
+            );
             return address;
         }
         catch (Exception failure)
         {
-            return Null(failure);
+            return LastError.SetAndReturnNull(failure);
         }
     }
 
@@ -66,11 +70,11 @@ internal static unsafe partial class Exports
     {
         try
         {
-            return Runtime.AllocateZeros(count, size);
+            return ProcessRuntime.Current.AllocateZeros(count, size);
         }
         catch (Exception failure)
         {
-            return Null(failure);
+            return LastError.SetAndReturnNull(failure);
         }
     }
 
@@ -79,10 +83,10 @@ internal static unsafe partial class Exports
     {
         try
         {
-            RumRuntime runtime = Runtime;
+            RumRuntime runtime = ProcessRuntime.Current;
             if (address == 0)
             {
-                RumRuntime.ThrowIfFailed(runtime.Heap.Allocate(size, out nint fresh), size);
+                Failures.CheckAllocation(runtime.Heap.Allocate(size, out nint fresh), size);
                 return fresh;
             }
             if (size != 0)
@@ -92,7 +96,7 @@ internal static unsafe partial class Exports
         }
         catch (Exception failure)
         {
-            return Null(failure);
+            return LastError.SetAndReturnNull(failure);
         }
     }
 
@@ -101,11 +105,11 @@ internal static unsafe partial class Exports
     {
         try
         {
-            return Runtime.UsableSize(address);
+            return ProcessRuntime.Current.UsableSize(address);
         }
         catch (Exception failure)
         {
-            return (nuint)Null(failure);
+            return (nuint)LastError.SetAndReturnNull(failure);
         }
     }
 
@@ -114,12 +118,12 @@ internal static unsafe partial class Exports
     {
         try
         {
-            Runtime.Prefetch(address, length);
+            ProcessRuntime.Current.Prefetch(address, length);
             return 0;
         }
         catch (Exception failure)
         {
-            return Fail(failure);
+            return LastError.Set(failure);
         }
     }
 
@@ -128,12 +132,12 @@ internal static unsafe partial class Exports
     {
         try
         {
-            Runtime.Pin(address, length);
+            ProcessRuntime.Current.Pin(address, length);
             return 0;
         }
         catch (Exception failure)
         {
-            return Fail(failure);
+            return LastError.Set(failure);
         }
     }
 
@@ -142,12 +146,12 @@ internal static unsafe partial class Exports
     {
         try
         {
-            Runtime.Unpin(address, length);
+            ProcessRuntime.Current.Unpin(address, length);
             return 0;
         }
         catch (Exception failure)
         {
-            return Fail(failure);
+            return LastError.Set(failure);
         }
     }
 
@@ -156,12 +160,12 @@ internal static unsafe partial class Exports
     {
         try
         {
-            Runtime.Discard(address, length);
+            ProcessRuntime.Current.Discard(address, length);
             return 0;
         }
         catch (Exception failure)
         {
-            return Fail(failure);
+            return LastError.Set(failure);
         }
     }
 
@@ -170,12 +174,12 @@ internal static unsafe partial class Exports
     {
         try
         {
-            Runtime.Flush(address, length);
+            ProcessRuntime.Current.Flush(address, length);
             return 0;
         }
         catch (Exception failure)
         {
-            return Fail(failure);
+            return LastError.Set(failure);
         }
     }
 
@@ -184,18 +188,12 @@ internal static unsafe partial class Exports
     {
         try
         {
-            Runtime.FlushCache();
+            ProcessRuntime.Current.FlushCache();
             return 0;
         }
         catch (Exception failure)
         {
-            return Fail(failure);
+            return LastError.Set(failure);
         }
-    }
-
-    private static nint Null(Exception failure)
-    {
-        Fail(failure);
-        return 0;
     }
 }

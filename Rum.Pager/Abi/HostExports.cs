@@ -1,12 +1,20 @@
 using System.Runtime.InteropServices;
+using Rum.Pager.Common;
 using Rum.Pager.Linux;
 using Rum.Pager.Paging;
+using Rum.Pager.Session;
 
 namespace Rum.Pager.Abi;
 
-// What Native/fault.c and Native/hash.c call and give.
-internal static unsafe partial class Exports
+/// <summary>What Native/host.c, Native/fault.c and Native/hash.c call and give.</summary>
+internal static unsafe class HostExports
 {
+    [UnmanagedCallersOnly(EntryPoint = "rum_managed_host")]
+    private static void UseHost(HostFunctions* host) => Host.Use(host);
+
+    [UnmanagedCallersOnly(EntryPoint = "rum_managed_serve")]
+    private static void Serve(int apart) => Workers.Of(apart != 0).Serve();
+
     [UnmanagedCallersOnly(EntryPoint = "rum_managed_faults")]
     private static void Faults(FaultTable* table) => InlineFaults.Use(table);
 

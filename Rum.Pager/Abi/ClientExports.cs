@@ -1,13 +1,14 @@
 using System.Runtime.InteropServices;
 using Rum.Core;
 using Rum.Core.Council;
-using Rum.Pager.Heap;
 using Rum.Pager.Session;
 
 namespace Rum.Pager.Abi;
 
-// What the .NET API needs beyond rum.h. Not part of the C ABI: its other end is Rum.Client/Native, built with it.
-internal static unsafe partial class Exports
+/// <summary>
+/// What the .NET API needs beyond rum.h. Not part of the C ABI: its other end is Rum.Client/Native, built with it.
+/// </summary>
+internal static unsafe class ClientExports
 {
     [UnmanagedCallersOnly(EntryPoint = "rum_managed_configure")]
     private static int Configure(byte* name, byte* value)
@@ -19,14 +20,14 @@ internal static unsafe partial class Exports
         }
         catch (Exception failure)
         {
-            return Fail(failure);
+            return LastError.Set(failure);
         }
     }
 
     [UnmanagedCallersOnly(EntryPoint = "rum_managed_state")]
     private static int State() =>
         (int)(
-            s_runtime is not { } runtime ? RumError.NotInitialized
+            ProcessRuntime.IfStarted is not { } runtime ? RumError.NotInitialized
             : runtime.Expired ? RumError.SessionExpired
             : RumError.None
         );
@@ -36,20 +37,20 @@ internal static unsafe partial class Exports
     {
         try
         {
-            RumRuntime runtime = Runtime;
-            nint address = runtime.AllocateSegment(
+            RumRuntime runtime = ProcessRuntime.Current;
+            nint address = runtime.Segments.Allocate(
                 (nuint)request->Bytes,
                 new UInt128(request->KeyHigh, request->KeyLow),
                 request->Silos(),
-                FlagsOf((uint)request->Flags),
-                (int)(((uint)request->Flags & CopiesMask) >> CopiesShift)
+                Arguments.FlagsOf((uint)request->Flags),
+                Arguments.CopiesOf((uint)request->Flags)
             );
-            *segment = Describe(runtime.Segment(address));
+            *segment = Describe(runtime.Segments.At(address));
             return 0;
         }
         catch (Exception failure)
         {
-            return Fail(failure);
+            return LastError.Set(failure);
         }
     }
 
@@ -58,18 +59,18 @@ internal static unsafe partial class Exports
     {
         try
         {
-            RumRuntime runtime = Runtime;
-            nint address = runtime.OpenSegment(
+            RumRuntime runtime = ProcessRuntime.Current;
+            nint address = runtime.Segments.Open(
                 new UInt128(keyHigh, keyLow),
                 write != 0 ? OpenMode.Write : OpenMode.Read,
                 out _
             );
-            *segment = Describe(runtime.Segment(address));
+            *segment = Describe(runtime.Segments.At(address));
             return 0;
         }
         catch (Exception failure)
         {
-            return Fail(failure);
+            return LastError.Set(failure);
         }
     }
 
@@ -78,12 +79,12 @@ internal static unsafe partial class Exports
     {
         try
         {
-            Runtime.FreeKey(0, new UInt128(keyHigh, keyLow));
+            ProcessRuntime.Current.Segments.FreeKey(0, new UInt128(keyHigh, keyLow));
             return 0;
         }
         catch (Exception failure)
         {
-            return Fail(failure);
+            return LastError.Set(failure);
         }
     }
 
@@ -92,14 +93,14 @@ internal static unsafe partial class Exports
     {
         try
         {
-            RumRuntime runtime = Runtime;
-            _ = runtime.Segment(address);
-            *segment = Describe(runtime.Segment(runtime.Reallocate(address, (nuint)bytes)));
+            RumRuntime runtime = ProcessRuntime.Current;
+            _ = runtime.Segments.At(address);
+            *segment = Describe(runtime.Segments.At(runtime.Reallocate(address, (nuint)bytes)));
             return 0;
         }
         catch (Exception failure)
         {
-            return Fail(failure);
+            return LastError.Set(failure);
         }
     }
 
@@ -108,12 +109,12 @@ internal static unsafe partial class Exports
     {
         try
         {
-            Runtime.Refresh(address);
+            ProcessRuntime.Current.Segments.Refresh(address);
             return 0;
         }
         catch (Exception failure)
         {
-            return Fail(failure);
+            return LastError.Set(failure);
         }
     }
 
@@ -122,35 +123,35 @@ internal static unsafe partial class Exports
     {
         try
         {
-            Runtime.Hold(address, length);
+            ProcessRuntime.Current.Copier.Hold(address, length);
             return 0;
         }
         catch (Exception failure)
         {
-            return Fail(failure);
+            return LastError.Set(failure);
         }
     }
 
     [UnmanagedCallersOnly(EntryPoint = "rum_client_end_hold")]
     private static int ClientEndHold(nint address, long length)
     {
-        s_runtime?.Resident.EndHold(address, length);
+        ProcessRuntime.IfStarted?.Resident.EndHold(address, length);
         return 0;
     }
 
     [UnmanagedCallersOnly(EntryPoint = "rum_client_try_pin")]
     private static int ClientTryPin(nint address, long length)
     {
-        if (s_runtime is not { } runtime)
-            return Refuse(RumError.NotInitialized);
+        if (ProcessRuntime.IfStarted is not { } runtime)
+            return LastError.SetCode(RumError.NotInitialized);
         RumError error = runtime.Resident.TryPin(address, length);
-        return error is RumError.None or RumError.Pending ? (int)error : Refuse(error);
+        return error is RumError.None or RumError.Pending ? (int)error : LastError.SetCode(error);
     }
 
     [UnmanagedCallersOnly(EntryPoint = "rum_client_try_unpin")]
     private static int ClientTryUnpin(nint address, long length)
     {
-        s_runtime?.Resident.EndTryPin(address, length);
+        ProcessRuntime.IfStarted?.Resident.EndTryPin(address, length);
         return 0;
     }
 
@@ -171,12 +172,12 @@ internal static unsafe partial class Exports
     {
         try
         {
-            Runtime.Count(out *counters);
+            ProcessRuntime.Current.Statistics.Count(out *counters);
             return 0;
         }
         catch (Exception failure)
         {
-            return Fail(failure);
+            return LastError.Set(failure);
         }
     }
 
@@ -184,30 +185,23 @@ internal static unsafe partial class Exports
     {
         if (length == 0)
             return 0;
-        if (s_runtime is not { } runtime)
-            return Refuse(RumError.NotInitialized);
+        if (ProcessRuntime.IfStarted is not { } runtime)
+            return LastError.SetCode(RumError.NotInitialized);
         RumError error = runtime.Resident.TryCopy(address, local, length, write);
-        return error is RumError.None or RumError.Pending ? (int)error : Refuse(error);
+        return error is RumError.None or RumError.Pending ? (int)error : LastError.SetCode(error);
     }
 
     private static int Copy(nint address, nint local, long length, bool write)
     {
         try
         {
-            Runtime.Copy(address, local, length, write);
+            ProcessRuntime.Current.Copier.Copy(address, local, length, write);
             return 0;
         }
         catch (Exception failure)
         {
-            return Fail(failure);
+            return LastError.Set(failure);
         }
-    }
-
-    /// <summary>Keeps an error without words: the other end has its own for each code.</summary>
-    private static int Refuse(RumError error)
-    {
-        RemoteHeap.SetThreadError(error, "");
-        return (int)error;
     }
 
     private static ClientSegment Describe(MappedSegment segment) =>

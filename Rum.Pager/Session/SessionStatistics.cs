@@ -1,12 +1,23 @@
 using Rum.Core;
+using Rum.Core.Council;
 using Rum.FastPath.Client;
+using Rum.Pager.Common;
 using Rum.Pager.Heap;
 using Rum.Pager.Telemetry;
 
 namespace Rum.Pager.Session;
 
-// rum_stats and rum_stats_json. The names are part of the C ABI.
-internal sealed partial class RumRuntime
+/// <summary>
+/// The counters of a session, for rum_stats, the .NET API and metrics. The names are part of the C ABI.
+/// </summary>
+internal sealed class SessionStatistics(
+    ICouncil council,
+    IPager paging,
+    RemoteHeap remoteHeap,
+    PageClient pages,
+    Transports transports,
+    SessionFiles files
+)
 {
     private static readonly string[] DriverNames = ["shm", "udp", "dpdk"];
 
@@ -15,23 +26,23 @@ internal sealed partial class RumRuntime
     {
         var text = new StatisticsText(json);
         text.Begin("session");
-        text.Add("id", (long)_council.Session.Value);
-        text.Add("silos", _council.View.Members.Count);
-        text.Add("transport", _transports.Names);
+        text.Add("id", (long)council.Session.Value);
+        text.Add("silos", council.View.Members.Count);
+        text.Add("transport", transports.Names);
         text.End();
-        DescribePager(text, _pager.Statistics);
-        DescribeHeap(text, Heap.Statistics);
-        DescribeClient(text, "network", _client!);
-        if (_files is { } files)
-            DescribeClient(text, "files", files.Client);
+        DescribePager(text, paging.Statistics);
+        DescribeHeap(text, remoteHeap.Statistics);
+        DescribeClient(text, "network", pages);
+        if (files.Client is { } ofFiles)
+            DescribeClient(text, "files", ofFiles);
         return text.ToString();
     }
 
     /// <summary>The same for the .NET API.</summary>
     public void Count(out ClientCounters counters)
     {
-        PagerStatistics pager = _pager.Statistics;
-        HeapStatistics heap = Heap.Statistics;
+        PagerStatistics pager = paging.Statistics;
+        HeapStatistics heap = remoteHeap.Statistics;
         counters = new ClientCounters
         {
             Faults = pager.Faults,
@@ -61,12 +72,12 @@ internal sealed partial class RumRuntime
     /// </summary>
     public IEnumerable<ClientMetric> Measure()
     {
-        PagerStatistics pager = _pager.Statistics;
-        PageClientCounters client = _client!.Counters;
+        PagerStatistics pager = paging.Statistics;
+        PageClientCounters client = pages.Counters;
         (long sent, long received) = (0, 0);
         foreach (string driver in DriverNames)
         {
-            (long its, long back) = _client.BytesOver(driver);
+            (long its, long back) = pages.BytesOver(driver);
             (sent, received) = (sent + its, received + back);
         }
         (double p50, double p99) = (

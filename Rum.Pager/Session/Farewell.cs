@@ -10,56 +10,31 @@ using Rum.Pager.Common;
 
 namespace Rum.Pager.Session;
 
-// The process exits without rum_end. It may touch its memory until it is gone, so everything goes on, and the session
-// is closed from outside (Native/farewell.c).
-internal sealed partial class RumRuntime
+/// <summary>
+/// A process that exits without rum_end may touch its memory until it is gone, so its session is closed from outside
+/// (Native/farewell.c), by a frame that is made here.
+/// </summary>
+internal static class Farewell
 {
-    private static readonly TimeSpan ExitPatience = TimeSpan.FromSeconds(3);
     private static readonly TimeSpan LeaderPatience = TimeSpan.FromMilliseconds(500);
 
-    /// <summary>
-    /// Writes named segments back, for a while at most: a silo that is away must not keep the process.
-    /// </summary>
-    public void EndAtExit()
-    {
-        if (_workers is null || _session!.IsEnded)
-            return;
-        FlushFiles();
-        _workers.Run(
-            () =>
-            {
-                PrepareFarewell();
-                foreach (MappedSegment segment in _segments.All())
-                {
-                    if (segment.Writable && segment.Key != UInt128.Zero)
-                        _pager.Flush(segment.Address, segment.Bytes);
-                }
-            },
-            ExitPatience
-        );
-    }
-
-    private void PrepareFarewell()
+    public static void Prepare(ICouncil council, ControlClientOptions options)
     {
         IPEndPoint[] silos =
         [
-            .. _council
+            .. council
                 .View.Members.Where(static member => member.State != MemberState.Left)
                 .Select(static member => IPEndPoint.TryParse(member.Endpoint, out IPEndPoint? at) ? at : null)
                 .OfType<IPEndPoint>(),
         ];
         if (silos.Length == 0)
             return;
-        SessionId session = _council.Session;
+        SessionId session = council.Session;
         byte[] request = new byte[RequestCodec.BytesMax];
         int length = RequestCodec.Encode(request, new Heartbeat(session));
         IDriver way = ProcessKeys.Seal(UdpDriver.Toward(silos));
-        using var client = new ControlClient(
-            way,
-            [.. silos.Select(UdpPeer.From)],
-            new ControlClientOptions { LeaderOf = LeaderOf }
-        );
-        client.Generation = _council.View.FrameGeneration;
+        using var client = new ControlClient(way, [.. silos.Select(UdpPeer.From)], options);
+        client.Generation = council.View.FrameGeneration;
         // A silo that is merely busy is told all the same; who has ended the session needn't be.
         if (
             client.Call(session, request.AsSpan(0, length), LeaderPatience).Error

@@ -6,20 +6,32 @@ using Rum.Pager.Common;
 
 namespace Rum.Pager.Session;
 
-// Segments of their own: named ones, and anonymous ones at a place.
-internal sealed partial class RumRuntime
+/// <summary>
+/// Segments of their own, named ones and anonymous ones at a place: keeps what the council has of them and what is
+/// mapped here in step. May be called from any thread.
+/// </summary>
+internal sealed partial class SegmentMapper(ICouncil council, IPager pager, RemoteCopier copier, byte defaultCopies)
 {
     // So that a segment can grow where it stands.
     private const long ReservedMin = 16L << 30;
 
-    // A smaller segment needs nobody's consent: the council can hear of it later.
-    private static readonly TimeSpan ShrinkPatience = TimeSpan.FromSeconds(1);
+    private readonly MappedSegments _segments = new();
+
+    /// <summary>The segment that is mapped at an address.</summary>
+    public MappedSegment At(nint address) => _segments.At(address) ?? throw Failures.BadPointer(address);
+
+    /// <summary>Whether a range lies within one mapped segment.</summary>
+    public bool Contains(nint address, long length) => _segments.Holding(address, length) is not null;
+
+    /// <summary>The segments whose changes outlast the session.</summary>
+    public IEnumerable<MappedSegment> NamedAndWritable() =>
+        _segments.All().Where(static segment => segment.Writable && segment.Key != UInt128.Zero);
 
     /// <summary>
     /// Creates a segment and maps it. <paramref name="key"/> zero: anonymous; <paramref name="silos"/> empty: anywhere;
     /// <paramref name="copies"/> 0: as the process or the cluster is set.
     /// </summary>
-    public nint AllocateSegment(nuint size, UInt128 key, SiloSet silos, SegmentFlags flags, int copies)
+    public nint Allocate(nuint size, UInt128 key, SiloSet silos, SegmentFlags flags, int copies)
     {
         if (size == 0 || size > (ulong)Layout.MaxSegmentSize)
         {
@@ -31,12 +43,12 @@ internal sealed partial class RumRuntime
         if (!silos.IsSound)
             throw new RumException(RumError.InvalidArgument, "an allocation names each of its silos once.");
         SegmentResult made = Opened(
-            _council.Execute(
+            council.Execute(
                 new Allocate(
-                    _council.Session,
+                    council.Session,
                     key,
                     (long)size,
-                    copies != 0 || silos.Count > 0 ? (byte)copies : Settings.Copies,
+                    copies != 0 || silos.Count > 0 ? (byte)copies : defaultCopies,
                     flags,
                     silos
                 )
@@ -48,13 +60,13 @@ internal sealed partial class RumRuntime
         }
         catch (RumException)
         {
-            _council.Execute(new Free(_council.Session, made.Segment, UInt128.Zero));
+            council.Execute(new Free(council.Session, made.Segment, UInt128.Zero));
             throw;
         }
     }
 
     /// <summary>Maps a named segment; an opened one again at the same address.</summary>
-    public nint OpenSegment(UInt128 key, OpenMode mode, out long bytes)
+    public nint Open(UInt128 key, OpenMode mode, out long bytes)
     {
         MappedSegment? mapped = _segments.BeginOpen(key, known =>
         {
@@ -74,7 +86,7 @@ internal sealed partial class RumRuntime
         }
         try
         {
-            SegmentResult opened = Opened(_council.Execute(new Open(_council.Session, key, mode)));
+            SegmentResult opened = Opened(council.Execute(new Open(council.Session, key, mode)));
             bytes = opened.Size;
             try
             {
@@ -82,7 +94,7 @@ internal sealed partial class RumRuntime
             }
             catch (RumException)
             {
-                _council.Execute(new Close(_council.Session, opened.Segment));
+                council.Execute(new Close(council.Session, opened.Segment));
                 throw;
             }
         }
@@ -93,7 +105,17 @@ internal sealed partial class RumRuntime
     }
 
     /// <summary>Writes a segment back and unmaps it.</summary>
-    public void Close(nint address) => Close(_segments.At(address) ?? throw BadPointer(address));
+    public void Close(nint address) => Close(_segments.At(address) ?? throw Failures.BadPointer(address));
+
+    /// <summary>Frees a segment; one that is open read-only is closed.</summary>
+    public void Free(nint address)
+    {
+        MappedSegment segment = At(address);
+        if (segment.Writable)
+            FreeSegment(segment);
+        else
+            Close(segment);
+    }
 
     /// <summary>Frees a named segment. <paramref name="address"/> 0: wherever it is mapped, if it is.</summary>
     public void FreeKey(nint address, UInt128 key)
@@ -109,7 +131,14 @@ internal sealed partial class RumRuntime
         if (mapped is not null)
             FreeSegment(mapped);
         else
-            ThrowIfRefused(_council.Execute(new Free(_council.Session, default, key)));
+            ThrowIfRefused(council.Execute(new Free(council.Session, default, key)));
+    }
+
+    /// <summary>For readers: empties the cache of a segment, so that its pages are fetched anew.</summary>
+    public void Refresh(nint address)
+    {
+        MappedSegment segment = At(address);
+        Failures.Check(pager.FlushAndDrop(address, segment.Bytes), $"{segment.Segment} could not be refreshed");
     }
 
     /// <summary>The silo at a place; 0 for anywhere. Throws UnknownSilo.</summary>
@@ -119,7 +148,7 @@ internal sealed partial class RumRuntime
         if (ip.Length == 0 && anyMac)
             return default;
         string macText = anyMac ? "" : $"{mac[0]:x2}:{mac[1]:x2}:{mac[2]:x2}:{mac[3]:x2}:{mac[4]:x2}:{mac[5]:x2}";
-        foreach (Member member in _council.View.Members)
+        foreach (Member member in council.View.Members)
         {
             bool there =
                 ip.Length == 0
@@ -134,7 +163,7 @@ internal sealed partial class RumRuntime
         }
         throw new RumException(
             RumError.UnknownSilo,
-            $"no silo of the cluster is at '{(ip.Length > 0 ? ip : macText)}'; there are: {string.Join(", ", _council.View.Members.Select(static member => member.Endpoint))}."
+            $"no silo of the cluster is at '{(ip.Length > 0 ? ip : macText)}'; there are: {string.Join(", ", council.View.Members.Select(static member => member.Endpoint))}."
         );
     }
 
@@ -143,7 +172,7 @@ internal sealed partial class RumRuntime
         bool writable = segment.Token != 0;
         long reserved = Math.Min(Math.Max(segment.Size * 2, segment.Size + ReservedMin), Layout.MaxSegmentSize);
         var handle = new SegmentHandle(segment.Segment, segment.Token, segment.FirstShard, segment.Flags);
-        RumError error = _pager.Map(
+        RumError error = pager.Map(
             new RegionOptions(handle, reserved, segment.Size, !writable, fresh),
             out nint address,
             out Incarnation silent
@@ -152,7 +181,7 @@ internal sealed partial class RumRuntime
         {
             throw new RumException(
                 error,
-                $"{segment.Segment} can't be opened for writing: the silo {NameOf(_council.View, silent)} holds some of it and doesn't answer, and its former writer may still write there. "
+                $"{segment.Segment} can't be opened for writing: the silo {PageLocations.NameOf(council.View, silent)} holds some of it and doesn't answer, and its former writer may still write there. "
                     + "Try again when 'rum status' says that the silo is back or has been replaced, or open it read-only."
             );
         }
@@ -161,7 +190,7 @@ internal sealed partial class RumRuntime
             string why =
                 error == RumError.OutOfMemory
                     ? "this process gets no more address space (ulimit -v) or areas of memory (vm.max_map_count)."
-                    : Words(error);
+                    : Failures.Explain(error);
             throw new RumException(error, $"{segment.Segment} of {segment.Size} bytes could not be mapped: {why}");
         }
         Host.Remember(address, reserved);
@@ -187,7 +216,7 @@ internal sealed partial class RumRuntime
             return;
         }
         if (!_segments.Take(segment))
-            throw BadPointer(segment.Address);
+            throw Failures.BadPointer(segment.Address);
         try
         {
             if (segment.Opens > 1)
@@ -196,18 +225,18 @@ internal sealed partial class RumRuntime
                 return;
             }
             // Nobody else would: so with a call's whole patience, and while the close can be called again.
-            if (segment.ShrankUntold)
-                Resize(segment, segment.Bytes);
-            RumError error = _pager.Unmap(segment.Address, writeBack: segment.Writable);
+            if (segment.ShrinkUnreported)
+                ResizeAtCouncil(segment, segment.Bytes);
+            RumError error = pager.Unmap(segment.Address, writeBack: segment.Writable);
             // It is mapped still, and open: the close can be called again.
             if (error == RumError.Timeout)
                 throw new RumException(
                     error,
-                    $"{segment.Segment} could not be written back and stays open: {Words(error)}"
+                    $"{segment.Segment} could not be written back and stays open: {Failures.Explain(error)}"
                 );
             _segments.Remove(segment);
-            Result closed = _council.Execute(new Close(_council.Session, segment.Segment));
-            Check(error, $"{segment.Segment} could not be written back");
+            Result closed = council.Execute(new Close(council.Session, segment.Segment));
+            Failures.Check(error, $"{segment.Segment} could not be written back");
             ThrowIfRefused(closed);
         }
         finally
@@ -219,14 +248,14 @@ internal sealed partial class RumRuntime
     private void FreeSegment(MappedSegment segment)
     {
         if (!_segments.Take(segment))
-            throw BadPointer(segment.Address);
+            throw Failures.BadPointer(segment.Address);
         try
         {
             bool named = segment.Key != UInt128.Zero;
             // Others may have it open: then the program has it still.
             if (named)
                 FreeAtSilos(segment);
-            Check(_pager.Unmap(segment.Address, writeBack: false), $"{segment.Segment} could not be unmapped");
+            Failures.Check(pager.Unmap(segment.Address, writeBack: false), $"{segment.Segment} could not be unmapped");
             _segments.Remove(segment);
             if (!named)
                 FreeAtSilos(segment);
@@ -239,114 +268,10 @@ internal sealed partial class RumRuntime
 
     private void FreeAtSilos(MappedSegment segment)
     {
-        Result freed = _council.Execute(new Free(_council.Session, segment.Segment, UInt128.Zero));
+        Result freed = council.Execute(new Free(council.Session, segment.Segment, UInt128.Zero));
         // An earlier call was carried out, and its answer lost.
         if (freed.Error != RumError.NotFound)
             ThrowIfRefused(freed);
-    }
-
-    private nint ResizeSegment(MappedSegment segment, nuint size)
-    {
-        if (size == 0 || size > (ulong)segment.ReservedBytes)
-        {
-            throw new RumException(
-                RumError.InvalidArgument,
-                $"{segment.Segment} can't become {size} bytes: it has 1 byte to {segment.ReservedBytes} where it is mapped."
-            );
-        }
-        if (!segment.Writable)
-            throw new RumException(RumError.ReadOnly, $"{segment.Segment} is open read-only.");
-        if (!_segments.Take(segment))
-            throw BadPointer(segment.Address);
-        try
-        {
-            // Whoever has it open beside would go on by the old size, and meet nothing where it was cut off.
-            if (segment.Opens > 1)
-                throw new RumException(
-                    RumError.SegmentBusy,
-                    $"{segment.Segment} is open {segment.Opens} times in this process; close it elsewhere before it is resized."
-                );
-            return ResizeTaken(segment, size);
-        }
-        finally
-        {
-            _segments.GiveBack(segment);
-        }
-    }
-
-    private nint ResizeTaken(MappedSegment segment, nuint size)
-    {
-        // Grow at the silos first, shrink there last: what is accessible is always charged.
-        bool grows = (long)size > segment.Bytes;
-        if (!grows)
-            ClearTail(segment, (long)size);
-        if (grows)
-            Resize(segment, (long)size);
-        Check(_pager.Resize(segment.Address, (long)size), $"{segment.Segment} could not be resized");
-        segment.Bytes = (long)size;
-        segment.ShrankUntold = !grows;
-        if (!grows)
-            TryTellShrunk(segment);
-        return segment.Address;
-    }
-
-    /// <summary>Has the council make a segment larger or smaller.</summary>
-    private void Resize(MappedSegment segment, long bytes, TimeSpan? patience = null)
-    {
-        Opened(_council.Execute(new Resize(_council.Session, segment.Segment, bytes), patience));
-        segment.ShrankUntold = false;
-    }
-
-    /// <summary>False: the council is silent, and upkeep tries again.</summary>
-    private bool TryTellShrunk(MappedSegment segment)
-    {
-        try
-        {
-            Resize(segment, segment.Bytes, ShrinkPatience);
-            return true;
-        }
-        catch (RumException silent) when (silent.Error == RumError.Unavailable)
-        {
-            return false;
-        }
-    }
-
-    /// <summary>Tells the council of the segments that shrank while it was silent.</summary>
-    private void TellShrunk()
-    {
-        foreach (MappedSegment segment in _segments.All())
-        {
-            if (!segment.ShrankUntold || !_segments.Take(segment))
-                continue;
-            try
-            {
-                // Who is silent for one is for the others.
-                if (segment.ShrankUntold && !TryTellShrunk(segment))
-                    return;
-            }
-            catch (RumException)
-            {
-                // The session is over, or the segment was taken away: nobody is charged for it any more.
-                segment.ShrankUntold = false;
-            }
-            finally
-            {
-                _segments.GiveBack(segment);
-            }
-        }
-    }
-
-    /// <summary>
-    /// What is cut off inside the last page reads as zeros when the segment grows again, as after ftruncate.
-    /// </summary>
-    private unsafe void ClearTail(MappedSegment segment, long size)
-    {
-        long tail = Math.Min(Layout.PagesFor(size) << Layout.PageShift, segment.Bytes) - size;
-        if (tail <= 0)
-            return;
-        byte* zeros = stackalloc byte[Layout.PageSize];
-        new Span<byte>(zeros, Layout.PageSize).Clear();
-        Copy(segment.Address + (nint)size, (nint)zeros, tail, write: true);
     }
 
     private static SegmentResult Opened(Result result)

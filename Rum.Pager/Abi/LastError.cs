@@ -1,0 +1,44 @@
+using Rum.Core;
+using Rum.FastPath.Linux;
+using Rum.Pager.Common;
+using Rum.Pager.Heap;
+
+namespace Rum.Pager.Abi;
+
+/// <summary>No exception leaves an entry point: it becomes the thread's last error, and a code or NULL.</summary>
+internal static class LastError
+{
+    /// <summary>Keeps the failure as the thread's last error and returns its code.</summary>
+    public static int Set(Exception failure)
+    {
+        (RumError error, string words) = failure switch
+        {
+            RumException known => (known.Error, known.Message),
+            OutOfMemoryException or ErrnoException { Number: Errno.ENOMEM } => (
+                RumError.Internal,
+                $"this process is out of local memory: {failure.Message}"
+            ),
+            ErrnoException { Number: Errno.EMFILE or Errno.ENFILE } => (
+                RumError.Internal,
+                $"this process may not open more files (ulimit -n): {failure.Message}"
+            ),
+            _ => (RumError.Internal, $"a defect in RUM, please report it: {failure}"),
+        };
+        RemoteHeap.SetThreadError(error, words);
+        return (int)error;
+    }
+
+    /// <summary>The same for calls that return a pointer.</summary>
+    public static nint SetAndReturnNull(Exception failure)
+    {
+        Set(failure);
+        return 0;
+    }
+
+    /// <summary>Keeps an error without words: the other end has its own for each code.</summary>
+    public static int SetCode(RumError error)
+    {
+        RemoteHeap.SetThreadError(error, "");
+        return (int)error;
+    }
+}

@@ -1,0 +1,55 @@
+using Rum.Core;
+using Rum.Pager.Common;
+using Rum.Pager.Session;
+
+namespace Rum.Pager.Abi;
+
+/// <summary>The one runtime of this process, from rum_init to rum_end.</summary>
+internal static class ProcessRuntime
+{
+    private static readonly Lock Starting = new();
+
+    private static volatile RumRuntime? s_current;
+
+    public static RumRuntime? IfStarted => s_current;
+
+    public static RumRuntime Current =>
+        s_current
+        ?? throw new RumException(
+            RumError.NotInitialized,
+            "RUM is not in use: call rum_init first (and nothing after rum_end)."
+        );
+
+    public static void Start(string? machines)
+    {
+        lock (Starting)
+        {
+            if (s_current is not null)
+                throw new RumException(
+                    RumError.AlreadyInitialized,
+                    "rum_init was called already; call rum_end before calling it again."
+                );
+            s_current = RumRuntime.Start(machines);
+        }
+    }
+
+    /// <summary>Ends it; <paramref name="closeHandles"/> runs when no call finds it any more.</summary>
+    public static void End(Action closeHandles)
+    {
+        lock (Starting)
+        {
+            RumRuntime runtime = Current;
+            s_current = null;
+            closeHandles();
+            runtime.End();
+        }
+    }
+
+    /// <summary>Takes no lock: the thread that has it may never run again.</summary>
+    public static void EndAtExit()
+    {
+        RumRuntime? runtime = s_current;
+        s_current = null;
+        runtime?.EndAtExit();
+    }
+}

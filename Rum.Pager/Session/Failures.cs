@@ -1,0 +1,53 @@
+using Rum.Core;
+using Rum.Pager.Common;
+
+namespace Rum.Pager.Session;
+
+/// <summary>The exceptions of the session's calls, in the words that programs get.</summary>
+internal static class Failures
+{
+    /// <summary>Throws what an allocation of the heap ended with.</summary>
+    public static void CheckAllocation(RumError error, nuint size)
+    {
+        if (error == RumError.None)
+            return;
+        string refusal = AnonymousSpace.Refusal;
+        throw new RumException(
+            error,
+            error switch
+            {
+                RumError.InvalidArgument =>
+                    $"{size} bytes were asked for; an allocation has 1 byte to {Layout.MaxSegmentSize >> 40} TiB, an alignment is a power of two.",
+                RumError.SessionExpired => Explain(error),
+                _ when refusal.Length > 0 => refusal,
+                _ => $"{size} bytes could not be had: {error}.",
+            }
+        );
+    }
+
+    public static void Check(RumError error, string what)
+    {
+        if (error != RumError.None)
+            throw new RumException(error, $"{what}: {Explain(error)}");
+    }
+
+    public static string Explain(RumError error) =>
+        error switch
+        {
+            RumError.PinBudgetExceeded => "more pages would be pinned than the cache (RUM_CACHE) can hold.",
+            RumError.SessionExpired =>
+                "the session ended: the silos did not hear of it for its lease, or are another cluster now; its memory is gone.",
+            RumError.Timeout => "the silos did not answer within the fault time-out (RUM_FAULT_TIMEOUT).",
+            RumError.ShardLost => "a silo that held some of the pages is gone.",
+            RumError.ReadOnly => "the segment is open read-only.",
+            RumError.OutOfMemory => "the silos are full.",
+            RumError.BadPointer => "the range is not remote memory, or not pinned as given.",
+            _ => $"{error}.",
+        };
+
+    public static RumException BadPointer(nint address) =>
+        new(
+            RumError.BadPointer,
+            $"0x{address:x} is not the start of an allocation: RUM did not give it out, or it was freed already. Nothing was changed."
+        );
+}

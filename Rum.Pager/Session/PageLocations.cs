@@ -1,0 +1,55 @@
+using Rum.Core;
+using Rum.Core.Council;
+using Rum.FastPath.Client;
+
+namespace Rum.Pager.Session;
+
+/// <summary>Where a page or a silo is, in words for messages.</summary>
+internal static class PageLocations
+{
+    public static string Describe(ClusterView view, SegmentHandle segment, long page)
+    {
+        ShardId shard = ShardOf(view, segment, page);
+        return shard.Value >= view.Shards.Count
+            ? $"{shard}, not known yet"
+            : $"{shard} ({view.Shards[shard.Value].State}) on {SilosOf(view, segment, page)}";
+    }
+
+    public static string SilosOf(ClusterView view, SegmentHandle segment, long page)
+    {
+        ShardId shard = ShardOf(view, segment, page);
+        string silos =
+            shard.Value >= view.Shards.Count
+                ? ""
+                : string.Join(", ", view.Shards[shard.Value].Replicas.Select(replica => NameOf(view, replica.Silo)));
+        return silos.Length == 0 ? "no silo" : silos;
+    }
+
+    public static string NameOf(ClusterView view, Incarnation life)
+    {
+        foreach (Member member in view.Members)
+        {
+            if (member.Incarnation == life)
+                return member.Endpoint;
+        }
+        return life.ToString();
+    }
+
+    public static string NameOf(ClusterView view, SiloId silo)
+    {
+        foreach (Member member in view.Members)
+        {
+            if (member.Id == silo)
+                return member.Endpoint;
+        }
+        return silo.ToString();
+    }
+
+    private static ShardId ShardOf(ClusterView view, SegmentHandle segment, long page) =>
+        SegmentLayout.ShardOf(
+            segment.FirstShard,
+            segment.Flags,
+            Layout.ExtentOfPage(page),
+            Math.Max(1, view.RingShards)
+        );
+}

@@ -1,0 +1,116 @@
+using Rum.Core;
+using Rum.Core.Council;
+using Rum.Pager.Common;
+
+namespace Rum.Pager.Session;
+
+// Segments grow and shrink where they are mapped.
+internal sealed partial class SegmentMapper
+{
+    // A smaller segment needs nobody's consent: the council can hear of it later.
+    private static readonly TimeSpan ShrinkPatience = TimeSpan.FromSeconds(1);
+
+    public nint Resize(MappedSegment segment, nuint size)
+    {
+        if (size == 0 || size > (ulong)segment.ReservedBytes)
+        {
+            throw new RumException(
+                RumError.InvalidArgument,
+                $"{segment.Segment} can't become {size} bytes: it has 1 byte to {segment.ReservedBytes} where it is mapped."
+            );
+        }
+        if (!segment.Writable)
+            throw new RumException(RumError.ReadOnly, $"{segment.Segment} is open read-only.");
+        if (!_segments.Take(segment))
+            throw Failures.BadPointer(segment.Address);
+        try
+        {
+            // Whoever has it open beside would go on by the old size, and meet nothing where it was cut off.
+            if (segment.Opens > 1)
+                throw new RumException(
+                    RumError.SegmentBusy,
+                    $"{segment.Segment} is open {segment.Opens} times in this process; close it elsewhere before it is resized."
+                );
+            return ResizeTaken(segment, size);
+        }
+        finally
+        {
+            _segments.GiveBack(segment);
+        }
+    }
+
+    /// <summary>Tells the council of the segments that shrank while it was silent.</summary>
+    public void ReportShrinks()
+    {
+        foreach (MappedSegment segment in _segments.All())
+        {
+            if (!segment.ShrinkUnreported || !_segments.Take(segment))
+                continue;
+            try
+            {
+                // Who is silent for one is for the others.
+                if (segment.ShrinkUnreported && !TryReportShrink(segment))
+                    return;
+            }
+            catch (RumException)
+            {
+                // The session is over, or the segment was taken away: nobody is charged for it any more.
+                segment.ShrinkUnreported = false;
+            }
+            finally
+            {
+                _segments.GiveBack(segment);
+            }
+        }
+    }
+
+    private nint ResizeTaken(MappedSegment segment, nuint size)
+    {
+        // Grow at the silos first, shrink there last: what is accessible is always charged.
+        bool grows = (long)size > segment.Bytes;
+        if (!grows)
+            ClearTail(segment, (long)size);
+        if (grows)
+            ResizeAtCouncil(segment, (long)size);
+        Failures.Check(pager.Resize(segment.Address, (long)size), $"{segment.Segment} could not be resized");
+        segment.Bytes = (long)size;
+        segment.ShrinkUnreported = !grows;
+        if (!grows)
+            TryReportShrink(segment);
+        return segment.Address;
+    }
+
+    /// <summary>Has the council make a segment larger or smaller.</summary>
+    private void ResizeAtCouncil(MappedSegment segment, long bytes, TimeSpan? patience = null)
+    {
+        Opened(council.Execute(new Resize(council.Session, segment.Segment, bytes), patience));
+        segment.ShrinkUnreported = false;
+    }
+
+    /// <summary>False: the council is silent, and upkeep tries again.</summary>
+    private bool TryReportShrink(MappedSegment segment)
+    {
+        try
+        {
+            ResizeAtCouncil(segment, segment.Bytes, ShrinkPatience);
+            return true;
+        }
+        catch (RumException silent) when (silent.Error == RumError.Unavailable)
+        {
+            return false;
+        }
+    }
+
+    /// <summary>
+    /// What is cut off inside the last page reads as zeros when the segment grows again, as after ftruncate.
+    /// </summary>
+    private unsafe void ClearTail(MappedSegment segment, long size)
+    {
+        long tail = Math.Min(Layout.PagesFor(size) << Layout.PageShift, segment.Bytes) - size;
+        if (tail <= 0)
+            return;
+        byte* zeros = stackalloc byte[Layout.PageSize];
+        new Span<byte>(zeros, Layout.PageSize).Clear();
+        copier.Copy(segment.Address + (nint)size, (nint)zeros, tail, write: true);
+    }
+}

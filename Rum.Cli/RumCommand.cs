@@ -23,7 +23,7 @@ internal static class RumCommand
         All commands: rum --help; one of them: rum segment list --help
         """;
 
-    public static Task<int> RunAsync(string[] args) => CommandRunner.RunAsync("rum", Build(), args);
+    public static Task<int> RunAsync(string[] args) => CommandLineRunner.RunAsync("rum", Build(), args);
 
     private static RootCommand Build()
     {

@@ -127,7 +127,7 @@ public sealed class RumClient : IAsyncDisposable
     {
         ArgumentOutOfRangeException.ThrowIfLessThan(bytes, 1);
         ArgumentOutOfRangeException.ThrowIfGreaterThan(bytes, Layout.MaxSegmentSize);
-        MappedSegment mapped = default;
+        NativeSegment mapped = default;
         await ControlAsync(
                 "allocate",
                 () => Calls.Allocate(bytes, allocation, out mapped),
@@ -150,7 +150,7 @@ public sealed class RumClient : IAsyncDisposable
     {
         if (key.IsAnonymous)
             throw new ArgumentException("The zero key names no segment.", nameof(key));
-        MappedSegment mapped = default;
+        NativeSegment mapped = default;
         await ControlAsync(
                 "open",
                 () => Calls.Open(key, access, out mapped),

@@ -73,7 +73,7 @@ public static class RumMemory
     /// <exception cref="SegmentExistsException">There is a segment with that key.</exception>
     public static nint Alloc(long size, RumAllocation allocation)
     {
-        RumErrors.ThrowOnFailure(Calls.Allocate((long)Size(size), allocation, out MappedSegment segment));
+        RumErrors.ThrowOnFailure(Calls.Allocate((long)Size(size), allocation, out NativeSegment segment));
         return segment.Address;
     }
 
@@ -102,7 +102,7 @@ public static class RumMemory
     /// <summary>Maps a named segment and tells its length in bytes.</summary>
     public static nint Get(SegmentKey key, out long length, RumAccess access = RumAccess.Write)
     {
-        RumErrors.ThrowOnFailure(Calls.Open(key, access, out MappedSegment segment));
+        RumErrors.ThrowOnFailure(Calls.Open(key, access, out NativeSegment segment));
         length = segment.Length;
         return segment.Address;
     }

@@ -211,7 +211,7 @@ public sealed partial class RumSegment
             {
                 await _client
                     .Waiters.RunAsync(
-                        new SegmentCall(Enter(), SegmentOperation.Hold, _address + (nint)offset, length),
+                        new RangeCall(Enter(), SegmentOperation.Hold, _address + (nint)offset, length),
                         cancellationToken
                     )
                     .ConfigureAwait(false);

@@ -21,7 +21,7 @@ public sealed partial class RumSegment
         nint address = _address + (nint)offset;
         UseGate gate = Enter();
         await _client
-            .Waiters.RunAsync(new SegmentCall(gate, SegmentOperation.Pin, address, length), cancellationToken)
+            .Waiters.RunAsync(new RangeCall(gate, SegmentOperation.Pin, address, length), cancellationToken)
             .ConfigureAwait(false);
         return new RumPin(this, gate, address, length, tried: false);
     }

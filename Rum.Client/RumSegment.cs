@@ -19,7 +19,7 @@ public sealed partial class RumSegment : IAsyncDisposable
     private volatile bool _resizing;
     private int _disposed;
 
-    internal RumSegment(RumClient client, in MappedSegment mapped, SegmentKey key, RumAccess access)
+    internal RumSegment(RumClient client, in NativeSegment mapped, SegmentKey key, RumAccess access)
     {
         _client = client;
         _address = mapped.Address;
@@ -90,7 +90,7 @@ public sealed partial class RumSegment : IAsyncDisposable
         await gate.Drained.ConfigureAwait(false);
         try
         {
-            MappedSegment mapped = default;
+            NativeSegment mapped = default;
             // Not cancelled half way: whether the segment moved must be known.
             await _client
                 .ControlAsync("resize", () => Calls.Resize(_address, bytes, out mapped), null, CancellationToken.None)
@@ -152,7 +152,7 @@ public sealed partial class RumSegment : IAsyncDisposable
         if (length == 0)
             return;
         await _client
-            .Waiters.RunAsync(new SegmentCall(Enter(), operation, _address + (nint)offset, length), cancellationToken)
+            .Waiters.RunAsync(new RangeCall(Enter(), operation, _address + (nint)offset, length), cancellationToken)
             .ConfigureAwait(false);
     }
 

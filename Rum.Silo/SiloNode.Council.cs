@@ -40,7 +40,7 @@ public sealed partial class SiloNode
         }
     }
 
-    private void TellMembership(CouncilNews news)
+    private void NotifyMembership(CouncilNews news)
     {
         if (news == CouncilNews.View)
             _membership.News();
@@ -95,7 +95,7 @@ public sealed partial class SiloNode
         CouncilStore.Enroll(directory, view.ClusterId, view.Generation);
         CouncilLeader seat = TakeSeat(CouncilStore.Open(directory, message => LogStore(message)));
         seat.OwnSilo = _self;
-        seat.News = TellMembership;
+        seat.News = NotifyMembership;
         _council.Here = seat;
         _control.Seat(seat);
         LogSeat(directory, seat.Seat.ToString("x16"));

@@ -205,7 +205,7 @@ public sealed partial class SiloNode
     }
 
     // What others call it, and what this machine does.
-    private IEnumerable<IPEndPoint> Ways => new[] { _settings.Self, _settings.Door }.Distinct();
+    private IEnumerable<IPEndPoint> Ways => new[] { _settings.Self, _settings.LocalAddress }.Distinct();
 
     private void WithdrawKey()
     {

@@ -126,7 +126,7 @@ public sealed partial class SiloNode : IAsyncDisposable
             Beside = carrier is null ? null : () => carrier.Trouble,
         };
         if (seat is not null)
-            seat.News = TellMembership;
+            seat.News = NotifyMembership;
         _snapshots = new SnapshotKeeper(
             new SnapshotOptions(settings.SnapshotDirectory, settings.SnapshotEvery, settings.SnapshotKeep),
             _council,
@@ -284,7 +284,7 @@ public sealed partial class SiloNode : IAsyncDisposable
     // Whom this silo asks for the council. One without a seat that asked itself would wait for itself.
     private static IReadOnlyList<IPEndPoint> Whom(SiloSettings settings, bool seat) =>
         seat || settings.IsAlone
-            ? [.. settings.Silos.Select(silo => silo.Equals(settings.Self) ? settings.Door : silo)]
+            ? [.. settings.Silos.Select(silo => silo.Equals(settings.Self) ? settings.LocalAddress : silo)]
             : [.. settings.Silos.Where(silo => !silo.Equals(settings.Self))];
 
     private Member Describe() =>

@@ -13,7 +13,7 @@ namespace Rum.Cli.Commands;
 internal static class RestoreCommand
 {
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(10);
-    private static readonly TimeSpan TellEvery = TimeSpan.FromSeconds(2);
+    private static readonly TimeSpan ProgressInterval = TimeSpan.FromSeconds(2);
 
     public static ExampleCommand Build()
     {
@@ -131,7 +131,7 @@ internal static class RestoreCommand
         try
         {
             // Cancelled, it gives back what it has made.
-            while (await Task.WhenAny(running, Task.Delay(TellEvery, CancellationToken.None)) != running)
+            while (await Task.WhenAny(running, Task.Delay(ProgressInterval, CancellationToken.None)) != running)
             {
                 (long read, long all) = restorer.Progress;
                 Console.Error.WriteLine($"read {ByteSize.Format(read)} of {ByteSize.Format(all)}");

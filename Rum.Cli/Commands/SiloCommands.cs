@@ -95,13 +95,13 @@ internal static class SiloCommands
             },
             leave.Token
         );
-        Task beside = BesideAsync();
+        Task beside = RunPlaneAsync();
         await Task.WhenAny(running, beside);
         await end.CancelAsync();
         await beside;
         await running;
 
-        async Task BesideAsync()
+        async Task RunPlaneAsync()
         {
             try
             {

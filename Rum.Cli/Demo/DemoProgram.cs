@@ -34,7 +34,7 @@ internal sealed class DemoProgram(DemoOptions options, string machines)
         start.Environment["RUM_TRANSPORT"] = options.Transport;
         start.Environment["RUM_COPIES"] = options.Copies.ToString(CultureInfo.InvariantCulture);
         using Process process = Process.Start(start)!;
-        using OrphanReaper keeper = OrphanReaper.Of(process);
+        using OrphanReaper reaper = OrphanReaper.Of(process);
         using CancellationTokenRegistration kill = stop.Register(() =>
         {
             if (!process.HasExited)

@@ -45,7 +45,7 @@ internal sealed partial class DashboardPages : IDisposable
         });
         return async context =>
         {
-            if (!Knows(context.Request.Headers.Authorization.ToString()))
+            if (!IsAuthorized(context.Request.Headers.Authorization.ToString()))
             {
                 context.Response.StatusCode = StatusCodes.Status401Unauthorized;
                 context.Response.Headers.WWWAuthenticate = "Basic realm=\"rum\", charset=\"UTF-8\"";
@@ -72,7 +72,7 @@ internal sealed partial class DashboardPages : IDisposable
     public void Dispose() => CryptographicOperations.ZeroMemory(_expected);
 
     // Compares hashes, which takes the same time whatever was said.
-    private bool Knows(string header)
+    private bool IsAuthorized(string header)
     {
         if (!header.StartsWith("Basic ", StringComparison.OrdinalIgnoreCase))
             return false;

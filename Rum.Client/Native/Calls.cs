@@ -8,7 +8,7 @@ internal static unsafe class Calls
 {
     internal const int Absent = (int)RumError.Pending;
 
-    internal static int Allocate(long bytes, in RumAllocation allocation, out MappedSegment segment)
+    internal static int Allocate(long bytes, in RumAllocation allocation, out NativeSegment segment)
     {
         AllocateRequest request = new()
         {
@@ -32,13 +32,13 @@ internal static unsafe class Calls
             Silo3 = allocation.SiloAt(3),
             Silo4 = allocation.SiloAt(4),
         };
-        fixed (MappedSegment* result = &segment)
+        fixed (NativeSegment* result = &segment)
             return LibRum.rum_client_allocate(&request, result);
     }
 
-    internal static int Open(SegmentKey key, RumAccess access, out MappedSegment segment)
+    internal static int Open(SegmentKey key, RumAccess access, out NativeSegment segment)
     {
-        fixed (MappedSegment* result = &segment)
+        fixed (NativeSegment* result = &segment)
         {
             return LibRum.rum_client_open(
                 (ulong)(key.Value >> 64),
@@ -51,9 +51,9 @@ internal static unsafe class Calls
 
     internal static int Delete(SegmentKey key) => LibRum.rum_client_delete((ulong)(key.Value >> 64), (ulong)key.Value);
 
-    internal static int Resize(nint address, long bytes, out MappedSegment segment)
+    internal static int Resize(nint address, long bytes, out NativeSegment segment)
     {
-        fixed (MappedSegment* result = &segment)
+        fixed (NativeSegment* result = &segment)
             return LibRum.rum_client_resize(address, bytes, result);
     }
 

@@ -78,7 +78,7 @@ internal sealed unsafe class FileCall : IValueTaskSource<int>, IValueTaskSource
         t_telling++;
         try
         {
-            call.Tell(bytes, code);
+            call.Complete(bytes, code);
         }
         finally
         {
@@ -168,7 +168,7 @@ internal sealed unsafe class FileCall : IValueTaskSource<int>, IValueTaskSource
         self.Free();
         if (call._done is not null)
         {
-            call.Tell(bytes, code);
+            call.Complete(bytes, code);
             return;
         }
 
@@ -179,7 +179,7 @@ internal sealed unsafe class FileCall : IValueTaskSource<int>, IValueTaskSource
             call._task.SetException(failure);
     }
 
-    private void Tell(long bytes, int code)
+    private void Complete(long bytes, int code)
     {
         Exception? failure = End(code);
         (RumFileCompletion done, object? state) = (_done!, _state);

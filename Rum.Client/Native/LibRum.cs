@@ -35,11 +35,11 @@ internal static unsafe partial class LibRum
 
     /// <summary>Makes a segment of its own and maps it. Blocks.</summary>
     [LibraryImport(Library)]
-    internal static partial int rum_client_allocate(AllocateRequest* request, MappedSegment* segment);
+    internal static partial int rum_client_allocate(AllocateRequest* request, NativeSegment* segment);
 
     /// <summary>Opens a named segment and maps it. Blocks.</summary>
     [LibraryImport(Library)]
-    internal static partial int rum_client_open(ulong keyHigh, ulong keyLow, int write, MappedSegment* segment);
+    internal static partial int rum_client_open(ulong keyHigh, ulong keyLow, int write, NativeSegment* segment);
 
     /// <summary>Frees a named segment. Blocks. NotFound: there is none.</summary>
     [LibraryImport(Library)]
@@ -54,7 +54,7 @@ internal static unsafe partial class LibRum
     /// meanwhile.
     /// </summary>
     [LibraryImport(Library)]
-    internal static partial int rum_client_resize(nint address, long bytes, MappedSegment* segment);
+    internal static partial int rum_client_resize(nint address, long bytes, NativeSegment* segment);
 
     /// <summary>
     /// Drops the clean local pages, so that later reads see at least the writer's last flush. Blocks.

@@ -44,7 +44,7 @@ public sealed record ClusterView(
 /// <summary>A silo as the council knows it.</summary>
 /// <param name="Id">Its number.</param>
 /// <param name="Name">Its name, unique, as in <c>rum status</c>; <c>ip:port</c> unless given.</param>
-/// <param name="Incarnation">Its present life.</param>
+/// <param name="Incarnation">Its present incarnation.</param>
 /// <param name="Endpoint">ip:port of its UDP socket (control and data).</param>
 /// <param name="Http">Base address of its HTTP server, empty for none.</param>
 /// <param name="SharedMemory">Path of its Unix socket for shared memory, empty for none; works only where
@@ -95,7 +95,7 @@ public enum MemberState : byte
 /// shard: those that it was lost with.</param>
 public sealed record ShardView(uint Epoch, ShardState State, IReadOnlyList<Replica> Replicas);
 
-/// <summary>One replica of a shard: a life of a silo.</summary>
+/// <summary>One replica of a shard: an incarnation of a silo.</summary>
 public readonly record struct Replica(SiloId Silo, Incarnation Incarnation, ReplicaState State);
 
 /// <summary>Whether a shard can be read.</summary>

@@ -15,13 +15,13 @@ public abstract record Command
 }
 
 /// <summary>
-/// A silo process introduces its present life; <c>Silo.Id</c> is ignored, the name decides who it is. The same
-/// incarnation again changes nothing; a new one means that the former life and all its pages are gone; a life that was
-/// replaced is refused with StaleView.
+/// A silo process introduces its present incarnation; <c>Silo.Id</c> is ignored, the name decides who it is. The same
+/// incarnation again changes nothing; a new one means that the former incarnation and all its pages are gone; an
+/// incarnation that was replaced is refused with StaleView.
 /// </summary>
 public sealed record Join(Member Silo) : Command;
 
-/// <summary>A silo stops on purpose. Only if that incarnation is still its life.</summary>
+/// <summary>A silo stops on purpose. Only if that is still its incarnation.</summary>
 public sealed record Leave(SiloId Silo, Incarnation Incarnation) : Command;
 
 /// <summary>
@@ -30,21 +30,20 @@ public sealed record Leave(SiloId Silo, Incarnation Incarnation) : Command;
 public sealed record Dropped(SiloId Silo, Incarnation Incarnation, ulong UpTo) : Command;
 
 /// <summary>
-/// The failure detector (or an operator) takes a life of a silo for dead: it is no replica any more of shards that
-/// another replica holds in
-/// sync, and gets no new ones. Shards that nobody else holds stay with it: they are out of reach, not yet lost. Only if
-/// that incarnation is its life.
+/// The failure detector (or an operator) takes an incarnation of a silo for dead: it is no replica any more of shards
+/// that another replica holds in sync, and gets no new ones. Shards that nobody else holds stay with it: they are out
+/// of reach, not yet lost. Only if that is its incarnation.
 /// </summary>
 public sealed record Suspect(SiloId Silo, Incarnation Incarnation) : Command;
 
 /// <summary>
-/// The failure detector misses all of these lives at the same time. Each is suspected, and none of them counts as one
-/// that could go on without the others: what only they hold stays with them, whoever of them is heard first. Lives that
-/// are over already are passed over.
+/// The failure detector misses all of these incarnations at the same time. Each is suspected, and none of them counts
+/// as one that could go on without the others: what only they hold stays with them, whoever of them is heard first.
+/// Lives that are over already are passed over.
 /// </summary>
 public sealed record SuspectTogether(IReadOnlyList<SiloLife> Silos) : Command;
 
-/// <summary>A life of a silo.</summary>
+/// <summary>An incarnation of a silo.</summary>
 public readonly record struct SiloLife(SiloId Silo, Incarnation Incarnation);
 
 /// <summary>A silo that was suspected is heard again: it gets shards again, from the start.</summary>

@@ -3,7 +3,7 @@ namespace Rum.Core.Council;
 // The commands about the council itself.
 
 /// <summary>
-/// A silo has a disk for the council's log, of this seat. Only if that incarnation is its life. It makes the silo a
+/// A silo has a disk for the council's log, of this seat. Only if that is its incarnation. It makes the silo a
 /// candidate, not a member.
 /// </summary>
 public sealed record OfferSeat(SiloId Silo, Incarnation Incarnation, ulong Seat) : Command;

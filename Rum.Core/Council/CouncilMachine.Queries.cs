@@ -88,17 +88,17 @@ public sealed partial class CouncilMachine
                     ? _decrees.Answer(RumError.None, "")
                     : _decrees.Answer(RumError.SessionExpired, SessionTable.Ended(beat.Session));
             case SiloHeartbeat beat:
-                return _silos.FindIncarnation(beat.Silo, beat.Incarnation) is { } life
+                return _silos.FindIncarnation(beat.Silo, beat.Incarnation) is { } sender
                     ? new SiloHeartbeatAnswer(
                         RumError.None,
                         "",
                         Decree,
                         ViewDecree,
-                        life.Drops.Count == 0 ? 0 : life.Drops[^1].Sequence
+                        sender.Drops.Count == 0 ? 0 : sender.Drops[^1].Sequence
                     )
                     {
                         SnapshotsDecree = SnapshotsDecree,
-                        Charged = life.Charged,
+                        Charged = sender.Charged,
                         Security = _policy.Security,
                     }
                     : _decrees.Answer(RumError.StaleView, SiloTable.Replaced(beat.Silo));

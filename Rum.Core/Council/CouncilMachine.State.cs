@@ -8,16 +8,16 @@ namespace Rum.Core.Council;
 public sealed partial class CouncilMachine
 {
     /// <inheritdoc cref="RestoreState.HasRecord"/>
-    internal bool KnowsRestore => _restores.HasRecord;
+    internal bool HasRestore => _restores.HasRecord;
 
     /// <inheritdoc cref="TenantQuotas.HasQuotas"/>
-    internal bool KnowsQuotas => _quotas.HasQuotas;
+    internal bool HasQuotas => _quotas.HasQuotas;
 
     /// <summary>
     /// Whether sessions or segments are a tenant's. Silos from before there were tenants would give what such a session
     /// makes to nobody.
     /// </summary>
-    internal bool KnowsTenants =>
+    internal bool HasTenants =>
         _sessions.Ids.Any(static session => KeyOwner.Of(session.Value).IsTenant)
         || _segments.Values.Any(static segment => KeyOwner.Of(segment.Id.Value).IsTenant);
 

@@ -36,7 +36,7 @@ public sealed record GetDrops(SiloId Silo, Incarnation Incarnation, ulong After)
 
 /// <summary>
 /// A silo asks which of the segments that it has something of were freed: a client that doesn't know yet that its
-/// session is over may have written to one in a life of the silo that was never told to drop it. Answered by
+/// session is over may have written to one in an incarnation of the silo that was never told to drop it. Answered by
 /// <see cref="DropsAnswer"/>, whose drops have the sequence 0: nothing to confirm.
 /// </summary>
 public sealed record Audit(IReadOnlyList<SegmentId> Segments) : CouncilRequest;
@@ -85,9 +85,9 @@ public readonly record struct LeaseMark(SessionId Session, ulong Counter)
 public sealed record SiloHeartbeat(SiloId Silo, Incarnation Incarnation, ulong ViewDecree) : CouncilRequest;
 
 /// <summary>
-/// Somebody with another way of looking doubts a life of a silo: the leader listens to it more closely
+/// Somebody with another way of looking doubts an incarnation of a silo: the leader listens to it more closely
 /// (<see cref="Sessions.SilenceTable.Probe"/>). A hint: it removes nobody by itself. Answered by a plain
-/// <see cref="CouncilAnswer"/>: None, or StaleView when that life is not in the cluster.
+/// <see cref="CouncilAnswer"/>: None, or StaleView when that incarnation is not in the cluster.
 /// </summary>
 public sealed record DoubtSilo(SiloId Silo, Incarnation Incarnation) : CouncilRequest;
 

@@ -36,9 +36,9 @@ public static class CouncilSnapshot
             to.U16(
                 (ushort)(
                     Version
-                    + (machine.KnowsRestore ? WithRestore : 0)
-                    + (machine.KnowsTenants ? WithTenants : 0)
-                    + (machine.KnowsQuotas ? WithQuotas : 0)
+                    + (machine.HasRestore ? WithRestore : 0)
+                    + (machine.HasTenants ? WithTenants : 0)
+                    + (machine.HasQuotas ? WithQuotas : 0)
                     + (machine.Security != SecurityRule.AsStarted ? WithSecurity : 0)
                 )
             );

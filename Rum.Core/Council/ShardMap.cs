@@ -92,7 +92,7 @@ public sealed class ShardMap
 /// <param name="Epoch">The shard's epoch.</param>
 /// <param name="State">Only a Served shard has a silo.</param>
 /// <param name="Silo">The silo, 0 for none.</param>
-/// <param name="Incarnation">Its life.</param>
+/// <param name="Incarnation">Its incarnation.</param>
 /// <param name="Member">Its index in <see cref="ClusterView.Members"/>, -1 for none.</param>
 public readonly record struct ShardPlace(uint Epoch, ShardState State, SiloId Silo, Incarnation Incarnation, int Member)
 {
@@ -106,6 +106,6 @@ public readonly record struct ShardPlace(uint Epoch, ShardState State, SiloId Si
 }
 
 /// <summary>A replica of a shard.</summary>
-/// <param name="Incarnation">The life of the silo.</param>
+/// <param name="Incarnation">The incarnation of the silo.</param>
 /// <param name="Member">The silo's index in <see cref="ClusterView.Members"/>, -1 for none.</param>
 public readonly record struct ReplicaPlace(Incarnation Incarnation, short Member);

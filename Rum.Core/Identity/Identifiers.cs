@@ -17,7 +17,8 @@ public readonly record struct SiloId(ushort Value)
 }
 
 /// <summary>
-/// One life of a silo process, drawn anew (random, non-zero) at each start and checked on every frame by both ends.
+/// One incarnation of a silo process, drawn anew (random, non-zero) at each start and checked on every frame by both
+/// ends.
 /// </summary>
 public readonly record struct Incarnation(ulong Value)
 {

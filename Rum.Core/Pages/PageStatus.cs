@@ -9,7 +9,7 @@ public enum PageStatus : ushort
     /// <summary>The page was never written or was trimmed: all zeros, no payload travels.</summary>
     Zero = 1,
 
-    /// <summary>The frame was meant for another life of this silo.</summary>
+    /// <summary>The frame was meant for another incarnation of this silo.</summary>
     StaleIncarnation = 2,
 
     /// <summary>The shard's epoch has moved on, or this silo doesn't hold the shard.</summary>

@@ -1,19 +1,19 @@
 namespace Rum.Core.Sessions;
 
 /// <summary>
-/// When each life of a silo gave its last sign, kept by every seat of the council whether it leads or not: so the time
-/// since when a silo is silent outlives a change of the leader, whose <see cref="SilenceTable"/> begins anew. Only
-/// shown, nothing is decided by it. Nanoseconds of observed time.
+/// When each incarnation of a silo gave its last sign, kept by every seat of the council whether it leads or not: so
+/// the time since when a silo is silent outlives a change of the leader, whose <see cref="SilenceTable"/> begins anew.
+/// Only shown, nothing is decided by it. Nanoseconds of observed time.
 /// </summary>
 public sealed class LastHeard(int max)
 {
-    private readonly Dictionary<SiloId, (Incarnation Life, long Ns)> _silos = [];
+    private readonly Dictionary<SiloId, (Incarnation Incarnation, long Ns)> _silos = [];
 
     /// <summary>Silos remembered; at most as many as were given.</summary>
     public int Count => _silos.Count;
 
     /// <summary>A sign of life.</summary>
-    public void Hear(in SiloSign sign, long nowNs)
+    public void Record(in SiloSign sign, long nowNs)
     {
         if (_silos.Count < max || _silos.ContainsKey(sign.Silo))
             _silos[sign.Silo] = (sign.Incarnation, nowNs);
@@ -22,7 +22,9 @@ public sealed class LastHeard(int max)
     /// <summary>It left, and may come back under the same number.</summary>
     public void Forget(SiloId silo) => _silos.Remove(silo);
 
-    /// <summary>Nanoseconds since that life was heard, 0 where it never was.</summary>
+    /// <summary>Nanoseconds since that incarnation was heard, 0 where it never was.</summary>
     public long SilentNs(SiloId silo, Incarnation life, long nowNs) =>
-        _silos.TryGetValue(silo, out (Incarnation Life, long Ns) heard) && heard.Life == life ? nowNs - heard.Ns : 0;
+        _silos.TryGetValue(silo, out (Incarnation Incarnation, long Ns) heard) && heard.Incarnation == life
+            ? nowNs - heard.Ns
+            : 0;
 }

@@ -13,7 +13,7 @@ public sealed class SilenceTable(SilenceOptions? options = null)
 
     private struct Record
     {
-        public Incarnation Life;
+        public Incarnation Incarnation;
         public long SinceNs;
         public long HeardNs;
         public long ProgressNs;
@@ -29,13 +29,13 @@ public sealed class SilenceTable(SilenceOptions? options = null)
 
     private readonly Dictionary<SiloId, Record> _silos = [];
 
-    /// <summary>A life of a silo begins, or this observer does: it is expected to speak from now on.</summary>
+    /// <summary>An incarnation of a silo begins, or this observer does: it is expected to speak from now on.</summary>
     public void Expect(SiloId silo, Incarnation life, long nowNs)
     {
         _silos.TryGetValue(silo, out Record record);
         _silos[silo] = new Record
         {
-            Life = life,
+            Incarnation = life,
             SinceNs = nowNs,
             HeardNs = nowNs,
             ProgressNs = nowNs,
@@ -47,7 +47,7 @@ public sealed class SilenceTable(SilenceOptions? options = null)
     /// <summary>It counts as silent until its page thread speaks: others go on without it already.</summary>
     public void Doubt(SiloId silo, Incarnation life, long nowNs)
     {
-        if (IsSilent(silo) && _silos[silo].Life == life)
+        if (IsSilent(silo) && _silos[silo].Incarnation == life)
             return;
         Expect(silo, life, nowNs);
         long before = nowNs - Math.Max(_options.JoiningNs, _options.SuspectNs);
@@ -57,7 +57,7 @@ public sealed class SilenceTable(SilenceOptions? options = null)
     /// <summary>Its control plane spoke. True: it had been noticed as silent before, and isn't any more.</summary>
     public bool HearControl(SiloId silo, Incarnation life, long nowNs)
     {
-        if (!_silos.TryGetValue(silo, out Record record) || record.Life != life)
+        if (!_silos.TryGetValue(silo, out Record record) || record.Incarnation != life)
         {
             // Nobody expected it (any more): it is as new.
             Expect(silo, life, nowNs);
@@ -73,7 +73,7 @@ public sealed class SilenceTable(SilenceOptions? options = null)
     /// <summary>A sign of its page thread. True: it had been noticed as silent before, and isn't any more.</summary>
     public bool HearSign(in SiloSign sign, long nowNs)
     {
-        if (!_silos.TryGetValue(sign.Silo, out Record record) || record.Life != sign.Incarnation)
+        if (!_silos.TryGetValue(sign.Silo, out Record record) || record.Incarnation != sign.Incarnation)
             return false;
         if (!record.Signed || sign.Progress != record.Progress)
             (record.Progress, record.ProgressNs) = (sign.Progress, nowNs);
@@ -95,15 +95,15 @@ public sealed class SilenceTable(SilenceOptions? options = null)
     }
 
     /// <summary>
-    /// Somebody else doubts a life of a silo: unless its page thread speaks within <see cref="SilenceOptions.ProbeNs"/>
-    /// it counts as silent, earlier than without. A sign clears the doubt. True: that life is expected to speak, and is
-    /// listened to more closely from now on.
+    /// Somebody else doubts an incarnation of a silo: unless its page thread speaks within
+    /// <see cref="SilenceOptions.ProbeNs"/> it counts as silent, earlier than without. A sign clears the doubt. True:
+    /// that incarnation is expected to speak, and is listened to more closely from now on.
     /// </summary>
     public bool Probe(SiloId silo, Incarnation life, long nowNs)
     {
         if (
             !_silos.TryGetValue(silo, out Record record)
-            || record.Life != life
+            || record.Incarnation != life
             || !record.Signed
             || record.Noticed
             || record.ProbedNs != 0

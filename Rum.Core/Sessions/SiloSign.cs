@@ -5,6 +5,6 @@ namespace Rum.Core.Sessions;
 /// thread runs, and how far the rest of the process has got. It wants no answer.
 /// </summary>
 /// <param name="Silo">Who.</param>
-/// <param name="Incarnation">In which life.</param>
+/// <param name="Incarnation">In which incarnation.</param>
 /// <param name="Progress">Rises while the control plane of the process runs.</param>
 public readonly record struct SiloSign(SiloId Silo, Incarnation Incarnation, ulong Progress);

@@ -83,7 +83,7 @@ internal sealed unsafe class AnswerReader(
         ClientPeer peer = routes.Peers[slot->Peer];
         if ((peer.Port != port && !relayed) || peer.Incarnation.Value != header->Incarnation)
         {
-            // An answer of another life: only that it refuses us is of interest.
+            // An answer of another incarnation: only that it refuses us is of interest.
             ClientPeer way = relayed && peer.Relay != null ? peer.Relay : peer;
             if (way.Port != port || frame.Peer != way.Address || header->Status != (ushort)PageStatus.StaleIncarnation)
                 return IsLate();

@@ -5,8 +5,8 @@ using Rum.FastPath.Frames;
 namespace Rum.FastPath.Client;
 
 /// <summary>
-/// One life of a silo as the page client sees it: its way, its measured round trip (RFC 6298), its credits, and the
-/// requests that it has.
+/// One incarnation of a silo as the page client sees it: its way, its measured round trip (RFC 6298), its credits, and
+/// the requests that it has.
 /// </summary>
 internal sealed class ClientPeer(
     Incarnation incarnation,

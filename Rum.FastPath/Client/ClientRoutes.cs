@@ -4,8 +4,8 @@ using Rum.FastPath.Drivers;
 
 namespace Rum.FastPath.Client;
 
-/// <summary>A way to one life of a silo. One driver may serve many (UDP) or one (shared memory).</summary>
-/// <param name="Incarnation">The life of the silo; requests carry it and answers must.</param>
+/// <summary>A way to one incarnation of a silo. One driver may serve many (UDP) or one (shared memory).</summary>
+/// <param name="Incarnation">The incarnation of the silo; requests carry it and answers must.</param>
 /// <param name="Driver">The driver; the page client's to use from then on.</param>
 /// <param name="Peer">The silo's address in the driver's terms.</param>
 public sealed record SiloRoute(Incarnation Incarnation, IDriver Driver, PeerAddress Peer)

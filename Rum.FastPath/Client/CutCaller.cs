@@ -158,7 +158,7 @@ public sealed unsafe class CutCaller(IDriver driver, Func<long>? clockNs = null)
         return header.Type == FrameType.CutAnswer && header.Counter == _counter && header.Segment == _cut;
     }
 
-    // A restarted silo answers by another life, which then is what it says.
+    // A restarted silo answers by another incarnation, which then is what it says.
     private static int IndexOf(IReadOnlyList<CutSilo> silos, ulong incarnation, PeerAddress peer)
     {
         for (int i = 0; i < silos.Count; i++)

@@ -1,8 +1,8 @@
 namespace Rum.FastPath.Client;
 
 /// <summary>
-/// Which write tokens which silo lives have recorded. A cache: forgetting an entry costs one more Fence, so a full set
-/// forgets one that isn't being asked for.
+/// Which write tokens which silo incarnations have recorded. A cache: forgetting an entry costs one more Fence, so a
+/// full set forgets one that isn't being asked for.
 /// </summary>
 internal sealed class FenceTable
 {
@@ -21,7 +21,7 @@ internal sealed class FenceTable
     private int _victim;
 
     /// <summary>
-    /// The entry of a segment at a silo's life, made if need be; -1: the set is full of entries being asked for.
+    /// The entry of a segment at a silo's incarnation, made if need be; -1: the set is full of entries being asked for.
     /// </summary>
     public int FindOrAdd(ulong segment, ulong incarnation)
     {
@@ -58,14 +58,16 @@ internal sealed class FenceTable
 
     public ref Entry this[int index] => ref _entries[index];
 
-    /// <summary>Whether a silo's life has recorded this very token.</summary>
+    /// <summary>Whether a silo's incarnation has recorded this very token.</summary>
     public bool IsRecorded(ulong segment, ulong incarnation, ulong token)
     {
         int entry = Find(segment, incarnation);
         return entry >= 0 && !_entries[entry].Asking && _entries[entry].Token == token;
     }
 
-    /// <summary>A silo's life has recorded a token; where another is being asked for, its answer says what counts.</summary>
+    /// <summary>
+    /// A silo's incarnation has recorded a token; where another is being asked for, its answer says what counts.
+    /// </summary>
     public void Record(ulong segment, ulong incarnation, ulong token)
     {
         int entry = FindOrAdd(segment, incarnation);
@@ -73,7 +75,9 @@ internal sealed class FenceTable
             _entries[entry].Token = token;
     }
 
-    /// <summary>A silo's life says that it has no token of a segment; one that is being asked for stays.</summary>
+    /// <summary>
+    /// A silo's incarnation says that it has no token of a segment; one that is being asked for stays.
+    /// </summary>
     public void Forget(ulong segment, ulong incarnation)
     {
         int entry = Find(segment, incarnation);

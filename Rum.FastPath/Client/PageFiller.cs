@@ -125,7 +125,7 @@ public sealed unsafe class PageFiller : IDisposable
 
     private void SetView(ClusterView view)
     {
-        var ways = new List<(Incarnation Life, IPEndPoint Endpoint)>();
+        var ways = new List<(Incarnation Incarnation, IPEndPoint Endpoint)>();
         foreach (Member member in view.Members)
             if (member.State != MemberState.Left && IPEndPoint.TryParse(member.Endpoint, out IPEndPoint? endpoint))
                 ways.Add((member.Incarnation, endpoint));
@@ -133,7 +133,7 @@ public sealed unsafe class PageFiller : IDisposable
         _client.SetRoutes(
             new ClientRoutes(
                 new ShardMap(view),
-                [.. ways.Select(way => new SiloRoute(way.Life, driver, UdpPeer.From(way.Endpoint)))]
+                [.. ways.Select(way => new SiloRoute(way.Incarnation, driver, UdpPeer.From(way.Endpoint)))]
             )
         );
         _viewDecree = view.Decree;

@@ -40,7 +40,7 @@ internal sealed class Relays(PageClientOptions options, RouteTable routes, Stron
     /// <summary>
     /// Whether a request that goes through another silo goes directly too. Now and then one does, and always one that
     /// nobody answered: a silo that has restarted says so itself, as soon as it would without a relay, which passes on
-    /// nothing to a life that is over.
+    /// nothing to an incarnation that is over.
     /// </summary>
     public bool TriesDirectly(ClientPeer peer, bool resend, long nowNs)
     {

@@ -34,8 +34,8 @@ internal sealed unsafe class RouteChange
         PeerOfMember = new short[Map.View.Members.Count];
         for (int i = 0; i < PeerOfMember.Length; i++)
         {
-            Incarnation life = Map.View.Members[i].Incarnation;
-            PeerOfMember[i] = (short)Array.FindIndex(Peers, p => p.Incarnation == life);
+            Incarnation incarnation = Map.View.Members[i].Incarnation;
+            PeerOfMember[i] = (short)Array.FindIndex(Peers, p => p.Incarnation == incarnation);
         }
     }
 

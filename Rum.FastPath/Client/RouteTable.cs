@@ -53,17 +53,19 @@ internal sealed class RouteTable(PageClientOptions options)
 
     public bool Uses(IDriver driver) => Array.Exists(_ports, port => ReferenceEquals(port.Driver, driver));
 
-    /// <summary>The number of the silo that a replica is at, in this life of it; -1: there is no way to it.</summary>
+    /// <summary>
+    /// The number of the silo that a replica is at, in this incarnation of it; -1: there is no way to it.
+    /// </summary>
     public int PeerOf(in ReplicaPlace replica) => PeerOf(replica.Member, replica.Incarnation);
 
     /// <summary>The same by the member's number in the view, -1 for none.</summary>
-    public int PeerOf(int member, Incarnation life)
+    public int PeerOf(int member, Incarnation incarnation)
     {
         int peer = member >= 0 ? _peerOfMember[member] : -1;
-        return peer >= 0 && _peers[peer].Incarnation == life ? peer : -1;
+        return peer >= 0 && _peers[peer].Incarnation == incarnation ? peer : -1;
     }
 
-    /// <summary>The same by the life alone.</summary>
+    /// <summary>The same by the incarnation alone.</summary>
     public int PeerWith(ulong incarnation)
     {
         for (int i = 0; i < _peers.Length; i++)
@@ -72,7 +74,7 @@ internal sealed class RouteTable(PageClientOptions options)
         return -1;
     }
 
-    /// <summary>Whether a life of a silo has a replica that may be read.</summary>
+    /// <summary>Whether an incarnation of a silo has a replica that may be read.</summary>
     public bool IsInSync(in ShardPlace place, ulong incarnation)
     {
         for (int i = 0; i < place.InSync; i++)

@@ -94,14 +94,14 @@ internal sealed class TakeOver(
                 continue;
             for (int r = 0; r < place.Count; r++)
             {
-                ulong life = map.Replica(place, r).Incarnation.Value;
-                int known = FindSilo(life);
+                ulong incarnation = map.Replica(place, r).Incarnation.Value;
+                int known = FindSilo(incarnation);
                 if (known < 0)
                 {
                     if (defect == TakeOverDefect.FencesOneSilo && _silos.Count > 0)
                         continue;
                     known = _silos.Count;
-                    _silos.Add(new Silo { Incarnation = life });
+                    _silos.Add(new Silo { Incarnation = incarnation });
                 }
                 if (place.Count > 1)
                     Silos[known].Lists = true;
@@ -191,7 +191,7 @@ internal sealed class TakeOver(
         DueNs = 0;
     }
 
-    /// <summary>The number of a silo's life in this round; -1: it isn't asked.</summary>
+    /// <summary>The number of a silo's incarnation in this round; -1: it isn't asked.</summary>
     public int FindSilo(ulong incarnation)
     {
         for (int i = 0; i < _silos.Count; i++)

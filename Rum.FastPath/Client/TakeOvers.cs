@@ -161,23 +161,23 @@ internal sealed unsafe partial class TakeOvers(
     public void Answered(int index, in RxFrame frame, FrameHeader* header)
     {
         RequestSlot question = *slots[index];
-        ulong life = routes.Peers[question.Peer].Incarnation.Value;
+        ulong incarnation = routes.Peers[question.Peer].Incarnation.Value;
         router.End(index);
         TakeOver? takeOver = Find(question.Cookie);
-        int at = takeOver?.FindSilo(life) ?? -1;
+        int at = takeOver?.FindSilo(incarnation) ?? -1;
         if (at < 0)
             return;
         ref TakeOver.Silo silo = ref takeOver!.Silos[at];
         switch ((PageStatus)header->Status)
         {
-            case PageStatus.Ok when header->Incarnation == life && header->Sequence >= takeOver.Decree:
+            case PageStatus.Ok when header->Incarnation == incarnation && header->Sequence >= takeOver.Decree:
                 silo.Decree = header->Sequence;
                 if (question.Kind == RequestKind.List)
                 {
                     TakeList(takeOver, ref silo, frame, header);
                     return;
                 }
-                fences.Record(question.Segment, life, question.Token);
+                fences.Record(question.Segment, incarnation, question.Token);
                 bool lists = (header->Flags & FrameFlags.Unlevel) != 0 && silo.Lists;
                 (silo.Step, silo.Cursor) = (lists ? TakeOver.Step.ToList : TakeOver.Step.Done, 0);
                 return;

@@ -46,7 +46,7 @@ public sealed unsafe class DirectReader : IDisposable
         _defect = defect;
     }
 
-    /// <summary>The life of the silo whose memory it is.</summary>
+    /// <summary>The incarnation of the silo whose memory it is.</summary>
     public Incarnation Incarnation { get; }
 
     /// <summary>

@@ -109,7 +109,7 @@ public sealed unsafe class PageWindow : IDisposable
     /// <summary>Where the page tables live.</summary>
     internal NativeRegion Tables { get; }
 
-    /// <summary>Which life of a silo it is.</summary>
+    /// <summary>Which incarnation of a silo it is.</summary>
     internal void Serve(Incarnation incarnation) => Volatile.Write(ref _header->Incarnation, incarnation.Value);
 
     /// <summary>

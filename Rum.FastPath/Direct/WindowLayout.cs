@@ -95,7 +95,7 @@ internal struct WindowHeader
         TablesAt,
         FramesAt;
 
-    /// <summary>The life of the silo; 0 before there is one, and after.</summary>
+    /// <summary>The incarnation of the silo; 0 before there is one, and after.</summary>
     public ulong Incarnation;
 
     /// <summary>What frames under the view in force carry.</summary>

@@ -84,9 +84,9 @@ public static class ProcessKeys
         });
 
     /// <summary>
-    /// Whether a silo's life answers at the other end of a private way, within the time; both ends have proved their
-    /// keys then, if this process has any, and the driver is used as it is.
-    /// <paramref name="writePages"/>: how many pages one write may have there.
+    /// Whether a silo's incarnation answers at the other end of a private way, within the time; both ends have proved
+    /// their keys then, if this process has any, and the driver is used as it is. <paramref name="writePages"/>: how
+    /// many pages one write may have there.
     /// </summary>
     public static bool Meets(IDriver driver, PeerAddress at, Incarnation life, long boundNs, out int writePages)
     {

@@ -82,7 +82,7 @@ public sealed unsafe class ControlServer : IDisposable
             if (fault != FrameFault.None)
                 _counters.Faults[(int)fault]++;
             if (fault == FrameFault.Version && header->Type < FrameType.ReadAnswer)
-                _port.TellVersion(frame.Peer, _incarnation);
+                _port.AnswerVersion(frame.Peer, _incarnation);
             if (fault == FrameFault.None && header->Type == FrameType.Control)
                 _control.Handle(_port, frame, header, nowNs, ref _counters);
         }

@@ -18,7 +18,7 @@ internal sealed unsafe partial class Learner
         )
             return;
         ref Request request = ref _requests[header->Slot];
-        // Another epoch, another life: the lead is ahead or behind, or is none any more. A view will say.
+        // Another epoch, another incarnation: the lead is ahead or behind, or is none any more. A view will say.
         if (
             request.What == Asked.Nothing
             || header->Counter != request.Counter
@@ -84,7 +84,7 @@ internal sealed unsafe partial class Learner
         ulong since = _course!.Since;
         foreach (Course course in _courses)
             if (course.Lesson.Lead == _course.Lesson.Lead && course.Since <= since)
-                course.KnowsTokens = true;
+                course.HasTokens = true;
         _course = null;
         return true;
     }

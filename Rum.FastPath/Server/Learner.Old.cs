@@ -22,7 +22,7 @@ internal sealed unsafe partial class Learner
     {
         if (_old == null || !_old.Has(new SegmentId(segment), extent))
             return false;
-        // Its room is taken when it is needed first: most lives of a silo never learn from files.
+        // Its room is taken when it is needed first: most incarnations of a silo never learn from files.
         request.Old ??= new OldRead(_server.Wake);
         return !request.Old.UnderWay;
     }

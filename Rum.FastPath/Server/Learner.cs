@@ -64,7 +64,7 @@ internal sealed unsafe partial class Learner : IDisposable
         /// <summary>The decree of the view in which it was first seen at this epoch: tokens must be as new.</summary>
         public ulong Since => decree;
 
-        public bool KnowsTokens,
+        public bool HasTokens,
             Done;
     }
 
@@ -138,11 +138,11 @@ internal sealed unsafe partial class Learner : IDisposable
     }
 
     /// <summary>Whether the tokens of a shard's lead are known here.</summary>
-    public bool KnowsTokens(ushort shard)
+    public bool HasTokens(ushort shard)
     {
         foreach (Course course in _courses)
             if (course.Lesson.Shard.Value == shard)
-                return course.KnowsTokens;
+                return course.HasTokens;
         return false;
     }
 
@@ -188,17 +188,17 @@ internal sealed unsafe partial class Learner : IDisposable
     /// <summary>What to ask next; false: nothing for now.</summary>
     private bool Next(ref Request request, long nowNs)
     {
-        if (_course is { KnowsTokens: true })
+        if (_course is { HasTokens: true })
             return NextOfCourse(ref request, nowNs);
         foreach (ref Request other in _requests.AsSpan())
             if (other.What != Asked.Nothing)
                 return false;
         // Tokens of all leads before pages of any: writes wait for them.
-        _course = Array.Find(_courses, static course => !course.KnowsTokens)
+        _course = Array.Find(_courses, static course => !course.HasTokens)
             ?? Array.Find(_courses, static course => !course.Done);
         if (_course is null)
             return false;
-        if (_course.KnowsTokens)
+        if (_course.HasTokens)
         {
             (_cursor, _allListed, _extentCount, _extentNext, _pageNext) = (0, false, 0, 0, 0);
             return NextOfCourse(ref request, nowNs);

@@ -59,7 +59,7 @@ public sealed unsafe partial class PageServer : IDisposable
         _learner = new Learner(this, _pool, _ports[0], _options);
     }
 
-    /// <summary>This life of the silo.</summary>
+    /// <summary>This incarnation of the silo.</summary>
     public Incarnation Incarnation { get; }
 
     /// <summary>What it does with frames that aren't sealed, as it says to who asks. Any thread.</summary>
@@ -217,7 +217,7 @@ public sealed unsafe partial class PageServer : IDisposable
         {
             _counters.Faults[(int)fault]++;
             if (fault == FrameFault.Version && header->Type < FrameType.ReadAnswer)
-                port.TellVersion(frame.Peer, Incarnation);
+                port.AnswerVersion(frame.Peer, Incarnation);
             return;
         }
         if (lesson)
@@ -294,7 +294,7 @@ public sealed unsafe partial class PageServer : IDisposable
         // A learner acknowledges writes, but only once it knows which tokens are the segments'. It isn't read, nor
         // learned from.
         bool change = header->Type is FrameType.Write or FrameType.Trim or FrameType.Fence;
-        return change && (_learner.KnowsTokens(header->Shard) || _pool.ForgetsTokens)
+        return change && (_learner.HasTokens(header->Shard) || _pool.ForgetsTokens)
             ? PageStatus.Ok
             : PageStatus.NotReady;
     }

@@ -134,7 +134,7 @@ internal sealed unsafe partial class ServerPort : IDisposable
     /// Says to another version which one this is. Nothing of its request is read but that it is one: magic, version and
     /// type stand where they stand in every version.
     /// </summary>
-    public void TellVersion(PeerAddress peer, Incarnation own)
+    public void AnswerVersion(PeerAddress peer, Incarnation own)
     {
         if (TxFull && !Flush())
             return;

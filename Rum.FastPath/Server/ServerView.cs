@@ -13,7 +13,7 @@ internal sealed class ServerView
     private readonly uint[] _epochs;
     private readonly Role[] _roles;
     private readonly bool[] _replicated;
-    private readonly ulong[] _lives; // of all silos, in rising order
+    private readonly ulong[] _incarnations; // of all silos, in rising order
     private readonly PeerAddress[] _ways; // to them
 
     private enum Role : byte
@@ -34,7 +34,7 @@ internal sealed class ServerView
         foreach (Member member in view.Members)
             if (member.Incarnation != self && member.Incarnation.Value != 0 && peerOf(member) is { } way)
                 ways[member.Incarnation.Value] = way;
-        (_lives, _ways) = ([.. ways.Keys], [.. ways.Values]);
+        (_incarnations, _ways) = ([.. ways.Keys], [.. ways.Values]);
         var lessons = new List<Lesson>();
         for (int i = 0; i < _epochs.Length; i++)
         {
@@ -71,11 +71,11 @@ internal sealed class ServerView
     public uint?[] ReadableEpochs { get; }
 
     /// <summary>
-    /// The way to a life of another silo. False: the view has no such silo, or there is no way to it.
+    /// The way to an incarnation of another silo. False: the view has no such silo, or there is no way to it.
     /// </summary>
     public bool TryFind(ulong incarnation, out PeerAddress way)
     {
-        int place = Array.BinarySearch(_lives, incarnation);
+        int place = Array.BinarySearch(_incarnations, incarnation);
         way = place >= 0 ? _ways[place] : default;
         return place >= 0;
     }

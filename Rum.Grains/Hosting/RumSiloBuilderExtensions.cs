@@ -57,7 +57,7 @@ public static class RumSiloBuilderExtensions
         builder.Services.AddSingleton<LeaseJudge>();
         builder.Services.AddSingleton<SiloHints>();
         builder.Services.AddSingleton<DeadSilos>();
-        builder.Services.AddSingleton<IHostedService, RingKeeper>();
+        builder.Services.AddSingleton<IHostedService, GrainRebalancer>();
         builder.Services.AddSingleton<ILifecycleParticipant<ISiloLifecycle>, GatewayOpener>();
         return builder.AddPlacementDirector<RingPlacement, RingPlacementDirector>();
     }

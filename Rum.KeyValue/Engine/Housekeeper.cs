@@ -12,7 +12,7 @@ internal sealed class Housekeeper : IAsyncDisposable
     private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(250);
 
     /// <summary>What is copied at most between two checkpoints, while the log is short.</summary>
-    public const long CopiedMax = PartsAtOnce * Cleaner.PartMin;
+    public const long CopiedMax = PartsAtOnce * LogCompactor.PartMin;
 
     private const int PartsAtOnce = 4;
     private const int FullPauseMs = 1000;
@@ -23,7 +23,7 @@ internal sealed class Housekeeper : IAsyncDisposable
     private readonly Action _guard;
     private readonly long _appendedMax;
     private readonly TimeSpan _every;
-    private readonly Dictionary<int, Cleaner> _cleaners = [];
+    private readonly Dictionary<int, LogCompactor> _compactors = [];
     private readonly EngineGate _gate;
     private readonly Dictionary<int, Checkpoints> _checkpoints = [];
     private readonly SemaphoreSlim _one = new(1);
@@ -111,7 +111,7 @@ internal sealed class Housekeeper : IAsyncDisposable
                     last.TryAdd(database.Id, Environment.TickCount64);
                     // What was flushed goes back to the silos at a checkpoint, too.
                     long begin = database.Store.Log.BeginAddress;
-                    bool frees = begin - begins.GetValueOrDefault(database.Id, begin) >= Cleaner.PartMin;
+                    bool frees = begin - begins.GetValueOrDefault(database.Id, begin) >= LogCompactor.PartMin;
                     begins.TryAdd(database.Id, begin);
                     if (!cleaned && !isTime && !frees && appended < _appendedMax)
                         continue;
@@ -135,14 +135,15 @@ internal sealed class Housekeeper : IAsyncDisposable
 
     private bool Clean(GarnetDatabase database, bool full)
     {
-        if (!_cleaners.TryGetValue(database.Id, out Cleaner? cleaner))
-            _cleaners[database.Id] = cleaner = new Cleaner(database);
-        if (!cleaner.IsDue(full) || !_databases.TryPauseCheckpoints(database.Id))
+        if (!_compactors.TryGetValue(database.Id, out LogCompactor? compactor))
+            _compactors[database.Id] = compactor = new LogCompactor(database);
+        if (!compactor.IsDue(full) || !_databases.TryPauseCheckpoints(database.Id))
             return false;
         try
         {
             // Room is given back at a checkpoint only, so not too much is cleaned at once.
-            for (int part = 0; part < PartsAtOnce && cleaner.Clean(full) && !_stop.IsCancellationRequested; part++) { }
+            for (int part = 0; part < PartsAtOnce && compactor.Clean(full) && !_stop.IsCancellationRequested; part++)
+            { }
             return true;
         }
         finally

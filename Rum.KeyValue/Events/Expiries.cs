@@ -25,7 +25,12 @@ internal sealed class Expiries : IAsyncDisposable
     public Expiries(Func<GarnetEngine> engine, Action<int, byte[]> expired, ILogger logger)
     {
         (_engine, _expired, _logger) = (engine, expired, logger);
-        _timer = new Timer(static expiries => ((Expiries)expiries!).Tell(), this, Pause, Timeout.InfiniteTimeSpan);
+        _timer = new Timer(
+            static expiries => ((Expiries)expiries!).PublishDue(),
+            this,
+            Pause,
+            Timeout.InfiniteTimeSpan
+        );
     }
 
     /// <summary>Learns a key's time, which may have changed.</summary>
@@ -66,7 +71,7 @@ internal sealed class Expiries : IAsyncDisposable
     /// <summary>Ends when nobody is being told any more: until then the engine is needed.</summary>
     public ValueTask DisposeAsync() => _timer.DisposeAsync();
 
-    private void Tell()
+    private void PublishDue()
     {
         try
         {

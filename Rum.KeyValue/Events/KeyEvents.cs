@@ -45,7 +45,7 @@ internal sealed class KeyEvents(Func<GarnetEngine> engine, ILogger logger) : IDi
     }
 
     /// <summary>Tells of a command that was carried out.</summary>
-    public void Tell(KeyEventRule rule, int database, CommandFrame command, Reply reply)
+    public void Publish(KeyEventRule rule, int database, CommandFrame command, Reply reply)
     {
         if (reply.IsError || !Happened(rule.When, command, reply))
             return;
@@ -56,9 +56,9 @@ internal sealed class KeyEvents(Func<GarnetEngine> engine, ILogger logger) : IDi
                 : next.Name;
             byte[] key = next.Key == 0 ? First(reply) : command[next.Key].ToArray();
             int where = name is "move_to" or "copy_to" ? Target(command, database) : database;
-            Tell(next, where, name, key);
+            Publish(next, where, name, key);
             for (int at = next.Key + next.Step; next.Step > 0 && at < command.Count; at += next.Step)
-                Tell(next, where, name, command[at].ToArray());
+                Publish(next, where, name, command[at].ToArray());
         }
         if (rule.When == KeyEventWhen.Set && Has(command, s_times))
             Publish(database, 'g', "expire", command[1]);
@@ -84,7 +84,7 @@ internal sealed class KeyEvents(Func<GarnetEngine> engine, ILogger logger) : IDi
         return ended;
     }
 
-    private void Tell(KeyEventRule rule, int database, string name, byte[] key)
+    private void Publish(KeyEventRule rule, int database, string name, byte[] key)
     {
         bool isGone = (rule.Empties || name == "expire") && !engine().HasKey(database, key);
         // A time in the past deletes at once.

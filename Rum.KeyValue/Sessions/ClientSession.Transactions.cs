@@ -98,7 +98,7 @@ internal sealed partial class ClientSession
             if (transaction.Entry(i).CountsDeleted)
                 Reply.Take(ref rest);
             if (transaction.Entry(i).Event is { } happened && Server.Events.IsOn)
-                Server.Events.Tell(happened, Database, transaction.Command(i), one);
+                Server.Events.Publish(happened, Database, transaction.Command(i), one);
         }
     }
 }

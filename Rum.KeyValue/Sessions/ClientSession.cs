@@ -57,7 +57,7 @@ internal sealed unsafe partial class ClientSession : IMessageConsumer
         Server.WaitForPulse();
         bool deniesWrites = Server.DeniesWrites,
             hasCold = Server.Engine.HasColdKeys(Database),
-            tells = Server.Events.IsOn;
+            publishes = Server.Events.IsOn;
         while (at < bytesRead && !_ended)
         {
             FrameState state = _reader.Read(reqBuffer + at, bytesRead - at, out int length);
@@ -73,7 +73,7 @@ internal sealed unsafe partial class ClientSession : IMessageConsumer
                     entry is not null
                     && (entry.IsPlain || (entry.OnlyCold && !hasCold))
                     && _transaction is null
-                    && !(tells && entry.Event is not null)
+                    && !(publishes && entry.Event is not null)
                     && entry.Accepts(_reader.Count)
                     && !(deniesWrites && entry.NeedsRoom)
                     && (
@@ -169,7 +169,7 @@ internal sealed unsafe partial class ClientSession : IMessageConsumer
             if (entry.Event is not { } happened || !Server.Events.IsOn)
                 return;
             ReadOnlySpan<byte> said = reply.Written[before..];
-            Server.Events.Tell(happened, Database, told, Reply.Take(ref said));
+            Server.Events.Publish(happened, Database, told, Reply.Take(ref said));
         }
         catch (Exception e) when (e is not OutOfMemoryException)
         {

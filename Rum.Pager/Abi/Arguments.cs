@@ -23,12 +23,12 @@ internal static unsafe class Arguments
     public static SegmentFlags FlagsOf(uint flags)
     {
         if ((flags & ~(FlagSparse | FlagRacks | FlagAnyRack | CopiesMask)) != 0)
-            throw new RumException(
+            throw new CallException(
                 RumError.InvalidArgument,
                 $"the flags {flags:x} are unknown; there are RUM_SPARSE, RUM_RACKS, RUM_ANY_RACK and RUM_COPIES(n)."
             );
         if ((flags & (FlagRacks | FlagAnyRack)) == (FlagRacks | FlagAnyRack))
-            throw new RumException(RumError.InvalidArgument, "RUM_RACKS and RUM_ANY_RACK contradict each other.");
+            throw new CallException(RumError.InvalidArgument, "RUM_RACKS and RUM_ANY_RACK contradict each other.");
         return ((flags & FlagSparse) != 0 ? SegmentFlags.Sparse : SegmentFlags.None)
             | ((flags & FlagRacks) != 0 ? SegmentFlags.Racks : SegmentFlags.None)
             | ((flags & FlagAnyRack) != 0 ? SegmentFlags.AnyRack : SegmentFlags.None);
@@ -40,7 +40,7 @@ internal static unsafe class Arguments
         ReadOnlySpan<byte> given = MemoryMarshal.CreateReadOnlySpanFromNullTerminated(name);
         return given.Length > 0
             ? given
-            : throw new RumException(RumError.InvalidArgument, "the name of a segment is empty.");
+            : throw new CallException(RumError.InvalidArgument, "the name of a segment is empty.");
     }
 
     public static SegmentKey ReadKey(byte* key)
@@ -49,7 +49,7 @@ internal static unsafe class Arguments
         string text = Encoding.Latin1.GetString(digits);
         if (SegmentKey.TryParse(text, out SegmentKey parsed) && !parsed.IsAnonymous)
             return parsed;
-        throw new RumException(
+        throw new CallException(
             RumError.InvalidArgument,
             "a HASH_TYPE holds 32 hex digits, not all of them 0; rum_key makes one of a name."
         );

@@ -29,7 +29,7 @@ internal static unsafe class FileExports
         try
         {
             if ((flags & ~Arguments.CopiesMask) != 0)
-                throw new RumException(
+                throw new CallException(
                     RumError.InvalidArgument,
                     $"the flags {flags:x} are unknown; there is RUM_COPIES(n)."
                 );
@@ -99,7 +99,7 @@ internal static unsafe class FileExports
             string text = TextOf(name, "file");
             RemoteDirectory open = Directories[directory];
             FileRecord file = ProcessRuntime.Current.Files.Changes.Open(open, text, create != 0)
-                ?? throw new RumException(RumError.NotFound, $"the directory '{open.Name}' has no file '{text}'.");
+                ?? throw new CallException(RumError.NotFound, $"the directory '{open.Name}' has no file '{text}'.");
             return OpenFiles.Add(file);
         }
         catch (Exception failure)
@@ -215,7 +215,7 @@ internal static unsafe class FileExports
         FileRecord file = OpenFiles[handle];
         return write == 0 || file.Directory.Writable
             ? file
-            : throw new RumException(RumError.ReadOnly, $"the directory '{file.Directory.Name}' is open read-only.");
+            : throw new CallException(RumError.ReadOnly, $"the directory '{file.Directory.Name}' is open read-only.");
     }
 
     private static long CheckRange(long offset, long length) =>
@@ -224,7 +224,7 @@ internal static unsafe class FileExports
         && offset <= DirectoryFormat.FileBytesMax
         && length <= DirectoryFormat.FileBytesMax - offset
             ? offset
-            : throw new RumException(
+            : throw new CallException(
                 RumError.InvalidArgument,
                 $"{length} bytes at offset {offset} are in no file: all end below {DirectoryFormat.FileBytesMax >> 50} PiB."
             );
@@ -233,12 +233,12 @@ internal static unsafe class FileExports
     {
         ReadOnlySpan<byte> bytes = MemoryMarshal.CreateReadOnlySpanFromNullTerminated(name);
         if (bytes.Length is 0 or > FileName.BytesMax)
-            throw new RumException(
+            throw new CallException(
                 RumError.InvalidArgument,
                 $"the name of a {what} has 1 to {FileName.BytesMax} bytes, not {bytes.Length}."
             );
         if (!System.Text.Unicode.Utf8.IsValid(bytes))
-            throw new RumException(
+            throw new CallException(
                 RumError.InvalidArgument,
                 $"the name of a {what} is UTF-8; these {bytes.Length} bytes are not."
             );

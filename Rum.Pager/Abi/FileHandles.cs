@@ -30,7 +30,7 @@ internal sealed class FileHandles<T>(string what, int kind)
                 int before = _entries.Length,
                     after = Math.Max(16, before * 2);
                 if (before >= 1 << IndexBits)
-                    throw new RumException(RumError.OutOfMemory, $"{before:N0} of {what} are open; close some.");
+                    throw new CallException(RumError.OutOfMemory, $"{before:N0} of {what} are open; close some.");
                 var entries = new Entry[after];
                 _entries.CopyTo(entries, 0);
                 for (int i = after - 1; i >= before; i--)
@@ -93,7 +93,7 @@ internal sealed class FileHandles<T>(string what, int kind)
 
     private static int IndexOf(nint handle) => (int)(handle >> KindBits) & ((1 << IndexBits) - 1);
 
-    private RumException Bad(nint handle) =>
+    private CallException Bad(nint handle) =>
         new(
             RumError.BadPointer,
             handle == 0 ? $"NULL is none of {what}." : $"0x{handle:x} is none of {what} of this process, or was closed."

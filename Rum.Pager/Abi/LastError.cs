@@ -13,7 +13,7 @@ internal static class LastError
     {
         (RumError error, string words) = failure switch
         {
-            RumException known => (known.Error, known.Message),
+            CallException known => (known.Error, known.Message),
             OutOfMemoryException or ErrnoException { Number: Errno.ENOMEM } => (
                 RumError.Internal,
                 $"this process is out of local memory: {failure.Message}"

@@ -15,7 +15,7 @@ internal static class ProcessRuntime
 
     public static RumRuntime Current =>
         s_current
-        ?? throw new RumException(
+        ?? throw new CallException(
             RumError.NotInitialized,
             "RUM is not in use: call rum_init first (and nothing after rum_end)."
         );
@@ -25,7 +25,7 @@ internal static class ProcessRuntime
         lock (Starting)
         {
             if (s_current is not null)
-                throw new RumException(
+                throw new CallException(
                     RumError.AlreadyInitialized,
                     "rum_init was called already; call rum_end before calling it again."
                 );

@@ -28,7 +28,7 @@ internal static unsafe class SegmentExports
                 silos[i] = SiloAt(runtime, locations + (i * (IpBytes + MacBytes)));
                 // Of one place "anywhere" is an answer; of several it would make one copy fewer.
                 if (count > 1 && silos[i].Value == 0)
-                    throw new RumException(
+                    throw new CallException(
                         RumError.InvalidArgument,
                         "a location without address can't be one of several."
                     );
@@ -85,7 +85,7 @@ internal static unsafe class SegmentExports
         {
             ReadOnlySpan<byte> given = Arguments.ReadName(name);
             if (mode is < 0 or > 2)
-                throw new RumException(
+                throw new CallException(
                     RumError.InvalidArgument,
                     $"the mode {mode} is unknown; there are RUM_READ, RUM_WRITE and RUM_WRITE_ELSE_READ."
                 );

@@ -199,7 +199,7 @@ internal sealed record ClientSettings
         throw Wrong(name, text, string.Join(", ", allowed));
     }
 
-    private static RumException Wrong(string name, string text, string expected) =>
+    private static CallException Wrong(string name, string text, string expected) =>
         new(RumError.BadConfiguration, $"the environment variable {name} is '{text}'; expected {expected}.");
 }
 

@@ -31,7 +31,7 @@ internal sealed class Transports(string wish, int datagramBytes, DpdkWays? dpdk 
     private UdpDriver? _udp;
     private IDriver? _way; // the same, sealed where there are keys
     private bool _unreached;
-    private int _toldNarrow;
+    private int _reportedNarrow;
 
     /// <summary>Whether any silo of the last routes is reached by UDP.</summary>
     public bool UsesUdp { get; private set; }
@@ -53,7 +53,7 @@ internal sealed class Transports(string wish, int datagramBytes, DpdkWays? dpdk 
     public ClientRoutes RoutesFor(ClusterView view)
     {
         var routes = new List<SiloRoute>();
-        var far = new List<(Incarnation Life, IPEndPoint At)>();
+        var far = new List<(Incarnation Incarnation, IPEndPoint At)>();
         _unreached = false;
         dpdk?.Refresh(view.Members.Count(static member => member.State != MemberState.Left));
         foreach (Member member in view.Members)
@@ -91,9 +91,11 @@ internal sealed class Transports(string wish, int datagramBytes, DpdkWays? dpdk 
             OpenSocket([.. far.Select(static silo => silo.At)]);
         else
             (_udp, _way) = (null, null);
-        routes.AddRange(far.Select(silo => new SiloRoute(silo.Life, _way!, UdpPeer.From(silo.At))));
+        routes.AddRange(far.Select(silo => new SiloRoute(silo.Incarnation, _way!, UdpPeer.From(silo.At))));
         foreach (
-            Incarnation gone in _shared.Keys.Where(life => !routes.Exists(route => route.Incarnation == life)).ToArray()
+            Incarnation gone in _shared
+                .Keys.Where(incarnation => !routes.Exists(route => route.Incarnation == incarnation))
+                .ToArray()
         )
             _shared.Remove(gone);
         Names = dpdk is not null
@@ -113,7 +115,7 @@ internal sealed class Transports(string wish, int datagramBytes, DpdkWays? dpdk 
     /// </summary>
     public string? NarrowNews(Incarnation silo)
     {
-        if (Interlocked.Exchange(ref _toldNarrow, 1) != 0)
+        if (Interlocked.Exchange(ref _reportedNarrow, 1) != 0)
             return null;
         string name = Volatile.Read(ref _view)?.Members.FirstOrDefault(member => member.Incarnation == silo)?.Endpoint
             ?? $"{silo}";

@@ -65,7 +65,7 @@ internal sealed unsafe partial class DirectoryChanges
         return images;
     }
 
-    private static RumException Unreadable(RemoteDirectory directory, string why) =>
+    private static CallException Unreadable(RemoteDirectory directory, string why) =>
         new(RumError.Incompatible, $"the directory '{directory.Name}' can't be read: {why}.");
 
     /// <summary>
@@ -83,7 +83,7 @@ internal sealed unsafe partial class DirectoryChanges
             else
                 Measure(file);
         }
-        catch (RumException lost) when (lost.Error == RumError.ShardLost) { }
+        catch (CallException lost) when (lost.Error == RumError.ShardLost) { }
     }
 
     /// <summary>

@@ -23,7 +23,7 @@ internal sealed unsafe partial class DirectoryChanges(IFileCalls calls)
             if (file is not null || !create)
                 return file;
             if (!directory.Writable)
-                throw new RumException(
+                throw new CallException(
                     RumError.ReadOnly,
                     $"the directory '{directory.Name}' is open read-only, and has no file '{name}'."
                 );
@@ -41,7 +41,7 @@ internal sealed unsafe partial class DirectoryChanges(IFileCalls calls)
             Commit(file, file.Stored);
             return file;
         }
-        catch (RumException)
+        catch (CallException)
         {
             lock (calls.Gate)
             {
@@ -174,7 +174,7 @@ internal sealed unsafe partial class DirectoryChanges(IFileCalls calls)
         lock (calls.Gate)
         {
             if (!table.Lengthen())
-                throw new RumException(
+                throw new CallException(
                     RumError.OutOfMemory,
                     $"the directory '{directory.Name}' is full: it has {table.Count:N0} files. Delete some, or use another directory."
                 );
@@ -284,7 +284,7 @@ internal sealed unsafe partial class DirectoryChanges(IFileCalls calls)
     private static void CheckWritable(FileRecord file)
     {
         if (!file.Directory.Writable)
-            throw new RumException(RumError.ReadOnly, $"the directory '{file.Directory.Name}' is open read-only.");
+            throw new CallException(RumError.ReadOnly, $"the directory '{file.Directory.Name}' is open read-only.");
     }
 
     private void GiveBack(FileRecord file)

@@ -29,7 +29,7 @@ internal readonly struct FileEnd
     public RumError Error => _status == PageStatus.Ok ? RumError.None : _file.Directory.ErrorOf(_status, _page);
 
     /// <summary>Throws what it failed with.</summary>
-    public long Result => Error is var error and not RumError.None ? throw new RumException(error, Words) : Bytes;
+    public long Result => Error is var error and not RumError.None ? throw new CallException(error, Words) : Bytes;
 
     private string Words => _file.Directory.Describe(_status, _file, _page);
 

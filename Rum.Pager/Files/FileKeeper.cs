@@ -13,7 +13,7 @@ internal sealed class FileKeeper : IDisposable
 {
     private const int RetryMs = 100;
 
-    private readonly ICouncil _council;
+    private readonly ICouncilSession _council;
     private readonly Transports _transports;
     private readonly PageClient _client;
     private readonly AutoResetEvent _wake = new(false);
@@ -25,7 +25,7 @@ internal sealed class FileKeeper : IDisposable
     private readonly Queue<Action> _work = new();
     private volatile bool _stop;
 
-    public FileKeeper(ICouncil council, Transports transports, PageClient client)
+    public FileKeeper(ICouncilSession council, Transports transports, PageClient client)
     {
         (_council, _transports, _client) = (council, transports, client);
         _thread = new Thread(Run, 256 << 10) { IsBackground = true, Name = "rum-files-keeper" };
@@ -128,7 +128,7 @@ internal sealed class FileKeeper : IDisposable
             return;
         // Twice as large each time: a directory costs the council few decrees.
         uint units = Math.Min(System.Numerics.BitOperations.RoundUpToPowerOf2(wanted), DirectoryFormat.Units);
-        RumException? refusal = null;
+        CallException? refusal = null;
         try
         {
             Result result = Resize(directory, units);
@@ -136,9 +136,9 @@ internal sealed class FileKeeper : IDisposable
             if (result.Error == RumError.OutOfMemory && units > wanted)
                 result = Resize(directory, units = wanted);
             if (result.Error != RumError.None)
-                refusal = new RumException(result.Error, result.Message);
+                refusal = new CallException(result.Error, result.Message);
         }
-        catch (RumException failure)
+        catch (CallException failure)
         {
             refusal = failure;
         }

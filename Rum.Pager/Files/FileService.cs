@@ -16,7 +16,7 @@ internal sealed class FileService : IDisposable
         SegmentBytesMin = 2L << Layout.ExtentShift;
     private static readonly TimeSpan BusyPause = TimeSpan.FromMilliseconds(100);
 
-    private readonly ICouncil _council;
+    private readonly ICouncilSession _council;
     private readonly byte _copies;
     private readonly IClusterNews _news;
     private readonly PageClient _client;
@@ -28,7 +28,7 @@ internal sealed class FileService : IDisposable
 
     /// <summary>Its threads and descriptors are as those of the calling thread.</summary>
     public FileService(
-        ICouncil council,
+        ICouncilSession council,
         Transports transports,
         PageClientOptions options,
         ClientSettings settings,
@@ -94,7 +94,7 @@ internal sealed class FileService : IDisposable
     public RemoteDirectory Open(string name, bool write, int copies, TimeSpan wait)
     {
         if (name.Length == 0)
-            throw new RumException(RumError.InvalidArgument, "the name of a directory is empty.");
+            throw new CallException(RumError.InvalidArgument, "the name of a directory is empty.");
         lock (_gate)
         {
             while (_open.TryGetValue(name, out RemoteDirectory? known))
@@ -105,7 +105,7 @@ internal sealed class FileService : IDisposable
                     continue;
                 }
                 if (write && !known.Writable)
-                    throw new RumException(
+                    throw new CallException(
                         RumError.ReadOnly,
                         $"the directory '{name}' is open read-only in this process already; close it first."
                     );
@@ -182,7 +182,7 @@ internal sealed class FileService : IDisposable
         lock (_gate)
         {
             if (_open.ContainsKey(name))
-                throw new RumException(
+                throw new CallException(
                     RumError.SegmentBusy,
                     $"the directory '{name}' is open in this process; close it first."
                 );
@@ -191,7 +191,7 @@ internal sealed class FileService : IDisposable
         if (freed.Error == RumError.NotFound)
             throw NoSuch(name);
         if (freed.Error != RumError.None)
-            throw new RumException(freed.Error, $"the directory '{name}': {freed.Message}");
+            throw new CallException(freed.Error, $"the directory '{name}': {freed.Message}");
     }
 
     /// <summary>Closes what is open.</summary>
@@ -203,7 +203,7 @@ internal sealed class FileService : IDisposable
             {
                 Leave(directory);
             }
-            catch (RumException)
+            catch (CallException)
             {
                 // The next writer finds it as after the end of this process.
             }
@@ -263,7 +263,7 @@ internal sealed class FileService : IDisposable
             if (result.Error == RumError.NotFound)
                 throw NoSuch(name);
             if (result.Error != RumError.SegmentBusy || Environment.TickCount64 >= end)
-                throw new RumException(result.Error, $"the directory '{name}': {result.Message}");
+                throw new CallException(result.Error, $"the directory '{name}': {result.Message}");
             Thread.Sleep(BusyPause);
         }
     }
@@ -280,5 +280,5 @@ internal sealed class FileService : IDisposable
             )
         );
 
-    private static RumException NoSuch(string name) => new(RumError.NotFound, $"there is no directory '{name}'.");
+    private static CallException NoSuch(string name) => new(RumError.NotFound, $"there is no directory '{name}'.");
 }

@@ -9,7 +9,7 @@ internal interface IClusterNews
     /// <summary>Which silos have a page, and how it is about them.</summary>
     string Place(in SegmentHandle segment, long page);
 
-    /// <summary>The name of a life of a silo.</summary>
+    /// <summary>The name of an incarnation of a silo.</summary>
     string Name(Incarnation silo);
 
     /// <summary>How full the silos are.</summary>

@@ -43,7 +43,7 @@ internal sealed class RemoteDirectory
     public uint Wanted { get; set; }
 
     /// <summary>Why the segment could not be made larger when that was asked for last; null: it could.</summary>
-    public RumException? Refusal { get; set; }
+    public CallException? Refusal { get; set; }
 
     /// <summary>The silo by which opening it failed; 0: none.</summary>
     public Incarnation Silent { get; set; }

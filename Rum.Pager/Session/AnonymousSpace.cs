@@ -17,20 +17,20 @@ internal sealed class AnonymousSpace : IHeapSpace
     [ThreadStatic]
     private static string? t_refusal;
 
-    private readonly ICouncil _council;
+    private readonly ICouncilSession _council;
     private readonly IPager _pager;
     private readonly SegmentHandle _handle;
     private long _bytes;
 
-    /// <summary>Creates the segment and maps it. Throws <see cref="RumException"/>.</summary>
-    public AnonymousSpace(ICouncil council, IPager pager, long reservedBytes, byte copies)
+    /// <summary>Creates the segment and maps it. Throws <see cref="CallException"/>.</summary>
+    public AnonymousSpace(ICouncilSession council, IPager pager, long reservedBytes, byte copies)
     {
         (_council, _pager, ReservedBytes) = (council, pager, reservedBytes);
         Result result = council.Execute(
             new Allocate(council.Session, UInt128.Zero, FirstBytes, copies, SegmentFlags.None, default)
         );
         if (result is not SegmentResult { Error: RumError.None } segment)
-            throw new RumException(result.Error, result.Message);
+            throw new CallException(result.Error, result.Message);
         _handle = new SegmentHandle(segment.Segment, segment.Token, segment.FirstShard, segment.Flags);
         _bytes = segment.Size;
         RumError error = pager.Map(
@@ -38,7 +38,7 @@ internal sealed class AnonymousSpace : IHeapSpace
             out nint address
         );
         if (error != RumError.None)
-            throw new RumException(
+            throw new CallException(
                 error,
                 $"the address range for anonymous memory ({ReservedBytes >> 30} GiB) could not be mapped: {error}; is the address space limited (ulimit -v), or all memory locked (mlockall) with a limit (ulimit -l)?"
             );
@@ -90,7 +90,7 @@ internal sealed class AnonymousSpace : IHeapSpace
             t_refusal = result.Error == RumError.None ? null : result.Message;
             return result.Error;
         }
-        catch (RumException failure)
+        catch (CallException failure)
         {
             t_refusal = failure.Message;
             return failure.Error;

@@ -11,7 +11,7 @@ using Rum.Pager.Files;
 namespace Rum.Pager.Session;
 
 /// <summary>What is said of the cluster to who uses files, by the newest view.</summary>
-internal sealed class ClusterNews(ICouncil council, WaitNews waits) : IClusterNews
+internal sealed class ClusterNews(ICouncilSession council, WaitNews waits) : IClusterNews
 {
     private const long PatienceNs = 100_000_000;
     private const long FreshNs = 1_000_000_000;

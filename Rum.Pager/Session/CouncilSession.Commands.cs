@@ -91,7 +91,7 @@ internal sealed partial class CouncilSession
             throw Ended();
         if (answer is CommandAnswer decided)
             return decided;
-        throw answer is null ? NoAnswer(incompatible) : new RumException(answer.Error, answer.Message);
+        throw answer is null ? NoAnswer(incompatible) : new CallException(answer.Error, answer.Message);
     }
 
     /// <summary>Asks what needs no request id, while the control thread doesn't run.</summary>
@@ -117,7 +117,7 @@ internal sealed partial class CouncilSession
     private void AwaitView(ulong decree)
     {
         long end = MonotonicClock.NowNs + (long)Patience.TotalNanoseconds;
-        lock (_viewDoor)
+        lock (_viewGate)
         {
             while (_routedDecree < decree)
             {
@@ -125,7 +125,7 @@ internal sealed partial class CouncilSession
                     throw Ended();
                 if (MonotonicClock.NowNs >= end)
                     throw NoAnswer(incompatible: false);
-                Monitor.Wait(_viewDoor, CallTimeoutMax);
+                Monitor.Wait(_viewGate, CallTimeoutMax);
             }
         }
     }
@@ -155,7 +155,7 @@ internal sealed partial class CouncilSession
         _wake.Set();
     }
 
-    private RumException NoAnswer(bool incompatible)
+    private CallException NoAnswer(bool incompatible)
     {
         string silos = _silos.Length == 0 ? _addresses : TextOf(_silos);
         if (incompatible)

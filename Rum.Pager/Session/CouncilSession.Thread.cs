@@ -63,7 +63,7 @@ internal sealed partial class CouncilSession
         if (answer is null)
             return false;
         if (answer.Error is not RumError.None and not RumError.SessionExpired && Session.Value == 0)
-            throw new RumException(answer.Error, answer.Message);
+            throw new CallException(answer.Error, answer.Message);
         ClusterView? newer = (answer as ViewAnswer)?.Over(_view);
         _wholeView = newer is null && answer is ViewAnswer { Change: not null };
         if (newer is { } view && view.Decree > _view.Decree)
@@ -74,10 +74,10 @@ internal sealed partial class CouncilSession
             Volatile.Write(ref _view, view);
             _course.Has = view.Decree;
             _viewChanged(view);
-            lock (_viewDoor)
+            lock (_viewGate)
             {
                 _routedDecree = view.Decree;
-                Monitor.PulseAll(_viewDoor);
+                Monitor.PulseAll(_viewGate);
             }
         }
         return !_wholeView;

@@ -15,7 +15,7 @@ namespace Rum.Pager.Session;
 /// its own (<see cref="CommandLines"/>). Told that the session ended, whoever hears it says so once, and all further
 /// commands are refused.
 /// </summary>
-internal sealed partial class CouncilSession : ICouncil, IDisposable
+internal sealed partial class CouncilSession : ICouncilSession, IDisposable
 {
     /// <summary>How long a command waits for a council that doesn't answer.</summary>
     public static readonly TimeSpan Patience = TimeSpan.FromSeconds(10);
@@ -32,7 +32,7 @@ internal sealed partial class CouncilSession : ICouncil, IDisposable
     private readonly string _addresses;
     private readonly AutoResetEvent _wake = new(false);
     private readonly CancellationTokenSource _over = new();
-    private readonly object _viewDoor = new();
+    private readonly object _viewGate = new();
     private readonly CommandLines.Line _line; // over _client: the control thread's own
     private readonly Action<ClusterView> _viewChanged;
     private readonly Func<bool> _routesBroken;
@@ -98,7 +98,7 @@ internal sealed partial class CouncilSession : ICouncil, IDisposable
     /// Finds the council, fetches the view and opens a session. <paramref name="viewChanged"/> is called for the first
     /// view here and for later ones by the
     /// control thread, which also calls it again while <paramref name="routesBroken"/>; <paramref name="expired"/>
-    /// once, by any thread. Throws <see cref="RumException"/>.
+    /// once, by any thread. Throws <see cref="CallException"/>.
     /// Clients of the council are opened by <paramref name="council"/>; commands go by those of
     /// <paramref name="gateway"/> where there is one. Views and heartbeats never do: who carries commands may be
     /// managed code of this very process, which stands still while a fault holds up its garbage collection, and the
@@ -183,11 +183,11 @@ internal sealed partial class CouncilSession : ICouncil, IDisposable
         )
             Thread.Sleep(PendingPause);
         if (answer.Error != RumError.None)
-            throw new RumException(answer.Error, answer.Message);
+            throw new CallException(answer.Error, answer.Message);
         if (answer is not CommandAnswer { Result: { } decided })
             throw Unexpected(answer);
         if (decided.Error != RumError.None)
-            throw new RumException(decided.Error, decided.Message);
+            throw new CallException(decided.Error, decided.Message);
         if (decided is not SessionResult result)
             throw Unexpected(decided);
         Session = result.Session;
@@ -210,21 +210,21 @@ internal sealed partial class CouncilSession : ICouncil, IDisposable
     {
         _lines.Close();
         _over.Cancel();
-        lock (_viewDoor)
-            Monitor.PulseAll(_viewDoor);
+        lock (_viewGate)
+            Monitor.PulseAll(_viewGate);
     }
 
-    private static RumException Unexpected(object said) =>
+    private static CallException Unexpected(object said) =>
         new(
             RumError.Internal,
             $"the council answered {said.GetType().Name} where a session was due; please report it."
         );
 
-    private RumException Ended() =>
+    private CallException Ended() =>
         _ended
-            ? new RumException(
+            ? new CallException(
                 RumError.SessionExpired,
                 $"the session ended: {EndedBecause} Call rum_end, then rum_init."
             )
-            : new RumException(RumError.NotInitialized, "rum_end was called.");
+            : new CallException(RumError.NotInitialized, "rum_end was called.");
 }

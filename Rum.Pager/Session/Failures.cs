@@ -12,7 +12,7 @@ internal static class Failures
         if (error == RumError.None)
             return;
         string refusal = AnonymousSpace.Refusal;
-        throw new RumException(
+        throw new CallException(
             error,
             error switch
             {
@@ -28,7 +28,7 @@ internal static class Failures
     public static void Check(RumError error, string what)
     {
         if (error != RumError.None)
-            throw new RumException(error, $"{what}: {Explain(error)}");
+            throw new CallException(error, $"{what}: {Explain(error)}");
     }
 
     public static string Explain(RumError error) =>
@@ -45,7 +45,7 @@ internal static class Failures
             _ => $"{error}.",
         };
 
-    public static RumException BadPointer(nint address) =>
+    public static CallException BadPointer(nint address) =>
         new(
             RumError.BadPointer,
             $"0x{address:x} is not the start of an allocation: RUM did not give it out, or it was freed already. Nothing was changed."

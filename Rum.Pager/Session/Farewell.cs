@@ -18,7 +18,7 @@ internal static class Farewell
 {
     private static readonly TimeSpan LeaderPatience = TimeSpan.FromMilliseconds(500);
 
-    public static void Prepare(ICouncil council, ControlClientOptions options)
+    public static void Prepare(ICouncilSession council, ControlClientOptions options)
     {
         IPEndPoint[] silos =
         [

@@ -25,14 +25,14 @@ internal static class PageLocations
         return silos.Length == 0 ? "no silo" : silos;
     }
 
-    public static string NameOf(ClusterView view, Incarnation life)
+    public static string NameOf(ClusterView view, Incarnation incarnation)
     {
         foreach (Member member in view.Members)
         {
-            if (member.Incarnation == life)
+            if (member.Incarnation == incarnation)
                 return member.Endpoint;
         }
-        return life.ToString();
+        return incarnation.ToString();
     }
 
     public static string NameOf(ClusterView view, SiloId silo)

@@ -42,7 +42,7 @@ internal sealed partial class RumRuntime
 
     private void EndHere()
     {
-        RumException? first = null;
+        CallException? first = null;
         _files.End();
         _metrics?.Dispose();
         _reporter?.Dispose();
@@ -52,7 +52,7 @@ internal sealed partial class RumRuntime
         {
             RumError error = _pager.Unmap(segment.Address, writeBack: true);
             if (error != RumError.None)
-                first ??= new RumException(
+                first ??= new CallException(
                     error,
                     $"{segment.Segment} could not be written back: {Failures.Explain(error)}"
                 );

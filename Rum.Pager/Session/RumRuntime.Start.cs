@@ -23,12 +23,12 @@ internal sealed partial class RumRuntime
 {
     // What started it and ends it: all its threads and descriptors are as theirs.
     private readonly Workers? _workers = Workers.Current;
-    private MetricsDoor? _metrics;
+    private MetricsListener? _metrics;
     private OtlpReporter? _reporter;
 
     /// <summary>
     /// Connects to the silos and makes everything ready. <paramref name="machines"/> null: RUM_MACHINES, else the local
-    /// development silo. Throws <see cref="RumException"/>; nothing is left behind then.
+    /// development silo. Throws <see cref="CallException"/>; nothing is left behind then.
     /// </summary>
     public static RumRuntime Start(string? machines)
     {
@@ -142,7 +142,7 @@ internal sealed partial class RumRuntime
                 out string why
             );
             if (error != RumError.None)
-                throw new RumException(error, why);
+                throw new CallException(error, why);
             foreach (
                 string line in Warnings(
                     pager!.UserModeOnly && settings.Faults == FaultMode.Handler,
@@ -159,10 +159,10 @@ internal sealed partial class RumRuntime
             Interlocked.MemoryBarrier();
             if (session.IsEnded)
                 runtime.Heap.Revoke(RumError.SessionExpired);
-            if (settings.Metrics is { } door)
+            if (settings.Metrics is { } address)
             {
-                runtime._metrics = MetricsDoor.Open(
-                    door,
+                runtime._metrics = MetricsListener.Open(
+                    address,
                     () => ClientMetric.Write(runtime.Statistics.Measure()),
                     out string closed
                 );
@@ -227,7 +227,7 @@ internal sealed partial class RumRuntime
         }
         catch (KeyFileException e)
         {
-            throw new RumException(RumError.BadConfiguration, $"{ProcessKeys.Variable}: {e.Message}");
+            throw new CallException(RumError.BadConfiguration, $"{ProcessKeys.Variable}: {e.Message}");
         }
     }
 
@@ -236,7 +236,7 @@ internal sealed partial class RumRuntime
         if (settings.Transport != DpdkDriver.Name)
             return null;
         if (settings.KeyFile.Length > 0)
-            throw new RumException(
+            throw new CallException(
                 RumError.BadConfiguration,
                 $"RUM_TRANSPORT=dpdk: frames over DPDK aren't sealed yet, and {ProcessKeys.Variable} asks for it. Use udp, or no key"
             );
@@ -246,7 +246,7 @@ internal sealed partial class RumRuntime
         }
         catch (DpdkException e)
         {
-            throw new RumException(
+            throw new CallException(
                 RumError.BadConfiguration,
                 $"RUM_TRANSPORT=dpdk, RUM_DPDK='{settings.Dpdk}': {e.Message}"
             );
@@ -261,7 +261,7 @@ internal sealed partial class RumRuntime
         }
         catch (Exception failure) when (failure is IOException or UnauthorizedAccessException)
         {
-            throw new RumException(RumError.BadConfiguration, $"RUM_PAGE_TRACE: {failure.Message}");
+            throw new CallException(RumError.BadConfiguration, $"RUM_PAGE_TRACE: {failure.Message}");
         }
     }
 
@@ -280,12 +280,12 @@ internal sealed partial class RumRuntime
         }
         catch (Exception failure) when (failure is IOException or UnauthorizedAccessException)
         {
-            throw new RumException(RumError.BadConfiguration, $"the machines file can't be read: {failure.Message}");
+            throw new CallException(RumError.BadConfiguration, $"the machines file can't be read: {failure.Message}");
         }
         if (file is null)
-            throw new RumException(RumError.BadConfiguration, error);
+            throw new CallException(RumError.BadConfiguration, error);
         if (file.Machines.Count == 0)
-            throw new RumException(
+            throw new CallException(
                 RumError.Unavailable,
                 $"{HostNames.WithoutAddress(file)}; correct the name, or write the address"
             );

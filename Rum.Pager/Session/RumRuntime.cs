@@ -10,7 +10,7 @@ namespace Rum.Pager.Session;
 
 /// <summary>
 /// What stands between <c>rum_init</c> and <c>rum_end</c>: the council, the pager, the heap and the mapped segments of
-/// this process. Members throw <see cref="RumException"/>; all may be called from any thread. How it is put together:
+/// this process. Members throw <see cref="CallException"/>; all may be called from any thread. How it is put together:
 /// <see cref="Start"/>.
 /// </summary>
 internal sealed partial class RumRuntime
@@ -86,7 +86,7 @@ internal sealed partial class RumRuntime
     {
         nuint bytes = unchecked(count * size);
         if (size != 0 && bytes / size != count)
-            throw new RumException(RumError.InvalidArgument, $"{count} times {size} bytes exceed 64 bits.");
+            throw new CallException(RumError.InvalidArgument, $"{count} times {size} bytes exceed 64 bits.");
         Failures.CheckAllocation(Heap.AllocateZeroed(bytes, out nint address, out bool zero), bytes);
         if (!zero)
             LibC.MemSet(address, 0, bytes);
@@ -135,7 +135,7 @@ internal sealed partial class RumRuntime
         if (Resident.PinsLeaveRoom)
             return;
         _pager.Unpin(address, (long)length);
-        throw new RumException(
+        throw new CallException(
             RumError.PinBudgetExceeded,
             $"{length} bytes at 0x{address:x} can't be pinned: {Failures.Explain(RumError.PinBudgetExceeded)}"
         );
@@ -178,7 +178,7 @@ internal sealed partial class RumRuntime
                 || Segments.Contains(address, (long)length)
             );
         if (!known || length == 0)
-            throw new RumException(
+            throw new CallException(
                 RumError.BadPointer,
                 $"{length} bytes at 0x{address:x} can't be {what}: they are not remote memory of this process."
             );

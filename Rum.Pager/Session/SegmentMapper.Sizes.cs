@@ -14,20 +14,20 @@ internal sealed partial class SegmentMapper
     {
         if (size == 0 || size > (ulong)segment.ReservedBytes)
         {
-            throw new RumException(
+            throw new CallException(
                 RumError.InvalidArgument,
                 $"{segment.Segment} can't become {size} bytes: it has 1 byte to {segment.ReservedBytes} where it is mapped."
             );
         }
         if (!segment.Writable)
-            throw new RumException(RumError.ReadOnly, $"{segment.Segment} is open read-only.");
+            throw new CallException(RumError.ReadOnly, $"{segment.Segment} is open read-only.");
         if (!_segments.Take(segment))
             throw Failures.BadPointer(segment.Address);
         try
         {
             // Whoever has it open beside would go on by the old size, and meet nothing where it was cut off.
             if (segment.Opens > 1)
-                throw new RumException(
+                throw new CallException(
                     RumError.SegmentBusy,
                     $"{segment.Segment} is open {segment.Opens} times in this process; close it elsewhere before it is resized."
                 );
@@ -52,7 +52,7 @@ internal sealed partial class SegmentMapper
                 if (segment.ShrinkUnreported && !TryReportShrink(segment))
                     return;
             }
-            catch (RumException)
+            catch (CallException)
             {
                 // The session is over, or the segment was taken away: nobody is charged for it any more.
                 segment.ShrinkUnreported = false;
@@ -95,7 +95,7 @@ internal sealed partial class SegmentMapper
             ResizeAtCouncil(segment, segment.Bytes, ShrinkPatience);
             return true;
         }
-        catch (RumException silent) when (silent.Error == RumError.Unavailable)
+        catch (CallException silent) when (silent.Error == RumError.Unavailable)
         {
             return false;
         }

@@ -10,7 +10,12 @@ namespace Rum.Pager.Session;
 /// Segments of their own, named ones and anonymous ones at a place: keeps what the council has of them and what is
 /// mapped here in step. May be called from any thread.
 /// </summary>
-internal sealed partial class SegmentMapper(ICouncil council, IPager pager, RemoteCopier copier, byte defaultCopies)
+internal sealed partial class SegmentMapper(
+    ICouncilSession council,
+    IPager pager,
+    RemoteCopier copier,
+    byte defaultCopies
+)
 {
     // So that a segment can grow where it stands.
     private const long ReservedMin = 16L << 30;
@@ -35,13 +40,13 @@ internal sealed partial class SegmentMapper(ICouncil council, IPager pager, Remo
     {
         if (size == 0 || size > (ulong)Layout.MaxSegmentSize)
         {
-            throw new RumException(
+            throw new CallException(
                 RumError.InvalidArgument,
                 $"{size} bytes were asked for; a segment has 1 byte to {Layout.MaxSegmentSize >> 40} TiB."
             );
         }
         if (!silos.IsSound)
-            throw new RumException(RumError.InvalidArgument, "an allocation names each of its silos once.");
+            throw new CallException(RumError.InvalidArgument, "an allocation names each of its silos once.");
         SegmentResult made = Opened(
             council.Execute(
                 new Allocate(
@@ -58,7 +63,7 @@ internal sealed partial class SegmentMapper(ICouncil council, IPager pager, Remo
         {
             return Map(made, fresh: true);
         }
-        catch (RumException)
+        catch (CallException)
         {
             council.Execute(new Free(council.Session, made.Segment, UInt128.Zero));
             throw;
@@ -72,7 +77,7 @@ internal sealed partial class SegmentMapper(ICouncil council, IPager pager, Remo
         {
             if (mode == OpenMode.Write && !known.Writable)
             {
-                throw new RumException(
+                throw new CallException(
                     RumError.ReadOnly,
                     $"the segment {new SegmentKey(key)} is open read-only in this process already; close it first."
                 );
@@ -92,7 +97,7 @@ internal sealed partial class SegmentMapper(ICouncil council, IPager pager, Remo
             {
                 return Map(opened, fresh: false);
             }
-            catch (RumException)
+            catch (CallException)
             {
                 council.Execute(new Close(council.Session, opened.Segment));
                 throw;
@@ -123,7 +128,7 @@ internal sealed partial class SegmentMapper(ICouncil council, IPager pager, Remo
         MappedSegment? mapped = _segments.WithKey(key);
         if (address != 0 && mapped?.Address != address)
         {
-            throw new RumException(
+            throw new CallException(
                 RumError.BadPointer,
                 $"the segment {new SegmentKey(key)} is not mapped at 0x{address:x}."
             );
@@ -161,7 +166,7 @@ internal sealed partial class SegmentMapper(ICouncil council, IPager pager, Remo
             if (there && member.State == MemberState.Up)
                 return member.Id;
         }
-        throw new RumException(
+        throw new CallException(
             RumError.UnknownSilo,
             $"no silo of the cluster is at '{(ip.Length > 0 ? ip : macText)}'; there are: {string.Join(", ", council.View.Members.Select(static member => member.Endpoint))}."
         );
@@ -179,7 +184,7 @@ internal sealed partial class SegmentMapper(ICouncil council, IPager pager, Remo
         );
         if (error == RumError.Timeout && silent.Value != 0)
         {
-            throw new RumException(
+            throw new CallException(
                 error,
                 $"{segment.Segment} can't be opened for writing: the silo {PageLocations.NameOf(council.View, silent)} holds some of it and doesn't answer, and its former writer may still write there. "
                     + "Try again when 'rum status' says that the silo is back or has been replaced, or open it read-only."
@@ -191,7 +196,7 @@ internal sealed partial class SegmentMapper(ICouncil council, IPager pager, Remo
                 error == RumError.OutOfMemory
                     ? "this process gets no more address space (ulimit -v) or areas of memory (vm.max_map_count)."
                     : Failures.Explain(error);
-            throw new RumException(error, $"{segment.Segment} of {segment.Size} bytes could not be mapped: {why}");
+            throw new CallException(error, $"{segment.Segment} of {segment.Size} bytes could not be mapped: {why}");
         }
         Host.Remember(address, reserved);
         _segments.Add(
@@ -230,7 +235,7 @@ internal sealed partial class SegmentMapper(ICouncil council, IPager pager, Remo
             RumError error = pager.Unmap(segment.Address, writeBack: segment.Writable);
             // It is mapped still, and open: the close can be called again.
             if (error == RumError.Timeout)
-                throw new RumException(
+                throw new CallException(
                     error,
                     $"{segment.Segment} could not be written back and stays open: {Failures.Explain(error)}"
                 );
@@ -278,7 +283,7 @@ internal sealed partial class SegmentMapper(ICouncil council, IPager pager, Remo
     {
         ThrowIfRefused(result);
         return result as SegmentResult
-            ?? throw new RumException(
+            ?? throw new CallException(
                 RumError.Internal,
                 $"the council answered {result.GetType().Name} where a segment was due."
             );
@@ -287,6 +292,6 @@ internal sealed partial class SegmentMapper(ICouncil council, IPager pager, Remo
     private static void ThrowIfRefused(Result result)
     {
         if (result.Error != RumError.None)
-            throw new RumException(result.Error, result.Message);
+            throw new CallException(result.Error, result.Message);
     }
 }

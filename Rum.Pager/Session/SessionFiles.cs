@@ -49,7 +49,7 @@ internal sealed class SessionFiles(
         {
             Workers.Of(apart: false).Run(files.Flush, patience);
         }
-        catch (RumException)
+        catch (CallException)
         {
             // The next writer finds the lengths as after a crash.
         }

@@ -11,7 +11,7 @@ namespace Rum.Pager.Session;
 /// The counters of a session, for rum_stats, the .NET API and metrics. The names are part of the C ABI.
 /// </summary>
 internal sealed class SessionStatistics(
-    ICouncil council,
+    ICouncilSession council,
     IPager paging,
     RemoteHeap remoteHeap,
     PageClient pages,

@@ -14,16 +14,16 @@ internal sealed class Upkeep : IDisposable
     private const int TickMsMax = 8_000;
 
     private readonly RemoteHeap _heap;
-    private readonly Action _tellShrunk;
+    private readonly Action _reportShrinks;
     private readonly ManualResetEvent _stop = new(false);
     private readonly AutoResetEvent _untidy = new(false);
     private readonly Thread _thread;
     private (long, long) _seen;
     private bool _tidy = true;
 
-    public Upkeep(RemoteHeap heap, Action tellShrunk)
+    public Upkeep(RemoteHeap heap, Action reportShrinks)
     {
-        (_heap, _tellShrunk) = (heap, tellShrunk);
+        (_heap, _reportShrinks) = (heap, reportShrinks);
         heap.TidyLater = () => _untidy.Set();
         _thread = new Thread(Run) { IsBackground = true, Name = "rum-upkeep" };
         _thread.Start();
@@ -56,7 +56,7 @@ internal sealed class Upkeep : IDisposable
     /// <summary>What is due with each tick. False: the heap was tidy.</summary>
     private bool DoChores()
     {
-        _tellShrunk();
+        _reportShrinks();
         HeapStatistics now = _heap.Statistics;
         bool quiet = _seen == (now.Allocations, now.Frees);
         _seen = (now.Allocations, now.Frees);

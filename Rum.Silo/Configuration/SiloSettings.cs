@@ -38,7 +38,7 @@ public sealed record SiloSettings
     /// Where this machine itself reaches that socket: what publishes a port for others needn't do so for the silo
     /// behind it.
     /// </summary>
-    public IPEndPoint Door =>
+    public IPEndPoint LocalAddress =>
         Listen.Address.Equals(IPAddress.Any) ? new IPEndPoint(IPAddress.Loopback, Listen.Port)
         : Listen.Address.Equals(IPAddress.IPv6Any) ? new IPEndPoint(IPAddress.IPv6Loopback, Listen.Port)
         : Listen;

@@ -22,7 +22,7 @@ public sealed partial class Membership
 
     // The leader in this very process says when there is something, and knows that the silo lives: the beat is only for
     // what might have been missed.
-    private static readonly TimeSpan IdleBeside = TimeSpan.FromSeconds(30);
+    private static readonly TimeSpan IdleWithLocalLeader = TimeSpan.FromSeconds(30);
     private static readonly TimeSpan BusyFor = TimeSpan.FromSeconds(2);
 
     // What many decrees in a row bring is fetched at once, and confirmed by one decree: each has its own fsync, for
@@ -118,7 +118,7 @@ public sealed partial class Membership
         while (!stop.IsCancellationRequested)
         {
             TimeSpan pause =
-                _council.LeadsHere ? IdleBeside
+                _council.LeadsHere ? IdleWithLocalLeader
                 : NowMs - _lastNewsMs < BusyFor.TotalMilliseconds ? Busy
                 : Idle;
             if (_server.IsLearning || _audit.UnderWay)

@@ -15,7 +15,7 @@ internal sealed partial class Leadership(SeatState seat, SiloSigns signs, SeatPo
     private const int OwnPerBatch = 32;
 
     // So long who drains a silo is left without an answer; then he is told what it waits for, and asks again.
-    private const long TellNs = 1_000_000_000;
+    private const long DrainAnswerNs = 1_000_000_000;
 
     private readonly SessionLeases _sessions = new(seat, ends);
     private readonly SiloWatch _silos = new(seat, signs);
@@ -270,7 +270,7 @@ internal sealed partial class Leadership(SeatState seat, SiloSigns signs, SeatPo
             string? why = WaitsFor(command, now);
             if (why is null)
                 _commands.Add(asked);
-            else if (command is Drain && now - since >= TellNs)
+            else if (command is Drain && now - since >= DrainAnswerNs)
                 asked.Answer(AnswerWith(new Result(RumError.Pending, why, seat.Machine.Decree)));
             else
                 continue;

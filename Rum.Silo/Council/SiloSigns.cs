@@ -45,7 +45,7 @@ internal sealed class SiloSigns(object gate, int max)
                 _observed.Look(nowNs);
                 return;
             }
-            _lastHeard.Hear(sign, _observed.NowNs);
+            _lastHeard.Record(sign, _observed.NowNs);
             if (leads && (_signs.Count < max || _signs.ContainsKey(sign.Silo)))
                 _signs[sign.Silo] = (sign, _observed.NowNs);
         }
@@ -93,7 +93,7 @@ internal sealed class SiloSigns(object gate, int max)
         }
     }
 
-    /// <summary>Nanoseconds since a life was heard, also before this seat led; 0 where it never was.</summary>
+    /// <summary>Nanoseconds since an incarnation was heard, also before this seat led; 0 where it never was.</summary>
     public long UnheardNs(Member member, long observedNs)
     {
         lock (gate)

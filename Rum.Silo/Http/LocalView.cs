@@ -20,7 +20,7 @@ public sealed class LocalView(
     private const long UseWindowNs = 5_000_000_000;
     private const int UsesMax = 100;
 
-    /// <summary>Its life, to find it among the members.</summary>
+    /// <summary>Its incarnation, to find it among the members.</summary>
     public string Incarnation => incarnation;
 
     /// <summary>Its name.</summary>

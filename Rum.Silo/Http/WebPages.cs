@@ -12,8 +12,8 @@ using Microsoft.Extensions.Logging;
 namespace Rum.Silo.Http;
 
 /// <summary>
-/// Web pages of a program, behind <see cref="HttpDoor"/>. The web server runs only while it is asked: its timer, which
-/// can't be set, looks each second, and would be most of what an idle program does.
+/// Web pages of a program, behind <see cref="HttpAccess"/>. The web server runs only while it is asked: its timer,
+/// which can't be set, looks each second, and would be most of what an idle program does.
 /// </summary>
 public sealed class WebPages : IAsyncDisposable
 {
@@ -45,10 +45,10 @@ public sealed class WebPages : IAsyncDisposable
         _loggers = loggers;
         _restsAfter = restsAfter;
         _listener = new Socket(address.AddressFamily, SocketType.Stream, ProtocolType.Tcp);
-        var door = new HttpDoor(address, token);
+        var access = new HttpAccess(address, token);
         _map = app =>
         {
-            app.Use(next => context => door.PassAsync(context, next));
+            app.Use(next => context => access.PassAsync(context, next));
             map(app);
         };
     }

@@ -2,7 +2,7 @@ using Rum.Cli.Output;
 using Rum.Kvs;
 using Rum.Servers;
 
-return await CommandRunner.RunAsync(
+return await CommandLineRunner.RunAsync(
     KvsProgram.Name,
     new ServerCommand<KvsSettings>(
         "A server of keys and values that every Redis client can use; its data lives in RUM's silos.",

@@ -15,5 +15,5 @@ var root = new ServerCommand<S3Settings>(
     "rum-s3 --machines machines.csv --standby                   # takes over when the server of this name ends"
 );
 root.Subcommands.Add(new UserCommand());
-root.Subcommands.Add(new BenchCommand());
-return await CommandRunner.RunAsync(S3Program.Name, root, args);
+root.Subcommands.Add(new S3BenchCommand());
+return await CommandLineRunner.RunAsync(S3Program.Name, root, args);

@@ -31,15 +31,19 @@ internal sealed unsafe class PageRounds : IDisposable
     {
         bool one = layout == "one" || Cpus.Length == 1;
         (_kind, _layout) = (kind, one ? "one" : "split");
-        var life = new Incarnation(0x51105110);
-        var server = new PageServer(life, new PagePool(new PagePoolOptions { CapacityBytes = 256 << 20 }), [driver]);
-        var member = new Member(new SiloId(1), "silo", life, "", "", "", "", "", "", 1, true);
+        var incarnation = new Incarnation(0x51105110);
+        var server = new PageServer(
+            incarnation,
+            new PagePool(new PagePoolOptions { CapacityBytes = 256 << 20 }),
+            [driver]
+        );
+        var member = new Member(new SiloId(1), "silo", incarnation, "", "", "", "", "", "", 1, true);
         var view = new ClusterView(
             Guid.Empty,
             1,
             1,
             [member],
-            [new ShardView(1, ShardState.Served, [new Replica(member.Id, life, ReplicaState.InSync)])],
+            [new ShardView(1, ShardState.Served, [new Replica(member.Id, incarnation, ReplicaState.InSync)])],
             1
         );
         _thread = new PageServerThread(
@@ -49,7 +53,7 @@ internal sealed unsafe class PageRounds : IDisposable
         );
         server.SetViewAsync(view).Wait();
         _client = new PageClient { Session = new SessionId(1) };
-        _client.SetRoutes(new ClientRoutes(new ShardMap(view), [new SiloRoute(life, connect(), address)]));
+        _client.SetRoutes(new ClientRoutes(new ShardMap(view), [new SiloRoute(incarnation, connect(), address)]));
         Scheduling.TryPin(0, Cpus[0]);
         new Span<byte>(_memory, (Landings + 2) * Layout.PageSize).Fill(0x5A);
         for (int i = 0; i < Landings; i++)

@@ -62,7 +62,7 @@ internal static partial class BenchCatalog
     private static Dictionary<string, Sample> RunKeyValues(BenchContext context, BenchLayout layout)
     {
         using BenchCluster silo = BenchCluster.Start(1, "auto", layout.ServerCpu(), memory: "4G");
-        using BenchServer redis = context.Beside("redis"),
+        using BenchServer redis = context.StartServer("redis"),
             whole = KvsOn(context, silo, "whole", "1G"),
             eighth = KvsOn(context, silo, "eighth", "64M");
         var turns = new KvsTurns(context, $"{redis.ProcessId},{whole.ProcessId},{eighth.ProcessId},{silo.ProcessIds}");
@@ -107,7 +107,7 @@ internal static partial class BenchCatalog
     private static Dictionary<string, Sample> RunColdReads(BenchContext context, BenchLayout layout)
     {
         using BenchCluster silo = BenchCluster.Start(1, "auto", layout.ServerCpu(), memory: "2G");
-        using BenchServer redis = context.Beside("redis"),
+        using BenchServer redis = context.StartServer("redis"),
             eighth = KvsOn(context, silo, "eighth", "64M");
         var turns = new KvsTurns(context, $"{redis.ProcessId},{eighth.ProcessId},{silo.ProcessIds}")
         {
@@ -146,7 +146,7 @@ internal static partial class BenchCatalog
     }
 
     private static BenchServer KvsOn(BenchContext context, BenchCluster silo, string name, string memory) =>
-        context.Beside(
+        context.StartServer(
             Kvs,
             "--machines",
             silo.MachinesFile,

@@ -24,7 +24,7 @@ internal static partial class BenchCatalog
                 ["cluster.learning.fault.without", "cluster.learning.fault", "cluster.learning"],
                 SplitOnly,
                 1,
-                RunLearningBeside
+                RunLearningUnderLoad
             )
             {
                 Of = static name => name is "cluster.learning" ? "cluster.learning.bulk" : null,
@@ -64,7 +64,7 @@ internal static partial class BenchCatalog
     }
 
     // The program's faults are half of them reads and half writes; what matters of them is the 99th of a hundred.
-    private static Dictionary<string, Sample> RunLearningBeside(BenchContext context, BenchLayout layout)
+    private static Dictionary<string, Sample> RunLearningUnderLoad(BenchContext context, BenchLayout layout)
     {
         using BenchCluster silos = BenchCluster.Start(2, "udp", layout.ServerCpu(), memory: "2G");
         using var events = new ClusterEvents(silos);

@@ -159,7 +159,7 @@ internal static partial class BenchCatalog
     {
         int port = FreePorts.Tcp(1)[0];
         using Process server = context.Begin(program with { Command = [.. program.Command, Text(port)] });
-        using OrphanReaper keeper = OrphanReaper.Of(server);
+        using OrphanReaper reaper = OrphanReaper.Of(server);
         Task<string> errors = server.StandardError.ReadToEndAsync();
         try
         {

@@ -66,7 +66,7 @@ internal sealed class BenchContext(string outDirectory, bool quick) : IDisposabl
     }
 
     /// <summary>A server of its own, for who started it to end; with what else its command line says.</summary>
-    public BenchServer Beside(string kind, params string[] arguments) =>
+    public BenchServer StartServer(string kind, params string[] arguments) =>
         BenchServer.Start(kind, null, outDirectory, null, arguments);
 
     /// <summary>
@@ -152,7 +152,7 @@ internal sealed class BenchContext(string outDirectory, bool quick) : IDisposabl
     public List<JsonElement> Run(BenchProgram program)
     {
         using Process process = Begin(program);
-        using OrphanReaper keeper = OrphanReaper.Of(process);
+        using OrphanReaper reaper = OrphanReaper.Of(process);
         process.StandardInput.Close();
         Task<string> errors = process.StandardError.ReadToEndAsync();
         string output = process.StandardOutput.ReadToEnd();

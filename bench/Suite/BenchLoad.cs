@@ -9,14 +9,14 @@ internal sealed class BenchLoad : IDisposable
     private static readonly TimeSpan StartPatience = TimeSpan.FromSeconds(30);
 
     private readonly Process _process;
-    private readonly OrphanReaper _keeper;
+    private readonly OrphanReaper _reaper;
     private readonly Task<string> _errors;
 
     private BenchLoad(Process process)
     {
         _process = process;
         _errors = process.StandardError.ReadToEndAsync();
-        _keeper = OrphanReaper.Of(process);
+        _reaper = OrphanReaper.Of(process);
     }
 
     /// <summary>For the accounting of foreign CPU time.</summary>
@@ -67,7 +67,7 @@ internal sealed class BenchLoad : IDisposable
             // It ended by itself.
         }
         _process.WaitForExit();
-        _keeper.Dispose();
+        _reaper.Dispose();
         _process.Dispose();
     }
 }

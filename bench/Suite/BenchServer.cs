@@ -13,7 +13,7 @@ internal sealed class BenchServer : IDisposable
 {
     private const int StartMsMax = 120_000;
     private readonly Process _process;
-    private readonly OrphanReaper _keeper;
+    private readonly OrphanReaper _reaper;
     private readonly string _directory;
     private readonly List<string> _said = [];
 
@@ -21,7 +21,7 @@ internal sealed class BenchServer : IDisposable
     {
         Kind = kind;
         _process = process;
-        _keeper = new OrphanReaper("kill -9 \"$1\" 2> /dev/null; rm -rf \"$2\"", $"{process.Id}", directory);
+        _reaper = new OrphanReaper("kill -9 \"$1\" 2> /dev/null; rm -rf \"$2\"", $"{process.Id}", directory);
         Port = port;
         _directory = directory;
     }
@@ -229,7 +229,7 @@ internal sealed class BenchServer : IDisposable
             _process.Kill(); // a benchmark's server keeps nothing
             _process.WaitForExit();
         }
-        _keeper.Dispose();
+        _reaper.Dispose();
         _process.Dispose();
         Directory.Delete(_directory, recursive: true);
     }

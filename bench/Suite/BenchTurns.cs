@@ -47,14 +47,14 @@ internal static class BenchTurns
         private readonly BenchContext _context;
         private readonly BenchProgram _program;
         private readonly Process _process;
-        private readonly OrphanReaper _keeper;
+        private readonly OrphanReaper _reaper;
         private readonly Task<string> _errors;
 
         public LapRunner(BenchContext context, BenchProgram program)
         {
             (_context, _program) = (context, program);
             _process = context.Begin(program with { Command = [.. program.Command, "--laps"] });
-            _keeper = OrphanReaper.Of(_process);
+            _reaper = OrphanReaper.Of(_process);
             _errors = _process.StandardError.ReadToEndAsync();
         }
 
@@ -85,7 +85,7 @@ internal static class BenchTurns
             _process.StandardInput.Close();
             _process.WaitForExit();
             _context.Ended(_process);
-            _keeper.Dispose();
+            _reaper.Dispose();
             _process.Dispose();
         }
 

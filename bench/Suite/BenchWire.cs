@@ -104,8 +104,8 @@ internal sealed class BenchWire : IDisposable
             end.WaitForExit();
             end.Dispose();
         }
-        foreach (OrphanReaper keeper in _keepers)
-            keeper.Dispose();
+        foreach (OrphanReaper reaper in _keepers)
+            reaper.Dispose();
     }
 
     private static string InMiddle(string face) => face + "m";

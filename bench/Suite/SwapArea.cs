@@ -15,7 +15,7 @@ internal sealed class SwapArea : IDisposable
         GroupsV2 = "/sys/fs/cgroup";
 
     private readonly string _group;
-    private readonly OrphanReaper? _keeper;
+    private readonly OrphanReaper? _reaper;
     private string? _number;
     private bool _on;
 
@@ -30,7 +30,7 @@ internal sealed class SwapArea : IDisposable
         try
         {
             _number = File.ReadAllText(Path.Combine(Control, "hot_add")).Trim();
-            _keeper = new OrphanReaper(PutAway, Device, _group, _number);
+            _reaper = new OrphanReaper(PutAway, Device, _group, _number);
             File.WriteAllText(
                 $"/sys/block/zram{_number}/disksize",
                 swapMib.ToString(CultureInfo.InvariantCulture) + "M"
@@ -111,7 +111,7 @@ internal sealed class SwapArea : IDisposable
             if (_number is not null)
                 File.WriteAllText(Path.Combine(Control, "hot_remove"), _number);
             _number = null;
-            _keeper?.Dispose();
+            _reaper?.Dispose();
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException or BenchException)
         {

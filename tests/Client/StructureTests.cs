@@ -11,7 +11,7 @@ public sealed class StructureTests
 {
     [Theory]
     [InlineData(typeof(AllocateRequest), typeof(ClientAllocation))]
-    [InlineData(typeof(MappedSegment), typeof(ClientSegment))]
+    [InlineData(typeof(NativeSegment), typeof(ClientSegment))]
     [InlineData(typeof(ClientStatistics), typeof(ClientCounters))]
     public void Both_sides_have_the_same_fields_at_the_same_places(Type ours, Type theirs) =>
         Assert.Equal(Fields(theirs), Fields(ours));

@@ -14,7 +14,7 @@ public static partial class CommandCodec
             Kind.Leave => new Leave(new SiloId(from.U16()), new Incarnation(from.U64())),
             Kind.Dropped => new Dropped(new SiloId(from.U16()), new Incarnation(from.U64()), from.U64()),
             Kind.Suspect => new Suspect(new SiloId(from.U16()), new Incarnation(from.U64())),
-            Kind.SuspectTogether => new SuspectTogether(ReadLives(ref from)),
+            Kind.SuspectTogether => new SuspectTogether(ReadIncarnations(ref from)),
             Kind.Resume => new Resume(new SiloId(from.U16()), new Incarnation(from.U64())),
             Kind.Drain => new Drain(new SiloId(from.U16()), from.Bool()),
             Kind.CaughtUp => new CaughtUp(
@@ -94,12 +94,12 @@ public static partial class CommandCodec
         return tenant;
     }
 
-    private static SiloLife[] ReadLives(ref SpanReader from)
+    private static SiloLife[] ReadIncarnations(ref SpanReader from)
     {
-        var lives = new SiloLife[from.Count(sizeof(ushort) + sizeof(ulong))];
-        for (int i = 0; i < lives.Length; i++)
-            lives[i] = new SiloLife(new SiloId(from.U16()), new Incarnation(from.U64()));
-        return lives;
+        var incarnations = new SiloLife[from.Count(sizeof(ushort) + sizeof(ulong))];
+        for (int i = 0; i < incarnations.Length; i++)
+            incarnations[i] = new SiloLife(new SiloId(from.U16()), new Incarnation(from.U64()));
+        return incarnations;
     }
 
     private static ulong[] ReadSeats(ref SpanReader from)

@@ -14,7 +14,7 @@ public static partial class ViewCodec
         to.U64(change.Since);
         to.U64(change.Decree);
         WriteMembers(ref to, change.Members);
-        Dictionary<(SiloId, Incarnation), int> lives = WriteLives(
+        Dictionary<(SiloId, Incarnation), int> incarnations = WriteIncarnations(
             ref to,
             change.Shards.Select(static shard => shard.Shard)
         );
@@ -24,7 +24,7 @@ public static partial class ViewCodec
         foreach ((ushort number, ShardView shard) in change.Shards)
         {
             to.Var((ulong)(number - next));
-            WriteShard(ref to, shard, lives);
+            WriteShard(ref to, shard, incarnations);
             next = number + 1;
         }
     }
@@ -42,19 +42,19 @@ public static partial class ViewCodec
         for (int i = 1; i < members.Length; i++)
             if (members[i].Id.Value <= members[i - 1].Id.Value)
                 from.Fail();
-        (SiloId, Incarnation)[] lives = ReadLives(ref from);
+        (SiloId, Incarnation)[] incarnations = ReadIncarnations(ref from);
         uint count = from.U32();
         var shards = new (ushort Number, ShardView Shard)[from.Count(3)];
         if (count > ushort.MaxValue + 1 || decree <= since)
             from.Fail();
-        var single = new Replica[lives.Length][];
+        var single = new Replica[incarnations.Length][];
         ulong next = 0;
         for (int i = 0; i < shards.Length && !from.Failed; i++)
         {
             ulong distance = from.Var();
             if (distance >= count || next + distance >= count)
                 from.Fail();
-            shards[i] = ((ushort)(next + distance), ReadShard(ref from, lives, single));
+            shards[i] = ((ushort)(next + distance), ReadShard(ref from, incarnations, single));
             next += distance + 1;
         }
         return from.Failed ? null : new ViewChange(generation, since, decree, members, (int)count, shards);

@@ -3,8 +3,8 @@ using Rum.Core.Wire;
 namespace Rum.Core.Council.Codec;
 
 /// <summary>
-/// Views as bytes. A view travels in fragmented control frames, so a shard takes 3 to 6 bytes: lives of silos stand in
-/// a table, shards name them by index.
+/// Views as bytes. A view travels in fragmented control frames, so a shard takes 3 to 6 bytes: incarnations of silos
+/// stand in a table, shards name them by index.
 /// </summary>
 public static partial class ViewCodec
 {
@@ -27,10 +27,10 @@ public static partial class ViewCodec
         to.U64(view.Decree);
         to.U32((uint)view.RingShards);
         WriteMembers(ref to, view.Members);
-        Dictionary<(SiloId, Incarnation), int> lives = WriteLives(ref to, view.Shards);
+        Dictionary<(SiloId, Incarnation), int> incarnations = WriteIncarnations(ref to, view.Shards);
         to.U32((uint)view.Shards.Count);
         foreach (ShardView shard in view.Shards)
-            WriteShard(ref to, shard, lives);
+            WriteShard(ref to, shard, incarnations);
     }
 
     private static void WriteMembers(ref SpanWriter to, IReadOnlyList<Member> members)
@@ -40,31 +40,38 @@ public static partial class ViewCodec
             WriteMember(ref to, member);
     }
 
-    private static Dictionary<(SiloId, Incarnation), int> WriteLives(ref SpanWriter to, IEnumerable<ShardView> shards)
+    private static Dictionary<(SiloId, Incarnation), int> WriteIncarnations(
+        ref SpanWriter to,
+        IEnumerable<ShardView> shards
+    )
     {
-        var lives = new Dictionary<(SiloId, Incarnation), int>();
+        var incarnations = new Dictionary<(SiloId, Incarnation), int>();
         foreach (ShardView shard in shards)
         {
             foreach (Replica replica in shard.Replicas)
-                lives.TryAdd((replica.Silo, replica.Incarnation), lives.Count);
+                incarnations.TryAdd((replica.Silo, replica.Incarnation), incarnations.Count);
         }
-        to.U32((uint)lives.Count);
+        to.U32((uint)incarnations.Count);
         // In the order of their indexes, which is that of their insertion; nothing was ever removed.
-        foreach ((SiloId silo, Incarnation incarnation) in lives.Keys)
+        foreach ((SiloId silo, Incarnation incarnation) in incarnations.Keys)
         {
             to.U16(silo.Value);
             to.U64(incarnation.Value);
         }
-        return lives;
+        return incarnations;
     }
 
-    private static void WriteShard(ref SpanWriter to, ShardView shard, Dictionary<(SiloId, Incarnation), int> lives)
+    private static void WriteShard(
+        ref SpanWriter to,
+        ShardView shard,
+        Dictionary<(SiloId, Incarnation), int> incarnations
+    )
     {
         Invariant.Check(shard.Replicas.Count <= ReplicasMax);
         to.U8((byte)((int)shard.State | (shard.Replicas.Count << CountShift)));
         to.Var(shard.Epoch);
         foreach (Replica replica in shard.Replicas)
-            to.Var(((ulong)lives[(replica.Silo, replica.Incarnation)] << 1) | (byte)replica.State);
+            to.Var(((ulong)incarnations[(replica.Silo, replica.Incarnation)] << 1) | (byte)replica.State);
     }
 
     /// <summary>Reads a view; null when the bytes are none.</summary>
@@ -82,15 +89,15 @@ public static partial class ViewCodec
 
         if (ReadMembers(ref from) is not { } members)
             return null;
-        (SiloId, Incarnation)[] lives = ReadLives(ref from);
+        (SiloId, Incarnation)[] incarnations = ReadIncarnations(ref from);
 
         var shards = new ShardView[from.Count(2)];
         if (from.Failed || shards.Length < ringShards || shards.Length > ushort.MaxValue + 1)
             from.Fail();
         // Most shards have one in-sync replica: those share their list.
-        var single = new Replica[lives.Length][];
+        var single = new Replica[incarnations.Length][];
         for (int i = 0; i < shards.Length && !from.Failed; i++)
-            shards[i] = ReadShard(ref from, lives, single);
+            shards[i] = ReadShard(ref from, incarnations, single);
         return from.Failed
             ? null
             : new ClusterView(id, generation, decree, members, shards, (int)ringShards) { Restores = restores };
@@ -108,17 +115,17 @@ public static partial class ViewCodec
         return members;
     }
 
-    private static (SiloId, Incarnation)[] ReadLives(ref SpanReader from)
+    private static (SiloId, Incarnation)[] ReadIncarnations(ref SpanReader from)
     {
-        var lives = new (SiloId, Incarnation)[from.Count(10)];
-        for (int i = 0; i < lives.Length; i++)
-            lives[i] = (new SiloId(from.U16()), new Incarnation(from.U64()));
-        return lives;
+        var incarnations = new (SiloId, Incarnation)[from.Count(10)];
+        for (int i = 0; i < incarnations.Length; i++)
+            incarnations[i] = (new SiloId(from.U16()), new Incarnation(from.U64()));
+        return incarnations;
     }
 
     private static ShardView ReadShard(
         ref SpanReader from,
-        (SiloId Silo, Incarnation Incarnation)[] lives,
+        (SiloId Silo, Incarnation Incarnation)[] incarnations,
         Replica[][] single
     )
     {
@@ -136,15 +143,19 @@ public static partial class ViewCodec
         for (int i = 0; i < count; i++)
         {
             ulong packed = from.Var();
-            if (from.Failed || packed >> 1 >= (ulong)lives.Length)
+            if (from.Failed || packed >> 1 >= (ulong)incarnations.Length)
             {
                 from.Fail();
                 break;
             }
-            int life = (int)(packed >> 1);
-            replicas[i] = new Replica(lives[life].Silo, lives[life].Incarnation, (ReplicaState)(packed & 1));
+            int index = (int)(packed >> 1);
+            replicas[i] = new Replica(
+                incarnations[index].Silo,
+                incarnations[index].Incarnation,
+                (ReplicaState)(packed & 1)
+            );
             if (count == 1 && replicas[0].State == ReplicaState.InSync)
-                replicas = single[life] ??= replicas;
+                replicas = single[index] ??= replicas;
         }
         return new ShardView((uint)epoch, (ShardState)state, replicas);
     }

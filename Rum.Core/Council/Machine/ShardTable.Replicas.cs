@@ -115,10 +115,9 @@ internal sealed partial class ShardTable
     }
 
     /// <summary>
-    /// A silo is no replica of a shard with extents any more. <paramref name="ended"/>: that life is over and what it
-    /// charged with it. Else it must drop
-    /// what it holds, and stays if nobody else is in sync, or nobody who is heard: which of those who are missed is
-    /// dead nobody knows. Empty shards are settled afterwards.
+    /// A silo is no replica of a shard with extents any more. <paramref name="ended"/>: that incarnation is over and
+    /// what it charged with it. Else it must drop what it holds, and stays if nobody else is in sync, or nobody who is
+    /// heard: which of those who are missed is dead nobody knows. Empty shards are settled afterwards.
     /// </summary>
     private void Withdraw(int index, SiloRecord silo, bool ended)
     {

@@ -41,7 +41,7 @@ internal sealed class SiloLifecycle(
                 $"this life of silo '{silo.Name}' has left the cluster; restart the silo."
             );
         }
-        if (known is not null && known.PastLives.Contains(silo.Incarnation))
+        if (known is not null && known.PastIncarnations.Contains(silo.Incarnation))
         {
             return JoinRefused(
                 RumError.StaleView,
@@ -98,7 +98,9 @@ internal sealed class SiloLifecycle(
 
     public Result Execute(SuspectTogether suspect) =>
         MarkSilent([
-            .. suspect.Silos.Select(life => silos.FindIncarnation(life.Silo, life.Incarnation)).OfType<SiloRecord>(),
+            .. suspect
+                .Silos.Select(missed => silos.FindIncarnation(missed.Silo, missed.Incarnation))
+                .OfType<SiloRecord>(),
         ]);
 
     public Result Execute(Resume resume)
@@ -187,7 +189,7 @@ internal sealed class SiloLifecycle(
         return decrees.Done();
     }
 
-    /// <summary>The silo's present life is over: what it held is gone, and so is what it had to drop.</summary>
+    /// <summary>The silo's present incarnation is over: what it held is gone, and so is what it had to drop.</summary>
     private void End(SiloRecord silo)
     {
         silo.Member = silo.Member with { State = MemberState.Left };

@@ -1,10 +1,10 @@
 namespace Rum.Core.Council.Machine;
 
-/// <summary>A silo, its former lives and its line in the ledger.</summary>
+/// <summary>A silo, its former incarnations and its line in the ledger.</summary>
 internal sealed class SiloRecord(Member member)
 {
     /// <summary>So many former incarnations are remembered, to refuse their late joins.</summary>
-    public const int PastLivesMax = 16;
+    public const int PastIncarnationsMax = 16;
 
     public Member Member = member;
 
@@ -14,7 +14,7 @@ internal sealed class SiloRecord(Member member)
     /// </summary>
     public ulong Seat;
 
-    public List<Incarnation> PastLives = [];
+    public List<Incarnation> PastIncarnations = [];
 
     /// <summary>
     /// Invariant: the bytes of all held extents in shards that it serves, plus <see cref="ToDrop"/>; at most its
@@ -39,8 +39,8 @@ internal sealed class SiloRecord(Member member)
     /// <summary>Remembers the present incarnation as a former one, before another takes its place.</summary>
     public void RetireIncarnation()
     {
-        if (PastLives.Count == PastLivesMax)
-            PastLives.RemoveAt(0);
-        PastLives.Add(Member.Incarnation);
+        if (PastIncarnations.Count == PastIncarnationsMax)
+            PastIncarnations.RemoveAt(0);
+        PastIncarnations.Add(Member.Incarnation);
     }
 }

@@ -61,7 +61,7 @@ internal sealed class SiloTable
         }
         if (silo.Member.Incarnation != member.Incarnation)
             silo.RetireIncarnation();
-        // What another life had to drop went with it.
+        // What another incarnation had to drop went with it.
         if (silo.Member.Incarnation != member.Incarnation || member.State == MemberState.Left)
             silo.Drops.Clear();
         silo.Member = member;
@@ -86,9 +86,9 @@ internal sealed class SiloTable
             if (ViewCodec.ReadMember(ref from) is not { } member)
                 return false;
             var silo = new SiloRecord(member) { Seat = from.U64() };
-            int lives = from.Count(8);
-            for (int life = 0; life < lives; life++)
-                silo.PastLives.Add(new Incarnation(from.U64()));
+            int incarnations = from.Count(8);
+            for (int incarnation = 0; incarnation < incarnations; incarnation++)
+                silo.PastIncarnations.Add(new Incarnation(from.U64()));
             int drops = from.Count(AnswerCodec.DropBytes);
             for (int drop = 0; drop < drops; drop++)
                 silo.Drops.Add(AnswerCodec.ReadDrop(ref from));
@@ -102,9 +102,9 @@ internal sealed class SiloTable
     {
         ViewCodec.WriteMember(ref to, silo.Member);
         to.U64(silo.Seat);
-        to.U32((uint)silo.PastLives.Count);
-        foreach (Incarnation life in silo.PastLives)
-            to.U64(life.Value);
+        to.U32((uint)silo.PastIncarnations.Count);
+        foreach (Incarnation incarnation in silo.PastIncarnations)
+            to.U64(incarnation.Value);
         to.U32((uint)silo.Drops.Count);
         foreach (Drop drop in silo.Drops)
             AnswerCodec.WriteDrop(ref to, drop);

@@ -184,7 +184,7 @@ internal sealed class SnapshotTable(DecreeCounter decrees, SiloTable silos, Segm
         return decrees.Done();
     }
 
-    /// <summary>A life of a silo is over: what it had not saved yet it won't.</summary>
+    /// <summary>An incarnation of a silo is over: what it had not saved yet it won't.</summary>
     public void FailUnsavedBy(SiloRecord silo)
     {
         foreach (SnapshotRecord snapshot in _snapshots.Values)

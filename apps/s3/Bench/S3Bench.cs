@@ -44,8 +44,8 @@ internal static class S3Bench
             Key.Secret
         );
         using Process plain = Start("bench", "--plain", $"{plainPort}", "--directory", directory);
-        using OrphanReaper serverKeeper = OrphanReaper.Of(server),
-            plainKeeper = OrphanReaper.Of(plain);
+        using OrphanReaper serverReaper = OrphanReaper.Of(server),
+            plainReaper = OrphanReaper.Of(plain);
         try
         {
             await Task.WhenAll(SaysAsync(server.StandardError, "serves"), SaysAsync(plain.StandardOutput, "serves"));

@@ -19,7 +19,7 @@ public sealed class HttpDoorTests
         context.Request.QueryString = new QueryString(path.Contains('?') ? path[path.IndexOf('?')..] : "");
         context.Request.Host = new HostString(host);
         more?.Invoke(context.Request);
-        await new HttpDoor(IPEndPoint.Parse(bound), token).PassAsync(context, passed =>
+        await new HttpAccess(IPEndPoint.Parse(bound), token).PassAsync(context, passed =>
         {
             passed.Response.StatusCode = 299;
             return Task.CompletedTask;

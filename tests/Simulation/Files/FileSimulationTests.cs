@@ -50,7 +50,7 @@ public sealed class FileSimulationTests
                 TestContext.Current.TestOutputHelper?.WriteLine($"caught at seed {seed}: {wrong.Message}");
                 return;
             }
-            catch (Exception other) when (other is InvariantViolationException or Rum.Pager.Common.RumException)
+            catch (Exception other) when (other is InvariantViolationException or Rum.Pager.Common.CallException)
             {
                 // Not what the checker for it says.
             }
@@ -77,7 +77,7 @@ public sealed class FileSimulationTests
                 return;
             }
             catch (Exception other)
-                when (other is SimulationException or InvariantViolationException or Rum.Pager.Common.RumException)
+                when (other is SimulationException or InvariantViolationException or Rum.Pager.Common.CallException)
             {
                 // Not what the checker for it says.
             }
@@ -94,7 +94,7 @@ public sealed class FileSimulationTests
             return (simulation.Deaths, simulation.PagesTogether);
         }
         catch (Exception wrong)
-            when (wrong is SimulationException or InvariantViolationException or Rum.Pager.Common.RumException)
+            when (wrong is SimulationException or InvariantViolationException or Rum.Pager.Common.CallException)
         {
             Assert.Fail($"seed {seed}: {wrong.Message}\n{wrong.StackTrace}\n{simulation.Trace.Tail()}");
             throw;

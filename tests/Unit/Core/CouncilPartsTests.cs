@@ -32,7 +32,7 @@ public sealed class CouncilPartsTests
         _silos.Adopt(_silo.Member with { Incarnation = new Incarnation(8) });
         Assert.Null(_silos.FindIncarnation(_silo.Member.Id, new Incarnation(7)));
         Assert.Same(_silo, _silos.FindIncarnation(_silo.Member.Id, new Incarnation(8)));
-        Assert.Equal([new Incarnation(7)], _silo.PastLives);
+        Assert.Equal([new Incarnation(7)], _silo.PastIncarnations);
     }
 
     [Fact]

@@ -60,7 +60,7 @@ public sealed class RefusalTests
     [InlineData("RUM_TEST_DEFECT", "yes")]
     public void Settings_out_of_range_are_named(string name, string value)
     {
-        RumException refused = Assert.Throws<RumException>(() =>
+        CallException refused = Assert.Throws<CallException>(() =>
             ClientSettings.Read(asked => asked == name ? value : null)
         );
         Assert.Equal(RumError.BadConfiguration, refused.Error);

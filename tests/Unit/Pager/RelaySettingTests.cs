@@ -11,7 +11,7 @@ public sealed class RelaySettingTests
         Assert.True(Read(null).Relay);
         Assert.True(Read("on").Relay);
         Assert.False(Read("off").Relay);
-        RumException wrong = Assert.Throws<RumException>(() => Read("maybe"));
+        CallException wrong = Assert.Throws<CallException>(() => Read("maybe"));
         Assert.Contains("RUM_RELAY is 'maybe'; expected on, off", wrong.Message);
     }
 

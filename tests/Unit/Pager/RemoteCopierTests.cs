@@ -22,7 +22,7 @@ public sealed class RemoteCopierTests
     public void A_page_that_is_lost_is_an_error_and_is_not_touched()
     {
         var pages = new AbsentPages(static _ => RumError.ShardLost);
-        RumException failure = Assert.Throws<RumException>(() => new RemoteCopier(pages).Copy(0, 0, 1, write: true));
+        CallException failure = Assert.Throws<CallException>(() => new RemoteCopier(pages).Copy(0, 0, 1, write: true));
         Assert.Equal(RumError.ShardLost, failure.Error);
         Assert.Empty(pages.Copied);
     }

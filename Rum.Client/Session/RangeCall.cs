@@ -6,7 +6,7 @@ namespace Rum.Session;
 /// A blocking call on a range of a segment; it holds the segment's gate, which it was given entered, until it has
 /// really ended.
 /// </summary>
-internal sealed class SegmentCall(UseGate gate, SegmentOperation operation, nint address, long length) : WaitCall
+internal sealed class RangeCall(UseGate gate, SegmentOperation operation, nint address, long length) : WaitCall
 {
     protected override int Invoke() =>
         operation switch
@@ -31,7 +31,7 @@ internal sealed class SegmentCall(UseGate gate, SegmentOperation operation, nint
     protected override void Ended() => gate.Exit();
 }
 
-/// <summary>The operations of <see cref="SegmentCall"/>.</summary>
+/// <summary>The operations of <see cref="RangeCall"/>.</summary>
 internal enum SegmentOperation
 {
     Pin,

@@ -3,7 +3,7 @@ using System.CommandLine;
 namespace Rum.Cli.Output;
 
 /// <summary>Carries out what was typed, and says on stderr what is wrong with it.</summary>
-internal static class CommandRunner
+internal static class CommandLineRunner
 {
     /// <summary>Returns the exit code. <paramref name="program"/> is what the root is called.</summary>
     public static async Task<int> RunAsync(string program, RootCommand root, string[] args)

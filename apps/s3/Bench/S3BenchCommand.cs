@@ -3,9 +3,9 @@ using System.CommandLine;
 namespace Rum.S3.Bench;
 
 /// <summary><c>rum-s3 bench</c>, which <c>rum bench --only s3</c> runs.</summary>
-internal sealed class BenchCommand : Command
+internal sealed class S3BenchCommand : Command
 {
-    public BenchCommand()
+    public S3BenchCommand()
         : base("bench", "Measures a server on a cluster")
     {
         Hidden = true;

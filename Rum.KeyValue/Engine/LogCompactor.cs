@@ -9,7 +9,7 @@ namespace Rum.KeyValue.Engine;
 /// until the log has grown again. When the silos are full anything pays: after clients have deleted something the whole
 /// log is gone through once.
 /// </summary>
-internal sealed class Cleaner(GarnetDatabase database)
+internal sealed class LogCompactor(GarnetDatabase database)
 {
     /// <summary>The least that is cleaned at once.</summary>
     public const long PartMin = 8L << 20;

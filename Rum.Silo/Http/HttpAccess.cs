@@ -10,7 +10,7 @@ namespace Rum.Silo.Http;
 /// (Authorization: Bearer, or once as ?token=, which becomes a cookie); without one, at the loopback, only who calls
 /// this machine by a loopback name, so that a web page elsewhere can't read them through a name that it points here.
 /// </summary>
-internal sealed class HttpDoor(IPEndPoint address, string token)
+internal sealed class HttpAccess(IPEndPoint address, string token)
 {
     private const string Cookie = "rum_token";
     private readonly byte[] _token = Encoding.UTF8.GetBytes(token);

@@ -3,7 +3,7 @@ using Microsoft.Extensions.Logging;
 namespace Rum.KeyValue.Engine;
 
 /// <summary>Passes on of the engine's messages what is a warning at least: the rest is for its developers.</summary>
-internal sealed class QuietLoggers(ILoggerFactory loggers) : ILoggerFactory
+internal sealed class EngineLoggers(ILoggerFactory loggers) : ILoggerFactory
 {
     /// <inheritdoc/>
     public ILogger CreateLogger(string categoryName)

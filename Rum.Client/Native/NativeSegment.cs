@@ -4,7 +4,7 @@ namespace Rum.Native;
 
 /// <summary><c>struct rum_client_segment</c>: a segment as it is mapped now.</summary>
 [StructLayout(LayoutKind.Sequential)]
-internal struct MappedSegment
+internal struct NativeSegment
 {
     /// <summary>Its first byte.</summary>
     internal nint Address;

@@ -7,7 +7,7 @@ namespace Rum.Pager.Common;
 /// The council as the rest of the client sees it: commands of this process's session, one after the other per calling
 /// thread.
 /// </summary>
-internal interface ICouncil
+internal interface ICouncilSession
 {
     /// <summary>This process's session.</summary>
     SessionId Session { get; }
@@ -17,7 +17,7 @@ internal interface ICouncil
 
     /// <summary>
     /// Has a command decided and returns its result, which is never Pending: that is asked again for a while. Blocks
-    /// the calling thread. Throws <see cref="RumException"/> when the council can't be reached (within
+    /// the calling thread. Throws <see cref="CallException"/> when the council can't be reached (within
     /// <paramref name="patience"/>, if given) or the session ended.
     /// </summary>
     Result Execute(Command command, TimeSpan? patience = null);

@@ -11,7 +11,7 @@ namespace Rum.Pager.Session;
 /// RUM_METRICS: tells who connects the program's counters, by HTTP, as Prometheus reads them. One reader after the
 /// other; one that is silent is left after a moment.
 /// </summary>
-internal sealed unsafe class MetricsDoor : IDisposable
+internal sealed unsafe class MetricsListener : IDisposable
 {
     private const int ReceiveTimeout = 20,
         SendTimeout = 21,
@@ -25,7 +25,7 @@ internal sealed unsafe class MetricsDoor : IDisposable
     private readonly Thread _thread;
     private volatile bool _ends;
 
-    private MetricsDoor(int listener, Func<string> metrics)
+    private MetricsListener(int listener, Func<string> metrics)
     {
         (_listener, _metrics) = (listener, metrics);
         _thread = new Thread(Run) { IsBackground = true, Name = "rum-metrics" };
@@ -35,7 +35,7 @@ internal sealed unsafe class MetricsDoor : IDisposable
     /// <summary>
     /// Listens at an address; null and why, where that can't be: a child may have its parent's variables.
     /// </summary>
-    public static MetricsDoor? Open(IPEndPoint address, Func<string> metrics, out string why)
+    public static MetricsListener? Open(IPEndPoint address, Func<string> metrics, out string why)
     {
         bool six = address.AddressFamily == System.Net.Sockets.AddressFamily.InterNetworkV6;
         int listener = Sockets.socket(
@@ -51,7 +51,7 @@ internal sealed unsafe class MetricsDoor : IDisposable
             && Sockets.bind(listener, name, UdpPeer.WriteSocketAddress(UdpPeer.From(address), six, name)) == 0
             && Sockets.listen(listener, Waiting) == 0
         )
-            return new MetricsDoor(listener, metrics);
+            return new MetricsListener(listener, metrics);
         why = new ErrnoException("listening", Marshal.GetLastPInvokeError(), $"{address}").Message;
         if (listener >= 0)
             _ = PagerNative.Close(listener);

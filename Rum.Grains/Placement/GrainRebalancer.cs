@@ -10,7 +10,7 @@ namespace Rum.Grains.Placement;
 /// belongs elsewhere, which the framework leaves where it is, and activates what belongs here and has no activation
 /// since its silo died.
 /// </summary>
-internal sealed partial class RingKeeper(
+internal sealed partial class GrainRebalancer(
     GrainRing ring,
     LocalGrains local,
     GrainCouncil council,
@@ -18,7 +18,7 @@ internal sealed partial class RingKeeper(
     DeadSilos dead,
     SiloHints hints,
     GrainCallCounters counters,
-    ILogger<RingKeeper> log
+    ILogger<GrainRebalancer> log
 ) : BackgroundService
 {
     private static readonly TimeSpan Interval = TimeSpan.FromMilliseconds(500);

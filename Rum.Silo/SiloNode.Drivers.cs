@@ -15,6 +15,7 @@ namespace Rum.Silo;
 public sealed partial class SiloNode
 {
     private SharedMemoryServerDriver? _shared;
+    private string _sharedPath = "";
 
     // UDP is always there: it carries the control plane.
     private List<IDriver> BindDrivers()
@@ -61,7 +62,7 @@ public sealed partial class SiloNode
             return drivers;
         try
         {
-            _shared = SharedMemoryServerDriver.Listen(_settings.SharedMemoryPath);
+            (_shared, _sharedPath) = ListenNearby();
             drivers.Add(ProcessKeys.ListenPrivately(_shared, () => _server?.WakeUp()));
         }
         catch (IOException e) when (_settings.Transport == SiloTransport.Auto)
@@ -74,6 +75,21 @@ public sealed partial class SiloNode
             throw new SiloStartException($"shared memory (transport shm) is not possible: {e.Message}", e);
         }
         return drivers;
+    }
+
+    // Silos at several addresses of one machine may have the same port. Clients take the path from the view.
+    private (SharedMemoryServerDriver, string) ListenNearby()
+    {
+        string path = _settings.SharedMemoryPath;
+        try
+        {
+            return (SharedMemoryServerDriver.Listen(path), path);
+        }
+        catch (IOException)
+        {
+            path = Path.Combine(Path.GetDirectoryName(path)!, $"{_settings.Self}.sock");
+            return (SharedMemoryServerDriver.Listen(path), path);
+        }
     }
 
     private bool OffersMemory() => _settings.DirectReads && _settings.Memory > 0 && _shared is not null;

@@ -294,7 +294,7 @@ public sealed partial class SiloNode : IAsyncDisposable
             _incarnation,
             _settings.Self.ToString(),
             _settings.HttpUrl,
-            _drivers.Any(d => d.Traits.Name == "shm") ? _settings.SharedMemoryPath : "",
+            _sharedPath,
             FastPath.Linux.BootId.Value,
             PublishedMac(),
             _settings.Label,

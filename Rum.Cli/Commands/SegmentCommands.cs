@@ -41,18 +41,15 @@ internal static class SegmentCommands
                 );
                 if (json)
                     Report.Json(all, ReportJson.Default.IReadOnlyListSegmentReport);
-                else if (all.Count == 0)
-                    Console.WriteLine("Nothing is allocated.");
                 else
-                {
-                    Report.Table(Table(all));
-                    if (all.Count == lines.Max(parsed, json))
-                        Lines.SayRest(
-                            all.Count,
-                            (await council.AskAsync<StatusAnswer>(new Describe())).Status.Segments,
-                            "segments"
-                        );
-                }
+                    await lines.PrintAsync(
+                        parsed,
+                        Table(all),
+                        all.Count,
+                        "Nothing is allocated.",
+                        "segments",
+                        async () => (await council.AskAsync<StatusAnswer>(new Describe())).Status.Segments
+                    );
             }
         );
         return command;

@@ -43,18 +43,10 @@ internal static class SessionCommands
                 ];
                 if (json)
                     Report.Json(all, ReportJson.Default.IReadOnlyListSessionReport);
-                else if (all.Count == 0)
-                    Console.WriteLine("No session is open.");
                 else
-                {
-                    Report.Table(Table(all));
-                    if (all.Count == lines.Max(parsed, json))
-                        Lines.SayRest(
-                            all.Count,
-                            (await council.AskAsync<StatusAnswer>(new Describe())).Status.Sessions,
-                            "sessions"
-                        );
-                }
+                    await lines.PrintAsync(parsed, Table(all), all.Count, "No session is open.", "sessions", async () =>
+                        (await council.AskAsync<StatusAnswer>(new Describe())).Status.Sessions
+                    );
             }
         );
         return command;

@@ -95,10 +95,10 @@ internal static class SiloCommands
             },
             leave.Token
         );
-        Task beside = RunPlaneAsync();
-        await Task.WhenAny(running, beside);
+        Task planeRuns = RunPlaneAsync();
+        await Task.WhenAny(running, planeRuns);
         await end.CancelAsync();
-        await beside;
+        await planeRuns;
         await running;
 
         async Task RunPlaneAsync()

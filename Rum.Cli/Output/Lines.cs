@@ -36,6 +36,26 @@ internal sealed class Lines
                 int wrong => throw new CommandFailedException(ExitCode.Usage, $"--lines {wrong}: must not be negative"),
             };
 
+    /// <summary>Prints a list for a person. How long all of it is, is asked only where it may have been cut.</summary>
+    public async Task PrintAsync(
+        ParseResult parsed,
+        TextTable table,
+        int rows,
+        string none,
+        string what,
+        Func<Task<long>> countAll
+    )
+    {
+        if (rows == 0)
+        {
+            Console.WriteLine(none);
+            return;
+        }
+        Report.Table(table);
+        if (rows == Max(parsed, json: false))
+            SayRest(rows, await countAll(), what);
+    }
+
     /// <summary>Says that there is more, if so.</summary>
     public static void SayRest(int printed, long all, string what)
     {

@@ -1,10 +1,25 @@
+using System.Net;
+using Rum.Core.Council;
+using Rum.Core.Council.Codec;
 using Rum.FastPath.Drivers;
+using Rum.FastPath.Drivers.Udp;
 
 namespace Rum.FastPath.Client;
 
 /// <summary>Times of a <see cref="ControlClient"/>, and what a simulator replaces.</summary>
 public sealed record ControlClientOptions
 {
+    /// <summary>For asking the council over UDP: follows a silo that names the leader.</summary>
+    public static ControlClientOptions ForCouncil { get; } =
+        new()
+        {
+            LeaderOf = static answer =>
+                AnswerCodec.TryDecode(answer, out CouncilAnswer? decoded)
+                && IPEndPoint.TryParse(decoded.Message, out IPEndPoint? leader)
+                    ? UdpPeer.From(leader)
+                    : null,
+        };
+
     /// <summary>
     /// The first time before a resend, and the shortest, nanoseconds. A council waits for its disk before it answers.
     /// </summary>

@@ -121,7 +121,11 @@ internal sealed record ClientSettings
             Metrics = LocalAddress(variable, "RUM_METRICS"),
             Otlp = CollectorOf(variable("RUM_OTLP")),
             PageTrace = variable("RUM_PAGE_TRACE") ?? "",
-            Log = Enum.Parse<LogLevel>(OneOf(variable, "RUM_LOG", "warn", "error", "info", "debug"), ignoreCase: true),
+            // There is nothing to say beyond warnings; info and debug stay valid for those who set them.
+            Log =
+                OneOf(variable, "RUM_LOG", "warn", "error", "info", "debug") == "error"
+                    ? LogLevel.Error
+                    : LogLevel.Warn,
         };
 
     private static Collector? CollectorOf(string? text) =>
@@ -211,10 +215,4 @@ internal enum LogLevel
 
     /// <summary>What may go wrong.</summary>
     Warn,
-
-    /// <summary>What happens.</summary>
-    Info,
-
-    /// <summary>In detail.</summary>
-    Debug,
 }

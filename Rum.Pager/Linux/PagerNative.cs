@@ -19,8 +19,7 @@ internal static unsafe partial class PagerNative
         MadvDontDump = 16,
         MadvPopulateRead = 22,
         MadvDontNeedLocked = 24;
-    internal const int Eintr = 4,
-        Eagain = 11,
+    internal const int Eagain = 11,
         Enoent = 2,
         Eexist = 17,
         Ebusy = 16,

@@ -29,7 +29,6 @@ internal static class UserfaultfdAbi
     internal const ulong RegisterWriteProtect = 2;
     internal const ulong WriteProtectOn = 1;
     internal const ulong CopyWriteProtected = 2;
-    internal const ulong WriteProtectDontWake = 2;
 
     internal const byte EventPagefault = 0x12;
     internal const ulong PagefaultFlagWp = 2;

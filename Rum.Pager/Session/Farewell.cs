@@ -18,7 +18,7 @@ internal static class Farewell
 {
     private static readonly TimeSpan LeaderPatience = TimeSpan.FromMilliseconds(500);
 
-    public static void Prepare(ICouncilSession council, ControlClientOptions options)
+    public static void Prepare(ICouncilSession council)
     {
         IPEndPoint[] silos =
         [
@@ -33,7 +33,7 @@ internal static class Farewell
         byte[] request = new byte[RequestCodec.BytesMax];
         int length = RequestCodec.Encode(request, new Heartbeat(session));
         IDriver way = ProcessKeys.Seal(UdpDriver.Toward(silos));
-        using var client = new ControlClient(way, [.. silos.Select(UdpPeer.From)], options);
+        using var client = new ControlClient(way, [.. silos.Select(UdpPeer.From)], ControlClientOptions.ForCouncil);
         client.Generation = council.View.FrameGeneration;
         // A silo that is merely busy is told all the same; who has ended the session needn't be.
         if (

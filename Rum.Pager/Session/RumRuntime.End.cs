@@ -1,5 +1,4 @@
 using Rum.Core;
-using Rum.FastPath.Client;
 using Rum.Pager.Common;
 
 namespace Rum.Pager.Session;
@@ -32,7 +31,7 @@ internal sealed partial class RumRuntime
         _workers.Run(
             () =>
             {
-                Farewell.Prepare(_session, new ControlClientOptions { LeaderOf = LeaderOf });
+                Farewell.Prepare(_session);
                 foreach (MappedSegment segment in Segments.NamedAndWritable())
                     _pager.Flush(segment.Address, segment.Bytes);
             },

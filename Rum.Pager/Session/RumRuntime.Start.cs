@@ -3,9 +3,7 @@ using Rum.Core;
 using Rum.Core.Cache;
 using Rum.Core.Configuration;
 using Rum.Core.Council;
-using Rum.Core.Council.Codec;
 using Rum.FastPath.Client;
-using Rum.FastPath.Drivers;
 using Rum.FastPath.Drivers.Dpdk;
 using Rum.FastPath.Drivers.Udp;
 using Rum.FastPath.Keys;
@@ -73,7 +71,7 @@ internal sealed partial class RumRuntime
                     new ControlClient(
                         ProcessKeys.Seal(UdpDriver.Toward(addresses)),
                         [.. addresses.Select(UdpPeer.From)],
-                        new ControlClientOptions { LeaderOf = LeaderOf }
+                        ControlClientOptions.ForCouncil
                     ),
                 settings.Commands is { } gateway
                     ? () => new ControlClient(UdpDriver.Toward([gateway]), [UdpPeer.From(gateway)])
@@ -291,10 +289,4 @@ internal sealed partial class RumRuntime
             );
         return [.. file.Machines.Select(static machine => machine.Endpoint)];
     }
-
-    private static PeerAddress? LeaderOf(byte[] answer) =>
-        AnswerCodec.TryDecode(answer, out CouncilAnswer? decoded)
-        && IPEndPoint.TryParse(decoded.Message, out IPEndPoint? leader)
-            ? UdpPeer.From(leader)
-            : null;
 }

@@ -37,7 +37,7 @@ public sealed class RemoteCouncil : ICouncil, IDisposable
         _client = new ControlClient(
             ProcessKeys.Seal(UdpDriver.Toward(addresses)),
             [.. addresses.Select(UdpPeer.From)],
-            new ControlClientOptions { LeaderOf = LeaderOf }
+            ControlClientOptions.ForCouncil
         );
         _address = UdpPeer.ToEndPoint(_client.Current);
     }
@@ -126,10 +126,4 @@ public sealed class RemoteCouncil : ICouncil, IDisposable
             SilosAnswer = true,
         };
     }
-
-    private static PeerAddress? LeaderOf(byte[] answer) =>
-        AnswerCodec.TryDecode(answer, out CouncilAnswer? decoded)
-        && IPEndPoint.TryParse(decoded.Message, out IPEndPoint? leader)
-            ? UdpPeer.From(leader)
-            : null;
 }

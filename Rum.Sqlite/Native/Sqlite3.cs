@@ -31,8 +31,7 @@ internal static unsafe partial class Sqlite3
         OpenDeleteOnClose = 8,
         OpenExclusive = 16;
 
-    public const int LockUnlock = 1,
-        LockLock = 2,
+    public const int LockLock = 2,
         LockShared = 4,
         LockExclusive = 8;
 

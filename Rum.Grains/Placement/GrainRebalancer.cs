@@ -137,12 +137,12 @@ internal sealed partial class GrainRebalancer(
     }
 
     [LoggerMessage(
-        300,
+        360,
         LogLevel.Debug,
         "the ring has changed: {Moved} activations move off, {Woken} were activated here"
     )]
     private partial void LogKept(int moved, int woken);
 
-    [LoggerMessage(301, LogLevel.Debug, "the ring has changed and is not settled yet: {Reason}")]
+    [LoggerMessage(361, LogLevel.Debug, "the ring has changed and is not settled yet: {Reason}")]
     private partial void LogUnsettled(string reason);
 }

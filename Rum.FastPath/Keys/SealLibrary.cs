@@ -35,6 +35,7 @@ internal static unsafe partial class SealLibrary
     public static partial void rum_seal_prepare(byte* key, byte* secret);
 
     [LibraryImport(Name)]
+    [SuppressGCTransition]
     public static partial void rum_seal(
         byte* key,
         byte* nonce,
@@ -47,6 +48,7 @@ internal static unsafe partial class SealLibrary
     );
 
     [LibraryImport(Name)]
+    [SuppressGCTransition]
     public static partial int rum_seal_open(
         byte* key,
         byte* nonce,
@@ -60,4 +62,8 @@ internal static unsafe partial class SealLibrary
 
     [LibraryImport(Name)]
     public static partial int rum_seal_agree(byte* shared, byte* secret, byte* point);
+
+    [LibraryImport(Name)]
+    [SuppressGCTransition]
+    public static partial void rum_seal_compress(uint* state, byte* block);
 }

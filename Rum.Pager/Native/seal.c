@@ -1,30 +1,11 @@
 /*
- * AES-256-GCM with the processor's own instructions: counters eight at a time, sixteen where there are 512-bit ones, and the hash of as many blocks reduced once. Neither a branch nor an address
- * depends on a secret. The hash is reckoned as POLYVAL (RFC 8452, appendix A), whose bit order is the processor's.
+ * AES-256-GCM with the processor's own instructions: eight blocks at a time, or sixteen with wider vectors (gcm256.c,
+ * gcm512.c), and one reduction for as many. Neither a branch nor an address depends on a secret. The hash is computed
+ * as POLYVAL (RFC 8452, appendix A), whose bit order is the processor's.
  */
-#include "seal.h"
+#include "gcm.h"
 
-#include <immintrin.h>
 #include <string.h>
-
-#define NARROW __attribute__((target("aes,pclmul,sse4.1,ssse3")))
-#define WIDE __attribute__((target("avx512f,avx512dq,avx512vl,avx512bw,vaes,vpclmulqdq,aes,pclmul,sse4.1")))
-#define INLINE static inline __attribute__((always_inline))
-
-enum { ROUNDS = 14, BLOCK = 16, EIGHT = 8 * BLOCK, SIXTEEN = 16 * BLOCK };
-
-struct rum_seal_key {
-    __m128i round[ROUNDS + 1];
-    __m128i power[RUM_SEAL_POWERS]; /* of the hash's key, the highest first */
-    uint64_t wide;
-};
-
-_Static_assert(sizeof(struct rum_seal_key) <= RUM_SEAL_KEY_BYTES, "callers make the room");
-
-/* A product before it is reduced. */
-struct product {
-    __m128i low, middle, high;
-};
 
 int rum_seal_works(void)
 {
@@ -32,31 +13,13 @@ int rum_seal_works(void)
     return __builtin_cpu_supports("aes") && __builtin_cpu_supports("pclmul") && __builtin_cpu_supports("sse4.1");
 }
 
-static int is_wide(void)
+static unsigned vector_bits(void)
 {
-    return __builtin_cpu_supports("avx512f") && __builtin_cpu_supports("avx512dq") && __builtin_cpu_supports("avx512vl") && __builtin_cpu_supports("avx512bw") && __builtin_cpu_supports("vaes")
-        && __builtin_cpu_supports("vpclmulqdq");
-}
-
-NARROW INLINE __m128i reversed(__m128i block) { return _mm_shuffle_epi8(block, _mm_set_epi8(0, 1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13, 14, 15)); }
-
-NARROW INLINE __m128i load(const void *from) { return _mm_loadu_si128((const __m128i *)from); }
-
-NARROW INLINE void add_product(struct product *sum, __m128i a, __m128i b)
-{
-    sum->low = _mm_xor_si128(sum->low, _mm_clmulepi64_si128(a, b, 0x00));
-    sum->high = _mm_xor_si128(sum->high, _mm_clmulepi64_si128(a, b, 0x11));
-    sum->middle = _mm_xor_si128(sum->middle, _mm_xor_si128(_mm_clmulepi64_si128(a, b, 0x01), _mm_clmulepi64_si128(a, b, 0x10)));
-}
-
-/* Divides by x^128 modulo x^128 + x^127 + x^126 + x^121 + 1, 64 bits at a time. */
-NARROW INLINE __m128i reduce(struct product p)
-{
-    const __m128i polynomial = _mm_set_epi64x(0, (long long)0xC200000000000000ull);
-    __m128i low = _mm_xor_si128(p.low, _mm_slli_si128(p.middle, 8)), high = _mm_xor_si128(p.high, _mm_srli_si128(p.middle, 8));
-    low = _mm_xor_si128(_mm_shuffle_epi32(low, 0x4E), _mm_clmulepi64_si128(low, polynomial, 0x00));
-    low = _mm_xor_si128(_mm_shuffle_epi32(low, 0x4E), _mm_clmulepi64_si128(low, polynomial, 0x00));
-    return _mm_xor_si128(low, high);
+    if (!__builtin_cpu_supports("avx2") || !__builtin_cpu_supports("vaes") || !__builtin_cpu_supports("vpclmulqdq"))
+        return 128;
+    int avx512 = __builtin_cpu_supports("avx512f") && __builtin_cpu_supports("avx512dq")
+        && __builtin_cpu_supports("avx512vl") && __builtin_cpu_supports("avx512bw");
+    return avx512 ? 512 : 256;
 }
 
 NARROW INLINE __m128i multiply(__m128i a, __m128i b)
@@ -69,7 +32,7 @@ NARROW INLINE __m128i multiply(__m128i a, __m128i b)
 NARROW INLINE __m128i encrypt(const struct rum_seal_key *key, __m128i block)
 {
     block = _mm_xor_si128(block, key->round[0]);
-    for (int i = 1; i < ROUNDS; i++) block = _mm_aesenc_si128(block, key->round[i]);
+    UNROLLED for (int i = 1; i < ROUNDS; i++) block = _mm_aesenc_si128(block, key->round[i]);
     return _mm_aesenclast_si128(block, key->round[ROUNDS]);
 }
 
@@ -110,7 +73,7 @@ NARROW void rum_seal_prepare(struct rum_seal_key *key, const uint8_t secret[32])
         key->power[i] = power;
         power = multiply(power, first);
     }
-    key->wide = (uint64_t)is_wide();
+    key->vector_bits = vector_bits();
 }
 
 /* Up to sixteen whole blocks. */
@@ -144,11 +107,11 @@ NARROW INLINE __m128i pass(const struct rum_seal_key *key, __m128i first, uint32
 {
     for (; bytes >= EIGHT; from += EIGHT, to += EIGHT, bytes -= EIGHT, number += 8) {
         __m128i block[8];
-        for (int i = 0; i < 8; i++) block[i] = _mm_xor_si128(counter(first, number + (uint32_t)i), key->round[0]);
+        UNROLLED for (int i = 0; i < 8; i++) block[i] = _mm_xor_si128(counter(first, number + (uint32_t)i), key->round[0]);
         if (opens) sum = hash_blocks(key, sum, from, 8);
-        for (int k = 1; k < ROUNDS; k++)
-            for (int i = 0; i < 8; i++) block[i] = _mm_aesenc_si128(block[i], key->round[k]);
-        for (int i = 0; i < 8; i++)
+        UNROLLED for (int k = 1; k < ROUNDS; k++)
+            UNROLLED for (int i = 0; i < 8; i++) block[i] = _mm_aesenc_si128(block[i], key->round[k]);
+        UNROLLED for (int i = 0; i < 8; i++)
             _mm_storeu_si128((__m128i *)(to + i * BLOCK), _mm_xor_si128(_mm_aesenclast_si128(block[i], key->round[ROUNDS]), load(from + i * BLOCK)));
         if (!opens) sum = hash_blocks(key, sum, to, 8);
     }
@@ -167,101 +130,16 @@ NARROW INLINE __m128i pass(const struct rum_seal_key *key, __m128i first, uint32
     return sum;
 }
 
-WIDE INLINE __m128i folded(__m512i wide)
-{
-    __m256i half = _mm256_xor_si256(_mm512_castsi512_si256(wide), _mm512_extracti64x4_epi64(wide, 1));
-    return _mm_xor_si128(_mm256_castsi256_si128(half), _mm256_extracti128_si256(half, 1));
-}
-
-/* The hash of sixteen blocks, as far as it has come. */
-struct wide_product {
-    __m512i low, middle, high;
-};
-
-/* Four of them, in the processor's order, which begin at the block `at`. */
-WIDE INLINE void add_four(struct wide_product *p, const struct rum_seal_key *key, __m512i data, int at)
-{
-    __m512i power = _mm512_loadu_si512(key->power + at);
-    p->low = _mm512_xor_si512(p->low, _mm512_clmulepi64_epi128(data, power, 0x00));
-    p->high = _mm512_xor_si512(p->high, _mm512_clmulepi64_epi128(data, power, 0x11));
-    p->middle = _mm512_ternarylogic_epi64(p->middle, _mm512_clmulepi64_epi128(data, power, 0x01), _mm512_clmulepi64_epi128(data, power, 0x10), 0x96);
-}
-
-WIDE INLINE __m128i reduce_wide(struct wide_product wide)
-{
-    struct product p = {folded(wide.low), folded(wide.middle), folded(wide.high)};
-    const __m128i polynomial = _mm_set_epi64x(0, (long long)0xC200000000000000ull);
-    __m128i a = _mm_xor_si128(p.low, _mm_slli_si128(p.middle, 8)), b = _mm_xor_si128(p.high, _mm_srli_si128(p.middle, 8));
-    a = _mm_xor_si128(_mm_shuffle_epi32(a, 0x4E), _mm_clmulepi64_si128(a, polynomial, 0x00));
-    a = _mm_xor_si128(_mm_shuffle_epi32(a, 0x4E), _mm_clmulepi64_si128(a, polynomial, 0x00));
-    return _mm_xor_si128(a, b);
-}
-
-/*
- * As many times sixteen blocks as there are; returns how many bytes that was. What is hashed beside the rounds of sixteen blocks doesn't wait for them: when it encrypts those are the sixteen
- * before, which are still at hand.
- */
-WIDE INLINE size_t pass_wide(const struct rum_seal_key *key, __m128i first, uint32_t number, __m128i *sum, const uint8_t *from, uint8_t *to, size_t bytes, int opens)
-{
-    const __m512i order = _mm512_broadcast_i32x4(_mm_set_epi8(12, 13, 14, 15, 11, 10, 9, 8, 7, 6, 5, 4, 3, 2, 1, 0));
-    const __m512i turned = _mm512_broadcast_i32x4(_mm_set_epi8(0, 1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13, 14, 15));
-    /* Counters as numbers of this processor, turned round when they are used. */
-    __m512i count = _mm512_add_epi32(
-        _mm512_shuffle_epi8(_mm512_broadcast_i32x4(_mm_insert_epi32(first, (int)__builtin_bswap32(number), 3)), order), _mm512_setr_epi32(0, 0, 0, 0, 0, 0, 0, 1, 0, 0, 0, 2, 0, 0, 0, 3));
-    const __m512i four = _mm512_setr_epi32(0, 0, 0, 4, 0, 0, 0, 4, 0, 0, 0, 4, 0, 0, 0, 4), nothing = _mm512_setzero_si512();
-    __m512i round[ROUNDS + 1], data[4];
-    for (int k = 0; k <= ROUNDS; k++) round[k] = _mm512_broadcast_i32x4(key->round[k]);
-    size_t done = 0;
-    for (; bytes - done >= SIXTEEN; done += SIXTEEN) {
-        __m512i block[4], text[4];
-        struct wide_product p = {nothing, nothing, nothing};
-        int hashes = opens || done > 0;
-        for (int i = 0; i < 4; i++) {
-            block[i] = _mm512_xor_si512(_mm512_shuffle_epi8(count, order), round[0]);
-            count = _mm512_add_epi32(count, four);
-            text[i] = _mm512_loadu_si512(from + done + i * 64);
-            if (opens) data[i] = text[i];
-        }
-        for (int k = 1; k < ROUNDS; k++) {
-            for (int i = 0; i < 4; i++) block[i] = _mm512_aesenc_epi128(block[i], round[k]);
-            /* The first four wait for the sum before, so they come last. */
-            if (hashes && k % 3 == 0 && k < 12) add_four(&p, key, _mm512_shuffle_epi8(data[k / 3], turned), k / 3 * 4);
-        }
-        if (hashes) {
-            add_four(&p, key, _mm512_xor_si512(_mm512_shuffle_epi8(data[0], turned), _mm512_zextsi128_si512(*sum)), 0);
-            *sum = reduce_wide(p);
-        }
-        for (int i = 0; i < 4; i++) {
-            text[i] = _mm512_xor_si512(_mm512_aesenclast_epi128(block[i], round[ROUNDS]), text[i]);
-            _mm512_storeu_si512(to + done + i * 64, text[i]);
-            if (!opens) data[i] = text[i];
-        }
-    }
-    if (!opens) {
-        struct wide_product p = {nothing, nothing, nothing};
-        for (int i = 0; i < 4; i++) add_four(&p, key, i > 0 ? _mm512_shuffle_epi8(data[i], turned) : _mm512_xor_si512(_mm512_shuffle_epi8(data[0], turned), _mm512_zextsi128_si512(*sum)), i * 4);
-        *sum = reduce_wide(p);
-    }
-    return done;
-}
-
-WIDE static size_t seal_wide(const struct rum_seal_key *key, __m128i first, uint32_t number, __m128i *sum, const uint8_t *from, uint8_t *to, size_t bytes)
-{
-    return pass_wide(key, first, number, sum, from, to, bytes, 0);
-}
-
-WIDE static size_t open_wide(const struct rum_seal_key *key, __m128i first, uint32_t number, __m128i *sum, const uint8_t *from, uint8_t *to, size_t bytes)
-{
-    return pass_wide(key, first, number, sum, from, to, bytes, 1);
-}
-
 NARROW INLINE __m128i run(const struct rum_seal_key *key, const uint8_t nonce[12], const void *beside, size_t beside_bytes, const uint8_t *from, uint8_t *to, size_t bytes, int opens)
 {
     uint8_t start[BLOCK] = {0};
     memcpy(start, nonce, 12);
     __m128i first = load(start), sum = hash_all(key, _mm_setzero_si128(), beside, beside_bytes);
     size_t done = 0;
-    if (key->wide && bytes >= SIXTEEN) done = opens ? open_wide(key, first, 2, &sum, from, to, bytes) : seal_wide(key, first, 2, &sum, from, to, bytes);
+    if (key->vector_bits == 512 && bytes >= SIXTEEN)
+        done = (opens ? gcm_open_512 : gcm_seal_512)(key, first, 2, &sum, from, to, bytes);
+    else if (key->vector_bits == 256 && bytes >= SIXTEEN)
+        done = (opens ? gcm_open_256 : gcm_seal_256)(key, first, 2, &sum, from, to, bytes);
     sum = pass(key, first, 2 + (uint32_t)(done / BLOCK), sum, from + done, to + done, bytes - done, opens);
     __m128i lengths = _mm_set_epi64x((long long)beside_bytes * 8, (long long)bytes * 8);
     sum = multiply(_mm_xor_si128(sum, lengths), key->power[RUM_SEAL_POWERS - 1]);

@@ -1,0 +1,58 @@
+/* What the implementations of AES-256-GCM for each vector width share. */
+#ifndef RUM_NATIVE_GCM_H
+#define RUM_NATIVE_GCM_H
+
+#include "seal.h"
+
+#include <immintrin.h>
+
+#define NARROW __attribute__((target("aes,pclmul,sse4.1,ssse3")))
+#define INLINE static inline __attribute__((always_inline))
+#define UNROLLED _Pragma("GCC unroll 16")
+
+enum { ROUNDS = 14, BLOCK = 16, EIGHT = 8 * BLOCK, SIXTEEN = 16 * BLOCK };
+
+struct rum_seal_key {
+    __m128i round[ROUNDS + 1];
+    __m128i power[RUM_SEAL_POWERS]; /* of the hash's key, the highest first */
+    uint64_t vector_bits; /* 128, 256 or 512: the widest AES instructions of this processor */
+};
+
+_Static_assert(sizeof(struct rum_seal_key) <= RUM_SEAL_KEY_BYTES, "callers make the room");
+
+/* A product before it is reduced. */
+struct product {
+    __m128i low, middle, high;
+};
+
+NARROW INLINE __m128i reversed(__m128i block) { return _mm_shuffle_epi8(block, _mm_set_epi8(0, 1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13, 14, 15)); }
+
+NARROW INLINE __m128i load(const void *from) { return _mm_loadu_si128((const __m128i *)from); }
+
+NARROW INLINE void add_product(struct product *sum, __m128i a, __m128i b)
+{
+    sum->low = _mm_xor_si128(sum->low, _mm_clmulepi64_si128(a, b, 0x00));
+    sum->high = _mm_xor_si128(sum->high, _mm_clmulepi64_si128(a, b, 0x11));
+    sum->middle = _mm_xor_si128(sum->middle, _mm_xor_si128(_mm_clmulepi64_si128(a, b, 0x01), _mm_clmulepi64_si128(a, b, 0x10)));
+}
+
+/* Divides by x^128 modulo x^128 + x^127 + x^126 + x^121 + 1, 64 bits at a time. */
+NARROW INLINE __m128i reduce(struct product p)
+{
+    const __m128i polynomial = _mm_set_epi64x(0, (long long)0xC200000000000000ull);
+    __m128i low = _mm_xor_si128(p.low, _mm_slli_si128(p.middle, 8)), high = _mm_xor_si128(p.high, _mm_srli_si128(p.middle, 8));
+    low = _mm_xor_si128(_mm_shuffle_epi32(low, 0x4E), _mm_clmulepi64_si128(low, polynomial, 0x00));
+    low = _mm_xor_si128(_mm_shuffle_epi32(low, 0x4E), _mm_clmulepi64_si128(low, polynomial, 0x00));
+    return _mm_xor_si128(low, high);
+}
+
+/*
+ * Encrypts or decrypts all whole groups of sixteen blocks, of which there is at least one, from counter `number` on,
+ * and adds the ciphertext to `sum`. Returns how many bytes that was.
+ */
+typedef size_t gcm_pass(const struct rum_seal_key *key, __m128i first, uint32_t number, __m128i *sum,
+                        const uint8_t *from, uint8_t *to, size_t bytes);
+
+__attribute__((visibility("hidden"))) gcm_pass gcm_seal_256, gcm_open_256, gcm_seal_512, gcm_open_512;
+
+#endif

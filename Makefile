@@ -26,7 +26,7 @@ HEADERS       := $(patsubst include/%,$(OUT)/include/%,$(wildcard include/*.h))
 export DOTNET_CLI_TELEMETRY_OPTOUT := 1
 export DOTNET_NOLOGO := 1
 
-.PHONY: all install packages deb try-deb image try-image try-monitoring try-manifests helm dotnet native apps benches demo demo-kvs demo-s3 demo-lua test soak test-orleans chaos dpdk-soak bench format clean help install-packages
+.PHONY: all install packages deb try-deb image try-image try-monitoring try-manifests helm dotnet native apps benches demo demo-kvs demo-s3 demo-lua test soak test-orleans chaos fuzz dpdk-soak bench format clean help install-packages
 .DEFAULT_GOAL := all
 
 # INSTALL=no: say what would be installed, and do nothing else.
@@ -154,6 +154,9 @@ sim: ## Simulate the whole client, cluster and network; SEEDS=1000, or SEED=n to
 
 chaos: all ## Five silos and three programs as processes, and faults for SECONDS_MAX=60, or BUSY=yes: none, but busy CPUs; the last line is the result
 	$(if $(ONLY_LIST),@:,@eng/install.sh tests && eng/chaos.sh)
+
+fuzz: dotnet ## Feed the decoders of frames, handshakes and commands damaged input for SECONDS_MAX=600, from SEED=n on
+	$(if $(ONLY_LIST),@:,@eng/fuzz.sh)
 
 bench: all ## Measure floors, RUM and peers; table, artifacts/bench/*.svg
 	@eng/install.sh bench

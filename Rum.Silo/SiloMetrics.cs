@@ -202,10 +202,10 @@ public sealed class SiloMetrics : IDisposable
             drivers.Sum(driver => driver.Counters.BytesCopiedReceiving)
         );
         Driver("port.missed", "{frame}", "Frames that the port had no room for (DPDK)", () =>
-            drivers.Sum(driver => ((DpdkDriver)driver).Port.ReadCounters().Missed)
+            drivers.Sum(driver => ((DpdkDriver)SealedDriver.Unwrap(driver)).Port.ReadCounters().Missed)
         );
         Driver("port.errors", "{frame}", "Frames that came damaged (DPDK)", () =>
-            drivers.Sum(driver => ((DpdkDriver)driver).Port.ReadCounters().Errors)
+            drivers.Sum(driver => ((DpdkDriver)SealedDriver.Unwrap(driver)).Port.ReadCounters().Errors)
         );
     }
 
@@ -214,6 +214,9 @@ public sealed class SiloMetrics : IDisposable
     {
         Counter("rum.silo.seal.handshakes", "{handshake}", "Keys made with programs and silos", () =>
             ways.Sum(static way => way.Seals.Handshakes)
+        );
+        Counter("rum.silo.seal.agreements", "{handshake}", "Key agreements computed for others' handshakes", () =>
+            ways.Sum(static way => way.Seals.Agreements)
         );
         Counter("rum.silo.seal.plain", "{frame}", "Frames taken without a seal, which --security require refuses", () =>
             ways.Sum(static way => way.Seals.PlainFrames)

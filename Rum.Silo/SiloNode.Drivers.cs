@@ -118,7 +118,7 @@ public sealed partial class SiloNode
             foreach (ushort port in ports)
             {
                 DpdkDriver driver = DpdkDriver.Open(DpdkPort.Look(port), options);
-                drivers.Add(driver);
+                drivers.Add(ProcessKeys.Listen(driver, () => _server?.WakeUp()));
                 LogDpdkPort(
                     driver.Port.Name,
                     DpdkPeer.Format(driver.Address),
@@ -140,7 +140,7 @@ public sealed partial class SiloNode
     {
         foreach (IDriver driver in _drivers)
         {
-            if (driver is DpdkDriver { Port.Socket: >= 0 } dpdk)
+            if (SealedDriver.Unwrap(driver) is DpdkDriver { Port.Socket: >= 0 } dpdk)
                 return NumaTopology
                     .Read()
                     .CpuFor(dpdk.Port.Socket, _settings.Cpu, Rum.FastPath.Linux.Scheduling.AllowedCpus());
@@ -151,7 +151,7 @@ public sealed partial class SiloNode
     // What clients that don't find the silo by asking go by: a port on a network before one to a single peer.
     private string PublishedMac()
     {
-        DpdkDriver[] ports = [.. _drivers.OfType<DpdkDriver>()];
+        DpdkDriver[] ports = [.. _drivers.Select(SealedDriver.Unwrap).OfType<DpdkDriver>()];
         DpdkDriver? best = Array.Find(ports, p => MacAddress.Format(p.Port.Mac) == _settings.Mac)
             ?? Array.Find(ports, p => !p.Port.InMemory)
             ?? ports.FirstOrDefault();

@@ -25,11 +25,13 @@ public sealed partial class SiloNode
     private bool _saidSecured;
     private long _keysLookedAtMs;
 
+    /// <summary>Its keys and what it does with peers that have none, as of now; null: it has no keys.</summary>
+    public SealPolicy? Security { get; private set; }
+
     /// <summary>The settings with the key that the silo finds by itself, where it is to look for one.</summary>
     private static SiloSettings WithKey(SiloSettings settings)
     {
-        // Frames over DPDK aren't sealed.
-        if (!settings.FindsKey || settings.Transport == SiloTransport.Dpdk)
+        if (!settings.FindsKey)
             return settings;
         try
         {
@@ -95,6 +97,7 @@ public sealed partial class SiloNode
             if (_settings.KeyFile is not null)
                 _keyState = ClusterKeys.StateOf(_settings.KeyFile);
             ProcessKeys.Use(_settings.KeyFile is { } file ? ClusterKeys.Read(file) : null, _settings.Security);
+            Security = ProcessKeys.Policy;
             SayRule(_settings.Security);
             if (_settings.KeyFile is null)
                 return;
@@ -120,7 +123,7 @@ public sealed partial class SiloNode
     /// <summary>Does with who has no key what the council has decreed, where it has; without a restart.</summary>
     private void Obey(SecurityRule decreed)
     {
-        if (ProcessKeys.Policy is not { } policy)
+        if (Security is not { } policy)
         {
             // It goes on with those that have none either.
             if (decreed == SecurityRule.Require && !_saidSecured && !IPAddress.IsLoopback(_settings.Listen.Address))
@@ -173,7 +176,7 @@ public sealed partial class SiloNode
     {
         if (
             _settings.KeyFile is not { } file
-            || ProcessKeys.Policy is not { } policy
+            || Security is not { } policy
             || Environment.TickCount64 - _keysLookedAtMs < KeysLookedAtEachMs
         )
             return;

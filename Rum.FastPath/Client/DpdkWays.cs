@@ -1,5 +1,6 @@
 using Rum.Core;
 using Rum.FastPath.Client;
+using Rum.FastPath.Keys;
 using Rum.FastPath.Tracing;
 
 namespace Rum.FastPath.Drivers.Dpdk;
@@ -19,6 +20,7 @@ public sealed class DpdkWays
         public readonly string Device = port.Device;
         public readonly bool PointToPoint = port.PointToPoint;
         public DpdkDriver? Driver;
+        public IDriver? Outer; // the same, sealed where there are keys
         public bool Tried,
             GivenOut;
         public readonly Dictionary<ulong, PeerAddress> Known = [];
@@ -70,13 +72,11 @@ public sealed class DpdkWays
             {
                 if (!way.Open && !TryOpen(way))
                     continue;
-                SiloDiscovery.Ask(
-                    way.Driver!,
-                    way.Driver!.Everybody,
-                    way.PointToPoint ? 1 : silos,
-                    DiscoveryNs,
-                    way.Known
-                );
+                int wanted = way.PointToPoint ? 1 : silos;
+                if (way.Outer is SealedDriver keyed)
+                    SealedDiscovery.Ask(keyed, way.Driver!.Everybody, wanted, DiscoveryNs, way.Known);
+                else
+                    SiloDiscovery.Ask(way.Driver!, way.Driver!.Everybody, wanted, DiscoveryNs, way.Known);
                 way.Driver.HandOver();
             }
             catch (DpdkException)
@@ -107,17 +107,17 @@ public sealed class DpdkWays
     private static SiloRoute Give(Way way, Incarnation life, PeerAddress peer)
     {
         way.GivenOut = true;
-        return new SiloRoute(life, way.Driver!, peer);
+        return new SiloRoute(life, way.Outer!, peer);
     }
 
     private bool TryOpen(Way way)
     {
-        if (way.Driver is { IsDisposed: false } old)
+        if (way.Driver is { IsDisposed: false })
         {
             // The page client ends it when it takes over routes without it.
             if (way.GivenOut)
                 return false;
-            old.Dispose();
+            way.Outer!.Dispose();
         }
         // A connection that was lost, also while it was being made, stays broken.
         if (way.PointToPoint && way.Tried)
@@ -128,6 +128,7 @@ public sealed class DpdkWays
         }
         way.Tried = true;
         way.Driver = DpdkDriver.Open(way.Port!, _options);
+        way.Outer = ProcessKeys.Seal(way.Driver);
         way.GivenOut = false;
         return true;
     }

@@ -22,4 +22,10 @@ public sealed record DriverTraits(
 {
     /// <summary>Payload bytes that every driver can carry in one frame.</summary>
     public const int MaxPayloadMin = 256;
+
+    /// <summary>
+    /// Whether several processes may be behind one peer address, as behind a MAC. Such a driver ignores
+    /// <see cref="PeerAddress.Extra"/>, by which its user may tell them apart.
+    /// </summary>
+    public bool SharesAddresses { get; init; }
 }

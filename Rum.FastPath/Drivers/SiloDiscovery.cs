@@ -10,7 +10,7 @@ namespace Rum.FastPath.Drivers;
 /// </summary>
 public static unsafe class SiloDiscovery
 {
-    private const long RepeatNs = 50_000_000;
+    internal const long RepeatNs = 50_000_000;
 
     /// <summary>
     /// Whether it is this life that answers at an address, within the time. Whoever else listens there says so by its
@@ -24,7 +24,7 @@ public static unsafe class SiloDiscovery
     {
         var known = new Dictionary<ulong, PeerAddress>();
         var pages = new Dictionary<ulong, int>();
-        Ask(driver, at, 1, boundNs, known, pages);
+        Ask(driver, [at], 1, boundNs, known, pages);
         return pages.TryGetValue(life.Value, out writePages);
     }
 
@@ -38,11 +38,12 @@ public static unsafe class SiloDiscovery
         int wanted,
         long boundNs,
         Dictionary<ulong, PeerAddress> known
-    ) => Ask(driver, at, wanted, boundNs, known, null);
+    ) => Ask(driver, [at], wanted, boundNs, known, null);
 
-    private static void Ask(
+    /// <summary>The same for several addresses.</summary>
+    internal static void Ask(
         IDriver driver,
-        PeerAddress at,
+        ReadOnlySpan<PeerAddress> addresses,
         int wanted,
         long boundNs,
         Dictionary<ulong, PeerAddress> known,
@@ -58,10 +59,13 @@ public static unsafe class SiloDiscovery
             if (MonotonicClock.NowNs >= next)
             {
                 // What the driver doesn't take is lost; the next one comes soon.
-                link.Begin(FrameType.Hello);
-                link.Add(at, null);
-                link.Flush();
-                link.Clear();
+                foreach (PeerAddress at in addresses)
+                {
+                    link.Begin(FrameType.Hello);
+                    link.Add(at, null);
+                    link.Flush();
+                    link.Clear();
+                }
                 next = MonotonicClock.NowNs + RepeatNs;
             }
             int count = driver.Receive(answers);
@@ -80,7 +84,8 @@ public static unsafe class SiloDiscovery
         }
     }
 
-    private static void Wait(IDriver driver, long waitNs)
+    /// <summary>Waits for frames, no longer than that.</summary>
+    internal static void Wait(IDriver driver, long waitNs)
     {
         if (driver.WaitDescriptor < 0)
         {

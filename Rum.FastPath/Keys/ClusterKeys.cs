@@ -55,6 +55,9 @@ public sealed unsafe class ClusterKeys
     /// <summary>Whose key handshakes begin with.</summary>
     internal ReadOnlySpan<byte> Card => _card;
 
+    /// <summary>The ids of the root keys.</summary>
+    internal IReadOnlyList<ulong> RootIds => _roots;
+
     /// <summary>That key.</summary>
     internal ReadOnlySpan<byte> Secret => new(_secrets + KeyMemory.Piece - SecretBytes, SecretBytes);
 
@@ -202,7 +205,7 @@ public sealed unsafe class ClusterKeys
     /// <summary>The key that a card names. False: it follows from none of these roots.</summary>
     internal bool TryFind(ReadOnlySpan<byte> card, Span<byte> secret)
     {
-        int root = _roots.IndexOf(BinaryPrimitives.ReadUInt64LittleEndian(card));
+        int root = _roots.IndexOf(RootIn(card));
         ReadOnlySpan<byte> name = card.Slice(10, Math.Min(card[9], (byte)NameMax));
         if (root < 0 || card[8] > OfOperators || (card[8] == OfTenant ? !IsName(name) : card[9] != 0))
             return false;
@@ -219,6 +222,12 @@ public sealed unsafe class ClusterKeys
         );
         return true;
     }
+
+    /// <summary>Whether these are root keys, and that one isn't among them any more.</summary>
+    public bool HasRetired(ulong root) => IsRoot && !_roots.Contains(root);
+
+    /// <summary>The id of the root key that a card names.</summary>
+    internal static ulong RootIn(ReadOnlySpan<byte> card) => BinaryPrimitives.ReadUInt64LittleEndian(card);
 
     /// <summary>Whose key a card names that <see cref="TryFind"/> knows.</summary>
     internal static KeyOwner OwnerIn(ReadOnlySpan<byte> card) =>

@@ -13,17 +13,23 @@ internal sealed unsafe class FrameKey : IDisposable
     /// <summary>Bytes of the header that are sealed with the payload: all but the tag itself.</summary>
     private const int Authentic = FrameHeader.Size - 16;
 
+    // AES-GCM is safe for FramesMax frames of a page; the rest above RenewFrames is time for the next handshake.
+    private const ulong FramesMax = 1UL << 28,
+        RenewFrames = 1UL << 26;
+    private const long LifeNs = 300_000_000_000,
+        RenewNs = 120_000_000_000;
+
     // Prepared: what is sent, what is received.
     private byte* _memory = KeyMemory.Rent();
     private ReplayWindow _received;
 
     /// <summary>Splits what a handshake agreed upon.</summary>
-    public FrameKey(Noise handshake, uint number, uint theirs, bool asked, KeyOwner owner, long bornNs)
+    public FrameKey(Noise handshake, uint number, uint theirs, bool initiated, KeyOwner owner, long bornNs)
     {
-        (Number, Theirs, Asked, Owner, BornNs) = (number, theirs, asked, owner, bornNs);
+        (Number, Theirs, Initiated, Owner, BornNs) = (number, theirs, initiated, owner, bornNs);
         byte* sent = _memory,
             received = _memory + SealLibrary.KeyBytes;
-        if (asked)
+        if (initiated)
             handshake.Split(sent, received);
         else
             handshake.Split(received, sent);
@@ -36,12 +42,15 @@ internal sealed unsafe class FrameKey : IDisposable
     public uint Theirs { get; }
 
     /// <summary>Whether this side began the handshake; it is who sees to the next one.</summary>
-    public bool Asked { get; }
+    public bool Initiated { get; }
 
     /// <summary>Whose key the other side has.</summary>
     public KeyOwner Owner { get; }
 
-    public long BornNs { get; set; }
+    /// <summary>The id of the root key that the handshake went back to.</summary>
+    public required ulong Root { get; init; }
+
+    public long BornNs { get; }
 
     /// <summary>
     /// Whether a frame under it has come: before that who answered doesn't know whether its answer arrived.
@@ -53,6 +62,17 @@ internal sealed unsafe class FrameKey : IDisposable
 
     /// <summary>The most frames of a direction.</summary>
     public ulong Used => Math.Max(Sent, _received.Highest);
+
+    public bool IsErased => _memory == null;
+
+    public bool IsExpired(long nowNs) => nowNs - BornNs > LifeNs || Used > FramesMax;
+
+    /// <summary>
+    /// Whether it is time for the next key. Where both sides could begin, the last initiator is first.
+    /// </summary>
+    public bool NeedsRenewal(long nowNs) =>
+        nowNs - BornNs > RenewNs + (Initiated ? 0 : RenewNs / 8)
+        || Used > RenewFrames + (Initiated ? 0 : RenewFrames / 8);
 
     /// <summary>
     /// Seals a frame: the header in its place, the payload from where it stands to <paramref name="to"/>.
@@ -71,10 +91,10 @@ internal sealed unsafe class FrameKey : IDisposable
     }
 
     /// <summary>
-    /// Opens a frame in its place, header and payload. The frame is as it was before it was sealed then, but for number
-    /// and tag.
+    /// Opens a frame likewise; <paramref name="to"/> may be the payload itself. The frame is then as it was before it
+    /// was sealed, but for number and tag.
     /// </summary>
-    public SealFault Open(FrameHeader* header, byte* payload, SealDefect defect)
+    public SealFault Open(FrameHeader* header, byte* payload, byte* to, SealDefect defect)
     {
         ulong number = header->PacketNumber;
         if (!_received.IsNew(number) && defect != SealDefect.TakesReplays)
@@ -88,7 +108,7 @@ internal sealed unsafe class FrameKey : IDisposable
                 header,
                 Authentic,
                 payload,
-                payload,
+                to,
                 header->Length,
                 (byte*)&header->TagLow
             ) == 0

@@ -14,8 +14,10 @@ internal sealed unsafe class Noise : IDisposable
     /// <summary>Bytes of a message beyond its payload.</summary>
     public const int Overhead = KeySize + TagSize;
 
-    private const int KeySize = 32,
-        TagSize = 16,
+    /// <summary>Bytes of a secret, and of a point.</summary>
+    public const int KeySize = 32;
+
+    private const int TagSize = 16,
         CipherAt = KeyMemory.Piece - SealLibrary.KeyBytes;
 
     // All secrets in one piece: the chaining key, the hash, this side's key and point, the other's point; behind them

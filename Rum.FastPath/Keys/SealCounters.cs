@@ -8,6 +8,9 @@ public struct SealCounters
     /// <summary>Handshakes that gave a key.</summary>
     public long Handshakes;
 
+    /// <summary>Key agreements (X25519) computed for handshakes that others began.</summary>
+    public long Agreements;
+
     /// <summary>Frames taken that weren't sealed, where that is allowed.</summary>
     public long PlainFrames;
 

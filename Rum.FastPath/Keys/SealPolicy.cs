@@ -9,17 +9,28 @@ public sealed class SealPolicy(ClusterKeys keys, SealRule rule)
     private volatile ClusterKeys _keys = keys;
     private volatile SealRule _rule = rule;
 
-    /// <summary>The keys. Those that frames are sealed by now stay until they are worn.</summary>
+    /// <summary>Raised by the thread that has set keys or rule.</summary>
+    public event Action? Changed;
+
+    /// <summary>The keys. Frame keys that go back to a root key which is no longer among them are erased.</summary>
     public ClusterKeys Keys
     {
         get => _keys;
-        set => _keys = value;
+        set
+        {
+            _keys = value;
+            Changed?.Invoke();
+        }
     }
 
     /// <summary>What of frames that aren't sealed.</summary>
     public SealRule Rule
     {
         get => _rule;
-        set => _rule = value;
+        set
+        {
+            _rule = value;
+            Changed?.Invoke();
+        }
     }
 }

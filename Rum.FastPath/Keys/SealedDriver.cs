@@ -3,121 +3,139 @@ using Rum.FastPath.Direct;
 using Rum.FastPath.Drivers;
 using Rum.FastPath.Frames;
 using Rum.FastPath.Linux;
-using Rum.FastPath.Memory;
 
 namespace Rum.FastPath.Keys;
 
 /// <summary>
-/// A driver whose frames are sealed on the wire by the keys of a cluster: the one place where frames are sealed, and
-/// where they are opened. It makes a key with each peer by a handshake, before the first frame to it and every two
-/// minutes again, holds frames back meanwhile, and hands up only what somebody with a key has sent, each frame once.
-/// Who uses it sees an ordinary driver without checksums. docs/PROTOCOL.md, section 6.
+/// A driver whose frames are sealed on the wire by the keys of a cluster. It makes a key with each peer by a handshake,
+/// before the first frame and every two minutes again, and hands up only what a key holder has sent, each frame once.
+/// Its user sees an ordinary driver without checksums. docs/PROTOCOL.md, section 6.
 /// </summary>
-public sealed unsafe partial class SealedDriver : IDriver
+public sealed unsafe class SealedDriver : IDriver
 {
-    private const int BurstMax = 64;
+    private const long SweepNs = 10_000_000_000;
+    private const int BurstMax = 64,
+        NoticesPerBurst = 4;
 
-    private readonly IDriver _inner;
-    private readonly SealPolicy _policy;
     private readonly SealedDriverOptions _options;
-    private readonly Handshakes? _handshakes;
-    private readonly FrameMark _mark;
+    private readonly SealPolicy _policy;
+    private readonly KeyTable _table = new();
+    private readonly FrameSealer _sealer;
+    private readonly FrameOpener _opener;
+    private readonly HandshakeInitiator _initiator;
+    private readonly HandshakeResponder? _responder;
     private readonly FloodGate? _gate;
-    private readonly Dictionary<PeerAddress, SealedPeer> _peers = [];
-    private readonly Dictionary<uint, FrameKey> _byNumber = [];
-    private readonly NativeRegion _memory = new(
-        BurstMax * (long)(sizeof(TxFrame) + FrameHeader.Size + Layout.PageSize)
-    );
-    private readonly TxFrame* _tx;
-    private readonly byte* _headers,
-        _payloads;
-    private readonly int[] _from = new int[BurstMax];
-    private SealedPeer? _last;
-    private RxFrame[]? _looked;
-    private DriverCounters _counters;
-    private SealCounters _sealed;
-    private long _nowNs;
+    private RxFrame[]? _discarded;
+    private DriverCounters _received;
+    private SealFaultCounts _refused;
+    private ClusterKeys? _sweptBy;
+    private long _sweepNs;
+    private int _noticesLeft;
     private bool _disposed;
 
     /// <summary>Seals what goes over a driver, which is this one's from now on.</summary>
     public SealedDriver(IDriver inner, ClusterKeys keys, SealedDriverOptions? options = null)
     {
         Invariant.Check(inner.Traits.MaxPayload <= Layout.PageSize);
-        (_inner, _options) = (inner, options ?? new SealedDriverOptions());
+        (Inner, _options) = (inner, options ?? new SealedDriverOptions());
+        Traits = inner.Traits with { Checksummed = false, UsesLanding = !_options.Private };
         _policy = _options.Policy ?? new SealPolicy(keys, _options.Rule);
-        Traits = inner.Traits with { Checksummed = false };
-        _payloads = _memory.Start;
-        _headers = _payloads + (BurstMax * Layout.PageSize);
-        _tx = (TxFrame*)(_headers + (BurstMax * FrameHeader.Size));
-        _mark = Handshakes.MarkOf(keys);
+        var random = new HandshakeRandom(keys, _options.Random);
+        _initiator = new HandshakeInitiator(inner, _policy, _table, random);
+        _sealer = new FrameSealer(inner, _policy, _table, _initiator, _options.Defect);
+        _opener = new FrameOpener(inner.Traits, _policy, _table, _options);
         if (!_options.Answers)
             return;
-        _handshakes = new Handshakes(_policy, _options, _mark, () => Now);
-        if (inner is ISieve sieve)
-            _gate = new FloodGate(sieve, _mark);
+        _responder = new HandshakeResponder(inner, _policy, _table, new HandshakeWorker(random, _options));
+        if (inner is IFilteringDriver filtering)
+            _gate = new FloodGate(filtering, _policy, random.Mark);
     }
+
+    /// <summary>The driver that carries the sealed frames.</summary>
+    public IDriver Inner { get; }
 
     /// <inheritdoc/>
     public DriverTraits Traits { get; }
 
     /// <inheritdoc/>
-    public int WaitDescriptor => _inner.WaitDescriptor;
+    public int WaitDescriptor => Inner.WaitDescriptor;
 
     /// <inheritdoc/>
     /// <remarks>Frames and bytes are its user's; handshakes aren't among them.</remarks>
-    public DriverCounters Counters
-    {
-        get
+    public DriverCounters Counters =>
+        Inner.Counters with
         {
-            DriverCounters inner = _inner.Counters;
-            return _counters with
-            {
-                FramesDropped = inner.FramesDropped + _counters.FramesDropped,
-                FramesForeign = inner.FramesForeign,
-                BytesCopiedSending = inner.BytesCopiedSending,
-                BytesCopiedReceiving = inner.BytesCopiedReceiving,
-                SendBackPressure = inner.SendBackPressure,
-            };
-        }
-    }
+            FramesSent = _sealer.FramesSent,
+            BytesSent = _sealer.BytesSent,
+            FramesReceived = _received.FramesReceived,
+            BytesReceived = _received.BytesReceived,
+            FramesDropped = Inner.Counters.FramesDropped + _received.FramesDropped,
+        };
 
     /// <summary>What became of keys and of frames without them.</summary>
     public SealCounters Seals
     {
         get
         {
-            SealCounters now = _sealed;
-            now.Refused[(int)SealFault.WrongKey] = _handshakes?.Wrong ?? 0;
-            now.Refused[(int)SealFault.Flood] = _gate?.Refused ?? 0;
+            var now = new SealCounters
+            {
+                Handshakes = _initiator.Completed + _opener.KeysProven,
+                Agreements = _responder?.Agreements ?? 0,
+                PlainFrames = _opener.PlainFrames,
+                Refused = _refused,
+            };
+            now.Refused[(int)SealFault.Flood] += _gate?.Filtered ?? 0;
             return now;
         }
     }
 
     /// <inheritdoc/>
-    public bool Disconnected => _inner.Disconnected;
+    public bool Disconnected => Inner.Disconnected;
 
     /// <inheritdoc/>
-    public DirectReader? Direct => _inner.Direct;
+    public DirectReader? Direct => Inner.Direct;
 
-    private long Now => _options.ClockNs is { } clock ? clock() : MonotonicClock.NowNs;
+    private long NowNs => _options.ClockNs is { } clock ? clock() : MonotonicClock.NowNs;
+
+    /// <summary>The driver below a sealed one; any other itself.</summary>
+    public static IDriver Unwrap(IDriver driver) => driver is SealedDriver keyed ? keyed.Inner : driver;
 
     /// <inheritdoc/>
-    /// <remarks>For who only sends: without it nobody would hear of keys.</remarks>
+    public int Send(ReadOnlySpan<TxFrame> frames) => _sealer.Send(frames, NowNs);
+
+    /// <summary>
+    /// Seals a frame as it would go over this driver now, for a caller that sends it later and elsewhere; empty where
+    /// there is no key for its receiver.
+    /// </summary>
+    public byte[] SealAside(PeerAddress to, ReadOnlySpan<byte> frame) => _sealer.SealCopy(to, frame, NowNs);
+
+    /// <inheritdoc/>
+    public int Receive(Span<RxFrame> frames)
+    {
+        int received = Inner.Receive(frames),
+            kept = received == 0 ? 0 : Admit(frames[..received], NowNs);
+        if (_responder is { HasResponses: true })
+            _responder.SendResponses(NowNs);
+        return kept;
+    }
+
+    /// <inheritdoc/>
+    /// <remarks>A user that only sends would never see the responses to its handshakes otherwise.</remarks>
     public void Look()
     {
-        _inner.Look();
-        _ = Receive(_looked ??= new RxFrame[BurstMax]);
+        Inner.Look();
+        _ = Receive(_discarded ??= new RxFrame[BurstMax]);
         Release();
     }
 
     /// <inheritdoc/>
-    public bool PrepareWait() => _inner.PrepareWait() && _handshakes is not { Any: true };
+    public bool PrepareWait() => Inner.PrepareWait() && _responder is not { HasResponses: true };
 
     /// <inheritdoc/>
-    public void FinishWait() => _inner.FinishWait();
+    public void FinishWait() => Inner.FinishWait();
 
     /// <inheritdoc/>
-    public void Release() => _inner.Release();
+    public void Release() => Inner.Release();
 
     /// <inheritdoc/>
     public void Dispose()
@@ -126,27 +144,128 @@ public sealed unsafe partial class SealedDriver : IDriver
             return;
         _disposed = true;
         if (!_options.Borrows)
-            _inner.Dispose();
-        _handshakes?.Dispose();
-        foreach (SealedPeer peer in _peers.Values)
-            peer.Dispose();
-        foreach (FrameKey key in _byNumber.Values)
-            key.Dispose();
-        _held?.Dispose();
-        _memory.Dispose();
+            Inner.Dispose();
+        _responder?.Dispose();
+        _initiator.Dispose();
+        _table.Dispose();
+        _sealer.Dispose();
+    }
+
+    /// <summary>Begins to make a key with a peer before there is a frame for it.</summary>
+    internal void Initiate(PeerAddress to) => _initiator.Initiate(to, NowNs);
+
+    /// <summary>Moves the frames that are for the user to the front; returns how many.</summary>
+    private int Admit(Span<RxFrame> frames, long nowNs)
+    {
+        if (nowNs >= _sweepNs || _sweptBy != _policy.Keys)
+        {
+            (_sweepNs, _sweptBy) = (nowNs + SweepNs, _policy.Keys);
+            _table.Sweep(Inner, _sweptBy, nowNs);
+            _initiator.Sweep(nowNs);
+        }
+        int kept = 0;
+        _noticesLeft = NoticesPerBurst;
+        for (int i = 0; i < frames.Length; i++)
+        {
+            if (!Admit(ref frames[i], nowNs))
+                continue;
+            // A swap: the landing buffer stays with the frame that filled it, and that of the dropped one isn't lost.
+            if (kept != i)
+                (frames[kept], frames[i]) = (frames[i], frames[kept]);
+            _received.FramesReceived++;
+            _received.BytesReceived += FrameHeader.Size + frames[kept++].PayloadLength;
+        }
+        // A user that gets nothing releases nothing.
+        if (kept == 0)
+            Inner.Release();
+        _gate?.Adjust(nowNs);
+        return kept;
+    }
+
+    private bool Admit(ref RxFrame frame, long nowNs)
+    {
+        var header = (FrameHeader*)frame.Header;
+        bool isFrame = header->Magic == FrameHeader.MagicValue,
+            readable =
+                isFrame && header->Version == FrameHeader.CurrentVersion && header->Length == frame.PayloadLength;
+        if (readable && header->Type is FrameType.Keys or FrameType.KeysAnswer)
+        {
+            if (!(header->Type == FrameType.Keys ? TakeInitiation(frame, nowNs) : TakeResponse(frame, nowNs)))
+                _gate?.CountUseless(frame);
+            return false;
+        }
+        bool isSealed = readable && (header->Flags & FrameFlags.Encrypted) != 0;
+        SealFault fault = isSealed ? _opener.Open(ref frame, nowNs) : _opener.AdmitPlain(ref frame, nowNs);
+        if (fault == SealFault.None)
+            return true;
+        _refused[(int)fault]++;
+        _received.FramesDropped++;
+        if (fault is SealFault.Plain or SealFault.UnknownKey)
+            _gate?.CountUseless(frame);
+        // Of plain frames only those that open a conversation: two silos must never answer each other's answers.
+        if (fault == SealFault.UnknownKey)
+            SendNotice(frame.Peer, header->Crc);
+        else if (
+            fault == SealFault.Plain
+            && isFrame
+            && !_options.Private
+            && header->Type is FrameType.Hello or FrameType.Control
+        )
+            SendNotice(frame.Peer, 0);
+        return false;
+    }
+
+    private bool TakeInitiation(in RxFrame frame, long nowNs)
+    {
+        // An empty one asks who is there (SealedDiscovery).
+        if (frame.PayloadLength == 0)
+            SendNotice(frame.Peer, 0);
+        if (_responder is null || frame.PayloadLength != HandshakeFrames.InitiationBytes)
+            return false;
+        SealFault fault = _responder.Accept(frame.Peer, new(frame.Payload, frame.PayloadLength), nowNs);
+        if (fault != SealFault.None)
+            _refused[(int)fault]++;
+        return fault == SealFault.None;
+    }
+
+    private bool TakeResponse(in RxFrame frame, long nowNs)
+    {
+        uint number = ((FrameHeader*)frame.Header)->Slot;
+        if (frame.PayloadLength == 0)
+        {
+            TakeNotice(frame.Peer, number, nowNs);
+            return false;
+        }
+        SealFault fault = _initiator.Complete(
+            number,
+            new(frame.Payload, frame.PayloadLength),
+            nowNs,
+            out PeerAddress peer
+        );
+        if (fault == SealFault.None)
+            _sealer.SendHeld(peer, nowNs);
+        else if (fault == SealFault.WrongKey)
+            _refused[(int)fault]++;
+        return fault == SealFault.None;
     }
 
     /// <summary>
-    /// Whom this side has a key with, or is making one; null: nobody. Strangers leave no trace: anybody can send from
-    /// many addresses.
+    /// Says in a bare header that a key is unknown here, as all are after a restart; 0: one is needed.
     /// </summary>
-    private SealedPeer? Find(PeerAddress address)
+    private void SendNotice(PeerAddress to, uint number)
     {
-        if (_last is { } last && last.Address == address)
-            return last;
-        return _peers.TryGetValue(address, out SealedPeer? peer) ? _last = peer : null;
+        if (_options.Answers && _noticesLeft-- > 0)
+            HandshakeFrames.Send(Inner, to, FrameType.KeysAnswer, number, []);
     }
 
-    private SealedPeer PeerAt(PeerAddress address) =>
-        Find(address) ?? (_last = _peers[address] = new SealedPeer(address));
+    /// <summary>Anybody could have sent the notice: the key stays in use until there is another one.</summary>
+    private void TakeNotice(PeerAddress from, uint number, long nowNs)
+    {
+        SealedPeer? peer = _table.FindPeer(from);
+        // A silo has too many peers to search them for a stranger.
+        if (peer?.Key?.Theirs != number)
+            peer = _options.Answers ? null : _table.SearchPeer(number);
+        if (peer?.Key is { Owner.IsSilos: true })
+            _initiator.Initiate(peer.Address, nowNs);
+    }
 }

@@ -167,7 +167,8 @@ public sealed unsafe partial class PagePool : IDisposable
     /// <summary>A frame for a driver to receive into, or 0. It counts as free until <see cref="TakeBack"/>.</summary>
     internal uint LendFrame()
     {
-        uint frame = _arena.Allocate();
+        // However many ports borrow, most of the reserve stays.
+        uint frame = _lent >= _reserveFrames / 4 ? 0 : _arena.Allocate();
         if (frame != 0)
             _lent++;
         return frame;

@@ -218,10 +218,7 @@ internal sealed partial class RumRuntime
     {
         try
         {
-            if (settings.Transport == DpdkDriver.Name)
-                ProcessKeys.Use(settings.KeyFile);
-            else
-                ProcessKeys.Use(settings.KeyFile, silos);
+            ProcessKeys.Use(settings.KeyFile, silos);
         }
         catch (KeyFileException e)
         {
@@ -233,11 +230,6 @@ internal sealed partial class RumRuntime
     {
         if (settings.Transport != DpdkDriver.Name)
             return null;
-        if (settings.KeyFile.Length > 0)
-            throw new CallException(
-                RumError.BadConfiguration,
-                $"RUM_TRANSPORT=dpdk: frames over DPDK aren't sealed yet, and {ProcessKeys.Variable} asks for it. Use udp, or no key"
-            );
         try
         {
             return new DpdkWays(DpdkOptions.Parse(settings.Dpdk));

@@ -97,10 +97,6 @@ public sealed partial class SiloSettingsReader(IReadOnlyDictionary<string, Setti
         );
         // Who maps the silo's memory sees all of it, whoever's that is.
         bool direct = Choice("direct-reads", security != SealRule.Require, ("on", true), ("off", false));
-        if (keys is not null && transport == SiloTransport.Dpdk)
-            Add(
-                "key-file: frames over DPDK aren't sealed yet; use another transport, or no key on a network of your own"
-            );
         if (Errors.Count > 0 || self is null)
             return null;
 

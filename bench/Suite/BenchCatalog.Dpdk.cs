@@ -42,6 +42,7 @@ internal static partial class BenchCatalog
             Stages(way),
             FaultBesideFloor("write", way),
             Fault([$"scan.{way}"], "scan", way, SplitOnly, [], "memcpy", rates: true),
+            .. SealingOverDpdk(way),
         ];
         return steps.Select(step => step with { Missing = missing });
     }
@@ -272,8 +273,7 @@ internal static partial class BenchCatalog
     private static string ServerOf(string transport) =>
         transport switch
         {
-            Vhost or Packet or Veth or Lossy or Sealed => "silo." + transport,
-            SealedShm => "silo." + Sealed,
+            Vhost or Packet or Veth or Lossy => "silo." + transport,
             _ => "silo",
         };
 
@@ -281,8 +281,7 @@ internal static partial class BenchCatalog
         transport switch
         {
             Vhost or Packet or Lossy => "dpdk",
-            Veth or Sealed => "udp",
-            SealedShm => "shm",
+            Veth => "udp",
             _ => transport,
         };
 

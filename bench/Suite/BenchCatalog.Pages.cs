@@ -6,9 +6,7 @@ namespace Rum.Bench;
 internal static partial class BenchCatalog
 {
     private const string Handler = "handler",
-        Inline = "inline",
-        Sealed = "sealed",
-        SealedShm = Sealed + ".shm";
+        Inline = "inline";
 
     // Half a second of faults and more, on a slow machine a few.
     private const int Touches = 40_000;
@@ -83,14 +81,6 @@ internal static partial class BenchCatalog
         Transports.Select(transport =>
             Fault([$"scan.{transport}"], "scan", transport, Everywhere, SplitOnly, "memcpy", rates: true)
         );
-
-    // What keys cost: against the same way without them.
-    private static IEnumerable<BenchStep> Sealing() =>
-        [
-            Fault([$"fault.read.{Sealed}"], "read", Sealed, Pinned, [], "fault.read.udp"),
-            Fault([$"scan.{Sealed}"], "scan", Sealed, Pinned, [], "scan.udp", rates: true),
-            Fault([$"fault.read.{SealedShm}"], "read", SealedShm, Pinned, [], "fault.read.shm"),
-        ];
 
     private static BenchStep Fault(
         string[] names,
@@ -233,6 +223,7 @@ internal static partial class BenchCatalog
                 "--peers",
                 Text(silo.ProcessId),
             ],
-            ("RUM_DPDK", TransportOf(transport) == "dpdk" ? silo.DpdkOfClient : "")
+            ("RUM_DPDK", TransportOf(transport) == "dpdk" ? silo.DpdkOfClient : ""),
+            ("RUM_KEY_FILE", silo.KeyFile)
         );
 }

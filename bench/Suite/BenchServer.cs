@@ -42,7 +42,7 @@ internal sealed class BenchServer : IDisposable
     public string MachinesFile => Path.Combine(_directory, "machines.csv");
 
     /// <summary>The key file that it shares with its client; empty where it has none.</summary>
-    public string KeyFile => Kind == "silo.sealed" ? KeyIn(_directory) : "";
+    public string KeyFile => IsSealed(Kind) ? KeyIn(_directory) : "";
 
     /// <summary>What RUM_DPDK says to its client, where it serves over DPDK.</summary>
     public string DpdkOfClient => DpdkOf(0);
@@ -78,7 +78,7 @@ internal sealed class BenchServer : IDisposable
         string rum = Path.Combine(outDirectory, "bin", "rum");
         List<string> command = kind switch
         {
-            "silo" or "orleans" =>
+            "silo" or "silo.sealed" or "orleans" =>
             [
                 rum,
                 "silo",
@@ -92,36 +92,16 @@ internal sealed class BenchServer : IDisposable
                 "--data",
                 Path.Combine(directory, "data"),
                 "--memory",
-                kind == "silo" ? "2G" : "4G",
+                kind == "orleans" ? "4G" : "2G",
                 "--http",
                 http,
                 "--plane",
-                kind == "silo" ? "static" : "orleans",
-            ],
-            "silo.sealed" =>
-            [
-                rum,
-                "silo",
-                "run",
-                "--machines",
-                Path.Combine(directory, "machines.csv"),
-                "--self",
-                $"127.0.0.1:{number}",
-                "--init",
-                "--data",
-                Path.Combine(directory, "data"),
-                "--memory",
-                "2G",
-                "--http",
-                http,
-                "--key-file",
-                KeyIn(directory),
-                // As without keys: the silo has one tenant.
-                "--direct-reads",
-                "on",
+                kind == "orleans" ? "orleans" : "static",
             ],
             "silo.vhost"
             or "silo.packet"
+            or "silo.sealed.vhost"
+            or "silo.sealed.packet"
             or "silo.traced.vhost"
             or "silo.traced.packet"
             or "silo.veth"
@@ -143,7 +123,7 @@ internal sealed class BenchServer : IDisposable
                 "--http",
                 http,
                 .. kind == "silo.veth"
-                    ? (string[])["--transport", "udp", "--security", "none"]
+                    ? (string[])["--transport", "udp"]
                     :
                     [
                         "--transport",
@@ -183,8 +163,16 @@ internal sealed class BenchServer : IDisposable
             _ => throw new ArgumentOutOfRangeException(nameof(kind), kind, "no such server"),
         };
         File.WriteAllText(Path.Combine(directory, "machines.csv"), $"{address}:{number},00:00:00:00:00:00\n");
-        if (kind == "silo.sealed")
+        if (IsSealed(kind))
+        {
             ClusterKeys.Create(KeyIn(directory));
+            // Direct reads as without keys: the silo has one tenant.
+            command.AddRange(["--key-file", KeyIn(directory), "--direct-reads", "on"]);
+        }
+        else if (isSilo)
+        {
+            command.AddRange(["--security", "none"]);
+        }
         if (cpu is int pinned)
             command = ["taskset", "-c", pinned.ToString(CultureInfo.InvariantCulture), .. command];
         if (wire is not null)
@@ -262,6 +250,8 @@ internal sealed class BenchServer : IDisposable
             return false;
         }
     }
+
+    private static bool IsSealed(string kind) => kind.StartsWith("silo.sealed", StringComparison.Ordinal);
 
     private static string KeyIn(string directory) => Path.Combine(directory, "cluster.key");
 

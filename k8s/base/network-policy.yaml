@@ -1,4 +1,4 @@
-# Who may reach silos: each other, and pods with the label rum/client. Frames carry no keys, so this is the only lock.
+# Who may reach silos: each other, and pods with the label rum/client. Without keys this is the only lock.
 apiVersion: networking.k8s.io/v1
 kind: NetworkPolicy
 metadata:

@@ -3,6 +3,7 @@ using System.Globalization;
 using System.Reflection;
 using Rum.Cli;
 using Rum.FastPath.Drivers.Dpdk;
+using Rum.FastPath.Keys;
 
 namespace Rum.Dpdk.Tests;
 
@@ -13,7 +14,7 @@ namespace Rum.Dpdk.Tests;
 /// </summary>
 internal sealed class DpdkCluster : IAsyncDisposable
 {
-    private const string SiloFace = "rums0",
+    public const string SiloFace = "rums0",
         ClientFace = "rumc0";
 
     private static readonly string Root = typeof(DpdkCluster)
@@ -27,6 +28,7 @@ internal sealed class DpdkCluster : IAsyncDisposable
 
     private readonly string _folder = Directory.CreateTempSubdirectory("rum-dpdk-").FullName;
     private readonly int _port = Ports.Free();
+    private readonly List<RumProcess> _others = [];
     private readonly Way _way;
     private readonly NetworkNamespace? _namespace;
     private readonly OrphanReaper _keeper;
@@ -42,6 +44,14 @@ internal sealed class DpdkCluster : IAsyncDisposable
     }
 
     public RumProcess Silo { get; private set; } = null!;
+
+    /// <summary>Whose key the programs started from now on have, on a sealed way.</summary>
+    public string Tenant { get; set; } = "web";
+
+    /// <summary>Their lease in seconds: short, so that what a killed one leaves is soon free again.</summary>
+    public string Lease { get; set; } = "2";
+
+    private string RootKey => Path.Combine(_folder, "cluster.key");
 
     private string Machines => Path.Combine(_folder, "machines.csv");
 
@@ -70,42 +80,37 @@ internal sealed class DpdkCluster : IAsyncDisposable
         }
         var cluster = new DpdkCluster(way, space);
         await File.WriteAllTextAsync(cluster.Machines, $"127.0.0.1:{cluster._port}\n");
+        if (way.Sealed)
+            ClusterKeys.Create(cluster.RootKey);
         await cluster.StartSiloAsync();
         return cluster;
     }
 
-    public async Task StartSiloAsync()
+    public Task StartSiloAsync() =>
+        (Silo = StartSilo(_port, _way.Silo, "--init", "--data", Path.Combine(_folder, "data"))).JoinsAsync();
+
+    /// <summary>
+    /// Starts another silo, with arguments for DPDK as in <see cref="Way.Silo"/>; returns its address.
+    /// </summary>
+    public async Task<string> AddSiloAsync(string dpdk)
     {
-        string dpdk = string.Format(CultureInfo.InvariantCulture, _way.Silo, _way.Mtu > 0 ? SiloFace : _folder);
-        Silo = Within(() =>
+        int port = Ports.Free();
+        await File.AppendAllTextAsync(Machines, $"127.0.0.1:{port}\n");
+        _others.Add(StartSilo(port, dpdk));
+        await _others[^1].JoinsAsync();
+        return $"127.0.0.1:{port}";
+    }
+
+    /// <summary>Runs a command of <c>rum</c>, which must succeed.</summary>
+    public async Task CommandAsync(params string[] command)
+    {
+        using RumProcess rum = Within(() =>
             RumProcess.Start(
-                "silo",
-                "run",
-                "--machines",
-                Machines,
-                "--self",
-                $"127.0.0.1:{_port}",
-                "--memory",
-                "8G",
-                "--init",
-                "--data",
-                Path.Combine(_folder, "data"),
-                "--http",
-                "off",
-                "--transport",
-                "dpdk",
-                "--dpdk",
-                dpdk
+                new Dictionary<string, string> { ["RUM_KEY_FILE"] = _way.Sealed ? RootKey : "" },
+                [.. command, "--machines", Machines]
             )
         );
-        await Eventually.Async(
-            () =>
-                Silo.HasExited
-                    ? throw new InvalidOperationException($"the silo ended:\n{Silo.Errors}")
-                    : Silo.Errors.Contains("joined as silo"),
-            "the silo joins",
-            () => Silo.Errors
-        );
+        Assert.True(await rum.ExitAsync() == 0, rum.Said);
     }
 
     /// <summary>Starts a program of tests/Native/programs or apps/ over the wire's other end.</summary>
@@ -119,9 +124,9 @@ internal sealed class DpdkCluster : IAsyncDisposable
                 new Dictionary<string, string>
                 {
                     ["RUM_MACHINES"] = Machines,
-                    // What a killed one leaves is soon free again.
-                    ["RUM_LEASE"] = "2",
+                    ["RUM_LEASE"] = Lease,
                     ["RUM_CACHE"] = "8M",
+                    ["RUM_KEY_FILE"] = _way.Sealed ? TenantKey() : "",
                     ["RUM_TRANSPORT"] = "dpdk",
                     ["RUM_DPDK"] = string.Format(
                         CultureInfo.InvariantCulture,
@@ -149,9 +154,31 @@ internal sealed class DpdkCluster : IAsyncDisposable
     public async ValueTask DisposeAsync()
     {
         Silo.Dispose();
+        _others.ForEach(static silo => silo.Dispose());
         await Task.CompletedTask;
         _keeper.Dispose();
         Directory.Delete(_folder, recursive: true);
+    }
+
+    private RumProcess StartSilo(int port, string dpdk, params string[] more) =>
+        Within(() =>
+            RumProcess.Start([
+                .. $"silo run --self 127.0.0.1:{port} --memory 8G --http off --transport dpdk".Split(' '),
+                "--machines",
+                Machines,
+                "--dpdk",
+                string.Format(CultureInfo.InvariantCulture, dpdk, _way.Mtu > 0 ? SiloFace : _folder),
+                .. _way.Sealed ? (string[])["--key-file", RootKey] : [],
+                .. more,
+            ])
+        );
+
+    private string TenantKey()
+    {
+        string file = Path.Combine(_folder, $"{Tenant}.key");
+        if (!File.Exists(file))
+            File.WriteAllText(file, ClusterKeys.Read(RootKey).OfTenantNamed(Tenant));
+        return file;
     }
 
     private T Within<T>(Func<T> start) => _namespace is null ? start() : _namespace.Run(start);

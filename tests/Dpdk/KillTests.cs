@@ -19,6 +19,7 @@ public sealed class KillTests
 
     [Theory]
     [InlineData("vhost")]
+    [InlineData("sealed vhost")]
     [InlineData("af_packet-9000")]
     public async Task A_silo_survives_the_kill_of_its_client(string way)
     {
@@ -47,6 +48,7 @@ public sealed class KillTests
 
     [Theory]
     [InlineData("vhost")]
+    [InlineData("sealed vhost")]
     [InlineData("af_packet-9000")]
     public async Task A_client_whose_silo_is_killed_is_told_and_the_next_one_works(string way)
     {

@@ -33,7 +33,17 @@ internal sealed record Way(string Name, int Mtu, string Silo, string Client, boo
         Kernel("af_xdp", 3000, "net_af_xdp0,iface={0},start_queue=0,queue_count=1"),
     ];
 
-    public static Way Of(string name) => All.Single(way => way.Name == name);
+    /// <summary>Whether silos and programs have keys.</summary>
+    public bool Sealed { get; init; }
+
+    /// <summary>One of <see cref="All"/>; with keys where "sealed " stands before its name.</summary>
+    public static Way Of(string name) =>
+        name.Split(' ') is ["sealed", var plain]
+            ? Of(plain) with
+            {
+                Sealed = true,
+            }
+            : All.Single(way => way.Name == name);
 
     private static Way Kernel(string name, int mtu, string device) =>
         new(name, mtu, "--no-huge --vdev=" + device, "--no-huge --vdev=" + device);

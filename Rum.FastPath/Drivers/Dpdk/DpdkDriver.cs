@@ -1,6 +1,3 @@
-using Rum.Core;
-using Rum.FastPath.Frames;
-using Rum.FastPath.Memory;
 using Rum.FastPath.Tracing;
 
 namespace Rum.FastPath.Drivers.Dpdk;
@@ -8,9 +5,9 @@ namespace Rum.FastPath.Drivers.Dpdk;
 /// <summary>
 /// Frames over one DPDK port: raw Ethernet with an EtherType of their own, or in UDP over IPv4. Pages leave from their
 /// place where the port's driver copies them out before it returns (vhost, packet sockets), and arrive in the port's
-/// own buffers, from which the room above copies them once. This file is the set-up.
+/// own buffers, from which the room above copies them once.
 /// </summary>
-public sealed unsafe partial class DpdkDriver : IDriver
+public sealed class DpdkDriver : IDriver, IBufferedDriver
 {
     /// <summary>Frames per burst; longer bursts take several.</summary>
     public const int BurstMax = 64;
@@ -18,97 +15,69 @@ public sealed unsafe partial class DpdkDriver : IDriver
     /// <summary>"dpdk".</summary>
     public const string Name = "dpdk";
 
-    private const int LinearStride = 9216;
-
-    private readonly DpdkOptions _options;
-    private readonly NativeRegion _memory;
+    private readonly EthernetFraming _framing;
+    private readonly DpdkLink _link;
+    private readonly DpdkSender _sender;
+    private readonly DpdkReceiver _receiver;
     private readonly bool _detaches;
-    private readonly int _headers;
-    private readonly int _maxPayload,
-        _carrierBytesMax;
-    private readonly bool _fromPlace;
-    private readonly uint _ownAddress;
-    private readonly StageTrace? _trace;
-
-    // One mapping, cut up: the bursts' buffers by address, the template of a frame's first bytes, the count of payloads
-    // that the port holds, and room to put frames of several segments together.
-    private readonly void** _rx;
-    private readonly void** _held;
-    private readonly void** _tx;
-    private readonly void** _segments;
-    private readonly Carrier* _carriers;
-    private readonly byte* _template;
-    private readonly void* _shared;
-    private readonly byte* _linear;
+    private DpdkWaiter? _waiter; // null: the port must be polled
+    private int _thread; // that DPDK was told of
     private volatile bool _disposed;
 
     private DpdkDriver(DpdkPort port, DpdkOptions options, bool detaches)
     {
-        Port = port;
-        _options = options;
-        _detaches = detaches;
-        _encapsulated = options.Address is not null;
-        if (_encapsulated)
-            Invariant.Check(DpdkPeer.Number(options.Address!, out _ownAddress));
-        _headers = DpdkPort.EthernetHeader + (_encapsulated ? DpdkPort.IpUdpHeaders : 0);
-        _fromPlace = port.SendsFromPlace && !options.CopyAlways;
-        _trace = options.OpenTrace();
+        (Port, _detaches) = (port, detaches);
+        _framing = new EthernetFraming(port.Mac, options);
+        _link = new DpdkLink(port);
+        StageTrace? trace = options.OpenTrace();
         port.Start(options);
-        _carrierBytesMax = port.Mtu + DpdkPort.EthernetHeader - _headers;
-        _maxPayload = Math.Min(Layout.PageSize, _carrierBytesMax - FrameHeader.Size);
-        Invariant.Check(_maxPayload >= DriverTraits.MaxPayloadMin);
+        _sender = new DpdkSender(port, _link, _framing, trace, options.CopyAlways);
+        _receiver = new DpdkReceiver(port, _link, _framing, trace);
+        if (options.Wait == DpdkWait.Adaptive && (port.Interrupts || port.KernelSockets.Count > 0))
+            _waiter = new DpdkWaiter(port);
         Traits = new DriverTraits(
             Name,
-            _maxPayload,
+            _sender.MaxPayload,
             Checksummed: options.Checksum ?? !port.InMemory,
             Reliable: false,
             SendCostsSystemCall: port.KernelBacked,
             UsesLanding: false
-        );
-        // One buffer more is held where the burst before left frames in it; a frame that follows another one in a
-        // buffer takes a segment for its header, too.
-        const int Addresses = BurstMax * sizeof(long),
-            Line = 64;
-        _memory = new NativeRegion((BurstMax * (LinearStride + sizeof(Carrier))) + (5 * Addresses) + (3 * Line));
-        byte* next = _memory.Start;
-        _linear = Cut(ref next, BurstMax * LinearStride);
-        _rx = (void**)Cut(ref next, Addresses);
-        _held = (void**)Cut(ref next, Addresses + Line);
-        _tx = (void**)Cut(ref next, Addresses);
-        _segments = (void**)Cut(ref next, 2 * Addresses);
-        _carriers = (Carrier*)Cut(ref next, BurstMax * sizeof(Carrier));
-        _template = Cut(ref next, Line);
-        _shared = Cut(ref next, Line);
-        NativeMethods.rum_dpdk_share(_shared);
-        LayTemplate();
-        OpenWait();
-    }
-
-    private static byte* Cut(ref byte* next, int bytes)
-    {
-        byte* start = next;
-        next += bytes;
-        return start;
+        )
+        {
+            SharesAddresses = true,
+        };
     }
 
     /// <summary>The port.</summary>
     public DpdkPort Port { get; }
 
     /// <summary>This end's address, as peers say it.</summary>
-    public PeerAddress Address =>
-        _encapsulated ? DpdkPeer.From(Port.Mac, _ownAddress, (ushort)_options.UdpPort) : DpdkPeer.From(Port.Mac);
+    public PeerAddress Address => _framing.Address;
 
     /// <summary>Everybody on the link.</summary>
-    public PeerAddress Everybody =>
-        _encapsulated
-            ? DpdkPeer.From(MacAddress.Broadcast, uint.MaxValue, (ushort)_options.UdpPort)
-            : DpdkPeer.From(MacAddress.Broadcast);
+    public PeerAddress Everybody => _framing.Broadcast;
 
     /// <summary>Whether it is disposed. Any thread.</summary>
     internal bool IsDisposed => _disposed;
 
     /// <inheritdoc/>
     public DriverTraits Traits { get; }
+
+    /// <inheritdoc/>
+    public int WaitDescriptor => _waiter?.Descriptor ?? -1;
+
+    /// <inheritdoc/>
+    public bool Disconnected => _link.HungUp;
+
+    /// <inheritdoc/>
+    public DriverCounters Counters =>
+        _receiver.Counters with
+        {
+            FramesSent = _sender.Counters.FramesSent,
+            BytesSent = _sender.Counters.BytesSent,
+            BytesCopiedSending = _sender.Counters.BytesCopiedSending,
+            SendBackPressure = _sender.Counters.SendBackPressure,
+        };
 
     /// <summary>
     /// Starts a port of the EAL's and drives it; the port is stopped at the end. Throws <see cref="DpdkException"/>.
@@ -133,20 +102,63 @@ public sealed unsafe partial class DpdkDriver : IDriver
     }
 
     /// <inheritdoc/>
+    public int Send(ReadOnlySpan<TxFrame> frames) => Enter() ? _sender.Send(frames, null) : 0;
+
+    int IBufferedDriver.Send(ReadOnlySpan<TxFrame> frames, IFrameWriter writer) =>
+        Enter() ? _sender.Send(frames, writer) : 0;
+
+    /// <inheritdoc/>
+    public int Receive(Span<RxFrame> frames) => Enter() ? _receiver.Receive(frames) : 0;
+
+    /// <inheritdoc/>
+    public void Release() => _receiver.Release();
+
+    /// <inheritdoc/>
+    public bool PrepareWait()
+    {
+        if (_disposed)
+            return true;
+        _waiter?.Arm();
+        _link.Check();
+        return _receiver.IsDrained();
+    }
+
+    /// <inheritdoc/>
+    public void FinishWait() => _waiter?.Disarm();
+
+    /// <inheritdoc/>
     public void Dispose()
     {
         if (_disposed)
             return;
         _disposed = true;
-        _left = 0;
-        Release();
-        // Before the memory goes, so that nobody who still asks touches it.
-        while (_next < _ready)
-            NativeMethods.rum_dpdk_free(_rx + _next++, 1);
-        CloseWait();
+        _receiver.Dispose();
+        _waiter?.Dispose();
+        _waiter = null;
         Port.Stop();
         if (_detaches)
             Port.Detach();
-        _memory.Dispose();
+        _sender.Dispose();
+    }
+
+    /// <summary>
+    /// The calling thread, which may be the program's, is done with the driver: DPDK keeps nothing for it, and the
+    /// driver's owner registers itself.
+    /// </summary>
+    internal void HandOver()
+    {
+        _thread = 0;
+        NativeMethods.rum_dpdk_unregister_thread();
+    }
+
+    /// <summary>Whether the port may still be used. A thread that DPDK knows has a cache of buffers.</summary>
+    private bool Enter()
+    {
+        if (_thread != Environment.CurrentManagedThreadId)
+        {
+            _thread = Environment.CurrentManagedThreadId;
+            _ = NativeMethods.rum_dpdk_register_thread();
+        }
+        return !_disposed;
     }
 }

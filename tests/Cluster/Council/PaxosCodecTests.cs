@@ -58,9 +58,10 @@ public sealed class PaxosCodecTests
     }
 
     [Fact]
+    [Trait("kind", "fuzz")]
     public void HostileBytesAreRefused()
     {
-        var random = new Random(1);
+        var random = new Random(Fuzz.Seed(1));
         foreach (PaxosMessage message in Messages)
         {
             byte[] bytes = Encode(message);

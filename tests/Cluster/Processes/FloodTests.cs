@@ -1,94 +1,179 @@
 using System.Globalization;
 using System.Net;
 using System.Net.Sockets;
+using System.Runtime.CompilerServices;
+using System.Text.Json;
 using Rum.Cluster.Tests.Programs;
 using Rum.FastPath.Keys;
 using Rum.Silo.Council;
+using Rum.Silo.Reporting;
 
 namespace Rum.Cluster.Tests.Processes;
 
-/// <summary>
-/// Ten thousand frames a second of strangers, beside many sessions: honest programs keep their rate, and nobody's
-/// session ends. In a network of its own; with a thousand sessions in make soak.
-/// </summary>
-public sealed class FloodTests
+/// <summary>A silo with many sessions under a flood of <see cref="Strangers"/>, in a network of its own.</summary>
+public sealed class FloodTests : IDisposable
 {
     private const double RateMin = 0.8;
-    private const int WindowMs = 500,
-        TurnsMin = 8,
-        TurnsMax = 60;
+    private const int WindowMs = 300,
+        Turns = 25;
 
-    private static readonly int Sessions = Soak.Or(50, 1000);
+    private readonly TemporaryDirectory _directory = new();
+
+    private string Root => _directory.File("cluster.key");
+
+    public void Dispose() => _directory.Dispose();
 
     [Fact]
-    public async Task Programs_keep_their_rate_under_a_flood_of_strangers()
+    public async Task Programs_start_and_work_in_a_flood_and_forgeries_cost_no_key_agreement()
     {
-        if (
-            !await OwnNetwork.EnterAsync(
-                $"{typeof(FloodTests).FullName}.{nameof(Programs_keep_their_rate_under_a_flood_of_strangers)}"
-            )
-        )
+        const int Sessions = 50;
+        if (!await EnterAsync())
             return;
-        using var directory = new TemporaryDirectory();
-        string root = directory.File("cluster.key");
-        ClusterKeys.Create(root);
-        using var cluster = new TestCluster(1, "--lease", "10m") { KeyFile = root };
+        using TestCluster cluster = await StartAsync();
+        Strangers strangers = NewStrangers(handshakesOnly: false);
+        using var end = new CancellationTokenSource();
+        Task flood = strangers.FloodAsync(cluster.Address(0), end.Token);
+        await Eventually.Async(
+            async () => await CountAsync(cluster, "refused.flood") > 0,
+            "the kernel drops strangers"
+        );
+        await OpenSessionsAsync(cluster, Sessions);
+        using NativeProgram program = await StartProgramAsync(cluster);
+        await LoadsAsync(program);
+        await Eventually.Async(
+            async () =>
+                await CountAsync(cluster, "refused.replayed") > 1000
+                && await CountAsync(cluster, "refused.wrong.key") > 1000,
+            "a thousand replays and a thousand forgeries are refused"
+        );
+        await end.CancelAsync();
+        await flood;
+        // An honest client that a busy machine keeps waiting begins anew.
+        long honest = await CountAsync(cluster, "handshakes");
+        Assert.InRange(await CountAsync(cluster, "agreements"), Sessions, (2 * honest) + strangers.HalfOpen);
+        Assert.Equal(Sessions + 1, (await cluster.StatusAsync()).Sessions);
+    }
+
+    /// <summary>The median of a fixed number of paired turns.</summary>
+    [Fact]
+    public async Task Programs_keep_their_rate_beside_a_thousand_sessions()
+    {
+        const int Sessions = 1000;
+        Assert.SkipUnless(Soak.Runs, "A measurement, for a quiet machine: RUM_SOAK=1.");
+        if (!await EnterAsync())
+            return;
+        using TestCluster cluster = await StartAsync();
+        await OpenSessionsAsync(cluster, Sessions);
+        using NativeProgram program = await StartProgramAsync(cluster);
+        double[] rates =
+        [
+            await MeasureAsync(cluster, program, handshakesOnly: false),
+            await MeasureAsync(cluster, program, handshakesOnly: true),
+        ];
+        Assert.All(rates, static rate => Assert.True(rate >= RateMin));
+        Assert.Equal(Sessions + 1, (await cluster.StatusAsync()).Sessions);
+    }
+
+    private async Task<double> MeasureAsync(TestCluster cluster, NativeProgram program, bool handshakesOnly)
+    {
+        // The flood's sender needs a processor, too. So it is compared with the same sent where nobody reads.
+        using var nobody = new Socket(AddressFamily.InterNetwork, SocketType.Dgram, ProtocolType.Udp);
+        nobody.Bind(new IPEndPoint(IPAddress.Loopback, 0));
+        Strangers strangers = NewStrangers(handshakesOnly);
+        var rates = new List<double>();
+        // The turns before 0 are the just-in-time compiler's.
+        for (int turn = -3; turn < Turns; turn++)
+        {
+            bool floodedFirst = turn % 2 == 0;
+            double ratio = await WindowAsync(floodedFirst) / await WindowAsync(!floodedFirst);
+            if (turn >= 0)
+                rates.Add(floodedFirst ? ratio : 1 / ratio);
+        }
+        rates.Sort();
+        TestContext.Current.TestOutputHelper?.WriteLine(
+            FormattableString.Invariant(
+                $"flood of {(handshakesOnly ? "handshakes" : "mixed frames")}: {rates[Turns / 2]:0.00}x of the rate, quartiles {rates[Turns / 4]:0.00} and {rates[3 * Turns / 4]:0.00} of {Turns} turns"
+            )
+        );
+        return rates[Turns / 2];
+
+        async Task<double> WindowAsync(bool flooded)
+        {
+            using var end = new CancellationTokenSource();
+            Task flood = strangers.FloodAsync(
+                flooded ? cluster.Address(0) : (IPEndPoint)nobody.LocalEndPoint!,
+                end.Token
+            );
+            long loads = await LoadsAsync(program);
+            await end.CancelAsync();
+            await flood;
+            return loads;
+        }
+    }
+
+    private static Task<bool> EnterAsync([CallerMemberName] string test = "") =>
+        OwnNetwork.EnterAsync($"{typeof(FloodTests).FullName}.{test}");
+
+    private async Task<TestCluster> StartAsync()
+    {
+        ClusterKeys.Create(Root);
+        ProcessKeys.Use(Root);
+        var cluster = new TestCluster(1, "--lease", "10m") { KeyFile = Root };
         await cluster.StartAllAsync();
-        // This process is a network's worth of programs: each with a socket, and so a handshake, of its own.
-        ProcessKeys.Use(root);
-        for (int session = 0; session < Sessions; session++)
+        return cluster;
+    }
+
+    private Strangers NewStrangers(bool handshakesOnly)
+    {
+        File.WriteAllText(_directory.File("noisy.key"), ClusterKeys.Read(Root).OfTenantNamed("noisy"));
+        return new Strangers(ClusterKeys.Read(_directory.File("noisy.key")), handshakesOnly);
+    }
+
+    // Each with a socket, and so a handshake, of its own.
+    private static async Task OpenSessionsAsync(TestCluster cluster, int sessions)
+    {
+        for (int session = 0; session < sessions; session++)
         {
             using RemoteCouncil council = cluster.Council();
             await TestCluster.OpenSessionAsync(council);
         }
-        using NativeProgram program = NativeProgram.Start(
-            NativeProgram.CompileOwn("rate", directory),
+    }
+
+    private async Task<NativeProgram> StartProgramAsync(TestCluster cluster)
+    {
+        NativeProgram program = NativeProgram.Start(
+            NativeProgram.CompileOwn("rate", _directory),
             new()
             {
                 ["RUM_MACHINES"] = cluster.Machines,
                 ["RUM_CACHE"] = "4M",
-                ["RUM_KEY_FILE"] = root,
+                ["RUM_KEY_FILE"] = Root,
                 ["RUM_TRANSPORT"] = "udp",
             }
         );
         await program.WaitForAsync("filled");
-
-        // Whoever makes the flood needs a processor, too. So the same is sent where nobody reads, by turns, and whatever
-        // else the machine does weighs on both.
-        using var nobody = new Socket(AddressFamily.InterNetwork, SocketType.Dgram, ProtocolType.Udp);
-        nobody.Bind(new IPEndPoint(IPAddress.Loopback, 0));
-        var strangers = new Strangers(root);
-        var rates = new List<double>();
-        double Middle() => rates.Order().ElementAt(rates.Count / 2);
-        // The first turn is a warm-up.
-        _ = await LoadsAsync(program, strangers, nobody.LocalEndPoint!);
-        while (rates.Count < TurnsMin || (Middle() < RateMin && rates.Count < TurnsMax))
-        {
-            bool first = rates.Count % 2 == 0;
-            double one = await LoadsAsync(program, strangers, first ? cluster.Address(0) : nobody.LocalEndPoint!),
-                other = await LoadsAsync(program, strangers, first ? nobody.LocalEndPoint! : cluster.Address(0));
-            rates.Add(first ? one / other : other / one);
-        }
-        string said = string.Create(
-            CultureInfo.InvariantCulture,
-            $"{Sessions} sessions, a flood of strangers: {Middle():0.00}x of the rate ({string.Join(' ', rates.Order().Select(static rate => rate.ToString("0.00", CultureInfo.InvariantCulture)))})"
-        );
-        TestContext.Current.TestOutputHelper?.WriteLine(said);
-        Assert.True(Middle() >= RateMin, said);
-        Assert.Equal(Sessions + 1, (await cluster.StatusAsync()).Sessions);
+        return program;
     }
 
-    /// <summary>How many pages a program loads in a while in which strangers send to a socket.</summary>
-    private static async Task<long> LoadsAsync(NativeProgram program, Strangers strangers, EndPoint to)
+    private static async Task<long> CountAsync(TestCluster cluster, string counter)
+    {
+        (HttpStatusCode Status, string Text) page = (default, "");
+        await Eventually.Async(
+            async () => (page = await cluster.GetAsync(0, "/stats")).Status == HttpStatusCode.OK,
+            "/stats answers"
+        );
+        return JsonSerializer.Deserialize(page.Text, ReportJson.Default.StatsReport)!.Counters[
+            $"rum.silo.seal.{counter}"
+        ];
+    }
+
+    /// <summary>How many pages the program loads in a window; all must be right.</summary>
+    private static async Task<long> LoadsAsync(NativeProgram program)
     {
         string[] Said() => [.. program.Lines.Where(static line => line.StartsWith("loads", StringComparison.Ordinal))];
         int before = Said().Length;
-        using var end = new CancellationTokenSource();
-        Task<long> flood = strangers.FloodAsync(to, end.Token);
         program.Say($"{WindowMs}");
         await Eventually.Async(() => Said().Length > before, "a turn ends", () => program.Output);
-        await end.CancelAsync();
-        Assert.True(await flood > WindowMs, "nobody sent anything");
         string[] words = Said()[^1].Split(' ');
         Assert.Equal("0", words[3]);
         long loads = long.Parse(words[1], CultureInfo.InvariantCulture);

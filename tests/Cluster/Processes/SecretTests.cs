@@ -108,6 +108,30 @@ public sealed class SecretTests
             0,
             ofProgram.Count(dumped: true, tenant, Encoding.ASCII.GetBytes(webText), Encoding.Unicode.GetBytes(webText))
         );
+
+        // Whoever takes the disk finds pages there, and no key that was named elsewhere.
+        using (
+            RumProcess save = RumProcess.Start(
+                new Dictionary<string, string> { ["RUM_KEY_FILE"] = root },
+                "snapshot",
+                "create",
+                "saved",
+                "--machines",
+                machines
+            )
+        )
+            Assert.True(await save.ExitAsync() == 0, save.Said);
+        await silo.KillAsync();
+        byte[][] disk =
+        [
+            .. Directory.GetFiles(directory.File("data"), "*", SearchOption.AllDirectories).Select(File.ReadAllBytes),
+        ];
+        bool IsOnDisk(byte[] bytes) => disk.Any(file => file.AsSpan().IndexOf(bytes) >= 0);
+        Assert.True(IsOnDisk(Encoding.ASCII.GetBytes(new string('A', 4096))));
+        Assert.DoesNotContain(
+            [secret, silos, tenant, Encoding.ASCII.GetBytes(rootText), Encoding.ASCII.GetBytes(Token)],
+            IsOnDisk
+        );
     }
 
     private static string LastWord(string file) => File.ReadAllText(file).Trim().Split(' ')[^1];

@@ -9,29 +9,36 @@ using Rum.FastPath.Keys;
 namespace Rum.Cluster.Tests.Processes;
 
 /// <summary>
-/// What strangers send to a silo with keys: noise, requests without a seal, seals under keys that nobody has,
-/// handshakes by who doesn't know the key that he names, and such as are right and never ended.
+/// Ten thousand frames a second for a silo with keys, and beside them fifty clients a second that have a key and leave
+/// their handshakes half-open, and one that never ends the messages that it begins.
 /// </summary>
 internal sealed class Strangers
 {
-    private const int FramesPerMs = 10;
+    private const int FramesPerMs = 10,
+        FramesPerClient = 200;
+
+    private readonly ClusterKeys _keys;
     private readonly byte[][] _frames;
 
-    public Strangers(string keyFile)
+    /// <summary>
+    /// Noise, requests without a seal, seals under keys that nobody has, and a tenth of forged and replayed handshakes;
+    /// or nothing but those.
+    /// </summary>
+    public Strangers(ClusterKeys keys, bool handshakesOnly)
     {
+        _keys = keys;
         var random = new Random(1);
-        byte[] half = FirstOfHandshake(keyFile),
-            wrong = [.. half];
-        wrong[^1] ^= 1;
+        byte[] recorded = Initiation();
         _frames =
         [
             .. Enumerable
                 .Range(0, 1000)
                 .Select(i =>
-                    (i % 20) switch
+                    (i % (handshakesOnly ? 2 : 20)) switch
                     {
-                        0 => wrong,
-                        1 => half,
+                        // The header and whose key it is stay; the Noise message is made up.
+                        0 => [.. recorded[..^52], .. Noise(random, 52)],
+                        1 => recorded,
                         < 8 => Noise(random, FrameHeader.Size + random.Next(1024)),
                         < 14 => Request(random, FrameType.Control, FrameFlags.None),
                         _ => Request(random, FrameType.Write, FrameFlags.Encrypted),
@@ -40,36 +47,52 @@ internal sealed class Strangers
         ];
     }
 
-    /// <summary>Sends to a socket, as often as it says, until it is told to stop; says how many frames.</summary>
-    public Task<long> FloodAsync(EndPoint to, CancellationToken stop) =>
-        Task.Factory.StartNew(
-            () =>
+    /// <summary>Different authentic handshakes that were begun and never ended.</summary>
+    public int HalfOpen { get; private set; }
+
+    /// <summary>Sends to a socket until it is told to stop.</summary>
+    public Task FloodAsync(IPEndPoint to, CancellationToken stop) =>
+        Task.Factory.StartNew(() => Flood(to, stop), TaskCreationOptions.LongRunning);
+
+    private void Flood(IPEndPoint to, CancellationToken stop)
+    {
+        using var socket = new Socket(AddressFamily.InterNetwork, SocketType.Dgram, ProtocolType.Udp);
+        using var slow = new SealedDriver(UdpDriver.Toward([to]), _keys);
+        long sent = 0;
+        for (var since = Stopwatch.StartNew(); !stop.IsCancellationRequested; )
+        {
+            // The sender must not take the processor from those that it is to disturb.
+            if (sent >= since.ElapsedMilliseconds * FramesPerMs)
             {
-                using var socket = new Socket(AddressFamily.InterNetwork, SocketType.Dgram, ProtocolType.Udp);
-                socket.Connect(to);
-                long sent = 0;
-                for (var since = Stopwatch.StartNew(); !stop.IsCancellationRequested; )
-                {
-                    // The sender must not take the processor from those that it is to disturb.
-                    if (sent >= since.ElapsedMilliseconds * FramesPerMs)
-                    {
-                        stop.WaitHandle.WaitOne(1);
-                        continue;
-                    }
-                    try
-                    {
-                        socket.Send(_frames[sent % _frames.Length]);
-                        sent++;
-                    }
-                    catch (SocketException)
-                    {
-                        // The queue is full: as on a network, it is lost.
-                    }
-                }
-                return sent;
+                stop.WaitHandle.WaitOne(1);
+                continue;
+            }
+            socket.SendTo(_frames[sent++ % _frames.Length], to);
+            if (sent % FramesPerClient != 0)
+                continue;
+            socket.SendTo(Initiation(), to);
+            BeginMessage(slow, to, (uint)sent);
+        }
+    }
+
+    private static unsafe void BeginMessage(SealedDriver client, IPEndPoint to, uint slot)
+    {
+        byte* payload = stackalloc byte[FrameCodec.ShortPayload];
+        FrameHeader header;
+        FrameCodec.Start(&header, FrameType.Control);
+        header.Slot = slot;
+        int length = FrameCodec.SetFragment(&header, 8 * FrameCodec.ShortPayload, FrameCodec.ShortPayload, 0);
+        client.Look();
+        client.Send([
+            new TxFrame
+            {
+                Peer = UdpPeer.From(to),
+                Header = (byte*)&header,
+                Payload = payload,
+                PayloadLength = length,
             },
-            TaskCreationOptions.LongRunning
-        );
+        ]);
+    }
 
     private static byte[] Noise(Random random, int length)
     {
@@ -95,12 +118,13 @@ internal sealed class Strangers
     }
 
     /// <summary>What a program with this key says first, caught on its way.</summary>
-    private static unsafe byte[] FirstOfHandshake(string keyFile)
+    private unsafe byte[] Initiation()
     {
+        HalfOpen++;
         using var silo = new Socket(AddressFamily.InterNetwork, SocketType.Dgram, ProtocolType.Udp);
         silo.Bind(new IPEndPoint(IPAddress.Loopback, 0));
         var at = (IPEndPoint)silo.LocalEndPoint!;
-        using var program = new SealedDriver(UdpDriver.Toward([at]), ClusterKeys.Read(keyFile));
+        using var program = new SealedDriver(UdpDriver.Toward([at]), _keys);
         FrameHeader hello;
         FrameCodec.Start(&hello, FrameType.Hello);
         var frame = new TxFrame { Peer = UdpPeer.From(at), Header = (byte*)&hello };

@@ -1,5 +1,6 @@
 using Rum.FastPath.Drivers.Dpdk;
 using Rum.Transport.Tests.Conformance;
+using Rum.Transport.Tests.Keys;
 
 namespace Rum.Transport.Tests.Dpdk;
 
@@ -11,7 +12,7 @@ public abstract class DpdkConformanceBase : DatagramConformance
 {
     protected override void InjectGarbage(DriverPair pair, int length)
     {
-        var both = (DpdkPair)pair;
+        var both = (DpdkPair)(pair is SealedPair keyed ? keyed.Plain : pair);
         if (length > both.ClientDriver.Port.Mtu)
             Assert.Skip($"An MTU of {both.ClientDriver.Port.Mtu} carries no frame of {length} bytes.");
         RawFrames.Send(both.ClientDriver, both.ServerDriver.Port.Mac, DpdkOptions.DefaultEtherType, new byte[length]);
@@ -64,4 +65,16 @@ public sealed class DpdkUdpEncapsulationConformance : DriverConformance
 public sealed class DpdkXdpConformance : DpdkConformanceBase
 {
     protected override DriverPair Create() => DpdkPair.Kernel(DpdkPair.Xdp, 3000);
+}
+
+[Collection("dpdk")]
+public sealed class SealedDpdkVhostConformance : DpdkConformanceBase
+{
+    protected override DriverPair Create() => new SealedPair(DpdkPair.Vhost(), aside: true);
+}
+
+[Collection("dpdk")]
+public sealed class SealedDpdkPacketSocketConformance : DpdkConformanceBase
+{
+    protected override DriverPair Create() => new SealedPair(DpdkPair.Kernel(DpdkPair.PacketSocket, 9000), aside: true);
 }

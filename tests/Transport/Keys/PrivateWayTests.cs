@@ -14,6 +14,7 @@ public sealed class PrivateWayTests : IDisposable
 
     private static readonly Incarnation Life = new(7);
     private readonly string _directory = Directory.CreateTempSubdirectory("rum-private-").FullName;
+    private readonly SealPolicy _policy = new(TestKeys.Root, SealRule.Require);
     private readonly SealedDriver _way;
     private readonly PageServerThread _thread;
 
@@ -27,6 +28,7 @@ public sealed class PrivateWayTests : IDisposable
             {
                 Answers = true,
                 Private = true,
+                Policy = _policy,
                 Woken = () => server?.WakeUp(),
             }
         );
@@ -53,14 +55,28 @@ public sealed class PrivateWayTests : IDisposable
         Directory.Delete(_directory, recursive: true);
     }
 
-    [Fact]
-    public void A_key_is_proved_once_and_frames_go_as_they_are_then()
+    [Theory]
+    [InlineData(SealRule.Require)]
+    [InlineData(SealRule.Accept)]
+    public void A_key_is_proved_once_and_frames_go_as_they_are_until_it_is_retired(SealRule rule)
     {
+        _policy.Rule = rule;
         using SharedMemoryClientDriver driver = SharedMemoryClientDriver.Connect(SocketPath, 60_000);
         using (var proof = new SealedDriver(driver, TestKeys.Tenant, new SealedDriverOptions { Borrows = true }))
             Assert.True(SiloDiscovery.Answers(proof, SharedMemoryClientDriver.Silo, Life, Patience));
         Assert.True(SiloDiscovery.Answers(driver, SharedMemoryClientDriver.Silo, Life, Patience));
-        Assert.Equal(1, _way.Seals.Handshakes);
+        Assert.Equal((1, 0), (_way.Seals.Handshakes, _way.Seals.PlainFrames));
+
+        (_policy.Rule, _policy.Keys) = (SealRule.Require, TestKeys.OtherRoot);
+        // Answers to earlier frames may still be on their way.
+        Assert.True(
+            SpinWait.SpinUntil(
+                () =>
+                    !SiloDiscovery.Answers(driver, SharedMemoryClientDriver.Silo, Life, Short)
+                    && _way.Seals.Refused[(int)SealFault.Plain] > 0,
+                TimeSpan.FromMinutes(1)
+            )
+        );
     }
 
     [Fact]

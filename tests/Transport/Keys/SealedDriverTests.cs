@@ -118,6 +118,82 @@ public sealed unsafe class SealedDriverTests : IDisposable
     }
 
     [Fact]
+    public void A_retired_root_key_is_refused_from_the_next_frame_on()
+    {
+        string old = "root " + new string('1', 64),
+            young = "root " + new string('2', 64);
+        var policy = new SealPolicy(TestKeys.Read($"{old}\n{young}"), SealRule.Require);
+        var silo = new SealedDriver(
+            _place,
+            policy.Keys,
+            new SealedDriverOptions
+            {
+                Answers = true,
+                AnswersAside = false,
+                Policy = policy,
+            }
+        );
+        SealedDriver before = Program(TestKeys.Read(TestKeys.Read(old).OfTenantNamed("web"))),
+            after = Program(TestKeys.Read(TestKeys.Read(young).OfTenantNamed("web")));
+        foreach (uint[] taken in new uint[][] { [1, 2], [2], [2] })
+        {
+            Send(before, FrameType.Read, 1);
+            Send(after, FrameType.Read, 2);
+            Assert.Equal(taken, Received(before, silo, after).Order());
+            policy.Keys = TestKeys.Read(young);
+        }
+    }
+
+    [Fact]
+    public void A_listener_sees_headers_and_no_contents()
+    {
+        SealedDriver program = Program(TestKeys.Tenant);
+        Send(program, FrameType.Read, 1);
+        Received(program, _silo);
+        var seen = new HashSet<string>();
+        fixed (byte* zeros = Frame(FrameType.Write, 2, 1024))
+        {
+            for (int i = 0; i < 10; i++)
+                program.Send([
+                    new TxFrame
+                    {
+                        Peer = _place.Address,
+                        Header = zeros,
+                        Payload = zeros + FrameHeader.Size,
+                        PayloadLength = 1024,
+                    },
+                ]);
+        }
+        _network.AdvanceTo(_network.NowNs + Second);
+        foreach (RxFrame frame in _rx.AsSpan(0, _place.Receive(_rx)))
+        {
+            Assert.Equal(2u, ((FrameHeader*)frame.Header)->Counter);
+            seen.UnionWith(
+                new Span<byte>(frame.Payload, frame.PayloadLength)
+                    .ToArray()
+                    .Chunk(16)
+                    .Select(block => Convert.ToHexString(block))
+            );
+        }
+        // Of equal blocks in equal pages no two look alike.
+        Assert.Equal(10 * 1024 / 16, seen.Count);
+    }
+
+    [Fact]
+    public void Frame_keys_are_forgotten_after_five_minutes()
+    {
+        SealedDriver program = Program(TestKeys.Tenant);
+        Send(program, FrameType.Read, 1);
+        Received(program, _silo);
+        byte[] recorded = program.SealAside(_place.Address, Frame(FrameType.Read, 2));
+        _network.AdvanceTo(_network.NowNs + (301 * Second));
+        _network.Inject(1, 0, recorded);
+        // Not even the silo, which has the root key, can open it.
+        Assert.Empty(Received(_silo, _silo));
+        Assert.Equal(1, _silo.Seals.Refused[(int)SealFault.UnknownKey]);
+    }
+
+    [Fact]
     public void Nobody_is_sent_more_than_he_sent()
     {
         SealedDriver program = Program(TestKeys.Tenant);
@@ -307,7 +383,7 @@ public sealed unsafe class SealedDriverTests : IDisposable
         for (int i = 0; i < 600; i++)
         {
             SealedDriver idle = Program(TestKeys.Tenant);
-            idle.Greet(_place.Address);
+            idle.Initiate(_place.Address);
             Received(_silo, _silo);
             idle.Dispose();
         }
@@ -325,9 +401,10 @@ public sealed unsafe class SealedDriverTests : IDisposable
     [Theory]
     [InlineData(SealRule.Require)]
     [InlineData(SealRule.Accept)]
+    [Trait("kind", "fuzz")]
     public void Nonsense_does_no_harm(SealRule rule)
     {
-        var random = new Random(7);
+        var random = new Random(Fuzz.Seed(7));
         SealedDriver silo = Silo(rule),
             program = Program(TestKeys.Tenant);
         Send(program, FrameType.Read, 1);
@@ -339,14 +416,8 @@ public sealed unsafe class SealedDriverTests : IDisposable
                     ? program.SealAside(_place.Address, Frame(FrameType.Read, 2, random.Next(200)))
                     : Frame((FrameType)random.Next(256), 2, random.Next(200));
             if (random.Next(3) == 0)
-                frame[3] = (byte)(random.Next(2) == 0 ? FrameType.Keys : FrameType.KeysAnswer);
-            for (int altered = random.Next(1, 6); altered > 0; altered--)
-                frame[random.Next(frame.Length)] ^= (byte)random.Next(1, 256);
-            _network.Inject(
-                random.Next(1, 3),
-                0,
-                frame.AsSpan(0, random.Next(8) == 0 ? random.Next(frame.Length) : frame.Length)
-            );
+                frame = Frame(random.Next(2) == 0 ? FrameType.Keys : FrameType.KeysAnswer, 2, random.Next(200));
+            _network.Inject(random.Next(1, 3), 0, Fuzz.Mutate(frame, random));
             if (i % 50 != 0)
                 continue;
             _network.AdvanceTo(_network.NowNs + 1_000_000);

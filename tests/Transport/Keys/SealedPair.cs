@@ -29,7 +29,7 @@ internal sealed class SealedPair : DriverPair
         long start = Stopwatch.GetTimestamp();
         while (_client.Seals.Handshakes == 0)
         {
-            _client.Greet(plain.ServerAddress);
+            _client.Initiate(plain.ServerAddress);
             foreach (SealedDriver end in new[] { _server, _client })
             {
                 Flow();

@@ -1,3 +1,4 @@
+using System.Runtime.InteropServices;
 using System.Security.Cryptography;
 using Rum.FastPath.Keys;
 
@@ -14,6 +15,8 @@ public sealed unsafe class VectorTests
 
     private const string Sealed =
         "522dc1f099567d07f47f37a32a84427d643a8cdcbfe5c0c97598a2bd2555d1aa8cb08e48590dbb3da7b08b1056828838c5f61e6393ba7a0abcc9f662898015ad";
+
+    private static readonly uint[] VectorBits = [128, 256, 512];
 
     /// <summary>Test cases 13 to 16 of the GCM specification.</summary>
     [Theory]
@@ -62,9 +65,10 @@ public sealed unsafe class VectorTests
     }
 
     [Fact]
+    [Trait("kind", "fuzz")]
     public void OpenSSL_seals_frames_of_every_length_alike()
     {
-        var random = new Random(1);
+        var random = new Random(Fuzz.Seed(1));
         for (int length = 0; length <= 4096; length += length < 600 ? 1 : random.Next(1, 97))
         {
             byte[] secret = new byte[32],
@@ -77,21 +81,41 @@ public sealed unsafe class VectorTests
                 random.NextBytes(drawn);
             using var theirs = new AesGcm(secret, 16);
             theirs.Encrypt(nonce, text, expected, tag, beside);
-            foreach (bool wide in new[] { true, false })
+            foreach (uint bits in VectorBits)
             {
-                using var ours = new Cipher(secret, wide);
+                using var ours = new Cipher(secret, bits);
                 byte[] sealed_ = new byte[length],
                     sum = new byte[16];
                 ours.Seal(nonce, beside, text, sealed_, sum);
                 Assert.True(
                     sealed_.AsSpan().SequenceEqual(expected) && sum.AsSpan().SequenceEqual(tag),
-                    $"{length} bytes beside {beside.Length}, wide {wide}"
+                    $"{length} bytes beside {beside.Length}, {bits} bits"
                 );
                 Assert.True(ours.Open(nonce, beside, sealed_, sum));
                 Assert.Equal(text, sealed_);
                 sum[random.Next(16)] ^= (byte)(1 << random.Next(8));
                 Assert.False(ours.Open(nonce, beside, sealed_, sum));
             }
+        }
+    }
+
+    [Fact]
+    public void SHA_256_is_the_same_without_its_instructions()
+    {
+        var portable = (delegate* unmanaged<uint*, byte*, void>)
+            NativeLibrary.GetExport(
+                NativeLibrary.Load("librum_seal", typeof(SealLibrary).Assembly, null),
+                "rum_seal_compress_portably"
+            );
+        var random = new Random(3);
+        uint* states = stackalloc uint[16];
+        byte* block = stackalloc byte[64];
+        for (int i = 0; i < 100; i++)
+        {
+            random.NextBytes(new Span<byte>(block, 64));
+            SealLibrary.rum_seal_compress(states, block);
+            portable(states + 8, block);
+            Assert.Equal(new Span<uint>(states, 8), new Span<uint>(states + 8, 8));
         }
     }
 
@@ -244,16 +268,15 @@ public sealed unsafe class VectorTests
 
     private sealed class Cipher : IDisposable
     {
-        // Where a prepared key says whether there are 512-bit instructions (Native/seal.c).
-        private const int WideAt = 496;
+        // Where a prepared key says how wide the processor's vectors are (Native/gcm.h).
+        private const int VectorBitsAt = 496;
         private readonly byte* _key = KeyMemory.Rent();
 
-        public Cipher(byte[] secret, bool wide = true)
+        public Cipher(byte[] secret, uint bitsMax = 512)
         {
             fixed (byte* start = secret)
                 SealLibrary.rum_seal_prepare(_key, start);
-            if (!wide)
-                *(ulong*)(_key + WideAt) = 0;
+            *(ulong*)(_key + VectorBitsAt) = Math.Min(*(ulong*)(_key + VectorBitsAt), bitsMax);
         }
 
         public void Seal(byte[] nonce, byte[] beside, byte[] text, byte[] to, byte[] tag)

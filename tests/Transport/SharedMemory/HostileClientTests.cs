@@ -58,10 +58,11 @@ public sealed unsafe class HostileClientTests
     }
 
     [Fact]
+    [Trait("kind", "fuzz")]
     public void Random_garbage_all_over_the_region_harms_nobody_else()
     {
         using var pair = new SharedMemoryPair();
-        var random = new Random(20);
+        var random = new Random(Fuzz.Seed(20));
         var rx = new RxFrame[32];
         using var frames = new TestFrames(1);
         for (int round = 0; round < 40; round++)

@@ -50,11 +50,11 @@ public sealed unsafe class UdpTests
     [Theory]
     [InlineData("127.0.0.1")]
     [InlineData("::1")]
-    public void A_sieve_lets_through_who_has_a_mark(string address)
+    public void A_filter_passes_marked_frames_and_handshakes_that_name_a_root(string address)
     {
         if (address == "::1" && !Socket.OSSupportsIPv6)
             Assert.Skip("This machine has no IPv6.");
-        const int Question = 94;
+        const int Handshake = 94;
         using var pair = new UdpPair(IPAddress.Parse(address));
         var silo = (UdpDriver)pair.Server;
         using var frames = new TestFrames(256);
@@ -65,23 +65,26 @@ public sealed unsafe class UdpTests
         {
             random.NextBytes(secret);
             var mark = new FrameMark(secret);
-            silo.Sieve(mark, Question, asking: 0, others: 30);
+            ulong[] roots = [.. Enumerable.Range(0, 1 + (round % 3)).Select(_ => (ulong)random.NextInt64())];
+            silo.SetFilter(new FrameFilter(mark, Handshake, roots, HandshakeOdds: 0, OtherOdds: 30));
             uint before = silo.FramesLost;
             var expected = new List<uint>();
             for (int i = 0; i < frames.Count; i++)
             {
                 uint drawn = (uint)random.NextInt64(1L << 32),
                     number = i % 4 < 2 ? mark.PutInto(drawn) : drawn;
-                ref TxFrame frame = ref frames.Fill(i, pair.ServerAddress, (uint)i, i % 4 == 3 ? Question : i % 64);
+                ref TxFrame frame = ref frames.Fill(i, pair.ServerAddress, (uint)i, i % 4 == 3 ? Handshake : i % 64);
                 var header = (FrameHeader*)frame.Header;
                 if (i % 2 == 0)
                     header->Crc = number;
                 else
                     header->Slot = number;
-                if (mark.IsIn(number) || i % 4 == 3)
+                if (i % 8 == 3)
+                    *(ulong*)frame.Payload = roots[i / 8 % roots.Length];
+                if (mark.IsIn(number) || i % 8 == 3)
                     expected.Add((uint)i);
             }
-            Assert.InRange(expected.Count, 192, 200);
+            Assert.InRange(expected.Count, 160, 168);
             var came = new List<uint>();
             for (int sent = 0; sent < frames.Count; )
             {
@@ -93,7 +96,7 @@ public sealed unsafe class UdpTests
             Assert.Equal(expected, came);
             Assert.Equal((uint)(frames.Count - came.Count), silo.FramesLost - before);
         }
-        silo.Sieve(default, 0, 0, 0);
+        silo.SetFilter(null);
         Assert.Equal(64, pair.Client.Send(frames.Tx.AsSpan(0, 64)));
         Assert.Equal(64, silo.Receive(rx));
     }

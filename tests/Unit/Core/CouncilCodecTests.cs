@@ -155,9 +155,10 @@ public sealed class CouncilCodecTests
     }
 
     [Fact]
+    [Trait("kind", "fuzz")]
     public void Random_bytes_are_refused_without_a_throw_or_a_big_allocation()
     {
-        var random = new Random(3);
+        var random = new Random(Fuzz.Seed(3));
         byte[] bytes = new byte[96];
         long before = GC.GetAllocatedBytesForCurrentThread();
         const int Inputs = 500_000;
@@ -175,9 +176,10 @@ public sealed class CouncilCodecTests
     }
 
     [Fact]
+    [Trait("kind", "fuzz")]
     public void Damaged_messages_never_throw_and_what_decodes_encodes_again()
     {
-        var random = new Random(4);
+        var random = new Random(Fuzz.Seed(4));
         var council = new RandomCouncil(5);
         byte[] again = new byte[1 << 18];
         for (int i = 0; i < 300; i++)
@@ -202,6 +204,26 @@ public sealed class CouncilCodecTests
                 }
             }
         }
+    }
+
+    [Fact]
+    [Trait("kind", "fuzz")]
+    public void Damaged_requests_never_throw_and_what_decodes_encodes_again()
+    {
+        var random = new Random(Fuzz.Seed(6));
+        var requests = new RandomCouncil(Fuzz.Seed(7));
+        byte[] good = new byte[1 << 18],
+            again = new byte[1 << 18];
+        int read = 0;
+        for (int i = 0; i < 30_000; i++)
+        {
+            int length = RequestCodec.Encode(good, requests.Request());
+            if (!RequestCodec.TryDecode(Fuzz.Mutate(good.AsSpan(0, length), random), out CouncilRequest? decoded))
+                continue;
+            read++;
+            Assert.True(RequestCodec.Encode(again, decoded) > 0);
+        }
+        Assert.InRange(read, 1000, 29_000);
     }
 
     [Fact]

@@ -70,12 +70,13 @@ public sealed class CouncilRandomTests
     }
 
     [Fact]
+    [Trait("kind", "fuzz")]
     public void A_damaged_snapshot_is_refused_or_is_sound()
     {
         var run = new Run(1);
         run.Steps(80);
         byte[] good = CouncilSnapshot.Encode(run.Council.Machine);
-        var random = new Random(5);
+        var random = new Random(Fuzz.Seed(5));
         int refused = 0;
         for (int i = 0; i < 3000; i++)
         {

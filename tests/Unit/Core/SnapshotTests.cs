@@ -184,9 +184,10 @@ public sealed class SnapshotTests
     }
 
     [Fact]
+    [Trait("kind", "fuzz")]
     public void Random_bytes_are_no_snapshot()
     {
-        var random = new Random(6);
+        var random = new Random(Fuzz.Seed(6));
         byte[] bytes = new byte[2 * SnapshotFormat.Block];
         ushort[] pages = new ushort[SnapshotFormat.PagesPerBlock];
         for (int i = 0; i < 2000; i++)

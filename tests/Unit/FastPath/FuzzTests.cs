@@ -17,30 +17,15 @@ public sealed unsafe class FuzzTests
         public bool TryAccept(ControlRequest request) => request.Slot % 2 == 0;
     }
 
-    private static readonly FrameType[] Types =
-    [
-        FrameType.None,
-        FrameType.Read,
-        FrameType.Write,
-        FrameType.Trim,
-        FrameType.Fence,
-        FrameType.Hello,
-        FrameType.Control,
-        FrameType.Answer,
-        FrameType.ReadAnswer,
-        FrameType.WriteAnswer,
-        FrameType.TrimAnswer,
-        FrameType.FenceAnswer,
-        FrameType.HelloAnswer,
-        FrameType.ControlAnswer,
-    ];
+    private static readonly FrameType[] Types = Enum.GetValues<FrameType>();
 
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
+    [Trait("kind", "fuzz")]
     public void Random_and_mutated_frames_do_no_harm(bool againstClient)
     {
-        var random = new Random(againstClient ? 5 : 6);
+        var random = new Random(Fuzz.Seed(againstClient ? 5 : 6));
         using var cluster = new Cluster(
             network: new SimulatedNetworkOptions { MaxPayload = 1344 },
             sink: new Swallow()

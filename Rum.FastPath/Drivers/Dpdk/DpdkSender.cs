@@ -1,32 +1,65 @@
 using System.Runtime.CompilerServices;
 using Rum.Core;
 using Rum.FastPath.Frames;
+using Rum.FastPath.Memory;
 using Rum.FastPath.Tracing;
 
 namespace Rum.FastPath.Drivers.Dpdk;
 
-/// <content>
-/// Sending. Frames of a burst that go to one peer travel together as far as the MTU lets them: what an Ethernet frame
-/// costs on its way, through the kernel above all, is then paid once for many requests, or for two pages.
-/// </content>
-public sealed unsafe partial class DpdkDriver
+/// <summary>
+/// A port's sending side. Frames of a burst that go to one peer travel together as far as the MTU lets them: what an
+/// Ethernet frame costs, through the kernel above all, is then paid once for many requests, or for two pages.
+/// </summary>
+internal sealed unsafe class DpdkSender : IDisposable
 {
+    private const int BurstMax = DpdkDriver.BurstMax,
+        SharedBytes = 64;
+
+    private readonly DpdkPort _port;
+    private readonly DpdkLink _link;
+    private readonly EthernetFraming _framing;
+    private readonly StageTrace? _trace;
+    private readonly int _carrierBytesMax;
+    private readonly bool _fromPlace;
+
+    // The count of payloads that the port holds, then the arrays below. A frame that follows another one in a buffer
+    // takes a segment for its header, too.
+    private readonly NativeRegion _memory = new(SharedBytes + (BurstMax * ((3 * sizeof(nint)) + sizeof(Carrier))));
+    private readonly void* _shared;
+    private readonly void** _tx,
+        _segments;
+    private readonly Carrier* _carriers;
     private DriverCounters _counters;
-    private int _thread; // that DPDK was told of
 
-    /// <inheritdoc/>
-    public DriverCounters Counters => _counters;
+    // Bursts go to the queues in turn; it wraps around.
+    private uint _nextQueue;
 
-    /// <inheritdoc/>
-    public int Send(ReadOnlySpan<TxFrame> frames)
+    public DpdkSender(DpdkPort port, DpdkLink link, EthernetFraming framing, StageTrace? trace, bool copyAlways)
     {
-        if (_thread != Environment.CurrentManagedThreadId)
-            Register();
+        (_port, _link, _framing, _trace) = (port, link, framing, trace);
+        _fromPlace = port.SendsFromPlace && !copyAlways;
+        _carrierBytesMax = port.Mtu + DpdkPort.EthernetHeader - framing.Length;
+        MaxPayload = Math.Min(Layout.PageSize, _carrierBytesMax - FrameHeader.Size);
+        Invariant.Check(MaxPayload >= DriverTraits.MaxPayloadMin);
+        _shared = _memory.Start;
+        _tx = (void**)(_memory.Start + SharedBytes);
+        _segments = _tx + BurstMax;
+        _carriers = (Carrier*)(_segments + (2 * BurstMax));
+        NativeMethods.rum_dpdk_share(_shared);
+    }
+
+    public int MaxPayload { get; }
+
+    public ref readonly DriverCounters Counters => ref _counters;
+
+    /// <summary>Returns how many frames the port took. Without a writer they go as they are.</summary>
+    public int Send(ReadOnlySpan<TxFrame> frames, IFrameWriter? writer)
+    {
         int taken = 0;
         while (taken < frames.Length)
         {
             int count = Math.Min(frames.Length - taken, BurstMax);
-            int sent = SendBurst(frames.Slice(taken, count));
+            int sent = SendBurst(frames.Slice(taken, count), taken, writer);
             taken += sent;
             if (sent < count)
                 break;
@@ -36,26 +69,35 @@ public sealed unsafe partial class DpdkDriver
         return taken;
     }
 
-    private int SendBurst(ReadOnlySpan<TxFrame> frames)
+    public void Dispose() => _memory.Dispose();
+
+    private int SendBurst(ReadOnlySpan<TxFrame> frames, int offset, IFrameWriter? writer)
     {
-        int carriers = Plan(frames, out int segments);
-        if (_disposed || NativeMethods.rum_dpdk_alloc(Port.SendPool, _tx, (uint)carriers) != 0)
+        int carriers = Plan(frames, _fromPlace && writer is null, out int segments);
+        if (NativeMethods.rum_dpdk_alloc(_port.SendPool, _tx, (uint)carriers) != 0)
             return 0;
-        if (segments > 0 && NativeMethods.rum_dpdk_alloc(Port.ChainPool, _segments, (uint)segments) != 0)
+        if (segments > 0 && NativeMethods.rum_dpdk_alloc(_port.ChainPool, _segments, (uint)segments) != 0)
         {
             NativeMethods.rum_dpdk_free(_tx, (uint)carriers);
             return 0;
         }
         void** segment = _segments;
         for (int i = 0, first = 0; i < carriers; first += _carriers[i++].Frames)
-            Load(_tx[i], frames.Slice(first, _carriers[i].Frames), _carriers[i].Bytes, ref segment);
-        int handed = Hand(carriers),
+        {
+            ReadOnlySpan<TxFrame> together = frames.Slice(first, _carriers[i].Frames);
+            _framing.Write(new Mbuf(_tx[i]).Data, together[0].Peer, _carriers[i].Bytes);
+            if (writer is null)
+                Load(_tx[i], together, ref segment);
+            else
+                Load(new Mbuf(_tx[i]), together, offset + first, writer);
+        }
+        int handed = Transmit(carriers),
             sent = 0;
         for (int i = 0; i < handed; i++)
         {
             sent += _carriers[i].Frames;
             _counters.BytesSent += _carriers[i].Bytes;
-            if (!_fromPlace)
+            if (!_fromPlace && writer is null)
                 _counters.BytesCopiedSending += _carriers[i].Bytes - (_carriers[i].Frames * FrameHeader.Size);
         }
         _counters.FramesSent += sent;
@@ -66,7 +108,7 @@ public sealed unsafe partial class DpdkDriver
     /// Says which frames travel together; returns in how many Ethernet frames, and how many segments these have besides
     /// their heads.
     /// </summary>
-    private int Plan(ReadOnlySpan<TxFrame> frames, out int segments)
+    private int Plan(ReadOnlySpan<TxFrame> frames, bool fromPlace, out int segments)
     {
         int count = 0;
         bool chained = false;
@@ -74,7 +116,7 @@ public sealed unsafe partial class DpdkDriver
         for (int i = 0; i < frames.Length; i++)
         {
             ref readonly TxFrame frame = ref frames[i];
-            Invariant.Check((uint)frame.PayloadLength <= (uint)_maxPayload);
+            Invariant.Check((uint)frame.PayloadLength <= (uint)MaxPayload);
             int bytes = FrameHeader.Size + frame.PayloadLength;
             // The receiver finds the next one by what the header of the one before says.
             if (
@@ -94,7 +136,7 @@ public sealed unsafe partial class DpdkDriver
                 _carriers[count++] = new Carrier { Frames = 1, Bytes = bytes };
                 chained = false;
             }
-            if (!_fromPlace || frame.PayloadLength == 0)
+            if (!fromPlace || frame.PayloadLength == 0)
                 continue;
             segments++;
             chained = true;
@@ -108,14 +150,13 @@ public sealed unsafe partial class DpdkDriver
         && ((FrameHeader*)frame.Header)->Length == frame.PayloadLength;
 
     /// <summary>
-    /// Fills a buffer with the headers of the wire and the frames; from the first payload that is sent from its place
+    /// Fills a buffer with frames, behind the headers of the wire; from the first payload that is sent from its place
     /// on, what follows is chained behind it.
     /// </summary>
-    private void Load(void* buffer, ReadOnlySpan<TxFrame> frames, int bytes, ref void** segment)
+    private void Load(void* buffer, ReadOnlySpan<TxFrame> frames, ref void** segment)
     {
         byte* start = new Mbuf(buffer).Data,
-            to = start + _headers;
-        WriteHeaders(start, frames[0].Peer, bytes);
+            to = start + _framing.Length;
         void* last = buffer;
         foreach (ref readonly TxFrame frame in frames)
         {
@@ -146,6 +187,17 @@ public sealed unsafe partial class DpdkDriver
             new Mbuf(buffer).SetLength((int)(to - start));
     }
 
+    private void Load(Mbuf buffer, ReadOnlySpan<TxFrame> frames, int index, IFrameWriter writer)
+    {
+        int length = _framing.Length;
+        foreach (ref readonly TxFrame frame in frames)
+        {
+            writer.Write(index++, buffer.Data + length);
+            length += FrameHeader.Size + frame.PayloadLength;
+        }
+        buffer.SetLength(length);
+    }
+
     private void Chain(void* head, ref void* last, void* segment, byte* at, int length)
     {
         NativeMethods.rum_dpdk_chain(head, last, segment, at, (ushort)length, _shared);
@@ -156,42 +208,22 @@ public sealed unsafe partial class DpdkDriver
     /// Hands the burst to the port; returns how many it is done with. What nobody can receive, because the peer hung
     /// up, is lost like a frame on the wire.
     /// </summary>
-    private int Hand(int count)
+    private int Transmit(int count)
     {
-        ushort queue = Port.Queues == 1 ? (ushort)0 : (ushort)(_nextQueue++ % (uint)Port.Queues);
+        ushort queue = _port.Queues == 1 ? (ushort)0 : (ushort)(_nextQueue++ % (uint)_port.Queues);
         _trace?.Note(Stage.Sending);
-        int sent = NativeMethods.rum_dpdk_send(Port.Id, queue, _tx, (ushort)count);
+        int sent = NativeMethods.rum_dpdk_send(_port.Id, queue, _tx, (ushort)count);
         _trace?.Note(Stage.Sent);
         if (sent < count)
         {
             NativeMethods.rum_dpdk_free(_tx + sent, (uint)(count - sent));
-            if (!CheckLink())
+            if (!_link.Check())
                 sent = count;
         }
         // Invariant: the payloads are the caller's again.
         if (_fromPlace)
             Invariant.Check(NativeMethods.rum_dpdk_shared(_shared) == 1);
         return sent;
-    }
-
-    // Bursts go to the queues in turn; it wraps around.
-    private uint _nextQueue;
-
-    // A thread that DPDK knows has a cache of buffers of its own; without it all goes slower, and nothing else changes.
-    private void Register()
-    {
-        _thread = Environment.CurrentManagedThreadId;
-        _ = NativeMethods.rum_dpdk_register_thread();
-    }
-
-    /// <summary>
-    /// The calling thread, which may be the program's, is done with the driver: DPDK keeps nothing for it, and the
-    /// driver's owner registers itself.
-    /// </summary>
-    internal void HandOver()
-    {
-        _thread = 0;
-        NativeMethods.rum_dpdk_unregister_thread();
     }
 
     /// <summary>An Ethernet frame of the burst: how many of ours travel in it, and their bytes.</summary>

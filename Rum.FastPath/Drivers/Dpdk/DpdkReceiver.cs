@@ -1,16 +1,37 @@
 using System.Runtime.CompilerServices;
 using Rum.Core;
 using Rum.FastPath.Frames;
+using Rum.FastPath.Memory;
 using Rum.FastPath.Tracing;
 
 namespace Rum.FastPath.Drivers.Dpdk;
 
-/// <content>
-/// Receiving. An Ethernet frame may carry several of ours: they are reported one by one, and its buffer is held until
-/// the last of them was looked at.
-/// </content>
-public sealed unsafe partial class DpdkDriver
+/// <summary>
+/// A port's receiving side. An Ethernet frame may carry several of ours: they are reported one by one, and its buffer
+/// is held until the last of them was looked at.
+/// </summary>
+internal sealed unsafe class DpdkReceiver : IDisposable
 {
+    private const int BurstMax = DpdkDriver.BurstMax,
+        LinearStride = 9216;
+
+    // An empty poll out of so many looks at the link, so that a peer that hung up is noticed without traffic. A power
+    // of two, less one.
+    private const uint LinkPolls = 0xFFFF;
+
+    private readonly DpdkPort _port;
+    private readonly DpdkLink _link;
+    private readonly EthernetFraming _framing;
+    private readonly StageTrace? _trace;
+
+    // Room to join frames of several segments, then _rx and _held. One buffer more is held where the burst before left
+    // frames in it.
+    private readonly NativeRegion _memory = new((BurstMax * LinearStride) + (((2 * BurstMax) + 1) * sizeof(nint)));
+    private readonly void** _rx,
+        _held;
+    private DriverCounters _counters;
+    private uint _emptyPolls;
+
     // Buffers _next to _ready of _rx have come and were not looked at yet; the first _heldCount of _held are those that
     // the caller looks at.
     private int _next,
@@ -26,12 +47,18 @@ public sealed unsafe partial class DpdkDriver
     private bool _joined;
     private bool _reported;
 
-    /// <inheritdoc/>
+    public DpdkReceiver(DpdkPort port, DpdkLink link, EthernetFraming framing, StageTrace? trace)
+    {
+        (_port, _link, _framing, _trace) = (port, link, framing, trace);
+        _rx = (void**)(_memory.Start + (BurstMax * LinearStride));
+        _held = _rx + BurstMax;
+    }
+
+    public ref readonly DriverCounters Counters => ref _counters;
+
     public int Receive(Span<RxFrame> frames)
     {
         Invariant.Check(!_reported);
-        if (_thread != Environment.CurrentManagedThreadId)
-            Register();
         if (_left == 0 && _next == _ready && Fetch(Math.Min(frames.Length, BurstMax)) == 0)
             return 0;
         int kept = 0;
@@ -59,7 +86,6 @@ public sealed unsafe partial class DpdkDriver
         return kept;
     }
 
-    /// <inheritdoc/>
     public void Release()
     {
         _reported = false;
@@ -73,25 +99,32 @@ public sealed unsafe partial class DpdkDriver
         _heldCount = stays;
     }
 
-    /// <summary>Whether everything that has come was reported.</summary>
-    private bool AllReported => !_reported && _left == 0 && _next == _ready;
+    /// <summary>Polls once; true: everything that has come was reported.</summary>
+    public bool IsDrained() => !_reported && _left == 0 && _next == _ready && Fetch(BurstMax) == 0;
+
+    public void Dispose()
+    {
+        _left = 0;
+        Release();
+        while (_next < _ready)
+            NativeMethods.rum_dpdk_free(_rx + _next++, 1);
+        _memory.Dispose();
+    }
 
     /// <summary>Takes a burst from the next queue that has one.</summary>
     private int Fetch(int want)
     {
         _next = _ready = 0;
-        if (_disposed)
-            return 0;
-        for (int i = 0; i < Port.Queues && _ready == 0; i++)
+        for (int i = 0; i < _port.Queues && _ready == 0; i++)
         {
-            _ready = NativeMethods.rum_dpdk_receive(Port.Id, (ushort)_pollQueue, _rx, (ushort)want);
-            if (++_pollQueue >= Port.Queues)
+            _ready = NativeMethods.rum_dpdk_receive(_port.Id, (ushort)_pollQueue, _rx, (ushort)want);
+            if (++_pollQueue >= _port.Queues)
                 _pollQueue = 0;
         }
         if (_ready > 0)
             _trace?.Note(Stage.Received);
         else if ((++_emptyPolls & LinkPolls) == 0)
-            CheckLink();
+            _link.Check();
         return _ready;
     }
 
@@ -111,12 +144,12 @@ public sealed unsafe partial class DpdkDriver
             }
             at = Join(mbuf);
         }
-        switch (Judge(ref at, ref length, mbuf.Flags, out _from))
+        switch (_framing.Parse(ref at, ref length, mbuf.Flags, out _from))
         {
-            case Verdict.Foreign:
+            case EthernetFraming.Verdict.Foreign:
                 _counters.FramesForeign++;
                 return false;
-            case Verdict.Ours when length > 0:
+            case EthernetFraming.Verdict.Ours when length > 0:
                 _at = at;
                 _left = length;
                 return true;
@@ -156,7 +189,7 @@ public sealed unsafe partial class DpdkDriver
     /// <summary>Puts a frame that came in several segments together; its place is its buffer's in the burst.</summary>
     private byte* Join(Mbuf first)
     {
-        byte* start = _linear + ((_next - 1) * LinearStride),
+        byte* start = _memory.Start + ((_next - 1) * LinearStride),
             to = start;
         for (Mbuf part = first; ; part = new Mbuf(part.Next))
         {

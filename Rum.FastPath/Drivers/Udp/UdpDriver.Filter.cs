@@ -1,10 +1,11 @@
+using System.Buffers.Binary;
 using Rum.FastPath.Frames;
 using Rum.FastPath.Linux;
 
 namespace Rum.FastPath.Drivers.Udp;
 
-/// <content>The sieve: a program of the kernel's packet filter, which runs before a datagram is queued.</content>
-public sealed unsafe partial class UdpDriver : ISieve
+/// <content>A program of the kernel's packet filter, which runs before a datagram is queued.</content>
+public sealed unsafe partial class UdpDriver : IFilteringDriver
 {
     private const int UdpHeader = 8;
 
@@ -25,13 +26,14 @@ public sealed unsafe partial class UdpDriver : ISieve
 
     /// <inheritdoc/>
     /// <remarks>Where the system permits no filter all frames go on to come.</remarks>
-    public void Sieve(FrameMark mark, int question, int asking, int others)
+    public void SetFilter(FrameFilter? filter)
     {
-        if (asking + others == 0)
+        if (filter is null)
         {
             Sockets.TrySetOption(_fd, Sockets.SOL_SOCKET, SocketFilter.SO_DETACH_FILTER, 0);
             return;
         }
+        (FrameMark mark, int roots) = (filter.Mark, filter.Roots.Count);
         FrameHeader header;
         uint key = (uint)(UdpHeader + ((byte*)&header.Crc - (byte*)&header)),
             slot = (uint)(UdpHeader + ((byte*)&header.Slot - (byte*)&header));
@@ -41,17 +43,30 @@ public sealed unsafe partial class UdpDriver : ISieve
             new(SocketFilter.LoadWord, key),
             new(SocketFilter.Multiply, mark.Factor),
             new(SocketFilter.ShiftRight, FrameMark.Shift),
-            new(SocketFilter.JumpIfEqual, mark.Value, yes: 10),
+            new(SocketFilter.JumpIfEqual, mark.Value, yes: (byte)(11 + roots)),
             new(SocketFilter.LoadWord, slot),
             new(SocketFilter.Multiply, mark.Factor),
             new(SocketFilter.ShiftRight, FrameMark.Shift),
-            new(SocketFilter.JumpIfEqual, mark.Value, yes: 6),
+            new(SocketFilter.JumpIfEqual, mark.Value, yes: (byte)(7 + roots)),
             new(SocketFilter.LoadLength, 0),
-            new(SocketFilter.JumpIfEqual, (uint)(UdpHeader + FrameHeader.Size + question), yes: 2),
+            new(
+                SocketFilter.JumpIfEqual,
+                (uint)(UdpHeader + FrameHeader.Size + filter.HandshakeBytes),
+                no: (byte)(1 + roots)
+            ),
+            new(SocketFilter.LoadWord, UdpHeader + FrameHeader.Size),
+            .. filter.Roots.Select(
+                (root, i) =>
+                    new sock_filter(
+                        SocketFilter.JumpIfEqual,
+                        BinaryPrimitives.ReverseEndianness((uint)root),
+                        yes: (byte)(roots - i + 1)
+                    )
+            ),
             new(SocketFilter.LoadWord, SocketFilter.Random),
-            new(SocketFilter.JumpIfAnySet, (1u << others) - 1, yes: 3, no: 2),
+            new(SocketFilter.JumpIfAnySet, (1u << filter.OtherOdds) - 1, yes: 3, no: 2),
             new(SocketFilter.LoadWord, SocketFilter.Random),
-            new(SocketFilter.JumpIfAnySet, (1u << asking) - 1, yes: 1),
+            new(SocketFilter.JumpIfAnySet, (1u << filter.HandshakeOdds) - 1, yes: 1),
             new(SocketFilter.Return, uint.MaxValue),
             new(SocketFilter.Return, 0),
         ];

@@ -4,12 +4,10 @@ using Rum.Tests.Simulated;
 
 namespace Rum.Transport.Tests.Keys;
 
-/// <summary>A simulated end point with the sieve that a UDP socket has.</summary>
-internal sealed unsafe class SievedDriver(SimulatedDriver inner) : IDriver, ISieve
+/// <summary>A simulated end point with the filter that a UDP socket has.</summary>
+internal sealed unsafe class FilteredDriver(SimulatedDriver inner) : IDriver, IFilteringDriver
 {
     private readonly Random _random = new(1);
-    private FrameMark _mark;
-    private int _question;
 
     public PeerAddress Address => inner.Address;
 
@@ -27,12 +25,9 @@ internal sealed unsafe class SievedDriver(SimulatedDriver inner) : IDriver, ISie
     /// <summary>Whether frames are there that nobody has looked at.</summary>
     public bool Waiting => !inner.PrepareWait();
 
-    public int Asking { get; private set; }
+    public FrameFilter? Filter { get; private set; }
 
-    public int Others { get; private set; }
-
-    public void Sieve(FrameMark mark, int question, int asking, int others) =>
-        (_mark, _question, Asking, Others) = (mark, question, asking, others);
+    public void SetFilter(FrameFilter? filter) => Filter = filter;
 
     public int Send(ReadOnlySpan<TxFrame> frames) => inner.Send(frames);
 
@@ -42,9 +37,7 @@ internal sealed unsafe class SievedDriver(SimulatedDriver inner) : IDriver, ISie
             kept = 0;
         for (int i = 0; i < count; i++)
         {
-            var header = (FrameHeader*)frames[i].Header;
-            int odds = frames[i].PayloadLength == _question ? Asking : Others;
-            if (_mark.IsIn(header->Crc) || _mark.IsIn(header->Slot) || _random.Next(1 << odds) == 0)
+            if (Filter is null || Passes(Filter, frames[i]))
                 frames[kept++] = frames[i];
             else
                 FramesLost++;
@@ -62,4 +55,15 @@ internal sealed unsafe class SievedDriver(SimulatedDriver inner) : IDriver, ISie
     public void FinishWait() => inner.FinishWait();
 
     public void Dispose() => inner.Dispose();
+
+    private bool Passes(FrameFilter filter, in RxFrame frame)
+    {
+        var header = (FrameHeader*)frame.Header;
+        bool handshake =
+            frame.PayloadLength == filter.HandshakeBytes
+            && filter.Roots.Select(root => (uint)root).Contains(*(uint*)frame.Payload);
+        return filter.Mark.IsIn(header->Crc)
+            || filter.Mark.IsIn(header->Slot)
+            || _random.Next(1 << (handshake ? filter.HandshakeOdds : filter.OtherOdds)) == 0;
+    }
 }

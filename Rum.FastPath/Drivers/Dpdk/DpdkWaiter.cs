@@ -1,0 +1,87 @@
+using Rum.FastPath.Linux;
+using Rum.FastPath.Memory;
+
+namespace Rum.FastPath.Drivers.Dpdk;
+
+/// <summary>
+/// What a driver's owner blocks on is one epoll descriptor, the same for the driver's life: in it are the queues'
+/// interrupts (which change whenever a vhost peer comes back) or the kernel's sockets, and an event that says that the
+/// link has changed.
+/// </summary>
+internal sealed unsafe class DpdkWaiter : IDisposable
+{
+    private readonly DpdkPort _port;
+    private readonly FileDescriptor _epoll = new(
+        Polling.epoll_create1(Polling.EPOLL_CLOEXEC),
+        nameof(Polling.epoll_create1)
+    );
+    private readonly WakeEvent _linkEvent = new();
+    private int[] _watched = [];
+
+    public DpdkWaiter(DpdkPort port)
+    {
+        _port = port;
+        Watch(_linkEvent.Descriptor);
+        _ = NativeMethods.rum_dpdk_watch_link(port.Id, _linkEvent.Descriptor);
+        WatchQueues();
+    }
+
+    public int Descriptor => _epoll.Value;
+
+    /// <summary>
+    /// What arrives from now on makes the descriptor readable; the caller polls once more afterwards.
+    /// </summary>
+    public void Arm()
+    {
+        // Invariant: cleared before interrupts are enabled.
+        if (_linkEvent.Clear())
+            WatchQueues();
+        ClearEdges();
+        for (int queue = 0; queue < _port.Queues && _port.Interrupts; queue++)
+            _ = NativeMethods.rum_dpdk_interrupt_enable(_port.Id, (ushort)queue);
+    }
+
+    public void Disarm()
+    {
+        for (int queue = 0; queue < _port.Queues && _port.Interrupts; queue++)
+            _ = NativeMethods.rum_dpdk_interrupt_disable(_port.Id, (ushort)queue);
+    }
+
+    public void Dispose()
+    {
+        NativeMethods.rum_dpdk_unwatch_link(_port.Id, _linkEvent.Descriptor);
+        _epoll.Dispose();
+        _linkEvent.Dispose();
+    }
+
+    private void WatchQueues()
+    {
+        foreach (int old in _watched)
+            _ = Polling.epoll_ctl(_epoll.Value, Polling.EPOLL_CTL_DEL, old, null);
+        var now = new List<int>(_port.KernelSockets);
+        for (int queue = 0; queue < _port.Queues && _port.Interrupts; queue++)
+        {
+            int descriptor = NativeMethods.rum_dpdk_interrupt_descriptor(_port.Id, (ushort)queue);
+            if (descriptor >= 0)
+                now.Add(descriptor);
+        }
+        foreach (int descriptor in now)
+            Watch(descriptor);
+        _watched = [.. now];
+    }
+
+    // By edges: what is behind an interrupt's descriptor may itself be an epoll descriptor (vhost's is) that nobody but
+    // DPDK can make unreadable.
+    private void Watch(int descriptor)
+    {
+        var interest = new epoll_event { events = Polling.EPOLLIN | Polling.EPOLLET, data = (ulong)descriptor };
+        _ = Polling.epoll_ctl(_epoll.Value, Polling.EPOLL_CTL_ADD, descriptor, &interest);
+    }
+
+    private void ClearEdges()
+    {
+        const int Most = 8;
+        epoll_event* seen = stackalloc epoll_event[Most];
+        while (Polling.epoll_wait(_epoll.Value, seen, Most, 0) == Most) { }
+    }
+}

@@ -1,0 +1,36 @@
+using Rum.Core;
+using Rum.Core.Paxos;
+using Rum.FastPath.Frames;
+
+namespace Rum.FastPath.Keys;
+
+/// <summary>Which frames a silo takes under whose key.</summary>
+internal static unsafe class FrameRights
+{
+    /// <summary>
+    /// What silos say to each other is taken from nobody else, answers included; and no tenant speaks of another's
+    /// session or segment.
+    /// </summary>
+    public static bool Permit(KeyOwner owner, FrameHeader* header, byte* payload)
+    {
+        if (owner.IsSilos)
+            return true;
+        if (
+            !owner.MayUse(new SegmentId(header->Segment))
+            || (header->Session != 0 && !owner.MaySpeakFor(new SessionId(header->Session)))
+            || (header->Flags & (FrameFlags.Copy | FrameFlags.Relayed)) != 0
+        )
+            return false;
+        return header->Type switch
+        {
+            FrameType.Read
+            or FrameType.Write
+            or FrameType.Trim
+            or FrameType.Fence
+            or FrameType.ListPages
+            or FrameType.Hello => true,
+            FrameType.Control => header->FragmentIndex != 0 || payload == null || *payload != PaxosCodec.Mark,
+            _ => false,
+        };
+    }
+}

@@ -1,0 +1,138 @@
+using Rum.Core;
+using Rum.FastPath.Drivers;
+using Rum.FastPath.Frames;
+using Rum.FastPath.Memory;
+
+namespace Rum.FastPath.Keys;
+
+/// <summary>
+/// The one place where frames are sealed: straight into the driver's buffers where it has any. Requests to a peer
+/// without a key are held back until the handshake is done. One thread.
+/// </summary>
+internal sealed unsafe class FrameSealer(
+    IDriver driver,
+    SealPolicy policy,
+    KeyTable table,
+    HandshakeInitiator initiator,
+    SealDefect defect
+) : IFrameWriter, IDisposable
+{
+    private const int BurstMax = 64,
+        Stride = FrameHeader.Size + Layout.PageSize;
+
+    private readonly IBufferedDriver? _buffered = driver as IBufferedDriver;
+    private readonly bool _checksummed = driver.Traits.Checksummed;
+    private readonly NativeRegion _staging = new(BurstMax * Stride);
+
+    // The burst being sent: its frames, their keys (null: plain), and their places among the caller's frames.
+    private readonly TxFrame[] _burst = new TxFrame[BurstMax];
+    private readonly FrameKey?[] _keys = new FrameKey?[BurstMax];
+    private readonly int[] _places = new int[BurstMax];
+    private HeldFrames? _held;
+
+    public long FramesSent { get; private set; }
+
+    public long BytesSent { get; private set; }
+
+    /// <summary>As <see cref="IDriver.Send"/>. A frame that is offered again gets another packet number.</summary>
+    public int Send(ReadOnlySpan<TxFrame> frames, long nowNs)
+    {
+        for (int next = 0; next < frames.Length; )
+        {
+            int count = 0;
+            for (; next < frames.Length && count < BurstMax; next++)
+            {
+                if (!TryChooseKey(frames[next], nowNs, out _keys[count]))
+                    continue;
+                _burst[count] = frames[next];
+                _places[count++] = next;
+            }
+            int sent = count == 0 ? 0 : SendBurst(_burst.AsSpan(0, count));
+            FramesSent += sent;
+            for (int i = 0; i < sent; i++)
+                BytesSent += FrameHeader.Size + _burst[i].PayloadLength;
+            if (sent < count)
+                return _places[sent];
+        }
+        return frames.Length;
+    }
+
+    /// <summary>There is a key now: what waited for it goes, in order.</summary>
+    public void SendHeld(PeerAddress to, long nowNs)
+    {
+        while (_held is not null && _held.TryTake(to, out TxFrame frame))
+            Send(new ReadOnlySpan<TxFrame>(in frame), nowNs);
+    }
+
+    /// <summary>A sealed copy of a frame; empty where there is no key for its receiver.</summary>
+    public byte[] SealCopy(PeerAddress to, ReadOnlySpan<byte> frame, long nowNs)
+    {
+        if (table.FindPeer(to)?.Key is not { } key || key.IsExpired(nowNs))
+            return [];
+        byte[] copy = frame.ToArray();
+        fixed (byte* start = copy)
+        {
+            Invariant.Check(copy.Length == FrameHeader.Size + ((FrameHeader*)start)->Length);
+            key.Seal((FrameHeader*)start, start + FrameHeader.Size, start + FrameHeader.Size, defect);
+        }
+        return copy;
+    }
+
+    /// <inheritdoc/>
+    public void Write(int index, byte* to)
+    {
+        ref TxFrame frame = ref _burst[index];
+        var header = (FrameHeader*)to;
+        *header = *(FrameHeader*)frame.Header;
+        if (_keys[index] is { } key)
+        {
+            key.Seal(header, frame.Payload, to + FrameHeader.Size, defect);
+            return;
+        }
+        Buffer.MemoryCopy(frame.Payload, to + FrameHeader.Size, Layout.PageSize, frame.PayloadLength);
+        FrameCodec.Seal(header, frame.Payload, _checksummed);
+    }
+
+    public void Dispose()
+    {
+        _held?.Dispose();
+        _staging.Dispose();
+    }
+
+    private int SendBurst(Span<TxFrame> burst)
+    {
+        if (_buffered is not null)
+            return _buffered.Send(burst, this);
+        for (int i = 0; i < burst.Length; i++)
+        {
+            if (_keys[i] is null && !_checksummed)
+                continue;
+            byte* staged = _staging.Start + (i * Stride);
+            Write(i, staged);
+            burst[i].Header = staged;
+            burst[i].Payload = burst[i].PayloadLength == 0 ? null : staged + FrameHeader.Size;
+        }
+        return driver.Send(burst);
+    }
+
+    /// <summary>False: the frame waits for a key, or is lost.</summary>
+    private bool TryChooseKey(in TxFrame frame, long nowNs, out FrameKey? key)
+    {
+        key = null;
+        SealedPeer? peer = table.FindPeer(frame.Peer);
+        if (peer is { IsPlain: true })
+            return true;
+        if (peer?.Key is { } current && !current.IsExpired(nowNs))
+            key = current;
+        // The side that only answers leaves new keys to the other.
+        bool isRequest = (((FrameHeader*)frame.Header)->Type & FrameType.Answer) == 0;
+        SealRule rule = policy.Rule;
+        if (isRequest && rule != SealRule.None && (key is null || key.NeedsRenewal(nowNs)))
+            initiator.Initiate(frame.Peer, nowNs);
+        if (key is not null || rule != SealRule.Require)
+            return true;
+        if (isRequest)
+            (_held ??= new HeldFrames()).Add(frame);
+        return false;
+    }
+}

@@ -1,0 +1,45 @@
+using Rum.FastPath.Drivers;
+using Rum.FastPath.Frames;
+
+namespace Rum.FastPath.Keys;
+
+/// <summary>The frames of a handshake: an initiation and its response. docs/PROTOCOL.md, section 6.</summary>
+internal static unsafe class HandshakeFrames
+{
+    /// <summary>Whose key, then the Noise message with the initiator's number for the new key.</summary>
+    public const int InitiationBytes = ClusterKeys.CardBytes + Noise.Overhead + sizeof(uint);
+
+    /// <summary>Shorter than the initiation, so that silos amplify nothing.</summary>
+    public const int ResponseBytes = Noise.Overhead + sizeof(uint);
+
+    /// <summary>Starts either side. The prologue binds protocol, version and whose key it is.</summary>
+    public static Noise Start(ReadOnlySpan<byte> secret, ReadOnlySpan<byte> card)
+    {
+        ReadOnlySpan<byte> protocol = "rum frames 1"u8;
+        Span<byte> prologue = stackalloc byte[protocol.Length + ClusterKeys.CardBytes];
+        protocol.CopyTo(prologue);
+        card.CopyTo(prologue[protocol.Length..]);
+        return new Noise(secret, prologue);
+    }
+
+    /// <summary>Sends one frame about a key's number. What the driver doesn't take is lost.</summary>
+    public static void Send(IDriver driver, PeerAddress to, FrameType type, uint number, ReadOnlySpan<byte> payload)
+    {
+        FrameHeader header;
+        FrameCodec.Start(&header, type);
+        header.Slot = number;
+        header.Length = (ushort)payload.Length;
+        header.MessageLength = (uint)payload.Length;
+        fixed (byte* start = payload)
+        {
+            var frame = new TxFrame
+            {
+                Peer = to,
+                Header = (byte*)&header,
+                Payload = start,
+                PayloadLength = payload.Length,
+            };
+            _ = driver.Send(new ReadOnlySpan<TxFrame>(in frame));
+        }
+    }
+}

@@ -1,0 +1,124 @@
+using System.Runtime.InteropServices;
+using Rum.Core;
+using Rum.FastPath.Drivers;
+using Rum.FastPath.Frames;
+
+namespace Rum.FastPath.Keys;
+
+/// <summary>
+/// The handshakes that others begin, as often as they like. Cheap checks come first: only an initiation that is new
+/// and authentic gets a place in the queue for X25519, so forgeries and replays crowd nobody out. The owner's thread.
+/// </summary>
+internal sealed class HandshakeResponder(IDriver driver, SealPolicy policy, KeyTable table, HandshakeWorker worker)
+    : IDisposable
+{
+    /// <summary>Places in the queue for one tenant, so that it can't take those of the others.</summary>
+    public const int QueuedPerOwnerMax = 64;
+
+    private const int QueuedMax = 4 * QueuedPerOwnerMax,
+        HalfOpenMax = 256;
+
+    private readonly InitiationHistory _history = new();
+    private readonly Dictionary<KeyOwner, int> _queuedByOwner = [];
+
+    // Handshakes from the oldest whose key hasn't been used yet; the same by id.
+    private readonly Queue<IncomingHandshake> _halfOpen = new();
+    private readonly Dictionary<InitiationId, IncomingHandshake> _halfOpenById = [];
+    private int _queued;
+
+    /// <summary>Key agreements computed.</summary>
+    public long Agreements { get; private set; }
+
+    /// <summary>Whether <see cref="SendResponses"/> has something to do.</summary>
+    public bool HasResponses => _queued > 0 && worker.HasResults;
+
+    /// <summary>Takes an initiation, of the right length.</summary>
+    public SealFault Accept(PeerAddress from, ReadOnlySpan<byte> initiation, long nowNs)
+    {
+        ReadOnlySpan<byte> card = initiation[..ClusterKeys.CardBytes],
+            message = initiation[ClusterKeys.CardBytes..];
+        var id = new InitiationId(MemoryMarshal.Read<ulong>(message));
+        if (_history.Contains(id))
+        {
+            // The response may have been lost.
+            return _halfOpenById.TryGetValue(id, out IncomingHandshake? known) && TryRespond(known, from, nowNs)
+                ? SealFault.None
+                : SealFault.Replayed;
+        }
+        if (Authenticate(card, message, out uint theirs) is not { } noise)
+            return SealFault.WrongKey;
+        KeyOwner owner = ClusterKeys.OwnerIn(card);
+        int queued = _queuedByOwner.GetValueOrDefault(owner);
+        if (_queued == QueuedMax || queued == QueuedPerOwnerMax)
+        {
+            noise.Dispose();
+            return SealFault.Flood;
+        }
+        _queued++;
+        _queuedByOwner[owner] = queued + 1;
+        _history.Add(id);
+        worker.Post(
+            new IncomingHandshake(noise, nowNs)
+            {
+                Id = id,
+                Peer = from,
+                Owner = owner,
+                Root = ClusterKeys.RootIn(card),
+                Theirs = theirs,
+            }
+        );
+        return SealFault.None;
+    }
+
+    public void SendResponses(long nowNs)
+    {
+        while (worker.TryTake(out IncomingHandshake? handshake))
+        {
+            Agreements++;
+            _queued--;
+            if (--_queuedByOwner[handshake.Owner] == 0)
+                _queuedByOwner.Remove(handshake.Owner);
+            if (handshake.Key is null || !table.TryAdd(handshake.Key))
+                continue;
+            MakeRoom();
+            _halfOpen.Enqueue(_halfOpenById[handshake.Id] = handshake);
+            TryRespond(handshake, handshake.Peer, nowNs);
+        }
+    }
+
+    public void Dispose() => worker.Dispose();
+
+    private Noise? Authenticate(ReadOnlySpan<byte> card, ReadOnlySpan<byte> message, out uint theirs)
+    {
+        theirs = 0;
+        Span<byte> secret = stackalloc byte[Noise.KeySize];
+        if (!policy.Keys.TryFind(card, secret))
+            return null;
+        Noise noise = HandshakeFrames.Start(secret, card);
+        secret.Clear();
+        if (noise.ReadFirst(message, MemoryMarshal.AsBytes(new Span<uint>(ref theirs))))
+            return noise;
+        noise.Dispose();
+        return null;
+    }
+
+    private bool TryRespond(IncomingHandshake handshake, PeerAddress to, long nowNs)
+    {
+        if (handshake.Key is not { Proven: false, IsErased: false } || !handshake.TryRespond(nowNs))
+            return false;
+        HandshakeFrames.Send(driver, to, FrameType.KeysAnswer, handshake.Theirs, handshake.Response);
+        return true;
+    }
+
+    private void MakeRoom()
+    {
+        while (
+            _halfOpen.TryPeek(out IncomingHandshake? oldest) && (oldest.Key!.Proven || _halfOpen.Count == HalfOpenMax)
+        )
+        {
+            _halfOpenById.Remove(_halfOpen.Dequeue().Id);
+            if (!oldest.Key.Proven)
+                table.Remove(oldest.Key);
+        }
+    }
+}

@@ -1,0 +1,76 @@
+using Rum.FastPath.Drivers;
+
+namespace Rum.FastPath.Keys;
+
+/// <summary>
+/// A sealed driver's frame keys by number, and its peers by address. Strangers leave no trace here: anybody can send
+/// from many addresses. One thread.
+/// </summary>
+internal sealed class KeyTable : IDisposable
+{
+    private readonly Dictionary<uint, FrameKey> _keys = [];
+    private readonly Dictionary<PeerAddress, SealedPeer> _peers = [];
+    private SealedPeer? _last;
+
+    public FrameKey? FindKey(uint number) => _keys.TryGetValue(number, out FrameKey? key) ? key : null;
+
+    /// <summary>Takes a key over. False: its number is in use, and it is disposed of.</summary>
+    public bool TryAdd(FrameKey key)
+    {
+        if (_keys.TryAdd(key.Number, key))
+            return true;
+        key.Dispose();
+        return false;
+    }
+
+    /// <summary>Erases a key that no peer uses.</summary>
+    public void Remove(FrameKey key)
+    {
+        if (!key.IsErased)
+            _keys.Remove(key.Number);
+        key.Dispose();
+    }
+
+    public SealedPeer? FindPeer(PeerAddress address)
+    {
+        if (_last is { } last && last.Address == address)
+            return last;
+        return _peers.TryGetValue(address, out SealedPeer? peer) ? _last = peer : null;
+    }
+
+    /// <summary>The peer that knows its key by this number; looks through all.</summary>
+    public SealedPeer? SearchPeer(uint theirs) => _peers.Values.FirstOrDefault(peer => peer.Key?.Theirs == theirs);
+
+    public SealedPeer GetOrAddPeer(PeerAddress address) =>
+        FindPeer(address) ?? (_last = _peers[address] = new SealedPeer(address));
+
+    /// <summary>
+    /// Erases expired and retired keys, and forgets peers with neither a key nor a private connection.
+    /// </summary>
+    public void Sweep(IDriver driver, ClusterKeys keys, long nowNs)
+    {
+        foreach (FrameKey key in _keys.Values)
+            if (key.IsExpired(nowNs) || keys.HasRetired(key.Root))
+                Remove(key);
+        foreach (SealedPeer peer in _peers.Values)
+        {
+            if (peer.Key is { IsErased: true })
+                peer.Key = null;
+            if (
+                peer.Key is null
+                && (peer.Proof is null || keys.HasRetired(peer.Proof.Root) || !driver.Serves(peer.Address))
+            )
+                _peers.Remove(peer.Address);
+        }
+        _last = null;
+    }
+
+    public void Dispose()
+    {
+        foreach (FrameKey key in _keys.Values)
+            key.Dispose();
+        _keys.Clear();
+        _peers.Clear();
+        _last = null;
+    }
+}

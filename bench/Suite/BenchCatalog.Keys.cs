@@ -1,0 +1,60 @@
+namespace Rum.Bench;
+
+/// <content>What keys cost: the same program against a silo with keys and one without, by turns.</content>
+internal static partial class BenchCatalog
+{
+    private static IEnumerable<BenchStep> Sealing() =>
+        [
+            SealedFaults("fault.read.*", "read", "udp", Pinned),
+            SealedFaults("scan.*", "scan", "udp", Pinned) with
+            {
+                RatioOfRates = true,
+            },
+            SealedFaults("fault.read.*.shm", "read", "shm", Pinned),
+        ];
+
+    private static IEnumerable<BenchStep> SealingOverDpdk(string way) =>
+        [
+            BesidePlain($"rtt.*.{way}", way, SplitOnly, (context, layout, silo) =>
+                RoundTripProgram(context, layout, way, 1, way == Packet ? 20_000 : 50_000, silo)
+            ),
+            SealedFaults($"fault.read.*.{way}", "read", way, SplitOnly),
+        ];
+
+    private static BenchStep SealedFaults(string name, string pattern, string transport, BenchLayout[] layouts) =>
+        BesidePlain(name, transport, layouts, (context, layout, silo) =>
+            FaultProgram(
+                context,
+                layout,
+                pattern,
+                transport,
+                1,
+                Handler,
+                pattern == "scan" ? 50_000 : 10_000,
+                (silo, Text(silo.ProcessId))
+            )
+        );
+
+    /// <summary>Two figures, with "plain" and "sealed" for the star in the name.</summary>
+    private static BenchStep BesidePlain(
+        string name,
+        string transport,
+        BenchLayout[] layouts,
+        Func<BenchContext, BenchLayout, BenchServer, BenchProgram> program
+    )
+    {
+        string plain = name.Replace("*", "plain"),
+            keyed = name.Replace("*", "sealed"),
+            kind = ServerOf(transport);
+        return new BenchStep([plain, keyed], layouts, 1, (context, layout) =>
+        {
+            context.StopServers();
+            Func<BenchProgram> Against(string server) =>
+                () => program(context, layout, context.Server(server, layout, beside: true));
+            return BenchTurns.Take(
+                context,
+                [(plain, Against(kind)), (keyed, Against(kind.Replace("silo", "silo.sealed")))]
+            );
+        }) { Of = figure => figure == keyed ? plain : null };
+    }
+}

@@ -206,7 +206,14 @@ public sealed partial class ControlPlane : IControlSink, IDisposable
                 is CommandRequest
                     {
                         Carried: false,
-                        Command: not (Join or Leave or Dropped or OfferSeat or LimitCouncil or SnapshotCommand)
+                        Command: OpenSession
+                            or CloseSession
+                            or Allocate
+                            or Open
+                            or Close
+                            or Resize
+                            or ChargeExtents
+                            or Free
                     }
                     or Heartbeat
         )

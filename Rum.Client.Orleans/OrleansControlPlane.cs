@@ -1,3 +1,5 @@
+using System.Net;
+using Orleans.Messaging;
 using Rum.Core;
 using Rum.Grains;
 using Rum.Grains.Carrying;
@@ -6,8 +8,8 @@ namespace Rum;
 
 /// <summary>
 /// The control plane through an Orleans client: commands of this process's session become grain calls, made again with
-/// back-off while silos come and go. Pages, views and heartbeats go between librum.so and the silos as ever. One for a
-/// process; any thread.
+/// back-off while silos come and go. Pages, views and heartbeats go between librum.so and the silos as ever. So do the
+/// commands of a program with a key, which the silos carry to the grains. One for a process; any thread.
 /// </summary>
 public sealed class OrleansControlPlane : IRumControlPlane
 {
@@ -15,17 +17,26 @@ public sealed class OrleansControlPlane : IRumControlPlane
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(30);
 
     private readonly SemaphoreSlim _gate = new(1, 1);
-    private readonly GrainCalls _calls;
-    private readonly IGrainFactory _grains;
+    private readonly GrainCalls? _calls;
+    private readonly Func<CancellationToken, Task<IPEndPoint[]>> _findSilos;
+    private IPEndPoint[] _silos = [];
     private CommandGateway? _gateway;
     private string? _directory;
 
     /// <summary>By a connected client, which it doesn't own.</summary>
     public OrleansControlPlane(IClusterClient client)
     {
-        _grains = client;
         _calls = new GrainCalls(client, Patience);
+        _findSilos = cancellation => FindSilosAsync(client, _calls, cancellation);
     }
+
+    /// <summary>For a tenant, which has no link to the gateways.</summary>
+    internal OrleansControlPlane(IGatewayListProvider gateways) =>
+        _findSilos = async cancellation =>
+        {
+            await gateways.InitializeGatewayListProvider().WaitAsync(cancellation).ConfigureAwait(false);
+            return SiloIds.SilosBeside(await gateways.GetGateways().WaitAsync(cancellation).ConfigureAwait(false));
+        };
 
     /// <inheritdoc/>
     /// <exception cref="RumUnavailableException">No grain answered.</exception>
@@ -37,18 +48,27 @@ public sealed class OrleansControlPlane : IRumControlPlane
         await _gate.WaitAsync(cancellationToken).ConfigureAwait(false);
         try
         {
-            if (_gateway is null)
+            if (_silos.Length == 0)
             {
-                string[] silos = await FindSilosAsync(cancellationToken).ConfigureAwait(false);
-                _directory = Directory.CreateTempSubdirectory("rum-orleans-").FullName;
-                await File.WriteAllLinesAsync(Path.Combine(_directory, "machines.csv"), silos, cancellationToken)
+                IPEndPoint[] silos = await _findSilos(cancellationToken).ConfigureAwait(false);
+                _directory ??= Directory.CreateTempSubdirectory("rum-orleans-").FullName;
+                await File.WriteAllLinesAsync(
+                        Path.Combine(_directory, "machines.csv"),
+                        silos.Select(silo => $"{silo}"),
+                        cancellationToken
+                    )
                     .ConfigureAwait(false);
-                _gateway = new CommandGateway(_calls);
+                _silos = silos;
             }
+            // The gateway's port would lend this program's rights to every user of the machine.
+            CommandGateway? gateway =
+                _calls is not null && ClientKey.FileOf(options, _silos) is null
+                    ? _gateway ??= new CommandGateway(_calls)
+                    : null;
             return options with
             {
                 Machines = Path.Combine(_directory!, "machines.csv"),
-                Commands = _gateway.Address.ToString(),
+                Commands = gateway?.Address.ToString(),
             };
         }
         finally
@@ -67,18 +87,22 @@ public sealed class OrleansControlPlane : IRumControlPlane
         _directory = null;
     }
 
-    private async Task<string[]> FindSilosAsync(CancellationToken cancellationToken)
+    private static async Task<IPEndPoint[]> FindSilosAsync(
+        IGrainFactory grains,
+        GrainCalls calls,
+        CancellationToken cancellationToken
+    )
     {
         try
         {
-            ClusterMembers members = await _calls
+            ClusterMembers members = await calls
                 .RetryAsync(
-                    () => _grains.GetGrain<IClusterGrain>(0).MembersAsync(),
+                    () => grains.GetGrain<IClusterGrain>(0).MembersAsync(),
                     static reply => reply.Reply,
                     cancellationToken
                 )
                 .ConfigureAwait(false);
-            return [.. members.Members.Where(m => m.Up).Select(m => m.Endpoint)];
+            return [.. members.Members.Where(m => m.Up).Select(m => IPEndPoint.Parse(m.Endpoint))];
         }
         catch (GrainsUnreachableException e)
         {

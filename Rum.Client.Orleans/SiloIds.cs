@@ -35,18 +35,24 @@ internal sealed class SiloIds(IOptions<StaticGatewayListProviderOptions> gateway
                 .Where(gateway => gateway.Port > GatewayOffset),
         ];
         // Where nothing answers at all the silos are still to come.
-        if (told.Length > 0 && (IsRum(told) || !told.Any(Listens)))
+        if (told.Length > 0 && (IsRum() || !told.Any(Listens)))
             options.ClusterId = options.ServiceId = Name;
     }
 
-    private bool IsRum(IPEndPoint[] gateways)
+    /// <summary>Where silos of <c>rum silo run</c> with these gateways take frames.</summary>
+    internal static IPEndPoint[] SilosBeside(IEnumerable<Uri> gateways) =>
+        [
+            .. gateways
+                .Select(gateway => IPEndPoint.Parse(gateway.Authority))
+                .Where(gateway => gateway.Port > GatewayOffset)
+                .Select(gateway => new IPEndPoint(gateway.Address, gateway.Port - GatewayOffset)),
+        ];
+
+    private bool IsRum()
     {
         // Silos with keys are silent to who has none, and this program may have its own from its options alone.
-        IPEndPoint[] silos =
-        [
-            .. gateways.Select(gateway => new IPEndPoint(gateway.Address, gateway.Port - GatewayOffset)),
-        ];
-        ProcessKeys.Use(client.Value.KeyFile ?? Environment.GetEnvironmentVariable(ProcessKeys.Variable), silos);
+        IPEndPoint[] silos = SilosBeside(gateways.Value.Gateways);
+        ProcessKeys.Use(ClientKey.FileOf(client.Value, silos));
         using var asker = new ControlClient(ProcessKeys.Seal(UdpDriver.Toward(silos)), [.. silos.Select(UdpPeer.From)]);
         return asker.Hello(Patience).Error != RumError.Unavailable;
     }

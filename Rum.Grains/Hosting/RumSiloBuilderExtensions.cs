@@ -2,6 +2,7 @@ using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.DependencyInjection.Extensions;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
+using Microsoft.Extensions.Options;
 using Orleans.Configuration;
 using Rum.Grains;
 using Rum.Grains.Hosting;
@@ -50,6 +51,8 @@ public static class RumSiloBuilderExtensions
     private static ISiloBuilder AddGrains(ISiloBuilder builder, string name)
     {
         builder.Services.PostConfigure<SiloOptions>(options => options.SiloName = name);
+        // First, as in clients: other layers on a link, TLS by certificates among them, run inside this one.
+        builder.Services.Insert(0, ServiceDescriptor.Singleton<IConfigureOptions<SiloConnectionOptions>, LinkGuard>());
         builder.Services.TryAddSingleton<GrainCallCounters>();
         builder.Services.AddSingleton(services => new GrainCouncil(services.GetRequiredService<SiloNode>().Council));
         builder.Services.AddSingleton<GrainRing>();

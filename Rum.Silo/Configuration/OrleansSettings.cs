@@ -52,6 +52,12 @@ public sealed record OrleansSettings
     public bool TlsMutual { get; init; }
 
     /// <summary>
+    /// Whether the cluster's keys, where it has any, guard Orleans' links. False is for an Orleans cluster of your own
+    /// that you secure yourself: each of its clients can then do what an operator can.
+    /// </summary>
+    public bool LinksUseKeys { get; init; } = true;
+
+    /// <summary>
     /// The name (Orleans' ClusterId and ServiceId) under which a cluster's silos stand in a table that several clusters
     /// may share. It follows from the cluster's id, except for clusters that are older than this rule: their silos
     /// stand under "rum", and are upgraded one by one. Their ids are random, of version 4.

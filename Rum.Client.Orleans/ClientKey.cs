@@ -1,0 +1,55 @@
+using System.Net;
+using System.Security.Authentication;
+using Microsoft.Extensions.Options;
+using Orleans.Configuration;
+using Rum.FastPath.Keys;
+using Rum.Grains.Links;
+
+namespace Rum;
+
+/// <summary>The key of a program with an Orleans client, and what follows from it for the client's links.</summary>
+internal sealed class ClientKey(
+    IOptions<RumClientOptions> client,
+    IOptions<StaticGatewayListProviderOptions> gateways,
+    IOptions<ClusterOptions> cluster
+) : IConfigureOptions<ClientConnectionOptions>
+{
+    private ClusterKeys? _keys;
+
+    /// <summary>
+    /// Whether the gateways are those of <c>rum silo run</c> and the key a tenant's, which they refuse.
+    /// </summary>
+    public bool IsBarred => Keys is { Tenant.Length: > 0 } && cluster.Value.ClusterId == SiloIds.Name;
+
+    // Looked for until there is one: a silo that leaves its key on this machine may start after its client.
+    private ClusterKeys? Keys =>
+        _keys ??= FileOf(client.Value, SiloIds.SilosBeside(gateways.Value.Gateways)) is { } file
+            ? ClusterKeys.Read(file)
+            : null;
+
+    /// <summary>The key file that librum.so will use with these silos, null for none.</summary>
+    public static string? FileOf(RumClientOptions options, IEnumerable<IPEndPoint> silos) =>
+        (options.KeyFile ?? Environment.GetEnvironmentVariable(ProcessKeys.Variable)) is { Length: > 0 } named
+            ? named
+            : NearbyKeys.Find(silos);
+
+    /// <inheritdoc/>
+    public void Configure(ClientConnectionOptions options) =>
+        options.ConfigureConnection(links =>
+            links.Use(next =>
+                async connection =>
+                {
+                    if (IsBarred)
+                        throw new AuthenticationException(
+                            "RUM's gateways take an operator's key, and this is a tenant's. Its programs need no "
+                                + "Orleans client of their own: AddRumClient().UseOrleans(client => ...)"
+                        );
+                    // With a tenant's key this is the program's own Orleans cluster, which secures its links itself.
+                    TlsLink? link = Keys is { Tenant.Length: 0 } keys
+                        ? await TlsLink.ConnectAsync(connection, keys).ConfigureAwait(false)
+                        : null;
+                    await (link is null ? next(connection) : link.RunAsync(next)).ConfigureAwait(false);
+                }
+            )
+        );
+}

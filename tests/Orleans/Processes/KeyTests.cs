@@ -1,0 +1,239 @@
+using System.Net;
+using System.Net.Security;
+using System.Net.Sockets;
+using System.Security.Authentication;
+using System.Security.Cryptography;
+using System.Security.Cryptography.X509Certificates;
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Hosting;
+using Orleans.Configuration;
+using Rum.FastPath.Keys;
+using Rum.Grains.Hosting;
+using Rum.Silo.Configuration;
+
+namespace Rum.Grains.Tests.Processes;
+
+/// <summary>The links of Orleans in a cluster with keys.</summary>
+public sealed class KeyTests : IDisposable
+{
+    private readonly TemporaryDirectory _directory = new();
+
+    public KeyTests()
+    {
+        ClusterKeys.Create(Key("root"));
+        ClusterKeys.Create(Key("foreign"));
+        ClusterKeys root = ClusterKeys.Read(Key("root"));
+        File.WriteAllText(Key("operator"), root.OfOperatorsFile());
+        File.WriteAllText(Key("web"), root.OfTenantNamed("web"));
+        File.WriteAllText(Key("shop"), root.OfTenantNamed("shop"));
+    }
+
+    public void Dispose()
+    {
+        // Clients that look for their silos' ids have chosen a key for this process.
+        ProcessKeys.Use((ClusterKeys?)null);
+        _directory.Dispose();
+    }
+
+    [Fact]
+    public async Task Links_are_for_silos_and_operators_and_tenants_keep_to_their_own()
+    {
+        await using var silos = new OrleansProcesses(2, "--key-file", Key("root"));
+        await silos.StartAsync();
+        IPEndPoint silo = silos.Cluster.Address(0),
+            gateway = OrleansSettings.GatewayOf(silo);
+        Assert.Equal(2, await CountSilosAsync(await silos.ConnectAsync(With("operator"))));
+        await Assert.ThrowsAnyAsync<OrleansException>(() => silos.ConnectAsync(NoRetry));
+        await silos.Cluster.Silo(0).WaitForErrorAsync("it shows no key");
+        Exception barred = await Assert.ThrowsAnyAsync<OrleansException>(() =>
+            silos.ConnectAsync(With("web") + NoRetry)
+        );
+        Assert.Contains("take an operator's key", barred.ToString());
+
+        foreach (
+            (string key, bool atSilo, bool atGateway) in new[]
+            {
+                ("root", true, true),
+                ("operator", false, true),
+                ("web", false, false),
+                ("foreign", false, false),
+            }
+        )
+            Assert.Equal(
+                (key, atSilo, atGateway),
+                (key, await GetsInAsync(silo, key), await GetsInAsync(silo, key, atGateway: true))
+            );
+        Assert.False(await GetsInAsync(silo, "root", showsOtherCertificate: true));
+
+        await RunProgramAsync(gateway, "web", static async rum =>
+        {
+            await using RumSegment orders = await rum.AllocateAsync(1 << 20, RumAllocation.Named("orders"));
+            orders.Write(0, 42L);
+        });
+        await RunProgramAsync(gateway, "shop", static async rum =>
+            Assert.Contains(
+                "another tenant's",
+                (await Assert.ThrowsAnyAsync<Exception>(async () => await rum.DeleteAsync("orders"))).Message
+            )
+        );
+        await RunProgramAsync(gateway, "operator", static async rum => Assert.True(await rum.DeleteAsync("orders")));
+        Assert.InRange((await silos.GrainCountersAsync())["segment.create"], 1, int.MaxValue);
+
+        // Commands that no grain knows go straight to the council.
+        await CommandAsync(silos, "tenant", "quota", "web", "--sessions", "5");
+    }
+
+    [Fact]
+    public async Task Links_end_when_keys_become_required_and_when_theirs_is_retired()
+    {
+        await using var silos = new OrleansProcesses(2, "--key-file", Key("root"), "--security", "accept");
+        await silos.StartAsync();
+        Action<IClientBuilder> impatient = static client =>
+            client.Configure<ClientMessagingOptions>(static options =>
+                options.ResponseTimeout = TimeSpan.FromSeconds(2)
+            );
+        IClusterClient plain = await silos.ConnectAsync(impatient),
+            keyed = await silos.ConnectAsync(With("operator") + impatient);
+        await Eventually.Async(async () => await CountSilosAsync(plain) == 2, "a client without a key is served");
+
+        await CommandAsync(silos, "cluster", "security", "require");
+        await AllSayAsync("frames are sealed by");
+        Assert.Equal(0, await CountSilosAsync(plain));
+        await Eventually.Async(async () => await CountSilosAsync(keyed) == 2, "the silos are linked again");
+
+        File.Move(Key("foreign"), Key("root"), overwrite: true);
+        File.SetLastWriteTimeUtc(Key("root"), DateTime.UtcNow);
+        await AllSayAsync("was read again");
+        Assert.Equal(0, await CountSilosAsync(keyed));
+        IClusterClient renewed = await silos.ConnectAsync(With("root") + impatient);
+        await Eventually.Async(async () => await CountSilosAsync(renewed) == 2, "the silos are linked by the new key");
+
+        Task AllSayAsync(string text) =>
+            Task.WhenAll(silos.Cluster.Silo(0).WaitForErrorAsync(text), silos.Cluster.Silo(1).WaitForErrorAsync(text));
+    }
+
+    [Fact]
+    public async Task A_development_silo_serves_its_users_plain_clients_and_sheds_silent_ones()
+    {
+        int port = Ports.Free();
+        using var silo = RumProcess.Start("silo", "run", "--dev", "--plane", "orleans", "--self", $"127.0.0.1:{port}");
+        await silo.ReadyAsync(port);
+        Assert.Contains("frames are sealed by", silo.Errors);
+        IPEndPoint gateway = OrleansSettings.GatewayOf(new IPEndPoint(IPAddress.Loopback, port));
+        TcpClient[] silent =
+        [
+            .. Enumerable.Range(0, LinkGuard.HandshakesMax + 10).Select(_ => new TcpClient("127.0.0.1", gateway.Port)),
+        ];
+        await Eventually.Async(
+            () => silent.Count(one => one.Client.Poll(0, SelectMode.SelectRead)) >= 10,
+            "the oldest are closed"
+        );
+
+        HostApplicationBuilder builder = Host.CreateEmptyApplicationBuilder(null);
+        builder.UseOrleansClient(client =>
+            client
+                .UseStaticClustering(gateway)
+                .Configure<ClusterOptions>(static options => options.ClusterId = options.ServiceId = "rum")
+        );
+        using IHost host = builder.Build();
+        await host.StartAsync().WaitAsync(Eventually.Patience);
+        Assert.Equal(1, await CountSilosAsync(host.Services.GetRequiredService<IClusterClient>()));
+        await host.StopAsync();
+        Array.ForEach(silent, static one => one.Dispose());
+        await silo.StopAsync();
+    }
+
+    private string Key(string owner) => _directory.File($"{owner}.key");
+
+    private Action<IClientBuilder> With(string key) =>
+        client => client.AddRum().Configure<RumClientOptions>(options => options.KeyFile = Key(key));
+
+    private static void NoRetry(IClientBuilder client) =>
+        client.UseConnectionRetryFilter(static (_, _) => Task.FromResult(false));
+
+    /// <summary>By a call that reaches all silos over their links; 0 where it fails.</summary>
+    private static async Task<int> CountSilosAsync(IClusterClient client)
+    {
+        try
+        {
+            return (await client.GetGrain<IManagementGrain>(0).GetRuntimeStatistics([])).Length;
+        }
+        catch (Exception e) when (e is OrleansException or TimeoutException)
+        {
+            return 0;
+        }
+    }
+
+    private async Task CommandAsync(OrleansProcesses silos, params string[] command)
+    {
+        using var rum = RumProcess.Start(
+            new Dictionary<string, string> { ["RUM_KEY_FILE"] = Key("operator") },
+            [.. command, "--machines", silos.Cluster.Machines]
+        );
+        Assert.True(await rum.ExitAsync() == 0, rum.Said);
+    }
+
+    /// <summary>Whether a client that tries whatever its key is gets through TLS.</summary>
+    private async Task<bool> GetsInAsync(
+        IPEndPoint silo,
+        string key,
+        bool atGateway = false,
+        bool showsOtherCertificate = false
+    )
+    {
+        using ECDsa secret = ECDsa.Create(ECCurve.NamedCurves.nistP256);
+        using X509Certificate2 own = new CertificateRequest(
+            "CN=test",
+            secret,
+            HashAlgorithmName.SHA256
+        ).CreateSelfSigned(DateTimeOffset.UnixEpoch, DateTimeOffset.UtcNow.AddDays(1));
+        using var socket = new TcpClient("127.0.0.1", (atGateway ? OrleansSettings.GatewayOf(silo) : silo).Port);
+        try
+        {
+            byte[] fingerprint = showsOtherCertificate ? new byte[32] : own.GetCertHash(HashAlgorithmName.SHA256);
+            VouchedPeer? peer = await CertificateExchange.InitiateAsync(
+                socket.GetStream(),
+                ClusterKeys.Read(Key(key)),
+                fingerprint,
+                default
+            );
+            await using var tls = new SslStream(socket.GetStream(), false, (_, shown, _, _) =>
+                shown!.GetCertHash(HashAlgorithmName.SHA256).SequenceEqual(peer!.Fingerprint)
+            );
+            await tls.AuthenticateAsClientAsync(
+                new SslClientAuthenticationOptions
+                {
+                    TargetHost = "rum",
+                    ClientCertificateContext = SslStreamCertificateContext.Create(own, null, offline: true),
+                }
+            );
+            Assert.Equal(SslProtocols.Tls13, tls.SslProtocol);
+            // A gateway waits for its client's greeting.
+            return atGateway || await tls.ReadAsync(new byte[1]) == 1;
+        }
+        catch (Exception e) when (e is IOException or AuthenticationException)
+        {
+            return false;
+        }
+    }
+
+    private async Task RunProgramAsync(IPEndPoint gateway, string key, Func<RumClient, Task> program)
+    {
+        HostApplicationBuilder builder = Host.CreateEmptyApplicationBuilder(null);
+        builder
+            .Services.AddRumClient(options => (options.CacheBytes, options.KeyFile) = (4 << 20, Key(key)))
+            .UseOrleans(client => client.UseStaticClustering(gateway));
+        IHost host = builder.Build();
+        await using var disposal = (IAsyncDisposable)host;
+        try
+        {
+            await host.StartAsync().WaitAsync(Eventually.Patience);
+        }
+        catch (UserfaultfdUnavailableException e)
+        {
+            Assert.Skip(e.Message);
+        }
+        await program(host.Services.GetRequiredService<RumClient>());
+        await host.StopAsync();
+    }
+}

@@ -10,6 +10,7 @@ public sealed class ManifestTests
     [InlineData("base")]
     [InlineData("overlays/dev")]
     [InlineData("overlays/bare-metal")]
+    [InlineData("overlays/bare-metal-keys")]
     [InlineData("overlays/apps")]
     [InlineData("overlays/apps-device")]
     [InlineData("overlays/apps-keys")]

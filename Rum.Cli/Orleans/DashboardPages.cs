@@ -5,6 +5,7 @@ using Microsoft.AspNetCore.Http;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
 using Orleans.Dashboard;
+using Rum.FastPath.Keys;
 using Rum.Silo.Configuration;
 
 namespace Rum.Cli.Planes;
@@ -26,7 +27,10 @@ internal sealed partial class DashboardPages : IDisposable
         {
             password = Convert.ToHexStringLower(RandomNumberGenerator.GetBytes(8));
             if (settings.Http is not null)
-                LogPassword(settings.Http.ToString(), password);
+                LogPassword(
+                    settings.Http.ToString(),
+                    settings.KeyFile is null ? password : Deposit(settings, password)
+                );
         }
         _expected = SHA256.HashData(Encoding.UTF8.GetBytes("rum:" + password));
     }
@@ -80,6 +84,12 @@ internal sealed partial class DashboardPages : IDisposable
         return Convert.TryFromBase64String(header["Basic ".Length..].Trim(), said, out int length)
             && CryptographicOperations.FixedTimeEquals(SHA256.HashData(said.AsSpan(0, length)), _expected);
     }
+
+    // The log of a silo with keys holds no secret.
+    private static string Deposit(SiloSettings settings, string password) =>
+        NearbyKeys.TryOfferPassword(settings.Self, password) is { } file
+            ? $"in {file}"
+            : "to be set by --dashboard-password";
 
     [LoggerMessage(
         350,

@@ -46,7 +46,7 @@ internal sealed partial class OrleansPlane : IPlane
     public async Task RunAsync(SiloNode node, ILoggerFactory loggers, CancellationToken stop)
     {
         _gateway.Attach(node.Council);
-        using var dashboard = new DashboardPages(_settings, loggers.CreateLogger("Rum.Silo"));
+        using var dashboard = new DashboardPages(node.Settings, loggers.CreateLogger("Rum.Silo"));
         await new OrleansRunner(node, _gateway, loggers).RunAsync(
             builder => Configure(builder, OrleansSettings.TableNameOf(node.Membership.Map!.View.ClusterId)),
             services => node.Dashboard = services is null ? null : dashboard.Over(services),

@@ -11,6 +11,8 @@ public static class NearbyKeys
 {
     private static string Folder => Path.GetDirectoryName(SharedMemoryPath.Default(0))!;
 
+    private static string PasswordPathOf(IPEndPoint silo) => Path.Combine(Folder, $"{silo}.password");
+
     /// <summary>Where the key lies that a silo at this address takes: <c>/tmp/rum-UID/IP:PORT.key</c>.</summary>
     public static string PathOf(IPEndPoint silo) => Path.Combine(Folder, $"{silo}.key");
 
@@ -76,12 +78,35 @@ public static class NearbyKeys
         }
     }
 
+    /// <summary>Leaves a password that a silo has drawn for this user; returns its file, null where it can't.</summary>
+    public static string? TryOfferPassword(IPEndPoint silo, string password)
+    {
+        try
+        {
+            SharedMemoryListener.ClaimDirectory(Folder);
+            var options = new FileStreamOptions
+            {
+                Mode = FileMode.Create,
+                Access = FileAccess.Write,
+                UnixCreateMode = UnixFileMode.UserRead | UnixFileMode.UserWrite,
+            };
+            using var file = new StreamWriter(PasswordPathOf(silo), options);
+            file.WriteLine(password);
+            return PasswordPathOf(silo);
+        }
+        catch (Exception e) when (e is IOException or UnauthorizedAccessException)
+        {
+            return null;
+        }
+    }
+
     /// <summary>Takes away what a silo at this address, or one before it, has left there.</summary>
     public static void Withdraw(IPEndPoint silo)
     {
         try
         {
             File.Delete(PathOf(silo));
+            File.Delete(PasswordPathOf(silo));
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {

@@ -114,7 +114,7 @@ public sealed record SiloSetting(string Key, string Argument, string Help)
         new(
             "dashboard-password",
             "text",
-            "Password of user rum for Orleans' dashboard at /dashboard (default: one is drawn at each start and logged)"
+            "Password of user rum for Orleans' dashboard at /dashboard (default: drawn at each start; see the log)"
         ),
         new(
             "tls-certificate",

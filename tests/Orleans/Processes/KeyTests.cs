@@ -119,6 +119,10 @@ public sealed class KeyTests : IDisposable
         using var silo = RumProcess.Start("silo", "run", "--dev", "--plane", "orleans", "--self", $"127.0.0.1:{port}");
         await silo.ReadyAsync(port);
         Assert.Contains("frames are sealed by", silo.Errors);
+        await silo.WaitForErrorAsync("password in ");
+        string file = silo.Errors.Split("password in ")[1].Split('\n')[0];
+        Assert.Equal(UnixFileMode.UserRead | UnixFileMode.UserWrite, File.GetUnixFileMode(file));
+        Assert.DoesNotContain(File.ReadAllText(file).Trim(), silo.Said);
         IPEndPoint gateway = OrleansSettings.GatewayOf(new IPEndPoint(IPAddress.Loopback, port));
         TcpClient[] silent =
         [

@@ -1,5 +1,6 @@
 using Rum.Core;
 using Rum.FastPath.Direct;
+using Rum.FastPath.Server.Pool;
 
 namespace Rum.FastPath.Server;
 
@@ -52,20 +53,21 @@ public sealed unsafe class CutExtent
         ushort shard,
         uint table,
         bool lost,
-        PagePool pool
+        PageTables tables,
+        FrameStore frames
     )
     {
         (Record, Orphan, Segment, Extent, Shard) = (record, orphan, segment, extent, shard);
         Lost = lost;
         int count = 0,
             page = 0;
-        for (PageEntry* entry; !lost && (entry = pool.Tables.Next(table, ref page)) != null; page++)
+        for (PageEntry* entry; !lost && (entry = tables.Next(table, ref page)) != null; page++)
         {
             if (entry->Frame == 0)
                 continue;
             _pages[count] = (ushort)page;
             _versions[count] = entry->Version;
-            _images[count++] = (nint)pool.Address(entry->Frame);
+            _images[count++] = (nint)frames.Address(entry->Frame);
         }
         Count = count;
     }

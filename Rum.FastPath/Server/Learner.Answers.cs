@@ -185,13 +185,13 @@ internal sealed unsafe partial class Learner
             return false;
         if (status != PageStatus.Ok || slot.Entry == null)
             return true;
-        uint frame = image != null && image == from.Payload ? _port.TakeLanded(_pool, ref from) : 0;
+        uint frame = image != null && image == from.Payload ? _port.TakeLanded(_pool.Frames, ref from) : 0;
         if (image != null && frame == 0)
         {
             frame = _pool.TakeFrame();
             if (frame == 0)
                 return false;
-            Buffer.MemoryCopy(image, _pool.Address(frame), Layout.PageSize, Layout.PageSize);
+            Buffer.MemoryCopy(image, _pool.Frames.Address(frame), Layout.PageSize, Layout.PageSize);
         }
         _pool.Commit(slot, version, frame);
         _pagesLearned++;

@@ -101,7 +101,7 @@ internal sealed unsafe partial class Learner
         uint frame = _pool.TakeFrame();
         if (frame == 0)
             return false;
-        image.CopyTo(new Span<byte>(_pool.Address(frame), Layout.PageSize));
+        image.CopyTo(new Span<byte>(_pool.Frames.Address(frame), Layout.PageSize));
         _pool.Commit(slot, version, frame);
         _pagesLearned++;
         return true;

@@ -1,14 +1,12 @@
 using Rum.Core;
 using Rum.FastPath.Direct;
+using Rum.FastPath.Server.Pool;
 
 namespace Rum.FastPath.Server;
 
 /// <content>Pages: reading, the rule for writes, trimming.</content>
 public sealed unsafe partial class PagePool
 {
-    // A sixteenth of a page.
-    private const int UncountedTableBytes = Layout.PageSize / 16;
-
     /// <summary>
     /// Reads a page: its image (null: zeros) and version. The image is valid until the next call that changes the pool.
     /// Gone for freed segments; a page never written is Ok with version (0, 0).
@@ -23,7 +21,7 @@ public sealed unsafe partial class PagePool
             return status;
         version = entry->Version;
         if (entry->Frame != 0)
-            image = _arena.Address(entry->Frame);
+            image = _frames.Address(entry->Frame);
         return PageStatus.Ok;
     }
 
@@ -50,7 +48,7 @@ public sealed unsafe partial class PagePool
             frame = TakeFrame();
             if (frame == 0)
                 return PageStatus.OutOfMemory;
-            Buffer.MemoryCopy(image, _arena.Address(frame), Layout.PageSize, Layout.PageSize);
+            Buffer.MemoryCopy(image, _frames.Address(frame), Layout.PageSize, Layout.PageSize);
         }
         Commit(slot, version, frame);
         return PageStatus.Ok;
@@ -81,12 +79,14 @@ public sealed unsafe partial class PagePool
     )
     {
         current = version;
-        SegmentRecord* owner = FindSegment(segment.Value);
-        PageStatus status = CheckFence(owner, version.Token, ref current);
+        ReplicaSegment* owner = _segments.Find(segment.Value);
+        PageStatus status = SegmentIndex.CheckFence(owner, version.Token, ref current);
         if (status != PageStatus.Ok)
             return status;
         uint number = (uint)((ulong)page / Layout.PagesPerExtent);
-        ExtentRecord* extent = always ? ExtentFor(owner, number, shard) : FindExtent(segment.Value, number);
+        ExtentRecord* extent = always
+            ? _extents.FindOrAdd(owner, number, shard, _cut.Number)
+            : _extents.Find(segment.Value, number);
         if (always && extent == null)
             return PageStatus.OutOfMemory;
         if (extent != null && extent->Lost)
@@ -102,20 +102,20 @@ public sealed unsafe partial class PagePool
         if (_forgetsTrims)
         {
             for (PageEntry* entry; (entry = _tables.Next(extent->Table, ref first, end)) != null; first++)
-                Store(owner, extent, first, entry, default, 0);
+                _pages.Store(owner, extent, first, entry, default, 0);
             return PageStatus.Ok;
         }
         if (always && count == Layout.PagesPerExtent && extent->Newest < version)
         {
-            RaiseFloor(extent, version);
-            DiscardTable(owner, extent);
+            ExtentIndex.RaiseFloor(extent, version);
+            _pages.DiscardTable(owner, extent);
         }
         else
         {
             for (; first < end; first++)
             {
                 PageEntry* entry = always
-                    ? EntryForWrite(owner, extent, first)
+                    ? _pages.EntryForWrite(owner, extent, first)
                     : _tables.Next(extent->Table, ref first, end);
                 if (entry == null && always)
                     return PageStatus.OutOfMemory;
@@ -123,10 +123,10 @@ public sealed unsafe partial class PagePool
                     break;
                 if ((entry->Token == 0 && !always) || entry->Version >= version)
                     continue;
-                Store(owner, extent, first, entry, version, 0);
+                _pages.Store(owner, extent, first, entry, version, 0);
             }
         }
-        Raise(owner, extent, version);
+        ExtentIndex.RaiseNewest(owner, extent, version);
         return PageStatus.Ok;
     }
 
@@ -137,25 +137,30 @@ public sealed unsafe partial class PagePool
     public PageStatus Lose(SegmentId segment, long page, PageVersion version, ushort shard, out PageVersion current)
     {
         current = version;
-        SegmentRecord* owner = FindSegment(segment.Value);
-        PageStatus status = CheckFence(owner, version.Token, ref current);
+        ReplicaSegment* owner = _segments.Find(segment.Value);
+        PageStatus status = SegmentIndex.CheckFence(owner, version.Token, ref current);
         if (status != PageStatus.Ok)
             return status;
-        ExtentRecord* extent = ExtentFor(owner, (uint)((ulong)page / Layout.PagesPerExtent), shard);
+        ExtentRecord* extent = _extents.FindOrAdd(
+            owner,
+            (uint)((ulong)page / Layout.PagesPerExtent),
+            shard,
+            _cut.Number
+        );
         if (extent == null)
             return PageStatus.OutOfMemory;
         extent->Lost = true;
-        RaiseFloor(extent, version);
-        DiscardTable(owner, extent);
-        Raise(owner, extent, version);
+        ExtentIndex.RaiseFloor(extent, version);
+        _pages.DiscardTable(owner, extent);
+        ExtentIndex.RaiseNewest(owner, extent, version);
         return PageStatus.Ok;
     }
 
     /// <summary>A place that a write was admitted to.</summary>
-    internal readonly struct PageSlot(SegmentRecord* segment, ExtentRecord* extent, int page, PageEntry* entry)
+    internal readonly struct PageSlot(ReplicaSegment* segment, ExtentRecord* extent, int page, PageEntry* entry)
     {
         public readonly int Page = page;
-        public readonly SegmentRecord* Segment = segment;
+        public readonly ReplicaSegment* Segment = segment;
         public readonly ExtentRecord* Extent = extent;
         public readonly PageEntry* Entry = entry;
     }
@@ -165,7 +170,7 @@ public sealed unsafe partial class PagePool
     /// </summary>
     internal PageStatus Locate(ulong segment, ulong page, out ExtentPages pages)
     {
-        ExtentRecord* extent = FindExtent(segment, (uint)(page / Layout.PagesPerExtent));
+        ExtentRecord* extent = _extents.Find(segment, (uint)(page / Layout.PagesPerExtent));
         if (extent != null && extent->Table != 0 && !extent->Lost)
         {
             pages = new ExtentPages(_tables, extent->Table, (int)(page % Layout.PagesPerExtent));
@@ -174,7 +179,7 @@ public sealed unsafe partial class PagePool
         pages = default;
         if (extent != null && extent->Lost)
             return PageStatus.Lost;
-        SegmentRecord* record = FindSegment(segment);
+        ReplicaSegment* record = _segments.Find(segment);
         return record != null && record->State == SegmentState.Gone ? PageStatus.Gone : PageStatus.Ok;
     }
 
@@ -196,17 +201,17 @@ public sealed unsafe partial class PagePool
     {
         slot = default;
         current = version;
-        SegmentRecord* owner = FindSegment(segment);
-        PageStatus status = CheckFence(owner, version.Token, ref current);
+        ReplicaSegment* owner = _segments.Find(segment);
+        PageStatus status = SegmentIndex.CheckFence(owner, version.Token, ref current);
         if (status != PageStatus.Ok)
             return status;
         if (confirmed != 0)
-            Confirm(owner, new PageVersion(version.Token, confirmed));
+            SegmentIndex.Confirm(owner, new PageVersion(version.Token, confirmed));
         return AdmitNewer(owner, page, version, shard, needsFrame, out slot, out current);
     }
 
     private PageStatus AdmitNewer(
-        SegmentRecord* owner,
+        ReplicaSegment* owner,
         ulong page,
         PageVersion version,
         ushort shard,
@@ -217,7 +222,7 @@ public sealed unsafe partial class PagePool
     {
         slot = default;
         current = version;
-        ExtentRecord* extent = ExtentFor(owner, (uint)(page / Layout.PagesPerExtent), shard);
+        ExtentRecord* extent = _extents.FindOrAdd(owner, (uint)(page / Layout.PagesPerExtent), shard, _cut.Number);
         if (extent == null)
             return PageStatus.OutOfMemory;
         if (extent->Lost)
@@ -236,10 +241,10 @@ public sealed unsafe partial class PagePool
             needsFrame
             && owner->Sparse
             && (entry == null || entry->Frame == 0)
-            && (SparsePagesTaken >= SparsePagesMax || (FramesFree <= _reserveFrames && !GiveUpCut()))
+            && (_pages.SparsePagesTaken >= SparsePagesMax || (_frames.OnlyReserveLeft && !_cut.GiveUp()))
         )
             return PageStatus.OutOfMemory;
-        if (entry == null && (entry = EntryForWrite(owner, extent, number)) == null)
+        if (entry == null && (entry = _pages.EntryForWrite(owner, extent, number)) == null)
             return PageStatus.OutOfMemory;
         slot = new PageSlot(owner, extent, number, entry);
         return PageStatus.Ok;
@@ -252,7 +257,7 @@ public sealed unsafe partial class PagePool
     {
         if (_trustsTheLast)
             return 0;
-        ExtentRecord* extent = FindExtent(segment, (uint)(page / Layout.PagesPerExtent));
+        ExtentRecord* extent = _extents.Find(segment, (uint)(page / Layout.PagesPerExtent));
         int first = (int)(page % Layout.PagesPerExtent);
         ulong others = 0;
         for (int i = 0; i < count; i++)
@@ -267,58 +272,7 @@ public sealed unsafe partial class PagePool
     /// <summary>Swaps in a filled frame (0: zeros) as this version.</summary>
     internal void Commit(in PageSlot slot, PageVersion version, uint frame)
     {
-        Store(slot.Segment, slot.Extent, slot.Page, slot.Entry, version, frame);
-        Raise(slot.Segment, slot.Extent, version);
-    }
-
-    private static PageStatus CheckFence(SegmentRecord* owner, ulong token, ref PageVersion current)
-    {
-        if (owner == null)
-            return PageStatus.NotFenced;
-        if (owner->State == SegmentState.Gone)
-            return PageStatus.Gone;
-        if (token == owner->Fence)
-            return PageStatus.Ok;
-        current = new PageVersion(owner->Fence, 0);
-        return token < owner->Fence ? PageStatus.Fenced : PageStatus.NotFenced;
-    }
-
-    private static void Raise(SegmentRecord* owner, ExtentRecord* extent, PageVersion version)
-    {
-        if (extent->Newest < version)
-            (extent->NewestToken, extent->NewestSequence) = (version.Token, version.Sequence);
-        if (owner->Newest < version)
-            (owner->NewestToken, owner->NewestSequence) = (version.Token, version.Sequence);
-    }
-
-    /// <summary>
-    /// What sparse segments take, in pages: also their tables, but for what those of closely written memory would take,
-    /// which is little and nobody counts elsewhere.
-    /// </summary>
-    private long SparsePagesTaken =>
-        _sparsePagesStored
-        + (Math.Max(0, _sparseTableBytes - (_sparsePagesStored * UncountedTableBytes)) >> Layout.PageShift);
-
-    private void Store(
-        SegmentRecord* owner,
-        ExtentRecord* extent,
-        int page,
-        PageEntry* entry,
-        PageVersion version,
-        uint frame
-    )
-    {
-        KeepForCut(extent);
-        uint old = entry->Frame;
-        entry->Replace(version, frame);
-        if (old != 0 && !IsKept(extent, page, old))
-            ReturnFrame(old);
-        int change = (frame != 0 ? 1 : 0) - (old != 0 ? 1 : 0);
-        if (change == 0)
-            return;
-        extent->Stored += change;
-        _pagesStored += change;
-        if (owner->Sparse)
-            _sparsePagesStored += change;
+        _pages.Store(slot.Segment, slot.Extent, slot.Page, slot.Entry, version, frame);
+        ExtentIndex.RaiseNewest(slot.Segment, slot.Extent, version);
     }
 }

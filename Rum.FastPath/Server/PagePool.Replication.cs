@@ -1,77 +1,80 @@
 using Rum.Core;
 using Rum.FastPath.Direct;
 using Rum.FastPath.Frames;
+using Rum.FastPath.Server.Pool;
 
 namespace Rum.FastPath.Server;
 
-/// <content>What replicas tell each other: what a shard holds, and how a learner takes it over.</content>
+/// <content>What leaves the pool as a whole or enters it so: lists, cuts, and what a learner takes over.</content>
 public sealed unsafe partial class PagePool
 {
-    // So that a list request holds up the data for microseconds, however many extents there are.
-    private const int ScannedMax = 4096,
-        ShardsScannedMax = 1 << 18;
-
     /// <summary>The end of a list.</summary>
     public const ulong ListEnd = FrameCodec.ListEnd;
 
-    /// <summary>
-    /// Drops everything that is held in a shard of which this silo is no replica any more. The frames fall free as in
-    /// <see cref="DropSegment"/>. Segments and their fences stay.
-    /// </summary>
-    public void DropShard(ShardId shard)
-    {
-        for (int i = 1; (i = NextOfShard(shard.Value, i, _extentUntouched)) < _extentUntouched; i++)
-        {
-            SegmentRecord* owner = FindSegment(_extents[i].Segment);
-            if (owner != null)
-                RemoveExtent(owner, i);
-        }
-    }
+    /// <inheritdoc cref="PoolCut.Name"/>
+    public ulong Cut => _cut.Name;
 
-    /// <summary>
-    /// Lists live segments from <paramref name="cursor"/> on, which it moves; at the end it is <see cref="ListEnd"/>.
-    /// </summary>
-    internal int ListSegments(ref ulong cursor, Span<CopyEntry> entries)
+    /// <inheritdoc cref="PoolCut.Failed"/>
+    public bool CutFailed => _cut.Failed;
+
+    /// <inheritdoc cref="PoolCut.Mark"/>
+    public void MarkCut(ulong name) => _cut.Mark(name);
+
+    /// <inheritdoc cref="PoolCut.End"/>
+    public void EndCut() => _cut.End();
+
+    /// <inheritdoc cref="PoolCut.Restrict"/>
+    public bool RestrictCut(ref int cursor, Func<SegmentId, ShardId, bool> wanted) => _cut.Restrict(ref cursor, wanted);
+
+    /// <inheritdoc cref="PoolCut.Next"/>
+    public bool NextOfCut(ref int cursor, CutExtent into) => _cut.Next(ref cursor, into);
+
+    /// <inheritdoc cref="PoolCut.SavedExtent"/>
+    public void SavedExtent(CutExtent saved) => _cut.SavedExtent(saved);
+
+    /// <summary>The ids of the live segments, at most as many as fit; returns how many.</summary>
+    public int ListSegments(Span<ulong> ids)
     {
         int count = 0;
-        ulong end = Math.Min((ulong)_segmentUntouched, Math.Max(cursor, 1) + ScannedMax);
-        for (cursor = Math.Max(cursor, 1); cursor < end && count < entries.Length; cursor++)
-        {
-            SegmentRecord* record = _segments + cursor;
-            if (record->State == SegmentState.Live)
-                entries[count++] = Entry(record);
-        }
-        if (cursor >= (ulong)_segmentUntouched)
-            cursor = ListEnd;
+        for (ulong cursor = 0; cursor != FrameCodec.ListEnd && count < ids.Length; )
+            count += ListSegments(ref cursor, ids[count..]);
         return count;
     }
 
-    /// <summary>
-    /// Lists the extents of a shard from <paramref name="cursor"/> on, which it moves; at the end it is
-    /// <see cref="ListEnd"/>.
-    /// </summary>
-    internal int ListExtents(ushort shard, ref ulong cursor, Span<CopyEntry> entries)
+    /// <inheritdoc cref="PoolLists.ListSegments(ref ulong, Span{ulong})"/>
+    public int ListSegments(ref ulong cursor, Span<ulong> ids) => _lists.ListSegments(ref cursor, ids);
+
+    /// <inheritdoc cref="PoolLists.ListSegments(ref ulong, Span{CopyEntry})"/>
+    internal int ListSegments(ref ulong cursor, Span<CopyEntry> entries) => _lists.ListSegments(ref cursor, entries);
+
+    /// <summary>The extents of live segments that hold pages, at most as many as fit; returns how many.</summary>
+    public int ListExtents(Span<StoredExtent> extents)
     {
         int count = 0;
-        int next = (int)Math.Clamp(cursor, 1, (ulong)_extentUntouched),
-            end = Math.Min(_extentUntouched, next + ShardsScannedMax);
-        for (; (next = NextOfShard(shard, next, end)) < end && count < entries.Length; next++)
-        {
-            ExtentRecord* extent = _extents + next;
-            SegmentRecord* owner = FindSegment(extent->Segment);
-            if (owner == null || owner->State != SegmentState.Live)
-                continue;
-            entries[count] = Entry(owner);
-            if (extent->Lost)
-                entries[count].Sparse |= CopyEntry.Lost;
-            entries[count].Sparse |= (uint)Math.Max(1, _tables.LeavesOf(extent->Table)) << CopyEntry.EndShift;
-            entries[count].Extent = extent->Extent;
-            entries[count].FloorToken = extent->FloorToken;
-            entries[count++].FloorSequence = extent->FloorSequence;
-        }
-        cursor = next >= _extentUntouched ? ListEnd : (ulong)next;
+        for (ulong cursor = 0; cursor != FrameCodec.ListEnd && count < extents.Length; )
+            count += ListExtents(ref cursor, extents[count..]);
         return count;
     }
+
+    /// <inheritdoc cref="PoolLists.ListExtents(ref ulong, Span{StoredExtent})"/>
+    public int ListExtents(ref ulong cursor, Span<StoredExtent> extents) => _lists.ListExtents(ref cursor, extents);
+
+    /// <inheritdoc cref="PoolLists.ListExtents(ushort, ref ulong, Span{CopyEntry})"/>
+    internal int ListExtents(ushort shard, ref ulong cursor, Span<CopyEntry> entries) =>
+        _lists.ListExtents(shard, ref cursor, entries);
+
+    /// <inheritdoc cref="UnlevelLists.IsUnlevel"/>
+    internal bool IsUnlevel(ulong segment) => _unlevel.IsUnlevel(segment);
+
+    internal PageStatus ListUnlevel(
+        ulong segment,
+        ulong token,
+        uint first,
+        uint end,
+        ref ulong cursor,
+        Span<UnlevelPages> entries,
+        out int count
+    ) => _unlevel.List(segment, token, first, end, ref cursor, entries, out count);
 
     /// <summary>
     /// Takes over what a lead knows of a segment. Gone: it was freed here, or is none; OutOfMemory: there is no room
@@ -79,23 +82,20 @@ public sealed unsafe partial class PagePool
     /// </summary>
     internal PageStatus Adopt(in CopyEntry entry)
     {
-        SegmentRecord* record = FindSegment(entry.Segment);
+        ReplicaSegment* record = _segments.Find(entry.Segment);
         if (record == null)
         {
             if (entry.Segment == 0)
                 return PageStatus.Gone;
-            record = AddSegment(entry.Segment);
+            record = AddLive(entry.Segment, sparse: (entry.Sparse & 1) != 0);
             if (record == null)
                 return PageStatus.OutOfMemory;
-            record->State = SegmentState.Live;
-            record->Sparse = (entry.Sparse & 1) != 0;
-            _segmentsLive++;
         }
         if (record->State != SegmentState.Live)
             return PageStatus.Gone;
         if (!_forgetsTokens)
             record->Fence = Math.Max(record->Fence, entry.Fence);
-        Confirm(record, entry.Confirmed);
+        SegmentIndex.Confirm(record, entry.Confirmed);
         return PageStatus.Ok;
     }
 
@@ -104,25 +104,25 @@ public sealed unsafe partial class PagePool
     /// </summary>
     internal bool AdoptFloor(in CopyEntry entry, ushort shard)
     {
-        SegmentRecord* owner = FindSegment(entry.Segment);
+        ReplicaSegment* owner = _segments.Find(entry.Segment);
         if (owner == null || owner->State != SegmentState.Live)
             return false;
-        ExtentRecord* extent = ExtentFor(owner, entry.Extent, shard);
+        ExtentRecord* extent = _extents.FindOrAdd(owner, entry.Extent, shard, _cut.Number);
         if (extent == null)
             return false;
         if ((entry.Sparse & CopyEntry.Lost) != 0)
         {
             extent->Lost = true;
-            DiscardTable(owner, extent);
+            _pages.DiscardTable(owner, extent);
         }
         if (extent->Floor >= entry.Floor)
             return true;
-        RaiseFloor(extent, entry.Floor);
+        ExtentIndex.RaiseFloor(extent, entry.Floor);
         int page = 0;
         for (PageEntry* there; (there = _tables.Next(extent->Table, ref page)) != null; page++)
             if (there->Frame != 0 && there->Version <= entry.Floor)
-                Store(owner, extent, page, there, there->Version, 0);
-        Raise(owner, extent, entry.Floor);
+                _pages.Store(owner, extent, page, there, there->Version, 0);
+        ExtentIndex.RaiseNewest(owner, extent, entry.Floor);
         return true;
     }
 
@@ -140,27 +140,11 @@ public sealed unsafe partial class PagePool
     )
     {
         slot = default;
-        SegmentRecord* owner = FindSegment(segment);
+        ReplicaSegment* owner = _segments.Find(segment);
         if (owner == null)
             return PageStatus.NotFenced;
         if (owner->State == SegmentState.Gone)
             return PageStatus.Gone;
         return AdmitNewer(owner, page, version, shard, needsFrame, out slot, out _);
-    }
-
-    private static CopyEntry Entry(SegmentRecord* record) =>
-        new()
-        {
-            Segment = record->Id,
-            Fence = record->Fence,
-            ConfirmedToken = record->ConfirmedToken,
-            ConfirmedSequence = record->ConfirmedSequence,
-            Sparse = record->Sparse ? 1u : 0,
-        };
-
-    private static void RaiseFloor(ExtentRecord* extent, PageVersion floor)
-    {
-        if (extent->Floor < floor)
-            (extent->FloorToken, extent->FloorSequence) = (floor.Token, floor.Sequence);
     }
 }

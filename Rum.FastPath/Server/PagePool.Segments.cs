@@ -1,29 +1,12 @@
 using Rum.Core;
 using Rum.FastPath.Direct;
-using Rum.FastPath.Memory;
+using Rum.FastPath.Server.Pool;
 
 namespace Rum.FastPath.Server;
 
-/// <content>Segments: fences, freed ones.</content>
+/// <content>Segments: their fences, and dropping them, their pages, or a shard.</content>
 public sealed unsafe partial class PagePool
 {
-    // A freed segment is remembered until this many were freed after it: longer than any frame lives in a network.
-    private const int GoneMax = 16 * 1024;
-
-    private readonly int _segmentMax;
-    private NativeRegion _segmentMemory = null!;
-    private NativeRegion _segmentBucketMemory = null!;
-    private NativeRegion _goneMemory = null!;
-    private SegmentRecord* _segments; // index 0 is none
-    private int* _segmentBuckets;
-    private uint _segmentBucketMask;
-    private int _segmentFree,
-        _segmentUntouched = 1;
-    private ulong* _gone; // ring of freed ids
-    private int _goneNext,
-        _goneCount,
-        _goneMax;
-
     /// <summary>
     /// Records the write token of a segment. Ok: it is the fence now (or was already). Fenced: a later one is, in
     /// <paramref name="fence"/>. Gone: the segment was freed. OutOfMemory: no room for another segment.
@@ -31,17 +14,14 @@ public sealed unsafe partial class PagePool
     public PageStatus Fence(SegmentId segment, ulong token, bool sparse, out ulong fence)
     {
         fence = 0;
-        SegmentRecord* record = FindSegment(segment.Value);
+        ReplicaSegment* record = _segments.Find(segment.Value);
         if (record == null)
         {
             if (segment.Value == 0 || token == 0)
                 return PageStatus.Malformed;
-            record = AddSegment(segment.Value);
+            record = AddLive(segment.Value, sparse);
             if (record == null)
                 return PageStatus.OutOfMemory;
-            record->State = SegmentState.Live;
-            record->Sparse = sparse;
-            _segmentsLive++;
         }
         if (record->State == SegmentState.Gone)
             return PageStatus.Gone;
@@ -53,94 +33,122 @@ public sealed unsafe partial class PagePool
     }
 
     /// <summary>
+    /// The holder of the recorded token says that every version up to <paramref name="mark"/> is on all replicas, or
+    /// was replaced on all. Ignored from others, and with sequence 0, which says nothing.
+    /// </summary>
+    public void Confirm(SegmentId segment, PageVersion mark)
+    {
+        if (mark.Sequence == 0)
+            return;
+        ReplicaSegment* record = _segments.Find(segment.Value);
+        if (record != null && record->State == SegmentState.Live && record->Fence == mark.Token)
+            SegmentIndex.Confirm(record, mark);
+    }
+
+    /// <summary>
     /// Forgets a segment: no access finds it from now on, and its id is answered Gone. Its frames fall free in
     /// <see cref="DoChores"/>; <see cref="GarbageProduced"/> as of now tells when. Also right for a segment that was
     /// never seen here.
     /// </summary>
     public void DropSegment(SegmentId segment)
     {
-        SegmentRecord* record = FindSegment(segment.Value);
-        if (record == null)
-        {
-            if (segment.Value == 0)
-                return;
-            ForgetOldestGone(always: _segmentFree == 0 && _segmentUntouched > _segmentMax);
-            record = AddSegment(segment.Value);
-            if (record == null)
-                return;
-        }
-        else
-        {
-            if (record->State == SegmentState.Gone)
-                return;
-            _segmentsLive--;
-            while (record->FirstExtent != 0)
-                RemoveExtent(record, record->FirstExtent);
-        }
-        record->State = SegmentState.Gone;
-        ForgetOldestGone(always: false);
-        _gone[(_goneNext + _goneCount) % _goneMax] = segment.Value;
-        _goneCount++;
-    }
-
-    private void CreateSegments()
-    {
-        int buckets = WindowLayout.BucketsFor(_segmentMax);
-        _segmentBucketMask = (uint)buckets - 1;
-        _goneMax = Math.Max(1, Math.Min(GoneMax, _segmentMax / 2));
-        _segmentMemory = new NativeRegion((_segmentMax + 1L) * sizeof(SegmentRecord));
-        _segmentBucketMemory = new NativeRegion((long)buckets * sizeof(int));
-        _goneMemory = new NativeRegion((long)_goneMax * sizeof(ulong));
-        _segments = (SegmentRecord*)_segmentMemory.Start;
-        _segmentBuckets = (int*)_segmentBucketMemory.Start;
-        _gone = (ulong*)_goneMemory.Start;
-    }
-
-    private void DisposeSegments()
-    {
-        _segmentMemory.Dispose();
-        _segmentBucketMemory.Dispose();
-        _goneMemory.Dispose();
-    }
-
-    private SegmentRecord* FindSegment(ulong id)
-    {
-        for (int i = _segmentBuckets[WindowLayout.Mix(id) & _segmentBucketMask]; i != 0; i = _segments[i].Next)
-            if (_segments[i].Id == id)
-                return _segments + i;
-        return null;
-    }
-
-    private SegmentRecord* AddSegment(ulong id)
-    {
-        int index = _segmentFree;
-        if (index != 0)
-            _segmentFree = _segments[index].Next;
-        else if (_segmentUntouched <= _segmentMax)
-            index = _segmentUntouched++;
-        else
-            return null;
-        int* bucket = _segmentBuckets + (WindowLayout.Mix(id) & _segmentBucketMask);
-        _segments[index] = new SegmentRecord { Id = id, Next = *bucket };
-        *bucket = index;
-        // From the first tenant on: where all is one owner's nobody pays for it.
-        _clears |= Window != null && KeyOwner.Of(id).IsTenant;
-        return _segments + index;
-    }
-
-    private void ForgetOldestGone(bool always)
-    {
-        if (_goneCount == 0 || (_goneCount < _goneMax && !always))
+        if (segment.Value == 0)
             return;
-        ulong id = _gone[_goneNext];
-        _goneNext = (_goneNext + 1) % _goneMax;
-        _goneCount--;
-        int* link = _segmentBuckets + (WindowLayout.Mix(id) & _segmentBucketMask);
-        while (_segments[*link].Id != id)
-            link = &_segments[*link].Next;
-        int index = *link;
-        *link = _segments[index].Next;
-        _segments[index] = new SegmentRecord { Next = _segmentFree };
-        _segmentFree = index;
+        ReplicaSegment* record = _segments.Find(segment.Value);
+        while (record != null && record->FirstExtent != 0)
+            _pages.RemoveExtent(record, record->FirstExtent);
+        _segments.MarkGone(segment.Value);
+        NoteOwner(segment.Value);
+    }
+
+    /// <summary>
+    /// Drops a range of pages of a segment; they read as zeros. In extents that it covers whole, writes not newer than
+    /// anything applied to the segment before are refused from then on; single pages keep their versions. The frames
+    /// fall free as in <see cref="DropSegment"/>.
+    /// </summary>
+    public void DropPages(SegmentId segment, long firstPage, long count)
+    {
+        ArgumentOutOfRangeException.ThrowIfNegative(firstPage);
+        ArgumentOutOfRangeException.ThrowIfNegative(count);
+        ReplicaSegment* record = _segments.Find(segment.Value);
+        if (record == null || record->State != SegmentState.Live)
+            return;
+        long end = firstPage + Math.Min(count, long.MaxValue - firstPage);
+        for (int i = record->FirstExtent; i != 0; i = _extents.At(i)->NextOfSegment)
+        {
+            ExtentRecord* extent = _extents.At(i);
+            long start = (long)extent->Extent * Layout.PagesPerExtent;
+            long from = Math.Max(firstPage - start, 0),
+                to = Math.Min(end - start, Layout.PagesPerExtent);
+            // What is cut off and grows again is new.
+            if (to - from == Layout.PagesPerExtent)
+                _cut.ForgetLoss(extent);
+            if (from >= to || extent->Table == 0)
+                continue;
+            if (to - from == Layout.PagesPerExtent)
+            {
+                extent->FloorToken = record->NewestToken;
+                extent->FloorSequence = record->NewestSequence;
+                _pages.DiscardTable(record, extent);
+                continue;
+            }
+            int page = (int)from;
+            for (PageEntry* entry; (entry = _tables.Next(extent->Table, ref page, (int)to)) != null; page++)
+                if (entry->Frame != 0)
+                    _pages.Store(record, extent, page, entry, entry->Version, 0);
+        }
+    }
+
+    /// <summary>
+    /// Drops everything that is held in a shard of which this silo is no replica any more. The frames fall free as in
+    /// <see cref="DropSegment"/>. Segments and their fences stay.
+    /// </summary>
+    public void DropShard(ShardId shard)
+    {
+        for (int i = 1; (i = _extents.NextOfShard(shard.Value, i, _extents.End)) < _extents.End; i++)
+        {
+            ReplicaSegment* owner = _segments.Find(_extents.At(i)->Segment);
+            if (owner != null)
+                _pages.RemoveExtent(owner, i);
+        }
+    }
+
+    /// <summary>
+    /// Drops those pages of a range of one extent that are not newer than <paramref name="newest"/>: what was stored
+    /// after the council was asked stays, as the range may be in use again by now. The pages keep their versions, so
+    /// that no late duplicate brings one back. Returns how many there were.
+    /// </summary>
+    public int DropOlder(SegmentId segment, long firstPage, long count, PageVersion newest)
+    {
+        ReplicaSegment* record = _segments.Find(segment.Value);
+        if (record == null || record->State != SegmentState.Live)
+            return 0;
+        ExtentRecord* extent = _extents.Find(segment.Value, (uint)(firstPage / Layout.PagesPerExtent));
+        if (extent == null)
+            return 0;
+        int dropped = 0,
+            page = (int)(firstPage % Layout.PagesPerExtent),
+            end = (int)Math.Min(page + count, Layout.PagesPerExtent);
+        for (PageEntry* entry; (entry = _tables.Next(extent->Table, ref page, end)) != null; page++)
+        {
+            if (entry->Frame == 0 || entry->Version > newest)
+                continue;
+            _pages.Store(record, extent, page, entry, entry->Version, 0);
+            dropped++;
+        }
+        return dropped;
+    }
+
+    private ReplicaSegment* AddLive(ulong id, bool sparse)
+    {
+        NoteOwner(id);
+        return _segments.AddLive(id, sparse);
+    }
+
+    // From the first tenant on: where all is one owner's nobody pays for it.
+    private void NoteOwner(ulong segment)
+    {
+        if (Window != null && KeyOwner.Of(segment).IsTenant)
+            _frames.ClearFromNowOn();
     }
 }

@@ -1,7 +1,7 @@
 using Rum.Core;
 using Rum.FastPath.Direct;
 using Rum.FastPath.Linux;
-using Rum.FastPath.Memory;
+using Rum.FastPath.Server.Pool;
 
 namespace Rum.FastPath.Server;
 
@@ -15,22 +15,18 @@ public sealed unsafe partial class PagePool : IDisposable
 {
     private readonly FrameArena _arena;
     private readonly PageTables _tables;
-    private readonly NativeRegion _limboMemory;
-    private readonly uint* _limbo;
-    private readonly int _reserveFrames;
-    private long _limboCount;
-    private int _lent;
-    private readonly bool _forgetsTrims,
-        _forgetsTokens,
-        _trustsTheLast;
-    private bool _holdFrames,
-        _disposed,
-        _clears;
-    private long _pagesStored,
-        _sparsePagesStored,
-        _sparseTableBytes;
-    private int _segmentsLive,
-        _extentsUsed;
+    private readonly FrameStore _frames;
+    private readonly SegmentIndex _segments;
+    private readonly ExtentIndex _extents;
+    private readonly DroppedTables _dropped;
+    private readonly PoolCut _cut;
+    private readonly StoredPages _pages;
+    private readonly PoolLists _lists;
+    private readonly UnlevelLists _unlevel;
+    private readonly bool _forgetsTrims;
+    private readonly bool _forgetsTokens;
+    private readonly bool _trustsTheLast;
+    private bool _disposed;
 
     /// <summary>Reserves address space for everything.</summary>
     public PagePool(PagePoolOptions options)
@@ -41,26 +37,38 @@ public sealed unsafe partial class PagePool : IDisposable
         ArgumentOutOfRangeException.ThrowIfNegative(options.ExtentsMax);
         _forgetsTrims = options.Defect == ReplicaDefect.TrimForgetsItsVersion;
         _trustsTheLast = options.Defect == ReplicaDefect.TrustsTheLastPage;
-        _ignoresCuts = options.Defect == ReplicaDefect.CutKeepsNothing;
         _forgetsTokens = options.Defect == ReplicaDefect.LearnerTakesNoToken;
-        _reserveFrames = Math.Max(1, options.ReserveFrames);
+        int reserveFrames = Math.Max(1, options.ReserveFrames);
         CapacityPages = options.CapacityBytes >> Layout.PageShift;
         SparsePagesMax = CapacityPages;
         // Each page may be the only one of its segment.
         int recordsMax = (int)Math.Min(CapacityPages, 1 << 28);
-        _segmentMax = options.SegmentsMax > 0 ? options.SegmentsMax : Math.Max(1 << 16, recordsMax);
-        _extentMax = options.ExtentsMax > 0 ? options.ExtentsMax : Math.Max(1 << 18, recordsMax);
-        long tableFrames = PageTables.FramesFor(CapacityPages + _reserveFrames);
+        int segmentMax = options.SegmentsMax > 0 ? options.SegmentsMax : Math.Max(1 << 16, recordsMax);
+        int extentMax = options.ExtentsMax > 0 ? options.ExtentsMax : Math.Max(1 << 18, recordsMax);
+        long tableFrames = PageTables.FramesFor(CapacityPages + reserveFrames);
         Window = options.DirectReads
-            ? OpenWindow(FrameArena.FramesFor(CapacityPages + _reserveFrames), _extentMax, tableFrames)
+            ? OpenWindow(FrameArena.FramesFor(CapacityPages + reserveFrames), extentMax, tableFrames)
             : null;
-        _arena = new FrameArena(CapacityPages + _reserveFrames, Window?.Frames, options.WarmsAhead);
+        _arena = new FrameArena(CapacityPages + reserveFrames, Window?.Frames, options.WarmsAhead);
         _tables = new PageTables(tableFrames, Window?.Tables);
-        _limboMemory = new NativeRegion(_arena.Frames * sizeof(uint));
-        _limbo = (uint*)_limboMemory.Start;
-        CreateSegments();
-        CreateExtents();
+        _frames = new FrameStore(_arena, reserveFrames);
+        _segments = new SegmentIndex(segmentMax);
+        _extents = new ExtentIndex(extentMax);
+        _dropped = new DroppedTables(_frames, _tables, extentMax);
+        _cut = new PoolCut(_frames, _extents, _tables, keepsNothing: options.Defect == ReplicaDefect.CutKeepsNothing);
+        _pages = new StoredPages(_frames, _extents, _dropped, _cut, _tables, Window);
+        _lists = new PoolLists(_segments, _extents, _tables);
+        _unlevel = new UnlevelLists(_segments, _extents, _tables);
     }
+
+    /// <inheritdoc cref="DroppedTables.Produced"/>
+    public long GarbageProduced => _dropped.Produced;
+
+    /// <inheritdoc cref="DroppedTables.Collected"/>
+    public long GarbageCollected => _dropped.Collected;
+
+    /// <summary>For those who receive into the pool's memory and send from it.</summary>
+    internal FrameStore Frames => _frames;
 
     /// <summary>Where clients of this host read pages without asking; null: nowhere.</summary>
     public PageWindow? Window { get; }
@@ -83,41 +91,21 @@ public sealed unsafe partial class PagePool : IDisposable
     /// <summary>What is held now.</summary>
     public PagePoolStatistics Statistics =>
         new(
-            _pagesStored,
-            _sparsePagesStored,
-            FramesFree + _limboCount,
+            _pages.Count,
+            _pages.SparseCount,
+            _frames.Available + _frames.Held,
             _arena.Frames,
             _arena.ResidentBytes + _tables.ResidentBytes,
             _tables.Bytes,
-            _segmentsLive,
-            _extentsUsed,
+            _segments.Live,
+            _extents.Count,
             _arena.HugePages
         )
         {
             RecordBytes =
-                (_segmentUntouched * (long)sizeof(SegmentRecord))
-                + (_extentUntouched * (long)(sizeof(ExtentRecord) + (Window == null ? 0 : sizeof(WindowRecord)))),
+                (_segments.End * (long)sizeof(ReplicaSegment))
+                + (_extents.End * (long)(sizeof(ExtentRecord) + (Window == null ? 0 : sizeof(WindowRecord)))),
         };
-
-    /// <summary>
-    /// While set, frames that fall free are kept as they are, because a driver may still hold a pointer to them.
-    /// Cleared: they are free.
-    /// </summary>
-    internal bool HoldFrames
-    {
-        get => _holdFrames;
-        set
-        {
-            _holdFrames = value;
-            if (value)
-                return;
-            while (_limboCount > 0)
-                Free(_limbo[--_limboCount]);
-        }
-    }
-
-    /// <summary>Frames that are only kept because of <see cref="HoldFrames"/>.</summary>
-    internal long FramesHeld => _limboCount;
 
     /// <summary>
     /// Does a bounded piece of the work that was put off (freeing dropped pages and, where
@@ -125,9 +113,9 @@ public sealed unsafe partial class PagePool : IDisposable
     /// </summary>
     public bool DoChores(bool givesBack = true)
     {
-        if (_holdFrames)
+        if (_frames.Holds)
             return false;
-        return CollectGarbage() || ThawOne() || (givesBack && (_arena.GiveBack() || _tables.GiveBack()));
+        return _dropped.Collect() || _cut.ThawOne() || (givesBack && (_arena.GiveBack() || _tables.GiveBack()));
     }
 
     /// <summary>Whether there is memory to give back.</summary>
@@ -140,9 +128,10 @@ public sealed unsafe partial class PagePool : IDisposable
             return;
         _disposed = true;
         Window?.Hide();
-        DisposeExtents();
-        DisposeSegments();
-        _limboMemory.Dispose();
+        _extents.Dispose();
+        _segments.Dispose();
+        _dropped.Dispose();
+        _frames.Dispose();
         _tables.Dispose();
         _arena.Dispose();
         Window?.Dispose();
@@ -151,57 +140,11 @@ public sealed unsafe partial class PagePool : IDisposable
     /// <summary>A frame to fill, or 0 when there is none.</summary>
     internal uint TakeFrame()
     {
-        uint frame = _arena.Allocate();
+        uint frame = _frames.Take();
         // Where a driver may still hold pointers what falls free is free only after this step; the sender asks again.
-        for (int tries = 0; frame == 0 && tries < 8 && GiveUpCut(); tries++)
-            frame = _arena.Allocate();
+        for (int tries = 0; frame == 0 && tries < 8 && _cut.GiveUp(); tries++)
+            frame = _frames.Take();
         return frame;
-    }
-
-    /// <summary>The most frames that a driver may be lent: a small part of the reserve.</summary>
-    internal int LentFramesMax => _reserveFrames / 16;
-
-    /// <summary>Frames that hold nothing: those lent to drivers are as good as free.</summary>
-    private long FramesFree => _arena.Free + _lent;
-
-    /// <summary>A frame for a driver to receive into, or 0. It counts as free until <see cref="TakeBack"/>.</summary>
-    internal uint LendFrame()
-    {
-        // However many ports borrow, most of the reserve stays.
-        uint frame = _lent >= _reserveFrames / 4 ? 0 : _arena.Allocate();
-        if (frame != 0)
-            _lent++;
-        return frame;
-    }
-
-    /// <summary>Ends a loan: the frame is free again, or what landed in it is the caller's.</summary>
-    internal void TakeBack(uint frame, bool unused)
-    {
-        _lent--;
-        if (unused)
-            Free(frame);
-    }
-
-    internal PageTables Tables => _tables;
-
-    internal uint FrameAt(byte* address) => _arena.FrameAt(address);
-
-    internal byte* Address(uint frame) => _arena.Address(frame);
-
-    internal void ReturnFrame(uint frame)
-    {
-        if (_holdFrames)
-            _limbo[_limboCount++] = frame;
-        else
-            Free(frame);
-    }
-
-    /// <summary>Nothing of a tenant's pages stays where others can map them.</summary>
-    private void Free(uint frame)
-    {
-        if (_clears)
-            new Span<byte>(_arena.Address(frame), Layout.PageSize).Clear();
-        _arena.Release(frame);
     }
 
     private PageWindow? OpenWindow(long frames, int extents, long tableFrames)

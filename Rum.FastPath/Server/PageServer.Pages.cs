@@ -3,6 +3,7 @@ using Rum.FastPath.Direct;
 using Rum.FastPath.Drivers;
 using Rum.FastPath.Frames;
 using Rum.FastPath.Memory;
+using Rum.FastPath.Server.Pool;
 
 namespace Rum.FastPath.Server;
 
@@ -57,7 +58,7 @@ public sealed unsafe partial class PageServer
                 AnswerRun(port, request, pages);
                 continue;
             }
-            byte* image = entry.Frame == 0 ? null : _pool.Address(entry.Frame);
+            byte* image = entry.Frame == 0 ? null : _pool.Frames.Address(entry.Frame);
             int count = image == null ? 1 : fragments;
             for (; port.PendingFragment < count; port.PendingFragment++)
             {
@@ -235,7 +236,7 @@ public sealed unsafe partial class PageServer
                 Refuse(port, frame.Peer, header, PageStatus.Incomplete, new PageVersion(header->Token, missing));
             return false;
         }
-        filled = port.TakeLanded(_pool, ref frame);
+        filled = port.TakeLanded(_pool.Frames, ref frame);
         if (filled != 0)
             return true;
         filled = _pool.TakeFrame();
@@ -246,11 +247,11 @@ public sealed unsafe partial class PageServer
         }
         if (header->Count > 1)
         {
-            PageCopy.Stream(frame.Payload, _pool.Address(filled));
+            PageCopy.Stream(frame.Payload, _pool.Frames.Address(filled));
             PageCopy.EndStreams();
         }
         else
-            PageCopy.Copy(frame.Payload, _pool.Address(filled));
+            PageCopy.Copy(frame.Payload, _pool.Frames.Address(filled));
         _counters.PagesCopied++;
         return true;
     }
@@ -261,7 +262,7 @@ public sealed unsafe partial class PageServer
     /// </summary>
     private void RefuseForSpace(ServerPort port, PeerAddress peer, FrameHeader* header)
     {
-        if (_pool.FramesHeld > 0)
+        if (_pool.Frames.Held > 0)
             _counters.AnswersDropped++;
         else
             Refuse(port, peer, header, PageStatus.OutOfMemory, default);

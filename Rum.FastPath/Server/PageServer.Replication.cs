@@ -3,6 +3,7 @@ using Rum.FastPath.Direct;
 using Rum.FastPath.Drivers;
 using Rum.FastPath.Frames;
 using Rum.FastPath.Memory;
+using Rum.FastPath.Server.Pool;
 
 namespace Rum.FastPath.Server;
 

@@ -110,7 +110,7 @@ public sealed unsafe partial class PageServer : IDisposable
         _servedFrames = ClientFrames;
         _nowNs = nowNs;
         int done = RunMailbox();
-        _pool.HoldFrames = true;
+        _pool.Frames.Holds = true;
         foreach (ServerPort port in _ports)
         {
             if (port.Traits.SendCostsSystemCall && Skips(port))
@@ -129,7 +129,7 @@ public sealed unsafe partial class PageServer : IDisposable
             allSent &= port.TxEmpty;
         if (allSent)
         {
-            _pool.HoldFrames = false;
+            _pool.Frames.Holds = false;
             if (_pool.DoChores(givesBack: nowNs >= _keepsMemoryUntilNs))
                 done++;
             CompleteDrops();
@@ -178,7 +178,7 @@ public sealed unsafe partial class PageServer : IDisposable
         {
             port.Driver.Release();
             port.RxNext = 0;
-            port.Lend(_pool, _nowNs);
+            port.Lend(_pool.Frames, _nowNs);
             port.RxCount = port.Driver.Receive(port.Rx);
         }
         while (port.RxNext < port.RxCount)

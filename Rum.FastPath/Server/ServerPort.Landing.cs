@@ -1,4 +1,5 @@
 using Rum.FastPath.Drivers;
+using Rum.FastPath.Server.Pool;
 
 namespace Rum.FastPath.Server;
 
@@ -22,21 +23,21 @@ internal sealed unsafe partial class ServerPort
     /// Before a burst is received: lends frames while pages come, and takes them back when none came for long. Every
     /// frame of the burst before was handled.
     /// </summary>
-    public void Lend(PagePool pool, long nowNs)
+    public void Lend(FrameStore frames, long nowNs)
     {
         if (_pagesCome)
         {
             _pagesCome = false;
             _landedNs = nowNs;
-            int most = Math.Min(Burst, pool.LentFramesMax);
+            int most = Math.Min(Burst, frames.LentMax);
             for (int i = 0; i < most; i++)
             {
                 if (Rx[i].Landing != null)
                     continue;
-                uint frame = pool.LendFrame();
+                uint frame = frames.Lend();
                 if (frame == 0)
                     return;
-                Rx[i].Landing = pool.Address(frame);
+                Rx[i].Landing = frames.Address(frame);
                 _lent++;
             }
         }
@@ -46,7 +47,7 @@ internal sealed unsafe partial class ServerPort
             {
                 if (Rx[i].Landing == null)
                     continue;
-                pool.TakeBack(pool.FrameAt(Rx[i].Landing), unused: true);
+                frames.TakeBack(frames.FrameAt(Rx[i].Landing), unused: true);
                 Rx[i].Landing = null;
             }
             _lent = 0;
@@ -57,15 +58,15 @@ internal sealed unsafe partial class ServerPort
     /// The frame that a whole page landed in, which is the caller's then; 0: it didn't, and must be copied. Either way
     /// the next burst finds frames lent.
     /// </summary>
-    public uint TakeLanded(PagePool pool, ref RxFrame received)
+    public uint TakeLanded(FrameStore frames, ref RxFrame received)
     {
         _pagesCome = Traits.UsesLanding;
         if (received.Landing == null || received.Payload != received.Landing)
             return 0;
-        uint frame = pool.FrameAt(received.Landing);
+        uint frame = frames.FrameAt(received.Landing);
         received.Landing = null;
         _lent--;
-        pool.TakeBack(frame, unused: false);
+        frames.TakeBack(frame, unused: false);
         return frame;
     }
 }

@@ -66,7 +66,7 @@ internal sealed unsafe class WriteAssemblies(PagePool pool, long ageNsMax) : IDi
             return 0;
         Buffer.MemoryCopy(
             fragment.Payload,
-            pool.Address(entry->Frame) + header->FragmentOffset,
+            pool.Frames.Address(entry->Frame) + header->FragmentOffset,
             Layout.PageSize - header->FragmentOffset,
             header->Length
         );
@@ -146,7 +146,7 @@ internal sealed unsafe class WriteAssemblies(PagePool pool, long ageNsMax) : IDi
 
     private void Forget(Entry* entry)
     {
-        pool.ReturnFrame(entry->Frame);
+        pool.Frames.Return(entry->Frame);
         Free(entry);
     }
 

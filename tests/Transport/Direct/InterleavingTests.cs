@@ -2,6 +2,7 @@ using Rum.Core;
 using Rum.FastPath.Direct;
 using Rum.FastPath.Linux;
 using Rum.FastPath.Server;
+using Rum.FastPath.Server.Pool;
 
 namespace Rum.Transport.Tests.Direct;
 

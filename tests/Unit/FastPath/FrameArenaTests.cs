@@ -1,4 +1,4 @@
-using Rum.FastPath.Server;
+using Rum.FastPath.Server.Pool;
 
 namespace Rum.Unit.FastPath;
 

@@ -2,7 +2,7 @@ using Rum.Core;
 using Rum.FastPath.Direct;
 using Rum.FastPath.Memory;
 
-namespace Rum.FastPath.Server;
+namespace Rum.FastPath.Server.Pool;
 
 /// <summary>
 /// The page tables of the extents: trees of at most two levels, which take memory for what was written only. A root of

@@ -1,6 +1,6 @@
 using Rum.FastPath.Memory;
 
-namespace Rum.FastPath.Server;
+namespace Rum.FastPath.Server.Pool;
 
 /// <summary>
 /// Gets the memory of a run of blocks from the kernel on a thread of the pool: clearing 2 MiB takes 0.1 ms, and far

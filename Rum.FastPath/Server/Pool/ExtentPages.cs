@@ -1,6 +1,6 @@
 using Rum.FastPath.Direct;
 
-namespace Rum.FastPath.Server;
+namespace Rum.FastPath.Server.Pool;
 
 /// <summary>
 /// What a replica knows of the pages of an extent from one of them on. Valid until the next call that changes the pool.

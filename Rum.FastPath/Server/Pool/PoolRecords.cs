@@ -1,9 +1,9 @@
 using Rum.Core;
 
-namespace Rum.FastPath.Server;
+namespace Rum.FastPath.Server.Pool;
 
 /// <summary>A segment at this replica. <see cref="Next"/> chains the bucket, or the free list.</summary>
-internal struct SegmentRecord
+internal struct ReplicaSegment
 {
     public ulong Id;
     public ulong Fence;

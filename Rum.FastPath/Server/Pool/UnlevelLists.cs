@@ -2,45 +2,32 @@ using Rum.Core;
 using Rum.FastPath.Direct;
 using Rum.FastPath.Frames;
 
-namespace Rum.FastPath.Server;
+namespace Rum.FastPath.Server.Pool;
 
-/// <content>
+/// <summary>
 /// Which pages the replicas of a segment may have differently: those above the mark up to which its writer said that
 /// all is acknowledged. Nothing is kept for each of them: extents without news are passed over, the others looked
 /// through when a successor asks.
-/// </content>
-public sealed unsafe partial class PagePool
+/// </summary>
+internal sealed unsafe class UnlevelLists(SegmentIndex segments, ExtentIndex extents, PageTables tables)
 {
     // So that a list request holds up the data for some tens of microseconds.
     private const int TablesLookedThroughMax = 4;
 
-    /// <summary>
-    /// The holder of the recorded token says that every version up to <paramref name="mark"/> is on all replicas, or
-    /// was replaced on all. Ignored from others, and with sequence 0, which says nothing.
-    /// </summary>
-    public void Confirm(SegmentId segment, PageVersion mark)
+    /// <summary>Whether <see cref="List"/> has something to say.</summary>
+    public bool IsUnlevel(ulong segment)
     {
-        if (mark.Sequence == 0)
-            return;
-        SegmentRecord* record = FindSegment(segment.Value);
-        if (record != null && record->State == SegmentState.Live && record->Fence == mark.Token)
-            Confirm(record, mark);
-    }
-
-    /// <summary>Whether <see cref="ListUnlevel"/> has something to say.</summary>
-    internal bool IsUnlevel(ulong segment)
-    {
-        SegmentRecord* record = FindSegment(segment);
+        ReplicaSegment* record = segments.Find(segment);
         return record != null && record->Newest > record->Confirmed;
     }
 
     /// <summary>
     /// Lists the pages above the mark from <paramref name="cursor"/> on, which it moves; at the end it is
-    /// <see cref="ListEnd"/>. Those of the extents from <paramref name="first"/> on and below
+    /// <see cref="FrameCodec.ListEnd"/>. Those of the extents from <paramref name="first"/> on and below
     /// <paramref name="end"/>, where that isn't 0. Only for the holder of the recorded token; for others what
-    /// <see cref="Fence"/> would say.
+    /// a fence would say.
     /// </summary>
-    internal PageStatus ListUnlevel(
+    public PageStatus List(
         ulong segment,
         ulong token,
         uint first,
@@ -51,9 +38,9 @@ public sealed unsafe partial class PagePool
     )
     {
         count = 0;
-        SegmentRecord* record = FindSegment(segment);
+        ReplicaSegment* record = segments.Find(segment);
         PageVersion current = default;
-        PageStatus status = CheckFence(record, token, ref current);
+        PageStatus status = SegmentIndex.CheckFence(record, token, ref current);
         if (status != PageStatus.Ok)
             return status;
         int index = (int)(cursor >> 32),
@@ -62,21 +49,21 @@ public sealed unsafe partial class PagePool
         // harm.
         if (
             index <= 0
-            || index >= _extentUntouched
-            || _extents[index].Segment != segment
+            || index >= extents.End
+            || extents.At(index)->Segment != segment
             || page >= Layout.PagesPerExtent
         )
             (index, page) = (record->FirstExtent, 0);
         PageVersion mark = record->Confirmed;
-        cursor = ListEnd;
+        cursor = FrameCodec.ListEnd;
         if (record->Newest <= mark)
             return PageStatus.Ok;
         int tables = 0,
             looked = 0;
-        for (; index != 0; index = _extents[index].NextOfSegment, page = 0)
+        for (; index != 0; index = extents.At(index)->NextOfSegment, page = 0)
         {
-            ExtentRecord* extent = _extents + index;
-            if (++looked > ScannedMax || tables == TablesLookedThroughMax)
+            ExtentRecord* extent = extents.At(index);
+            if (++looked > ExtentIndex.ScannedMax || tables == TablesLookedThroughMax)
             {
                 cursor = (ulong)index << 32;
                 break;
@@ -87,7 +74,7 @@ public sealed unsafe partial class PagePool
             if (extent->Lost || (extent->Newest <= mark && extent->Floor <= mark))
                 continue;
             tables++;
-            if (ListUnlevel(extent, mark, ref page, entries, ref count))
+            if (List(extent, mark, ref page, entries, ref count))
                 continue;
             cursor = ((ulong)index << 32) | (uint)page;
             break;
@@ -96,20 +83,14 @@ public sealed unsafe partial class PagePool
     }
 
     /// <summary>False: there is no room for more; go on at <paramref name="page"/>.</summary>
-    private bool ListUnlevel(
-        ExtentRecord* extent,
-        PageVersion mark,
-        ref int page,
-        Span<UnlevelPages> entries,
-        ref int count
-    )
+    private bool List(ExtentRecord* extent, PageVersion mark, ref int page, Span<UnlevelPages> entries, ref int count)
     {
         PageVersion floor = extent->Floor;
         ulong start = (ulong)extent->Extent * Layout.PagesPerExtent;
         while (page < Layout.PagesPerExtent)
         {
             // What isn't there is at the floor.
-            if (floor <= mark && _tables.Next(extent->Table, ref page) == null)
+            if (floor <= mark && tables.Next(extent->Table, ref page) == null)
                 return true;
             PageVersion version = VersionOf(extent, page, floor, out bool zero);
             if (version <= mark)
@@ -139,16 +120,10 @@ public sealed unsafe partial class PagePool
     private PageVersion VersionOf(ExtentRecord* extent, int page, PageVersion floor, out bool zero)
     {
         zero = true;
-        PageEntry* entry = _tables.Find(extent->Table, page);
+        PageEntry* entry = tables.Find(extent->Table, page);
         if (entry == null)
             return floor;
         zero = entry->Frame == 0;
         return entry->Version > floor ? entry->Version : floor;
-    }
-
-    private static void Confirm(SegmentRecord* record, PageVersion mark)
-    {
-        if (record->Confirmed < mark)
-            (record->ConfirmedToken, record->ConfirmedSequence) = (mark.Token, mark.Sequence);
     }
 }

@@ -1,7 +1,7 @@
 using Rum.Core;
 using Rum.FastPath.Memory;
 
-namespace Rum.FastPath.Server;
+namespace Rum.FastPath.Server.Pool;
 
 /// <summary>
 /// Page frames in native memory, in blocks of 2 MiB so that huge pages fit and whole blocks can go back to the kernel.

@@ -1,67 +1,67 @@
 using Rum.Core;
 using Rum.FastPath.Direct;
 
-namespace Rum.FastPath.Server;
+namespace Rum.FastPath.Server.Pool;
 
-/// <content>
-/// Cuts: the pool as it was at one moment, kept for a snapshot while writes go on. The mark itself costs nothing. The
-/// first change of an extent after it copies the extent's table (not its pages: frames are immutable), and a frame that
-/// only the copy still names is kept until the extent was saved. Writes come first: when no frame is left for them the
-/// cut is given up.
-/// </content>
-public sealed unsafe partial class PagePool
+/// <summary>
+/// The pool as it was at one moment, kept for a snapshot while writes go on. The mark itself costs nothing. The first
+/// change of an extent after it copies the extent's table (not its pages: frames are immutable), and a frame that only
+/// the copy still names is kept until the extent was saved. Writes come first: when no frame is left for them the cut
+/// is given up.
+/// </summary>
+internal sealed unsafe class PoolCut(FrameStore frames, ExtentIndex extents, PageTables tables, bool keepsNothing)
 {
     // A table that is kept though the record of its extent is gone.
     private readonly record struct Orphan(uint Table, ulong Segment, uint Extent, ushort Shard);
 
-    private readonly bool _ignoresCuts;
     private readonly List<Orphan> _orphans = [];
-    private uint _cutNumber; // of the latest cut; extents that were born in it or are saved say so
-    private ulong _cut; // its name, 0: none is kept
     private int _frozenCount; // records with a kept table
     private int _thawed; // the record that was looked at last for one
-    private bool _cutFailed;
+    private bool _failed;
+
+    /// <summary>Of the latest cut; extents that were born in it or are saved say so.</summary>
+    public uint Number { get; private set; }
 
     /// <summary>The name of the cut that is kept, 0 for none.</summary>
-    public ulong Cut => _cut;
+    public ulong Name { get; private set; }
 
     /// <summary>Whether the cut had to be given up: what is read of it is worth nothing. Any thread.</summary>
-    public bool CutFailed => Volatile.Read(ref _cutFailed);
+    public bool Failed => Volatile.Read(ref _failed);
 
     /// <summary>
-    /// Keeps the pool as it is now, under a name that is not 0, until <see cref="EndCut"/>. Of an earlier cut nothing
+    /// Keeps the pool as it is now, under a name that is not 0, until <see cref="End"/>. Of an earlier cut nothing
     /// is kept any more.
     /// </summary>
-    public void MarkCut(ulong name)
+    public void Mark(ulong name)
     {
-        EndCut();
+        End();
         // What is left of the one before would be taken for this one's.
         while (ThawOne()) { }
-        _cutNumber++;
-        _cut = name;
-        Volatile.Write(ref _cutFailed, false);
+        Number++;
+        Name = name;
+        Volatile.Write(ref _failed, false);
     }
 
-    /// <summary>Nothing of the cut is kept any more. Its frames fall free in <see cref="DoChores"/>.</summary>
-    public void EndCut() => _cut = 0;
+    /// <summary>Nothing of the cut is kept any more. Its frames fall free with the pool's chores.</summary>
+    public void End() => Name = 0;
 
     /// <summary>
     /// Extents that are not wanted needn't be kept. Goes through some of them from <paramref name="cursor"/> on, which
     /// it moves; false: that was all.
     /// </summary>
-    public bool RestrictCut(ref int cursor, Func<SegmentId, ShardId, bool> wanted)
+    public bool Restrict(ref int cursor, Func<SegmentId, ShardId, bool> wanted)
     {
-        int end = Math.Min(_extentUntouched, cursor + ScannedMax);
+        int end = Math.Min(extents.End, cursor + ExtentIndex.ScannedMax);
         for (; cursor < end; cursor++)
         {
-            ExtentRecord* extent = _extents + cursor;
+            ExtentRecord* extent = extents.At(cursor);
             if (extent->Segment == 0 || wanted(new SegmentId(extent->Segment), new ShardId(extent->Shard)))
                 continue;
-            extent->SavedCut = _cutNumber;
+            extent->SavedCut = Number;
             if (extent->Frozen != 0)
                 Thaw(extent);
         }
-        if (cursor < _extentUntouched)
+        if (cursor < extents.End)
             return true;
         for (int i = _orphans.Count - 1; i >= 0; i--)
             if (!wanted(new SegmentId(_orphans[i].Segment), new ShardId(_orphans[i].Shard)))
@@ -73,12 +73,12 @@ public sealed unsafe partial class PagePool
     /// The next extent of the cut from <paramref name="cursor"/> on, which it moves: which pages have images, and where
     /// those stand until <see cref="SavedExtent"/> is told of the extent. False: there is none left.
     /// </summary>
-    public bool NextOfCut(ref int cursor, CutExtent into)
+    public bool Next(ref int cursor, CutExtent into)
     {
-        int end = Math.Min(_extentUntouched, cursor + ScannedMax);
+        int end = Math.Min(extents.End, cursor + ExtentIndex.ScannedMax);
         for (cursor = Math.Max(cursor, 1); cursor < end; cursor++)
         {
-            ExtentRecord* extent = _extents + cursor;
+            ExtentRecord* extent = extents.At(cursor);
             if (extent->Segment == 0 || !InCut(extent))
                 continue;
             uint table = extent->Frozen != 0 ? extent->Frozen : extent->Table;
@@ -86,32 +86,42 @@ public sealed unsafe partial class PagePool
             bool lost = extent->Lost && extent->Frozen == 0;
             if (table == 0 && !lost)
                 continue;
-            into.Take(cursor++, -1, extent->Segment, extent->Extent, extent->Shard, table, lost, this);
+            into.Take(cursor++, -1, extent->Segment, extent->Extent, extent->Shard, table, lost, tables, frames);
             return true;
         }
         into.Clear();
-        if (cursor < _extentUntouched)
+        if (cursor < extents.End)
             return true;
         // Last those whose records are gone: while the others were gone through, more may have become so.
         if (_orphans.Count == 0)
             return false;
         Orphan last = _orphans[^1];
-        into.Take(0, _orphans.Count - 1, last.Segment, last.Extent, last.Shard, last.Table, lost: false, this);
+        into.Take(
+            0,
+            _orphans.Count - 1,
+            last.Segment,
+            last.Extent,
+            last.Shard,
+            last.Table,
+            lost: false,
+            tables,
+            frames
+        );
         return true;
     }
 
     /// <summary>An extent was saved: it needn't be kept any more.</summary>
     public void SavedExtent(CutExtent saved)
     {
-        ExtentRecord* extent = _extents + saved.Record;
+        ExtentRecord* extent = extents.At(saved.Record);
         bool same =
             saved.Orphan < 0
             && extent->Segment == saved.Segment
             && extent->Extent == saved.Extent
-            && extent->BornCut < _cutNumber;
+            && extent->BornCut < Number;
         if (same)
         {
-            extent->SavedCut = _cutNumber;
+            extent->SavedCut = Number;
             if (extent->Frozen != 0)
                 Thaw(extent);
             return;
@@ -130,25 +140,22 @@ public sealed unsafe partial class PagePool
     /// What was lost is new from now on, or gone. A cut that has yet to say that it was lost isn't kept: it would say
     /// zeros.
     /// </summary>
-    private void ForgetLoss(ExtentRecord* extent)
+    public void ForgetLoss(ExtentRecord* extent)
     {
         if (extent->Lost && InCut(extent))
-            Volatile.Write(ref _cutFailed, true);
+            Volatile.Write(ref _failed, true);
         extent->Lost = false;
     }
 
-    private bool InCut(ExtentRecord* extent) =>
-        _cut != 0 && !_cutFailed && extent->SavedCut != _cutNumber && extent->BornCut < _cutNumber;
-
     /// <summary>Before an entry of an extent changes.</summary>
-    private void KeepForCut(ExtentRecord* extent)
+    public void Keep(ExtentRecord* extent)
     {
-        if (_cut == 0 || extent->Frozen != 0 || !InCut(extent) || _ignoresCuts)
+        if (Name == 0 || extent->Frozen != 0 || !InCut(extent) || keepsNothing)
             return;
-        uint copy = _tables.Copy(extent->Table);
+        uint copy = tables.Copy(extent->Table);
         if (copy == 0)
         {
-            Volatile.Write(ref _cutFailed, true);
+            Volatile.Write(ref _failed, true);
             return;
         }
         Freeze(extent, copy);
@@ -157,41 +164,71 @@ public sealed unsafe partial class PagePool
     /// <summary>
     /// Before an extent's table is thrown away: what the cut needs of it stays. True: the table itself is kept.
     /// </summary>
-    private bool KeepTableForCut(ExtentRecord* extent)
+    public bool KeepTable(ExtentRecord* extent)
     {
         if (extent->Frozen != 0)
         {
             int page = 0;
-            for (PageEntry* kept; (kept = _tables.Next(extent->Frozen, ref page)) != null; page++)
+            for (PageEntry* kept; (kept = tables.Next(extent->Frozen, ref page)) != null; page++)
             {
-                PageEntry* now = _tables.Find(extent->Table, page);
+                PageEntry* now = tables.Find(extent->Table, page);
                 if (now != null && now->Frame == kept->Frame)
                     now->Disown();
             }
             return false;
         }
-        if (_cut == 0 || !InCut(extent) || _ignoresCuts)
+        if (Name == 0 || !InCut(extent) || keepsNothing)
             return false;
         Freeze(extent, extent->Table);
         return true;
     }
 
-    private bool IsKept(ExtentRecord* extent, int page, uint frame) =>
-        extent->Frozen != 0 && _tables.Find(extent->Frozen, page) is var kept && kept != null && kept->Frame == frame;
-
-    private void Freeze(ExtentRecord* extent, uint table)
-    {
-        extent->Frozen = table;
-        _frozenCount++;
-    }
+    public bool IsKept(ExtentRecord* extent, int page, uint frame) =>
+        extent->Frozen != 0 && tables.Find(extent->Frozen, page) is var kept && kept != null && kept->Frame == frame;
 
     /// <summary>Before an extent's record goes: what is kept of it stays.</summary>
-    private void OrphanFrozen(ExtentRecord* extent)
+    public void OrphanFrozen(ExtentRecord* extent)
     {
         if (extent->Frozen == 0)
             return;
         _orphans.Add(new Orphan(extent->Frozen, extent->Segment, extent->Extent, extent->Shard));
         _frozenCount--;
+    }
+
+    /// <summary>Thaws one table that no cut needs any more; false: there is none.</summary>
+    public bool ThawOne()
+    {
+        if (Name != 0 && !_failed)
+            return false;
+        if (_orphans.Count > 0)
+        {
+            ThawOrphan(_orphans.Count - 1);
+            return true;
+        }
+        if (_frozenCount == 0)
+            return false;
+        do _thawed = _thawed + 1 < extents.End ? _thawed + 1 : 1;
+        while (extents.At(_thawed)->Frozen == 0);
+        Thaw(extents.At(_thawed));
+        return true;
+    }
+
+    /// <summary>Writes come before the snapshot: its frames are given back. False: it had none.</summary>
+    public bool GiveUp()
+    {
+        if (_frozenCount + _orphans.Count == 0)
+            return false;
+        Volatile.Write(ref _failed, true);
+        return ThawOne();
+    }
+
+    private bool InCut(ExtentRecord* extent) =>
+        Name != 0 && !_failed && extent->SavedCut != Number && extent->BornCut < Number;
+
+    private void Freeze(ExtentRecord* extent, uint table)
+    {
+        extent->Frozen = table;
+        _frozenCount++;
     }
 
     /// <summary>Gives back a kept table and the frames that it alone names.</summary>
@@ -212,39 +249,12 @@ public sealed unsafe partial class PagePool
     private void EndFrozen(uint frozen, uint now)
     {
         int page = 0;
-        for (PageEntry* kept; (kept = _tables.Next(frozen, ref page)) != null; page++)
+        for (PageEntry* kept; (kept = tables.Next(frozen, ref page)) != null; page++)
         {
-            PageEntry* there = _tables.Find(now, page);
+            PageEntry* there = tables.Find(now, page);
             if (kept->Frame != 0 && (there == null || there->Frame != kept->Frame))
-                ReturnFrame(kept->Frame);
+                frames.Return(kept->Frame);
         }
-        _tables.End(frozen);
-    }
-
-    /// <summary>Thaws one table that no cut needs any more; false: there is none.</summary>
-    private bool ThawOne()
-    {
-        if (_cut != 0 && !_cutFailed)
-            return false;
-        if (_orphans.Count > 0)
-        {
-            ThawOrphan(_orphans.Count - 1);
-            return true;
-        }
-        if (_frozenCount == 0)
-            return false;
-        do _thawed = _thawed + 1 < _extentUntouched ? _thawed + 1 : 1;
-        while (_extents[_thawed].Frozen == 0);
-        Thaw(_extents + _thawed);
-        return true;
-    }
-
-    /// <summary>Writes come before the snapshot: its frames are given back. False: it had none.</summary>
-    private bool GiveUpCut()
-    {
-        if (_frozenCount + _orphans.Count == 0)
-            return false;
-        Volatile.Write(ref _cutFailed, true);
-        return ThawOne();
+        tables.End(frozen);
     }
 }

@@ -10,12 +10,7 @@ internal sealed unsafe partial class Learner
     /// <summary>Takes in an answer, which <see cref="FrameCodec.Check"/> passed.</summary>
     public void Handle(ServerPort port, ref RxFrame frame, FrameHeader* header, long nowNs)
     {
-        if (
-            port != _port
-            || header->Slot >= Requests
-            || _course is null
-            || header->Session != _server.Incarnation.Value
-        )
+        if (port != _port || header->Slot >= Requests || _course is null || header->Session != _incarnation.Value)
             return;
         ref Request request = ref _requests[header->Slot];
         // Another epoch, another incarnation: the lead is ahead or behind, or is none any more. A view will say.

@@ -23,7 +23,7 @@ internal sealed unsafe partial class Learner
         if (_old == null || !_old.Has(new SegmentId(segment), extent))
             return false;
         // Its room is taken when it is needed first: most incarnations of a silo never learn from files.
-        request.Old ??= new OldRead(_server.Wake);
+        request.Old ??= new OldRead(_wake);
         return !request.Old.UnderWay;
     }
 
@@ -41,7 +41,7 @@ internal sealed unsafe partial class Learner
             request.Old!.Versions[i] = versions[i];
             if (versions[i] == default)
                 request.Pending &= ~(1UL << i);
-            else if (versions[i] != PageServer.Zeros)
+            else if (versions[i] != ListHandler.Zeros)
                 wanted |= 1UL << i;
         }
         if (wanted == 0 || !request.Old!.TryBegin(_old!, request.Segment, request.Page, wanted))

@@ -1,7 +1,7 @@
 using System.Numerics;
 using Rum.Core;
-using Rum.FastPath.Client;
 using Rum.FastPath.Frames;
+using Rum.FastPath.Memory;
 
 namespace Rum.FastPath.Server;
 
@@ -68,7 +68,8 @@ internal sealed unsafe partial class Learner : IDisposable
             Done;
     }
 
-    private readonly PageServer _server;
+    private readonly Incarnation _incarnation;
+    private readonly WakeEvent _wake;
     private readonly PagePool _pool;
     private readonly ServerPort _port;
     private readonly PageServerOptions _options;
@@ -92,9 +93,9 @@ internal sealed unsafe partial class Learner : IDisposable
         _pagesLearned;
     private PathWidth _way; // from the leads
 
-    public Learner(PageServer server, PagePool pool, ServerPort port, PageServerOptions options)
+    public Learner(Incarnation incarnation, WakeEvent wake, PagePool pool, ServerPort port, PageServerOptions options)
     {
-        (_server, _pool, _port, _options) = (server, pool, port, options);
+        (_incarnation, _wake, _pool, _port, _options) = (incarnation, wake, pool, port, options);
         for (int i = 0; i < Requests; i++)
             _requests[i].FirstAssembly = -1;
         _old = options.OldPages;
@@ -303,7 +304,7 @@ internal sealed unsafe partial class Learner : IDisposable
         header->Generation = _view!.Generation;
         header->Epoch = _course!.Lesson.Epoch;
         header->Incarnation = _course.Lesson.Lead.Value;
-        header->Session = _server.Incarnation.Value;
+        header->Session = _incarnation.Value;
         header->Slot = (uint)index;
         header->Counter = _requests[index].Counter;
         header->Shard = _course.Lesson.Shard.Value;

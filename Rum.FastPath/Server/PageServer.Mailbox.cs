@@ -1,8 +1,6 @@
-using System.Collections.Concurrent;
 using Rum.Core;
 using Rum.Core.Council;
 using Rum.FastPath.Drivers;
-using Rum.FastPath.Memory;
 
 namespace Rum.FastPath.Server;
 
@@ -14,18 +12,6 @@ public sealed unsafe partial class PageServer
 {
     private const long WaitNsMin = 1_000_000;
 
-    private readonly ConcurrentQueue<Action> _operations = new();
-    private readonly Queue<(long Garbage, TaskCompletionSource Done)> _drops = new();
-    private readonly WakeEvent _wake = new();
-
-    // What was dropped is often filled again soon: by a silo that was taken for dead and learns, by a program that
-    // allocates anew. The first touch of memory that went back costs this thread 0.1 ms for 512 pages, and 3 ms where
-    // the machine is a virtual one that has to get it itself.
-    private const long KeepMemoryNs = 10_000_000_000;
-    private long _keepsMemoryUntilNs;
-    private int _queued;
-    private bool _disposed;
-
     /// <summary>
     /// Puts a view in force, unless one as new is. When the task ends, no request is judged by an older one any more.
     /// </summary>
@@ -34,13 +20,11 @@ public sealed unsafe partial class PageServer
         var laidOut = new ServerView(view, Incarnation, _options.PeerOf);
         return RunAsync(_ =>
         {
-            if (_view != null && _view.Decree >= laidOut.Decree)
+            if (_gate.View != null && _gate.View.Decree >= laidOut.Decree)
                 return true;
             // What is held is held for the replicas of the old view.
-            LetGo();
-            _pool.Window?.SetView(laidOut.Generation, laidOut.ReadableEpochs);
-            Volatile.Write(ref _view, laidOut);
-            _learner.Begin(laidOut);
+            _responder.ReleaseHeld();
+            _gate.Set(laidOut);
             return true;
         });
     }
@@ -72,7 +56,7 @@ public sealed unsafe partial class PageServer
     public Task StartSignsAsync(SiloId silo, PeerAddress[] peers) =>
         RunAsync(_ =>
         {
-            _signs.Start(silo, peers, _nowNs);
+            _signs.Start(silo, peers, _clock.NowNs);
             return true;
         });
 
@@ -101,7 +85,7 @@ public sealed unsafe partial class PageServer
     public Task<T> RunAsync<T>(Func<PagePool, T> operation)
     {
         var done = new TaskCompletionSource<T>(TaskCreationOptions.RunContinuationsAsynchronously);
-        Post(() =>
+        _mailbox.Post(() =>
         {
             try
             {
@@ -132,19 +116,16 @@ public sealed unsafe partial class PageServer
     public bool Answer(ControlRequest request, LongAnswer answer) => _control.Answer(request, answer);
 
     /// <summary>Has the data thread look at its drivers, should it sleep. Any thread.</summary>
-    public void WakeUp() => _wake.Set();
+    public void WakeUp() => _mailbox.Wake.Set();
 
     /// <summary>Its queues. The owner's thread.</summary>
     public IReadOnlyList<QueueLength> Queues =>
         [
-            new("operations", Volatile.Read(ref _queued), _options.QueueMax),
+            new("operations", _mailbox.Count, _options.QueueMax),
             .. _control.Queues,
             new("drops", _drops.Count, _options.QueueMax),
             _cuts.Queue,
         ];
-
-    /// <summary>Becomes readable when the mailbox gets something.</summary>
-    internal WakeEvent Wake => _wake;
 
     /// <summary>
     /// How long the data thread may block, nanoseconds: until copies have their turn, a sign is due, or the age of a
@@ -158,7 +139,7 @@ public sealed unsafe partial class PageServer
         long turn = _learner.TurnNs;
         foreach (ServerPort port in _ports)
             if (port.Copies.Count > 0)
-                turn = Math.Min(turn, _copyTurns.DueNs);
+                turn = Math.Min(turn, _reads.CopiesDueNs);
         if (turn < nowNs + WaitNsMin)
             return Math.Max(0, turn - nowNs);
         if (_learner.Active || _cuts.Cut != 0)
@@ -167,7 +148,7 @@ public sealed unsafe partial class PageServer
         foreach (ServerPort port in _ports)
             due = Math.Min(due, port.LentUntilNs);
         if (_pool.HasIdleMemory)
-            due = Math.Min(due, _keepsMemoryUntilNs);
+            due = Math.Min(due, _drops.KeepsMemoryUntilNs);
         return due == long.MaxValue ? due : Math.Max(WaitNsMin, due - nowNs);
     }
 
@@ -178,7 +159,7 @@ public sealed unsafe partial class PageServer
     public int WaitDescriptors(Span<int> descriptors)
     {
         int count = 0;
-        descriptors[count++] = _wake.Descriptor;
+        descriptors[count++] = _mailbox.Wake.Descriptor;
         foreach (ServerPort port in _ports)
         {
             if (port.Driver.WaitDescriptor < 0)
@@ -193,7 +174,7 @@ public sealed unsafe partial class PageServer
     /// </summary>
     public bool PrepareWait()
     {
-        bool idle = Volatile.Read(ref _queued) == 0 && !_control.HasAnswers;
+        bool idle = _mailbox.Count == 0 && !_control.HasAnswers;
         foreach (ServerPort port in _ports)
             idle &= port.Driver.PrepareWait() && port.TxEmpty && port.RxNext == port.RxCount && !port.HasPendingRead;
         return idle;
@@ -206,7 +187,7 @@ public sealed unsafe partial class PageServer
     public void FinishWait(bool woken)
     {
         if (woken)
-            _wake.Clear();
+            _mailbox.Wake.Clear();
         foreach (ServerPort port in _ports)
             port.Driver.FinishWait();
     }
@@ -214,7 +195,7 @@ public sealed unsafe partial class PageServer
     private Task DropAsync(Action<PagePool> drop)
     {
         var done = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
-        Post(() =>
+        _mailbox.Post(() =>
         {
             try
             {
@@ -225,58 +206,8 @@ public sealed unsafe partial class PageServer
                 done.SetException(wrong);
                 return;
             }
-            _drops.Enqueue((_pool.GarbageProduced, done));
-            _keepsMemoryUntilNs = _nowNs + KeepMemoryNs;
+            _drops.Add(done, _clock.NowNs);
         });
         return done.Task;
-    }
-
-    private void Post(Action operation)
-    {
-        ObjectDisposedException.ThrowIf(Volatile.Read(ref _disposed), this);
-        if (Interlocked.Increment(ref _queued) > _options.QueueMax)
-        {
-            Interlocked.Decrement(ref _queued);
-            throw new InvalidOperationException(
-                $"{_options.QueueMax} operations wait for the page server: its data thread doesn't run."
-            );
-        }
-        _operations.Enqueue(operation);
-        _wake.Set();
-    }
-
-    private int RunMailbox()
-    {
-        int done = 0;
-        while (done < 64 && _operations.TryDequeue(out Action? operation))
-        {
-            Interlocked.Decrement(ref _queued);
-            operation();
-            done++;
-        }
-        return done;
-    }
-
-    private void CompleteDrops()
-    {
-        while (
-            _drops.TryPeek(out (long Garbage, TaskCompletionSource Done) first)
-            && first.Garbage <= _pool.GarbageCollected
-        )
-        {
-            _drops.Dequeue();
-            first.Done.SetResult();
-        }
-    }
-
-    private void DisposeMailbox()
-    {
-        Volatile.Write(ref _disposed, true);
-        while (_operations.TryDequeue(out Action? operation))
-            operation();
-        while (_drops.TryDequeue(out (long Garbage, TaskCompletionSource Done) drop))
-            drop.Done.SetResult();
-        _control.Dispose();
-        _wake.Dispose();
     }
 }

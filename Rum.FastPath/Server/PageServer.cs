@@ -1,6 +1,6 @@
+using System.Runtime.CompilerServices;
 using Rum.Core;
 using Rum.FastPath.Drivers;
-using Rum.FastPath.Frames;
 
 namespace Rum.FastPath.Server;
 
@@ -15,22 +15,33 @@ namespace Rum.FastPath.Server;
 /// </summary>
 public sealed unsafe partial class PageServer : IDisposable
 {
+    /// <summary>Acknowledgements are held for a cut for so long at most, nanoseconds; then there is none.</summary>
+    public const long HoldNsMax = 50_000_000;
+
     private const int SkippedPollsMax = 7;
+
     private const long CheapTrafficNs = 50_000;
 
     private readonly PagePool _pool;
     private readonly ServerPort[] _ports;
+    private readonly PageServerOptions _options;
+    private readonly PollClock _clock = new();
+    private readonly StrongBox<PageServerCounters> _counts = new();
+    private readonly ServerMailbox _mailbox;
+    private readonly PendingDrops _drops;
     private readonly ControlMessages _control;
     private readonly SignsOfLife _signs;
-    private readonly FrameRelay _relay;
     private readonly CutHold _cuts;
-    private readonly PageServerOptions _options;
+    private readonly Learner _learner;
+    private readonly ViewGate _gate;
+    private readonly Responder _responder;
+    private readonly ReadHandler _reads;
+    private readonly WriteHandler _writes;
+    private readonly ListHandler _lists;
+    private readonly FrameRelay _relay;
     private volatile Keys.SealRule _security;
-    private ServerView? _view;
     private long _servedFrames;
-    private long _nowNs,
-        _cheapTrafficNs = long.MinValue / 2;
-    private PageServerCounters _counters;
+    private long _cheapTrafficNs = long.MinValue / 2;
 
     /// <summary>A server that isn't ready until it has its first view. Takes over the pool and the drivers.</summary>
     public PageServer(
@@ -50,14 +61,34 @@ public sealed unsafe partial class PageServer : IDisposable
         _ports = new ServerPort[drivers.Count];
         for (int i = 0; i < _ports.Length; i++)
             _ports[i] = new ServerPort(drivers[i], i);
-        _writes = new WriteAssemblies(_pool, _options.AssemblyAgeNsMax);
-        _control = new ControlMessages(_ports, controlSink, incarnation, _wake, _options);
+        _mailbox = new ServerMailbox(_options.QueueMax);
+        _drops = new PendingDrops(pool);
+        _control = new ControlMessages(_ports, controlSink, incarnation, _mailbox.Wake, _options);
         _signs = new SignsOfLife(_ports[0], incarnation, controlSink);
         _relay = new FrameRelay(_ports, _options.RelayedPagesPerMs);
         _cuts = new CutHold(_pool);
-        _credits = new CreditShare(_options);
-        _learner = new Learner(this, _pool, _ports[0], _options);
+        _learner = new Learner(incarnation, _mailbox.Wake, pool, _ports[0], _options);
+        _gate = new ViewGate(incarnation, pool, _learner, _clock, _options.ViewIsBehind);
+        _responder = new Responder(_gate, _cuts, _ports, _clock, _counts, _options);
+        _reads = new ReadHandler(_gate, _responder, pool, _ports, _clock, _counts);
+        _writes = new WriteHandler(_gate, _responder, pool, _clock, _counts, _options.AssemblyAgeNsMax);
+        _lists = new ListHandler(_gate, _responder, pool, _counts);
     }
+
+    /// <summary>Shards that were learned under the view in force, for the council to put in sync. Any thread.</summary>
+    public IReadOnlyList<(ShardId Shard, uint Epoch)> Learned => _learner.Learned;
+
+    /// <summary>Whether there is something to learn still: it must be polled for its time-outs. Any thread.</summary>
+    public bool IsLearning => _learner.Active;
+
+    /// <summary>Pages that were copied from other silos since the start. Any thread.</summary>
+    public long PagesLearned => _learner.PagesLearned;
+
+    /// <summary>Pages among those that this silo had in files at the lead's versions. Any thread.</summary>
+    public long PagesRecalled => _learner.PagesRecalled;
+
+    /// <summary>Whether silos that learn from this one wait for a turn. Owner's thread.</summary>
+    public bool HasCopiesWaiting => Array.Exists(_ports, static port => port.Copies.Count > 0);
 
     /// <summary>This incarnation of the silo.</summary>
     public Incarnation Incarnation { get; }
@@ -70,7 +101,7 @@ public sealed unsafe partial class PageServer : IDisposable
     }
 
     /// <summary>The decree of the view in force, 0 before the first. Any thread.</summary>
-    public ulong ViewDecree => Volatile.Read(ref _view)?.Decree ?? 0;
+    public ulong ViewDecree => _gate.View?.Decree ?? 0;
 
     /// <summary>
     /// Frames about pages that were handled, copies included: what the owner of the thread takes for traffic. Owner's
@@ -82,7 +113,7 @@ public sealed unsafe partial class PageServer : IDisposable
     internal long ClientFrames { get; private set; }
 
     /// <summary>Counters. Any thread.</summary>
-    public ref readonly PageServerCounters Counters => ref _counters;
+    public ref readonly PageServerCounters Counters => ref _counts.Value;
 
     /// <summary>
     /// How long polls took that answered page requests: from looking for a burst of frames until their answers were
@@ -106,10 +137,10 @@ public sealed unsafe partial class PageServer : IDisposable
         // The poll before this one ended just now if it had something to do: nobody waits then. No clock is read for
         // it.
         if (_servedFrames != ClientFrames)
-            ServiceTimes.Add(nowNs - _nowNs);
+            ServiceTimes.Add(nowNs - _clock.NowNs);
         _servedFrames = ClientFrames;
-        _nowNs = nowNs;
-        int done = RunMailbox();
+        _clock.NowNs = nowNs;
+        int done = _mailbox.Run();
         _pool.Frames.Holds = true;
         foreach (ServerPort port in _ports)
         {
@@ -122,7 +153,7 @@ public sealed unsafe partial class PageServer : IDisposable
             port.SkippedPolls = here > 0 ? SkippedPollsMax : 0;
         }
         // One thing done, whatever it was: the thread gives way after it where others want its CPU.
-        if (AnswerCopies())
+        if (_reads.AnswerCopies())
             done++;
         bool allSent = true;
         foreach (ServerPort port in _ports)
@@ -130,25 +161,28 @@ public sealed unsafe partial class PageServer : IDisposable
         if (allSent)
         {
             _pool.Frames.Holds = false;
-            if (_pool.DoChores(givesBack: nowNs >= _keepsMemoryUntilNs))
+            if (_pool.DoChores(givesBack: nowNs >= _drops.KeepsMemoryUntilNs))
                 done++;
-            CompleteDrops();
+            _drops.Complete();
         }
         if (_learner.Active)
             done += _learner.Poll(nowNs);
-        _writes.AgeOut(nowNs, ref _counters.AssembliesDropped);
+        _writes.AgeOut();
         _control.AgeOut(nowNs);
         if (nowNs >= _signs.DueNs)
-            _signs.Give(_view?.Generation ?? 0, nowNs, ref _counters);
+            _signs.Give(_gate.View?.Generation ?? 0, nowNs, ref _counts.Value);
         if (_cuts.IsOver(nowNs))
-            LetGo();
+            _responder.ReleaseHeld();
         return done;
     }
 
     /// <inheritdoc/>
     public void Dispose()
     {
-        DisposeMailbox();
+        _mailbox.Close();
+        _drops.CompleteAll();
+        _control.Dispose();
+        _mailbox.Dispose();
         foreach (ServerPort port in _ports)
         {
             port.Dispose();
@@ -165,20 +199,20 @@ public sealed unsafe partial class PageServer : IDisposable
     /// there is such traffic, a socket that was empty is left out for a few polls.
     /// </summary>
     private bool Skips(ServerPort port) =>
-        port.TxEmpty && _nowNs - _cheapTrafficNs < CheapTrafficNs && port.SkippedPolls++ < SkippedPollsMax;
+        port.TxEmpty && _clock.NowNs - _cheapTrafficNs < CheapTrafficNs && port.SkippedPolls++ < SkippedPollsMax;
 
     private int PollPort(ServerPort port)
     {
-        if (!port.Flush() && !port.GivesUp(_nowNs, _options.BackPressureNsMax, ref _counters.AnswersDropped))
+        if (!port.Flush() && !port.GivesUp(_clock.NowNs, _options.BackPressureNsMax, ref _counts.Value.AnswersDropped))
             return 0;
         int done = 0;
-        if (port.HasPendingRead && !ContinueRead(port))
+        if (port.HasPendingRead && !_reads.Continue(port))
             return 1;
         if (port.RxNext == port.RxCount)
         {
             port.Driver.Release();
             port.RxNext = 0;
-            port.Lend(_pool.Frames, _nowNs);
+            port.Lend(_pool.Frames, _clock.NowNs);
             port.RxCount = port.Driver.Receive(port.Rx);
         }
         while (port.RxNext < port.RxCount)
@@ -189,183 +223,7 @@ public sealed unsafe partial class PageServer : IDisposable
                 break;
         }
         if (port.Flush())
-            done += _control.Send(port, _view?.Generation ?? 0, _nowNs, ref _counters);
+            done += _control.Send(port, _gate.View?.Generation ?? 0, _clock.NowNs, ref _counts.Value);
         return done;
-    }
-
-    private void Handle(ServerPort port, ref RxFrame frame)
-    {
-        FrameFault fault = port.Open(frame, out FrameHeader* header);
-        if (
-            fault == FrameFault.None
-            && (header->Flags & (FrameFlags.Relay | FrameFlags.Relayed)) != 0
-            && _relay.PassesOn(port, frame, header, Incarnation.Value, _view, _nowNs, ref _counters)
-        )
-        {
-            PageFrames++;
-            return;
-        }
-        bool lesson =
-            header->Type
-            is FrameType.ReadAnswer
-                or FrameType.ListSegmentsAnswer
-                or FrameType.ListExtentsAnswer
-                or FrameType.ListVersionsAnswer;
-        if (fault == FrameFault.None && header->Type >= FrameType.ReadAnswer && !lesson)
-            fault = FrameFault.Type;
-        if (fault != FrameFault.None)
-        {
-            _counters.Faults[(int)fault]++;
-            if (fault == FrameFault.Version && header->Type < FrameType.ReadAnswer)
-                port.AnswerVersion(frame.Peer, Incarnation);
-            return;
-        }
-        if (lesson)
-        {
-            PageFrames++;
-            _learner.Handle(port, ref frame, header, _nowNs);
-            return;
-        }
-        switch (header->Type)
-        {
-            case FrameType.Hello:
-                _counters.Hellos++;
-                header->Count = FrameCodec.WritePagesMax;
-                Answer(
-                    port,
-                    frame.Peer,
-                    header,
-                    PageStatus.Ok,
-                    new PageVersion(0, (ulong)_pool.Statistics.UsedBytes),
-                    1 + (ulong)_security
-                );
-                break;
-            case FrameType.Control:
-                _control.Handle(port, frame, header, _nowNs, ref _counters);
-                break;
-            case FrameType.Sign:
-                _signs.Handle(header, ref _counters);
-                break;
-            case FrameType.Cut:
-                HandleCut(port, frame, header);
-                break;
-            default:
-                PageFrames++;
-                if (!IsCopy(header))
-                    ClientAsked();
-                PageStatus status = CheckView(header);
-                if (status == PageStatus.Ok)
-                    HandlePages(port, ref frame, header);
-                else if (header->Type != FrameType.Write || header->Count == 1 || AsksForAnswer(header))
-                    Refuse(port, frame.Peer, header, status, default);
-                break;
-        }
-    }
-
-    private const long BehindNs = 20_000_000;
-    private long _askedNs;
-
-    private PageStatus CheckView(FrameHeader* header)
-    {
-        if (header->Incarnation != Incarnation.Value)
-            return PageStatus.StaleIncarnation;
-        ServerView? view = _view;
-        if (view == null)
-            return PageStatus.NotReady;
-        if (header->Generation != view.Generation)
-            return PageStatus.StaleEpoch;
-        if (header->Type == FrameType.ListPages || (header->Type == FrameType.Fence && header->Sequence != 0))
-        {
-            // About a segment, not about a shard: whoever takes it over compares the views.
-            if (header->Sequence <= view.Decree)
-                return PageStatus.Ok;
-            FetchView();
-            return PageStatus.NotReady;
-        }
-        if (!view.Holds(header->Shard, header->Epoch))
-        {
-            // Who asks knows of a later decree than this silo does.
-            if (header->Epoch > view.Epoch(header->Shard))
-                FetchView();
-            return PageStatus.StaleEpoch;
-        }
-        if (!view.Learns(header->Shard))
-            return PageStatus.Ok;
-        // A learner acknowledges writes, but only once it knows which tokens are the segments'. It isn't read, nor
-        // learned from.
-        bool change = header->Type is FrameType.Write or FrameType.Trim or FrameType.Fence;
-        return change && (_learner.HasTokens(header->Shard) || _pool.ForgetsTokens)
-            ? PageStatus.Ok
-            : PageStatus.NotReady;
-    }
-
-    private void FetchView()
-    {
-        if (_nowNs < _askedNs + BehindNs)
-            return;
-        _askedNs = _nowNs;
-        _options.ViewIsBehind?.Invoke();
-    }
-
-    private void HandlePages(ServerPort port, ref RxFrame frame, FrameHeader* header)
-    {
-        switch (header->Type)
-        {
-            case FrameType.Read when header->Count > FrameCodec.ReadPagesMax:
-                Refuse(port, frame.Peer, header, PageStatus.Malformed, default);
-                break;
-            case FrameType.Read when IsCopy(header) && _options.Defect != ReplicaDefect.CopiesTakeNoTurns:
-                QueueCopy(port, frame.Peer, header);
-                break;
-            case FrameType.Read:
-                Samples.Add(_nowNs, header->Session, header->Segment, header->Count);
-                *port.PendingRead = *header;
-                port.PendingPeer = frame.Peer;
-                BeginRead(port);
-                break;
-            case FrameType.Write:
-                if (header->FragmentIndex == 0)
-                    Samples.Add(_nowNs, header->Session, header->Segment, header->Count);
-                HandleWrite(port, ref frame, header);
-                break;
-            case FrameType.Trim:
-                PageStatus trimmed =
-                    (header->Flags & FrameFlags.Lost) != 0 && header->Count == Layout.PagesPerExtent
-                        ? _pool.Lose(
-                            new SegmentId(header->Segment),
-                            (long)header->Page,
-                            header->PageVersion,
-                            header->Shard,
-                            out PageVersion now
-                        )
-                        : _pool.Trim(
-                            new SegmentId(header->Segment),
-                            (long)header->Page,
-                            header->Count,
-                            header->PageVersion,
-                            out now,
-                            header->Shard,
-                            _view!.Replicated(header->Shard)
-                        );
-                if (trimmed == PageStatus.Ok)
-                {
-                    _counters.Trims++;
-                    _pool.Confirm(new SegmentId(header->Segment), new PageVersion(header->Token, header->Confirmed));
-                }
-                Conclude(port, frame.Peer, header, trimmed, now);
-                break;
-            case FrameType.ListSegments or FrameType.ListExtents:
-                HandleList(port, frame, header);
-                break;
-            case FrameType.ListVersions:
-                HandleListVersions(port, frame, header);
-                break;
-            case FrameType.ListPages:
-                HandleListPages(port, frame, header);
-                break;
-            case FrameType.Fence:
-                HandleFence(port, frame, header);
-                break;
-        }
     }
 }

@@ -71,7 +71,7 @@ public sealed class PageServerThread : IDisposable
         if (_stop)
             return;
         _stop = true;
-        _server.Wake.Set();
+        _server.WakeUp();
         _thread.Join();
         _server.Dispose();
     }

@@ -1,0 +1,129 @@
+using Rum.Core;
+using Rum.FastPath.Drivers;
+using Rum.FastPath.Frames;
+
+namespace Rum.FastPath.Server;
+
+/// <content>Which part a frame is for.</content>
+public sealed unsafe partial class PageServer
+{
+    private void Handle(ServerPort port, ref RxFrame frame)
+    {
+        FrameFault fault = port.Open(frame, out FrameHeader* header);
+        if (
+            fault == FrameFault.None
+            && (header->Flags & (FrameFlags.Relay | FrameFlags.Relayed)) != 0
+            && _relay.PassesOn(port, frame, header, Incarnation.Value, _gate.View, _clock.NowNs, ref _counts.Value)
+        )
+        {
+            PageFrames++;
+            return;
+        }
+        bool lesson =
+            header->Type
+            is FrameType.ReadAnswer
+                or FrameType.ListSegmentsAnswer
+                or FrameType.ListExtentsAnswer
+                or FrameType.ListVersionsAnswer;
+        if (fault == FrameFault.None && header->Type >= FrameType.ReadAnswer && !lesson)
+            fault = FrameFault.Type;
+        if (fault != FrameFault.None)
+        {
+            _counts.Value.Faults[(int)fault]++;
+            if (fault == FrameFault.Version && header->Type < FrameType.ReadAnswer)
+                port.AnswerVersion(frame.Peer, Incarnation);
+            return;
+        }
+        if (lesson)
+        {
+            PageFrames++;
+            _learner.Handle(port, ref frame, header, _clock.NowNs);
+            return;
+        }
+        switch (header->Type)
+        {
+            case FrameType.Hello:
+                _counts.Value.Hellos++;
+                header->Count = FrameCodec.WritePagesMax;
+                _responder.Answer(
+                    port,
+                    frame.Peer,
+                    header,
+                    PageStatus.Ok,
+                    new PageVersion(0, (ulong)_pool.Statistics.UsedBytes),
+                    1 + (ulong)_security
+                );
+                break;
+            case FrameType.Control:
+                _control.Handle(port, frame, header, _clock.NowNs, ref _counts.Value);
+                break;
+            case FrameType.Sign:
+                _signs.Handle(header, ref _counts.Value);
+                break;
+            case FrameType.Cut:
+                _responder.HandleCut(port, frame, header);
+                break;
+            default:
+                PageFrames++;
+                if (!IsCopy(header))
+                    ClientAsked();
+                PageStatus status = _gate.Check(header);
+                if (status == PageStatus.Ok)
+                    HandlePages(port, ref frame, header);
+                else if (header->Type != FrameType.Write || header->Count == 1 || WriteHandler.AsksForAnswer(header))
+                    _responder.Refuse(port, frame.Peer, header, status, default);
+                break;
+        }
+    }
+
+    private void HandlePages(ServerPort port, ref RxFrame frame, FrameHeader* header)
+    {
+        switch (header->Type)
+        {
+            case FrameType.Read when header->Count > FrameCodec.ReadPagesMax:
+                _responder.Refuse(port, frame.Peer, header, PageStatus.Malformed, default);
+                break;
+            case FrameType.Read when IsCopy(header) && _options.Defect != ReplicaDefect.CopiesTakeNoTurns:
+                _reads.QueueCopy(port, frame.Peer, header);
+                break;
+            case FrameType.Read:
+                Samples.Add(_clock.NowNs, header->Session, header->Segment, header->Count);
+                *port.PendingRead = *header;
+                port.PendingPeer = frame.Peer;
+                _reads.Begin(port);
+                break;
+            case FrameType.Write:
+                if (header->FragmentIndex == 0)
+                    Samples.Add(_clock.NowNs, header->Session, header->Segment, header->Count);
+                _writes.Write(port, ref frame, header);
+                break;
+            case FrameType.Trim:
+                _writes.Trim(port, frame.Peer, header);
+                break;
+            case FrameType.ListSegments or FrameType.ListExtents:
+                _lists.ListHoldings(port, frame, header);
+                break;
+            case FrameType.ListVersions:
+                _lists.ListVersions(port, frame, header);
+                break;
+            case FrameType.ListPages:
+                _lists.ListPages(port, frame, header);
+                break;
+            case FrameType.Fence:
+                _writes.Fence(port, frame, header);
+                break;
+        }
+    }
+
+    /// <summary>Whether a silo that learns asks, and not a client.</summary>
+    private static bool IsCopy(FrameHeader* request) =>
+        request->Type is FrameType.ListSegments or FrameType.ListExtents or FrameType.ListVersions
+        || (request->Type == FrameType.Read && (request->Flags & FrameFlags.Copy) != 0);
+
+    private void ClientAsked()
+    {
+        ClientFrames++;
+        _reads.ClientAsked();
+        _learner.ClientAsked(_clock.NowNs);
+    }
+}

@@ -1,0 +1,71 @@
+using Rum.Core;
+using Rum.FastPath.Frames;
+
+namespace Rum.FastPath.Server;
+
+/// <summary>The view in force, and whether a request may be served under it.</summary>
+internal sealed unsafe class ViewGate(
+    Incarnation incarnation,
+    PagePool pool,
+    Learner learner,
+    PollClock clock,
+    Action? viewIsBehind
+)
+{
+    private const long BehindNs = 20_000_000;
+
+    private ServerView? _view;
+    private long _askedNs;
+
+    public Incarnation Incarnation => incarnation;
+
+    /// <summary>Null before the first. Any thread.</summary>
+    public ServerView? View => Volatile.Read(ref _view);
+
+    public void Set(ServerView view)
+    {
+        pool.Window?.SetView(view.Generation, view.ReadableEpochs);
+        Volatile.Write(ref _view, view);
+        learner.Begin(view);
+    }
+
+    public PageStatus Check(FrameHeader* header)
+    {
+        if (header->Incarnation != incarnation.Value)
+            return PageStatus.StaleIncarnation;
+        ServerView? view = _view;
+        if (view == null)
+            return PageStatus.NotReady;
+        if (header->Generation != view.Generation)
+            return PageStatus.StaleEpoch;
+        if (header->Type == FrameType.ListPages || (header->Type == FrameType.Fence && header->Sequence != 0))
+        {
+            // About a segment, not about a shard: whoever takes it over compares the views.
+            if (header->Sequence <= view.Decree)
+                return PageStatus.Ok;
+            FetchView();
+            return PageStatus.NotReady;
+        }
+        if (!view.Holds(header->Shard, header->Epoch))
+        {
+            // Who asks knows of a later decree than this silo does.
+            if (header->Epoch > view.Epoch(header->Shard))
+                FetchView();
+            return PageStatus.StaleEpoch;
+        }
+        if (!view.Learns(header->Shard))
+            return PageStatus.Ok;
+        // A learner acknowledges writes, but only once it knows which tokens are the segments'. It isn't read, nor
+        // learned from.
+        bool change = header->Type is FrameType.Write or FrameType.Trim or FrameType.Fence;
+        return change && (learner.HasTokens(header->Shard) || pool.ForgetsTokens) ? PageStatus.Ok : PageStatus.NotReady;
+    }
+
+    private void FetchView()
+    {
+        if (clock.NowNs < _askedNs + BehindNs)
+            return;
+        _askedNs = clock.NowNs;
+        viewIsBehind?.Invoke();
+    }
+}

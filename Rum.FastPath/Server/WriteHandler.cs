@@ -1,0 +1,184 @@
+using System.Runtime.CompilerServices;
+using Rum.Core;
+using Rum.FastPath.Drivers;
+using Rum.FastPath.Frames;
+using Rum.FastPath.Memory;
+
+namespace Rum.FastPath.Server;
+
+/// <summary>
+/// Carries out writes, trims and fences. Whole writes are applied at once, fragments are joined where the page will
+/// live.
+/// </summary>
+internal sealed unsafe class WriteHandler(
+    ViewGate gate,
+    Responder responder,
+    PagePool pool,
+    PollClock clock,
+    StrongBox<PageServerCounters> counts,
+    long assemblyAgeNsMax
+) : IDisposable
+{
+    private readonly WriteAssemblies _assemblies = new(pool, assemblyAgeNsMax);
+
+    /// <summary>When a write that came in part is given up next.</summary>
+    public long DueNs => _assemblies.DueNs;
+
+    public void AgeOut() => _assemblies.AgeOut(clock.NowNs, ref counts.Value.AssembliesDropped);
+
+    public void Write(ServerPort port, ref RxFrame frame, FrameHeader* header)
+    {
+        bool hasImage = header->Encoding == PayloadEncoding.Raw,
+            many = header->Count > 1;
+        // Of a write of many pages each fragment is one, and is applied at once.
+        ulong page = header->Page + (many ? header->FragmentIndex : 0UL);
+        PageVersion version = header->PageVersion;
+        PageStatus status = pool.Admit(
+            header->Segment,
+            page,
+            version,
+            header->Shard,
+            hasImage,
+            out PagePool.PageSlot slot,
+            out PageVersion current,
+            header->Confirmed
+        );
+        if (status != PageStatus.Ok || slot.Entry == null)
+        {
+            if (!AsksForAnswer(header))
+                return;
+            if (status == PageStatus.Ok)
+                counts.Value.DuplicateWrites++;
+        }
+        else
+        {
+            if (!TryTakeImage(port, ref frame, header, hasImage, out uint filled))
+                return;
+            pool.Commit(slot, version, filled);
+            counts.Value.PagesWritten++;
+            if (many && !AsksForAnswer(header))
+                return;
+        }
+        // Whether the others came is seen by what is there: nothing is kept about a request.
+        if (
+            many
+            && status == PageStatus.Ok
+            && pool.FindOthers(header->Segment, header->Page, header->Count, version) is var missing and not 0
+        )
+            responder.Refuse(port, frame.Peer, header, PageStatus.Incomplete, new PageVersion(header->Token, missing));
+        else
+            responder.Conclude(port, frame.Peer, header, status, current);
+    }
+
+    public void Trim(ServerPort port, PeerAddress peer, FrameHeader* header)
+    {
+        var segment = new SegmentId(header->Segment);
+        PageStatus status =
+            (header->Flags & FrameFlags.Lost) != 0 && header->Count == Layout.PagesPerExtent
+                ? pool.Lose(segment, (long)header->Page, header->PageVersion, header->Shard, out PageVersion now)
+                : pool.Trim(
+                    segment,
+                    (long)header->Page,
+                    header->Count,
+                    header->PageVersion,
+                    out now,
+                    header->Shard,
+                    gate.View!.Replicated(header->Shard)
+                );
+        if (status == PageStatus.Ok)
+        {
+            counts.Value.Trims++;
+            pool.Confirm(segment, new PageVersion(header->Token, header->Confirmed));
+        }
+        responder.Conclude(port, peer, header, status, now);
+    }
+
+    public void Fence(ServerPort port, in RxFrame frame, FrameHeader* header)
+    {
+        PageStatus status = pool.Fence(
+            new SegmentId(header->Segment),
+            header->Token,
+            (header->Flags & FrameFlags.Sparse) != 0,
+            out ulong fence
+        );
+        counts.Value.Fences++;
+        if (port.TxFull && !port.Flush())
+        {
+            counts.Value.AnswersDropped++;
+            return;
+        }
+        if (status != PageStatus.Ok)
+            counts.Value.Refused[(int)status]++;
+        else
+            pool.Confirm(new SegmentId(header->Segment), new PageVersion(header->Token, header->Confirmed));
+        FrameHeader* answer = responder.StartAnswer(port, header);
+        answer->Status = (ushort)status;
+        answer->Token = fence;
+        answer->Sequence = gate.View!.Decree;
+        if (status == PageStatus.Ok && pool.IsUnlevel(header->Segment))
+            answer->Flags |= FrameFlags.Unlevel;
+        port.Add(frame.Peer, null);
+    }
+
+    /// <summary>Of a message one fragment has an answer: the one that asks for it.</summary>
+    public static bool AsksForAnswer(FrameHeader* request) =>
+        request->FragmentCount == 1 || (request->Flags & FrameFlags.Report) != 0;
+
+    public void Dispose() => _assemblies.Dispose();
+
+    /// <summary>
+    /// A frame with the image of a write; 0 for zeros. False: fragments are missing still, or there was no frame and it
+    /// was said.
+    /// </summary>
+    private bool TryTakeImage(ServerPort port, ref RxFrame frame, FrameHeader* header, bool hasImage, out uint filled)
+    {
+        filled = 0;
+        if (!hasImage)
+            return true;
+        if (header->FragmentCount > 1 && header->Count == 1)
+        {
+            filled = _assemblies.Add(frame, clock.NowNs, ref counts.Value.AssembliesDropped, out ulong missing);
+            if (filled != 0)
+                return true;
+            if (missing != 0 && (header->Flags & FrameFlags.Report) != 0)
+                responder.Refuse(
+                    port,
+                    frame.Peer,
+                    header,
+                    PageStatus.Incomplete,
+                    new PageVersion(header->Token, missing)
+                );
+            return false;
+        }
+        filled = port.TakeLanded(pool.Frames, ref frame);
+        if (filled != 0)
+            return true;
+        filled = pool.TakeFrame();
+        if (filled == 0)
+        {
+            RefuseForSpace(port, frame.Peer, header);
+            return false;
+        }
+        if (header->Count > 1)
+        {
+            PageCopy.Stream(frame.Payload, pool.Frames.Address(filled));
+            PageCopy.EndStreams();
+        }
+        else
+            PageCopy.Copy(frame.Payload, pool.Frames.Address(filled));
+        counts.Value.PagesCopied++;
+        return true;
+    }
+
+    /// <summary>
+    /// Frames that fall free in this very step are not free yet: then the sender's resend finds them. Else there is
+    /// really no space.
+    /// </summary>
+    private void RefuseForSpace(ServerPort port, PeerAddress peer, FrameHeader* header)
+    {
+        if (pool.Frames.Held > 0)
+            counts.Value.AnswersDropped++;
+        else
+            responder.Refuse(port, peer, header, PageStatus.OutOfMemory, default);
+    }
+}

@@ -20,11 +20,11 @@ public sealed unsafe class DirectReader : IDisposable
     private readonly uint* _buckets;
     private readonly WindowRecord* _records;
     private readonly byte* _tables,
-        _frames;
+        _slots;
     private readonly uint _bucketMask,
         _recordCount,
         _tableCount;
-    private readonly ulong _frameCount;
+    private readonly ulong _slotCount;
     private readonly DirectDefect _defect;
     private uint _last;
 
@@ -37,11 +37,11 @@ public sealed unsafe class DirectReader : IDisposable
         _records = (WindowRecord*)(start + header.RecordsAt);
         // Units count from 1.
         _tables = start + header.TablesAt - WindowLayout.TableUnit;
-        _frames = start + header.FramesAt;
+        _slots = start + header.SlotsAt;
         _bucketMask = header.Buckets - 1;
         _recordCount = header.Records;
         _tableCount = header.Tables;
-        _frameCount = header.Frames;
+        _slotCount = header.Slots;
         Incarnation = new Incarnation(header.Incarnation);
         _defect = defect;
     }
@@ -75,7 +75,7 @@ public sealed unsafe class DirectReader : IDisposable
         {
             // More than needed, so that the file's huge pages can be mapped as such.
             memory = new MemoryMapping(
-                bytes + WindowLayout.FrameAlignment,
+                bytes + WindowLayout.SlotAlignment,
                 Mappings.PROT_NONE,
                 Mappings.MAP_PRIVATE | Mappings.MAP_ANONYMOUS | Mappings.MAP_NORESERVE
             );
@@ -167,13 +167,13 @@ public sealed unsafe class DirectReader : IDisposable
                 (token, sequence) = (Volatile.Read(ref entry->Token), Volatile.Read(ref entry->Sequence));
                 between.Look(4);
             }
-            uint frame = (uint)word;
-            if (frame > _frameCount)
+            uint slot = (uint)word;
+            if (slot > _slotCount)
                 return PageStatus.NotReady;
             if ((word & WindowLayout.Busy) != 0)
                 continue;
-            if (frame != 0)
-                Buffer.MemoryCopy(_frames + ((frame - 1L) << Layout.PageShift), to, Layout.PageSize, Layout.PageSize);
+            if (slot != 0)
+                Buffer.MemoryCopy(_slots + ((slot - 1L) << Layout.PageShift), to, Layout.PageSize, Layout.PageSize);
             between.Look(5);
             // The copy is done before anything is looked at again, however it is done.
             Interlocked.MemoryBarrier();
@@ -192,7 +192,7 @@ public sealed unsafe class DirectReader : IDisposable
             if (!Holds(shard, held, generation) && _defect != DirectDefect.TrustsViews)
                 return PageStatus.NotReady;
             version = new PageVersion(token, sequence);
-            return frame == 0 ? PageStatus.Zero : PageStatus.Ok;
+            return slot == 0 ? PageStatus.Zero : PageStatus.Ok;
         }
         return PageStatus.NotReady;
     }
@@ -207,10 +207,10 @@ public sealed unsafe class DirectReader : IDisposable
         WindowRecord* record = Find(segment, (uint)(page / Layout.PagesPerExtent), shard, out _);
         if (record == null || !TryFindEntry(record, page, out PageEntry* entry, out _, out _) || entry == null)
             return;
-        uint frame = (uint)Volatile.Read(ref entry->Word);
-        if (frame == 0 || frame > _frameCount)
+        uint slot = (uint)Volatile.Read(ref entry->Word);
+        if (slot == 0 || slot > _slotCount)
             return;
-        byte* image = _frames + ((frame - 1L) << Layout.PageShift);
+        byte* image = _slots + ((slot - 1L) << Layout.PageShift);
         for (int at = 0; at < Layout.PageSize; at += LineBytes)
             Sse.Prefetch0(image + at);
     }
@@ -226,7 +226,7 @@ public sealed unsafe class DirectReader : IDisposable
 
     private static byte* Aligned(MemoryMapping memory) =>
         (byte*)(
-            ((nuint)memory.Pointer + (nuint)WindowLayout.FrameAlignment - 1) & ~((nuint)WindowLayout.FrameAlignment - 1)
+            ((nuint)memory.Pointer + (nuint)WindowLayout.SlotAlignment - 1) & ~((nuint)WindowLayout.SlotAlignment - 1)
         );
 
     private bool Holds(ushort shard, ulong held, uint generation) =>
@@ -310,8 +310,8 @@ public sealed unsafe class DirectReader : IDisposable
             WindowLayout.TableUnit,
             bytes
         )
-        && header.Frames <= uint.MaxValue
-        && Fits(header.FramesAt, header.Frames, Layout.PageSize, bytes);
+        && header.Slots <= uint.MaxValue
+        && Fits(header.SlotsAt, header.Slots, Layout.PageSize, bytes);
 
     // No product of these overflows: counts have 32 bits and sizes at most 19.
     private static bool Fits(ulong at, ulong count, ulong size, ulong bytes) =>

@@ -6,7 +6,7 @@ using Rum.FastPath.Memory;
 namespace Rum.FastPath.Direct;
 
 /// <summary>
-/// The silo's end of direct reads: frames, tables and what leads to them, in shared memory that clients of this host
+/// The silo's end of direct reads: slots, tables and what leads to them, in shared memory that clients of this host
 /// may map for reading. A file of fixed size without blocks: memory is taken where it is touched. Owned by the pool's
 /// thread. See <see cref="WindowLayout"/> for the order of stores.
 /// </summary>
@@ -26,19 +26,19 @@ public sealed unsafe class PageWindow : IDisposable
     private int _shardsUsed;
 
     /// <summary>Reserves address space for everything.</summary>
-    /// <param name="frames">Page frames.</param>
+    /// <param name="slots">Slots.</param>
     /// <param name="extents">Extents at once.</param>
-    /// <param name="tableFrames">Page frames of their tables.</param>
+    /// <param name="tableSlots">Slots of their tables.</param>
     /// <exception cref="IOException">The kernel refuses.</exception>
-    internal PageWindow(long frames, int extents, long tableFrames)
+    internal PageWindow(long slots, int extents, long tableSlots)
     {
         var buckets = (uint)WindowLayout.BucketsFor(extents);
         long shardsAt = WindowLayout.HeaderBytes;
         long bucketsAt = shardsAt + ((long)WindowLayout.Shards * sizeof(ulong));
         long recordsAt = RoundUp(bucketsAt + ((long)buckets * sizeof(uint)), Layout.PageSize);
-        long tablesAt = RoundUp(recordsAt + ((extents + 1L) * sizeof(WindowRecord)), WindowLayout.FrameAlignment);
-        long framesAt = RoundUp(tablesAt + (tableFrames << Layout.PageShift), WindowLayout.FrameAlignment);
-        long bytes = framesAt + (frames << Layout.PageShift);
+        long tablesAt = RoundUp(recordsAt + ((extents + 1L) * sizeof(WindowRecord)), WindowLayout.SlotAlignment);
+        long slotsAt = RoundUp(tablesAt + (tableSlots << Layout.PageShift), WindowLayout.SlotAlignment);
+        long bytes = slotsAt + (slots << Layout.PageShift);
         _file = new FileDescriptor(
             Mappings.memfd_create("rum-window", Mappings.MFD_CLOEXEC | Mappings.MFD_ALLOW_SEALING),
             nameof(Mappings.memfd_create)
@@ -67,7 +67,7 @@ public sealed unsafe class PageWindow : IDisposable
             // Who has a descriptor could open another one, for writing. F_SEAL_FUTURE_WRITE would say no to root too,
             // but also to giving memory back.
             ErrnoException.Check(Descriptors.fchmod(_file.Value, 0), nameof(Descriptors.fchmod), "the window");
-            _memory = NativeRegion.Shared(_file, bytes, WindowLayout.FrameAlignment);
+            _memory = NativeRegion.Shared(_file, bytes, WindowLayout.SlotAlignment);
         }
         catch
         {
@@ -81,21 +81,21 @@ public sealed unsafe class PageWindow : IDisposable
         _buckets = (uint*)(start + bucketsAt);
         _records = (WindowRecord*)(start + recordsAt);
         _bucketMask = buckets - 1;
-        Tables = _memory.Part(tablesAt, tableFrames << Layout.PageShift);
-        Frames = _memory.Part(framesAt, frames << Layout.PageShift);
+        Tables = _memory.Part(tablesAt, tableSlots << Layout.PageShift);
+        Slots = _memory.Part(slotsAt, slots << Layout.PageShift);
         *_header = new WindowHeader
         {
             Version = WindowLayout.Version,
             Records = (uint)extents,
             Buckets = buckets,
-            Tables = checked((uint)((tableFrames << Layout.PageShift) / WindowLayout.TableUnit)),
-            Frames = (ulong)frames,
+            Tables = checked((uint)((tableSlots << Layout.PageShift) / WindowLayout.TableUnit)),
+            Slots = (ulong)slots,
             Bytes = (ulong)bytes,
             ShardsAt = (ulong)shardsAt,
             BucketsAt = (ulong)bucketsAt,
             RecordsAt = (ulong)recordsAt,
             TablesAt = (ulong)tablesAt,
-            FramesAt = (ulong)framesAt,
+            SlotsAt = (ulong)slotsAt,
         };
         Volatile.Write(ref _header->Magic, WindowLayout.Magic);
     }
@@ -103,8 +103,8 @@ public sealed unsafe class PageWindow : IDisposable
     /// <summary>The memory as a descriptor that can only be read; valid until this is disposed.</summary>
     public int ReadOnlyDescriptor => _readOnly.Value;
 
-    /// <summary>Where the frames live.</summary>
-    internal NativeRegion Frames { get; }
+    /// <summary>Where the slots live.</summary>
+    internal NativeRegion Slots { get; }
 
     /// <summary>Where the page tables live.</summary>
     internal NativeRegion Tables { get; }

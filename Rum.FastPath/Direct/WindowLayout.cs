@@ -16,20 +16,20 @@ namespace Rum.FastPath.Direct;
 ///   ...   records  40 B each, by number from 1: an extent that has a table
 /// ... tables units of 128 B, by number from 1. A leaf has three: 16 entries of 24 B: |word|token|sequence|. A
 /// directory has 32: a leaf's number for each 16 pages, 0: never written
-///   ...   frames   4 KiB each, by number from 1, on a bound of 2 MiB
+///   ...   slots   4 KiB each, by number from 1, on a bound of 2 MiB
 ///
 /// the table of a record: |directory 1|unit 31|; without a directory it is the leaf of the extent's first 16 pages, and
 /// the others were never written
-///   the word of an entry: |busy 1|changes 31|frame 32|; frame 0: the page reads as zeros
+///   the word of an entry: |busy 1|changes 31|slot 32|; slot 0: the page reads as zeros
 /// </code>
 /// Who orders what (x86 keeps stores in order, and loads; the compiler is told by volatile accesses):
 /// <list type="bullet">
-/// <item>A page changes: the frame is filled; word = busy; token; sequence; word = the frame and one change more. Only
-/// then may the old frame be filled again.</item>
+/// <item>A page changes: the slot is filled; word = busy; token; sequence; word = the slot and one change more. Only
+/// then may the old slot be filled again.</item>
 /// <item>A table grows: the leaf is cleared; then it is named, by the record or by the directory. What is named stays
 /// so until the table is taken from its extent, but that a directory takes a single leaf's place and names it.</item>
 /// <item>A table is taken from its extent (dropped, freed, lost, kept for a cut): the record's stamp = 0 first; only
-/// then may its frames be filled again, or the table be used by another extent. No two records
+/// then may its slots be filled again, or the table be used by another extent. No two records
 /// ever have the same stamp.</item>
 /// <item>A view comes into force: the shards' words, before anything is done under it.</item>
 /// </list>
@@ -52,7 +52,7 @@ internal static class WindowLayout
     public const int LeafBytes = PagesPerLeaf * PageEntry.Size;
     public const int TableUnit = 128;
     public const uint Directory = 1u << 31;
-    public const long FrameAlignment = 2 << 20;
+    public const long SlotAlignment = 2 << 20;
 
     public const ulong InSync = 1;
     public const ulong Busy = 1UL << 63;
@@ -87,13 +87,13 @@ internal struct WindowHeader
 
     /// <summary>Units of tables.</summary>
     public uint Tables;
-    public ulong Frames;
+    public ulong Slots;
     public ulong Bytes;
     public ulong ShardsAt,
         BucketsAt,
         RecordsAt,
         TablesAt,
-        FramesAt;
+        SlotsAt;
 
     /// <summary>The incarnation of the silo; 0 before there is one, and after.</summary>
     public ulong Incarnation;

@@ -54,7 +54,7 @@ public sealed unsafe class CutExtent
         uint table,
         bool lost,
         PageTables tables,
-        FrameStore frames
+        SlotStore slots
     )
     {
         (Record, Orphan, Segment, Extent, Shard) = (record, orphan, segment, extent, shard);
@@ -63,11 +63,11 @@ public sealed unsafe class CutExtent
             page = 0;
         for (PageEntry* entry; !lost && (entry = tables.Next(table, ref page)) != null; page++)
         {
-            if (entry->Frame == 0)
+            if (entry->Slot == 0)
                 continue;
             _pages[count] = (ushort)page;
             _versions[count] = entry->Version;
-            _images[count++] = (nint)frames.Address(entry->Frame);
+            _images[count++] = (nint)slots.Address(entry->Slot);
         }
         Count = count;
     }

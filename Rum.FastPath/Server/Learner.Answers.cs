@@ -162,7 +162,7 @@ internal sealed unsafe partial class Learner
         return false;
     }
 
-    /// <summary>False: there is no frame free at the moment; it will be asked for again.</summary>
+    /// <summary>False: there is no slot free at the moment; it will be asked for again.</summary>
     private bool Apply(FrameHeader* header, byte* image, ref RxFrame from)
     {
         if (WasDropped(header->Segment, header->Page))
@@ -174,21 +174,21 @@ internal sealed unsafe partial class Learner
             version,
             _course!.Lesson.Shard.Value,
             image != null,
-            out PagePool.PageSlot slot
+            out PagePool.AdmittedWrite admitted
         );
         if (status == PageStatus.OutOfMemory)
             return false;
-        if (status != PageStatus.Ok || slot.Entry == null)
+        if (status != PageStatus.Ok || admitted.Entry == null)
             return true;
-        uint frame = image != null && image == from.Payload ? _port.TakeLanded(_pool.Frames, ref from) : 0;
-        if (image != null && frame == 0)
+        uint slot = image != null && image == from.Payload ? _port.TakeLanded(_pool.Slots, ref from) : 0;
+        if (image != null && slot == 0)
         {
-            frame = _pool.TakeFrame();
-            if (frame == 0)
+            slot = _pool.TakeSlot();
+            if (slot == 0)
                 return false;
-            Buffer.MemoryCopy(image, _pool.Frames.Address(frame), Layout.PageSize, Layout.PageSize);
+            Buffer.MemoryCopy(image, _pool.Slots.Address(slot), Layout.PageSize, Layout.PageSize);
         }
-        _pool.Commit(slot, version, frame);
+        _pool.Commit(admitted, version, slot);
         _pagesLearned++;
         return true;
     }

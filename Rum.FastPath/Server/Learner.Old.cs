@@ -81,7 +81,7 @@ internal sealed unsafe partial class Learner
             (request.What, request.DueNs, request.Tries) = (Asked.Pages, 0, 0);
     }
 
-    /// <summary>False: there is no frame free at the moment; the lead is asked for it.</summary>
+    /// <summary>False: there is no slot free at the moment; the lead is asked for it.</summary>
     private bool Recall(ulong segment, ulong page, PageVersion version, ReadOnlySpan<byte> image)
     {
         if (WasDropped(segment, page))
@@ -91,18 +91,18 @@ internal sealed unsafe partial class Learner
             page,
             version,
             _course!.Lesson.Shard.Value,
-            needsFrame: true,
-            out PagePool.PageSlot slot
+            needsSlot: true,
+            out PagePool.AdmittedWrite admitted
         );
         if (status == PageStatus.OutOfMemory)
             return false;
-        if (status != PageStatus.Ok || slot.Entry == null)
+        if (status != PageStatus.Ok || admitted.Entry == null)
             return true;
-        uint frame = _pool.TakeFrame();
-        if (frame == 0)
+        uint slot = _pool.TakeSlot();
+        if (slot == 0)
             return false;
-        image.CopyTo(new Span<byte>(_pool.Frames.Address(frame), Layout.PageSize));
-        _pool.Commit(slot, version, frame);
+        image.CopyTo(new Span<byte>(_pool.Slots.Address(slot), Layout.PageSize));
+        _pool.Commit(admitted, version, slot);
         _pagesLearned++;
         return true;
     }

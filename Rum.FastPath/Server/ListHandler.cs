@@ -69,7 +69,7 @@ internal sealed unsafe class ListHandler(
             PageEntry entry = pages[i];
             versions[i] =
                 entry.Token == 0 ? default
-                : entry.Frame == 0 ? Zeros
+                : entry.Slot == 0 ? Zeros
                 : entry.Version;
         }
         SendList(port, frame, responder.StartAnswer(port, header), header->Page, versions.Length, sizeof(PageVersion));

@@ -20,8 +20,8 @@ public sealed unsafe partial class PagePool
         if (entry == null)
             return status;
         version = entry->Version;
-        if (entry->Frame != 0)
-            image = _frames.Address(entry->Frame);
+        if (entry->Slot != 0)
+            image = _slots.Address(entry->Slot);
         return PageStatus.Ok;
     }
 
@@ -37,20 +37,20 @@ public sealed unsafe partial class PagePool
             version,
             0,
             image != null,
-            out PageSlot slot,
+            out AdmittedWrite admitted,
             out current
         );
-        if (status != PageStatus.Ok || slot.Entry == null)
+        if (status != PageStatus.Ok || admitted.Entry == null)
             return status;
-        uint frame = 0;
+        uint slot = 0;
         if (image != null)
         {
-            frame = TakeFrame();
-            if (frame == 0)
+            slot = TakeSlot();
+            if (slot == 0)
                 return PageStatus.OutOfMemory;
-            Buffer.MemoryCopy(image, _frames.Address(frame), Layout.PageSize, Layout.PageSize);
+            Buffer.MemoryCopy(image, _slots.Address(slot), Layout.PageSize, Layout.PageSize);
         }
-        Commit(slot, version, frame);
+        Commit(admitted, version, slot);
         return PageStatus.Ok;
     }
 
@@ -157,7 +157,7 @@ public sealed unsafe partial class PagePool
     }
 
     /// <summary>A place that a write was admitted to.</summary>
-    internal readonly struct PageSlot(ReplicaSegment* segment, ExtentRecord* extent, int page, PageEntry* entry)
+    internal readonly struct AdmittedWrite(ReplicaSegment* segment, ExtentRecord* extent, int page, PageEntry* entry)
     {
         public readonly int Page = page;
         public readonly ReplicaSegment* Segment = segment;
@@ -184,7 +184,7 @@ public sealed unsafe partial class PagePool
     }
 
     /// <summary>
-    /// The rule: token = fence, version above the page's and the extent's floor. Ok with a slot: <see cref="Commit"/>
+    /// The rule: token = fence, version above the page's and the extent's floor. Ok with an entry: <see cref="Commit"/>
     /// it at once, before any other call. Ok without: the very same version is there. <paramref name="confirmed"/>: see
     /// <see cref="Confirm(SegmentId, PageVersion)"/>.
     /// </summary>
@@ -193,13 +193,13 @@ public sealed unsafe partial class PagePool
         ulong page,
         PageVersion version,
         ushort shard,
-        bool needsFrame,
-        out PageSlot slot,
+        bool needsSlot,
+        out AdmittedWrite admitted,
         out PageVersion current,
         ulong confirmed = 0
     )
     {
-        slot = default;
+        admitted = default;
         current = version;
         ReplicaSegment* owner = _segments.Find(segment);
         PageStatus status = SegmentIndex.CheckFence(owner, version.Token, ref current);
@@ -207,7 +207,7 @@ public sealed unsafe partial class PagePool
             return status;
         if (confirmed != 0)
             SegmentIndex.Confirm(owner, new PageVersion(version.Token, confirmed));
-        return AdmitNewer(owner, page, version, shard, needsFrame, out slot, out current);
+        return AdmitNewer(owner, page, version, shard, needsSlot, out admitted, out current);
     }
 
     private PageStatus AdmitNewer(
@@ -215,12 +215,12 @@ public sealed unsafe partial class PagePool
         ulong page,
         PageVersion version,
         ushort shard,
-        bool needsFrame,
-        out PageSlot slot,
+        bool needsSlot,
+        out AdmittedWrite admitted,
         out PageVersion current
     )
     {
-        slot = default;
+        admitted = default;
         current = version;
         ExtentRecord* extent = _extents.FindOrAdd(owner, (uint)(page / Layout.PagesPerExtent), shard, _cut.Number);
         if (extent == null)
@@ -238,15 +238,15 @@ public sealed unsafe partial class PagePool
             return PageStatus.Superseded;
         }
         if (
-            needsFrame
+            needsSlot
             && owner->Sparse
-            && (entry == null || entry->Frame == 0)
-            && (_pages.SparsePagesTaken >= SparsePagesMax || (_frames.OnlyReserveLeft && !_cut.GiveUp()))
+            && (entry == null || entry->Slot == 0)
+            && (_pages.SparsePagesTaken >= SparsePagesMax || (_slots.OnlyReserveLeft && !_cut.GiveUp()))
         )
             return PageStatus.OutOfMemory;
         if (entry == null && (entry = _pages.EntryForWrite(owner, extent, number)) == null)
             return PageStatus.OutOfMemory;
-        slot = new PageSlot(owner, extent, number, entry);
+        admitted = new AdmittedWrite(owner, extent, number, entry);
         return PageStatus.Ok;
     }
 
@@ -269,10 +269,10 @@ public sealed unsafe partial class PagePool
         return others;
     }
 
-    /// <summary>Swaps in a filled frame (0: zeros) as this version.</summary>
-    internal void Commit(in PageSlot slot, PageVersion version, uint frame)
+    /// <summary>Swaps in a filled slot (0: zeros) as this version.</summary>
+    internal void Commit(in AdmittedWrite admitted, PageVersion version, uint slot)
     {
-        _pages.Store(slot.Segment, slot.Extent, slot.Page, slot.Entry, version, frame);
-        ExtentIndex.RaiseNewest(slot.Segment, slot.Extent, version);
+        _pages.Store(admitted.Segment, admitted.Extent, admitted.Page, admitted.Entry, version, slot);
+        ExtentIndex.RaiseNewest(admitted.Segment, admitted.Extent, version);
     }
 }

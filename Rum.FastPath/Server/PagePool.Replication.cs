@@ -120,7 +120,7 @@ public sealed unsafe partial class PagePool
         ExtentIndex.RaiseFloor(extent, entry.Floor);
         int page = 0;
         for (PageEntry* there; (there = _tables.Next(extent->Table, ref page)) != null; page++)
-            if (there->Frame != 0 && there->Version <= entry.Floor)
+            if (there->Slot != 0 && there->Version <= entry.Floor)
                 _pages.Store(owner, extent, page, there, there->Version, 0);
         ExtentIndex.RaiseNewest(owner, extent, entry.Floor);
         return true;
@@ -135,16 +135,16 @@ public sealed unsafe partial class PagePool
         ulong page,
         PageVersion version,
         ushort shard,
-        bool needsFrame,
-        out PageSlot slot
+        bool needsSlot,
+        out AdmittedWrite admitted
     )
     {
-        slot = default;
+        admitted = default;
         ReplicaSegment* owner = _segments.Find(segment);
         if (owner == null)
             return PageStatus.NotFenced;
         if (owner->State == SegmentState.Gone)
             return PageStatus.Gone;
-        return AdmitNewer(owner, page, version, shard, needsFrame, out slot, out _);
+        return AdmitNewer(owner, page, version, shard, needsSlot, out admitted, out _);
     }
 }

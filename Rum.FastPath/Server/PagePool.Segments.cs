@@ -46,7 +46,7 @@ public sealed unsafe partial class PagePool
     }
 
     /// <summary>
-    /// Forgets a segment: no access finds it from now on, and its id is answered Gone. Its frames fall free in
+    /// Forgets a segment: no access finds it from now on, and its id is answered Gone. Its slots fall free in
     /// <see cref="DoChores"/>; <see cref="GarbageProduced"/> as of now tells when. Also right for a segment that was
     /// never seen here.
     /// </summary>
@@ -63,7 +63,7 @@ public sealed unsafe partial class PagePool
 
     /// <summary>
     /// Drops a range of pages of a segment; they read as zeros. In extents that it covers whole, writes not newer than
-    /// anything applied to the segment before are refused from then on; single pages keep their versions. The frames
+    /// anything applied to the segment before are refused from then on; single pages keep their versions. The slots
     /// fall free as in <see cref="DropSegment"/>.
     /// </summary>
     public void DropPages(SegmentId segment, long firstPage, long count)
@@ -94,13 +94,13 @@ public sealed unsafe partial class PagePool
             }
             int page = (int)from;
             for (PageEntry* entry; (entry = _tables.Next(extent->Table, ref page, (int)to)) != null; page++)
-                if (entry->Frame != 0)
+                if (entry->Slot != 0)
                     _pages.Store(record, extent, page, entry, entry->Version, 0);
         }
     }
 
     /// <summary>
-    /// Drops everything that is held in a shard of which this silo is no replica any more. The frames fall free as in
+    /// Drops everything that is held in a shard of which this silo is no replica any more. The slots fall free as in
     /// <see cref="DropSegment"/>. Segments and their fences stay.
     /// </summary>
     public void DropShard(ShardId shard)
@@ -131,7 +131,7 @@ public sealed unsafe partial class PagePool
             end = (int)Math.Min(page + count, Layout.PagesPerExtent);
         for (PageEntry* entry; (entry = _tables.Next(extent->Table, ref page, end)) != null; page++)
         {
-            if (entry->Frame == 0 || entry->Version > newest)
+            if (entry->Slot == 0 || entry->Version > newest)
                 continue;
             _pages.Store(record, extent, page, entry, entry->Version, 0);
             dropped++;
@@ -149,6 +149,6 @@ public sealed unsafe partial class PagePool
     private void NoteOwner(ulong segment)
     {
         if (Window != null && KeyOwner.Of(segment).IsTenant)
-            _frames.ClearFromNowOn();
+            _slots.ClearFromNowOn();
     }
 }

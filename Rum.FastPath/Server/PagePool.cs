@@ -6,16 +6,16 @@ using Rum.FastPath.Server.Pool;
 namespace Rum.FastPath.Server;
 
 /// <summary>
-/// The pages of one silo and the rules by which a replica takes a write. Frames are immutable: a write fills a fresh
-/// frame and swaps it in, so that whoever still sends the old one sends a whole page. All tables are native memory of
+/// The pages of one silo and the rules by which a replica takes a write. Slots are immutable: a write fills a fresh
+/// slot and swaps it in, so that whoever still sends the old one sends a whole page. All tables are native memory of
 /// fixed reserved size; after construction nothing is
 /// allocated on the managed heap. Owned by one thread.
 /// </summary>
 public sealed unsafe partial class PagePool : IDisposable
 {
-    private readonly FrameArena _arena;
+    private readonly SlotArena _arena;
     private readonly PageTables _tables;
-    private readonly FrameStore _frames;
+    private readonly SlotStore _slots;
     private readonly SegmentIndex _segments;
     private readonly ExtentIndex _extents;
     private readonly DroppedTables _dropped;
@@ -38,25 +38,25 @@ public sealed unsafe partial class PagePool : IDisposable
         _forgetsTrims = options.Defect == ReplicaDefect.TrimForgetsItsVersion;
         _trustsTheLast = options.Defect == ReplicaDefect.TrustsTheLastPage;
         _forgetsTokens = options.Defect == ReplicaDefect.LearnerTakesNoToken;
-        int reserveFrames = Math.Max(1, options.ReserveFrames);
+        int reserveSlots = Math.Max(1, options.ReserveFrames);
         CapacityPages = options.CapacityBytes >> Layout.PageShift;
         SparsePagesMax = CapacityPages;
         // Each page may be the only one of its segment.
         int recordsMax = (int)Math.Min(CapacityPages, 1 << 28);
         int segmentMax = options.SegmentsMax > 0 ? options.SegmentsMax : Math.Max(1 << 16, recordsMax);
         int extentMax = options.ExtentsMax > 0 ? options.ExtentsMax : Math.Max(1 << 18, recordsMax);
-        long tableFrames = PageTables.FramesFor(CapacityPages + reserveFrames);
+        long tableSlots = PageTables.SlotsFor(CapacityPages + reserveSlots);
         Window = options.DirectReads
-            ? OpenWindow(FrameArena.FramesFor(CapacityPages + reserveFrames), extentMax, tableFrames)
+            ? OpenWindow(SlotArena.SlotsFor(CapacityPages + reserveSlots), extentMax, tableSlots)
             : null;
-        _arena = new FrameArena(CapacityPages + reserveFrames, Window?.Frames, options.WarmsAhead);
-        _tables = new PageTables(tableFrames, Window?.Tables);
-        _frames = new FrameStore(_arena, reserveFrames);
+        _arena = new SlotArena(CapacityPages + reserveSlots, Window?.Slots, options.WarmsAhead);
+        _tables = new PageTables(tableSlots, Window?.Tables);
+        _slots = new SlotStore(_arena, reserveSlots);
         _segments = new SegmentIndex(segmentMax);
         _extents = new ExtentIndex(extentMax);
-        _dropped = new DroppedTables(_frames, _tables, extentMax);
-        _cut = new PoolCut(_frames, _extents, _tables, keepsNothing: options.Defect == ReplicaDefect.CutKeepsNothing);
-        _pages = new StoredPages(_frames, _extents, _dropped, _cut, _tables, Window);
+        _dropped = new DroppedTables(_slots, _tables, extentMax);
+        _cut = new PoolCut(_slots, _extents, _tables, keepsNothing: options.Defect == ReplicaDefect.CutKeepsNothing);
+        _pages = new StoredPages(_slots, _extents, _dropped, _cut, _tables, Window);
         _lists = new PoolLists(_segments, _extents, _tables);
         _unlevel = new UnlevelLists(_segments, _extents, _tables);
     }
@@ -68,7 +68,7 @@ public sealed unsafe partial class PagePool : IDisposable
     public long GarbageCollected => _dropped.Collected;
 
     /// <summary>For those who receive into the pool's memory and send from it.</summary>
-    internal FrameStore Frames => _frames;
+    internal SlotStore Slots => _slots;
 
     /// <summary>Where clients of this host read pages without asking; null: nowhere.</summary>
     public PageWindow? Window { get; }
@@ -93,8 +93,8 @@ public sealed unsafe partial class PagePool : IDisposable
         new(
             _pages.Count,
             _pages.SparseCount,
-            _frames.Available + _frames.Held,
-            _arena.Frames,
+            _slots.Available + _slots.Held,
+            _arena.Slots,
             _arena.ResidentBytes + _tables.ResidentBytes,
             _tables.Bytes,
             _segments.Live,
@@ -113,7 +113,7 @@ public sealed unsafe partial class PagePool : IDisposable
     /// </summary>
     public bool DoChores(bool givesBack = true)
     {
-        if (_frames.Holds)
+        if (_slots.Holds)
             return false;
         return _dropped.Collect() || _cut.ThawOne() || (givesBack && (_arena.GiveBack() || _tables.GiveBack()));
     }
@@ -131,27 +131,27 @@ public sealed unsafe partial class PagePool : IDisposable
         _extents.Dispose();
         _segments.Dispose();
         _dropped.Dispose();
-        _frames.Dispose();
+        _slots.Dispose();
         _tables.Dispose();
         _arena.Dispose();
         Window?.Dispose();
     }
 
-    /// <summary>A frame to fill, or 0 when there is none.</summary>
-    internal uint TakeFrame()
+    /// <summary>A slot to fill, or 0 when there is none.</summary>
+    internal uint TakeSlot()
     {
-        uint frame = _frames.Take();
+        uint slot = _slots.Take();
         // Where a driver may still hold pointers what falls free is free only after this step; the sender asks again.
-        for (int tries = 0; frame == 0 && tries < 8 && _cut.GiveUp(); tries++)
-            frame = _frames.Take();
-        return frame;
+        for (int tries = 0; slot == 0 && tries < 8 && _cut.GiveUp(); tries++)
+            slot = _slots.Take();
+        return slot;
     }
 
-    private PageWindow? OpenWindow(long frames, int extents, long tableFrames)
+    private PageWindow? OpenWindow(long slots, int extents, long tableSlots)
     {
         try
         {
-            return new PageWindow(frames, extents, tableFrames);
+            return new PageWindow(slots, extents, tableSlots);
         }
         catch (ErrnoException e)
         {

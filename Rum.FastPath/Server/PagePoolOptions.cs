@@ -9,7 +9,7 @@ public sealed record PagePoolOptions
     public required long CapacityBytes { get; init; }
 
     /// <summary>
-    /// Frames beyond the capacity, for images in flight: what makes a write into charged memory unable to fail.
+    /// Slots beyond the capacity, for images in flight: what makes a write into charged memory unable to fail.
     /// </summary>
     public int ReserveFrames { get; init; } = 1024;
 

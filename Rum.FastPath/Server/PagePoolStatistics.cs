@@ -3,8 +3,8 @@ namespace Rum.FastPath.Server;
 /// <summary>What a <see cref="PagePool"/> holds.</summary>
 /// <param name="PagesStored">Pages with an image.</param>
 /// <param name="SparsePagesStored">Those of them in sparse segments, which nobody charged.</param>
-/// <param name="FramesFree">Frames not in use, the reserve included.</param>
-/// <param name="FramesTotal">Frames in all, the reserve included.</param>
+/// <param name="FramesFree">Slots not in use, the reserve included.</param>
+/// <param name="FramesTotal">Slots in all, the reserve included.</param>
 /// <param name="ResidentBytes">Bytes of pages and page tables that the kernel may have backed.</param>
 /// <param name="TableBytes">Bytes that the extents' page tables take.</param>
 /// <param name="Segments">Live segments.</param>

@@ -29,10 +29,10 @@ public sealed unsafe partial class PageServer
         });
     }
 
-    /// <summary>Forgets a freed segment. When the task ends its frames are free again.</summary>
+    /// <summary>Forgets a freed segment. When the task ends its slots are free again.</summary>
     public Task DropSegmentAsync(SegmentId segment) => DropAsync(pool => pool.DropSegment(segment));
 
-    /// <summary>Drops a range of a segment's pages. When the task ends its frames are free again.</summary>
+    /// <summary>Drops a range of a segment's pages. When the task ends its slots are free again.</summary>
     public Task DropPagesAsync(SegmentId segment, long firstPage, long count) =>
         DropAsync(pool =>
         {
@@ -42,7 +42,7 @@ public sealed unsafe partial class PageServer
 
     /// <summary>
     /// Drops a shard that this silo is no replica of any more. Only under a view as new as the drop, else it would
-    /// answer zeros. When the task ends its frames are free again.
+    /// answer zeros. When the task ends its slots are free again.
     /// </summary>
     public Task DropShardAsync(ShardId shard) => DropAsync(pool => pool.DropShard(shard));
 
@@ -129,7 +129,7 @@ public sealed unsafe partial class PageServer
 
     /// <summary>
     /// How long the data thread may block, nanoseconds: until copies have their turn, a sign is due, or the age of a
-    /// half-received write, of a long answer that nobody fetches or of frames lent for nothing, and briefly where a
+    /// half-received write, of a long answer that nobody fetches or of slots lent for nothing, and briefly where a
     /// learner or held answers have time-outs.
     /// <see cref="long.MaxValue"/>: nothing is due at all, only a frame or the mailbox gives it something to do.
     /// Owner's thread.

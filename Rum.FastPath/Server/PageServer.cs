@@ -141,7 +141,7 @@ public sealed unsafe partial class PageServer : IDisposable
         _servedFrames = ClientFrames;
         _clock.NowNs = nowNs;
         int done = _mailbox.Run();
-        _pool.Frames.Holds = true;
+        _pool.Slots.Holds = true;
         foreach (ServerPort port in _ports)
         {
             if (port.Traits.SendCostsSystemCall && Skips(port))
@@ -160,7 +160,7 @@ public sealed unsafe partial class PageServer : IDisposable
             allSent &= port.TxEmpty;
         if (allSent)
         {
-            _pool.Frames.Holds = false;
+            _pool.Slots.Holds = false;
             if (_pool.DoChores(givesBack: nowNs >= _drops.KeepsMemoryUntilNs))
                 done++;
             _drops.Complete();
@@ -212,7 +212,7 @@ public sealed unsafe partial class PageServer : IDisposable
         {
             port.Driver.Release();
             port.RxNext = 0;
-            port.Lend(_pool.Frames, _clock.NowNs);
+            port.Lend(_pool.Slots, _clock.NowNs);
             port.RxCount = port.Driver.Receive(port.Rx);
         }
         while (port.RxNext < port.RxCount)

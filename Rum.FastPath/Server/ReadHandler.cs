@@ -70,7 +70,7 @@ internal sealed unsafe class ReadHandler(
                 AnswerRun(port, request, pages);
                 continue;
             }
-            byte* image = entry.Frame == 0 ? null : pool.Frames.Address(entry.Frame);
+            byte* image = entry.Slot == 0 ? null : pool.Slots.Address(entry.Slot);
             int count = image == null ? 1 : fragments;
             for (; port.PendingFragment < count; port.PendingFragment++)
             {

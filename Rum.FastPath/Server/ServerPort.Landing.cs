@@ -3,10 +3,10 @@ using Rum.FastPath.Server.Pool;
 
 namespace Rum.FastPath.Server;
 
-/// <content>Frames lent to the driver, so that a page is received where it will live.</content>
+/// <content>Slots lent to the driver, so that a page is received where it will live.</content>
 internal sealed unsafe partial class ServerPort
 {
-    // Frames lent for nothing keep their blocks from being given back.
+    // Slots lent for nothing keep their blocks from being given back.
     private const long KeepLentNs = 1_000_000_000;
 
     private int _lent;
@@ -14,30 +14,30 @@ internal sealed unsafe partial class ServerPort
     private long _landedNs;
 
     /// <summary>
-    /// When <see cref="Lend"/> takes frames back if no page comes before, <see cref="long.MaxValue"/> while none are
+    /// When <see cref="Lend"/> takes slots back if no page comes before, <see cref="long.MaxValue"/> while none are
     /// lent.
     /// </summary>
     public long LentUntilNs => _lent == 0 ? long.MaxValue : _landedNs + KeepLentNs + 1;
 
     /// <summary>
-    /// Before a burst is received: lends frames while pages come, and takes them back when none came for long. Every
+    /// Before a burst is received: lends slots while pages come, and takes them back when none came for long. Every
     /// frame of the burst before was handled.
     /// </summary>
-    public void Lend(FrameStore frames, long nowNs)
+    public void Lend(SlotStore slots, long nowNs)
     {
         if (_pagesCome)
         {
             _pagesCome = false;
             _landedNs = nowNs;
-            int most = Math.Min(Burst, frames.LentMax);
+            int most = Math.Min(Burst, slots.LentMax);
             for (int i = 0; i < most; i++)
             {
                 if (Rx[i].Landing != null)
                     continue;
-                uint frame = frames.Lend();
-                if (frame == 0)
+                uint slot = slots.Lend();
+                if (slot == 0)
                     return;
-                Rx[i].Landing = frames.Address(frame);
+                Rx[i].Landing = slots.Address(slot);
                 _lent++;
             }
         }
@@ -47,7 +47,7 @@ internal sealed unsafe partial class ServerPort
             {
                 if (Rx[i].Landing == null)
                     continue;
-                frames.TakeBack(frames.FrameAt(Rx[i].Landing), unused: true);
+                slots.TakeBack(slots.SlotAt(Rx[i].Landing), unused: true);
                 Rx[i].Landing = null;
             }
             _lent = 0;
@@ -55,18 +55,18 @@ internal sealed unsafe partial class ServerPort
     }
 
     /// <summary>
-    /// The frame that a whole page landed in, which is the caller's then; 0: it didn't, and must be copied. Either way
-    /// the next burst finds frames lent.
+    /// The slot that a whole page landed in, which is the caller's then; 0: it didn't, and must be copied. Either way
+    /// the next burst finds slots lent.
     /// </summary>
-    public uint TakeLanded(FrameStore frames, ref RxFrame received)
+    public uint TakeLanded(SlotStore slots, ref RxFrame received)
     {
         _pagesCome = Traits.UsesLanding;
         if (received.Landing == null || received.Payload != received.Landing)
             return 0;
-        uint frame = frames.FrameAt(received.Landing);
+        uint slot = slots.SlotAt(received.Landing);
         received.Landing = null;
         _lent--;
-        frames.TakeBack(frame, unused: false);
-        return frame;
+        slots.TakeBack(slot, unused: false);
+        return slot;
     }
 }

@@ -6,9 +6,9 @@ using Rum.FastPath.Memory;
 namespace Rum.FastPath.Server;
 
 /// <summary>
-/// Writes of which some fragments are here. Sets of four by (session, slot): a fifth in a set pushes out the oldest,
-/// whose sender then sends again. So memory is bounded and a flood of first fragments costs only those who share its
-/// set.
+/// Writes of which some fragments are here. Sets of four by (session, request slot): a fifth in a set pushes out the
+/// oldest, whose sender then sends again. So memory is bounded and a flood of first fragments costs only those who
+/// share its set.
 /// </summary>
 internal sealed unsafe class WriteAssemblies(PagePool pool, long ageNsMax) : IDisposable
 {
@@ -21,18 +21,18 @@ internal sealed unsafe class WriteAssemblies(PagePool pool, long ageNsMax) : IDi
         public PeerAddress Peer;
         public ulong Have;
         public long SinceNs;
-        public uint Frame; // 0: the entry is free
+        public uint Slot; // 0: the entry is free
     }
 
     private readonly NativeRegion _memory = new(Sets * Ways * (long)sizeof(Entry));
     private int _held;
     private long _lookAtNs = long.MaxValue;
 
-    /// <summary>Frames that this can hold on to; the pool's reserve must be larger.</summary>
-    public const int FramesMax = Sets * Ways;
+    /// <summary>Slots that this can hold on to; the pool's reserve must be larger.</summary>
+    public const int SlotsMax = Sets * Ways;
 
     /// <summary>
-    /// Takes in a fragment that <see cref="FrameCodec.Check"/> passed. Returns the frame when it is whole (the caller's
+    /// Takes in a fragment that <see cref="FrameCodec.Check"/> passed. Returns the slot when it is whole (the caller's
     /// now), else 0;
     /// <paramref name="missing"/> has a bit for each fragment that isn't here, 0 where the page can't be taken in now.
     /// </summary>
@@ -43,10 +43,10 @@ internal sealed unsafe class WriteAssemblies(PagePool pool, long ageNsMax) : IDi
         if (header->FragmentCount > 64)
             return 0;
         Entry* entry = Find(fragment.Peer, header, ref dropped);
-        if (entry->Frame == 0)
+        if (entry->Slot == 0)
         {
-            entry->Frame = pool.TakeFrame();
-            if (entry->Frame == 0)
+            entry->Slot = pool.TakeSlot();
+            if (entry->Slot == 0)
                 return 0;
             if (_held++ == 0)
                 _lookAtNs = nowNs + ageNsMax;
@@ -66,7 +66,7 @@ internal sealed unsafe class WriteAssemblies(PagePool pool, long ageNsMax) : IDi
             return 0;
         Buffer.MemoryCopy(
             fragment.Payload,
-            pool.Frames.Address(entry->Frame) + header->FragmentOffset,
+            pool.Slots.Address(entry->Slot) + header->FragmentOffset,
             Layout.PageSize - header->FragmentOffset,
             header->Length
         );
@@ -74,9 +74,9 @@ internal sealed unsafe class WriteAssemblies(PagePool pool, long ageNsMax) : IDi
         entry->SinceNs = nowNs;
         if (missing != 0)
             return 0;
-        uint frame = entry->Frame;
+        uint slot = entry->Slot;
         Free(entry);
-        return frame;
+        return slot;
     }
 
     /// <summary>
@@ -94,9 +94,9 @@ internal sealed unsafe class WriteAssemblies(PagePool pool, long ageNsMax) : IDi
         if (nowNs < _lookAtNs)
             return;
         _lookAtNs = nowNs + ageNsMax;
-        for (Entry* entry = (Entry*)_memory.Start; entry < (Entry*)_memory.Start + FramesMax; entry++)
+        for (Entry* entry = (Entry*)_memory.Start; entry < (Entry*)_memory.Start + SlotsMax; entry++)
         {
-            if (entry->Frame == 0 || nowNs - entry->SinceNs < ageNsMax)
+            if (entry->Slot == 0 || nowNs - entry->SinceNs < ageNsMax)
                 continue;
             Forget(entry);
             dropped++;
@@ -113,20 +113,20 @@ internal sealed unsafe class WriteAssemblies(PagePool pool, long ageNsMax) : IDi
             oldest = set;
         for (Entry* entry = set; entry < set + Ways; entry++)
         {
-            if (entry->Frame == 0)
+            if (entry->Slot == 0)
             {
                 free = entry;
                 continue;
             }
             if (entry->Header.Session == header->Session && entry->Header.Slot == header->Slot && entry->Peer == peer)
             {
-                // A slot has one request at a time: another counter ends the one before. (A late duplicate of an old
-                // one may win here; resends settle it.)
+                // A request slot has one request at a time: another counter ends the one before. (A late duplicate of
+                // an old one may win here; resends settle it.)
                 if (entry->Header.Counter != header->Counter)
                     Forget(entry);
                 return entry;
             }
-            if (entry->SinceNs < oldest->SinceNs || oldest->Frame == 0)
+            if (entry->SinceNs < oldest->SinceNs || oldest->Slot == 0)
                 oldest = entry;
         }
         if (free != null)
@@ -146,13 +146,13 @@ internal sealed unsafe class WriteAssemblies(PagePool pool, long ageNsMax) : IDi
 
     private void Forget(Entry* entry)
     {
-        pool.Frames.Return(entry->Frame);
+        pool.Slots.Return(entry->Slot);
         Free(entry);
     }
 
     private void Free(Entry* entry)
     {
-        entry->Frame = 0;
+        entry->Slot = 0;
         if (--_held == 0)
             _lookAtNs = long.MaxValue;
     }

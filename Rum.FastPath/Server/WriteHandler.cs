@@ -39,11 +39,11 @@ internal sealed unsafe class WriteHandler(
             version,
             header->Shard,
             hasImage,
-            out PagePool.PageSlot slot,
+            out PagePool.AdmittedWrite admitted,
             out PageVersion current,
             header->Confirmed
         );
-        if (status != PageStatus.Ok || slot.Entry == null)
+        if (status != PageStatus.Ok || admitted.Entry == null)
         {
             if (!AsksForAnswer(header))
                 return;
@@ -54,7 +54,7 @@ internal sealed unsafe class WriteHandler(
         {
             if (!TryTakeImage(port, ref frame, header, hasImage, out uint filled))
                 return;
-            pool.Commit(slot, version, filled);
+            pool.Commit(admitted, version, filled);
             counts.Value.PagesWritten++;
             if (many && !AsksForAnswer(header))
                 return;
@@ -127,7 +127,7 @@ internal sealed unsafe class WriteHandler(
     public void Dispose() => _assemblies.Dispose();
 
     /// <summary>
-    /// A frame with the image of a write; 0 for zeros. False: fragments are missing still, or there was no frame and it
+    /// A slot with the image of a write; 0 for zeros. False: fragments are missing still, or there was no slot and it
     /// was said.
     /// </summary>
     private bool TryTakeImage(ServerPort port, ref RxFrame frame, FrameHeader* header, bool hasImage, out uint filled)
@@ -150,10 +150,10 @@ internal sealed unsafe class WriteHandler(
                 );
             return false;
         }
-        filled = port.TakeLanded(pool.Frames, ref frame);
+        filled = port.TakeLanded(pool.Slots, ref frame);
         if (filled != 0)
             return true;
-        filled = pool.TakeFrame();
+        filled = pool.TakeSlot();
         if (filled == 0)
         {
             RefuseForSpace(port, frame.Peer, header);
@@ -161,22 +161,22 @@ internal sealed unsafe class WriteHandler(
         }
         if (header->Count > 1)
         {
-            PageCopy.Stream(frame.Payload, pool.Frames.Address(filled));
+            PageCopy.Stream(frame.Payload, pool.Slots.Address(filled));
             PageCopy.EndStreams();
         }
         else
-            PageCopy.Copy(frame.Payload, pool.Frames.Address(filled));
+            PageCopy.Copy(frame.Payload, pool.Slots.Address(filled));
         counts.Value.PagesCopied++;
         return true;
     }
 
     /// <summary>
-    /// Frames that fall free in this very step are not free yet: then the sender's resend finds them. Else there is
+    /// Slots that fall free in this very step are not free yet: then the sender's resend finds them. Else there is
     /// really no space.
     /// </summary>
     private void RefuseForSpace(ServerPort port, PeerAddress peer, FrameHeader* header)
     {
-        if (pool.Frames.Held > 0)
+        if (pool.Slots.Held > 0)
             counts.Value.AnswersDropped++;
         else
             responder.Refuse(port, peer, header, PageStatus.OutOfMemory, default);

@@ -4,7 +4,7 @@ using Rum.FastPath.Memory;
 namespace Rum.FastPath.Server.Pool;
 
 /// <summary>
-/// Page tables that nobody can find any more. Their frames are freed piece by piece, so that a drop holds up no
+/// Page tables that nobody can find any more. Their slots are freed piece by piece, so that a drop holds up no
 /// request.
 /// </summary>
 internal sealed unsafe class DroppedTables : IDisposable
@@ -16,23 +16,23 @@ internal sealed unsafe class DroppedTables : IDisposable
     // A page takes as long to clear as sixteen to free.
     private const int ClearedPerChore = EntriesPerChore / 16;
 
-    private readonly FrameStore _frames;
+    private readonly SlotStore _slots;
     private readonly PageTables _tables;
     private readonly NativeRegion _memory;
     private readonly uint* _ring;
     private readonly int _capacity;
     private int _nextPage;
 
-    public DroppedTables(FrameStore frames, PageTables tables, int capacity)
+    public DroppedTables(SlotStore slots, PageTables tables, int capacity)
     {
-        (_frames, _tables, _capacity) = (frames, tables, capacity);
+        (_slots, _tables, _capacity) = (slots, tables, capacity);
         _memory = new NativeRegion((long)capacity * sizeof(uint));
         _ring = (uint*)_memory.Start;
     }
 
     /// <summary>
     /// Raised by each table that was dropped; when <see cref="Collected"/> reaches a value read here, that
-    /// drop's frames are free.
+    /// drop's slots are free.
     /// </summary>
     public long Produced { get; private set; }
 
@@ -47,7 +47,7 @@ internal sealed unsafe class DroppedTables : IDisposable
     public bool Collect()
     {
         int entries = 0,
-            most = _frames.Clears ? ClearedPerChore : EntriesPerChore;
+            most = _slots.Clears ? ClearedPerChore : EntriesPerChore;
         for (int i = 0; i < TablesPerChore && Collected < Produced; i++)
         {
             uint table = _ring[Collected % _capacity];
@@ -55,8 +55,8 @@ internal sealed unsafe class DroppedTables : IDisposable
             {
                 if (entries++ == most)
                     return true;
-                if (entry->Frame != 0)
-                    _frames.Free(entry->Frame);
+                if (entry->Slot != 0)
+                    _slots.Free(entry->Slot);
             }
             _tables.End(table);
             _nextPage = 0;

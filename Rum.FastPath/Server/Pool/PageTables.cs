@@ -12,20 +12,20 @@ namespace Rum.FastPath.Server.Pool;
 /// </summary>
 internal sealed unsafe class PageTables : IDisposable
 {
-    private const int LeavesPerFrame = Layout.PageSize / WindowLayout.LeafBytes;
-    private const int UnitsPerFrame = Layout.PageSize / WindowLayout.TableUnit;
+    private const int LeavesPerSlot = Layout.PageSize / WindowLayout.LeafBytes;
+    private const int UnitsPerSlot = Layout.PageSize / WindowLayout.TableUnit;
     private const int UnitsPerLeaf = WindowLayout.LeafBytes / WindowLayout.TableUnit;
 
     // What a root can name, in whole blocks.
-    private const long FramesMax = (WindowLayout.Directory / UnitsPerFrame) - FrameArena.FramesPerBlock;
+    private const long SlotsMax = (WindowLayout.Directory / UnitsPerSlot) - SlotArena.SlotsPerBlock;
 
-    private readonly FrameArena _arena;
+    private readonly SlotArena _arena;
     private readonly NativeRegion _slabMemory;
-    private readonly Slab* _slabs; // by frame, for those that hold leaves
+    private readonly Slab* _slabs; // by slot, for those that hold leaves
     private readonly byte* _start;
-    private uint _partial; // the first frame with room for a leaf, 0: none
+    private uint _partial; // the first slot with room for a leaf, 0: none
 
-    // The free leaves of a frame; a chain of those frames that have any.
+    // The free leaves of a slot; a chain of those slots that have any.
     private struct Slab
     {
         public uint Next,
@@ -34,28 +34,28 @@ internal sealed unsafe class PageTables : IDisposable
     }
 
     /// <summary>
-    /// Room for so many frames of tables (see <see cref="FramesFor"/>), in memory of its own or in
+    /// Room for so many slots of tables (see <see cref="SlotsFor"/>), in memory of its own or in
     /// <paramref name="memory"/>, which must have as many.
     /// </summary>
-    public PageTables(long frames, NativeRegion? memory = null)
+    public PageTables(long slots, NativeRegion? memory = null)
     {
-        _arena = new FrameArena(frames, memory, huge: false);
-        _slabMemory = new NativeRegion((_arena.Frames + 1) * sizeof(Slab));
+        _arena = new SlotArena(slots, memory, huge: false);
+        _slabMemory = new NativeRegion((_arena.Slots + 1) * sizeof(Slab));
         _slabs = (Slab*)_slabMemory.Start;
         _start = _arena.Address(1) - WindowLayout.TableUnit;
     }
 
     /// <summary>
-    /// Frames that the tables of so many pages may need, were each page alone in its extent; address space only.
+    /// Slots that the tables of so many pages may need, were each page alone in its extent; address space only.
     /// </summary>
-    public static long FramesFor(long pages) =>
-        FrameArena.FramesFor(Math.Min(pages + (pages / 4) + FrameArena.FramesPerBlock, FramesMax));
+    public static long SlotsFor(long pages) =>
+        SlotArena.SlotsFor(Math.Min(pages + (pages / 4) + SlotArena.SlotsPerBlock, SlotsMax));
 
-    /// <summary>Bytes that the trees take, each leaf with its share of what its frame can't use.</summary>
+    /// <summary>Bytes that the trees take, each leaf with its share of what its slot can't use.</summary>
     public long Used { get; private set; }
 
-    /// <summary>Bytes in use, in whole frames.</summary>
-    public long Bytes => (_arena.Frames - _arena.Free) << Layout.PageShift;
+    /// <summary>Bytes in use, in whole slots.</summary>
+    public long Bytes => (_arena.Slots - _arena.Free) << Layout.PageShift;
 
     /// <summary>Bytes that the kernel may have backed.</summary>
     public long ResidentBytes => _arena.ResidentBytes;
@@ -157,7 +157,7 @@ internal sealed unsafe class PageTables : IDisposable
         for (int i = 0; i < WindowLayout.LeavesPerExtent; i++)
             if (directory[i] != 0)
                 EndLeaf(directory[i]);
-        _arena.Release(FrameOf(root & ~WindowLayout.Directory));
+        _arena.Release(SlotOf(root & ~WindowLayout.Directory));
         Used -= Layout.PageSize;
     }
 
@@ -178,9 +178,9 @@ internal sealed unsafe class PageTables : IDisposable
 
     private uint* DirectoryOf(uint root) => (uint*)At(root & ~WindowLayout.Directory);
 
-    private static uint FrameOf(uint unit) => ((unit - 1) / UnitsPerFrame) + 1;
+    private static uint SlotOf(uint unit) => ((unit - 1) / UnitsPerSlot) + 1;
 
-    private static uint FirstUnit(uint frame) => ((frame - 1) * UnitsPerFrame) + 1;
+    private static uint FirstUnit(uint slot) => ((slot - 1) * UnitsPerSlot) + 1;
 
     /// <summary>
     /// Puts a leaf into the directory, which is made where there is none. A reader finds it, or not yet, but whole.
@@ -189,10 +189,10 @@ internal sealed unsafe class PageTables : IDisposable
     {
         if ((root & WindowLayout.Directory) == 0)
         {
-            uint frame = _arena.Allocate();
-            if (frame == 0)
+            uint slot = _arena.Allocate();
+            if (slot == 0)
                 return false;
-            uint made = FirstUnit(frame) | WindowLayout.Directory;
+            uint made = FirstUnit(slot) | WindowLayout.Directory;
             new Span<uint>(DirectoryOf(made), WindowLayout.LeavesPerExtent).Clear();
             DirectoryOf(made)[0] = root;
             Used += Layout.PageSize;
@@ -209,45 +209,45 @@ internal sealed unsafe class PageTables : IDisposable
             uint fresh = _arena.Allocate();
             if (fresh == 0)
                 return 0;
-            _slabs[fresh] = new Slab { Free = (1 << LeavesPerFrame) - 1 };
+            _slabs[fresh] = new Slab { Free = (1 << LeavesPerSlot) - 1 };
             _partial = fresh;
         }
-        uint frame = _partial;
-        Slab* slab = _slabs + frame;
+        uint slot = _partial;
+        Slab* slab = _slabs + slot;
         int place = System.Numerics.BitOperations.TrailingZeroCount(slab->Free);
         slab->Free &= (ushort)(slab->Free - 1);
         if (slab->Free == 0)
-            Unlink(frame);
-        uint leaf = FirstUnit(frame) + (uint)(place * UnitsPerLeaf);
+            Unlink(slot);
+        uint leaf = FirstUnit(slot) + (uint)(place * UnitsPerLeaf);
         new Span<byte>(At(leaf), WindowLayout.LeafBytes).Clear();
-        Used += Layout.PageSize / LeavesPerFrame;
+        Used += Layout.PageSize / LeavesPerSlot;
         return leaf;
     }
 
     private void EndLeaf(uint leaf)
     {
-        uint frame = FrameOf(leaf);
-        Slab* slab = _slabs + frame;
-        int bit = 1 << (int)((leaf - FirstUnit(frame)) / UnitsPerLeaf);
+        uint slot = SlotOf(leaf);
+        Slab* slab = _slabs + slot;
+        int bit = 1 << (int)((leaf - FirstUnit(slot)) / UnitsPerLeaf);
         Invariant.Check((slab->Free & bit) == 0);
         if (slab->Free == 0)
         {
             (slab->Previous, slab->Next) = (0, _partial);
             if (_partial != 0)
-                _slabs[_partial].Previous = frame;
-            _partial = frame;
+                _slabs[_partial].Previous = slot;
+            _partial = slot;
         }
         slab->Free |= (ushort)bit;
-        Used -= Layout.PageSize / LeavesPerFrame;
-        if (slab->Free != (1 << LeavesPerFrame) - 1)
+        Used -= Layout.PageSize / LeavesPerSlot;
+        if (slab->Free != (1 << LeavesPerSlot) - 1)
             return;
-        Unlink(frame);
-        _arena.Release(frame);
+        Unlink(slot);
+        _arena.Release(slot);
     }
 
-    private void Unlink(uint frame)
+    private void Unlink(uint slot)
     {
-        Slab* slab = _slabs + frame;
+        Slab* slab = _slabs + slot;
         if (slab->Previous != 0)
             _slabs[slab->Previous].Next = slab->Next;
         else

@@ -5,11 +5,11 @@ namespace Rum.FastPath.Server.Pool;
 
 /// <summary>
 /// The pool as it was at one moment, kept for a snapshot while writes go on. The mark itself costs nothing. The first
-/// change of an extent after it copies the extent's table (not its pages: frames are immutable), and a frame that only
-/// the copy still names is kept until the extent was saved. Writes come first: when no frame is left for them the cut
+/// change of an extent after it copies the extent's table (not its pages: slots are immutable), and a slot that only
+/// the copy still names is kept until the extent was saved. Writes come first: when no slot is left for them the cut
 /// is given up.
 /// </summary>
-internal sealed unsafe class PoolCut(FrameStore frames, ExtentIndex extents, PageTables tables, bool keepsNothing)
+internal sealed unsafe class PoolCut(SlotStore slots, ExtentIndex extents, PageTables tables, bool keepsNothing)
 {
     // A table that is kept though the record of its extent is gone.
     private readonly record struct Orphan(uint Table, ulong Segment, uint Extent, ushort Shard);
@@ -42,7 +42,7 @@ internal sealed unsafe class PoolCut(FrameStore frames, ExtentIndex extents, Pag
         Volatile.Write(ref _failed, false);
     }
 
-    /// <summary>Nothing of the cut is kept any more. Its frames fall free with the pool's chores.</summary>
+    /// <summary>Nothing of the cut is kept any more. Its slots fall free with the pool's chores.</summary>
     public void End() => Name = 0;
 
     /// <summary>
@@ -86,7 +86,7 @@ internal sealed unsafe class PoolCut(FrameStore frames, ExtentIndex extents, Pag
             bool lost = extent->Lost && extent->Frozen == 0;
             if (table == 0 && !lost)
                 continue;
-            into.Take(cursor++, -1, extent->Segment, extent->Extent, extent->Shard, table, lost, tables, frames);
+            into.Take(cursor++, -1, extent->Segment, extent->Extent, extent->Shard, table, lost, tables, slots);
             return true;
         }
         into.Clear();
@@ -96,17 +96,7 @@ internal sealed unsafe class PoolCut(FrameStore frames, ExtentIndex extents, Pag
         if (_orphans.Count == 0)
             return false;
         Orphan last = _orphans[^1];
-        into.Take(
-            0,
-            _orphans.Count - 1,
-            last.Segment,
-            last.Extent,
-            last.Shard,
-            last.Table,
-            lost: false,
-            tables,
-            frames
-        );
+        into.Take(0, _orphans.Count - 1, last.Segment, last.Extent, last.Shard, last.Table, lost: false, tables, slots);
         return true;
     }
 
@@ -172,7 +162,7 @@ internal sealed unsafe class PoolCut(FrameStore frames, ExtentIndex extents, Pag
             for (PageEntry* kept; (kept = tables.Next(extent->Frozen, ref page)) != null; page++)
             {
                 PageEntry* now = tables.Find(extent->Table, page);
-                if (now != null && now->Frame == kept->Frame)
+                if (now != null && now->Slot == kept->Slot)
                     now->Disown();
             }
             return false;
@@ -183,8 +173,8 @@ internal sealed unsafe class PoolCut(FrameStore frames, ExtentIndex extents, Pag
         return true;
     }
 
-    public bool IsKept(ExtentRecord* extent, int page, uint frame) =>
-        extent->Frozen != 0 && tables.Find(extent->Frozen, page) is var kept && kept != null && kept->Frame == frame;
+    public bool IsKept(ExtentRecord* extent, int page, uint slot) =>
+        extent->Frozen != 0 && tables.Find(extent->Frozen, page) is var kept && kept != null && kept->Slot == slot;
 
     /// <summary>Before an extent's record goes: what is kept of it stays.</summary>
     public void OrphanFrozen(ExtentRecord* extent)
@@ -213,7 +203,7 @@ internal sealed unsafe class PoolCut(FrameStore frames, ExtentIndex extents, Pag
         return true;
     }
 
-    /// <summary>Writes come before the snapshot: its frames are given back. False: it had none.</summary>
+    /// <summary>Writes come before the snapshot: its slots are given back. False: it had none.</summary>
     public bool GiveUp()
     {
         if (_frozenCount + _orphans.Count == 0)
@@ -231,7 +221,7 @@ internal sealed unsafe class PoolCut(FrameStore frames, ExtentIndex extents, Pag
         _frozenCount++;
     }
 
-    /// <summary>Gives back a kept table and the frames that it alone names.</summary>
+    /// <summary>Gives back a kept table and the slots that it alone names.</summary>
     private void Thaw(ExtentRecord* extent)
     {
         EndFrozen(extent->Frozen, extent->Table);
@@ -252,8 +242,8 @@ internal sealed unsafe class PoolCut(FrameStore frames, ExtentIndex extents, Pag
         for (PageEntry* kept; (kept = tables.Next(frozen, ref page)) != null; page++)
         {
             PageEntry* there = tables.Find(now, page);
-            if (kept->Frame != 0 && (there == null || there->Frame != kept->Frame))
-                frames.Return(kept->Frame);
+            if (kept->Slot != 0 && (there == null || there->Slot != kept->Slot))
+                slots.Return(kept->Slot);
         }
         tables.End(frozen);
     }

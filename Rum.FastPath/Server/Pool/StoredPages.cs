@@ -8,7 +8,7 @@ namespace Rum.FastPath.Server.Pool;
 /// follow it.
 /// </summary>
 internal sealed unsafe class StoredPages(
-    FrameStore frames,
+    SlotStore slots,
     ExtentIndex extents,
     DroppedTables dropped,
     PoolCut cut,
@@ -65,15 +65,15 @@ internal sealed unsafe class StoredPages(
         int page,
         PageEntry* entry,
         PageVersion version,
-        uint frame
+        uint slot
     )
     {
         cut.Keep(extent);
-        uint old = entry->Frame;
-        entry->Replace(version, frame);
+        uint old = entry->Slot;
+        entry->Replace(version, slot);
         if (old != 0 && !cut.IsKept(extent, page, old))
-            frames.Return(old);
-        int change = (frame != 0 ? 1 : 0) - (old != 0 ? 1 : 0);
+            slots.Return(old);
+        int change = (slot != 0 ? 1 : 0) - (old != 0 ? 1 : 0);
         if (change == 0)
             return;
         extent->Stored += change;
@@ -86,7 +86,7 @@ internal sealed unsafe class StoredPages(
     {
         if (record->Table == 0)
             return;
-        // First of all: from here on its frames may be filled again.
+        // First of all: from here on its slots may be filled again.
         window?.Withdraw(extents.IndexOf(record));
         Count -= record->Stored;
         if (segment->Sparse)

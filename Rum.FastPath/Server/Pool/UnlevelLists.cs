@@ -123,7 +123,7 @@ internal sealed unsafe class UnlevelLists(SegmentIndex segments, ExtentIndex ext
         PageEntry* entry = tables.Find(extent->Table, page);
         if (entry == null)
             return floor;
-        zero = entry->Frame == 0;
+        zero = entry->Slot == 0;
         return entry->Version > floor ? entry->Version : floor;
     }
 }

@@ -14,7 +14,7 @@ public sealed unsafe class HostileWindowTests
     private const int Records = 16,
         Buckets = 16,
         Tables = 64,
-        Frames = 64;
+        Slots = 64;
 
     [Theory]
     [InlineData(1)]
@@ -47,7 +47,7 @@ public sealed unsafe class HostileWindowTests
                 byte* unit = start + header.TablesAt + (random.Next(Tables) * WindowLayout.TableUnit);
                 // Each may be taken for a leaf or for a directory.
                 if (random.Next(2) == 0)
-                    ((PageEntry*)unit)->Word = Odd(random, Frames + 1);
+                    ((PageEntry*)unit)->Word = Odd(random, Slots + 1);
                 else
                     ((uint*)unit)[random.Next(WindowLayout.TableUnit / sizeof(uint))] = (uint)Odd(random, Tables + 1);
             }
@@ -81,9 +81,9 @@ public sealed unsafe class HostileWindowTests
         Assert.False(Opens(sane with { Buckets = 1u << 31 }, bytes));
         Assert.False(Opens(sane with { Records = uint.MaxValue }, bytes));
         Assert.False(Opens(sane with { Tables = uint.MaxValue }, bytes));
-        Assert.False(Opens(sane with { Frames = Frames + 1 }, bytes));
-        Assert.False(Opens(sane with { Frames = ulong.MaxValue }, bytes));
-        Assert.False(Opens(sane with { FramesAt = ulong.MaxValue - 7 }, bytes));
+        Assert.False(Opens(sane with { Slots = Slots + 1 }, bytes));
+        Assert.False(Opens(sane with { Slots = ulong.MaxValue }, bytes));
+        Assert.False(Opens(sane with { SlotsAt = ulong.MaxValue - 7 }, bytes));
         Assert.False(Opens(sane with { TablesAt = (ulong)bytes }, bytes));
         Assert.False(Opens(sane with { ShardsAt = 1 }, bytes));
         Assert.False(Opens(sane with { RecordsAt = (ulong)bytes - 8 }, bytes));
@@ -148,7 +148,7 @@ public sealed unsafe class HostileWindowTests
             records = buckets + (Buckets * 4);
         ulong tables = (records + ((Records + 1) * (ulong)sizeof(WindowRecord)) + 4095) & ~4095UL,
             frames = tables + (Tables * WindowLayout.TableUnit);
-        bytes = (long)(frames + (Frames * Layout.PageSize));
+        bytes = (long)(frames + (Slots * Layout.PageSize));
         return new WindowHeader
         {
             Magic = WindowLayout.Magic,
@@ -156,13 +156,13 @@ public sealed unsafe class HostileWindowTests
             Records = Records,
             Buckets = Buckets,
             Tables = Tables,
-            Frames = Frames,
+            Slots = Slots,
             Bytes = (ulong)bytes,
             ShardsAt = shards,
             BucketsAt = buckets,
             RecordsAt = records,
             TablesAt = tables,
-            FramesAt = frames,
+            SlotsAt = frames,
             Incarnation = 5,
         };
     }

@@ -5,24 +5,24 @@ namespace Rum.Unit.FastPath;
 /// <summary>The parts of a page pool, without the pool.</summary>
 public sealed unsafe class PoolPartsTests : IDisposable
 {
-    private readonly FrameArena _arena = new(FrameArena.FramesPerBlock);
-    private readonly PageTables _tables = new(PageTables.FramesFor(16));
+    private readonly SlotArena _arena = new(SlotArena.SlotsPerBlock);
+    private readonly PageTables _tables = new(PageTables.SlotsFor(16));
     private readonly SegmentIndex _segments = new(segmentMax: 4);
     private readonly ExtentIndex _extents = new(extentMax: 2);
-    private readonly FrameStore _frames;
+    private readonly SlotStore _slots;
 
-    public PoolPartsTests() => _frames = new FrameStore(_arena, reserveFrames: 16);
+    public PoolPartsTests() => _slots = new SlotStore(_arena, reserveSlots: 16);
 
-    private long Taken => _arena.Frames - _frames.Available;
+    private long Taken => _arena.Slots - _slots.Available;
 
     [Fact]
     public void What_a_driver_may_still_send_is_not_given_out_again()
     {
-        uint sent = _frames.Take();
-        _frames.Holds = true;
-        _frames.Return(sent);
-        Assert.NotEqual(sent, _frames.Take());
-        _frames.Holds = false;
+        uint sent = _slots.Take();
+        _slots.Holds = true;
+        _slots.Return(sent);
+        Assert.NotEqual(sent, _slots.Take());
+        _slots.Holds = false;
         Assert.Equal(1, Taken);
     }
 
@@ -51,13 +51,13 @@ public sealed unsafe class PoolPartsTests : IDisposable
     [Fact]
     public void A_cut_keeps_the_image_of_its_moment_and_no_later_one()
     {
-        using var dropped = new DroppedTables(_frames, _tables, capacity: 2);
-        var cut = new PoolCut(_frames, _extents, _tables, keepsNothing: false);
-        var pages = new StoredPages(_frames, _extents, dropped, cut, _tables, window: null);
+        using var dropped = new DroppedTables(_slots, _tables, capacity: 2);
+        var cut = new PoolCut(_slots, _extents, _tables, keepsNothing: false);
+        var pages = new StoredPages(_slots, _extents, dropped, cut, _tables, window: null);
         ReplicaSegment* segment = _segments.AddLive(1, sparse: false);
         ExtentRecord* extent = _extents.FindOrAdd(segment, 0, shard: 0, cut.Number);
         void Write(ulong sequence) =>
-            pages.Store(segment, extent, 0, pages.EntryForWrite(segment, extent, 0), new(1, sequence), _frames.Take());
+            pages.Store(segment, extent, 0, pages.EntryForWrite(segment, extent, 0), new(1, sequence), _slots.Take());
 
         Write(1);
         cut.Mark(name: 7);
@@ -74,7 +74,7 @@ public sealed unsafe class PoolPartsTests : IDisposable
 
     public void Dispose()
     {
-        foreach (IDisposable part in (IDisposable[])[_frames, _extents, _segments, _tables, _arena])
+        foreach (IDisposable part in (IDisposable[])[_slots, _extents, _segments, _tables, _arena])
             part.Dispose();
     }
 }

@@ -4,18 +4,18 @@ using Rum.FastPath.Memory;
 namespace Rum.FastPath.Server.Pool;
 
 /// <summary>
-/// Page frames in native memory, in blocks of 2 MiB so that huge pages fit and whole blocks can go back to the kernel.
-/// A frame is a number from 1; 0 is none. Owned by one thread.
+/// Slots in native memory, in blocks of 2 MiB so that huge pages fit and whole blocks can go back to the kernel.
+/// A slot is a number from 1; 0 is none. Owned by one thread.
 /// </summary>
 /// <remarks>
 /// Invariant: a block is in exactly one state: Cold (no memory, on the cold list), Warming (it is getting memory, on no
-/// list), Idle (memory, all frames free, on the idle list), Partial (some frames free, on the partial list), Full (on
+/// list), Idle (memory, all slots free, on the idle list), Partial (some slots free, on the partial list), Full (on
 /// no list).
 /// </remarks>
-internal sealed unsafe class FrameArena : IDisposable
+internal sealed unsafe class SlotArena : IDisposable
 {
-    public const int FramesPerBlock = 512;
-    private const long BlockBytes = (long)FramesPerBlock * Layout.PageSize;
+    public const int SlotsPerBlock = 512;
+    private const long BlockBytes = (long)SlotsPerBlock * Layout.PageSize;
     private const int None = -1;
     private const int BlocksAtOnce = 8;
     private const ushort EndOfList = ushort.MaxValue;
@@ -34,7 +34,7 @@ internal sealed unsafe class FrameArena : IDisposable
         public int Next,
             Previous;
         public ushort FirstFree; // chain through _links
-        public ushort Untouched; // frames from here on were never given out since the block was empty
+        public ushort Untouched; // slots from here on were never given out since the block was empty
         public ushort Used;
         public BlockState State;
     }
@@ -56,16 +56,16 @@ internal sealed unsafe class FrameArena : IDisposable
         _collapses;
 
     /// <summary>
-    /// An arena of at least so many frames, in memory of its own, or in <paramref name="memory"/>, which must have
-    /// <see cref="FramesFor"/> of them.
+    /// An arena of at least so many slots, in memory of its own, or in <paramref name="memory"/>, which must have
+    /// <see cref="SlotsFor"/> of them.
     /// </summary>
     /// <param name="warmsAhead">Whether another thread gets the memory of the next blocks from the kernel, so that the
     /// owner seldom waits for that.</param>
     /// <param name="huge">Whether whole blocks are made resident, in huge pages; else what is touched is.</param>
-    public FrameArena(long frames, NativeRegion? memory = null, bool warmsAhead = false, bool huge = true)
+    public SlotArena(long slots, NativeRegion? memory = null, bool warmsAhead = false, bool huge = true)
     {
-        _blockCount = checked((int)((frames + FramesPerBlock - 1) / FramesPerBlock));
-        Frames = FramesFor(frames);
+        _blockCount = checked((int)((slots + SlotsPerBlock - 1) / SlotsPerBlock));
+        Slots = SlotsFor(slots);
         _memory = memory ?? new NativeRegion(_blockCount * BlockBytes, BlockBytes);
         Invariant.Check(_memory.Bytes == _blockCount * BlockBytes);
         HugePages = huge && _memory.UseHugePages();
@@ -73,7 +73,7 @@ internal sealed unsafe class FrameArena : IDisposable
         if (warmsAhead)
             _warmer = new BlockWarmer(_memory, BlockBytes);
         _blockMemory = new NativeRegion((long)_blockCount * sizeof(Block));
-        _linkMemory = new NativeRegion(Frames * sizeof(ushort));
+        _linkMemory = new NativeRegion(Slots * sizeof(ushort));
         _blocks = (Block*)_blockMemory.Start;
         _links = (ushort*)_linkMemory.Start;
         _cold = _idle = _partial = None;
@@ -82,18 +82,18 @@ internal sealed unsafe class FrameArena : IDisposable
             Push(ref _cold, i);
             _blocks[i].State = BlockState.Cold;
         }
-        Free = Frames;
+        Free = Slots;
         _idleHigh = Math.Max(16, _blockCount / 8);
         _idleLow = _idleHigh / 2;
     }
 
-    /// <summary>Frames in all.</summary>
-    public long Frames { get; }
+    /// <summary>Slots in all.</summary>
+    public long Slots { get; }
 
-    /// <summary>How many frames an arena has that was asked for so many.</summary>
-    public static long FramesFor(long frames) => (frames + FramesPerBlock - 1) / FramesPerBlock * FramesPerBlock;
+    /// <summary>How many slots an arena has that was asked for so many.</summary>
+    public static long SlotsFor(long slots) => (slots + SlotsPerBlock - 1) / SlotsPerBlock * SlotsPerBlock;
 
-    /// <summary>Frames not given out.</summary>
+    /// <summary>Slots not given out.</summary>
     public long Free { get; private set; }
 
     /// <summary>Bytes of blocks that hold memory.</summary>
@@ -102,12 +102,12 @@ internal sealed unsafe class FrameArena : IDisposable
     /// <summary>Whether the kernel was willing to use huge pages.</summary>
     public bool HugePages { get; }
 
-    public byte* Address(uint frame) => _memory.Start + ((long)(frame - 1) << Layout.PageShift);
+    public byte* Address(uint slot) => _memory.Start + ((long)(slot - 1) << Layout.PageShift);
 
-    /// <summary>The frame at an address that <see cref="Address"/> gave.</summary>
-    public uint FrameAt(byte* address) => (uint)((address - _memory.Start) >> Layout.PageShift) + 1;
+    /// <summary>The slot at an address that <see cref="Address"/> gave.</summary>
+    public uint SlotAt(byte* address) => (uint)((address - _memory.Start) >> Layout.PageShift) + 1;
 
-    /// <summary>A frame with undefined contents, or 0 when none is left.</summary>
+    /// <summary>A slot with undefined contents, or 0 when none is left.</summary>
     public uint Allocate()
     {
         int b = _partial;
@@ -118,28 +118,28 @@ internal sealed unsafe class FrameArena : IDisposable
         if (block->FirstFree != EndOfList)
         {
             index = block->FirstFree;
-            block->FirstFree = _links[((long)b * FramesPerBlock) + index];
+            block->FirstFree = _links[((long)b * SlotsPerBlock) + index];
         }
         else
         {
             index = block->Untouched++;
         }
-        if (++block->Used == FramesPerBlock)
+        if (++block->Used == SlotsPerBlock)
         {
             Unlink(ref _partial, b);
             block->State = BlockState.Full;
         }
         Free--;
-        return (uint)((b * FramesPerBlock) + index + 1);
+        return (uint)((b * SlotsPerBlock) + index + 1);
     }
 
-    public void Release(uint frame)
+    public void Release(uint slot)
     {
-        uint number = frame - 1;
-        int b = (int)(number / FramesPerBlock);
+        uint number = slot - 1;
+        int b = (int)(number / SlotsPerBlock);
         Block* block = _blocks + b;
-        Invariant.Check(number < Frames && block->Used > 0);
-        ushort index = (ushort)(number % FramesPerBlock);
+        Invariant.Check(number < Slots && block->Used > 0);
+        ushort index = (ushort)(number % SlotsPerBlock);
         _links[number] = block->FirstFree;
         block->FirstFree = index;
         Free++;

@@ -70,7 +70,7 @@ internal sealed unsafe partial class FileDriver : IFileCalls, IDisposable
         out FileEnd end
     )
     {
-        if (action == FileAction.Read && !later && TryReadHere(file, offset, buffer, length, out end))
+        if (action == FileAction.Read && !later && TryReadDirectly(file, offset, buffer, length, out end))
             return true;
         FileOperation operation = Take();
         operation.Begin(action, file, offset, length, buffer);
@@ -122,7 +122,7 @@ internal sealed unsafe partial class FileDriver : IFileCalls, IDisposable
     )
     {
         FileEnd end;
-        if (action == FileAction.Read && !own && TryReadHere(file, offset, buffer, length, out end))
+        if (action == FileAction.Read && !own && TryReadDirectly(file, offset, buffer, length, out end))
             return end;
         FileOperation operation = Take();
         operation.Begin(action, file, offset, length, buffer);
@@ -179,12 +179,12 @@ internal sealed unsafe partial class FileDriver : IFileCalls, IDisposable
         _engine.Dispose();
     }
 
-    private bool TryReadHere(FileRecord file, long offset, byte* buffer, long length, out FileEnd end)
+    private bool TryReadDirectly(FileRecord file, long offset, byte* buffer, long length, out FileEnd end)
     {
         long bytes;
         bool read;
         lock (_gate)
-            read = _engine.TryReadHere(file, offset, buffer, length, out bytes);
+            read = _engine.TryReadDirectly(file, offset, buffer, length, out bytes);
         end = read ? new FileEnd(file, bytes) : default;
         return read;
     }

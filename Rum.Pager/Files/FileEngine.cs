@@ -8,94 +8,91 @@ namespace Rum.Pager.Files;
 /// for itself, and is driven by whoever has the gate of <see cref="FileDriver"/>; nothing here blocks, and nothing is
 /// allocated for a page.
 /// </summary>
-internal sealed unsafe partial class FileEngine : IDisposable
+internal sealed unsafe class FileEngine : IDisposable
 {
-    /// <summary>Operations at a time. Who begins another one waits.</summary>
-    public const int OperationsMax = 4096;
+    /// <inheritdoc cref="OperationScheduler.OperationsMax"/>
+    public const int OperationsMax = OperationScheduler.OperationsMax;
 
-    private const int PagesPerTurn = 128;
     private const int LandingMax = 256;
+
     private const int PartsMax = 256;
 
     private readonly IPageChannel _channel;
-    private readonly Action _grow;
-    private readonly FileRequest[] _requests;
     private readonly PageBuffers _buffers = new(LandingMax + PartsMax + 1);
-    private readonly byte* _scratch;
-    private readonly PageLocks _locks;
-    private readonly FileTails _tails;
+    private readonly OperationScheduler _operations = new();
+    private readonly FileRequestTable _requests;
+    private readonly FileReads _reads;
+    private readonly FileWrites _writes;
+    private readonly FilePreparation _preparation;
     private readonly PageCompletion[] _completions = new PageCompletion[64];
-    private OperationQueue _ready; // have something to begin, in turn
-    private OperationQueue _pageWaits; // for a page that another writes
-    private OperationQueue _waits; // for the table, for a file, for a larger segment
-    private OperationQueue _ended;
-    private OperationQueue _spare;
-    private bool _pageGiven,
-        _changed;
-    private int _free;
     private int _lent;
-    private int _drops;
-    private int _made;
-    private long _nowNs;
+    private PageStatus _revoked;
 
     /// <summary>
-    /// An engine over a channel. <paramref name="grow"/> is told when a directory wants a larger segment.
+    /// An engine over a channel. <paramref name="grow"/> is called when a directory wants a larger segment;
+    /// <paramref name="defect"/> is a rule that it doesn't keep.
     /// </summary>
-    public FileEngine(IPageChannel channel, Action grow)
+    public FileEngine(IPageChannel channel, Action grow, FileDefect defect = FileDefect.None)
     {
-        (_channel, _grow) = (channel, grow);
-        _tails = new FileTails(_buffers);
-        _buffers.TryTake(out _scratch);
-        _requests = new FileRequest[channel.Capacity];
-        for (int i = 0; i < _requests.Length; i++)
-            _requests[i].Next = i + 1 < _requests.Length ? i + 1 : -1;
-        // One more: a page is locked before it is known whether a request is free.
-        _locks = new PageLocks(channel.Capacity + 1);
+        _channel = channel;
+        _requests = new FileRequestTable(_operations, channel, _buffers);
+        _reads = new FileReads(_requests, channel, _buffers);
+        _writes = new FileWrites(_requests, channel, _buffers, defect);
+        _preparation = new FilePreparation(_requests, channel, _buffers, grow, defect);
     }
 
-    /// <summary>A rule that it doesn't keep.</summary>
-    public FileDefect Defect { get; init; }
-
-    /// <summary>Operations that have not ended.</summary>
-    public int Outstanding { get; private set; }
-
-    /// <summary>Requests at the silos.</summary>
-    public int Requests { get; private set; }
+    /// <summary>How long a request waits for its silo; 0: for ever.</summary>
+    public long TimeoutNs { get; init; }
 
     /// <summary>When silos answered last.</summary>
     public long AnsweredNs { get; private set; }
 
-    /// <summary>An operation to begin; null: there are too many.</summary>
-    public FileOperation? TryTake()
+    /// <inheritdoc cref="OperationScheduler.Outstanding"/>
+    public int Outstanding => _operations.Outstanding;
+
+    /// <inheritdoc cref="FileRequestTable.Count"/>
+    public int Requests => _requests.Count;
+
+    /// <inheritdoc cref="OperationScheduler.TryTake"/>
+    public FileOperation? TryTake() => _operations.TryTake();
+
+    /// <inheritdoc cref="OperationScheduler.Give"/>
+    public void Give(FileOperation operation) => _operations.Give(operation);
+
+    /// <inheritdoc cref="OperationScheduler.Begin"/>
+    public void Begin(FileOperation operation) => _operations.Begin(operation);
+
+    /// <inheritdoc cref="OperationScheduler.TakeEnded"/>
+    public FileOperation? TakeEnded() => _operations.TakeEnded();
+
+    /// <inheritdoc cref="OperationScheduler.LookAgain"/>
+    public void LookAgain() => _operations.LookAgain();
+
+    /// <inheritdoc cref="FileReads.TryReadDirectly"/>
+    public bool TryReadDirectly(FileRecord file, long offset, byte* to, long length, out long bytes)
     {
-        if (_spare.Take() is { } spare)
-            return spare;
-        if (_made == OperationsMax)
-            return null;
-        _made++;
-        return new FileOperation();
+        bytes = 0;
+        return _revoked == PageStatus.Ok && _reads.TryReadDirectly(file, offset, to, length, out bytes);
     }
 
-    /// <summary>An operation that ended, and whose end was told, may be used again.</summary>
-    public void Give(FileOperation operation) => _spare.Add(operation);
+    /// <inheritdoc cref="FileRequestTable.CheckWaiting"/>
+    public bool CheckWaiting(long nowNs, out SegmentHandle segment, out long page, out long waitedNs) =>
+        _requests.CheckWaiting(nowNs, TimeoutNs, out segment, out page, out waitedNs);
 
-    public void Begin(FileOperation operation)
+    /// <summary>
+    /// The session is over: everything fails from now on, also what is under way. No view leads this client to silos
+    /// that would answer.
+    /// </summary>
+    public void Revoke()
     {
-        Outstanding++;
-        operation.Queued = true;
-        _ready.Add(operation);
+        _revoked = PageStatus.SessionExpired;
+        _requests.FailAll(_revoked);
     }
-
-    /// <summary>One that ended; null: none has.</summary>
-    public FileOperation? TakeEnded() => _ended.Take();
-
-    /// <summary>Something changed that operations may wait for, and that this doesn't see itself.</summary>
-    public void LookAgain() => _changed = true;
 
     /// <summary>Carries on what can be. True: something went on.</summary>
     public bool Step(long nowNs)
     {
-        _nowNs = nowNs;
+        _requests.NowNs = nowNs;
         int count = _channel.Poll(nowNs, _completions);
         if (count > 0)
             AnsweredNs = nowNs;
@@ -112,142 +109,56 @@ internal sealed unsafe partial class FileEngine : IDisposable
 
     private bool BeginReady()
     {
-        if (_changed)
-            _ready.AddAll(ref _waits);
-        if (_pageGiven)
-            _ready.AddAll(ref _pageWaits);
-        _changed = _pageGiven = false;
+        _operations.WakeWaiting();
         bool any = false;
-        while (_ready.First is { } operation)
+        while (_operations.Next is { } operation)
         {
-            Turn turn = Advance(operation);
-            if (turn == Turn.NoRoom)
+            FileTurn turn = Advance(operation);
+            if (turn == FileTurn.NoRoom)
                 break;
             any = true;
-            _ready.Take();
-            if (turn == Turn.Later)
-                _waits.Add(operation);
-            else if (turn == Turn.PageLater)
-                _pageWaits.Add(operation);
-            else if (turn == Turn.More)
-                _ready.Add(operation);
-            else
-            {
-                operation.Queued = false;
-                EndIfDone(operation);
-            }
+            _operations.EndTurn(turn);
         }
         return any;
     }
 
     /// <summary>Begins as much of an operation as is its turn.</summary>
-    private Turn Advance(FileOperation operation)
+    private FileTurn Advance(FileOperation operation)
     {
         if (_revoked != PageStatus.Ok)
             operation.Fail(_revoked, -1);
         if (operation.Status != PageStatus.Ok)
-            return Turn.Begun;
-        if (!operation.Prepared && Prepare(operation) is var prepared and not Turn.Begun)
+            return FileTurn.Begun;
+        if (!operation.Prepared && _preparation.Prepare(operation) is var prepared and not FileTurn.Begun)
             return prepared;
         if (
             operation.Page is { } page
             && operation.Status == PageStatus.Ok
-            && Committed(operation, page) is var committed and not Turn.Begun
+            && _preparation.Committed(operation, page) is var committed and not FileTurn.Begun
         )
             return committed;
         if (operation.Status != PageStatus.Ok)
-            return Turn.Begun;
+            return FileTurn.Begun;
         if (operation.Looks && operation.Next >= operation.Length)
-            return operation.Requests > 0 ? Turn.Begun : BeginLook(operation);
+            return operation.Requests > 0 ? FileTurn.Begun : _reads.BeginLook(operation);
         for (int pages = 0; operation.Next < operation.Length; )
         {
-            if (pages >= PagesPerTurn)
-                return Turn.More;
+            if (pages >= OperationScheduler.PagesPerTurn)
+                return FileTurn.More;
             long place = operation.File.PageOf(operation.Offset + operation.Next, out long together);
             long bytes = Math.Min(together, operation.Length - operation.Next);
-            Turn turn = operation.Action switch
+            FileTurn turn = operation.Action switch
             {
-                FileAction.Read => BeginRead(operation, place, ref bytes),
-                FileAction.Write => BeginWrite(operation, place, ref bytes),
-                _ => BeginDrop(operation, place, ref bytes),
+                FileAction.Read => _reads.Begin(operation, place, ref bytes),
+                FileAction.Write => _writes.Begin(operation, place, ref bytes),
+                _ => _writes.BeginDrop(operation, place, ref bytes),
             };
-            if (turn != Turn.Begun)
+            if (turn != FileTurn.Begun)
                 return turn;
             operation.Next += bytes;
-            pages += (int)Layout.PagesFor(Math.Min(bytes, PagesPerTurn << Layout.PageShift));
+            pages += (int)Layout.PagesFor(Math.Min(bytes, OperationScheduler.PagesPerTurn << Layout.PageShift));
         }
-        return Turn.Begun;
-    }
-
-    private void EndIfDone(FileOperation operation)
-    {
-        if (operation.Queued || operation.Requests > 0)
-            return;
-        if (operation.Looks && operation.Status == PageStatus.Ok)
-        {
-            // All of it is here: next comes the entry.
-            operation.Queued = true;
-            _ready.Add(operation);
-            return;
-        }
-        FileRecord file = operation.File;
-        if (operation.Counted && --file.Active == 0 && file.Taken)
-            _changed = true;
-        operation.Counted = false;
-        if (operation.Action == FileAction.Write && !operation.Own && operation.Status == PageStatus.Ok)
-            file.Length = Math.Max(file.Length, operation.Offset + operation.Length);
-        Outstanding--;
-        _ended.Add(operation);
-    }
-
-    private int TakeRequest(FileOperation? operation, FileStep step, RemoteDirectory directory, long page, int count)
-    {
-        int index = _free;
-        if (index < 0)
-            return -1;
-        _free = _requests[index].Next;
-        _requests[index] = new FileRequest
-        {
-            Operation = operation,
-            Step = step,
-            Directory = directory,
-            Page = page,
-            Left = count,
-            SinceNs = _nowNs,
-        };
-        if (operation is not null)
-            operation.Requests++;
-        Requests++;
-        return index;
-    }
-
-    private void GiveRequest(int index)
-    {
-        ref FileRequest request = ref _requests[index];
-        if (request.Own != null)
-            _buffers.Give(request.Own);
-        FileOperation? operation = request.Operation;
-        request = new FileRequest { Next = _free };
-        _free = index;
-        Requests--;
-        if (operation is null)
-            return;
-        operation.Requests--;
-        EndIfDone(operation);
-    }
-
-    /// <summary>The request could not be begun after all.</summary>
-    private Turn TakeBack(int index, Turn turn = Turn.NoRoom)
-    {
-        ref FileRequest request = ref _requests[index];
-        if (request.Own != null)
-            _buffers.Give(request.Own);
-        if (request.Operation is { } operation)
-            operation.Requests--;
-        request = new FileRequest { Next = _free };
-        _free = index;
-        Requests--;
-        return turn;
+        return FileTurn.Begun;
     }
 
     private void Lend()
@@ -260,22 +171,65 @@ internal sealed unsafe partial class FileEngine : IDisposable
             _channel.Lend(buffer);
     }
 
-    /// <summary>How far an operation came in its turn.</summary>
-    private enum Turn : byte
+    private void Complete(ref PageCompletion completion)
     {
-        /// <summary>All of it is begun, or it failed.</summary>
-        Begun,
+        int index = (int)completion.Cookie;
+        ref FileRequest request = ref _requests[index];
+        bool good = completion.Status is PageStatus.Ok or PageStatus.Zero;
+        if (!good)
+        {
+            request.Operation?.Fail(completion.Status, completion.Page);
+            // It may wait for something, and needs not any more.
+            _operations.LookAgain();
+            _operations.PageReleased();
+        }
+        switch (request.Step)
+        {
+            case FileStep.Read:
+                if (good)
+                    FileReads.Fill(ref request, ref completion);
+                break;
+            case FileStep.ReadToWrite when good:
+                CopyImage(completion.Image, request.Own);
+                TakeLanding(ref completion);
+                // The read has ended, so there is room for the write.
+                Invariant.Check(_writes.WritePart(index));
+                return;
+            case FileStep.ReadToWrite or FileStep.Write:
+                _writes.EndWrite(ref request, good);
+                _operations.PageReleased();
+                break;
+            case FileStep.Drop:
+                _writes.EndDrop();
+                _operations.PageReleased();
+                break;
+            case FileStep.Look when good:
+                CopyImage(completion.Image, request.Own);
+                FileReads.Judge(request.Operation!, new ReadOnlySpan<byte>(request.Own, Layout.PageSize));
+                break;
+            case FileStep.Table:
+                request.Table!.End(completion.Status);
+                _operations.LookAgain();
+                break;
+        }
+        TakeLanding(ref completion);
+        if (--request.Left == 0)
+            _requests.End(index);
+    }
 
-        /// <summary>It goes on after the others.</summary>
-        More,
+    private void TakeLanding(ref PageCompletion completion)
+    {
+        if (!completion.Lent)
+            return;
+        _buffers.Give(completion.Image);
+        _lent--;
+    }
 
-        /// <summary>No request is free: all wait.</summary>
-        NoRoom,
-
-        /// <summary>It waits for a page that another writes.</summary>
-        PageLater,
-
-        /// <summary>It waits for something else.</summary>
-        Later,
+    private static void CopyImage(byte* image, byte* to)
+    {
+        if (image == null)
+            new Span<byte>(to, Layout.PageSize).Clear();
+        else if (image != to)
+            Buffer.MemoryCopy(image, to, Layout.PageSize, Layout.PageSize);
     }
 }

@@ -21,7 +21,7 @@ internal sealed unsafe class SimulatedFiles : IFileCalls, IDisposable
     public SimulatedFiles(PageClient client, Action goOn, FileDefect defect)
     {
         (_client, _goOn) = (client, goOn);
-        _engine = new FileEngine(client, () => Grows = true) { Defect = defect };
+        _engine = new FileEngine(client, () => Grows = true, defect);
         Changes = new DirectoryChanges(this);
     }
 

@@ -1,11 +1,21 @@
 using Rum.Core;
+using Rum.FastPath.Client;
 
 namespace Rum.Pager.Files;
 
-// What must be so before the first page goes.
-internal sealed unsafe partial class FileEngine
+/// <summary>
+/// What must be so before the first page of an operation goes: the file is to be had, and its room is in the table on
+/// the silos.
+/// </summary>
+internal sealed unsafe class FilePreparation(
+    FileRequestTable requests,
+    IPageChannel channel,
+    PageBuffers buffers,
+    Action grow,
+    FileDefect defect
+)
 {
-    private Turn Prepare(FileOperation operation)
+    public FileTurn Prepare(FileOperation operation)
     {
         FileRecord file = operation.File;
         switch (operation.Action)
@@ -14,19 +24,19 @@ internal sealed unsafe partial class FileEngine
                 return BeginTakeOver(operation);
             case FileAction.Commit:
                 operation.Prepared = true;
-                return Turn.Begun;
+                return FileTurn.Begun;
             case FileAction.Take:
                 return Take(operation, file);
         }
         if (file.Taken && !operation.Own)
-            return Turn.Later;
+            return FileTurn.Later;
         if (file.Directory.Closed || (file.State == FileState.Deleted && !operation.Own))
         {
             operation.Fail(PageStatus.Gone, 0);
-            return Turn.Begun;
+            return FileTurn.Begun;
         }
         if (operation.Action == FileAction.Write && !file.IsTable && !MakeRoom(operation, file))
-            return Turn.Begun;
+            return FileTurn.Begun;
         if (operation.Action == FileAction.Read && !file.IsTable && !operation.Own)
         {
             operation.Length = Math.Clamp(file.Length - operation.Offset, 0, operation.Asked);
@@ -35,25 +45,25 @@ internal sealed unsafe partial class FileEngine
         if (!operation.Counted)
             file.Active++;
         operation.Counted = operation.Prepared = true;
-        return Turn.Begun;
+        return FileTurn.Begun;
     }
 
     /// <summary>
     /// Nobody else begins anything on the file from now on; it is there for the caller when what is under way has
     /// ended.
     /// </summary>
-    private static Turn Take(FileOperation operation, FileRecord file)
+    private static FileTurn Take(FileOperation operation, FileRecord file)
     {
         if (!operation.Own)
         {
             if (file.Taken)
-                return Turn.Later;
+                return FileTurn.Later;
             file.Taken = operation.Own = true;
         }
         if (file.Active > 0)
-            return Turn.Later;
+            return FileTurn.Later;
         operation.Prepared = true;
-        return Turn.Begun;
+        return FileTurn.Begun;
     }
 
     /// <summary>
@@ -92,7 +102,7 @@ internal sealed unsafe partial class FileEngine
     }
 
     /// <summary>Whether what it needs is on the silos, and the segment large enough.</summary>
-    private Turn Committed(FileOperation operation, TablePage page)
+    public FileTurn Committed(FileOperation operation, TablePage page)
     {
         RemoteDirectory directory = operation.File.Directory;
         if (operation.Units > directory.Units)
@@ -100,64 +110,64 @@ internal sealed unsafe partial class FileEngine
             if (directory.Refusal is not null)
             {
                 operation.Fail(PageStatus.OutOfMemory, -1);
-                return Turn.Begun;
+                return FileTurn.Begun;
             }
             if (directory.Wanted < operation.Units)
             {
                 directory.Wanted = operation.Units;
-                _grow();
+                grow();
             }
-            return Turn.Later;
+            return FileTurn.Later;
         }
         if (
             page.Written >= operation.Version
-            || (Defect == FileDefect.PagesBeforeEntry && operation.Action == FileAction.Write)
+            || (defect == FileDefect.PagesBeforeEntry && operation.Action == FileAction.Write)
         )
         {
             operation.Page = null;
-            return Turn.Begun;
+            return FileTurn.Begun;
         }
         if (page.Refused >= operation.Version)
         {
             operation.Fail(page.Error, page.Page);
-            return Turn.Begun;
+            return FileTurn.Begun;
         }
-        return page.UnderWay != 0 || TryWriteTable(directory, page) ? Turn.Later : Turn.NoRoom;
+        return page.UnderWay != 0 || TryWriteTable(directory, page) ? FileTurn.Later : FileTurn.NoRoom;
     }
 
     private bool TryWriteTable(RemoteDirectory directory, TablePage page)
     {
-        if (!_buffers.TryTake(out byte* buffer))
+        if (!buffers.TryTake(out byte* buffer))
             return false;
-        int index = TakeRequest(null, FileStep.Table, directory, page.Page, 1);
+        int index = requests.Take(null, FileStep.Table, directory, page.Page, 1);
         if (index < 0)
         {
-            _buffers.Give(buffer);
+            buffers.Give(buffer);
             return false;
         }
-        ref FileRequest request = ref _requests[index];
+        ref FileRequest request = ref requests[index];
         request.Own = buffer;
         request.Table = page;
         page.Image.CopyTo(new Span<byte>(buffer, Layout.PageSize));
-        if (!_channel.TryWrite(directory.Handle, page.Page, buffer, (ulong)index))
+        if (!channel.TryWrite(directory.Handle, page.Page, buffer, (ulong)index))
         {
-            TakeBack(index);
+            requests.TakeBack(index);
             return false;
         }
         page.Begin();
         return true;
     }
 
-    private Turn BeginTakeOver(FileOperation operation)
+    private FileTurn BeginTakeOver(FileOperation operation)
     {
         RemoteDirectory directory = operation.File.Directory;
-        int index = TakeRequest(operation, FileStep.TakeOver, directory, 0, 1);
+        int index = requests.Take(operation, FileStep.TakeOver, directory, 0, 1);
         if (index < 0)
-            return Turn.NoRoom;
-        if (!_channel.TryTakeOver(directory.Handle, operation.Length, (ulong)index))
-            return TakeBack(index);
+            return FileTurn.NoRoom;
+        if (!channel.TryTakeOver(directory.Handle, operation.Length, (ulong)index))
+            return requests.TakeBack(index);
         operation.Prepared = true;
         operation.Next = operation.Length;
-        return Turn.Begun;
+        return FileTurn.Begun;
     }
 }

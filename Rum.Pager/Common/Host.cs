@@ -12,7 +12,7 @@ internal unsafe struct HostFunctions
     internal delegate* unmanaged<nint, ulong, void> Region;
     internal delegate* unmanaged<byte*, ulong, byte*, ulong, void> Farewell;
     internal byte*** Environment;
-    internal delegate* unmanaged<nint, nint, long, int, void> Tell;
+    internal delegate* unmanaged<nint, nint, long, int, void> InvokeCallback;
 }
 
 /// <summary>The program that librum.so lives in. Where this code runs by itself, in tests, it is the process.</summary>
@@ -62,10 +62,10 @@ internal static unsafe class Host
     }
 
     /// <summary>Calls a function of the program: what it was given, bytes, and an error code.</summary>
-    public static void Tell(nint function, nint state, long bytes, int error)
+    public static void InvokeCallback(nint function, nint state, long bytes, int error)
     {
         if (IsThere)
-            s_functions->Tell(function, state, bytes, error);
+            s_functions->InvokeCallback(function, state, bytes, error);
         else
             ((delegate* unmanaged<nint, long, int, void>)function)(state, bytes, error);
     }

@@ -89,7 +89,7 @@ internal sealed unsafe partial class FileDriver
 
     /// <summary>
     /// Blocks until there may be something to do. False: another thread does so already, and the operation is left to
-    /// the attendant.
+    /// the poller.
     /// </summary>
     private bool Listen(FileOperation operation)
     {
@@ -100,9 +100,9 @@ internal sealed unsafe partial class FileDriver
         {
             if (operation.Over)
                 return true;
-            if (_listener is not null || _attendance == Attendance.Listens)
+            if (_listener is not null || _pollerState == PollerState.Listens)
             {
-                LeaveToAttendant(operation);
+                LeaveToPoller(operation);
                 return false;
             }
             count = _channel.WaitDescriptors(descriptors[1..]);

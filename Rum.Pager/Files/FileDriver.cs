@@ -8,7 +8,7 @@ namespace Rum.Pager.Files;
 
 /// <summary>
 /// Who drives the engine: whoever has the gate. A thread that waits for its own operation carries all on while it
-/// waits; for operations that nobody waits for there is an attendant, a thread that sleeps otherwise
+/// waits; for operations that nobody waits for there is a poller, a thread that sleeps otherwise
 /// (FileDriver.Attendant.cs). Ends are told outside the gate, by whoever saw them. Any thread.
 /// </summary>
 internal sealed unsafe partial class FileDriver : IFileCalls, IDisposable
@@ -19,16 +19,16 @@ internal sealed unsafe partial class FileDriver : IFileCalls, IDisposable
     private readonly Lock _gate = new();
     private readonly IPageChannel _channel;
     private readonly FileEngine _engine;
-    private int _unattended; // operations that no thread drives but the attendant
-    private OperationQueue _untold; // have ended, and nobody was told; guarded by the gate
+    private int _unattended; // operations that no thread drives but the poller
+    private OperationQueue _callbacksDue; // have ended, and nobody was told; guarded by the gate
 
     // So many ends of others who begins an operation tells at most.
     private const int HelpsMax = 64;
 
     [ThreadStatic]
-    private static bool t_tells;
+    private static bool t_inCallback;
 
-    /// <summary>A driver with its attendant, which has the descriptors of the calling thread.</summary>
+    /// <summary>A driver with its poller, which has the descriptors of the calling thread.</summary>
     /// <param name="channel">The silos; it is this driver's alone.</param>
     /// <param name="timeoutNs">How long a request waits for its silo; 0: for ever.</param>
     /// <param name="grow">Told when a directory wants a larger segment.</param>
@@ -38,8 +38,8 @@ internal sealed unsafe partial class FileDriver : IFileCalls, IDisposable
     {
         (_channel, _later, _news) = (channel, later, news);
         _engine = new FileEngine(channel, grow) { TimeoutNs = timeoutNs };
-        _attendant = new Thread(Attend, StackBytes) { IsBackground = true, Name = "rum-files" };
-        _attendant.Start();
+        _poller = new Thread(RunPoller, StackBytes) { IsBackground = true, Name = "rum-files" };
+        _poller.Start();
     }
 
     /// <inheritdoc/>
@@ -82,17 +82,17 @@ internal sealed unsafe partial class FileDriver : IFileCalls, IDisposable
         {
             // Its program may be woken by each end, by turns with the thread that tells them: what is left is told
             // here, without another turn.
-            helps = _untold.First is not null && !later && !t_tells;
+            helps = _callbacksDue.First is not null && !later && !t_inCallback;
             waits = ComesAlone();
-            // What nobody waits for the attendant begins, with all that came meanwhile: one system call sends it.
+            // What nobody waits for the poller begins, with all that came meanwhile: one system call sends it.
             gathers = later || !waits || _engine.Requests >= GatherFrom;
             _engine.Begin(operation);
             if (gathers)
-                LeaveToAttendant(operation);
+                LeaveToPoller(operation);
         }
         end = default;
         if (helps)
-            Tell(HelpsMax);
+            RunCallbacks(HelpsMax);
         if (gathers)
             return false;
         Watch(operation, waits);
@@ -100,7 +100,7 @@ internal sealed unsafe partial class FileDriver : IFileCalls, IDisposable
         {
             if (!operation.Over)
             {
-                LeaveToAttendant(operation);
+                LeaveToPoller(operation);
                 return false;
             }
             end = new FileEnd(operation);
@@ -146,7 +146,7 @@ internal sealed unsafe partial class FileDriver : IFileCalls, IDisposable
             end = new FileEnd(operation);
             _engine.Give(operation);
             if (_unattended > 0)
-                CallAttendant();
+                WakePoller();
         }
         return end;
     }
@@ -174,7 +174,7 @@ internal sealed unsafe partial class FileDriver : IFileCalls, IDisposable
     /// <summary>Nobody may be using it.</summary>
     public void Dispose()
     {
-        EndAttendant();
+        StopPoller();
         _listenerWake.Dispose();
         _engine.Dispose();
     }
@@ -213,9 +213,9 @@ internal sealed unsafe partial class FileDriver : IFileCalls, IDisposable
             moved = _engine.Step(nowNs);
             ended = TakeEnded();
             if (_unattended > 0)
-                CallAttendant();
+                WakePoller();
         }
-        Tell(ended);
+        RunCallbacks(ended);
         return moved;
     }
 
@@ -238,7 +238,7 @@ internal sealed unsafe partial class FileDriver : IFileCalls, IDisposable
                     _listenerWake.Set();
                 continue;
             }
-            _untold.Add(one);
+            _callbacksDue.Add(one);
             ended++;
         }
         return ended;
@@ -248,12 +248,12 @@ internal sealed unsafe partial class FileDriver : IFileCalls, IDisposable
     /// Tells of so many ends, or fewer where others have told them. Outside the gate: who hears of one may begin the
     /// next operation at once.
     /// </summary>
-    private void Tell(int most)
+    private void RunCallbacks(int most)
     {
         if (most == 0)
             return;
-        bool tells = t_tells;
-        t_tells = true;
+        bool inCallback = t_inCallback;
+        t_inCallback = true;
         for (; most > 0; most--)
         {
             FileOperation? ended;
@@ -262,7 +262,7 @@ internal sealed unsafe partial class FileDriver : IFileCalls, IDisposable
                 state = 0;
             lock (_gate)
             {
-                ended = _untold.Take();
+                ended = _callbacksDue.Take();
                 if (ended is not null && ended.Done != 0)
                 {
                     (done, state, end) = (ended.Done, ended.State, new FileEnd(ended));
@@ -274,14 +274,15 @@ internal sealed unsafe partial class FileDriver : IFileCalls, IDisposable
             if (done == 0)
                 ended.End();
             // What is to be said then is asked of the silos.
-            else if (end.Error == RumError.OutOfMemory && Thread.CurrentThread == _attendant)
-                TellLater(end, done, state);
+            else if (end.Error == RumError.OutOfMemory && Thread.CurrentThread == _poller)
+                InvokeCallbackLater(end, done, state);
             else
-                end.Tell(done, state);
+                end.InvokeCallback(done, state);
         }
-        t_tells = tells;
+        t_inCallback = inCallback;
     }
 
     // Apart, since what it captures is allocated where its method begins.
-    private void TellLater(FileEnd end, nint done, nint state) => _later(() => end.Tell(done, state));
+    private void InvokeCallbackLater(FileEnd end, nint done, nint state) =>
+        _later(() => end.InvokeCallback(done, state));
 }

@@ -34,12 +34,12 @@ internal readonly struct FileEnd
     private string Words => _file.Directory.Describe(_status, _file, _page);
 
     /// <summary>Tells a function of C, whose thread finds the words where those of its own calls are.</summary>
-    public void Tell(nint done, nint state)
+    public void InvokeCallback(nint done, nint state)
     {
         RumError error = Error;
         if (error != RumError.None)
             RemoteHeap.SetThreadError(error, Words);
-        Host.Tell(done, state, Bytes, (int)error);
+        Host.InvokeCallback(done, state, Bytes, (int)error);
     }
 
     /// <summary>Keeps the words as those of the calling thread's last failure; returns the code.</summary>

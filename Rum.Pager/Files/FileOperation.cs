@@ -74,7 +74,7 @@ internal sealed unsafe class FileOperation
     public nint Done,
         State;
 
-    /// <summary>Only the attendant drives the engine for it.</summary>
+    /// <summary>Only the poller drives the engine for it.</summary>
     public bool Unattended;
 
     /// <summary>A thread drives the engine for it, and sees by itself that it is <see cref="Over"/>.</summary>

@@ -20,7 +20,7 @@ internal sealed class FileService : IDisposable
     private readonly byte _copies;
     private readonly IClusterNews _news;
     private readonly PageClient _client;
-    private readonly FileKeeper _keeper;
+    private readonly FileUpkeep _upkeep;
     private readonly FileDriver _driver;
     private readonly DirectoryChanges _changes;
     private readonly object _gate = new();
@@ -37,24 +37,24 @@ internal sealed class FileService : IDisposable
     )
     {
         (_council, _copies, _news) = (council, settings.Copies, news);
-        FileKeeper? keeper = null;
+        FileUpkeep? upkeep = null;
         _client = new PageClient(
             options with
             {
                 ViewIsStale = () =>
                 {
                     viewIsStale();
-                    keeper?.Look();
+                    upkeep?.Look();
                 },
             }
         )
         {
             Session = council.Session,
         };
-        _keeper = keeper = new FileKeeper(council, transports, _client);
-        _driver = new FileDriver(_client, (long)settings.FaultTimeout.TotalNanoseconds, _keeper.Look, _keeper.Do, news);
+        _upkeep = upkeep = new FileUpkeep(council, transports, _client);
+        _driver = new FileDriver(_client, (long)settings.FaultTimeout.TotalNanoseconds, _upkeep.Look, _upkeep.Do, news);
         _changes = new DirectoryChanges(_driver);
-        _keeper.Start(_driver, Directories);
+        _upkeep.Start(_driver, Directories);
     }
 
     /// <summary>For its counters.</summary>
@@ -68,7 +68,7 @@ internal sealed class FileService : IDisposable
     /// The session is over. Any thread, also one with other descriptors than the program's, by which nobody could be
     /// woken here.
     /// </summary>
-    public void Revoke() => _keeper.Do(_driver.Revoke);
+    public void Revoke() => _upkeep.Do(_driver.Revoke);
 
     /// <summary>Stores the lengths of all files, for who exits without closing them.</summary>
     public void Flush()
@@ -84,7 +84,7 @@ internal sealed class FileService : IDisposable
     }
 
     /// <summary>There is a newer view.</summary>
-    public void ViewChanged() => _keeper.Look();
+    public void ViewChanged() => _upkeep.Look();
 
     /// <summary>Opens a directory, and creates it where it is to be written and there is none.</summary>
     /// <param name="name">Its name.</param>
@@ -127,7 +127,7 @@ internal sealed class FileService : IDisposable
                     segment.Size,
                     _news
                 );
-                _keeper.MakeWays();
+                _upkeep.MakeWays();
                 _changes.Load(directory, fresh);
                 return directory;
             }
@@ -208,7 +208,7 @@ internal sealed class FileService : IDisposable
                 // The next writer finds it as after the end of this process.
             }
         }
-        _keeper.Dispose();
+        _upkeep.Dispose();
         _driver.Dispose();
         _client.Dispose();
     }

@@ -9,7 +9,7 @@ namespace Rum.Pager.Files;
 /// Does for files what may take its time, in a thread of its own: makes the ways to the silos when a view or a
 /// connection changed, and has the council make segments larger.
 /// </summary>
-internal sealed class FileKeeper : IDisposable
+internal sealed class FileUpkeep : IDisposable
 {
     private const int RetryMs = 100;
 
@@ -25,7 +25,7 @@ internal sealed class FileKeeper : IDisposable
     private readonly Queue<Action> _work = new();
     private volatile bool _stop;
 
-    public FileKeeper(ICouncilSession council, Transports transports, PageClient client)
+    public FileUpkeep(ICouncilSession council, Transports transports, PageClient client)
     {
         (_council, _transports, _client) = (council, transports, client);
         _thread = new Thread(Run, 256 << 10) { IsBackground = true, Name = "rum-files-keeper" };

@@ -28,15 +28,15 @@ internal sealed unsafe partial class FileDriver
     private readonly Action<Action> _later;
     private readonly IClusterNews _news;
     private readonly WakeEvent _wake = new();
-    private readonly Thread _attendant;
-    private Attendance _attendance;
+    private readonly Thread _poller;
+    private PollerState _pollerState;
     private bool _gathered; // operations came since it looked last
     private long _listensUntilNs,
         _lookNs;
     private volatile bool _stop;
 
-    /// <summary>What the attendant does; guarded by the gate.</summary>
-    private enum Attendance : byte
+    /// <summary>What the poller does; guarded by the gate.</summary>
+    private enum PollerState : byte
     {
         /// <summary>It is about to look.</summary>
         Awake,
@@ -49,24 +49,24 @@ internal sealed unsafe partial class FileDriver
     }
 
     /// <summary>Under the gate.</summary>
-    private void LeaveToAttendant(FileOperation operation)
+    private void LeaveToPoller(FileOperation operation)
     {
         operation.Watched = false;
         operation.Unattended = _gathered = true;
         _unattended++;
-        CallAttendant(begins: operation.Queued);
+        WakePoller(begins: operation.Queued);
     }
 
     /// <summary>
-    /// Under the gate, before it is given back: what comes now must wake the attendant, and what is due must find it
+    /// Under the gate, before it is given back: what comes now must wake the poller, and what is due must find it
     /// awake. <paramref name="begins"/>: an operation has yet to be sent.
     /// </summary>
-    private void CallAttendant(bool begins = false)
+    private void WakePoller(bool begins = false)
     {
-        if (_attendance == Attendance.Awake && _listener is null)
+        if (_pollerState == PollerState.Awake && _listener is null)
             return;
         // While requests are under way their answers wake who listens.
-        bool listens = _attendance == Attendance.Listens || _listener is not null;
+        bool listens = _pollerState == PollerState.Listens || _listener is not null;
         bool answered = !begins || MonotonicClock.NowNs - _engine.AnsweredNs < AnswersWithinNs;
         if (
             listens
@@ -82,19 +82,19 @@ internal sealed unsafe partial class FileDriver
             _listenerWake.Set();
             return;
         }
-        _attendance = Attendance.Awake;
+        _pollerState = PollerState.Awake;
         _wake.Set();
     }
 
-    private void EndAttendant()
+    private void StopPoller()
     {
         _stop = true;
         _wake.Set();
-        _attendant.Join();
+        _poller.Join();
         _wake.Dispose();
     }
 
-    private void Attend()
+    private void RunPoller()
     {
         try
         {
@@ -123,7 +123,7 @@ internal sealed unsafe partial class FileDriver
                 moved = _engine.Step(now);
                 ended = TakeEnded();
             }
-            Tell(ended);
+            RunCallbacks(ended);
             if (moved || ended > 0)
             {
                 busyNs = now;
@@ -135,19 +135,19 @@ internal sealed unsafe partial class FileDriver
             {
                 if (_gathered)
                     continue;
-                _attendance = Attendance.Sleeps;
+                _pollerState = PollerState.Sleeps;
                 if (_listener is null && (_unattended > 0 || now - busyNs < LingerNs))
                 {
                     int more = _channel.WaitDescriptors(descriptors[1..]);
                     if (more < 0 || !_channel.PrepareWait())
                     {
-                        _attendance = Attendance.Awake;
+                        _pollerState = PollerState.Awake;
                         continue;
                     }
                     count += more;
                     _listensUntilNs = _unattended > 0 ? Math.Min(_channel.NextDeadlineNs, _lookNs) : now + LingerNs;
                     wait = Math.Max(0, _listensUntilNs - now);
-                    _attendance = Attendance.Listens;
+                    _pollerState = PollerState.Listens;
                 }
             }
             descriptors[0] = _wake.Descriptor;
@@ -158,7 +158,7 @@ internal sealed unsafe partial class FileDriver
                 // Who listens by now has announced it anew, and would be woken by nothing.
                 if (count > 1 && _listener is null)
                     _channel.FinishWait();
-                _attendance = Attendance.Awake;
+                _pollerState = PollerState.Awake;
             }
         }
     }

@@ -43,7 +43,9 @@ internal sealed unsafe partial class RequestRouter
         }
     }
 
-    /// <summary>Checks its lists, and that whoever waits for a token to be recorded waits for a question. Slow.</summary>
+    /// <summary>
+    /// Checks its lists, and that whoever waits for a token to be recorded waits for a question. Slow.
+    /// </summary>
     public void CheckInvariants(bool[] seen)
     {
         slots.CheckList(_parked, RequestState.Parked, seen);

@@ -100,7 +100,9 @@ internal unsafe struct RequestSlot
     public byte Replica; // of a leg: which one
     public bool TakesOver; // of a take-over, which its cookie names: nobody else hears of its end
     public bool Unlevel; // its segment isn't level yet, so that nothing of it is confirmed
-    public ulong From; // a read of this incarnation of a silo and no other, while that is in sync; 0: of any. A list: of which extents
+
+    // a read of this incarnation of a silo and no other, while that is in sync; 0: of any. A list: of which extents
+    public ulong From;
 
     /// <summary>Of <see cref="Pending"/>, before any page has come.</summary>
     public readonly ulong AllPages => ulong.MaxValue >> (64 - Count);

@@ -59,7 +59,9 @@ internal sealed unsafe class RouteChange
         return place.State == ShardState.Served && place.Epoch == slot->Epoch;
     }
 
-    /// <summary>The number that the peer of a request has from now on, if the request can stay there; else -1.</summary>
+    /// <summary>
+    /// The number that the peer of a request has from now on, if the request can stay there; else -1.
+    /// </summary>
     public int PeerThatStays(RequestSlot* slot)
     {
         if (!Stands(slot))

@@ -41,7 +41,9 @@ internal sealed class TakeOver(
     }
 
     private readonly SegmentHandle _segment = segment;
-    private readonly bool[] _done = new bool[shards]; // by the order of the segment's extents: all is known of the shard
+
+    // by the order of the segment's extents: all is known of the shard
+    private readonly bool[] _done = new bool[shards];
     private readonly uint[] _epochs = new uint[shards]; // in the view of this round
     private readonly List<Silo> _silos = [];
     private int _left = shards;

@@ -20,7 +20,8 @@ public static unsafe class DriverProbe
     /// Answers each frame with its header and a page, until <paramref name="stopped"/>. <paramref name="yields"/>: for
     /// two ends on one CPU.
     /// </summary>
-    [MethodImpl(MethodImplOptions.AggressiveOptimization)] // One call for all: it would stay what was compiled in its middle.
+    // One call for all: it would stay what was compiled in its middle.
+    [MethodImpl(MethodImplOptions.AggressiveOptimization)]
     public static void Serve(IDriver driver, bool yields, Func<bool> stopped)
     {
         byte* pages = Allocate(Pages * Layout.PageSize, 0x5A),

@@ -33,7 +33,9 @@ public sealed partial class OldPages : IOldPages, IDisposable
     private readonly string _directory;
     private readonly ILogger _log;
     private readonly BlockingCollection<OldRead> _asked = new(16);
-    private readonly int[] _places = new int[Layout.PagesPerExtent]; // of the extent that was read last: its block * 64 + the place in that; -1: not there
+
+    // of the extent that was read last: its block * 64 + the place in that; -1: not there
+    private readonly int[] _places = new int[Layout.PagesPerExtent];
     private volatile Source? _source;
     private (Guid Cluster, uint Generation) _of;
     private Thread? _thread;

@@ -8,7 +8,8 @@ namespace Rum.Bench;
 /// <summary><c>rum bench</c>: floors, RUM and peers in one run.</summary>
 internal sealed class BenchCommand
 {
-    private static readonly TimeSpan QuickBudget = TimeSpan.FromSeconds(48); // of a minute: the rest is the last step's, and the servers' end
+    // of a minute: the rest is the last step's, and the servers' end
+    private static readonly TimeSpan QuickBudget = TimeSpan.FromSeconds(48);
 
     /// <summary>The directory that <c>make</c> fills.</summary>
     public required string OutDirectory { get; init; }

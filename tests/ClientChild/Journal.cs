@@ -45,8 +45,8 @@ internal static class Journal
     }
 
     /// <summary>
-    /// Makes a file, then deletes the one before, again and again, each time of another byte, until it is told to end. So
-    /// there is always one, however slow its readers are.
+    /// Makes a file, then deletes the one before, again and again, each time of another byte, until it is told to end.
+    /// So there is always one, however slow its readers are.
     /// </summary>
     internal static async Task<int> Replace(string[] args)
     {

@@ -1,6 +1,8 @@
 namespace Rum.Native.Tests;
 
-/// <summary>A control group with so much memory, as a container has one; skips the test where none can be made.</summary>
+/// <summary>
+/// A control group with so much memory, as a container has one; skips the test where none can be made.
+/// </summary>
 internal sealed class LimitedGroup : IDisposable
 {
     private readonly string _folder;

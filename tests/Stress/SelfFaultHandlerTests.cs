@@ -27,14 +27,14 @@ public sealed unsafe class SelfFaultHandlerTests
             nint other = looked + Page;
             ulong fromLooked = Stored,
                 fromOther = 0;
-            using (SelfFaultHandler lookout = new(uffd, mapper))
+            using (SelfFaultHandler handler = new(uffd, mapper))
             {
                 Thread pager = new(() =>
                 {
-                    lookout.Begin(looked);
+                    handler.Begin(looked);
                     fromLooked = Native.Load(looked);
                     fromOther = Native.Load(other);
-                    lookout.End();
+                    handler.End();
                 });
                 pager.Start();
                 // So that it has time to do wrong: it looks each few milliseconds.

@@ -32,7 +32,9 @@ internal unsafe struct RingConsumer(byte* region, int direction, int entries)
         for (; count < want; count++)
         {
             byte* entry = _entries + (_taken & _size - 1) * (long)RingLayout.EntryStride;
-            uint length = Volatile.Read(ref *(uint*)(entry + RingLayout.LengthAt)); // Once: it may change under our feet.
+
+            // Once: it may change under our feet.
+            uint length = Volatile.Read(ref *(uint*)(entry + RingLayout.LengthAt));
             if (length > RingLayout.PayloadMax)
                 return RingResult.Violated;
             byte* header = headers + count * FrameHeader.Size;

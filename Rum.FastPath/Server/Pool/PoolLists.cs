@@ -46,7 +46,8 @@ internal sealed unsafe class PoolLists(SegmentIndex segments, ExtentIndex extent
     }
 
     /// <summary>
-    /// Lists live segments from <paramref name="cursor"/> on, which it moves; at the end it is <see cref="FrameCodec.ListEnd"/>.
+    /// Lists live segments from <paramref name="cursor"/> on, which it moves; at the end it is
+    /// <see cref="FrameCodec.ListEnd"/>.
     /// </summary>
     public int ListSegments(ref ulong cursor, Span<CopyEntry> entries)
     {

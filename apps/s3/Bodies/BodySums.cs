@@ -4,8 +4,8 @@ using System.Runtime.InteropServices;
 namespace Rum.S3.Bodies;
 
 /// <summary>
-/// The MD5 sum that an object is known by and the SHA-256 sum that its request is signed with, in the time that MD5 takes
-/// alone (Native/sums.c).
+/// The MD5 sum that an object is known by and the SHA-256 sum that its request is signed with, in the time that MD5
+/// takes alone (Native/sums.c).
 /// </summary>
 internal sealed class BodySums
 {
@@ -53,8 +53,8 @@ internal sealed class BodySums
     /// <summary>Both sums; nothing can be added to them.</summary>
     public (byte[] Md5, byte[] Sha256) End()
     {
-        // A bit, zeros, and in a block's last 8 bytes how many bits there were: MD5 has the lowest of them first, SHA-256
-        // the highest.
+        // A bit, zeros, and in a block's last 8 bytes how many bits there were: MD5 has the lowest of them first,
+        // SHA-256 the highest.
         int there = (int)(_bytes % Block);
         Span<byte> end = stackalloc byte[there < LengthAt ? Block : 2 * Block];
         end.Clear();

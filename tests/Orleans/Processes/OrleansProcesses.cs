@@ -69,7 +69,9 @@ internal sealed class OrleansProcesses : IAsyncDisposable
         return host.Services.GetRequiredService<IClusterClient>();
     }
 
-    /// <summary>Calls that are made again soon where the silo that had them is gone: Orleans waits for half a minute.</summary>
+    /// <summary>
+    /// Calls that are made again soon where the silo that had them is gone: Orleans waits for half a minute.
+    /// </summary>
     public async Task<GrainCalls> CallsAsync() =>
         new(
             await ConnectAsync(static client =>

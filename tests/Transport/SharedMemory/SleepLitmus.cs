@@ -15,7 +15,9 @@ public sealed unsafe class SleepLitmus
 {
     private const int Entries = 4;
     private static readonly TimeSpan Duration = TimeSpan.FromSeconds(1);
-    private static readonly TimeSpan SearchDuration = TimeSpan.FromSeconds(5); // Ends with the first find, usually at once.
+
+    // Ends with the first find, usually at once.
+    private static readonly TimeSpan SearchDuration = TimeSpan.FromSeconds(5);
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(30);
     private const int RoundsMin = 100;
     private int _go;

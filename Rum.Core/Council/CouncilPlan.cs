@@ -53,6 +53,14 @@ public static class CouncilPlan
         return next;
     }
 
+    /// <summary>The same where no silo is leaving or coming.</summary>
+    public static ulong[]? Next(
+        IReadOnlyList<ulong> council,
+        int max,
+        IReadOnlyCollection<ulong> answering,
+        IReadOnlyCollection<ulong> away
+    ) => answering.Count == 0 ? null : Next(council, max, [.. answering], away, leaving: [], coming: 0);
+
     private static int SizeOf(int reach, int max) =>
         Math.Min(
             max,

@@ -26,6 +26,13 @@ public sealed unsafe partial class PagePool
     /// <inheritdoc cref="PoolCut.Restrict"/>
     public bool RestrictCut(ref int cursor, Func<SegmentId, ShardId, bool> wanted) => _cut.Restrict(ref cursor, wanted);
 
+    /// <summary>The same for all extents at once, which holds up the owner's thread for as long.</summary>
+    public void RestrictCut(Func<SegmentId, ShardId, bool> wanted)
+    {
+        int cursor = 0;
+        while (_cut.Restrict(ref cursor, wanted)) { }
+    }
+
     /// <inheritdoc cref="PoolCut.Next"/>
     public bool NextOfCut(ref int cursor, CutExtent into) => _cut.Next(ref cursor, into);
 

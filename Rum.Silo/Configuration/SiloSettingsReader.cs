@@ -1,5 +1,6 @@
 using System.Globalization;
 using System.Net;
+using System.Text;
 using Microsoft.Extensions.Logging;
 using Rum.Core;
 using Rum.Core.Configuration;
@@ -17,6 +18,21 @@ public sealed partial class SiloSettingsReader(IReadOnlyDictionary<string, Setti
 {
     private const long MemoryMin = 1 << 20,
         MemoryMax = 1L << 46;
+
+    /// <summary>A reader for this machine, but with the files and the addresses that it is given.</summary>
+    public SiloSettingsReader(
+        IReadOnlyDictionary<string, SettingValue> values,
+        Func<string, string> readFile,
+        Func<IReadOnlyCollection<IPAddress>> localAddresses
+    )
+        : this(
+            values,
+            new Surroundings
+            {
+                ReadFile = path => Encoding.UTF8.GetBytes(readFile(path)),
+                OwnAddresses = localAddresses,
+            }
+        ) { }
 
     /// <summary>
     /// The settings, or null with <see cref="Errors"/> or, where it only takes time, <see cref="Unresolved"/>.

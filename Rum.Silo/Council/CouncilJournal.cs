@@ -40,7 +40,7 @@ public sealed class CouncilJournal(TimeProvider time)
     /// A command that was decided, if it is one to tell of: what was asked for again is no news. It changes no view,
     /// and no session or segment comes or goes by it.
     /// </summary>
-    public void Decided(ulong decree, Command command, Result result, bool viewChanged, bool cameOrWent)
+    public void Decided(ulong decree, Command command, Result result, bool viewChanged, bool cameOrWent = true)
     {
         if (result.Error != RumError.None)
             return;

@@ -19,6 +19,10 @@ public sealed class CouncilLink(string own, IReadOnlyList<IPEndPoint> silos) : I
         .ToDictionary(static silo => silo.ToString());
     private ControlSender? _sender;
 
+    /// <summary>A link that knows no other silo yet.</summary>
+    public CouncilLink(string own)
+        : this(own, []) { }
+
     /// <inheritdoc/>
     public string Own => own;
 

@@ -231,13 +231,19 @@ internal static partial class BenchCommands
             DefaultValueFactory = _ => 1,
         };
         var write = new Option<bool>("--write") { Description = "Write pages instead of reading them" };
+        var deliver = new Option<bool>("--deliver")
+        {
+            Description = "Copy each page out of the driver, as a pager must",
+        };
         var apart = new Option<bool>("--apart")
         {
             Description = "Write as many pages at once as --copies says, each of one copy and at another silo",
         };
         Option<string> peers = PeersOption();
         Option<bool> laps = LapsOption();
-        foreach (Option option in new Option[] { transport, depth, operations, copies, write, apart, peers, laps })
+        foreach (
+            Option option in new Option[] { transport, depth, operations, copies, write, apart, deliver, peers, laps }
+        )
             command.Options.Add(option);
         command.SetAction(
             async (parsed, cancellation) =>
@@ -264,7 +270,8 @@ internal static partial class BenchCommands
                     parsed.GetValue(write),
                     parsed.GetValue(apart),
                     parsed.GetValue(peers)!,
-                    parsed.GetValue(laps)
+                    parsed.GetValue(laps),
+                    parsed.GetValue(deliver)
                 );
             }
         );

@@ -23,10 +23,15 @@ public sealed unsafe class TransportProbe : IDisposable
     {
         ArgumentOutOfRangeException.ThrowIfGreaterThan(depth, channel.Capacity);
         (_channel, _segment, _pages, _depth) = (channel, segment, pages, depth);
+        // Only then has the channel taken over its routes, and knows how many buffers it wants.
+        channel.Poll(MonotonicClock.NowNs, _completions);
         _buffers = new NativeRegion((long)(1 + channel.LandingBuffers) * Layout.PageSize);
         for (int i = 1; i <= channel.LandingBuffers; i++)
             channel.Lend((byte*)_buffers.Start + (long)i * Layout.PageSize);
     }
+
+    /// <summary>Whether a page that is left in the driver's memory is copied out, as a pager must.</summary>
+    public bool Delivers { get; init; }
 
     /// <summary>Writes every page once, so that reads carry a payload.</summary>
     public void Fill()
@@ -111,6 +116,8 @@ public sealed unsafe class TransportProbe : IDisposable
                 throw new InvalidOperationException($"A page request ended with {_completions[i].Status}.");
             if (_completions[i].Lent)
                 _channel.Lend(_completions[i].Image);
+            else if (Delivers && _completions[i].Image != null)
+                PageCopy.Copy(_completions[i].Image, _buffers.Start);
         }
         return ended;
     }

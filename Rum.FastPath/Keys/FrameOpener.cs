@@ -8,6 +8,7 @@ internal sealed unsafe class FrameOpener(
     DriverTraits traits,
     SealPolicy policy,
     KeyTable table,
+    Keystream? ahead,
     SealedDriverOptions options
 )
 {
@@ -33,7 +34,7 @@ internal sealed unsafe class FrameOpener(
             frame.Landing != null && frame.PayloadLength is > 0 and <= Core.Layout.PageSize
                 ? frame.Landing
                 : frame.Payload;
-        SealFault fault = key.Open(header, frame.Payload, to, options.Defect);
+        SealFault fault = key.Open(header, frame.Payload, to, ahead, options.Defect);
         if (fault != SealFault.None)
             return fault;
         frame.Payload = to;
@@ -54,7 +55,7 @@ internal sealed unsafe class FrameOpener(
             KeysProven++;
         }
         // Answers go where the frame came from, under the newest key that the other side surely has.
-        if (peer.Key is null || peer.Key.Owner != key.Owner || peer.Key.BornNs < key.BornNs)
+        if (peer.Key is null || peer.Key.Owner != key.Owner || peer.Key.Serial < key.Serial)
             peer.Key = key;
         return Authorize(frame);
     }

@@ -1,3 +1,4 @@
+using System.Runtime.Intrinsics.X86;
 using Rum.Core;
 using Rum.FastPath.Drivers;
 using Rum.FastPath.Frames;
@@ -14,10 +15,13 @@ internal sealed unsafe class FrameSealer(
     SealPolicy policy,
     KeyTable table,
     HandshakeInitiator initiator,
+    Keystream? ahead,
     SealDefect defect
 ) : IFrameWriter, IDisposable
 {
     private const int BurstMax = 64,
+        CacheLine = 64,
+        PrefetchBytes = 16 * CacheLine,
         Stride = FrameHeader.Size + Layout.PageSize;
 
     private readonly IBufferedDriver? _buffered = driver as IBufferedDriver;
@@ -37,6 +41,8 @@ internal sealed unsafe class FrameSealer(
     /// <summary>As <see cref="IDriver.Send"/>. A frame that is offered again gets another packet number.</summary>
     public int Send(ReadOnlySpan<TxFrame> frames, long nowNs)
     {
+        if (!frames.IsEmpty)
+            Prefetch(frames[0]);
         for (int next = 0; next < frames.Length; )
         {
             int count = 0;
@@ -73,7 +79,7 @@ internal sealed unsafe class FrameSealer(
         fixed (byte* start = copy)
         {
             Invariant.Check(copy.Length == FrameHeader.Size + ((FrameHeader*)start)->Length);
-            key.Seal((FrameHeader*)start, start + FrameHeader.Size, start + FrameHeader.Size, defect);
+            key.Seal((FrameHeader*)start, start + FrameHeader.Size, start + FrameHeader.Size, ahead, defect);
         }
         return copy;
     }
@@ -86,7 +92,7 @@ internal sealed unsafe class FrameSealer(
         *header = *(FrameHeader*)frame.Header;
         if (_keys[index] is { } key)
         {
-            key.Seal(header, frame.Payload, to + FrameHeader.Size, defect);
+            key.Seal(header, frame.Payload, to + FrameHeader.Size, ahead, defect);
             return;
         }
         Buffer.MemoryCopy(frame.Payload, to + FrameHeader.Size, Layout.PageSize, frame.PayloadLength);
@@ -97,6 +103,13 @@ internal sealed unsafe class FrameSealer(
     {
         _held?.Dispose();
         _staging.Dispose();
+    }
+
+    // A silo's page is in no cache: it begins to come while key and buffer are found.
+    private static void Prefetch(in TxFrame frame)
+    {
+        for (int at = 0; Sse.IsSupported && at < Math.Min(frame.PayloadLength, PrefetchBytes); at += CacheLine)
+            Sse.Prefetch0(frame.Payload + at);
     }
 
     private int SendBurst(Span<TxFrame> burst)

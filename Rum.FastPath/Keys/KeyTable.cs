@@ -11,12 +11,14 @@ internal sealed class KeyTable : IDisposable
     private readonly Dictionary<uint, FrameKey> _keys = [];
     private readonly Dictionary<PeerAddress, SealedPeer> _peers = [];
     private SealedPeer? _last;
+    private long _added;
 
     public FrameKey? FindKey(uint number) => _keys.TryGetValue(number, out FrameKey? key) ? key : null;
 
     /// <summary>Takes a key over. False: its number is in use, and it is disposed of.</summary>
     public bool TryAdd(FrameKey key)
     {
+        key.Serial = ++_added;
         if (_keys.TryAdd(key.Number, key))
             return true;
         key.Dispose();

@@ -36,6 +36,10 @@ internal static unsafe partial class SealLibrary
 
     [LibraryImport(Name)]
     [SuppressGCTransition]
+    public static partial int rum_seal_keystream(byte* key, byte* nonce, void* to, nuint bytes);
+
+    [LibraryImport(Name)]
+    [SuppressGCTransition]
     public static partial void rum_seal(
         byte* key,
         byte* nonce,
@@ -44,7 +48,8 @@ internal static unsafe partial class SealLibrary
         void* from,
         void* to,
         nuint bytes,
-        byte* tag
+        byte* tag,
+        byte* keystream = null
     );
 
     [LibraryImport(Name)]
@@ -57,7 +62,8 @@ internal static unsafe partial class SealLibrary
         void* from,
         void* to,
         nuint bytes,
-        byte* tag
+        byte* tag,
+        byte* keystream = null
     );
 
     [LibraryImport(Name)]

@@ -2,7 +2,6 @@ using Rum.Core;
 using Rum.FastPath.Direct;
 using Rum.FastPath.Drivers;
 using Rum.FastPath.Frames;
-using Rum.FastPath.Linux;
 
 namespace Rum.FastPath.Keys;
 
@@ -25,6 +24,8 @@ public sealed unsafe class SealedDriver : IDriver
     private readonly HandshakeInitiator _initiator;
     private readonly HandshakeResponder? _responder;
     private readonly FloodGate? _gate;
+    private readonly Keystream? _sendAhead,
+        _receiveAhead;
     private RxFrame[]? _discarded;
     private DriverCounters _received;
     private SealFaultCounts _refused;
@@ -42,8 +43,11 @@ public sealed unsafe class SealedDriver : IDriver
         _policy = _options.Policy ?? new SealPolicy(keys, _options.Rule);
         var random = new HandshakeRandom(keys, _options.Random);
         _initiator = new HandshakeInitiator(inner, _policy, _table, random);
-        _sealer = new FrameSealer(inner, _policy, _table, _initiator, _options.Defect);
-        _opener = new FrameOpener(inner.Traits, _policy, _table, _options);
+        // Beside a system call nobody would notice the gain.
+        if (inner is IBufferedDriver && !inner.Traits.SendCostsSystemCall)
+            (_sendAhead, _receiveAhead) = (new Keystream(sending: true), new Keystream(sending: false));
+        _sealer = new FrameSealer(inner, _policy, _table, _initiator, _sendAhead, _options.Defect);
+        _opener = new FrameOpener(inner.Traits, _policy, _table, _receiveAhead, _options);
         if (!_options.Answers)
             return;
         _responder = new HandshakeResponder(inner, _policy, _table, new HandshakeWorker(random, _options));
@@ -95,13 +99,24 @@ public sealed unsafe class SealedDriver : IDriver
     /// <inheritdoc/>
     public DirectReader? Direct => Inner.Direct;
 
-    private long NowNs => _options.ClockNs is { } clock ? clock() : MonotonicClock.NowNs;
+    // The coarse clock: it is read for each burst, and nothing here is due within less than 10 ms.
+    private long NowNs => _options.ClockNs is { } clock ? clock() : Environment.TickCount64 * 1_000_000;
 
     /// <summary>The driver below a sealed one; any other itself.</summary>
     public static IDriver Unwrap(IDriver driver) => driver is SealedDriver keyed ? keyed.Inner : driver;
 
     /// <inheritdoc/>
-    public int Send(ReadOnlySpan<TxFrame> frames) => _sealer.Send(frames, NowNs);
+    public int Send(ReadOnlySpan<TxFrame> frames)
+    {
+        int sent = _sealer.Send(frames, NowNs);
+        // The sender of a single frame is about to wait.
+        if (sent == 1)
+        {
+            _sendAhead?.Prepare();
+            _receiveAhead?.Prepare();
+        }
+        return sent;
+    }
 
     /// <summary>
     /// Seals a frame as it would go over this driver now, for a caller that sends it later and elsewhere; empty where
@@ -149,6 +164,8 @@ public sealed unsafe class SealedDriver : IDriver
         _initiator.Dispose();
         _table.Dispose();
         _sealer.Dispose();
+        _sendAhead?.Dispose();
+        _receiveAhead?.Dispose();
     }
 
     /// <summary>Begins to make a key with a peer before there is a frame for it.</summary>
@@ -162,6 +179,8 @@ public sealed unsafe class SealedDriver : IDriver
             (_sweepNs, _sweptBy) = (nowNs + SweepNs, _policy.Keys);
             _table.Sweep(Inner, _sweptBy, nowNs);
             _initiator.Sweep(nowNs);
+            _sendAhead?.Erase();
+            _receiveAhead?.Erase();
         }
         int kept = 0;
         _noticesLeft = NoticesPerBurst;

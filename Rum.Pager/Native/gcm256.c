@@ -22,6 +22,13 @@ AVX2 INLINE __m256i sum_of_halves(__m256i blocks) { return blocks ^ _mm256_shuff
 
 AVX2 INLINE __m128i folded(__m256i two) { return _mm256_castsi256_si128(two) ^ _mm256_extracti128_si256(two, 1); }
 
+/* Two counter blocks, reversed so that they can be counted up. */
+AVX2 INLINE __m256i counters_from(__m128i first, uint32_t number)
+{
+    return _mm256_add_epi32(_mm256_broadcastsi128_si256(_mm_insert_epi32(reversed(first), (int)number, 0)),
+                            _mm256_setr_epi32(0, 0, 0, 0, 1, 0, 0, 0));
+}
+
 /* Adds vector `i` of a group of ciphertext; the first one takes in the sum of all before the group. */
 AVX2 INLINE void add_vector(struct products *p, const struct rum_seal_key *key, const __m256i *halves, __m256i text,
                             int i, __m128i sum)
@@ -71,9 +78,7 @@ AVX2 INLINE size_t pass(const struct rum_seal_key *key, __m128i first, uint32_t 
 {
     __m256i halves[VECTORS];
     for (int i = 0; i < VECTORS; i++) halves[i] = sum_of_halves(load_two(key->power + 2 * i));
-    /* Reversed, so that they can be counted up. */
-    __m256i counters = _mm256_add_epi32(_mm256_broadcastsi128_si256(_mm_insert_epi32(reversed(first), (int)number, 0)),
-                                        _mm256_setr_epi32(0, 0, 0, 0, 1, 0, 0, 0));
+    __m256i counters = counters_from(first, number);
     __m128i sum = *total;
     size_t done = 0;
     /* Sealing hashes one group behind. */
@@ -103,4 +108,37 @@ AVX2 size_t gcm_open_256(const struct rum_seal_key *key, __m128i first, uint32_t
                          const uint8_t *from, uint8_t *to, size_t bytes)
 {
     return pass(key, first, number, sum, from, to, bytes, 1);
+}
+
+AVX2 void gcm_keystream_256(const struct rum_seal_key *key, __m128i first, uint32_t number, uint8_t *to, size_t bytes)
+{
+    static const uint8_t zeros[SIXTEEN];
+    __m256i counters = counters_from(first, number);
+    for (size_t done = 0; done < bytes; done += SIXTEEN)
+        group(key, NULL, &counters, _mm_setzero_si128(), zeros, to + done, NULL, 0);
+}
+
+AVX2 INLINE __m128i apply(const struct rum_seal_key *key, const uint8_t *keystream, __m128i sum, const uint8_t *from,
+                          uint8_t *to, size_t bytes, int opens)
+{
+    __m256i halves[VECTORS];
+    for (int i = 0; i < VECTORS; i++) halves[i] = sum_of_halves(load_two(key->power + 2 * i));
+    for (size_t done = 0; done < bytes; done += SIXTEEN) {
+        struct products p = {0};
+        /* The first vector waits for the sum before, so it comes last. */
+        UNROLLED for (int n = 1; n <= VECTORS; n++) {
+            size_t at = done + n % VECTORS * VECTOR;
+            __m256i in = load_two(from + at), out = in ^ load_two(keystream + at);
+            _mm256_storeu_si256((__m256i *)(to + at), out);
+            add_vector(&p, key, halves, opens ? in : out, n % VECTORS, sum);
+        }
+        sum = reduce_all(p);
+    }
+    return sum;
+}
+
+AVX2 __m128i gcm_apply_256(const struct rum_seal_key *key, const uint8_t *keystream, __m128i sum, const uint8_t *from,
+                           uint8_t *to, size_t bytes, int opens)
+{
+    return opens ? apply(key, keystream, sum, from, to, bytes, 1) : apply(key, keystream, sum, from, to, bytes, 0);
 }

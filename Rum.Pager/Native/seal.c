@@ -82,7 +82,7 @@ NARROW INLINE __m128i hash_blocks(const struct rum_seal_key *key, __m128i sum, c
     struct product p = {0};
     const __m128i *power = key->power + (RUM_SEAL_POWERS - blocks);
     add_product(&p, _mm_xor_si128(sum, reversed(load(at))), power[0]);
-    for (size_t i = 1; i < blocks; i++) add_product(&p, reversed(load(at + i * BLOCK)), power[i]);
+    UNROLLED for (size_t i = 1; i < blocks; i++) add_product(&p, reversed(load(at + i * BLOCK)), power[i]);
     return reduce(p);
 }
 
@@ -130,29 +130,50 @@ NARROW INLINE __m128i pass(const struct rum_seal_key *key, __m128i first, uint32
     return sum;
 }
 
-NARROW INLINE __m128i run(const struct rum_seal_key *key, const uint8_t nonce[12], const void *beside, size_t beside_bytes, const uint8_t *from, uint8_t *to, size_t bytes, int opens)
+NARROW INLINE __m128i nonce_block(const uint8_t nonce[12])
 {
-    uint8_t start[BLOCK] = {0};
-    memcpy(start, nonce, 12);
-    __m128i first = load(start), sum = hash_all(key, _mm_setzero_si128(), beside, beside_bytes);
+    int words[3];
+    memcpy(words, nonce, sizeof words);
+    return _mm_setr_epi32(words[0], words[1], words[2], 0);
+}
+
+NARROW int rum_seal_keystream(const struct rum_seal_key *key, const uint8_t nonce[12], void *to, size_t bytes)
+{
+    if (key->vector_bits != 256 || bytes % SIXTEEN != 0) return 0;
+    gcm_keystream_256(key, nonce_block(nonce), 2, to, bytes);
+    return 1;
+}
+
+NARROW INLINE __m128i run(const struct rum_seal_key *key, const uint8_t nonce[12], const void *beside,
+                          size_t beside_bytes, const uint8_t *from, uint8_t *to, size_t bytes,
+                          const void *keystream, int opens)
+{
+    __m128i first = nonce_block(nonce), mask = encrypt(key, counter(first, 1));
+    __m128i sum = hash_all(key, _mm_setzero_si128(), beside, beside_bytes);
     size_t done = 0;
-    if (key->vector_bits == 512 && bytes >= SIXTEEN)
+    if (keystream)
+        sum = gcm_apply_256(key, keystream, sum, from, to, done = bytes, opens);
+    else if (key->vector_bits == 512 && bytes >= SIXTEEN)
         done = (opens ? gcm_open_512 : gcm_seal_512)(key, first, 2, &sum, from, to, bytes);
     else if (key->vector_bits == 256 && bytes >= SIXTEEN)
         done = (opens ? gcm_open_256 : gcm_seal_256)(key, first, 2, &sum, from, to, bytes);
     sum = pass(key, first, 2 + (uint32_t)(done / BLOCK), sum, from + done, to + done, bytes - done, opens);
     __m128i lengths = _mm_set_epi64x((long long)beside_bytes * 8, (long long)bytes * 8);
     sum = multiply(_mm_xor_si128(sum, lengths), key->power[RUM_SEAL_POWERS - 1]);
-    return _mm_xor_si128(reversed(sum), encrypt(key, counter(first, 1)));
+    return _mm_xor_si128(reversed(sum), mask);
 }
 
-NARROW void rum_seal(const struct rum_seal_key *key, const uint8_t nonce[12], const void *beside, size_t beside_bytes, const void *from, void *to, size_t bytes, uint8_t tag[16])
+NARROW void rum_seal(const struct rum_seal_key *key, const uint8_t nonce[12], const void *beside,
+                     size_t beside_bytes, const void *from, void *to, size_t bytes,
+                     uint8_t tag[16], const void *keystream)
 {
-    _mm_storeu_si128((__m128i *)tag, run(key, nonce, beside, beside_bytes, from, to, bytes, 0));
+    _mm_storeu_si128((__m128i *)tag, run(key, nonce, beside, beside_bytes, from, to, bytes, keystream, 0));
 }
 
-NARROW int rum_seal_open(const struct rum_seal_key *key, const uint8_t nonce[12], const void *beside, size_t beside_bytes, const void *from, void *to, size_t bytes, const uint8_t tag[16])
+NARROW int rum_seal_open(const struct rum_seal_key *key, const uint8_t nonce[12], const void *beside,
+                         size_t beside_bytes, const void *from, void *to, size_t bytes,
+                         const uint8_t tag[16], const void *keystream)
 {
-    __m128i wrong = _mm_xor_si128(run(key, nonce, beside, beside_bytes, from, to, bytes, 1), load(tag));
+    __m128i wrong = _mm_xor_si128(run(key, nonce, beside, beside_bytes, from, to, bytes, keystream, 1), load(tag));
     return _mm_testz_si128(wrong, wrong);
 }

@@ -15,11 +15,18 @@ internal static partial class BenchCatalog
 
     private static IEnumerable<BenchStep> SealingOverDpdk(string way) =>
         [
-            BesidePlain($"rtt.*.{way}", way, SplitOnly, (context, layout, silo) =>
-                RoundTripProgram(context, layout, way, 1, way == Packet ? 20_000 : 50_000, silo)
-            ),
+            // Opening a page delivers it; in a plain round trip nobody so much as reads it, unless told to.
+            SealedRoundTrips($"pingpong.*.{way}", way, "--deliver"),
+            SealedRoundTrips($"rtt.*.{way}", way),
             SealedFaults($"fault.read.*.{way}", "read", way, SplitOnly),
         ];
+
+    private static BenchStep SealedRoundTrips(string name, string way, params string[] more) =>
+        BesidePlain(name, way, SplitOnly, (context, layout, silo) =>
+        {
+            BenchProgram program = RoundTripProgram(context, layout, way, 1, way == Packet ? 25_000 : 100_000, silo);
+            return program with { Command = [.. program.Command, .. more] };
+        });
 
     private static BenchStep SealedFaults(string name, string pattern, string transport, BenchLayout[] layouts) =>
         BesidePlain(name, transport, layouts, (context, layout, silo) =>

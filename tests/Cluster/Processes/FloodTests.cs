@@ -90,12 +90,14 @@ public sealed class FloodTests : IDisposable
                 rates.Add(floodedFirst ? ratio : 1 / ratio);
         }
         rates.Sort();
+        (double low, double median, double high) = (rates[Turns / 4], rates[Turns / 2], rates[3 * Turns / 4]);
+        string kind = handshakesOnly ? "handshakes" : "mixed frames";
         TestContext.Current.TestOutputHelper?.WriteLine(
             FormattableString.Invariant(
-                $"flood of {(handshakesOnly ? "handshakes" : "mixed frames")}: {rates[Turns / 2]:0.00}x of the rate, quartiles {rates[Turns / 4]:0.00} and {rates[3 * Turns / 4]:0.00} of {Turns} turns"
+                $"flood of {kind}: {median:0.00}x of the rate, quartiles {low:0.00} and {high:0.00} of {Turns} turns"
             )
         );
-        return rates[Turns / 2];
+        return median;
 
         async Task<double> WindowAsync(bool flooded)
         {

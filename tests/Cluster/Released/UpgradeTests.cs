@@ -18,8 +18,10 @@ public sealed class UpgradeTests
     private readonly int[] _ports = [.. Enumerable.Range(0, Silos).Select(static _ => Ports.Free())];
     private readonly TestProcess?[] _silos = new TestProcess?[Silos];
 
-    [Fact]
-    public async Task A_cluster_of_a_release_gets_this_version_and_keys()
+    [Theory]
+    [InlineData("static")]
+    [InlineData("orleans")]
+    public async Task A_cluster_of_a_release_gets_this_version_and_keys(string plane)
     {
         using var directory = new TemporaryDirectory();
         string old = await BuildAsync(directory),
@@ -45,7 +47,7 @@ public sealed class UpgradeTests
                     silo,
                     Path.Combine(old, "artifacts", "bin", "Rum.Cli", "release", "rum.dll"),
                     directory,
-                    silo == 0 ? ["--init"] : []
+                    silo == 0 ? ["--plane", plane, "--init"] : ["--plane", plane]
                 );
             await HealedAsync(machines);
             // The program finds the library of its time first.
@@ -61,7 +63,7 @@ public sealed class UpgradeTests
                     silo,
                     Path.Combine(AppContext.BaseDirectory, "rum.dll"),
                     directory,
-                    ["--key-file", root, "--security", "accept"]
+                    ["--plane", plane, "--key-file", root, "--security", "accept"]
                 );
                 await HealedAsync(machines);
             }
@@ -85,6 +87,7 @@ public sealed class UpgradeTests
                 async () => await RunAsync(small, environment, "") != 0,
                 "who has no key is refused"
             );
+            environment.Remove("RUM_START_TIMEOUT");
             Assert.Equal(0, await RunAsync(small, environment, own));
         }
         finally

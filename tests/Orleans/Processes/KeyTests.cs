@@ -86,6 +86,10 @@ public sealed class KeyTests : IDisposable
     [Fact]
     public async Task Links_end_when_keys_become_required_and_when_theirs_is_retired()
     {
+        // Late in a rotation: the silos speak by the second of two root keys.
+        string young = File.ReadAllText(Key("root"));
+        File.WriteAllText(Key("root"), File.ReadAllText(Key("foreign")) + young);
+        File.SetLastWriteTimeUtc(Key("root"), DateTime.UtcNow - ClusterKeys.SettlesAfter);
         await using var silos = new OrleansProcesses(2, "--key-file", Key("root"), "--security", "accept");
         await silos.StartAsync();
         Action<IClientBuilder> impatient = static client =>
@@ -97,19 +101,23 @@ public sealed class KeyTests : IDisposable
         await Eventually.Async(async () => await CountSilosAsync(plain) == 2, "a client without a key is served");
 
         await CommandAsync(silos, "cluster", "security", "require");
-        await AllSayAsync("frames are sealed by");
+        for (int silo = 0; silo < 2; silo++)
+            await silos.Cluster.Silo(silo).WaitForErrorAsync("frames are sealed by");
         Assert.Equal(0, await CountSilosAsync(plain));
         await Eventually.Async(async () => await CountSilosAsync(keyed) == 2, "the silos are linked again");
 
-        File.Move(Key("foreign"), Key("root"), overwrite: true);
-        File.SetLastWriteTimeUtc(Key("root"), DateTime.UtcNow);
-        await AllSayAsync("was read again");
-        Assert.Equal(0, await CountSilosAsync(keyed));
-        IClusterClient renewed = await silos.ConnectAsync(With("root") + impatient);
-        await Eventually.Async(async () => await CountSilosAsync(renewed) == 2, "the silos are linked by the new key");
-
-        Task AllSayAsync(string text) =>
-            Task.WhenAll(silos.Cluster.Silo(0).WaitForErrorAsync(text), silos.Cluster.Silo(1).WaitForErrorAsync(text));
+        // At the silo that doesn't lead, which looks at its key file sooner.
+        IClusterClient old = await silos.ConnectAsync(
+            With("foreign")
+                + impatient
+                + (client => client.UseStaticClustering(OrleansSettings.GatewayOf(silos.Cluster.Address(1))))
+        );
+        await Eventually.Async(async () => await CountSilosAsync(old) == 2, "the old key is taken");
+        File.WriteAllText(Key("next"), young);
+        File.Move(Key("next"), Key("root"), overwrite: true);
+        await silos.Cluster.Silo(1).WaitForErrorAsync("was read again");
+        Assert.Equal(0, await CountSilosAsync(old));
+        await Eventually.Async(async () => await CountSilosAsync(keyed) == 2, "the new key is still taken");
     }
 
     [Fact]

@@ -26,6 +26,12 @@ public sealed class GrainCalls
     /// </summary>
     public async Task<CommandAnswer> DecideAsync(RequestId id, Command command, CancellationToken cancellation)
     {
+        // As the council would refuse it: rights were checked for the command's session, and grains act for the id's.
+        if (command.Speaker != id.Session)
+        {
+            string why = $"{command.GetType().Name} speaks for {command.Speaker}, but its id names {id.Session}.";
+            return Answer(new GrainReply((ushort)RumError.InvalidArgument, why, 0, 0));
+        }
         var mark = new RequestMark(id.Session.Value, id.Slot, id.Counter);
         switch (command)
         {

@@ -7,9 +7,12 @@ using System.Security.Cryptography.X509Certificates;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 using Orleans.Configuration;
+using Rum.Core;
+using Rum.Core.Council;
 using Rum.FastPath.Keys;
 using Rum.Grains.Hosting;
 using Rum.Silo.Configuration;
+using Rum.Silo.Council;
 
 namespace Rum.Grains.Tests.Processes;
 
@@ -76,6 +79,16 @@ public sealed class KeyTests : IDisposable
                 (await Assert.ThrowsAnyAsync<Exception>(async () => await rum.DeleteAsync("orders"))).Message
             )
         );
+        // Grains take a command's session from its request id, and a Free without one is an operator's.
+        ProcessKeys.Use(Key("shop"));
+        using (RemoteCouncil council = silos.Cluster.Council())
+        {
+            var opened = (SessionResult)
+                await TestCluster.DecideAsync(council, default, new OpenSession(7, "shop", "test", 60_000));
+            var free = new Free(opened.Session, default, SegmentKey.FromName("orders").Value);
+            CouncilAnswer answer = await council.AskAsync(new CommandRequest(default, free), default);
+            Assert.Equal(RumError.InvalidArgument, Assert.IsType<CommandAnswer>(answer).Result.Error);
+        }
         await RunProgramAsync(gateway, "operator", static async rum => Assert.True(await rum.DeleteAsync("orders")));
         Assert.InRange((await silos.GrainCountersAsync())["segment.create"], 1, int.MaxValue);
 

@@ -383,7 +383,8 @@ public sealed partial class Membership
 
     private async Task<Result> DecideAsync(Command command, CancellationToken stop)
     {
-        CouncilAnswer answer = await _council.AskAsync(new CommandRequest(default, command), stop);
+        // As carried: an older leader on the Orleans plane would hand CaughtUp to the grains, which never answer it.
+        CouncilAnswer answer = await _council.AskAsync(new CommandRequest(default, command) { Carried = true }, stop);
         if (answer is not CommandAnswer decided)
             throw new CouncilRefusedException(answer.Error, answer.Message);
         if (decided.Result.Error is RumError.None or RumError.StaleView)

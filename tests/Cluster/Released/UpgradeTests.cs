@@ -65,7 +65,10 @@ public sealed class UpgradeTests
                     directory,
                     ["--plane", plane, "--key-file", root, "--security", "accept"]
                 );
+                // Until then the cluster looks whole: nobody has missed the silo yet.
+                await _silos[silo]!.SaysAsync(" under the name ");
                 await HealedAsync(machines);
+                Assert.False(writer.HasExited, writer.Output);
             }
             writer.Say("stop");
             Assert.True(await writer.ExitAsync() == 0, writer.Output);

@@ -54,7 +54,11 @@ internal static class SiloCommands
             settings.LogLevel,
             settings.LogJson,
             TimeProvider.System
-        );
+        )
+        {
+            Colours =
+                !Console.IsErrorRedirected && string.IsNullOrEmpty(Environment.GetEnvironmentVariable("NO_COLOR")),
+        };
         using ILoggerFactory loggers = LoggerFactory.Create(b => b.SetMinimumLevel(LogLevel.Trace).AddProvider(lines));
         try
         {

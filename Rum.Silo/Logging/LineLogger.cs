@@ -12,6 +12,9 @@ public sealed class LineLoggerProvider(TextWriter to, LogLevel minimum, bool jso
 {
     private readonly Lock _gate = new();
 
+    /// <summary>Whether warnings and errors are red: for a terminal.</summary>
+    public bool Colours { get; init; }
+
     /// <inheritdoc/>
     public ILogger CreateLogger(string categoryName) => new LineLogger(this, categoryName);
 
@@ -42,7 +45,8 @@ public sealed class LineLoggerProvider(TextWriter to, LogLevel minimum, bool jso
     {
         string time = clock.GetUtcNow().ToString("HH:mm:ss.fff", CultureInfo.InvariantCulture);
         string tail = exception is null ? "" : $": {exception.Message}";
-        return $"{time} {Name(level), -5} {message}{tail}".ReplaceLineEndings(" ");
+        string line = $"{time} {Name(level), -5} {message}{tail}".ReplaceLineEndings(" ");
+        return Colours && level >= LogLevel.Warning ? $"\e[31m{line}\e[0m" : line;
     }
 
     private string Json(LogLevel level, string category, EventId id, string message, Exception? exception)

@@ -7,6 +7,19 @@ public sealed class LineLoggerTests
 {
     // Stderr may be a file: what has no room there must not end whoever said it.
     [Fact]
+    public void WarningsAreRedOnATerminal()
+    {
+        var text = new StringWriter();
+        using var lines = new LineLoggerProvider(text, LogLevel.Information, json: false, TimeProvider.System)
+        {
+            Colours = true,
+        };
+        foreach (LogLevel level in new[] { LogLevel.Information, LogLevel.Warning })
+            lines.CreateLogger("Rum").Log(level, default, "no keys", null, static (message, _) => message);
+        Assert.Matches(@"^[\d:.]+ info  no keys\n\e\[31m[\d:.]+ warn  no keys\e\[0m\n$", text.ToString());
+    }
+
+    [Fact]
     public void A_full_disk_costs_the_line_alone()
     {
         using var full = new StreamWriter(

@@ -89,7 +89,7 @@ internal sealed class BenchWire : IDisposable
     /// <summary>Why there can't be one here, or null.</summary>
     public static string? Missing() =>
         !Environment.IsPrivilegedProcess ? "makes network namespaces: needs root"
-        : Array.Find(["ip", "unshare", "nsenter"], program => !BenchCatalog.OnPath(program)) is string program
+        : Array.Find(["ip", "unshare", "nsenter"], program => !StepTools.OnPath(program)) is string program
             ? $"{program} is not installed"
         : null;
 

@@ -102,7 +102,7 @@ internal static class ChartSet
         {
             List<(int, double)> points =
             [
-                .. from share in BenchCatalog.Shares.Select((share, place) => (share.Percent, Place: place))
+                .. from share in CurveSteps.Shares.Select((share, place) => (share.Percent, Place: place))
                 let figure = figures.FirstOrDefault(figure => figure.Name == $"curve.{pattern}.{work}.{share.Percent}")
                 where figure is { Ratio: > 0 }
                 select (share.Place, Math.Max(1, 1 / (figure.Ratio ?? 1))),
@@ -112,7 +112,7 @@ internal static class ChartSet
         }
         if (curves.Count == 0)
             return null;
-        int half = BenchCatalog.Shares.ToList().FindIndex(share => share.Percent == "50");
+        int half = CurveSteps.Shares.ToList().FindIndex(share => share.Percent == "50");
         curves.AddRange(
             PublishedFigures.Systems.Select(system => new Curve(
                 system.Name + " (published)",
@@ -125,7 +125,7 @@ internal static class ChartSet
             "crosses: published for other programs on servers with RDMA or kernel-bypass networks; see docs/BENCHMARKS.md",
             "local memory",
             "times slower than all local (logarithmic)",
-            [.. BenchCatalog.Shares.Select(share => share.Percent + "%")],
+            [.. CurveSteps.Shares.Select(share => share.Percent + "%")],
             curves,
             "x"
         );

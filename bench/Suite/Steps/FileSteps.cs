@@ -1,12 +1,14 @@
+using static Rum.Bench.StepTools;
+
 namespace Rum.Bench;
 
-/// <content>Files on remote memory, beside what the transport alone does with the same pages.</content>
-internal static partial class BenchCatalog
+/// <summary>Files on remote memory, beside what the transport alone does with the same pages.</summary>
+internal static class FileSteps
 {
     // As many as round trips are measured with.
     private const int FileMib = 16;
 
-    private static IEnumerable<BenchStep> Files()
+    public static IEnumerable<BenchStep> All()
     {
         foreach (string transport in Transports)
         {

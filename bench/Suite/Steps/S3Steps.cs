@@ -1,18 +1,23 @@
+using static Rum.Bench.StepTools;
+
 namespace Rum.Bench;
 
-/// <content>
+/// <summary>
 /// rum-s3, by turns with a plain web server that checks the same signatures and keeps files in memory.
-/// </content>
-internal static partial class BenchCatalog
+/// </summary>
+internal static class S3Steps
 {
-    private const string S3Program = "rum-s3",
-        S3Prefix = "s3.",
-        PlainPrefix = "s3.plain.",
-        MemoryDirectory = "/dev/shm";
+    private const string S3Program = "rum-s3";
+
+    private const string S3Prefix = "s3.";
+
+    private const string PlainPrefix = "s3.plain.";
+
+    private const string MemoryDirectory = "/dev/shm";
 
     private static readonly string[] S3Sizes = ["put.4k.16", "get.4k.16", "put.1m", "get.1m", "put.64m", "get.64m"];
 
-    private static IEnumerable<BenchStep> S3() =>
+    public static IEnumerable<BenchStep> All() =>
         [
             new(
                 [

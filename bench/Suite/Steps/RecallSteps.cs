@@ -1,12 +1,14 @@
+using static Rum.Bench.StepTools;
+
 namespace Rum.Bench;
 
-/// <content>
+/// <summary>
 /// Silos that learn what they had, with nothing else to do: from each other alone, then with a snapshot of it on their
 /// disks.
-/// </content>
-internal static partial class BenchCatalog
+/// </summary>
+internal static class RecallSteps
 {
-    private static IEnumerable<BenchStep> Recalling() =>
+    public static IEnumerable<BenchStep> All() =>
         [
             new(["cluster.relearning", "cluster.relearning.recalled"], SplitOnly, 1, RunRecalling)
             {

@@ -1,7 +1,9 @@
+using static Rum.Bench.StepTools;
+
 namespace Rum.Bench;
 
-/// <content>Calls: the heap, allocations, the .NET client, and what a silo and a client cost that do nothing.</content>
-internal static partial class BenchCatalog
+/// <summary>Calls: the heap, allocations, the .NET client, and what a silo and a client cost that do nothing.</summary>
+internal static class CallSteps
 {
     private static readonly string[] HeapNames =
     [
@@ -13,9 +15,10 @@ internal static partial class BenchCatalog
         "open.1m",
         "open.1g",
     ];
+
     private static readonly string[] ClientNames = ["client.tryPin", "client.read", "client.read.far"];
 
-    private static IEnumerable<BenchStep> Calls() =>
+    public static IEnumerable<BenchStep> All() =>
         [
             new(HeapNames, OneOnly, 1, Heap)
             {

@@ -1,88 +1,26 @@
-using System.Text.Json;
+using static Rum.Bench.StepTools;
 
 namespace Rum.Bench;
 
-/// <content>Pages: round trips without the pager, faults, scans.</content>
-internal static partial class BenchCatalog
+/// <summary>Runs the programs that measure faults and round trips, over any transport.</summary>
+internal static class PagePrograms
 {
-    private const string Handler = "handler",
-        Inline = "inline";
+    public const string Handler = "handler";
+
+    public const string Inline = "inline";
+
+    public const string Vhost = "vhost";
+
+    public const string Packet = "packet";
+
+    public const string Veth = "veth";
+
+    public const string Lossy = "lossy.packet";
 
     // Half a second of faults and more, on a slow machine a few.
-    private const int Touches = 40_000;
+    public const int Touches = 40_000;
 
-    private static readonly string[] Transports = ["shm", "udp"];
-
-    // The probe never gives its CPU away: a silo on the same one would get a slice now and then.
-    private static IEnumerable<BenchStep> RoundTrips() =>
-        from transport in Transports
-        from depth in new[] { 1, 32 }
-        select RoundTrip(depth == 1 ? $"rtt.{transport}" : $"rtt.{transport}.{depth}", transport, depth);
-
-    private static IEnumerable<BenchStep> Faults()
-    {
-        foreach (string transport in Transports)
-        {
-            yield return Fault([$"fault.read.{transport}"], "read", transport, Everywhere, Pinned, "floor.pager");
-            // At one thread a random store is also the figure of eviction: each makes a page leave that was stored to.
-            yield return Fault(
-                [$"fault.write.{transport}", $"evict.write.{transport}"],
-                "write",
-                transport,
-                Everywhere,
-                SplitOnly,
-                "floor.pager.write"
-            );
-            yield return Fault([$"fault.mixed.{transport}"], "mixed", transport, Everywhere, [], "floor.pager.mixed");
-        }
-        foreach (string transport in Transports)
-        {
-            yield return Fault(
-                [$"fault.read.{transport}.inline"],
-                "read",
-                transport,
-                Everywhere,
-                transport == "shm" ? Pinned : [],
-                $"fault.read.{transport}",
-                rates: true,
-                fault: Inline
-            );
-            yield return Fault(
-                [$"fault.write.{transport}.inline", $"evict.write.{transport}.inline"],
-                "write",
-                transport,
-                Everywhere,
-                [],
-                $"fault.write.{transport}",
-                rates: true,
-                fault: Inline
-            );
-        }
-        foreach (string transport in Transports)
-        {
-            foreach (string pattern in new[] { "read", "write", "mixed" })
-            {
-                foreach (int threads in new[] { 2, 4 })
-                    yield return Fault(
-                        [$"fault.{pattern}.{transport}"],
-                        pattern,
-                        transport,
-                        Pinned,
-                        [],
-                        $"fault.{pattern}.{transport}",
-                        threads,
-                        rates: true
-                    );
-            }
-        }
-    }
-
-    private static IEnumerable<BenchStep> Scans() =>
-        Transports.Select(transport =>
-            Fault([$"scan.{transport}"], "scan", transport, Everywhere, SplitOnly, "memcpy", rates: true)
-        );
-
-    private static BenchStep Fault(
+    public static BenchStep Fault(
         string[] names,
         string pattern,
         string transport,
@@ -105,7 +43,7 @@ internal static partial class BenchCatalog
         };
 
     // Against the transport's own silo, unless another one is named with the processes that belong to the measurement.
-    private static Sample RunFault(
+    public static Sample RunFault(
         BenchContext context,
         BenchLayout layout,
         string pattern,
@@ -130,7 +68,7 @@ internal static partial class BenchCatalog
             )[^1]
         );
 
-    private static BenchProgram FaultProgram(
+    public static BenchProgram FaultProgram(
         BenchContext context,
         BenchLayout layout,
         string pattern,
@@ -167,15 +105,7 @@ internal static partial class BenchCatalog
         );
     }
 
-    private static BenchStep RoundTrip(string name, string transport, int depth) =>
-        new([name], SplitOnly, 1, (context, layout) =>
-            new Dictionary<string, Sample> { [name] = RunRoundTrip(context, layout, transport, depth) }
-        )
-        {
-            Quick = depth == 1 ? SplitOnly : [],
-        };
-
-    private static Sample RunRoundTrip(
+    public static Sample RunRoundTrip(
         BenchContext context,
         BenchLayout layout,
         string transport,
@@ -195,10 +125,7 @@ internal static partial class BenchCatalog
             )[^1]
         );
 
-    private static int Rounds(BenchContext context, int depth) =>
-        (context.Quick ? 50_000 : 200_000) * (depth == 1 ? 1 : 3);
-
-    private static BenchProgram RoundTripProgram(
+    public static BenchProgram RoundTripProgram(
         BenchContext context,
         BenchLayout layout,
         string transport,
@@ -226,4 +153,23 @@ internal static partial class BenchCatalog
             ("RUM_DPDK", TransportOf(transport) == "dpdk" ? silo.DpdkOfClient : ""),
             ("RUM_KEY_FILE", silo.KeyFile)
         );
+
+    // Which server stands at the other end, and what the program is told.
+    public static string ServerOf(string transport) =>
+        transport switch
+        {
+            Vhost or Packet or Veth or Lossy => "silo." + transport,
+            _ => "silo",
+        };
+
+    private static string TransportOf(string transport) =>
+        transport switch
+        {
+            Vhost or Packet or Lossy => "dpdk",
+            Veth => "udp",
+            _ => transport,
+        };
+
+    private static int Rounds(BenchContext context, int depth) =>
+        (context.Quick ? 50_000 : 200_000) * (depth == 1 ? 1 : 3);
 }

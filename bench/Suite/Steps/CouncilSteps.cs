@@ -1,12 +1,14 @@
+using static Rum.Bench.StepTools;
+
 namespace Rum.Bench;
 
-/// <content>
+/// <summary>
 /// The council: allocations by name with one silo that decides, and with three, by many clients and by the threads of
 /// one.
-/// </content>
-internal static partial class BenchCatalog
+/// </summary>
+internal static class CouncilSteps
 {
-    private static IEnumerable<BenchStep> Council() =>
+    public static IEnumerable<BenchStep> All() =>
         [
             CouncilOf(1, "cluster.council.one", null),
             CouncilOf(3, "cluster.council.three", "cluster.council.one"),

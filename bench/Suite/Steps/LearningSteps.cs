@@ -1,14 +1,16 @@
+using static Rum.Bench.StepTools;
+
 namespace Rum.Bench;
 
-/// <content>
+/// <summary>
 /// Silos that learn: two that both hold everything, so that it is known what one of them has to copy, against what the
 /// transport can carry: reads of pages that are in the silos, 32 at a time. By themselves, all on one CPU (split) and
 /// where the scheduler puts them (free), since two ends that have a CPU each are what the reads are measured with; and
 /// beside a program whose faults shouldn't notice.
-/// </content>
-internal static partial class BenchCatalog
+/// </summary>
+internal static class LearningSteps
 {
-    private static IEnumerable<BenchStep> Learning() =>
+    public static IEnumerable<BenchStep> All() =>
         [
             new(
                 ["cluster.learning.bulk", "cluster.learning.alone"],

@@ -1,17 +1,17 @@
 using System.Text.Json;
+using static Rum.Bench.StepTools;
 
 namespace Rum.Bench;
 
-/// <content>
+/// <summary>
 /// Copies: writes to one, two and three silos side by side, beside them (apart) as many writes of pages that are no
 /// copies, and reads of pages that have so many.
-/// </content>
-internal static partial class BenchCatalog
+/// </summary>
+internal static class ReplicaSteps
 {
     private const int CopiesMax = 3;
 
-    private static IEnumerable<BenchStep> Replicas() =>
-        [.. Transports.Select(BareCopies), .. Transports.Select(Copies)];
+    public static IEnumerable<BenchStep> All() => [.. Transports.Select(BareCopies), .. Transports.Select(Copies)];
 
     // What as many processes that take turns on the silos' CPU cost without anything of RUM.
     private static BenchStep BareCopies(string transport) =>

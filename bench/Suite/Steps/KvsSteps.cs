@@ -1,24 +1,32 @@
 using System.Diagnostics;
+using static Rum.Bench.StepTools;
 
 namespace Rum.Bench;
 
-/// <content>
+/// <summary>
 /// rum-kvs, by turns with Debian's redis-server; with eight times the data of its memory, by turns with one that has
 /// room for all; and how long it takes to start again.
-/// </content>
-internal static partial class BenchCatalog
+/// </summary>
+internal static class KvsSteps
 {
-    private const string Kvs = "rum-kvs",
-        OfRedis = "kvs.redis.",
-        Cold = "kvs.cold.get",
-        Warm = "kvs.redis.get.one",
-        Eighth = "kvs.zipf.eighth",
-        Whole = "kvs.zipf.whole";
+    public const string Kvs = "rum-kvs";
+
+    private const string OfRedis = "kvs.redis.";
+
+    private const string Cold = "kvs.cold.get";
+
+    private const string Warm = "kvs.redis.get.one";
+
+    private const string Eighth = "kvs.zipf.eighth";
+
+    private const string Whole = "kvs.zipf.whole";
 
     // Values of 1,000 bytes: eight times the memory of the small one, and half of the large one's.
-    private const int KvsKeys = 500_000,
-        KvsBytes = 1000,
-        KvsConnections = 16;
+    private const int KvsKeys = 500_000;
+
+    private const int KvsBytes = 1000;
+
+    public const int KvsConnections = 16;
 
     private static readonly (string Name, string Operation, int Depth)[] KvsPairs =
     [
@@ -28,7 +36,7 @@ internal static partial class BenchCatalog
         ("get", "get", 1),
     ];
 
-    private static IEnumerable<BenchStep> KeyValues() =>
+    public static IEnumerable<BenchStep> All() =>
         [
             new(
                 [

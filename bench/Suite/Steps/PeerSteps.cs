@@ -1,9 +1,11 @@
+using static Rum.Bench.StepTools;
+
 namespace Rum.Bench;
 
-/// <content>Peers: key-value stores on loopback, and the kernel's own swap to compressed memory.</content>
-internal static partial class BenchCatalog
+/// <summary>Peers: key-value stores on loopback, and the kernel's own swap to compressed memory.</summary>
+internal static class PeerSteps
 {
-    private static IEnumerable<BenchStep> Peers() =>
+    public static IEnumerable<BenchStep> All() =>
         [
             Store("peer.redis.get", "redis", "redis-server", "get", 1, Pinned),
             Store("peer.redis.set", "redis", "redis-server", "set", 1, []),
@@ -39,7 +41,7 @@ internal static partial class BenchCatalog
                 "--keys",
                 Text(context.Mib * 256),
                 "--ops",
-                Text(Touches / 2),
+                Text(PagePrograms.Touches / 2),
                 "--peers",
                 Text(running.ProcessId),
             ];
@@ -62,7 +64,7 @@ internal static partial class BenchCatalog
         new([name], OneOnly, 1, (context, layout) =>
         {
             using SwapArea swap = context.Swap();
-            int operations = (pattern == "scan" ? 4 : 1) * Touches;
+            int operations = (pattern == "scan" ? 4 : 1) * PagePrograms.Touches;
             return new Dictionary<string, Sample>
             {
                 [name] = BenchContext.ToSample(

@@ -2,6 +2,7 @@ using System.Diagnostics;
 using System.Globalization;
 using System.Net.Sockets;
 using System.Text.Json;
+using static Rum.Bench.StepTools;
 
 namespace Rum.Bench;
 
@@ -9,7 +10,7 @@ namespace Rum.Bench;
 /// Programs of the system on remote memory, as <c>rum run</c> and <c>rum-lua</c> have them, by turns with the same on
 /// local memory. What is measured is their processor time.
 /// </summary>
-internal static partial class BenchCatalog
+internal static class ProgramSteps
 {
     private const string OfPrograms = "programs.",
         AllLocal = ".local",
@@ -53,7 +54,7 @@ internal static partial class BenchCatalog
 
     private static readonly (string Name, int Percent)[] ProgramShares = [(".50", 50), (".25", 25)];
 
-    private static IEnumerable<BenchStep> Programs() =>
+    public static IEnumerable<BenchStep> All() =>
         [
             OfProgram("sqlite3", "sqlite3", static (_, _) => ["sqlite3", ":memory:", Rows], ("RUM_RUN_AT_LEAST", "2K")),
             OfProgram(
@@ -180,7 +181,7 @@ internal static partial class BenchCatalog
                     "--pattern",
                     "zipf",
                     "--connections",
-                    Text(KvsConnections),
+                    Text(KvsSteps.KvsConnections),
                     "--ops",
                     Text(RedisReads),
                 ]

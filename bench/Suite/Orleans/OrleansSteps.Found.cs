@@ -1,7 +1,7 @@
 namespace Rum.Bench;
 
 /// <content>Orleans is built in.</content>
-internal static partial class BenchCatalog
+internal static partial class OrleansSteps
 {
     static partial void FindOrleans(ref bool found) => found = true;
 }

@@ -1,13 +1,13 @@
+using static Rum.Bench.StepTools;
+
 namespace Rum.Bench;
 
-/// <content>
+/// <summary>
 /// The Orleans plane: a grain call, a named segment made and freed by grains, one after the other and 63 at a time, the
 /// heartbeats of 10,000 sessions, and faults beside grains that work as hard as they can.
-/// </content>
-internal static partial class BenchCatalog
+/// </summary>
+internal static partial class OrleansSteps
 {
-    private static readonly BenchLayout[] FreeOnly = [BenchLayout.Free];
-
     private static readonly string[] OrleansNames =
     [
         "orleans.call",
@@ -19,7 +19,7 @@ internal static partial class BenchCatalog
 
     private static readonly string[] SaturatedNames = ["orleans.fault.read", "orleans.fault.read.saturated"];
 
-    private static IEnumerable<BenchStep> GrainCalls() =>
+    public static IEnumerable<BenchStep> All() =>
         [
             new(OrleansNames, FreeOnly, 1, Orleans)
             {
@@ -32,9 +32,6 @@ internal static partial class BenchCatalog
                 Missing = WithoutOrleans,
             },
         ];
-
-    // Its folder is only compiled where the packages restore; a partial method without a body is no call.
-    static partial void FindOrleans(ref bool found);
 
     private static string? WithoutOrleans()
     {
@@ -72,20 +69,30 @@ internal static partial class BenchCatalog
         for (int turn = 0; turn < 3; turn++)
         {
             taken[SaturatedNames[0]]
-                .Add(RunFault(context, layout, "read", "shm", 1, Handler, against: (silo, Text(silo.ProcessId))));
+                .Add(
+                    PagePrograms.RunFault(
+                        context,
+                        layout,
+                        "read",
+                        "shm",
+                        1,
+                        PagePrograms.Handler,
+                        against: (silo, Text(silo.ProcessId))
+                    )
+                );
             using BenchLoad load = context.Load(
                 layout.ServerCpu(),
                 ["bench", "orleans", "--machines", silo.MachinesFile, "--http", silo.Http, "--load"]
             );
             taken[SaturatedNames[1]]
                 .Add(
-                    RunFault(
+                    PagePrograms.RunFault(
                         context,
                         layout,
                         "read",
                         "shm",
                         1,
-                        Handler,
+                        PagePrograms.Handler,
                         against: (silo, $"{Text(silo.ProcessId)},{Text(load.ProcessId)}")
                     )
                 );
@@ -96,4 +103,7 @@ internal static partial class BenchCatalog
             one => one.Value.OrderBy(sample => sample.P99Us).ElementAt(one.Value.Count / 2)
         );
     }
+
+    // Its folder is only compiled where the packages restore; a partial method without a body is no call.
+    static partial void FindOrleans(ref bool found);
 }

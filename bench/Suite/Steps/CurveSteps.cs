@@ -1,16 +1,19 @@
+using static Rum.Bench.StepTools;
+
 namespace Rum.Bench;
 
-/// <content>Slow-down curves: a program with all of its memory local, and with a part of it.</content>
-internal static partial class BenchCatalog
+/// <summary>Slow-down curves: a program with all of its memory local, and with a part of it.</summary>
+internal static class CurveSteps
 {
     /// <summary>Per mille of the memory that is local, as the names say it in percent.</summary>
     public static IReadOnlyList<(string Percent, int PerMille)> Shares { get; } =
     [("100", 1000), ("50", 500), ("25", 250), ("12.5", 125)];
 
     private static readonly string[] CurvePatterns = ["sequential", "random", "zipf"];
+
     private static readonly string[] CurveWorks = ["light", "heavy"];
 
-    private static IEnumerable<BenchStep> Curves() =>
+    public static IEnumerable<BenchStep> All() =>
         [
             new(CurveNames("local"), SplitOnly, 1, (context, layout) =>
                 ByName(context.RunProgram(context.Program("curve"), CurveArguments(context, layout, "local", "local")))

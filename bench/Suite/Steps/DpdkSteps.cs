@@ -1,20 +1,18 @@
 using Rum.FastPath.Drivers.Dpdk;
+using static Rum.Bench.PagePrograms;
+using static Rum.Bench.StepTools;
 
 namespace Rum.Bench;
 
-/// <content>
+/// <summary>
 /// DPDK, a CPU for each end: the bare loop in C, our driver alone in the same loop, page client and page server over
 /// it, faults. Over vhost, and over packet sockets at the ends of a wire, beside UDP on the same wire.
-/// </content>
-internal static partial class BenchCatalog
+/// </summary>
+internal static class DpdkSteps
 {
     private const int StageRounds = 100_000;
-    private const string Vhost = "vhost",
-        Packet = "packet",
-        Veth = "veth",
-        Lossy = "lossy.packet";
 
-    private static IEnumerable<BenchStep> Dpdk() =>
+    public static IEnumerable<BenchStep> All() =>
         [
             .. OverDpdk(Vhost, NoDpdk),
             .. OverDpdk(Packet, static () => NoDpdk() ?? BenchWire.Missing()),
@@ -38,11 +36,11 @@ internal static partial class BenchCatalog
             {
                 RatioOfRates = true,
             },
-            FaultBesideFloor("read", way),
+            FaultAgainstFloor("read", way),
             Stages(way),
-            FaultBesideFloor("write", way),
+            FaultAgainstFloor("write", way),
             Fault([$"scan.{way}"], "scan", way, SplitOnly, [], "memcpy", rates: true),
-            .. SealingOverDpdk(way),
+            .. KeySteps.SealingOverDpdk(way),
         ];
         return steps.Select(step => step with { Missing = missing });
     }
@@ -138,7 +136,7 @@ internal static partial class BenchCatalog
     }
 
     /// <summary>Faults over DPDK, by turns with the same program whose pages come from itself.</summary>
-    private static BenchStep FaultBesideFloor(string pattern, string way)
+    private static BenchStep FaultAgainstFloor(string pattern, string way)
     {
         const int TouchesPerLap = 15_000;
         string fault = $"fault.{pattern}.{way}",
@@ -268,22 +266,6 @@ internal static partial class BenchCatalog
                 ["fair.fastest"] = each[^1] with { ForeignPct = 0 },
             };
         }) { Of = name => name == "fair.fastest" ? "fair.slowest" : null, RatioOfRates = true };
-
-    // Which server stands at the other end, and what the program is told.
-    private static string ServerOf(string transport) =>
-        transport switch
-        {
-            Vhost or Packet or Veth or Lossy => "silo." + transport,
-            _ => "silo",
-        };
-
-    private static string TransportOf(string transport) =>
-        transport switch
-        {
-            Vhost or Packet or Lossy => "dpdk",
-            Veth => "udp",
-            _ => transport,
-        };
 
     private static string? NoDpdk()
     {

@@ -1,9 +1,12 @@
+using static Rum.Bench.PagePrograms;
+using static Rum.Bench.StepTools;
+
 namespace Rum.Bench;
 
-/// <content>What keys cost: the same program against a silo with keys and one without, by turns.</content>
-internal static partial class BenchCatalog
+/// <summary>What keys cost: the same program against a silo with keys and one without, by turns.</summary>
+internal static class KeySteps
 {
-    private static IEnumerable<BenchStep> Sealing() =>
+    public static IEnumerable<BenchStep> Sealing() =>
         [
             SealedFaults("fault.read.*", "read", "udp", Pinned),
             SealedFaults("scan.*", "scan", "udp", Pinned) with
@@ -13,7 +16,7 @@ internal static partial class BenchCatalog
             SealedFaults("fault.read.*.shm", "read", "shm", Pinned),
         ];
 
-    private static IEnumerable<BenchStep> SealingOverDpdk(string way) =>
+    public static IEnumerable<BenchStep> SealingOverDpdk(string way) =>
         [
             // Opening a page delivers it; in a plain round trip nobody so much as reads it, unless told to.
             SealedRoundTrips($"pingpong.*.{way}", way, "--deliver"),

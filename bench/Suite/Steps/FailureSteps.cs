@@ -1,20 +1,20 @@
 using System.Text.Json;
+using static Rum.Bench.StepTools;
 
 namespace Rum.Bench;
 
-/// <content>
+/// <summary>
 /// What a program sees of a cluster in which something happens: a silo that is killed, and the decree that moves a dead
 /// silo's shards.
-/// </content>
-internal static partial class BenchCatalog
+/// </summary>
+internal static class FailureSteps
 {
     private static readonly string[] StallNames = ["cluster.stall.read", "cluster.stall.write"];
 
-    private static IEnumerable<BenchStep> Events() =>
+    public static IEnumerable<BenchStep> All() =>
         [
             new(["cluster.failover"], FreeOnly, 1, static (_, _) => RunFailover()),
             new(StallNames, FreeOnly, 1, RunStalls),
-            .. Learning(),
         ];
 
     private static Dictionary<string, Sample> RunFailover()

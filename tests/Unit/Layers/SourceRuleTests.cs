@@ -6,6 +6,8 @@ namespace Rum.Unit.Tests.Layers;
 /// <summary>Rules for all C# sources that the compiler doesn't check.</summary>
 public sealed partial class SourceRuleTests
 {
+    private const int FilesMax = 4;
+
     private static readonly string[] Sources =
     [
         .. ((string[])["Rum.*", "apps", "bench", "tests"])
@@ -31,6 +33,30 @@ public sealed partial class SourceRuleTests
             )
         );
 
+    /// <summary>A class that needs more has parts that should own their fields.</summary>
+    [Fact]
+    public void No_class_spreads_over_more_than_four_files()
+    {
+        Assert.Contains("Rum.Core.Council.CouncilMachine", PartialTypes(Sources));
+        Assert.Empty(MoreOftenThan(FilesMax, PartialTypes(Sources)));
+    }
+
+    [Theory]
+    [InlineData("public sealed unsafe partial class Big")]
+    [InlineData("    partial struct Big")]
+    [InlineData("internal partial record struct Big")]
+    public void A_fifth_file_is_found_and_a_namesake_elsewhere_is_none(string declaration)
+    {
+        string[] four = [.. Enumerable.Repeat($"namespace Here;\n{declaration}", FilesMax)];
+        Assert.Empty(MoreOftenThan(FilesMax, PartialTypes([.. four, $"namespace There;\n{declaration}"])));
+        Assert.Equal(["Here.Big"], MoreOftenThan(FilesMax, PartialTypes([.. four, four[0]])));
+    }
+
+    private static IEnumerable<string> PartialTypes(string[] sources) =>
+        from text in sources
+        from type in PartialType().Matches(text)
+        select $"{Namespace().Match(text).Groups[1]}.{type.Groups[1]}";
+
     private static IEnumerable<string> EventIds(string[] sources) =>
         sources.SelectMany(static text => EventId().Matches(text)).Select(static id => id.Groups[1].Value);
 
@@ -39,4 +65,10 @@ public sealed partial class SourceRuleTests
 
     [GeneratedRegex(@"^ *\[LoggerMessage\((?:\s*|[^\]]*?EventId = )(\d+)", RegexOptions.Multiline)]
     private static partial Regex EventId();
+
+    [GeneratedRegex(@"^[a-z ]*partial (?:(?:class|struct|record|interface) )+(\w+)", RegexOptions.Multiline)]
+    private static partial Regex PartialType();
+
+    [GeneratedRegex(@"^namespace ([\w.]+)", RegexOptions.Multiline)]
+    private static partial Regex Namespace();
 }

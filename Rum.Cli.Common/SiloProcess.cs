@@ -9,14 +9,14 @@ internal sealed class SiloProcess
     private static readonly TimeSpan StopPatience = TimeSpan.FromSeconds(5);
 
     private readonly Process _process;
-    private readonly OrphanReaper _keeper;
+    private readonly OrphanReaper _reaper;
 
     private SiloProcess(string name, string http, Process process)
     {
         Name = name;
         Http = http;
         _process = process;
-        _keeper = OrphanReaper.Of(process);
+        _reaper = OrphanReaper.Of(process);
     }
 
     public string Name { get; }
@@ -71,7 +71,7 @@ internal sealed class SiloProcess
                 _process.Kill();
             }
         }
-        _keeper.Dispose();
+        _reaper.Dispose();
         _process.Dispose();
     }
 }

@@ -23,7 +23,7 @@ internal sealed class ClientKey(
 
     // Looked for until there is one: a silo that leaves its key on this machine may start after its client.
     private ClusterKeys? Keys =>
-        _keys ??= FileOf(client.Value, SiloIds.SilosBeside(gateways.Value.Gateways)) is { } file
+        _keys ??= FileOf(client.Value, SiloIds.SilosOfGateways(gateways.Value.Gateways)) is { } file
             ? ClusterKeys.Read(file)
             : null;
 

@@ -35,7 +35,7 @@ public sealed class OrleansControlPlane : IRumControlPlane
         _findSilos = async cancellation =>
         {
             await gateways.InitializeGatewayListProvider().WaitAsync(cancellation).ConfigureAwait(false);
-            return SiloIds.SilosBeside(await gateways.GetGateways().WaitAsync(cancellation).ConfigureAwait(false));
+            return SiloIds.SilosOfGateways(await gateways.GetGateways().WaitAsync(cancellation).ConfigureAwait(false));
         };
 
     /// <inheritdoc/>

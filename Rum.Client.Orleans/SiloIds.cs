@@ -40,7 +40,7 @@ internal sealed class SiloIds(IOptions<StaticGatewayListProviderOptions> gateway
     }
 
     /// <summary>Where silos of <c>rum silo run</c> with these gateways take frames.</summary>
-    internal static IPEndPoint[] SilosBeside(IEnumerable<Uri> gateways) =>
+    internal static IPEndPoint[] SilosOfGateways(IEnumerable<Uri> gateways) =>
         [
             .. gateways
                 .Select(gateway => IPEndPoint.Parse(gateway.Authority))
@@ -51,7 +51,7 @@ internal sealed class SiloIds(IOptions<StaticGatewayListProviderOptions> gateway
     private bool IsRum()
     {
         // Silos with keys are silent to who has none, and this program may have its own from its options alone.
-        IPEndPoint[] silos = SilosBeside(gateways.Value.Gateways);
+        IPEndPoint[] silos = SilosOfGateways(gateways.Value.Gateways);
         ProcessKeys.Use(ClientKey.FileOf(client.Value, silos));
         using var asker = new ControlClient(ProcessKeys.Seal(UdpDriver.Toward(silos)), [.. silos.Select(UdpPeer.From)]);
         return asker.Hello(Patience).Error != RumError.Unavailable;

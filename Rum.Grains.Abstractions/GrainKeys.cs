@@ -6,7 +6,7 @@ namespace Rum.Grains;
 /// <summary>What the grains are called.</summary>
 public static class GrainKeys
 {
-    private const string DoorPrefix = "open-";
+    private const string OpeningPrefix = "open-";
 
     /// <summary>The grain of a segment: its key's 32 hex digits, or '#' and its number where it has no key.</summary>
     public static string OfSegment(SegmentKey key, SegmentId segment) =>
@@ -16,7 +16,7 @@ public static class GrainKeys
     public static string OfSession(ulong session) => session.ToString(CultureInfo.InvariantCulture);
 
     /// <summary>The door at which a nonce opens its session.</summary>
-    public static string OfDoor(UInt128 nonce) => DoorPrefix + nonce.ToString("x32", CultureInfo.InvariantCulture);
+    public static string OfDoor(UInt128 nonce) => OpeningPrefix + nonce.ToString("x32", CultureInfo.InvariantCulture);
 
     /// <summary>Reads the key of a segment's grain: its key, or the number of anonymous memory.</summary>
     public static bool TryParseSegment(string grain, out SegmentKey key, out SegmentId segment)

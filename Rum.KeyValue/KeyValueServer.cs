@@ -91,7 +91,7 @@ internal sealed class KeyValueServer : IAsyncDisposable
     public void EvictAll() => _engine.EvictAll();
 
     /// <summary>Counters by their names, as a silo has them.</summary>
-    public IReadOnlyDictionary<string, long> ReadCounters() => new Counters(_context).Read();
+    public IReadOnlyDictionary<string, long> ReadCounters() => new EngineCounters(_context).Read();
 
     /// <summary>Lets no more clients in, stores what they wrote, and ends.</summary>
     public async ValueTask DisposeAsync()

@@ -38,7 +38,7 @@ public sealed record PagerOptions
     /// Whether a page that is waited for is worth a message, which it would be each second; null: always. Called by the
     /// pager thread.
     /// </summary>
-    public Func<PageTrouble, bool>? Tells { get; init; }
+    public Func<PageTrouble, bool>? ShouldReport { get; init; }
 
     /// <summary>
     /// Names shard and silo of a page for messages; without it only segment and page are named. Called by the pager

@@ -10,7 +10,7 @@ namespace Rum.Grains.Placement;
 internal sealed class SiloHints(SiloNode node, GrainCouncil council, IClusterMembershipService membership)
 {
     // A silo of Orleans' membership has an address of its own each time it starts; those of the past stay in the table.
-    private HashSet<SiloAddress> _told = [];
+    private HashSet<SiloAddress> _reported = [];
 
     /// <summary>Passes on who was declared dead since the last look, whether by this silo or another.</summary>
     public async Task LookAsync()
@@ -27,10 +27,10 @@ internal sealed class SiloHints(SiloNode node, GrainCouncil council, IClusterMem
                 continue;
             dead.Add(member.SiloAddress);
             // One that has started anew meanwhile, or whose host rejoined, lives under another address.
-            if (!_told.Contains(member.SiloAddress) && !alive.Contains(member.Name))
+            if (!_reported.Contains(member.SiloAddress) && !alive.Contains(member.Name))
                 await DoubtAsync(member.Name);
         }
-        _told = dead;
+        _reported = dead;
     }
 
     /// <summary>

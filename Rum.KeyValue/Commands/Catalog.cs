@@ -32,7 +32,7 @@ internal static class Catalog
                 [
                     .. TransactionCommands.All,
                     .. ConnectionCommands.All,
-                    .. FlushCommands.All,
+                    .. FlushDbCommands.All,
                     .. KeyspaceCommands.All,
                     .. SortCommand.All,
                     .. ConfigCommand.All,

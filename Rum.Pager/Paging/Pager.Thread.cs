@@ -207,7 +207,7 @@ public sealed partial class Pager
 
     private void SayWaiting(in PageTrouble trouble)
     {
-        if (_options.Tells?.Invoke(trouble) == false)
+        if (_options.ShouldReport?.Invoke(trouble) == false)
             return;
         Say(
             $"rum: {Name(trouble)} {(trouble.Writing ? "can't be written back" : "is waited for")} since {trouble.WaitedNs / 1e9:F1} s ({trouble.Status})"

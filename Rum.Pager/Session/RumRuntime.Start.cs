@@ -125,7 +125,7 @@ internal sealed partial class RumRuntime
                 FaultSamples = reporter?.Faults,
                 Trace = transports.Trace,
                 Log = Host.Say,
-                Tells = trouble =>
+                ShouldReport = trouble =>
                     waits.IsDue(
                         PageLocations.SilosOf(session.View, trouble.Segment, trouble.Page),
                         trouble.WaitedNs,

@@ -21,7 +21,7 @@ public sealed class RemoteCouncil : ICouncil, IDisposable
     private readonly TimeSpan _patience;
     private volatile PeerAddress[] _silos = [];
     private volatile bool _answers,
-        _told;
+        _followsView;
 
     // Whoever wants to know reads it here: the client's own list changes while a request is under way.
     private volatile IPEndPoint _address;
@@ -49,7 +49,7 @@ public sealed class RemoteCouncil : ICouncil, IDisposable
     public IPEndPoint? Leader => _answers ? Address : null;
 
     /// <summary>Asks these silos from now on, whatever others the answers name.</summary>
-    public void Follow(IEnumerable<Member> members) => (_told, _silos) = (true, ControlClient.PeersOf(members));
+    public void Follow(IEnumerable<Member> members) => (_followsView, _silos) = (true, ControlClient.PeersOf(members));
 
     /// <inheritdoc/>
     public async Task<CouncilAnswer> AskAsync(CouncilRequest request, CancellationToken cancellation)
@@ -83,7 +83,7 @@ public sealed class RemoteCouncil : ICouncil, IDisposable
         _address = UdpPeer.ToEndPoint(_client.Current);
         cancellation.ThrowIfCancellationRequested();
         _answers = AnswerCodec.TryDecode(reply.Payload, out CouncilAnswer? answer);
-        if (!_told && answer is StatusAnswer { Status.Members: { } members })
+        if (!_followsView && answer is StatusAnswer { Status.Members: { } members })
             _silos = ControlClient.PeersOf(members.Select(static member => member.Member));
         return answer ?? throw WhyNone(reply);
     }

@@ -4,7 +4,7 @@ using Rum.Silo.Http;
 
 namespace Rum.Cluster.Tests.Http;
 
-public sealed class HttpDoorTests
+public sealed class HttpAccessTests
 {
     private static async Task<(int Status, HttpContext Context)> AskAsync(
         string bound,

@@ -5,7 +5,7 @@ using Rum.KeyValue.Sessions;
 namespace Rum.KeyValue.Commands;
 
 /// <summary>FLUSHALL and FLUSHDB, after which nothing comes back, whenever the server is killed.</summary>
-internal static class FlushCommands
+internal static class FlushDbCommands
 {
     public static IEnumerable<CommandEntry> All =>
         [

@@ -5,7 +5,7 @@ using Rum.KeyValue.Sessions;
 namespace Rum.KeyValue.Engine;
 
 /// <summary>A server's counters and gauges, dotted like a silo's.</summary>
-internal sealed class Counters(ServerContext server)
+internal sealed class EngineCounters(ServerContext server)
 {
     private static readonly (string Name, string Engine)[] s_stats =
     [

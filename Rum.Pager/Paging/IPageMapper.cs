@@ -12,7 +12,7 @@ public unsafe interface IPageMapper
     /// <summary>Whether pages can be moved; else they are copied (kernels before 6.8).</summary>
     bool Moves { get; }
 
-    /// <summary>Whether pages that are the kernel's shared zero page can be moved too.</summary>
+    /// <summary>Whether pages that <see cref="Zero"/> has mapped can be moved too.</summary>
     bool MovesZeroPages { get; }
 
     /// <summary>

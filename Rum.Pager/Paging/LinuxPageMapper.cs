@@ -47,13 +47,12 @@ internal sealed unsafe partial class LinuxPageMapper : IPageMapper, IDisposable
         if (!move)
             return;
         Require(uffd.RegisterRange(_slots, _slotBytes, false), "UFFDIO_REGISTER");
-        MovesZeroPages = ProbeZeroMove();
         CopiesFaster = ProbeCopies();
     }
 
     public bool Moves { get; }
 
-    public bool MovesZeroPages { get; }
+    public bool MovesZeroPages => Moves;
 
     public bool CopiesFaster { get; }
 
@@ -163,11 +162,8 @@ internal sealed unsafe partial class LinuxPageMapper : IPageMapper, IDisposable
     public MapOutcome MoveOut(int slot, nint page, int count, out int done) =>
         Move(SlotAddress(slot), page, count, out done);
 
-    public MapOutcome CopyIn(nint page, byte* source, int count, out int done) => Fill(page, source, count, out done);
-
-    // The kernel's page of zeros could never be moved out, or costs a second fault as soon as it is stored to.
-    public MapOutcome Zero(nint page, int count, out int done) =>
-        Fill(page, Moves && !MovesZeroPages || CopiesFaster ? _zeros : null, count, out done);
+    // Not the kernel's shared page of zeros: nearly every first touch is a store, which would fault once more there.
+    public MapOutcome Zero(nint page, int count, out int done) => CopyIn(page, _zeros, count, out done);
 
     public void Protect(nint page, bool on)
     {
@@ -243,8 +239,7 @@ internal sealed unsafe partial class LinuxPageMapper : IPageMapper, IDisposable
         return address;
     }
 
-    /// <summary>Maps new pages with what is at the source, or with the kernel's zeros where there is none.</summary>
-    private MapOutcome Fill(nint page, byte* source, int count, out int done)
+    public MapOutcome CopyIn(nint page, byte* source, int count, out int done)
     {
         long left = (long)count << Layout.PageShift,
             most = left;
@@ -252,10 +247,7 @@ internal sealed unsafe partial class LinuxPageMapper : IPageMapper, IDisposable
         while (left > 0)
         {
             nint at = page + ((nint)done << Layout.PageShift);
-            long n =
-                source == null
-                    ? _uffd.ZeroPages(at, Math.Min(left, most))
-                    : _uffd.CopyPages(at, source + ((long)done << Layout.PageShift), Math.Min(left, most));
+            long n = _uffd.CopyPages(at, source + ((long)done << Layout.PageShift), Math.Min(left, most));
             if (n > 0)
             {
                 left -= n;
@@ -272,7 +264,7 @@ internal sealed unsafe partial class LinuxPageMapper : IPageMapper, IDisposable
             }
             else if (n != -Eagain)
             {
-                Require((int)n, source == null ? "UFFDIO_ZEROPAGE" : "UFFDIO_COPY");
+                Require((int)n, "UFFDIO_COPY");
             }
         }
 
@@ -350,16 +342,6 @@ internal sealed unsafe partial class LinuxPageMapper : IPageMapper, IDisposable
             return entry >> PageMapSwapped == 0;
         byte there;
         return Mincore(page, Layout.PageSize, &there) == 0 && (there & 1) == 0;
-    }
-
-    /// <summary>Linux 6.8 moves pages with memory of their own only; later ones the shared zero page too.</summary>
-    private bool ProbeZeroMove()
-    {
-        long zeroed = _uffd.ZeroPages(_slots, Layout.PageSize);
-        bool moved =
-            zeroed > 0 && _uffd.MovePages(_slots + Layout.PageSize, _slots, Layout.PageSize) == Layout.PageSize;
-        UnbackSlots(0, 2);
-        return moved;
     }
 
     /// <summary>

@@ -30,6 +30,9 @@ internal sealed unsafe class CpuPlacement
         }
     }
 
+    /// <summary>The pager does well where it is.</summary>
+    internal void Stay(long nowNs) => _nextLookNs = nowNs + LookEveryNs;
+
     /// <summary>A fault of thread <paramref name="thread"/> was taken.</summary>
     internal void Faulted(int thread, long nowNs)
     {

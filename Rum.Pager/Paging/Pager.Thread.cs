@@ -25,6 +25,7 @@ public sealed partial class Pager
     // For so many waits after a taken yield the CPU counts as shared, and is given away at once.
     private const int SharedWaits = 64;
 
+    private readonly FaultPolling _polling = new();
     private bool _stop;
     private int _shared;
 
@@ -38,10 +39,10 @@ public sealed partial class Pager
             int sinceCount = 0;
             while (!_stop)
             {
-                if (!_engine.NeedsSteps)
-                    Handle(messages, _uffd.ReadWait(messages, MessageBatch));
-                else
+                if (_engine.NeedsSteps)
                     Attend(messages, polls);
+                else if (!TryPoll(messages))
+                    Handle(messages, _uffd.ReadWait(messages, MessageBatch));
                 if ((++sinceCount & 63) == 0)
                     Volatile.Write(ref _managedBytes, GC.GetAllocatedBytesForCurrentThread() - start);
             }
@@ -100,9 +101,36 @@ public sealed partial class Pager
                 continue;
             }
 
-            Block(polls);
+            if (_engine.Urgent || !TryPoll(messages))
+                Block(polls);
             return;
         }
+    }
+
+    /// <summary>Handles the next faults if they come within a moment, where that has paid lately.</summary>
+    private unsafe bool TryPoll(UserfaultfdAbi.Message* messages)
+    {
+        if (!_polling.IsDue())
+            return false;
+        // What is there at once says nothing: the program may have had its turn on this very CPU.
+        int got = _uffd.ReadNow(messages, MessageBatch);
+        if (got <= 0)
+        {
+            long start = _mapper.NowNs,
+                now;
+            do (got, now) = (_uffd.ReadNow(messages, MessageBatch), _mapper.NowNs);
+            while (got <= 0 && now - start < FaultPolling.WindowNs);
+            if (got > 0)
+            {
+                _polling.Caught();
+                _placement.Stay(now);
+            }
+            else
+                _polling.Missed();
+        }
+
+        Handle(messages, got);
+        return got > 0;
     }
 
     /// <summary>Lets a silo on the same CPU run, and learns whether there is one.</summary>

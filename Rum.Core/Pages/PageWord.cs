@@ -6,10 +6,10 @@ namespace Rum.Core;
 /// the successor.
 /// </summary>
 /// <remarks><code>
-/// 63 32 31 16 15 8 7 6 5 4 3 2 1 0
-/// +---------------------------------------+----------+----------+---+---+---+---+---+----+
-/// | index | 0 | pins | 0 | P | W | D | R | S |st|
-/// +---------------------------------------+----------+----------+---+---+---+---+---+----+
+///  63   32 31     16 15   8  7   6   5   4   3   2  1  0
+/// +-------+---------+------+---+---+---+---+---+---+----+
+/// | index | history | pins | 0 | P | W | D | R | S | st |
+/// +-------+---------+------+---+---+---+---+---+---+----+
 /// st   state (PageState)
 /// S    seen: R means something (else the region's default counts)
 /// R    remote: a silo may hold something for this page; without it the page reads as zeros and needs no round trip
@@ -23,6 +23,7 @@ public readonly record struct PageWord(ulong Bits)
 {
     private const int SeenShift = 2;
     private const int PinShift = 8;
+    private const int HistoryShift = 16;
     private const int IndexShift = 32;
     private const ulong StateMask = 3;
     private const ulong SeenBit = 1UL << SeenShift;
@@ -31,7 +32,8 @@ public readonly record struct PageWord(ulong Bits)
     private const ulong WritingBit = DirtyBit << 1;
     private const ulong PrefetchedBit = WritingBit << 1;
     private const ulong PinMask = (ulong)MaxPins << PinShift;
-    private const ulong Lasting = SeenBit | RemoteBit | PinMask;
+    private const ulong HistoryMask = (ulong)ushort.MaxValue << HistoryShift;
+    private const ulong Lasting = SeenBit | RemoteBit | PinMask | HistoryMask;
 
     /// <summary>Pins that one page can carry.</summary>
     public const int MaxPins = 255;
@@ -56,6 +58,12 @@ public readonly record struct PageWord(ulong Bits)
 
     /// <summary>The index that goes with the state.</summary>
     public int Index => (int)(Bits >> IndexShift);
+
+    /// <summary>What the eviction policy remembers of the page.</summary>
+    public ushort History => (ushort)(Bits >> HistoryShift);
+
+    /// <summary>The same with another <see cref="History"/>; in any state.</summary>
+    public PageWord WithHistory(ushort history) => new(Bits & ~HistoryMask | (ulong)history << HistoryShift);
 
     /// <summary>Absent -> Loading, as part of fetch <paramref name="fetch"/>.</summary>
     public PageWord StartLoad(int fetch, bool prefetched)

@@ -4,42 +4,55 @@ using Rum.FastPath.Client;
 namespace Rum.Pager.Paging;
 
 /// <summary>
-/// Which page goes next: the oldest. It chooses alone; whether a page can go, and how, is the engine's matter, which
-/// says what came of it. Beside the line of those that may go there is one per silo, of pages that were seen to be
-/// changed while it took no more writes, so that nobody looks at them again before it does. Pages are numbers from 1
-/// on, below a bound; pinned ones are in no line.
+/// Which page goes next. A page stays for a round of the cache, twice as many for each degree of its heat
+/// (<see cref="RefaultHistory"/>), and the one whose time ends first goes: GreedyDual, with a queue for each heat, so
+/// that no step depends on the cache's size. Whether a page can go, and how, is the evictor's matter, which says what
+/// came of it. Pages are numbers from 1 on, below a bound; pinned ones are in no queue.
 /// </summary>
 /// <remarks>
-/// FIFO, since traces of real programs say that little is gained by more: docs/BENCHMARKS.md, "Which pages the cache
-/// holds".
+/// Each silo has a queue too, of pages that were seen to be changed while it took no more writes, so that nobody looks
+/// at them again before it does.
 /// </remarks>
 internal sealed class EvictionOrder
 {
-    private const int Lines = 1 + IPageChannel.SilosMax;
+    private const int Heats = RefaultHistory.HeatMax + 1;
+    private const int Queues = Heats + IPageChannel.SilosMax;
     private const int None = -1;
 
     // Of the cache: as many pages must have come since.
     private const int RestPart = 4;
 
-    // The lines' ends come after the pages: doubly linked rings.
+    // The queues' ends come after the pages: doubly linked rings.
     private readonly Link[] _links;
     private readonly int _ends;
     private ulong _waiting;
     private uint _came;
+    private uint _round;
 
     /// <summary>An order of pages below <paramref name="bound"/>.</summary>
     internal EvictionOrder(int bound)
     {
         _ends = bound;
-        _links = new Link[bound + Lines];
+        _links = new Link[bound + Queues];
         for (int i = 0; i < bound; i++)
-            _links[i].Line = None;
+            _links[i].Queue = None;
         for (int i = bound; i < _links.Length; i++)
             _links[i].Next = _links[i].Previous = i;
     }
 
     /// <summary>The page that may go next, wherever else others wait; 0: there is none.</summary>
-    internal int First => After(_ends);
+    internal int First
+    {
+        get
+        {
+            int first = 0;
+            // Of two that are due in one round the hotter came earlier.
+            for (int heat = Heats - 1; heat >= 0; heat--)
+                if (Oldest(heat) is var page and not 0 && (first == 0 || RoundsLeft(page) < RoundsLeft(first)))
+                    first = page;
+            return first;
+        }
+    }
 
     /// <summary>
     /// The page to look at next: one that waits for a silo which has room for a write now, else the first that may go;
@@ -50,7 +63,7 @@ internal sealed class EvictionOrder
         for (ulong silos = _waiting; silos != 0; silos &= silos - 1)
         {
             int silo = BitOperations.TrailingZeroCount(silos),
-                oldest = After(_ends + 1 + silo);
+                oldest = Oldest(Heats + silo);
             if (oldest == 0)
                 _waiting &= ~(1UL << silo);
             else if (writesAt[silo] < writesMax)
@@ -60,60 +73,83 @@ internal sealed class EvictionOrder
         return First;
     }
 
-    /// <summary>The page behind another one in its line; 0: it is the last.</summary>
-    internal int After(int page) => _links[page].Next is var next && next < _ends ? next : 0;
-
-    /// <summary>Whether a page may go before its turn, along with a neighbour: it has been here for a while.</summary>
-    internal bool MayGoEarly(int page) => _links[page].Line == 0 && _came - _links[page].Came >= _ends / RestPart;
+    /// <summary>
+    /// Whether a page may go before its turn, along with a neighbour: it has been here for a while, and is in its last
+    /// round.
+    /// </summary>
+    internal bool MayGoEarly(int page) =>
+        _links[page].Queue is >= 0 and < Heats
+        && _came - _links[page].Came >= _ends / RestPart
+        && RoundsLeft(page) <= 1;
 
     /// <summary>A page came, or is pinned no more.</summary>
-    internal void Add(int page) => Append(page, 0);
+    internal void Add(int page, int heat = 0) => Append(page, heat, 1 << heat);
 
-    /// <summary>A page went, or is pinned. Nothing happens if it was in no line.</summary>
+    /// <summary>A page is evicted; returns its heat.</summary>
+    internal int Evict(int page)
+    {
+        int queue = _links[page].Queue;
+        EndTurn(page);
+        return queue is >= 0 and < Heats ? queue : 0;
+    }
+
+    /// <summary>A page went, or is pinned. Nothing happens if it was in no queue.</summary>
     internal void Remove(int page)
     {
-        if (_links[page].Line == None)
+        if (_links[page].Queue == None)
             return;
         (int next, int previous) = (_links[page].Next, _links[page].Previous);
         _links[previous].Next = next;
         _links[next].Previous = previous;
-        _links[page].Line = None;
+        _links[page].Queue = None;
     }
 
-    /// <summary>The page couldn't go now: the others come first.</summary>
+    /// <summary>The page couldn't go now: its time begins anew.</summary>
     internal void PutLast(int page)
     {
-        if (_links[page].Line == None)
+        if (_links[page].Queue == None)
             return;
-        Remove(page);
-        Append(page, 0);
+        Add(page, Evict(page));
     }
 
     /// <summary>The page is changed, and its silo takes no writes now.</summary>
     internal void PutAside(int page, int silo)
     {
-        Remove(page);
-        Append(page, 1 + silo);
+        EndTurn(page);
+        Append(page, Heats + silo, 0);
         _waiting |= 1UL << silo;
     }
 
     /// <summary>The silo has the page as it was: it needs to wait no longer.</summary>
     internal void Written(int page)
     {
-        if (_links[page].Line > 0)
+        if (_links[page].Queue >= Heats)
             PutLast(page);
     }
 
-    private void Append(int page, int line)
+    private int Oldest(int queue) => _links[_ends + queue].Next is var page && page < _ends ? page : 0;
+
+    private int RoundsLeft(int page) => (int)(_links[page].Due - _round);
+
+    // Time passes by turns only, not by pages that go early or are freed.
+    private void EndTurn(int page)
     {
-        int end = _ends + line,
+        if (page == First)
+            _round = _links[page].Due;
+        Remove(page);
+    }
+
+    private void Append(int page, int queue, int rounds)
+    {
+        int end = _ends + queue,
             last = _links[end].Previous;
         _links[page] = new Link
         {
-            Line = line,
+            Queue = queue,
             Previous = last,
             Next = end,
             Came = ++_came,
+            Due = _round + (uint)rounds,
         };
         _links[last].Next = page;
         _links[end].Previous = page;
@@ -123,9 +159,12 @@ internal sealed class EvictionOrder
     {
         internal int Next;
         internal int Previous;
-        internal int Line;
+        internal int Queue;
 
         /// <summary>How many pages had come when it did.</summary>
         internal uint Came;
+
+        /// <summary>The round in which it goes.</summary>
+        internal uint Due;
     }
 }

@@ -95,7 +95,7 @@ internal sealed unsafe class Evictor
     }
 
     /// <summary>
-    /// Takes some of the oldest pages away from the program, <paramref name="want"/> if it can, and those around them.
+    /// Takes some of the coldest pages away from the program, <paramref name="want"/> if it can, and those around them.
     /// Returns how many went; 0: none can now. It looks at few, however many there are, and at none again that waits
     /// for its silo: so a page costs the same in every cache.
     /// </summary>
@@ -250,7 +250,7 @@ internal sealed unsafe class Evictor
         int entry = word.Index;
         ulong hash = _hash.Of(image);
         bool clean = hash == _residents[entry].Hash && !word.Dirty;
-        _residents.Remove(entry);
+        word = _residents.Evict(word);
         _counts.Evictions++;
         if (clean)
         {
@@ -266,7 +266,7 @@ internal sealed unsafe class Evictor
             return;
         }
 
-        WriteBack(region, page, slot, hash);
+        WriteBack(region, page, word, slot, hash);
     }
 
     private void MapBack(Region region, long page, int slot, ulong hash)
@@ -277,10 +277,10 @@ internal sealed unsafe class Evictor
         region.Set(page, word.DropClean().StartLoad(0, false).LoadDone(entry, region.IsRemote(word)));
     }
 
-    private void WriteBack(Region region, long page, int slot, ulong hash)
+    private void WriteBack(Region region, long page, PageWord word, int slot, ulong hash)
     {
         int write = _sender.Begin(region, page, slot, hash, null);
-        region.Set(page, region[page].StartEvict(write));
+        region.Set(page, word.StartEvict(write));
         // What a careless evictor does; exists so that the tests can show that they would notice.
         if (_options.Defect == PagerDefect.AbsentAtMoveOut)
             region.Set(page, region[page].EvictDone(true));
@@ -295,12 +295,7 @@ internal sealed unsafe class Evictor
     {
         _mapper.Drop(region.AddressOf(page), count);
         for (int i = 0; i < count; i++)
-        {
-            PageWord word = region[page + i];
-            _residents.Remove(word.Index);
-            region.Set(page + i, word.DropClean());
-        }
-
+            region.Set(page + i, _residents.Evict(region[page + i]).DropClean());
         _cache.GiveUnbacked(count);
         _counts.Evictions += count;
         return count;
@@ -333,12 +328,12 @@ internal sealed unsafe class Evictor
 
         _mapper.Drop(address, 1);
         _cache.GiveUnbacked(1);
-        _residents.Remove(word.Index);
+        word = _residents.Evict(word);
         _counts.Evictions++;
         if (slot < 0)
             region.Set(page, word.DropClean());
         else
-            WriteBack(region, page, slot, hash);
+            WriteBack(region, page, word, slot, hash);
         _mapper.Wake(address);
         return 1;
     }

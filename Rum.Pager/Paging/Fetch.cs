@@ -56,6 +56,9 @@ internal struct Fetch
     /// <summary>A thread waits for a page of it, but answers keep coming: the window is mapped as a whole.</summary>
     internal bool Held;
 
+    /// <summary>Why its pages come that nobody waits for.</summary>
+    internal Arrival Unwanted;
+
     /// <summary>Maps pages as they arrive.</summary>
     internal bool AtOnce;
 

@@ -5,8 +5,8 @@ using Rum.FastPath.Client;
 namespace Rum.Pager.Paging;
 
 /// <summary>
-/// Chooses the pages that nobody has asked for yet: windows ahead of streams, unmapped until their first fault, and
-/// the neighbours of a page that somebody waits for, as many as have been used before.
+/// Chooses the pages that nobody has asked for yet: windows ahead of streams, unmapped until their first fault, the next
+/// pages of a stride, and the neighbours of a page that somebody waits for, as many as have been used before.
 /// </summary>
 internal sealed class Prefetcher(
     IPageChannel channel,
@@ -25,6 +25,9 @@ internal sealed class Prefetcher(
     // As many as travel at once have room.
     private readonly StreamTable _streams = new(
         Math.Min(Math.Min(options.WindowPages, SlotPool.Run), AheadList.WindowsMax(options.CachePages) / WindowsAhead)
+    );
+    private readonly StrideDetector _strides = new(
+        Math.Min(options.WindowPages / 2, AheadList.WindowsMax(options.CachePages))
     );
     private readonly Neighbourhoods _neighbours = new(
         options is { Neighbours: true, WindowPages: > 0 } ? Neighbourhoods.MostFor(options.CachePages) : 0
@@ -75,7 +78,13 @@ internal sealed class Prefetcher(
 
     /// <summary>Fetches and maps a window from the front of a range. Returns its pages; 0: not now.</summary>
     internal int StartRange(Region region, long page, long end) =>
-        StartWindow(region, page, (int)Math.Min(Math.Max(_streams.Window, 1), end - page), -1, false, atOnce: true);
+        StartWindow(
+            region,
+            page,
+            (int)Math.Min(Math.Max(_streams.Window, 1), end - page),
+            atOnce: true,
+            arrival: Arrival.Announced
+        );
 
     /// <summary>A region is gone.</summary>
     internal void Forget(Region region) => _streams.Forget(region);
@@ -127,7 +136,7 @@ internal sealed class Prefetcher(
         int count = stream.Direction > 0 ? stream.Window : (int)(next - first + 1);
         if (next < 0 || count <= 0)
             return false;
-        int got = StartWindow(region, first, count, s, stream.Direction < 0, false);
+        int got = StartWindow(region, first, count, s, fromEnd: stream.Direction < 0);
         if (got == 0)
             return false;
         stream.First = stream.Last = stream.Direction > 0 ? first + got - 1 : next - got + 1;
@@ -140,13 +149,22 @@ internal sealed class Prefetcher(
     /// as they are remote and absent, in one extent, and there are slots. Returns how many. <paramref name="trial"/>:
     /// see <see cref="Fetch.Trial"/>.
     /// </summary>
-    private int StartWindow(Region region, long first, int count, int stream, bool fromEnd, bool atOnce, int trial = 0)
+    private int StartWindow(
+        Region region,
+        long first,
+        int count,
+        int stream = -1,
+        bool fromEnd = false,
+        bool atOnce = false,
+        int trial = 0,
+        Arrival arrival = Arrival.Guessed
+    )
     {
         Clip(region, ref first, ref count, fromEnd);
         count = Math.Min(count, channel.Capacity - channel.Outstanding - 1);
         if (count <= 0)
             return 0;
-        if (!(trial > 0 ? ahead.HasRoomForTrial(count) : MakeRoomAhead(count, atOnce)))
+        if (!(trial > 0 ? ahead.HasRoomForTrial(count) : MakeRoomAhead(count, arrival == Arrival.Announced)))
             return 0;
         if (cache.Room < Math.Max(count + 2, 4))
             evictor.EvictSome(count);
@@ -158,6 +176,7 @@ internal sealed class Prefetcher(
         ref Fetch f = ref fetches[fetch];
         f.Stream = stream;
         f.AtOnce = atOnce;
+        f.Unwanted = arrival;
         f.Ahead = true;
         f.Trial = trial;
         f.Evictions = counts.Evictions;
@@ -208,6 +227,9 @@ internal sealed class Prefetcher(
                 return false;
         }
 
+        // Within a block the neighbours serve.
+        if (_strides.Follows(number))
+            StartStride(region, page, Math.Abs(_strides.Stride) > 1 << order ? _strides.Window : 0);
         if (trial >= 0)
             StartTrial(region, page + ((number >> trial ^ 1) << trial) - number, trial);
         return true;
@@ -252,12 +274,33 @@ internal sealed class Prefetcher(
         return true;
     }
 
+    /// <summary>Fetches and maps the next pages of the stride that a page is in.</summary>
+    private void StartStride(Region region, long page, int most)
+    {
+        int fetched = 0;
+        page += _strides.Stride;
+        for (
+            int looked = 0;
+            looked < SlotPool.Run && (ulong)page < (ulong)region.Pages;
+            looked++, page += _strides.Stride
+        )
+        {
+            if (!region.IsFetchable(page))
+                continue;
+            if (fetched == most || StartWindow(region, page, 1, atOnce: true) == 0)
+                break;
+            fetched++;
+        }
+
+        _strides.Fetched(fetched, region.AddressOf(page) >> Layout.PageShift);
+    }
+
     /// <summary>Fetches a block and leaves it unmapped, so that its first use is seen.</summary>
     private void StartTrial(Region region, long first, int order)
     {
         if (first < 0 || first >= region.Pages)
             return;
-        StartWindow(region, first, 1 << order, -1, false, false, order + 1);
+        StartWindow(region, first, 1 << order, trial: order + 1);
     }
 
     private void JudgeTrial(ref Fetch f, bool used)

@@ -9,11 +9,13 @@ namespace Rum.Pager.Paging;
 internal sealed class ResidentTable
 {
     private readonly Entry[] _entries;
+    private readonly RefaultHistory _history;
     private int _unused;
 
     internal ResidentTable(int pages)
     {
         _entries = new Entry[pages + 1];
+        _history = new RefaultHistory(pages);
         Order = new EvictionOrder(pages + 1);
         for (int entry = pages; entry > 0; entry--)
         {
@@ -30,7 +32,7 @@ internal sealed class ResidentTable
     internal ref Entry this[int entry] => ref _entries[entry];
 
     /// <summary>A page is mapped.</summary>
-    internal int Add(Region region, long page, ulong hash)
+    internal int Add(Region region, long page, ulong hash, Arrival arrival = Arrival.Demanded)
     {
         int entry = _unused;
         Invariant.Check(entry != 0);
@@ -43,8 +45,16 @@ internal sealed class ResidentTable
         };
         Count++;
         if (region[page].Pins == 0)
-            Order.Add(entry);
+            Order.Add(entry, _history.HeatOf(region[page].History, arrival));
         return entry;
+    }
+
+    /// <summary>A page is evicted. Returns its word, which remembers that.</summary>
+    internal PageWord Evict(PageWord word)
+    {
+        ushort history = _history.Evicted(Order.Evict(word.Index));
+        Remove(word.Index);
+        return word.WithHistory(history);
     }
 
     /// <summary>A page is mapped no more.</summary>
@@ -74,13 +84,8 @@ internal sealed class ResidentTable
         return (int)(end - first);
     }
 
-    private bool MayGoEarly(Region region, long page)
-    {
-        PageWord word = region[page];
-        return word is { State: PageState.Present, Writing: false, Pins: 0 }
-            && !region.IsHeld(page)
-            && Order.MayGoEarly(word.Index);
-    }
+    private bool MayGoEarly(Region region, long page) =>
+        region.IsDroppable(page) && !region.IsHeld(page) && Order.MayGoEarly(region[page].Index);
 
     /// <summary>The silo has what the page was when it was written: it may go without another write.</summary>
     internal void Written(int entry, ulong hash)

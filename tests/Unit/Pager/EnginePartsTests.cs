@@ -101,5 +101,41 @@ public sealed class EnginePartsTests : IDisposable
         Assert.True(cache.IsIdle);
     }
 
+    [Fact]
+    public void Only_a_page_that_is_touched_soon_after_its_eviction_gains_heat()
+    {
+        var history = new RefaultHistory(cachePages: 16);
+        // Over the end of the ticks, too.
+        for (int turn = 0; turn < 2000; turn++)
+        {
+            ushort page = history.Evicted(heat: 2);
+            for (int others = 0; others < 8; others++, history.Evicted(0))
+                Assert.Equal((3, 1), (history.HeatOf(page, Arrival.Demanded), history.HeatOf(page, Arrival.Guessed)));
+            Assert.Equal((1, 0), (history.HeatOf(page, Arrival.Demanded), history.HeatOf(0, Arrival.Demanded)));
+        }
+    }
+
+    [Fact]
+    public void Polls_in_vain_become_rare_and_one_that_pays_brings_them_back()
+    {
+        var polling = new FaultPolling();
+        Assert.InRange(Polls(polling.Missed), 10, 25);
+        Assert.InRange(Polls(polling.Caught), 8900, 10_000);
+
+        int Polls(Action outcome)
+        {
+            int polls = 0;
+            for (int wait = 0; wait < 10_000; wait++)
+            {
+                if (!polling.IsDue())
+                    continue;
+                polls++;
+                outcome();
+            }
+
+            return polls;
+        }
+    }
+
     public void Dispose() => _memory.Dispose();
 }

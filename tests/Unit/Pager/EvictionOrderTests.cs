@@ -66,12 +66,30 @@ public sealed class EvictionOrderTests
         Assert.Equal([4, 5], Early());
     }
 
+    [Theory]
+    [InlineData(0, 1)]
+    [InlineData(2, 3)]
+    [InlineData(RefaultHistory.HeatMax, 15)]
+    public void A_hot_page_outlasts_rounds_of_cold_ones_but_not_all(int heat, int rounds)
+    {
+        _order.Add(6, heat);
+        for (int turn = 0; turn < 5 * rounds; turn++)
+        {
+            Assert.NotEqual(6, _order.First);
+            Assert.False(turn < 5 * (rounds - 1) && _order.MayGoEarly(6));
+            _order.PutLast(_order.First);
+        }
+
+        Assert.Equal((6, heat), (_order.First, _order.Evict(6)));
+    }
+
     private List<int> Early() => [.. Enumerable.Range(1, 5).Where(_order.MayGoEarly)];
 
+    // A full round, after which cold pages stand as they did.
     private List<int> Line()
     {
         var line = new List<int>();
-        for (int page = _order.First; page != 0; page = _order.After(page))
+        for (int page; !line.Contains(page = _order.First); _order.PutLast(page))
             line.Add(page);
         return line;
     }

@@ -91,6 +91,84 @@ public sealed unsafe class PagerEngineTests : IPagerEvents, IDisposable
         Assert.InRange(faults, 1, Pages / 32);
     }
 
+    [Fact]
+    public void A_scan_leaves_pages_that_are_used_in_the_cache()
+    {
+        const int Cache = 256,
+            Hot = 64,
+            Pages = 32 * Cache;
+        nint at = StartFilled(Cache, Pages);
+        var random = new Random(1);
+        int misses = 0;
+        for (int page = Hot; page < Pages; page++)
+        {
+            int hot = random.Next(Hot);
+            misses += IsThere(at, hot) ? 0 : 1;
+            TouchAll(at, [page, hot], out _);
+        }
+
+        // First in, first out has each of them miss some 30 times.
+        Assert.InRange(misses, Hot, 9 * Hot);
+    }
+
+    [Fact]
+    public void An_announced_range_finds_room_among_hot_pages()
+    {
+        const int Cache = 1024,
+            Range = Cache / 3;
+        nint at = StartFilled(Cache, 4 * Cache);
+        var random = new Random(1);
+        TouchAll(at, Enumerable.Range(0, 100_000).Select(_ => Range + random.Next(Cache + Cache / 8)), out _);
+        Carry(
+            new PagerCommand
+            {
+                Kind = PagerCommandKind.Prefetch,
+                Address = at,
+                Length = Range * Page,
+            }
+        );
+        for (int i = 0; i < 100; i++)
+            Step();
+        Assert.Equal(Range, Enumerable.Range(0, Range).Count(page => IsThere(at, page)));
+    }
+
+    [Theory]
+    [InlineData(11, 0)]
+    [InlineData(-11, 0)]
+    [InlineData(11, 20)]
+    public void Strides_are_fetched_ahead_also_with_other_faults_between(int stride, int otherEvery)
+    {
+        const int Steps = 1000;
+        nint at = StartFilled(cachePages: 1024, Extent);
+        var random = new Random(1);
+        var pages = new List<int>();
+        for (int step = 1; step <= Steps; step++)
+        {
+            pages.Add((Extent + step * stride) % Extent);
+            if (otherEvery > 0 && step % otherEvery == 0)
+                pages.Add(random.Next(Extent));
+        }
+
+        Assert.InRange(TouchAll(at, pages, out long faults), 0.9 * Steps, 1.05 * Steps);
+        Assert.InRange(faults - (pages.Count - Steps), 1, Steps / 10);
+    }
+
+    [Theory]
+    [InlineData(7)]
+    [InlineData(12)]
+    [InlineData(30)]
+    public void Most_of_what_is_fetched_for_short_strides_is_used(int length)
+    {
+        nint at = StartFilled(cachePages: 1024, Extent);
+        // No page twice, and none that lies beyond the end of a stride.
+        int[] pages =
+        [
+            .. from run in Enumerable.Range(0, 60) from step in Enumerable.Range(0, length) select run * 256 + step * 3,
+        ];
+        long ahead = TouchAll(at, pages, out long faults);
+        Assert.InRange(pages.Length - faults, 0.6 * ahead, ahead);
+    }
+
     [Theory]
     [InlineData(256)]
     [InlineData(4096)]
@@ -185,6 +263,16 @@ public sealed unsafe class PagerEngineTests : IPagerEvents, IDisposable
         };
         Carry(map);
         return map.ResultAddress;
+    }
+
+    /// <summary>Every page is at the silo only, and comes without neighbours.</summary>
+    private nint StartFilled(int cachePages, int pages)
+    {
+        nint at = Start(cachePages, pages, neighbours: false);
+        for (int page = 0; page < pages; page++)
+            Store(at, page);
+        Carry(new PagerCommand { Kind = PagerCommandKind.FlushAndDrop });
+        return at;
     }
 
     private void Carry(PagerCommand command)

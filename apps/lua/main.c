@@ -1,6 +1,6 @@
 /*
  * rum-lua: Lua 5.4 with its memory from RUM. It takes what lua5.4 takes, and before that
- *   --cache SIZE   local memory for remote pages, and as much again for small objects (default: RUM_CACHE, else 64M)
+ *   --cache SIZE   local memory for remote pages (default: RUM_CACHE, else 64M)
  *   --stats        figures on stderr at the end
  */
 #include <stdio.h>
@@ -14,6 +14,7 @@
 #include "memory.h"
 #include "prompt.h"
 #include "script.h"
+#include "segments.h"
 
 struct options {
     int script; /* its place among the words; as many as there are: none */
@@ -147,6 +148,7 @@ static int serve(lua_State *L)
         lua_setfield(L, LUA_REGISTRYINDEX, "LUA_NOENV");
     }
     luaL_openlibs(L);
+    segments_preload(L);
     set_arguments(L, words, options.script);
     lua_gc(L, LUA_GCGEN, 0, 0);
     if (!options.clean && !run_initial(L)) return 0;
@@ -166,10 +168,10 @@ static int serve(lua_State *L)
 int main(int argc, char **argv)
 {
     const char *cache = NULL;
-    int tells = 0, own = 1;
+    int stats = 0, own = 1;
     if (argv[0] != NULL && argv[0][0] != 0) script_program = argv[0];
     for (; own < argc; own++) {
-        if (strcmp(argv[own], "--stats") == 0) tells = 1;
+        if (strcmp(argv[own], "--stats") == 0) stats = 1;
         else if (strcmp(argv[own], "--cache") == 0 && own + 1 < argc) cache = argv[++own];
         else break;
     }
@@ -188,6 +190,6 @@ int main(int argc, char **argv)
     int status = lua_pcall(L, 1, 1, 0), good = lua_toboolean(L, -1);
     script_check(L, status);
     lua_close(L);
-    if (tells) memory_tell();
+    if (stats) memory_print_stats();
     return status == LUA_OK && good ? EXIT_SUCCESS : EXIT_FAILURE;
 }

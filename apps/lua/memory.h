@@ -1,4 +1,7 @@
-/* Lua's memory: small objects local as long as they take no more than the cache, all others remote. */
+/*
+ * Lua's memory, all of it remote. Small objects, which the collector visits again and again, need no local heap: they
+ * have slabs of their own, whose pages stay in the cache because they are used.
+ */
 #ifndef RUM_LUA_MEMORY_H
 #define RUM_LUA_MEMORY_H
 
@@ -11,6 +14,6 @@ int memory_begin(const char *program, const char *cache);
 void memory_take_over(lua_State *L);
 
 /* Figures to stderr. */
-void memory_tell(void);
+void memory_print_stats(void);
 
 #endif

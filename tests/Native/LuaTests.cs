@@ -4,13 +4,18 @@ namespace Rum.Native.Tests;
 public sealed class LuaTests(NativePrograms programs) : IClassFixture<NativePrograms>
 {
     [Fact]
-    public void Lua_with_remote_memory_answers_as_lua_does()
+    public void Lua_with_remote_memory_answers_as_lua_does() => Assert.Equal("38 compared\n", Run("lua"));
+
+    [Fact]
+    public void A_named_segment_outlives_its_script() =>
+        Assert.Equal("3000001\tfirst\tlast\n6 refused\n", Run("lua-segments"));
+
+    private string Run(string script)
     {
         Assert.SkipUnless(
             File.Exists("/usr/bin/lua5.4") && File.Exists("/usr/include/lua5.4/lua.h"),
             "lua5.4 or liblua5.4-dev is not installed"
         );
-        (_, string output) = programs.RunScript("lua", programs.CompileLua());
-        Assert.Equal("38 compared\n", output);
+        return programs.RunScript(script, programs.CompileLua()).Output;
     }
 }

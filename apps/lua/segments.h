@@ -1,0 +1,10 @@
+/* The module "rum": named segments, whose bytes outlive the script (docs/PROGRAMS.md). */
+#ifndef RUM_LUA_SEGMENTS_H
+#define RUM_LUA_SEGMENTS_H
+
+#include <lua.h>
+
+/* Lets require find it. */
+void segments_preload(lua_State *L);
+
+#endif

@@ -26,7 +26,7 @@ HEADERS       := $(patsubst include/%,$(OUT)/include/%,$(wildcard include/*.h))
 export DOTNET_CLI_TELEMETRY_OPTOUT := 1
 export DOTNET_NOLOGO := 1
 
-.PHONY: all install packages deb try-deb image try-image try-monitoring try-manifests helm dotnet native apps benches demo demo-kvs demo-s3 demo-lua test soak test-orleans chaos fuzz dpdk-soak bench format clean help install-packages
+.PHONY: all install packages deb try-deb image try-image try-monitoring try-manifests helm dotnet native apps benches demo demo-kvs demo-s3 demo-lua test soak test-orleans chaos fuzz dpdk-soak bench bench-cache format clean help install-packages
 .DEFAULT_GOAL := all
 
 # INSTALL=no: say what would be installed, and do nothing else.
@@ -161,6 +161,9 @@ fuzz: dotnet ## Feed the decoders of frames, handshakes and commands damaged inp
 bench: all ## Measure floors, RUM and peers; table, artifacts/bench/*.svg
 	@eng/install.sh bench
 	$(if $(ONLY_LIST),@:,@$(OUT)/bin/rum bench)
+
+bench-cache: all ## Record which pages real programs use, and replay that beside LRU, S3-FIFO and the optimum
+	$(if $(ONLY_LIST),@:,@eng/install.sh tests && eng/bench-cache.sh)
 
 format: ## Bring the code into the repository's form
 	dotnet tool restore && dotnet csharpier format .

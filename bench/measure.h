@@ -96,20 +96,22 @@ static inline void pin(int to) {
     }
 }
 
-// Adds user and system ticks of a process (fields 14 and 15 of proc(5) stat); 0 where it is gone.
-static inline uint64_t process_ticks(long pid) {
+// Adds user and system ticks of a process (fields 14 and 15 of proc(5) stat), or of the children that it has waited for (16 and 17); 0 where it is gone.
+static inline uint64_t stat_ticks(long pid, int children) {
     char path[64], line[1024];
     snprintf(path, sizeof path, "/proc/%ld/stat", pid);
     FILE *f = fopen(path, "r");
     if (f == NULL) return 0;
-    uint64_t user = 0, system = 0;
+    uint64_t t[4] = {0};
     if (fgets(line, sizeof line, f) != NULL) {
         char *after = strrchr(line, ')');
-        if (after != NULL) sscanf(after + 1, " %*c %*d %*d %*d %*d %*d %*u %*u %*u %*u %*u %lu %lu", &user, &system);
+        if (after != NULL) sscanf(after + 1, " %*c %*d %*d %*d %*d %*d %*u %*u %*u %*u %*u %lu %lu %lu %lu", &t[0], &t[1], &t[2], &t[3]);
     }
     fclose(f);
-    return user + system;
+    return children ? t[2] + t[3] : t[0] + t[1];
 }
+
+static inline uint64_t process_ticks(long pid) { return stat_ticks(pid, 0); }
 
 // peers: the process ids that serve the measurement, separated by commas, or NULL.
 static inline struct cpu_use cpu_now(const char *peers) {

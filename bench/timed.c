@@ -1,4 +1,4 @@
-// Runs a program to its end, without its output, and prints a line of JSON: its processor time, that of programs it started included, as the time of one operation, and the most memory that it had.
+// Runs a program to its end, without its output, and prints a line of JSON: its elapsed time as the time of one operation, its processor time with that of programs it started, and the most memory that it had.
 // Usage: timed [--name NAME] [--peers PID,...] -- PROGRAM ARGUMENTS...
 #include <fcntl.h>
 #include <getopt.h>
@@ -7,6 +7,9 @@
 #include "measure.h"
 
 static double microseconds(struct timeval time) { return (double)time.tv_sec * 1e6 + (double)time.tv_usec; }
+
+// Of the processes that our parent has waited for: the client that drives a server is no disturbance.
+static uint64_t driver_ticks(void) { return stat_ticks(getppid(), 1); }
 
 int main(int argc, char **argv) {
     static const struct option options[] = {{"name", 1, 0, 'n'}, {"peers", 1, 0, 'P'}, {0, 0, 0, 0}};
@@ -23,6 +26,8 @@ int main(int argc, char **argv) {
         return 2;
     }
     struct cpu_use before = cpu_now(peers);
+    before.ours += driver_ticks();
+    uint64_t begun = now_ns();
     pid_t program = fork();
     if (program < 0) {
         fprintf(stderr, "timed: fork: %s\n", strerror(errno));
@@ -44,10 +49,12 @@ int main(int argc, char **argv) {
         fprintf(stderr, "timed: %s ended with status %d\n", argv[optind], status);
         return 3;
     }
+    double elapsed = (double)(now_ns() - begun) / 1e3;
     struct cpu_use after = cpu_now(peers);
+    after.ours += driver_ticks();
     double spent = microseconds(used.ru_utime) + microseconds(used.ru_stime);
     after.ours += (uint64_t)(spent * 1e-6 * (double)sysconf(_SC_CLK_TCK));
-    printf("{\"name\":\"%s\",\"p50_us\":%.0f,\"ops_per_s\":%.4f,\"memory_kib\":%ld,", name, spent, 1e6 / spent, used.ru_maxrss);
+    printf("{\"name\":\"%s\",\"p50_us\":%.0f,\"ops_per_s\":%.4f,\"cpu_us\":%.0f,\"memory_kib\":%ld,", name, elapsed, 1e6 / elapsed, spent, used.ru_maxrss);
     print_disturbance(before, after);
     return 0;
 }

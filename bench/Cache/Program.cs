@@ -1,6 +1,5 @@
 using System.Globalization;
 using Rum.Cache.Bench;
-using Rum.Core.Cache;
 
 // How many page faults a program would have had with another cache, from traces that RUM_PAGE_TRACE recorded
 // (docs/BENCHMARKS.md). usage: [--kib SIZE,...] TRACE...
@@ -14,10 +13,11 @@ if (traces.Length == 0)
     return 2;
 }
 
-int[] parts = [20, 33, 50];
-Console.WriteLine(
-    $"{"trace", -16} {"cache", 12} {"fifo", 9} {"lru", 9} {"clock", 9} {"s3-fifo", 9} {"optimum", 9} {"blocks", 9} {"fetched", 9} {"used", 5} {"pager", 9} {"fetched", 9} {"used", 5}"
-);
+int[] parts = [25, 50];
+
+// "rum" is the pager's eviction alone, to be compared with the columns before it; "prefetch" all of the pager.
+Print("trace", "cache", ["fifo", "lru", "clock", "s3-fifo", "optimum", "rum", "prefetch", "fetched", "used %"]);
+var rows = new List<(double ToOnline, double ToOptimum, double AllToOnline, double AllToOptimum, double Used)>();
 foreach (string path in traces)
 {
     List<long> numbers = PageTraceReader.Read(File.ReadAllBytes(path));
@@ -35,26 +35,57 @@ foreach (string path in traces)
         [
             .. Policies(pages, places.Count, size).Select(policy => pages.LongCount(page => !policy.Use(page))),
         ];
-        var blocks = new BlockCache(size);
-        foreach (long number in numbers)
-            blocks.Use(number);
-        using var pager = new ReplayedPager(size, numbers.Min(), numbers.Max());
-        foreach (long number in numbers)
-            pager.Use(number);
-        string counts = string.Join(
-            ' ',
-            faults
-                .Append(blocks.Faults)
-                .Append(blocks.Fetched)
-                .Select(static count => count.ToString(CultureInfo.InvariantCulture).PadLeft(9))
+        using ReplayedPager alone = Replay(numbers, size, prefetch: false),
+            whole = Replay(numbers, size, prefetch: true);
+        long[] figures = [.. faults, alone.Faults, whole.Faults, whole.Fetched, (long)whole.UsedPercent];
+        Print(
+            Path.GetFileName(path),
+            $"{size} ({100.0 * size / places.Count:F0}%)",
+            figures.Select(static figure => figure.ToString(CultureInfo.InvariantCulture))
         );
-        Console.WriteLine(
-            $"{Path.GetFileName(path), -16} {$"{size} ({100 * size / places.Count}%)", 12} {counts} {blocks.UsedPercent, 4:F0}% {pager.Faults, 9} {pager.Fetched, 9} {pager.UsedPercent, 4:F0}%"
+        double online = faults[..^1].Min(),
+            optimum = faults[^1];
+        rows.Add(
+            (
+                alone.Faults / online,
+                alone.Faults / optimum,
+                whole.Faults / online,
+                whole.Faults / optimum,
+                whole.UsedPercent
+            )
         );
     }
 }
+if (rows.Count == 0)
+    return 0;
+Console.WriteLine(
+    $"""
+    eviction alone: {rows.Average(row =>
+        row.ToOnline
+    ):F2} times the faults of the best online policy (at worst {rows.Max(row => row.ToOnline):F2}), {rows.Average(row =>
+        row.ToOptimum
+    ):F2} times the optimum's
+    with prefetch:  {rows.Average(row => row.AllToOnline):F2} (at worst {rows.Max(row =>
+        row.AllToOnline
+    ):F2}), {rows.Average(row => row.AllToOptimum):F2}; at least {rows.Min(row =>
+        row.Used
+    ):F0}% of what is fetched ahead is used
+    """
+);
 return 0;
 
+static void Print(string trace, string cache, IEnumerable<string> columns) =>
+    Console.WriteLine($"{trace, -16} {cache, 12} {string.Join(' ', columns.Select(static one => one.PadLeft(9)))}");
+
+static ReplayedPager Replay(List<long> numbers, int size, bool prefetch)
+{
+    var pager = new ReplayedPager(size, numbers.Min(), numbers.Max(), prefetch);
+    foreach (long number in numbers)
+        pager.Use(number);
+    return pager;
+}
+
+// The optimum is the last.
 static IEnumerable<ICachePolicy> Policies(int[] uses, int pages, int size) =>
     [
         new QueueCache(pages, size, usesMax: 0, probation: 0),

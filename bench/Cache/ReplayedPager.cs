@@ -19,13 +19,18 @@ internal sealed unsafe class ReplayedPager : IPagerEvents, IDisposable
     private readonly nint _start;
 
     /// <summary>Pages are numbers from <paramref name="first"/> to <paramref name="last"/>.</summary>
-    public ReplayedPager(int cachePages, long first, long last)
+    public ReplayedPager(int cachePages, long first, long last, bool prefetch)
     {
         _first = first / Layout.PagesPerExtent * Layout.PagesPerExtent;
         long bytes = (last + 1 - _first) << Layout.PageShift;
         _memory = new ReplayedMemory(cachePages);
         _silo = new ReplayedSilo(_memory);
-        _engine = new PagerEngine(_memory, _silo, this, new PagerEngineOptions { CachePages = cachePages });
+        _engine = new PagerEngine(
+            _memory,
+            _silo,
+            this,
+            new PagerEngineOptions { CachePages = cachePages, WindowPages = prefetch ? 64 : 0 }
+        );
         var segment = new SegmentHandle(new SegmentId(1), 1, default, default);
         var map = new PagerCommand
         {

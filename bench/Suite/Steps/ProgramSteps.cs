@@ -8,12 +8,13 @@ namespace Rum.Bench;
 
 /// <summary>
 /// Programs of the system on remote memory, as <c>rum run</c> and <c>rum-lua</c> have them, by turns with the same on
-/// local memory. What is measured is their processor time.
+/// local memory. Each run gives two figures: its elapsed time, and its processor time (".cpu").
 /// </summary>
 internal static class ProgramSteps
 {
     private const string OfPrograms = "programs.",
         AllLocal = ".local",
+        Cpu = ".cpu",
         Redis = "redis-server";
 
     private const int RedisKeys = 16_000,
@@ -21,50 +22,24 @@ internal static class ProgramSteps
         RedisReads = 60_000,
         SortedLines = 150_000;
 
-    private const string Rows = """
-        CREATE TABLE t(a INTEGER PRIMARY KEY, b TEXT, c INT);
-        INSERT INTO t SELECT value, hex(value * 7919 % 100003) || 'some words', value * 7919 % 100003 FROM generate_series(1, 100000);
-        CREATE INDEX i ON t(c);
-        SELECT count(*), sum(c), max(b) FROM t WHERE c BETWEEN 100 AND 50000;
-        SELECT b, a FROM t ORDER BY b, a LIMIT 5;
-        """;
-
-    private const string Trees = """
-        local function tree(depth, value)
-            if depth == 0 then return { value } end
-            return { value, tree(depth - 1, 2 * value), tree(depth - 1, 2 * value + 1) }
-        end
-        local function sum(node) return node[2] and node[1] + sum(node[2]) + sum(node[3]) or node[1] end
-        local kept, total = tree(15, 1), 0
-        for i = 1, 40 do total = total + sum(tree(10, i)) end
-        print(total + sum(kept) + sum(kept))
-        """;
-
-    private const string Texts = """
-        local texts, seed, sum = {}, 42, 0
-        local function random(n)
-            seed = seed * 16807 % 2147483647
-            return seed % n + 1
-        end
-        for i = 1, 20000 do texts[i] = ("line %d of %d, "):format(i, random(1000)):rep(10 + random(20)) end
-        for _ = 1, 50000 do sum = sum + #texts[math.min(random(20000), random(20000), random(20000))]:match("of (%d+)") end
-        table.sort(texts)
-        print(sum, texts[1], texts[#texts])
-        """;
-
     private static readonly (string Name, int Percent)[] ProgramShares = [(".50", 50), (".25", 25)];
 
     public static IEnumerable<BenchStep> All() =>
         [
-            OfProgram("sqlite3", "sqlite3", static (_, _) => ["sqlite3", ":memory:", Rows], ("RUM_RUN_AT_LEAST", "2K")),
+            OfProgram(
+                "sqlite3",
+                "sqlite3",
+                static (_, _) => ["sqlite3", ":memory:", Script("rows.sql")],
+                ("RUM_RUN_AT_LEAST", "2K")
+            ),
             OfProgram(
                 "sort",
                 "sort",
                 static (context, _) => ["sort", "--parallel=1", "-S", "1G", LinesIn(context)],
                 ("LC_ALL", "C")
             ),
-            OfProgram("lua.trees", "lua5.4", static (context, cache) => Lua(context, cache, Trees)),
-            OfProgram("lua.strings", "lua5.4", static (context, cache) => Lua(context, cache, Texts)),
+            OfProgram("lua.trees", "lua5.4", static (context, cache) => Lua(context, cache, Script("trees.lua"))),
+            OfProgram("lua.strings", "lua5.4", static (context, cache) => Lua(context, cache, Script("strings.lua"))),
             OfProgram(
                 "redis.zipf",
                 Redis,
@@ -81,14 +56,15 @@ internal static class ProgramSteps
     )
     {
         string local = OfPrograms + name + AllLocal;
-        return new(
-            [local, .. ProgramShares.Select(share => OfPrograms + name + share.Name)],
-            FreeOnly,
-            1,
-            (context, layout) => RunByTurns(context, layout, OfPrograms + name, command, environment)
+        string[] elapsed = [local, .. ProgramShares.Select(share => OfPrograms + name + share.Name)];
+        return new([.. elapsed, .. elapsed.Select(static figure => figure + Cpu)], FreeOnly, 1, (context, layout) =>
+            RunByTurns(context, layout, OfPrograms + name, command, environment)
         )
         {
-            Of = figure => figure == local ? null : local,
+            Of = figure =>
+                figure.StartsWith(local, StringComparison.Ordinal) ? null
+                : elapsed.Contains(figure) ? local
+                : local + Cpu,
             RatioOfRates = true,
             Missing = () => !OnPath(program) ? $"{program} is not installed" : null,
         };
@@ -110,15 +86,21 @@ internal static class ProgramSteps
             (AllLocal, null),
             .. ProgramShares.Select(share => (share.Name, (int?)(kib * share.Percent / 100))),
         ];
-        var laps = turns.ToDictionary(turn => turn.Name, static _ => new List<Sample>());
+        var laps = new List<(string Figure, Sample Sample)>();
         for (int lap = 0; lap < (context.Quick ? 1 : 3); lap++)
         {
             foreach ((string share, int? cache) in turns)
-                laps[share]
-                    .Add(BenchContext.ToSample(Timed(context, silo, command(context, cache), cache, environment)));
+            {
+                JsonElement printed = Timed(context, silo, command(context, cache), cache, environment);
+                Sample elapsed = BenchContext.ToSample(printed);
+                double cpuUs = printed.GetProperty("cpu_us").GetDouble();
+                laps.Add((name + share, elapsed));
+                laps.Add((name + share + Cpu, elapsed with { P50Us = cpuUs, OpsPerSecond = 1e6 / cpuUs }));
+            }
         }
 
-        return laps.ToDictionary(turn => name + turn.Key, static turn => Sample.OfLaps(turn.Value));
+        return laps.GroupBy(static lap => lap.Figure, static lap => lap.Sample)
+            .ToDictionary(static figure => figure.Key, static figure => Sample.OfLaps([.. figure]));
     }
 
     private static JsonElement Timed(
@@ -218,10 +200,15 @@ internal static class ProgramSteps
         throw new BenchException($"{Redis} ended with {server.ExitCode}");
     }
 
-    // Small blocks have as much local memory as the cache (docs/PROGRAMS.md).
+    private static string Script(string name)
+    {
+        using var text = new StreamReader(typeof(BenchStep).Assembly.GetManifestResourceStream(name)!);
+        return text.ReadToEnd();
+    }
+
     private static string[] Lua(BenchContext context, int? cacheKib, string script) =>
         cacheKib is int cache
-            ? [context.Server("rum-lua"), "--cache", $"{Text(cache / 2)}K", "-e", script]
+            ? [context.Server("rum-lua"), "--cache", $"{Text(cache)}K", "-e", script]
             : ["lua5.4", "-e", script];
 
     private static string LinesIn(BenchContext context)

@@ -166,8 +166,7 @@ internal sealed class Prefetcher(
             return 0;
         if (!(trial > 0 ? ahead.HasRoomForTrial(count) : MakeRoomAhead(count, arrival == Arrival.Announced)))
             return 0;
-        if (cache.Room < Math.Max(count + 2, 4))
-            evictor.EvictSome(count);
+        MakeRoom(count, insists: arrival == Arrival.Announced);
         if (cache.Room < 4)
             return 0;
         int fetch = fetcher.StartRun(region, first, count, fromEnd ? first + count - 1 : first);
@@ -183,6 +182,17 @@ internal sealed class Prefetcher(
         ahead.Add(fetch);
         counts.Prefetched += f.Count;
         return f.Count;
+    }
+
+    /// <summary>
+    /// An eviction takes one run, which is a single page where use is scattered. A guess makes do with that.
+    /// </summary>
+    private void MakeRoom(int count, bool insists)
+    {
+        int wanted = Math.Max(count + 2, 4);
+        bool lacks = cache.Room < wanted;
+        while (lacks && evictor.EvictSome(count) > 0)
+            lacks = insists && cache.Room + evictor.UnderWay < wanted;
     }
 
     private bool MakeRoomAhead(int count, bool asked)

@@ -171,20 +171,13 @@ internal sealed unsafe class Evictor
     /// </summary>
     internal bool EvictAnyClean(long nowNs)
     {
-        for (
-            int left = _residents.Count, entry = _residents.Order.First;
-            left > 0 && entry != 0;
-            left--, entry = _residents.Order.First
-        )
+        // Not in the order of eviction, where a cold page has many turns before a hot one has its first.
+        for (int entry = 1; entry <= _options.CachePages; entry++)
         {
-            (Region region, long page, ulong hash) = (
-                _residents[entry].Region,
-                _residents[entry].Page,
-                _residents[entry].Hash
-            );
-            if (region.IsHeld(page) || region[page].Writing || !IsClean(region, page, hash))
-                _residents.Order.PutLast(entry);
-            else if (EvictRun(region, page, 1) > 0)
+            if (_residents[entry] is not { Region: { } region, Page: var page, Hash: var hash })
+                continue;
+            bool free = region.IsDroppable(page) && !region.IsHeld(page);
+            if (free && IsClean(region, page, hash) && EvictRun(region, page, 1) > 0)
             {
                 _alarm.Arm(nowNs);
                 return true;

@@ -34,7 +34,12 @@ public sealed class LargeViewTests
         int bytes = AnswerCodec.Encode(new byte[AnswerCodec.BytesMax], answer);
         Assert.True(bytes > FrameCodec.ControlMessageBytesMax, $"the view has {bytes} bytes: nothing is shown");
 
-        var environment = new Dictionary<string, string> { ["RUM_MACHINES"] = cluster.Machines, ["RUM_CACHE"] = "4M" };
+        var environment = new Dictionary<string, string>
+        {
+            ["RUM_MACHINES"] = cluster.Machines,
+            ["RUM_CACHE"] = "4M",
+            ["RUM_START_TIMEOUT"] = "60s",
+        };
         using NativeProgram first = NativeProgram.Start(program, environment, "A");
         await first.WaitForAsync("filled");
         // What is allocated is told only when the program has the view that it was allocated under.

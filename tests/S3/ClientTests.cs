@@ -7,6 +7,21 @@ namespace Rum.Tests;
 public sealed class ClientTests(ServerFixture fixture) : IClassFixture<ServerFixture>
 {
     [Fact]
+    public Task Boto3_uploads_after_an_empty_upload_and_after_a_refused_one() =>
+        ClientProgram.PythonAsync(
+            fixture.Server,
+            """
+            import boto3, botocore.config, contextlib, hashlib, os
+            once = botocore.config.Config(retries={'max_attempts': 0})
+            s3 = boto3.client('s3', endpoint_url=os.environ['S3_URL'], config=once)
+            s3.create_bucket(Bucket='continue')
+            for bucket in ['continue', 'no-such-bucket']:
+                with contextlib.suppress(s3.exceptions.NoSuchBucket): s3.put_object(Bucket=bucket, Key='a', Body=b'')
+                assert hashlib.md5(b'x').hexdigest() in s3.put_object(Bucket='continue', Key='b', Body=b'x')['ETag']
+            """
+        );
+
+    [Fact]
     public Task Boto3_does_its_work() =>
         ClientProgram.PythonAsync(
             fixture.Server,

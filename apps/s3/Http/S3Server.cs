@@ -95,6 +95,8 @@ internal sealed class S3Server : IAsyncDisposable
     {
         string id = _store.Counters.Request().ToString("x16", System.Globalization.CultureInfo.InvariantCulture);
         http.Response.Headers["x-amz-request-id"] = id;
+        if (http.Request.ContentLength == 0)
+            CloseIfContinueIsExpected(http);
         try
         {
             if (await Page.TryAnswerAsync(http))
@@ -202,6 +204,14 @@ internal sealed class S3Server : IAsyncDisposable
         }
     }
 
+    // For answers that may come without "100 Continue", which Kestrel sends only when a body is read. botocore keeps
+    // the status of such an answer for the connection's next upload, which then hangs, or seems to have succeeded.
+    private static void CloseIfContinueIsExpected(HttpContext http)
+    {
+        if (http.Request.Headers.Expect.Count > 0)
+            http.Response.Headers.Connection = "close";
+    }
+
     private static async Task RefuseAsync(HttpContext http, S3Error error, string id)
     {
         if (http.Response.HasStarted)
@@ -214,6 +224,7 @@ internal sealed class S3Server : IAsyncDisposable
             string name in (string[])["Content-Length", "Content-Range", "ETag", "Last-Modified", "Content-Encoding"]
         )
             http.Response.Headers.Remove(name);
+        CloseIfContinueIsExpected(http);
         using var xml = new XmlAnswer("Error", plain: true);
         xml.Add("Code", error.Code)
             .Add("Message", error.Message)

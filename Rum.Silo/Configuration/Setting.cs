@@ -1,3 +1,5 @@
+using Rum.Core.Configuration;
+
 namespace Rum.Silo.Configuration;
 
 /// <summary>A setting of a program: one name for the settings file, the environment and the command line.</summary>
@@ -8,7 +10,7 @@ namespace Rum.Silo.Configuration;
 public record Setting(string Key, string Argument, string Help, string Prefix)
 {
     /// <summary>The environment variable: RUM_SILO_MEMORY, RUM_SILO_LOG_FORMAT.</summary>
-    public string Variable { get; } = Prefix + Key.ToUpperInvariant().Replace('-', '_');
+    public string Variable { get; } = SettingTexts.VariableOf(Prefix, Key);
 
     /// <summary>The flag: --memory.</summary>
     public string Flag { get; } = "--" + Key;

@@ -123,5 +123,5 @@ public abstract class SettingsReader(IReadOnlyDictionary<string, SettingValue> v
 
     /// <summary>Adds an error about a value.</summary>
     protected void Wrong(string key, SettingValue said, string expected) =>
-        Add($"{key}: '{said.Text}' (from {said.Origin}) is not right; expected {expected}");
+        Add(SettingTexts.Wrong(key, said.Text, said.Origin, expected));
 }

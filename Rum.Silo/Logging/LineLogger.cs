@@ -1,7 +1,5 @@
-using System.Globalization;
-using System.Text;
-using System.Text.Json;
 using Microsoft.Extensions.Logging;
+using Rum.Core;
 
 namespace Rum.Silo.Logging;
 
@@ -26,7 +24,11 @@ public sealed class LineLoggerProvider(TextWriter to, LogLevel minimum, bool jso
 
     private void Write(LogLevel level, string category, EventId id, string message, Exception? exception)
     {
-        string line = json ? Json(level, category, id, message, exception) : Text(level, message, exception);
+        var said = new LogLine(clock.GetUtcNow(), Name(level), category, id.Name, message, exception);
+        string line =
+            json ? said.ToJson()
+            : Colours && level >= LogLevel.Warning ? $"\e[31m{said.ToText()}\e[0m"
+            : said.ToText();
         lock (_gate)
         {
             try
@@ -39,33 +41,6 @@ public sealed class LineLoggerProvider(TextWriter to, LogLevel minimum, bool jso
                 // It may be a file on a full disk. A line is lost; whoever said it must go on.
             }
         }
-    }
-
-    private string Text(LogLevel level, string message, Exception? exception)
-    {
-        string time = clock.GetUtcNow().ToString("HH:mm:ss.fff", CultureInfo.InvariantCulture);
-        string tail = exception is null ? "" : $": {exception.Message}";
-        string line = $"{time} {Name(level), -5} {message}{tail}".ReplaceLineEndings(" ");
-        return Colours && level >= LogLevel.Warning ? $"\e[31m{line}\e[0m" : line;
-    }
-
-    private string Json(LogLevel level, string category, EventId id, string message, Exception? exception)
-    {
-        using var bytes = new MemoryStream();
-        using (var writer = new Utf8JsonWriter(bytes))
-        {
-            writer.WriteStartObject();
-            writer.WriteString("time", clock.GetUtcNow());
-            writer.WriteString("level", Name(level));
-            writer.WriteString("category", category);
-            if (id.Name is not null)
-                writer.WriteString("event", id.Name);
-            writer.WriteString("message", message);
-            if (exception is not null)
-                writer.WriteString("exception", exception.ToString());
-            writer.WriteEndObject();
-        }
-        return Encoding.UTF8.GetString(bytes.GetBuffer(), 0, (int)bytes.Length);
     }
 
     private static string Name(LogLevel level) =>

@@ -37,6 +37,8 @@ internal static unsafe partial class PagerNative
     internal const short PollIn = 1;
     internal const int SyscallUserfaultfd = 323,
         SyscallMadvise = 28;
+    internal const int RlimitNice = 13;
+    internal const uint CapabilityVersion3 = 0x20080522;
     internal const int ReadNoWait = 8;
 
     [LibraryImport("libc", EntryPoint = "mmap", SetLastError = true)]
@@ -56,6 +58,12 @@ internal static unsafe partial class PagerNative
 
     [LibraryImport("libc", EntryPoint = "syscall", SetLastError = true)]
     private static partial long Syscall(long number, nint address, nuint length, long argument);
+
+    [LibraryImport("libc", EntryPoint = "capget")]
+    internal static partial int Capget(uint* header, uint* capabilities);
+
+    [LibraryImport("libc", EntryPoint = "getrlimit")]
+    internal static partial int Getrlimit(int resource, ulong* softAndHard);
 
     [LibraryImport("libc", EntryPoint = "process_vm_readv")]
     internal static partial nint ProcessVmReadv(

@@ -1,42 +1,37 @@
-using System.Globalization;
 using Rum.FastPath.Linux;
+using static Rum.Pager.Linux.PagerNative;
 
 namespace Rum.Pager.Linux;
 
-/// <summary>What this process may do. Read, not tried: a filter of system calls may end who tries.</summary>
-internal static class ProcessRights
+/// <summary>What this process may do. Asked, not tried: a filter of system calls may end who tries.</summary>
+internal static unsafe class ProcessRights
 {
     private const int CapSysNice = 23,
         NiceLimitBase = 20;
 
-    /// <summary>Whether a seccomp filter judges its system calls.</summary>
-    internal static bool IsFiltered() => Field("status", "Seccomp:") is not (null or "0");
+    /// <summary>Whether a seccomp filter judges its system calls. By a file, since it may judge prctl, too.</summary>
+    internal static bool IsFiltered()
+    {
+        try
+        {
+            return File.ReadLines("/proc/self/status")
+                .Any(static line => line.StartsWith("Seccomp:", StringComparison.Ordinal) && line[^1] != '0');
+        }
+        catch (Exception failure) when (failure is IOException or UnauthorizedAccessException)
+        {
+            return false;
+        }
+    }
 
     /// <summary>Whether it may bring a thread back from SCHED_IDLE (sched(7)).</summary>
     internal static bool MayLeaveIdleClass()
     {
-        if (
-            ulong.TryParse(Field("status", "CapEff:"), NumberStyles.HexNumber, null, out ulong capabilities)
-            && (capabilities >> CapSysNice & 1) != 0
-        )
+        // capget(2): version and thread; then effective, permitted and inheritable, twice 32 of each.
+        uint* header = stackalloc uint[2] { CapabilityVersion3, 0 };
+        uint* capabilities = stackalloc uint[6];
+        if (Capget(header, capabilities) == 0 && (capabilities[0] >> CapSysNice & 1) != 0)
             return true;
-        string? limit = Field("limits", "Max nice priority");
-        return limit == "unlimited" || int.TryParse(limit, out int most) && most >= NiceLimitBase - Scheduling.Nice;
-    }
-
-    /// <summary>The first word behind a label in a file of /proc/self; null: there is none.</summary>
-    private static string? Field(string file, string label)
-    {
-        try
-        {
-            return File.ReadLines($"/proc/self/{file}")
-                .FirstOrDefault(line => line.StartsWith(label, StringComparison.Ordinal))
-                ?[label.Length..].Split([' ', '\t'], StringSplitOptions.RemoveEmptyEntries)
-                .FirstOrDefault();
-        }
-        catch (Exception failure) when (failure is IOException or UnauthorizedAccessException)
-        {
-            return null;
-        }
+        ulong* softAndHard = stackalloc ulong[2];
+        return Getrlimit(RlimitNice, softAndHard) == 0 && softAndHard[0] >= (ulong)(NiceLimitBase - Scheduling.Nice);
     }
 }

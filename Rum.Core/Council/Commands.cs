@@ -39,7 +39,7 @@ public sealed record Suspect(SiloId Silo, Incarnation Incarnation) : Command;
 /// <summary>
 /// The failure detector misses all of these incarnations at the same time. Each is suspected, and none of them counts
 /// as one that could go on without the others: what only they hold stays with them, whoever of them is heard first.
-/// Lives that are over already are passed over.
+/// Incarnations that are over already are passed over.
 /// </summary>
 public sealed record SuspectTogether(IReadOnlyList<SiloLife> Silos) : Command;
 

@@ -80,7 +80,7 @@ public readonly record struct LeaseMark(SessionId Session, ulong Counter)
 
 /// <summary>
 /// A silo says that it lives and which view it serves. Answered by <see cref="SiloHeartbeatAnswer"/>; StaleView: that
-/// life was replaced.
+/// incarnation was replaced.
 /// </summary>
 public sealed record SiloHeartbeat(SiloId Silo, Incarnation Incarnation, ulong ViewDecree) : CouncilRequest;
 

@@ -54,6 +54,7 @@ public readonly record struct PageWord(ulong Bits)
     public bool Writing => (Bits & WritingBit) != 0;
 
     /// <summary>Whether the page was fetched ahead of its fault.</summary>
+    [Obsolete("Nothing goes by it any more.")]
     public bool Prefetched => (Bits & PrefetchedBit) != 0;
 
     /// <summary>Pins that hold the page.</summary>

@@ -23,8 +23,8 @@ public sealed class LastHeard(int max)
     public void Forget(SiloId silo) => _silos.Remove(silo);
 
     /// <summary>Nanoseconds since that incarnation was heard, 0 where it never was.</summary>
-    public long SilentNs(SiloId silo, Incarnation life, long nowNs) =>
-        _silos.TryGetValue(silo, out (Incarnation Incarnation, long Ns) heard) && heard.Incarnation == life
+    public long SilentNs(SiloId silo, Incarnation incarnation, long nowNs) =>
+        _silos.TryGetValue(silo, out (Incarnation Incarnation, long Ns) heard) && heard.Incarnation == incarnation
             ? nowNs - heard.Ns
             : 0;
 }

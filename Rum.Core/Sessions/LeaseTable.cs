@@ -34,6 +34,7 @@ public sealed class LeaseTable
     }
 
     /// <summary>Renews every lease, as for a leader that knows of no renewal.</summary>
+    [Obsolete("A new leader has a new table: Grant each session its lease.")]
     public void GrantAllFull(long nowNs)
     {
         foreach (SessionId session in _leases.Keys.ToArray())

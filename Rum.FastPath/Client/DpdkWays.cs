@@ -58,7 +58,7 @@ public sealed class DpdkWays
     public bool SendCostsSystemCall => _ways.Exists(static way => way.Port?.KernelBacked ?? false);
 
     /// <summary>
-    /// Opens what isn't open, and learns who is there. <paramref name="silos"/> is how many lives there are to find.
+    /// Opens what isn't open, and learns who is there. <paramref name="silos"/> is how many there are to find.
     /// </summary>
     public void Refresh(int silos)
     {

@@ -68,7 +68,7 @@ public struct PageClientCounters
     /// </summary>
     public long NarrowWays;
 
-    /// <summary>Answers to requests that had ended, or to another life of the slot.</summary>
+    /// <summary>Answers to requests that had ended, or to an earlier use of the request slot.</summary>
     public long LateAnswers;
 
     /// <summary>Fragments that started their page again, because a newer version of it came.</summary>

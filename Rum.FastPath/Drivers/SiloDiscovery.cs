@@ -5,7 +5,7 @@ using Rum.FastPath.Linux;
 namespace Rum.FastPath.Drivers;
 
 /// <summary>
-/// Learns which silo's life answers at the other end of a driver: says Hello there and notes from which address an
+/// Learns which incarnation answers at the other end of a driver: says Hello there and notes from which address an
 /// answer comes. Before the driver has an owner; blocks.
 /// </summary>
 public static unsafe class SiloDiscovery
@@ -13,23 +13,29 @@ public static unsafe class SiloDiscovery
     internal const long RepeatNs = 50_000_000;
 
     /// <summary>
-    /// Whether it is this life that answers at an address, within the time. Whoever else listens there says so by its
+    /// Whether this incarnation answers at an address, within the time. Whoever else listens there says so by its
     /// own.
     /// </summary>
-    public static bool Answers(IDriver driver, PeerAddress at, Incarnation life, long boundNs) =>
-        Answers(driver, at, life, boundNs, out _);
+    public static bool Answers(IDriver driver, PeerAddress at, Incarnation incarnation, long boundNs) =>
+        Answers(driver, at, incarnation, boundNs, out _);
 
     /// <summary>The same; <paramref name="writePages"/>: how many pages one write may have there.</summary>
-    public static bool Answers(IDriver driver, PeerAddress at, Incarnation life, long boundNs, out int writePages)
+    public static bool Answers(
+        IDriver driver,
+        PeerAddress at,
+        Incarnation incarnation,
+        long boundNs,
+        out int writePages
+    )
     {
         var known = new Dictionary<ulong, PeerAddress>();
         var pages = new Dictionary<ulong, int>();
         Ask(driver, [at], 1, boundNs, known, pages);
-        return pages.TryGetValue(life.Value, out writePages);
+        return pages.TryGetValue(incarnation.Value, out writePages);
     }
 
     /// <summary>
-    /// Asks an address, which may be everybody's, until <paramref name="wanted"/> lives have answered or the time is
+    /// Asks an address, which may be everybody's, until <paramref name="wanted"/> silos have answered or the time is
     /// up; adds to <paramref name="known"/> by incarnation.
     /// </summary>
     public static void Ask(

@@ -16,7 +16,7 @@ internal sealed class SeatPlan(SeatState seat, SeatPost post)
     private const long AnsweringNs = 1_000_000_000;
     private const ulong BehindMax = 64;
 
-    // Lives of silos whose disks others have now.
+    // Incarnations of silos whose disks others have now.
     private readonly List<SiloLife> _moved = [];
     private long _learnersSinceNs,
         _leadsSinceNs;
@@ -109,12 +109,12 @@ internal sealed class SeatPlan(SeatState seat, SeatPost post)
     {
         for (int i = 0; i < _moved.Count; i++)
         {
-            SiloLife life = _moved[i];
-            Member? member = seat.Machine.View.Members.FirstOrDefault(one => one.Id == life.Silo);
-            if (member is null || member.Incarnation != life.Incarnation || member.State == MemberState.Left)
+            SiloLife moved = _moved[i];
+            Member? member = seat.Machine.View.Members.FirstOrDefault(one => one.Id == moved.Silo);
+            if (member is null || member.Incarnation != moved.Incarnation || member.State == MemberState.Left)
                 _moved.RemoveAt(i--);
-            else if (silos.IsSilent(life.Silo))
-                proposals.Add(new Proposal(default, new Leave(life.Silo, life.Incarnation)));
+            else if (silos.IsSilent(moved.Silo))
+                proposals.Add(new Proposal(default, new Leave(moved.Silo, moved.Incarnation)));
         }
     }
 

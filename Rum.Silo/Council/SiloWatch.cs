@@ -113,8 +113,8 @@ internal sealed class SiloWatch(SeatState seat, SiloSigns signs)
             seat.Log.LogLeft(leave.Silo.Value);
         if (command is Suspect suspect)
             Suspect(new SiloLife(suspect.Silo, suspect.Incarnation));
-        foreach (SiloLife life in command is SuspectTogether together ? together.Silos : [])
-            Suspect(life);
+        foreach (SiloLife silent in command is SuspectTogether together ? together.Silos : [])
+            Suspect(silent);
         foreach (Member member in seat.Machine.View.Members)
         {
             if (member.State == MemberState.Left)
@@ -174,11 +174,11 @@ internal sealed class SiloWatch(SeatState seat, SiloSigns signs)
 
     // Also where an operator said so: it must speak again before it is given anything. The own silo has spoken by
     // deciding this: doubted, it would be suspected and taken back for ever.
-    private void Suspect(SiloLife life)
+    private void Suspect(SiloLife silent)
     {
-        seat.Log.LogSuspected(seat.NameOf(life.Silo));
-        if (life.Silo != seat.OwnSilo)
-            _silence.Doubt(life.Silo, life.Incarnation, signs.ObservedNs);
+        seat.Log.LogSuspected(seat.NameOf(silent.Silo));
+        if (silent.Silo != seat.OwnSilo)
+            _silence.Doubt(silent.Silo, silent.Incarnation, signs.ObservedNs);
     }
 
     private void NoteHeardAgain(SiloId silo)

@@ -76,10 +76,10 @@ public static partial class CommandCodec
             case SuspectTogether it:
                 to.U8((byte)Kind.SuspectTogether);
                 to.U32((uint)it.Silos.Count);
-                foreach (SiloLife life in it.Silos)
+                foreach (SiloLife silo in it.Silos)
                 {
-                    to.U16(life.Silo.Value);
-                    to.U64(life.Incarnation.Value);
+                    to.U16(silo.Silo.Value);
+                    to.U64(silo.Incarnation.Value);
                 }
                 break;
             case Resume it:

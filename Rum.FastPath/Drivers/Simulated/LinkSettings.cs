@@ -1,8 +1,11 @@
+using System.ComponentModel;
+
 namespace Rum.FastPath.Drivers.Simulated;
 
 /// <summary>
 /// What a simulated link does to the frames that travel over it, in one direction. Rates are probabilities from 0 to 1.
 /// </summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record LinkSettings
 {
     /// <summary>A link that only delays.</summary>

@@ -1,3 +1,4 @@
+using System.ComponentModel;
 using Rum.Core;
 using Rum.FastPath.Frames;
 
@@ -6,6 +7,7 @@ namespace Rum.FastPath.Drivers.Simulated;
 /// <summary>
 /// An end point of a <see cref="SimulatedNetwork"/>. Must be polled: nothing happens while nobody advances time.
 /// </summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed unsafe class SimulatedDriver : IDriver
 {
     private readonly SimulatedNetwork _network;

@@ -1,3 +1,5 @@
+using System.ComponentModel;
+
 namespace Rum.FastPath.Drivers.Simulated;
 
 /// <summary>One thing that the simulated network did, for traces and checkers.</summary>
@@ -7,6 +9,7 @@ namespace Rum.FastPath.Drivers.Simulated;
 /// <param name="To">The receiver.</param>
 /// <param name="Frame">The frame's number in the order of sending; copies share it.</param>
 /// <param name="Bytes">Its length.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public readonly record struct SimulatedEvent(
     long TimeNs,
     SimulatedEventKind Kind,
@@ -17,6 +20,7 @@ public readonly record struct SimulatedEvent(
 );
 
 /// <summary>The kinds of <see cref="SimulatedEvent"/>.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public enum SimulatedEventKind : byte
 {
     /// <summary>Taken from a sender.</summary>

@@ -1,3 +1,4 @@
+using System.ComponentModel;
 using System.Runtime.InteropServices;
 using Rum.Core;
 using Rum.FastPath.Frames;
@@ -9,6 +10,7 @@ namespace Rum.FastPath.Drivers.Simulated;
 /// do the same, bit for bit. Time stands still until <see cref="AdvanceTo"/>; a frame is at its receiver when its
 /// moment has passed. Not thread-safe.
 /// </summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed unsafe partial class SimulatedNetwork : IDisposable
 {
     /// <summary>Bytes of the longest datagram, legal or not.</summary>

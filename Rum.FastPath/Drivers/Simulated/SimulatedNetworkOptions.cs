@@ -1,8 +1,10 @@
+using System.ComponentModel;
 using Rum.Core;
 
 namespace Rum.FastPath.Drivers.Simulated;
 
 /// <summary>Settings of a <see cref="SimulatedNetwork"/>.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record SimulatedNetworkOptions
 {
     /// <summary>Payload bytes per frame, at most a page.</summary>

@@ -57,7 +57,7 @@ async function ask(/** @type {string} */ path) {
   return JSON.parse(await response.text(), (_, value, /** @type {any[]} */ ...more) => Number.isInteger(value) && !Number.isSafeInteger(value) ? more[0]?.source ?? value : value);
 }
 
-// Rates since the last answer of that silo; a counter that fell belongs to a new life.
+// Rates since the last answer of that silo; a counter that fell belongs to a new incarnation.
 function rates(/** @type {LiveReport} */ live) {
   const last = before.get(live.silo);
   if (live.missing) { before.delete(live.silo); return null; }

@@ -30,10 +30,16 @@ internal static unsafe class Host
     /// <summary>Starts a thread that serves workers; returns 0, or an error number.</summary>
     public static int Start(bool apart) => s_functions->Start(apart ? 1 : 0);
 
+    /// <summary>Where the library's messages go, for a program that has a log; null: as they are to stderr.</summary>
+    public static Action<string>? Log { get; set; }
+
+    /// <summary>A message of the library.</summary>
+    public static void Say(string line) => (Log ?? WriteLine)(line);
+
     /// <summary>
     /// A line on the program's stderr. Not by the console: that would take signals and the terminal for itself.
     /// </summary>
-    public static void Say(string line)
+    public static void WriteLine(string line)
     {
         if (!IsThere)
         {

@@ -29,8 +29,8 @@ internal static class Variables
         "RUM_LOG",
     ];
 
-    // Silos, servers and librum-preload.so look after theirs themselves.
-    private static readonly string[] Others = ["RUM_SILO_", "RUM_KVS_", "RUM_S3_", "RUM_RUN_", "RUM_TEST_"];
+    // Silos, servers, rum-lua and librum-preload.so look after theirs themselves.
+    private static readonly string[] Others = ["RUM_SILO_", "RUM_KVS_", "RUM_S3_", "RUM_LUA_", "RUM_RUN_", "RUM_TEST_"];
 
     /// <summary>
     /// A line for each that looks like one of <see cref="Known"/>. One that is like none is somebody else's, or a newer

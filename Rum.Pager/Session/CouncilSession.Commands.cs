@@ -148,6 +148,7 @@ internal sealed partial class CouncilSession
         if (why.Length > 0)
             EndedBecause = why;
         _ended = true;
+        Expiring?.Invoke();
         // Its memory is unmapped now: who touches it ends, and can't say why.
         Host.Say($"rum: the session ended: {EndedBecause}");
         _expired();

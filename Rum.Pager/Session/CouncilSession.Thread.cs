@@ -10,6 +10,10 @@ namespace Rum.Pager.Session;
 internal sealed partial class CouncilSession
 {
     private bool _wholeView;
+    private long _renewedNs;
+
+    /// <summary>Whether the council renewed the lease less than a lease ago. Any thread.</summary>
+    public bool IsFresh => MonotonicClock.NowNs - Volatile.Read(ref _renewedNs) < _leaseMs * 1_000_000L;
 
     private void Loop()
     {
@@ -28,7 +32,9 @@ internal sealed partial class CouncilSession
     {
         if (_course.TryBeat(MonotonicClock.NowNs))
         {
-            TryAsk(new Heartbeat(Session), _course.CallTimeout);
+            long asked = MonotonicClock.NowNs;
+            if (TryAsk(new Heartbeat(Session), _course.CallTimeout) is { Error: RumError.None })
+                Volatile.Write(ref _renewedNs, asked);
             if (_routesBroken())
                 _viewChanged(_view);
         }

@@ -45,7 +45,7 @@ internal sealed partial class CouncilSession : ICouncilSession, IDisposable
 
     private readonly SessionCourse _course = new();
 
-    // Of the view that the pager has; guarded by the view's door.
+    // Of the view that the pager has; guarded by _viewGate.
     private ulong _routedDecree;
     private int _leaseMs;
     private bool _incompatible;
@@ -80,6 +80,9 @@ internal sealed partial class CouncilSession : ICouncilSession, IDisposable
     /// Told of each command at its end: when it began, by the monotonic clock, and how it went. Any thread.
     /// </summary>
     public Action<Command, long, RumError>? Answered { get; set; }
+
+    /// <summary>Told that the silos ended it, before its memory is taken away. Any thread.</summary>
+    public Action? Expiring { get; set; }
 
     /// <summary>Whether the silos ended it.</summary>
     public bool IsEnded => _ended;
@@ -192,6 +195,7 @@ internal sealed partial class CouncilSession : ICouncilSession, IDisposable
             throw Unexpected(decided);
         Session = result.Session;
         _leaseMs = result.LeaseMs;
+        _renewedNs = MonotonicClock.NowNs;
         if (_gateway is null)
             _lines.TurnTo(_client.Current);
     }

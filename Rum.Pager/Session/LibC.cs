@@ -3,8 +3,8 @@ using System.Runtime.InteropServices;
 namespace Rum.Pager.Session;
 
 /// <summary>
-/// Copies that may touch remote memory. With the GC transition on purpose: a fault in managed code would keep the
-/// collector waiting for the pager, which may wait for the collector.
+/// Calls that concern the program's remote memory. With the GC transition on purpose: a fault in managed code would
+/// keep the collector waiting for the pager, which may wait for the collector.
 /// </summary>
 internal static partial class LibC
 {
@@ -15,4 +15,8 @@ internal static partial class LibC
     /// <summary>memset.</summary>
     [LibraryImport("libc", EntryPoint = "memset")]
     public static partial nint MemSet(nint to, int value, nuint bytes);
+
+    /// <summary>_exit: none of the program's handlers runs, which might touch memory that is gone.</summary>
+    [LibraryImport("libc", EntryPoint = "_exit")]
+    public static partial void Exit(int code);
 }

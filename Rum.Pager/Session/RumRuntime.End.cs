@@ -39,6 +39,16 @@ internal sealed partial class RumRuntime
         );
     }
 
+    /// <summary>Writes named segments back, however long that takes; they stay mapped.</summary>
+    public void FlushNamed()
+    {
+        foreach (MappedSegment segment in Segments.NamedAndWritable())
+            Failures.Check(
+                _pager.Flush(segment.Address, segment.Bytes),
+                $"{segment.Segment} could not be written back"
+            );
+    }
+
     private void EndHere()
     {
         CallException? first = null;

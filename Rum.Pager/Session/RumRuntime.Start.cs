@@ -21,7 +21,7 @@ internal sealed partial class RumRuntime
 {
     // What started it and ends it: all its threads and descriptors are as theirs.
     private readonly Workers? _workers = Workers.Current;
-    private MetricsListener? _metrics;
+    private WebListener? _metrics;
     private OtlpReporter? _reporter;
 
     /// <summary>
@@ -162,9 +162,12 @@ internal sealed partial class RumRuntime
                 runtime.Heap.Revoke(RumError.SessionExpired);
             if (settings.Metrics is { } address)
             {
-                runtime._metrics = MetricsListener.Open(
+                runtime._metrics = WebListener.Open(
                     address,
-                    () => ClientMetric.Write(runtime.Statistics.Measure()),
+                    path =>
+                        path.StartsWith("/metrics", StringComparison.Ordinal)
+                            ? new WebAnswer(ClientMetric.Write(runtime.Statistics.Measure()), WebAnswer.Prometheus)
+                            : new WebAnswer("There is /metrics here.\n", Status: WebAnswer.NotFound),
                     out string closed
                 );
                 if (runtime._metrics is null)

@@ -53,6 +53,9 @@ internal sealed partial class RumRuntime
     /// <summary>The heap of anonymous memory.</summary>
     public RemoteHeap Heap { get; }
 
+    /// <summary>The session with the council.</summary>
+    public CouncilSession Council => _session;
+
     /// <summary>Whether the silos ended the session.</summary>
     public bool Expired => _session.IsEnded;
 

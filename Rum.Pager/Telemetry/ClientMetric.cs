@@ -15,12 +15,12 @@ internal readonly record struct ClientMetric(string Name, string Prometheus, str
     public bool IsCounter => Prometheus.EndsWith("_total", StringComparison.Ordinal);
 
     /// <summary>The text that Prometheus reads.</summary>
-    public static string Write(IEnumerable<ClientMetric> all)
+    public static string Write(IEnumerable<ClientMetric> all, string prefix = "rum_client_")
     {
         var text = new StringBuilder();
         foreach (ClientMetric one in all)
         {
-            string name = "rum_client_" + one.Prometheus;
+            string name = prefix + one.Prometheus;
             text.Append(CultureInfo.InvariantCulture, $"# HELP {name} {one.Help}\n");
             text.Append(CultureInfo.InvariantCulture, $"# TYPE {name} {(one.IsCounter ? "counter" : "gauge")}\n");
             text.Append(CultureInfo.InvariantCulture, $"{name} {one.Value}\n");

@@ -8,10 +8,10 @@
 #include <lualib.h>
 
 #include "memory.h"
+#include "program.h"
 #include "prompt.h"
 #include "script.h"
 #include "segments.h"
-#include "settings.h"
 
 struct options {
     int script; /* its place among the words; as many as there are: none */
@@ -171,19 +171,17 @@ static int serve(lua_State *L)
 
 int main(int argc, char **argv)
 {
-    struct settings settings;
     if (argv[0] != NULL && argv[0][0] != 0) script_program = argv[0];
-    if (!settings_read(script_program, argc, argv, &settings)) return EXIT_FAILURE;
-    if (settings.help) {
+    struct program program = program_begin(argc, argv);
+    if (program.help != NULL) {
         printf(Usage, script_program);
-        puts("Settings; the command line wins, then the environment:");
-        settings_print_help();
+        fputs(program.help, stdout);
         return EXIT_SUCCESS;
     }
     /* The others stand where lua5.4 would find them. */
-    argv[settings.words - 1] = argv[0];
-    struct words words = {argc - settings.words + 1, argv + settings.words - 1};
-    if (!memory_begin(script_program, settings.cache)) return EXIT_FAILURE;
+    argv[program.words] = argv[0];
+    struct words words = {argc - program.words, argv + program.words};
+    if (!memory_begin(script_program, NULL)) return EXIT_FAILURE;
     lua_State *L = luaL_newstate();
     if (L == NULL) {
         script_say("cannot create state: not enough memory");
@@ -195,6 +193,6 @@ int main(int argc, char **argv)
     int status = lua_pcall(L, 1, 1, 0), good = lua_toboolean(L, -1);
     script_check(L, status);
     lua_close(L);
-    if (settings.stats) memory_print_stats();
+    if (program.stats) memory_print_stats();
     return status == LUA_OK && good ? EXIT_SUCCESS : EXIT_FAILURE;
 }

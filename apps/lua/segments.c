@@ -5,6 +5,8 @@
 #include <lauxlib.h>
 #include <rum.h>
 
+#include "program.h"
+
 static const char Type[] = "rum.segment";
 
 struct segment {
@@ -49,11 +51,14 @@ static int segment_open(lua_State *L)
     luaL_argcheck(L, size >= 0, 2, "negative size");
     struct segment *segment = lua_newuserdatauv(L, sizeof *segment, 0);
     HASH_TYPE key = rum_key(name);
+    program_watch();
+    program_hold();
     segment->bytes = rum_open((const char *)key.hash_str, RUM_WRITE, &segment->size);
     if (segment->bytes == NULL && size > 0 && strcmp(rum_error_name(rum_last_error_code()), "NotFound") == 0) {
         segment->bytes = rum_alloc_hash((size_t)size, key);
         segment->size = (size_t)size;
     }
+    program_release();
     luaL_setmetatable(L, Type);
     return segment->bytes != NULL ? 1 : result(L, 0);
 }
@@ -69,7 +74,10 @@ static int segment_write(lua_State *L)
 {
     size_t length;
     const char *bytes = luaL_checklstring(L, 3, &length);
-    memcpy(check_range(L, length), bytes, length);
+    char *to = check_range(L, length);
+    program_hold();
+    memcpy(to, bytes, length);
+    program_release();
     return 0;
 }
 
@@ -90,7 +98,10 @@ static int segment_close(lua_State *L)
     struct segment *segment = luaL_checkudata(L, 1, Type);
     char *bytes = segment->bytes;
     segment->bytes = NULL;
-    return result(L, bytes == NULL || rum_close(bytes) == 0);
+    program_hold();
+    int good = bytes == NULL || rum_close(bytes) == 0;
+    program_release();
+    return result(L, good);
 }
 
 static int load(lua_State *L)

@@ -1,3 +1,5 @@
+using Rum.Native.Tests.Applications;
+
 namespace Rum.Native.Tests;
 
 /// <summary>rum-lua (apps/lua) beside Debian's lua5.4.</summary>
@@ -11,15 +13,81 @@ public sealed class LuaTests(NativePrograms programs) : IClassFixture<NativeProg
         Assert.Equal("3000001\tfirst\tlast\n6 refused\n", Run("lua-segments"));
 
     [Fact]
-    public void Settings_are_taken_as_the_servers_take_them() =>
-        Assert.Equal("remote\nremote\n1 1\n1 1\n0 5\n", Run("lua-settings"));
+    public void Settings_stand_above_the_variables_of_the_library() =>
+        Assert.Equal("remote\nremote\nremote\n2 1\n2 1\n1 1\n", Run("lua-settings"));
 
-    private string Run(string script)
+    [Fact]
+    public async Task A_script_that_is_stopped_in_a_coroutine_leaves_whole_writes_and_ends_as_under_lua()
     {
-        Assert.SkipUnless(
-            File.Exists("/usr/bin/lua5.4") && File.Exists("/usr/include/lua5.4/lua.h"),
-            "lua5.4 or liblua5.4-dev is not installed"
+        using ApplicationProcess writer = Start(
+            """
+            local state = assert(require("rum").open("stopped", 1 << 20))
+            local a, b = ("a"):rep(#state), ("b"):rep(#state)
+            state:write(1, a)
+            print("writes")
+            coroutine.wrap(function() while true do state:write(1, b) state:write(1, a) end end)()
+            """
         );
-        return programs.RunScript(script, programs.CompileLua()).Output;
+        await writer.SaysAsync("writes");
+        Assert.Equal(128 + 15, await writer.StopAsync());
+        using ApplicationProcess reader = Start(
+            """
+            local state
+            repeat state = require("rum").open("stopped") until state
+            local all = state:read(1, #state)
+            print(all == ("a"):rep(#state) or all == ("b"):rep(#state))
+            """
+        );
+        await reader.ExitAsync();
+        Assert.Equal("true", reader.Output);
     }
+
+    [Fact]
+    public async Task A_standby_goes_on_with_the_state_of_a_script_that_was_stalled_and_that_one_ends()
+    {
+        const string Script = """
+            local state = assert(require("rum").open("runs", 1))
+            state:write(1, string.char(state:read(1, 1):byte() + 1))
+            assert(state:flush())
+            print("run " .. state:read(1, 1):byte())
+            io.read()
+            """;
+        using ApplicationProcess first = Start(Script, "--name", "counter");
+        await first.SaysAsync("run 1");
+        using (first.Stall())
+        {
+            using ApplicationProcess second = Start(Script, "--name", "counter", "--standby");
+            await second.SaysAsync("run 2");
+        }
+        Assert.Equal(1, await first.ExitAsync());
+        Assert.StartsWith("rum-lua: the silos ended this program's session", first.Log[^1]);
+    }
+
+    [Fact]
+    public async Task A_script_with_a_name_does_not_run_without_silos()
+    {
+        using var directory = new TemporaryDirectory();
+        File.WriteAllText(directory.File("silent.csv"), $"127.0.0.1:{Ports.Free()}\n");
+        using var alone = new ApplicationProcess(
+            [
+                programs.CompileLua(),
+                "--name",
+                "alone",
+                "--machines",
+                directory.File("silent.csv"),
+                "-e",
+                "print('ran')",
+            ],
+            ("RUM_START_TIMEOUT", "100ms")
+        );
+        Assert.Equal((3, ""), (await alone.ExitAsync(), alone.Output));
+    }
+
+    private ApplicationProcess Start(string script, params string[] settings) =>
+        new(
+            [programs.CompileLua(), "--machines", programs.Machines, .. settings, "-e", script],
+            ("RUM_START_TIMEOUT", "60s")
+        );
+
+    private string Run(string script) => programs.RunScript(script, programs.CompileLua()).Output;
 }

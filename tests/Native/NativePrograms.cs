@@ -47,15 +47,17 @@ public sealed class NativePrograms : IAsyncLifetime
         }
     }
 
-    /// <summary>Compiles rum-lua and returns its path.</summary>
+    /// <summary>Compiles rum-lua once and returns its path; skips the test where that can't be.</summary>
     public string CompileLua()
     {
-        string program = Path.Combine(_folder, "rum-lua");
-        Compile(
-            program,
-            false,
-            ["-I/usr/include/lua5.4", .. Directory.GetFiles(Path.Combine(Root, "apps/lua"), "*.c"), "-llua5.4"]
+        Assert.SkipUnless(
+            File.Exists("/usr/bin/lua5.4") && File.Exists("/usr/include/lua5.4/lua.h"),
+            "lua5.4 or liblua5.4-dev is not installed"
         );
+        string program = Path.Combine(_folder, "rum-lua");
+        string[] sources = Directory.GetFiles(Path.Combine(Root, "apps/lua"), "*.c");
+        if (!File.Exists(program))
+            Compile(program, false, ["-I/usr/include/lua5.4", .. sources, "-llua5.4"]);
         return program;
     }
 

@@ -8,10 +8,10 @@ using Rum.Pager.Linux;
 namespace Rum.Pager.Session;
 
 /// <summary>
-/// RUM_METRICS: tells who connects the program's counters, by HTTP, as Prometheus reads them. One reader after the
-/// other; one that is silent is left after a moment.
+/// A program's web pages, such as the counters of RUM_METRICS: answers a GET by its path. One reader after the other;
+/// one that is silent is left after a moment.
 /// </summary>
-internal sealed unsafe class MetricsListener : IDisposable
+internal sealed unsafe class WebListener : IDisposable
 {
     private const int ReceiveTimeout = 20,
         SendTimeout = 21,
@@ -21,13 +21,13 @@ internal sealed unsafe class MetricsListener : IDisposable
     private const long PatienceSeconds = 2;
 
     private readonly int _listener;
-    private readonly Func<string> _metrics;
+    private readonly Func<string, WebAnswer> _answer;
     private readonly Thread _thread;
     private volatile bool _ends;
 
-    private MetricsListener(int listener, Func<string> metrics)
+    private WebListener(int listener, Func<string, WebAnswer> answer)
     {
-        (_listener, _metrics) = (listener, metrics);
+        (_listener, _answer) = (listener, answer);
         _thread = new Thread(Run) { IsBackground = true, Name = "rum-metrics" };
         _thread.Start();
     }
@@ -35,7 +35,7 @@ internal sealed unsafe class MetricsListener : IDisposable
     /// <summary>
     /// Listens at an address; null and why, where that can't be: a child may have its parent's variables.
     /// </summary>
-    public static MetricsListener? Open(IPEndPoint address, Func<string> metrics, out string why)
+    public static WebListener? Open(IPEndPoint address, Func<string, WebAnswer> answer, out string why)
     {
         bool six = address.AddressFamily == System.Net.Sockets.AddressFamily.InterNetworkV6;
         int listener = Sockets.socket(
@@ -51,7 +51,7 @@ internal sealed unsafe class MetricsListener : IDisposable
             && Sockets.bind(listener, name, UdpPeer.WriteSocketAddress(UdpPeer.From(address), six, name)) == 0
             && Sockets.listen(listener, Waiting) == 0
         )
-            return new MetricsListener(listener, metrics);
+            return new WebListener(listener, answer);
         why = new ErrnoException("listening", Marshal.GetLastPInvokeError(), $"{address}").Message;
         if (listener >= 0)
             _ = PagerNative.Close(listener);
@@ -103,12 +103,8 @@ internal sealed unsafe class MetricsListener : IDisposable
                 return;
             length += (int)more;
         }
-        bool known = new ReadOnlySpan<byte>(request, length).StartsWith("GET /metrics"u8);
-        string text = known ? _metrics() : "There is /metrics here.\n";
-        byte[] answer = Encoding.UTF8.GetBytes(
-            $"HTTP/1.1 {(known ? "200 OK" : "404 Not Found")}\r\nContent-Type: text/plain; version=0.0.4; charse"
-                + $"t=utf-8\r\nContent-Length: {Encoding.UTF8.GetByteCount(text)}\r\nConnection: close\r\n\r\n{text}"
-        );
+        string[] words = Encoding.Latin1.GetString(request, length).Split([' ', '?'], 3);
+        byte[] answer = _answer(words is ["GET", var path, _] ? path : "").ToBytes();
         fixed (byte* from = answer)
         {
             for (nint sent = 0; sent < answer.Length; )

@@ -1,6 +1,7 @@
 using System.Net;
 using Rum.Core;
 using Rum.Core.Council;
+using Rum.FastPath.Keys;
 using Rum.Silo.Council;
 
 namespace Rum.Cli;
@@ -12,8 +13,9 @@ internal sealed class CommandCouncil : IDisposable
     private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(200);
 
     private readonly CancellationToken _cancellation;
-    private readonly RemoteCouncil _council;
+    private readonly IReadOnlyList<IPEndPoint> _addresses;
     private readonly string? _machines;
+    private RemoteCouncil _council;
 
     /// <summary>
     /// Asks at these addresses. <paramref name="machines"/>: the file that names them, if any; a message says how to
@@ -22,6 +24,7 @@ internal sealed class CommandCouncil : IDisposable
     public CommandCouncil(IReadOnlyList<IPEndPoint> addresses, string? machines, CancellationToken cancellation)
     {
         _council = new RemoteCouncil(addresses, Patience);
+        _addresses = addresses;
         _machines = machines;
         _cancellation = cancellation;
     }
@@ -50,6 +53,13 @@ internal sealed class CommandCouncil : IDisposable
             return await _council.AskAsync(request, _cancellation);
         }
         catch (CouncilUnreachableException e)
+            when (e.WantsKey && ProcessKeys.Policy is null && NearbyKeys.Find(_addresses) is { } key)
+        {
+            // A silo of this machine that was still starting had not left its key yet.
+            UseKey(key);
+            return await AskAnyAsync(request);
+        }
+        catch (CouncilUnreachableException e)
         {
             throw new CommandFailedException(
                 ExitCode.NoSilo,
@@ -58,6 +68,20 @@ internal sealed class CommandCouncil : IDisposable
                     : $"{e.Message}\nStart one with: {HowToStart(_council.Address.Address, _machines)}"
             );
         }
+    }
+
+    private void UseKey(string file)
+    {
+        try
+        {
+            ProcessKeys.Use(file);
+        }
+        catch (KeyFileException e)
+        {
+            throw new CommandFailedException(ExitCode.Failed, e.Message);
+        }
+        _council.Dispose();
+        _council = new RemoteCouncil(_addresses, Patience);
     }
 
     /// <summary>

@@ -123,7 +123,7 @@ public sealed unsafe partial class ControlClient : IDisposable
                 Send(_asked.Type, _asked.Session, request, resend: false);
             }
             long now = Now;
-            if (now >= _asked.EndNs || cancelled)
+            if (now >= _asked.EndNs || cancelled || WantsKey && _options.KeyHasCome?.Invoke() == true)
             {
                 KeepUnfinished(request);
                 reply = new ControlReply(_otherVersion ? RumError.Incompatible : RumError.Unavailable, [], default);

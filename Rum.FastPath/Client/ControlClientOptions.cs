@@ -34,6 +34,11 @@ public sealed record ControlClientOptions
     /// <summary>Reads from a NotLeader answer who is; null or no address: the next one is tried.</summary>
     public Func<byte[], PeerAddress?>? LeaderOf { get; init; }
 
+    /// <summary>
+    /// Asked when a silo wants a key; true: the request ends at once, unanswered, since there is one to ask again with.
+    /// </summary>
+    public Func<bool>? KeyHasCome { get; init; }
+
     /// <summary>The clock; null: <see cref="Linux.MonotonicClock"/>.</summary>
     public Func<long>? ClockNs { get; init; }
 

@@ -55,8 +55,16 @@ internal sealed partial class CouncilSession
 
     private void FetchView(TimeSpan patience)
     {
-        if (!TryFetchView(patience))
-            throw NoAnswer(_incompatible);
+        long end = MonotonicClock.NowNs + (long)patience.TotalNanoseconds;
+        while (true)
+        {
+            if (!TryFetchView(patience))
+                throw NoAnswer(_incompatible);
+            // A new cluster's council answers a moment before its own silo has joined.
+            if (_view.Members.Count > 0 || MonotonicClock.NowNs >= end)
+                return;
+            Thread.Sleep(PendingPause);
+        }
     }
 
     private bool TryFetchView(TimeSpan timeout)

@@ -43,6 +43,22 @@ internal sealed partial class RumRuntime
                 Host.Say(line);
         }
         IPEndPoint[] addresses = ReadAddresses(machines ?? settings.Machines, settings.StartTimeout);
+        try
+        {
+            return Connect(addresses, settings);
+        }
+        catch (CallException refused) when (refused.Error == RumError.Forbidden && KeyHasCome(addresses))
+        {
+            return Connect(addresses, settings);
+        }
+    }
+
+    // A silo of this machine that was still starting had not left its key yet.
+    private static bool KeyHasCome(IPEndPoint[] silos) =>
+        ProcessKeys.Policy is null && NearbyKeys.Find(silos) is not null;
+
+    private static RumRuntime Connect(IPEndPoint[] addresses, ClientSettings settings)
+    {
         UseKeys(settings, addresses);
         SparseAreas.Exposed = SparseAreas.CanLockMuch() && Userfaultfd.IsForUserModeOnly();
         var transports = new Transports(settings.Transport, settings.UdpPayload, OpenDpdk(settings));
@@ -71,7 +87,10 @@ internal sealed partial class RumRuntime
                     new ControlClient(
                         ProcessKeys.Seal(UdpDriver.Toward(addresses)),
                         [.. addresses.Select(UdpPeer.From)],
-                        ControlClientOptions.ForCouncil
+                        ControlClientOptions.ForCouncil with
+                        {
+                            KeyHasCome = () => session is null && KeyHasCome(addresses),
+                        }
                     ),
                 settings.Commands is { } gateway
                     ? () => new ControlClient(UdpDriver.Toward([gateway]), [UdpPeer.From(gateway)])

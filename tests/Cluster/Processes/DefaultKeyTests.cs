@@ -1,5 +1,6 @@
 using System.Diagnostics;
 using System.Net;
+using System.Net.Sockets;
 using Rum.Cluster.Tests.Programs;
 using Rum.FastPath.Keys;
 
@@ -94,6 +95,26 @@ public sealed class DefaultKeyTests
             Assert.True(await stranger.ExitAsync() != 0, stranger.Output);
             Assert.Contains("answer nobody without a key", stranger.Output);
         }
+    }
+
+    [Fact]
+    public async Task A_program_that_began_before_its_silo_finds_the_key_too()
+    {
+        using var directory = new TemporaryDirectory();
+        string address = $"127.0.0.1:{Ports.Free()}",
+            machines = directory.File("machines.csv"),
+            program = NativeProgram.CompileOwn("successor", directory);
+        File.WriteAllText(machines, address);
+        NearbyKeys.Withdraw(IPEndPoint.Parse(address));
+        // Longer than the test waits: it must not take the whole of it to look again.
+        var environment = new Dictionary<string, string> { ["RUM_MACHINES"] = machines, ["RUM_START_TIMEOUT"] = "1h" };
+        using var nobody = new UdpClient(IPEndPoint.Parse(address));
+        using NativeProgram early = NativeProgram.Start(program, environment, "leave", "orders", address);
+        // Who asks has looked for a key.
+        await nobody.ReceiveAsync().WaitAsync(Eventually.Patience);
+        nobody.Close();
+        using RumProcess silo = RumProcess.Start("silo", "run", "--dev", "--self", address, "--memory", "256M");
+        Assert.True(await early.ExitAsync() == 0, early.Output);
     }
 
     /// <summary>Whoever made the directory first may have put a key there that he knows.</summary>

@@ -157,7 +157,7 @@ function showShards(/** @type {ClusterReport} */ cluster, /** @type {SiloReport[
   const most = Math.max(1, ...silos.map(silo => silo.shards)), all = silos.reduce((sum, silo) => sum + silo.shards, 0);
   const key = silos.map(silo => `${silo.id} ${silo.shards} ${silo.shards_in_use}`).join();
   const list = $('shard-list');
-  put($('shard-words'), `${plural(cluster.shards.ring, 'shard')}, ${cluster.copies === 1 ? 'one copy' : cluster.copies + ' copies'} unless asked otherwise. In full colour: in use.`);
+  put($('shard-words'), `${plural(cluster.shards.ring, 'shard')}${all > cluster.shards.ring ? ' for each number of copies' : ''}, ${cluster.copies === 1 ? 'one copy' : cluster.copies + ' copies'} unless asked otherwise. In full colour: in use.`);
   if (list.dataset.key === key) return;
   list.dataset.key = key;
   list.replaceChildren(...[...silos].sort((a, b) => a.id - b.id).map(silo => {

@@ -38,14 +38,14 @@ internal sealed class SiloLifecycle(
                 return new JoinResult(RumError.None, "", decrees.Current, known.Member.Id);
             return JoinRefused(
                 RumError.StaleView,
-                $"this life of silo '{silo.Name}' has left the cluster; restart the silo."
+                $"this incarnation of silo '{silo.Name}' has left the cluster; restart the silo."
             );
         }
         if (known is not null && known.PastIncarnations.Contains(silo.Incarnation))
         {
             return JoinRefused(
                 RumError.StaleView,
-                $"this life of silo '{silo.Name}' was replaced by a later one; stop it, or restart it."
+                $"this incarnation of silo '{silo.Name}' was replaced by a later one; stop it, or restart it."
             );
         }
         if (known is null && silos.IsFull)
@@ -80,7 +80,10 @@ internal sealed class SiloLifecycle(
         if (!silos.TryGetValue(leave.Silo.Value, out SiloRecord? silo))
             return decrees.Refuse(RumError.UnknownSilo, $"{leave.Silo} is not a member of the cluster.");
         if (silo.Member.Incarnation != leave.Incarnation)
-            return decrees.Refuse(RumError.StaleView, $"that life of silo {silo.Member.Name} was replaced already.");
+            return decrees.Refuse(
+                RumError.StaleView,
+                $"that incarnation of silo {silo.Member.Name} was replaced already."
+            );
         if (silo.Up)
         {
             End(silo);
@@ -152,7 +155,7 @@ internal sealed class SiloLifecycle(
         if (!silos.TryGetValue(dropped.Silo.Value, out SiloRecord? silo))
             return decrees.Refuse(RumError.UnknownSilo, $"{dropped.Silo} is not a member of the cluster.");
         if (!silo.Up || silo.Member.Incarnation != dropped.Incarnation)
-            return decrees.Refuse(RumError.StaleView, $"that life of silo {silo.Member.Name} was replaced.");
+            return decrees.Refuse(RumError.StaleView, $"that incarnation of silo {silo.Member.Name} was replaced.");
         if (drops.Confirm(silo, dropped.UpTo))
         {
             shards.SettleAll();

@@ -48,7 +48,7 @@ internal sealed class SiloTable
     public bool IsResponsive(in Replica replica) => _silos[replica.Silo.Value].Member.State != MemberState.Silent;
 
     public static string Replaced(SiloId silo) =>
-        $"that life of {silo} is not in the cluster: it left or was replaced. The silo must join again.";
+        $"that incarnation of {silo} is not in the cluster: it left or was replaced. The silo must join again.";
 
     /// <summary>Takes a member as a later view has it.</summary>
     public void Adopt(Member member)

@@ -48,7 +48,6 @@ internal sealed class KeyValueServer : IAsyncDisposable
             options.Checkpoint,
             MemoryPlan.AppendedMax(options.Memory),
             () => _context.Silos is { Room.IsFull: true },
-            _engine.GuardScripts,
             _context.Gate,
             _context.Logger
         );

@@ -1,3 +1,4 @@
+using System.Numerics.Tensors;
 using System.Text;
 using Rum.KeyValue.Protocol;
 using Rum.KeyValue.Sessions;
@@ -5,22 +6,16 @@ using Rum.KeyValue.Sessions;
 namespace Rum.KeyValue.Commands;
 
 /// <summary>
-/// BITOP while some keys are in the silos alone. Garnet 2.2 loses count of its epoch when memory is evicted during such
-/// a read, and then never writes or frees any again; so the strings are read one by one, and combined here.
+/// BITOP. Garnet 2.2 loses count of its epoch when memory is evicted while it reads a key from the silos, and then
+/// never writes or frees any again; and where the result is empty it keeps the old one. So the strings are read one by
+/// one, and combined here.
 /// </summary>
 internal static class BitOpCommand
 {
     private const int SourcesMax = 64;
 
     public static IEnumerable<CommandEntry> All =>
-        [
-            new("bitop", -4, Run, NeedsRoom: true)
-            {
-                OnlyCold = true,
-                FirstKey = 2,
-                LastKey = -1,
-            },
-        ];
+        [new("bitop", -4, Run, NeedsRoom: true) { FirstKey = 2, LastKey = -1 }];
 
     private static void Run(ClientSession session, CommandFrame command, ReplyWriter reply)
     {
@@ -58,7 +53,7 @@ internal static class BitOpCommand
                     result = result is null ? value.Text.ToArray() : Combine(operation, result, value.Text);
                 }
                 if (operation == "NOT")
-                    Invert(result!);
+                    TensorPrimitives.OnesComplement<byte>(result, result);
                 var store = new CommandWriter();
                 store.Begin(1).Add("MULTI"u8);
                 if (result!.Length == 0)
@@ -82,22 +77,21 @@ internal static class BitOpCommand
     private static byte[] Combine(string operation, byte[] a, ReadOnlySpan<byte> b)
     {
         var result = new byte[Math.Max(a.Length, b.Length)];
-        for (int i = 0; i < result.Length; i++)
+        a.CopyTo(result, 0);
+        Span<byte> both = result.AsSpan(0, b.Length);
+        if (operation == "AND")
         {
-            int left = i < a.Length ? a[i] : 0,
-                right = i < b.Length ? b[i] : 0;
-            result[i] = (byte)(
-                operation == "AND" ? left & right
-                : operation == "OR" ? left | right
-                : left ^ right
-            );
+            TensorPrimitives.BitwiseAnd(both, b, both);
+            result.AsSpan(b.Length).Clear();
+        }
+        else if (operation == "OR")
+        {
+            TensorPrimitives.BitwiseOr(both, b, both);
+        }
+        else
+        {
+            TensorPrimitives.Xor(both, b, both);
         }
         return result;
-    }
-
-    private static void Invert(byte[] bytes)
-    {
-        for (int i = 0; i < bytes.Length; i++)
-            bytes[i] = (byte)~bytes[i];
     }
 }

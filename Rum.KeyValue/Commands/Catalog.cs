@@ -1,5 +1,6 @@
 using Garnet.server;
 using Rum.KeyValue.Events;
+using Rum.KeyValue.Scripts;
 
 namespace Rum.KeyValue.Commands;
 
@@ -26,6 +27,7 @@ internal static class Catalog
             {
                 Writes = info.Flags.HasFlag(RespCommandFlags.Write),
                 Waits = info.Flags.HasFlag(RespCommandFlags.Blocking),
+                NotInScripts = IsNotForScripts(info) || (info.SubCommands ?? []).Any(IsNotForScripts),
             };
         foreach (
             CommandEntry own in (CommandEntry[])
@@ -37,23 +39,27 @@ internal static class Catalog
                     .. SortCommand.All,
                     .. ConfigCommand.All,
                     .. ServerCommands.All,
-                    .. NullCommands.All,
+                    .. BlockingCommands.All,
                     .. DeleteCommands.All,
                     .. GrowCommands.All,
                     .. BitOpCommand.All,
+                    .. TrimCommand.All,
+                    .. ScriptHost.Commands,
                 ]
         )
-            all[own.Name] = own;
+        {
+            CommandEntry engines = all.GetValueOrDefault(own.Name, own);
+            all[own.Name] = own with
+            {
+                Writes = engines.Writes || own.NeedsRoom,
+                Waits = engines.Waits || own.Waits,
+                NotInScripts = engines.NotInScripts || own.Immediate || own.NotInTransaction || own.Waits,
+            };
+        }
         foreach ((string name, CommandCheck check) in Checks.All)
             all[name] = all[name] with { Check = check };
-        return new CommandTable(
-            all.Values.Select(static one =>
-                one with
-                {
-                    RunsScript = one.RunsScript || one.Name.StartsWith("eval", StringComparison.Ordinal),
-                    Event = KeyEventTable.Of(one.Name),
-                }
-            )
-        );
+        return new CommandTable(all.Values.Select(static one => one with { Event = KeyEventTable.Of(one.Name) }));
     }
+
+    private static bool IsNotForScripts(RespCommandsInfo info) => info.Flags.HasFlag(RespCommandFlags.NoScript);
 }

@@ -1,4 +1,3 @@
-using System.Text;
 using Rum.KeyValue.Protocol;
 
 namespace Rum.KeyValue.Commands;
@@ -10,7 +9,7 @@ internal static class Checks
 
     public static IEnumerable<(string Name, CommandCheck Check)> All =>
         [
-            ("linsert", static command => Is(command[2], "BEFORE") || Is(command[2], "AFTER") ? null : Syntax),
+            ("linsert", static command => command[2].Is("BEFORE") || command[2].Is("AFTER") ? null : Syntax),
             ("zrange", static command => Options(command, 4, ["BYSCORE", "BYLEX", "REV", "WITHSCORES"], "LIMIT", 2)),
             ("scan", static command => Options(command, 2, [], "MATCH COUNT TYPE", 1)),
             ("bitcount", static command => command.Count == 3 ? Syntax : null),
@@ -46,11 +45,9 @@ internal static class Checks
     {
         foreach (string name in names)
         {
-            if (Is(word, name))
+            if (word.Is(name))
                 return true;
         }
         return false;
     }
-
-    private static bool Is(ReadOnlySpan<byte> word, string name) => Ascii.EqualsIgnoreCase(word, name);
 }

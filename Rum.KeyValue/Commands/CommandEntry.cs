@@ -29,8 +29,11 @@ internal sealed record CommandEntry(
     /// <summary>Whether <see cref="Own"/> is needed only while some keys are cold: in the silos, or going.</summary>
     public bool OnlyCold { get; init; }
 
-    /// <summary>Whether it may run a script.</summary>
-    public bool RunsScript { get; init; }
+    /// <summary>Of which commands <see cref="Own"/> is needed; null: of all.</summary>
+    public Predicate<CommandFrame>? OnlyIf { get; init; }
+
+    /// <summary>With it the engine gets the command within MULTI, instead of <see cref="Own"/>.</summary>
+    public CommandBefore? Before { get; init; }
 
     /// <summary>Whether it may wait for other clients, or for the silos.</summary>
     public bool Waits { get; init; }
@@ -41,11 +44,11 @@ internal sealed record CommandEntry(
     /// <summary>Whether MULTI refuses it.</summary>
     public bool NotInTransaction { get; init; }
 
-    /// <summary>Whether its reply is how many keys it deleted.</summary>
-    public bool CountsDeleted { get; init; }
+    /// <summary>Whether scripts are refused it.</summary>
+    public bool NotInScripts { get; init; }
 
-    /// <summary>Whether within MULTI the engine gets it, behind <see cref="GrowCommands.AddCopy"/>.</summary>
-    public bool Grows { get; init; }
+    /// <summary>Whether it deletes those of its keys that there are.</summary>
+    public bool Deletes { get; init; }
 
     /// <summary>What subscribers of keys' events are told of it; null: nothing.</summary>
     public KeyEventRule? Event { get; init; }
@@ -61,6 +64,10 @@ internal sealed record CommandEntry(
 
     /// <summary>Whether the engine takes it just as it is.</summary>
     public bool IsPlain { get; } = Own is null;
+
+    /// <summary>Whether the engine can't take a command of this name, which has enough strings, as it is.</summary>
+    public bool NeedsOwn(CommandFrame command, bool hasColdKeys) =>
+        !IsPlain && (hasColdKeys || !OnlyCold) && OnlyIf?.Invoke(command) != false;
 
     /// <summary>What is wrong with a command of this name, or null.</summary>
     public string? FaultOf(CommandFrame command) =>

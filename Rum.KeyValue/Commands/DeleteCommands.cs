@@ -9,24 +9,19 @@ namespace Rum.KeyValue.Commands;
 /// </summary>
 internal static class DeleteCommands
 {
-    public static IEnumerable<CommandEntry> All =>
-        [
-            new("del", -2, Delete)
-            {
-                OnlyCold = true,
-                CountsDeleted = true,
-                LastKey = -1,
-            },
-            new("unlink", -2, Delete)
-            {
-                OnlyCold = true,
-                CountsDeleted = true,
-                LastKey = -1,
-            },
-        ];
+    public static IEnumerable<CommandEntry> All => [Of("del"), Of("unlink")];
 
-    /// <summary>Adds what counts the keys that a command will delete.</summary>
-    public static void AddCount(CommandFrame command, CommandWriter to)
+    private static CommandEntry Of(string name) =>
+        new(name, -2, Delete)
+        {
+            OnlyCold = true,
+            Before = new(AddCount, Replies: true),
+            Deletes = true,
+            LastKey = -1,
+        };
+
+    // Adds what counts the keys that a command will delete.
+    private static void AddCount(CommandFrame command, CommandWriter to)
     {
         byte[][] keys = [.. command.ToArrays().Skip(1).DistinctBy(Convert.ToBase64String)];
         to.Begin(1 + keys.Length).Add("EXISTS"u8);

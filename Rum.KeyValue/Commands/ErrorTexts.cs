@@ -8,6 +8,9 @@ namespace Rum.KeyValue.Commands;
 /// </summary>
 internal static class ErrorTexts
 {
+    /// <summary>For a command that needs room while there is none.</summary>
+    public const string NoRoom = "OOM command not allowed when used memory > 'maxmemory'.";
+
     private const string WrongNumber = "ERR wrong number of arguments for '";
 
     private static readonly FrozenDictionary<string, string> s_texts = new Dictionary<string, string>

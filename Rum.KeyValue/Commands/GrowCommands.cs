@@ -1,4 +1,3 @@
-using System.Text;
 using Rum.KeyValue.Protocol;
 using Rum.KeyValue.Sessions;
 
@@ -13,37 +12,24 @@ internal static class GrowCommands
 {
     private const long LengthMax = 512L << 20;
 
+    // Only APPEND can be in the engine's transaction: how many zeros the others need isn't known before it runs.
     public static IEnumerable<CommandEntry> All =>
         [
-            Of("append", 3) with
+            new("append", 3, Grow, NeedsRoom: true)
             {
                 OnlyCold = true,
+                Before = new(static (command, to) => AddCopy(to.Begin(3), command[1])),
+                LastKey = 1,
             },
-            Of("setrange", 4) with
-            {
-                Own = SetRange,
-                Grows = false,
-            },
-            Of("setbit", 4),
-            Of("bitfield", -2),
+            new("setrange", 4, SetRange, NeedsRoom: true) { LastKey = 1 },
+            new("setbit", 4, Grow, NeedsRoom: true) { OnlyIf = Writes, LastKey = 1 },
+            new("bitfield", -2, Grow, NeedsRoom: true) { OnlyIf = Writes, LastKey = 1 },
         ];
 
-    /// <summary>Adds what has a command's string copied, or else a command that does nothing.</summary>
-    public static void AddCopy(CommandFrame command, CommandWriter to)
-    {
-        if (Is(command[0], "append") || LengthFor(command) > 0)
-            to.Begin(3).Add("APPEND"u8).Add(command[1]).Add(""u8);
-        else
-            to.Begin(2).Add("STRLEN"u8).Add(command[1]);
-    }
+    private static bool Writes(CommandFrame command) => LengthFor(command) > 0;
 
-    private static CommandEntry Of(string name, int arity) =>
-        new(name, arity, Grow, NeedsRoom: true)
-        {
-            Grows = true,
-            Writes = true,
-            LastKey = 1,
-        };
+    private static CommandWriter AddCopy(CommandWriter begun, ReadOnlySpan<byte> key) =>
+        begun.Add("APPEND"u8).Add(key).Add(""u8);
 
     // Nothing, put into a key that isn't there, creates none.
     private static void SetRange(ClientSession session, CommandFrame command, ReplyWriter reply)
@@ -62,10 +48,10 @@ internal static class GrowCommands
         // Not in the client's own session, whose watched keys a transaction would forget.
         EngineSession engine = session.Server.Engine.Borrow(session.Database);
         ReadOnlySpan<byte> key = command[1];
-        if (Is(command[0], "append"))
-            engine.Ask(engine.Question(3).Add("APPEND"u8).Add(key).Add(""u8));
-        else
-            Lengthen(session, engine, key, LengthFor(command));
+        if (command[0].Is("append"))
+            engine.Ask(AddCopy(engine.Question(3), key));
+        else if (LengthFor(command) is > 0 and long length)
+            Lengthen(session, engine, key, length);
         session.Server.Engine.Return(engine, session.Database);
         reply.Raw(session.Engine.Ask(command).Bytes);
     }
@@ -80,7 +66,7 @@ internal static class GrowCommands
             all.Begin(1).Add("MULTI"u8);
             if (zeros > 0)
             {
-                all.Begin(3).Add("APPEND"u8).Add(key).Add(""u8);
+                AddCopy(all.Begin(3), key);
                 all.Begin(3).Add("APPEND"u8).Add(key).Add(new byte[zeros]);
             }
             if (engine.TryExecute(all.Begin(1).Add("EXEC"u8)))
@@ -101,11 +87,11 @@ internal static class GrowCommands
     private static long LengthFor(CommandFrame command)
     {
         long length;
-        if (Is(command[0], "bitfield"))
+        if (command[0].Is("bitfield"))
             length = LengthOfFields(command.ToArrays());
         else if (!TryReadOffset(command[2], out long offset))
             length = 0;
-        else if (Is(command[0], "setrange"))
+        else if (command[0].Is("setrange"))
             length = command[3].IsEmpty ? 0 : offset + command[3].Length;
         else
             length = command[3] is [(byte)'0' or (byte)'1'] ? (offset / 8) + 1 : 0;
@@ -117,11 +103,11 @@ internal static class GrowCommands
         long length = 0;
         for (int at = 2, count; at < words.Length; at += count)
         {
-            bool writes = Is(words[at], "set") || Is(words[at], "incrby");
+            bool writes = words[at].Is("set") || words[at].Is("incrby");
             count =
                 writes ? 4
-                : Is(words[at], "get") ? 3
-                : Is(words[at], "overflow") ? 2
+                : words[at].Is("get") ? 3
+                : words[at].Is("overflow") ? 2
                 : 0;
             if (count == 0 || at + count > words.Length)
                 return 0;
@@ -143,6 +129,4 @@ internal static class GrowCommands
 
     private static bool TryReadOffset(ReadOnlySpan<byte> text, out long offset) =>
         Numbers.TryRead(text, out offset) && offset is >= 0 and < 8 * LengthMax;
-
-    private static bool Is(ReadOnlySpan<byte> word, string name) => Ascii.EqualsIgnoreCase(word, name);
 }

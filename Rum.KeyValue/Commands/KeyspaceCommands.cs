@@ -16,10 +16,10 @@ internal static class KeyspaceCommands
             new("move", 3, Move) { LastKey = 1 },
             new("rename", 3, Rename) { LastKey = 2 },
             new("renamenx", 3, Rename) { LastKey = 2 },
-            new("expire", -3, Expire),
-            new("pexpire", -3, Expire),
-            new("expireat", -3, Expire),
-            new("pexpireat", -3, Expire),
+            new("expire", -3, Expire) { OnlyIf = HasNegativeTime },
+            new("pexpire", -3, Expire) { OnlyIf = HasNegativeTime },
+            new("expireat", -3, Expire) { OnlyIf = HasNegativeTime },
+            new("pexpireat", -3, Expire) { OnlyIf = HasNegativeTime },
         ];
 
     private static void CountKeys(ClientSession session, CommandFrame command, ReplyWriter reply)
@@ -140,14 +140,11 @@ internal static class KeyspaceCommands
             reply.Integer(renamed ? 1 : 0);
     }
 
+    private static bool HasNegativeTime(CommandFrame command) => Numbers.TryRead(command[2], out long time) && time < 0;
+
     // A time in the past deletes the key; the engine refuses negative ones.
     private static void Expire(ClientSession session, CommandFrame command, ReplyWriter reply)
     {
-        if (!Numbers.TryRead(command[2], out long time) || time >= 0)
-        {
-            reply.Raw(session.Engine.Ask(command).Bytes);
-            return;
-        }
         CommandWriter now = session.Engine.Question(command.Count);
         int i = 0;
         foreach (ReadOnlySpan<byte> word in command)

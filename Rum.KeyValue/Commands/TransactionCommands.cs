@@ -9,7 +9,7 @@ internal static class TransactionCommands
     public static IEnumerable<CommandEntry> All =>
         [
             new("multi", 1, Multi, Immediate: true),
-            new("exec", 1, Exec, Immediate: true) { RunsScript = true },
+            new("exec", 1, Exec, Immediate: true),
             new("discard", 1, Discard, Immediate: true),
             new("watch", -2, Watch, Immediate: true) { LastKey = -1 },
         ];

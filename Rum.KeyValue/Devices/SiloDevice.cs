@@ -4,14 +4,11 @@ namespace Rum.KeyValue.Devices;
 
 /// <summary>
 /// A file on remote memory as the engine wants its devices. What it calls segments are ranges of the one file: they
-/// cost nothing of their own, and what is truncated is discarded by <see cref="Part"/>.
+/// cost nothing of their own, and what is truncated is discarded by pages of the engine's.
 /// </summary>
 internal sealed class SiloDevice(SiloStore store, RumFile file) : StorageDeviceBase(file.Name, SectorOf(file.Name), -1)
 {
-    /// <summary>
-    /// What is discarded at once. Each page of the engine's logs begins with a header that is read while anything of
-    /// the page counts, so none may be cut: this is the largest there is.
-    /// </summary>
+    /// <summary>The largest page that a log of the engine's has.</summary>
     public const long Part = 16L << 20;
 
     // What the engine calls a database's log, and the file with its collections and large values, whose places are in
@@ -104,7 +101,8 @@ internal sealed class SiloDevice(SiloStore store, RumFile file) : StorageDeviceB
     /// <inheritdoc/>
     public override void TruncateUntilAddressAsync(long toAddress, AsyncCallback callback, IAsyncResult result)
     {
-        long until = toAddress & -Part,
+        // Each page begins with a header that is read while anything of the page counts, so none may be cut.
+        long until = toAddress & -(store.Pages is { } pages && !_hasObjects ? pages.Append : Part),
             from = Interlocked.Read(ref _truncated);
         while (from < until)
         {

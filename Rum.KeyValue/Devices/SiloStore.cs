@@ -37,6 +37,9 @@ internal sealed class SiloStore : INamedDeviceFactoryCreator, IAsyncDisposable
     /// <summary>Whether there are collections or large values in the silos, or were.</summary>
     public bool HasObjects { get; set; }
 
+    /// <summary>What <see cref="Keep"/> has found; no page is larger than <see cref="LogPages.Append"/>.</summary>
+    public LogPages? Pages { get; private set; }
+
     /// <summary>Whether the silos have room.</summary>
     public Room Room { get; }
 
@@ -67,7 +70,7 @@ internal sealed class SiloStore : INamedDeviceFactoryCreator, IAsyncDisposable
     /// The sizes of pages that the logs were made with. Where none are noted, those <paramref name="given"/> are from
     /// now on: stores of before have had them with this much memory.
     /// </summary>
-    public LogPages Keep(LogPages given) => KeepAsync(given).GetAwaiter().GetResult();
+    public LogPages Keep(LogPages given) => Pages ??= KeepAsync(given).GetAwaiter().GetResult();
 
     private async Task<LogPages> KeepAsync(LogPages given)
     {

@@ -3,8 +3,8 @@ using System.Diagnostics;
 namespace Rum.KeyValue.Engine;
 
 /// <summary>
-/// Counts the calls that are in the engine, and keeps new ones out while a checkpoint begins. A call costs two atomic
-/// additions on a counter that its thread shares with few others.
+/// Counts the calls that are in the engine, and keeps new ones out while a checkpoint begins or a client has to be
+/// alone. A call costs two atomic additions on a counter that its thread shares with few others.
 /// </summary>
 internal sealed class EngineGate : IDisposable
 {
@@ -12,14 +12,36 @@ internal sealed class EngineGate : IDisposable
     private const int Counters = 16,
         Stride = 8;
 
+    // How long others are held up for one who wants to be alone before they get a turn; and how long anybody is where
+    // giving up costs little.
+    private static readonly TimeSpan AlonePatience = TimeSpan.FromSeconds(1),
+        BriefPatience = TimeSpan.FromMilliseconds(100);
+
+    // Spins before a waiter begins to sleep by milliseconds.
+    private const int SpinsMax = 200;
+
     // The gate that the calling thread is counted at.
     [ThreadStatic]
     private static EngineGate? t_current;
 
     private readonly long[] _inside = new long[(Counters + 1) * Stride];
     private readonly ManualResetEventSlim _open = new(true);
+    private readonly ManualResetEventSlim _shared = new(true);
+    private readonly Lock _one = new();
     private volatile bool _isClosed;
-    private int _waiting;
+
+    // The thread that is alone, or 0.
+    private volatile int _alone;
+    private long _aloneSince;
+    private int _waiting,
+        _heldUp;
+
+    /// <summary>Whether the calling thread is alone in the engine.</summary>
+    public bool IsAlone => _alone == Environment.CurrentManagedThreadId;
+
+    /// <summary>Within a call: for how long somebody has been alone by now.</summary>
+    public static TimeSpan AloneFor =>
+        t_current is { _alone: not 0 } gate ? Stopwatch.GetElapsedTime(gate._aloneSince) : TimeSpan.Zero;
 
     /// <summary>Whether a call is in the engine that may wait for other clients, and go on at any time.</summary>
     public bool HasWaiting => Volatile.Read(ref _waiting) > 0;
@@ -31,21 +53,15 @@ internal sealed class EngineGate : IDisposable
     /// </summary>
     public void Enter(bool waits)
     {
+        int counter = Counter;
+        Interlocked.Increment(ref _inside[counter]);
+        if (_isClosed || _alone != 0)
+            WaitOutside(counter);
         if (waits)
         {
-            while (_isClosed)
-                _open.Wait();
             Interlocked.Increment(ref _waiting);
-            return;
-        }
-        int counter = Counter;
-        while (true)
-        {
-            Interlocked.Increment(ref _inside[counter]);
-            if (!_isClosed)
-                break;
             Interlocked.Decrement(ref _inside[counter]);
-            _open.Wait();
+            return;
         }
         t_current = this;
     }
@@ -62,6 +78,31 @@ internal sealed class EngineGate : IDisposable
         Interlocked.Decrement(ref _inside[Counter]);
     }
 
+    /// <summary>
+    /// Between calls: waits until those of other threads have ended, and keeps new ones out until the result is
+    /// disposed. To a checkpoint all of that time is one call.
+    /// </summary>
+    public Alone EnterAlone()
+    {
+        if (IsAlone)
+            return default;
+        _one.Enter();
+        while (true)
+        {
+            // Those first who waited for the one before: else scripts would follow each other, and nobody else get in.
+            var spin = new SpinWait();
+            while (Volatile.Read(ref _heldUp) > 0)
+                spin.SpinOnce(SpinsMax);
+            Enter(waits: false);
+            _shared.Reset();
+            (_aloneSince, _alone) = (Stopwatch.GetTimestamp(), Environment.CurrentManagedThreadId);
+            if (TryDrain(AlonePatience, Counter))
+                return new Alone(this);
+            Share();
+            Thread.Sleep(AlonePatience);
+        }
+    }
+
     /// <summary>Called within a call, before its thread waits for a client: nobody waits for it meanwhile.</summary>
     public static void StepOut()
     {
@@ -69,11 +110,22 @@ internal sealed class EngineGate : IDisposable
             Interlocked.Decrement(ref gate._inside[Counter]);
     }
 
-    /// <summary>Called when it goes on. It isn't held up: it may be what the checkpoint waits for.</summary>
+    /// <summary>
+    /// Called when it goes on. It may be what a checkpoint waits for, or one who is alone and has a message for its
+    /// client: so it isn't held up for the first, and not long for the other.
+    /// </summary>
     public static void StepIn()
     {
-        if (t_current is { } gate)
-            Interlocked.Increment(ref gate._inside[Counter]);
+        if (t_current is not { } gate)
+            return;
+        Interlocked.Increment(ref gate._inside[Counter]);
+        if (gate._alone == 0 || gate.IsAlone)
+            return;
+        Interlocked.Increment(ref gate._heldUp);
+        Interlocked.Decrement(ref gate._inside[Counter]);
+        gate._shared.Wait(BriefPatience);
+        Interlocked.Increment(ref gate._inside[Counter]);
+        Interlocked.Decrement(ref gate._heldUp);
     }
 
     /// <summary>
@@ -84,22 +136,23 @@ internal sealed class EngineGate : IDisposable
     {
         _open.Reset();
         _isClosed = true;
-        Interlocked.MemoryBarrier();
-        long begun = Stopwatch.GetTimestamp();
-        var spin = new SpinWait();
-        for (int i = 1; i <= Counters; i++)
-        {
-            while (Volatile.Read(ref _inside[i * Stride]) != 0)
-            {
-                if (Stopwatch.GetElapsedTime(begun) > patience)
-                {
-                    Open();
-                    return false;
-                }
-                spin.SpinOnce();
-            }
-        }
-        return true;
+        if (TryDrain(patience, own: 0))
+            return true;
+        Open();
+        return false;
+    }
+
+    /// <summary>
+    /// Waits until the calls that have begun by now have ended; new ones are held up only where they leave no gap.
+    /// False: they took too long. Not while a checkpoint begins.
+    /// </summary>
+    public bool TryOutwait()
+    {
+        if (TryDrain(BriefPatience, own: 0))
+            return true;
+        bool hasClosed = TryClose(BriefPatience);
+        Open();
+        return hasClosed;
     }
 
     /// <summary>Lets calls in again.</summary>
@@ -110,5 +163,59 @@ internal sealed class EngineGate : IDisposable
     }
 
     /// <inheritdoc/>
-    public void Dispose() => _open.Dispose();
+    public void Dispose()
+    {
+        _open.Dispose();
+        _shared.Dispose();
+    }
+
+    private void WaitOutside(int counter)
+    {
+        if (IsAlone)
+            return;
+        Interlocked.Increment(ref _heldUp);
+        do
+        {
+            Interlocked.Decrement(ref _inside[counter]);
+            _open.Wait();
+            _shared.Wait();
+            Interlocked.Increment(ref _inside[counter]);
+        } while (_isClosed || _alone != 0);
+        Interlocked.Decrement(ref _heldUp);
+    }
+
+    // Waits until no call is left, but for one at the counter 'own'.
+    private bool TryDrain(TimeSpan patience, int own)
+    {
+        Interlocked.MemoryBarrier();
+        long begun = Stopwatch.GetTimestamp();
+        var spin = new SpinWait();
+        for (int counter = Stride; counter < _inside.Length; counter += Stride)
+        {
+            while (Volatile.Read(ref _inside[counter]) > (counter == own ? 1 : 0))
+            {
+                if (Stopwatch.GetElapsedTime(begun) > patience)
+                    return false;
+                spin.SpinOnce(SpinsMax);
+            }
+        }
+        return true;
+    }
+
+    private void Share()
+    {
+        _alone = 0;
+        _shared.Set();
+        Exit(waits: false);
+    }
+
+    /// <summary>The time that a thread is alone.</summary>
+    public readonly ref struct Alone(EngineGate? gate)
+    {
+        public void Dispose()
+        {
+            gate?.Share();
+            gate?._one.Exit();
+        }
+    }
 }

@@ -1,6 +1,7 @@
 using System.Globalization;
 using Garnet.server;
 using Microsoft.Extensions.Logging;
+using Rum.KeyValue.Scripts;
 using Tsavorite.core;
 
 namespace Rum.KeyValue.Engine;
@@ -63,7 +64,7 @@ internal static class EngineOptions
             LuaOptions = new LuaOptions(
                 LuaMemoryManagementMode.Native,
                 "",
-                Timeout.InfiniteTimeSpan,
+                ScriptHost.TimeMax,
                 LuaLoggingMode.Enable,
                 []
             ),

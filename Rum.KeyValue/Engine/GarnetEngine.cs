@@ -32,7 +32,6 @@ internal sealed class GarnetEngine : GarnetServer
         _devices = devices;
         _options = options;
         _gate = gate;
-        ScriptLimits.Prepare();
         _sessions = new GarnetProvider(storeWrapper, storeWrapper.subscribeBroker);
         Register.NewTransactionProc(
             FlushProcedure.Name,
@@ -75,15 +74,15 @@ internal sealed class GarnetEngine : GarnetServer
             throw new InvalidOperationException("The engine started without a look at its append-only log.");
     }
 
-    /// <summary>Opens a session that may do everything, on a database.</summary>
-    public EngineSession OpenOwn(int database)
+    /// <summary>Opens the engine's part of a session that may do everything, or what is named.</summary>
+    public IMessageConsumer OpenOwn(INetworkSender sender, params RespAclCategories[] rights) =>
+        Users.OpenOwn(() => _sessions.GetSession(WireFormat.ASCII, sender), rights);
+
+    /// <summary>Opens such a session on a database.</summary>
+    public EngineSession OpenOwn(int database, params RespAclCategories[] rights)
     {
         var sender = new ReplySender(new NoNetwork());
-        var session = new EngineSession(
-            sender,
-            Users.OpenOwn(() => _sessions.GetSession(WireFormat.ASCII, sender)),
-            _gate
-        );
+        var session = new EngineSession(sender, OpenOwn(sender, rights), _gate);
         if (database == 0)
             return session;
         Ensure(database);
@@ -114,23 +113,6 @@ internal sealed class GarnetEngine : GarnetServer
     public bool HasColdKeys(int database) =>
         storeWrapper.TryGetDatabase(database, out GarnetDatabase found)
         && found.Store.Log.ReadOnlyAddress > found.Store.Log.BeginAddress;
-
-    /// <summary>
-    /// Keeps scripts from BITOP before it can meet keys that are in the silos alone; called before each script, and
-    /// several times a second.
-    /// </summary>
-    public void GuardScripts()
-    {
-        if (
-            !ScriptLimits.RefusesBitOp
-            && storeWrapper
-                .GetDatabasesSnapshot()
-                .Any(static one =>
-                    one.Store.Log.TailAddress - one.Store.Log.BeginAddress > one.Store.Log.MaxMemorySizeBytes / 2
-                )
-        )
-            ScriptLimits.RefuseBitOp();
-    }
 
     /// <summary>Leaves nothing of the databases in memory.</summary>
     public void EvictAll()

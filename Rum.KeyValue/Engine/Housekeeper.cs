@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using Garnet.server;
 using Microsoft.Extensions.Logging;
 
@@ -9,37 +10,35 @@ namespace Rum.KeyValue.Engine;
 /// </summary>
 internal sealed class Housekeeper : IAsyncDisposable
 {
-    private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(250);
+    private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(100);
 
-    /// <summary>What is copied at most between two checkpoints, while the log is short.</summary>
-    public const long CopiedMax = PartsAtOnce * LogCompactor.PartMin;
-
-    private const int PartsAtOnce = 4;
     private const int FullPauseMs = 1000;
+
+    // What is worth a checkpoint to give back.
+    private const long FreedMin = 8L << 20;
 
     private readonly StoreWrapper _databases;
     private readonly ILogger _logger;
     private readonly Func<bool> _isFull;
-    private readonly Action _guard;
     private readonly long _appendedMax;
     private readonly TimeSpan _every;
-    private readonly Dictionary<int, LogCompactor> _compactors = [];
+    private readonly ConcurrentDictionary<int, LogCompactor> _compactors = [];
     private readonly EngineGate _gate;
     private readonly Dictionary<int, Checkpoints> _checkpoints = [];
+    private readonly WriteBrake _brake = new();
     private readonly SemaphoreSlim _one = new(1);
     private readonly CancellationTokenSource _stop = new();
     private Task _running = Task.CompletedTask;
 
     /// <summary>
     /// Checkpoints come so often, and whenever more than <paramref name="appendedMax"/> bytes would have to be read
-    /// again. <paramref name="guard"/> is called on each round.
+    /// again.
     /// </summary>
     public Housekeeper(
         StoreWrapper databases,
         TimeSpan every,
         long appendedMax,
         Func<bool> isFull,
-        Action guard,
         EngineGate gate,
         ILogger logger
     )
@@ -48,9 +47,15 @@ internal sealed class Housekeeper : IAsyncDisposable
         _every = every;
         _appendedMax = appendedMax;
         _isFull = isFull;
-        _guard = guard;
         _gate = gate;
         _logger = logger;
+    }
+
+    /// <summary>Between calls: slows down a client that has written so many bytes, if cleaning is behind.</summary>
+    public void Brake(int database, int bytes)
+    {
+        if (ExcessOf(database) is > 0 and double excess)
+            _brake.Wait(bytes, excess);
     }
 
     /// <summary>Begins.</summary>
@@ -68,7 +73,10 @@ internal sealed class Housekeeper : IAsyncDisposable
                     return false;
                 _checkpoints[database] = checkpoints = new Checkpoints(_databases, found, _gate, _logger);
             }
-            return await checkpoints.MakeAsync(_stop.Token).ConfigureAwait(false);
+            bool isMade = await checkpoints.MakeAsync(_stop.Token).ConfigureAwait(false);
+            if (isMade)
+                _compactors.GetValueOrDefault(database)?.Freed();
+            return isMade;
         }
         finally
         {
@@ -92,7 +100,6 @@ internal sealed class Housekeeper : IAsyncDisposable
         while (!_stop.IsCancellationRequested)
         {
             bool more = false;
-            _guard();
             foreach (GarnetDatabase database in _databases.GetDatabasesSnapshot())
             {
                 try
@@ -111,9 +118,9 @@ internal sealed class Housekeeper : IAsyncDisposable
                     last.TryAdd(database.Id, Environment.TickCount64);
                     // What was flushed goes back to the silos at a checkpoint, too.
                     long begin = database.Store.Log.BeginAddress;
-                    bool frees = begin - begins.GetValueOrDefault(database.Id, begin) >= LogCompactor.PartMin;
+                    bool frees = begin - begins.GetValueOrDefault(database.Id, begin) >= FreedMin;
                     begins.TryAdd(database.Id, begin);
-                    if (!cleaned && !isTime && !frees && appended < _appendedMax)
+                    if (!cleaned && !isTime && !frees && appended < _appendedMax && ExcessOf(database.Id) <= 0)
                         continue;
                     await CheckpointAsync(database.Id).ConfigureAwait(false);
                     (last[database.Id], begins[database.Id]) = (Environment.TickCount64, begin);
@@ -150,14 +157,12 @@ internal sealed class Housekeeper : IAsyncDisposable
     private bool Clean(GarnetDatabase database, bool full)
     {
         if (!_compactors.TryGetValue(database.Id, out LogCompactor? compactor))
-            _compactors[database.Id] = compactor = new LogCompactor(database);
+            _compactors[database.Id] = compactor = new LogCompactor(database, _gate);
         if (!compactor.IsDue(full) || !_databases.TryPauseCheckpoints(database.Id))
             return false;
         try
         {
-            // Room is given back at a checkpoint only, so not too much is cleaned at once.
-            for (int part = 0; part < PartsAtOnce && compactor.Clean(full) && !_stop.IsCancellationRequested; part++)
-            { }
+            compactor.Clean(full);
             return true;
         }
         finally
@@ -165,4 +170,7 @@ internal sealed class Housekeeper : IAsyncDisposable
             _databases.ResumeCheckpoints(database.Id);
         }
     }
+
+    private double ExcessOf(int database) =>
+        _compactors.TryGetValue(database, out LogCompactor? compactor) ? compactor.Excess : 0;
 }

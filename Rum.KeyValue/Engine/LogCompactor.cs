@@ -1,72 +1,113 @@
 using Garnet.server;
-using Tsavorite.core;
 
 namespace Rum.KeyValue.Engine;
 
 /// <summary>
-/// Keeps what overwritten and deleted values take small. A log only grows; this copies what still counts in its oldest
-/// part to its end and gives that part up. As much is done as pays: while most of the oldest part still counts it waits
-/// until the log has grown again. When the silos are full anything pays: after clients have deleted something the whole
-/// log is gone through once.
+/// Keeps what overwritten, deleted and expired values take small. A log only grows; this copies what still counts in
+/// its oldest part to its end and gives that part up. It goes by how much of the whole log counts: the oldest part
+/// doesn't tell, since keys that are never written again gather there. When the silos are full anything pays: after
+/// clients have deleted something the whole log is gone through once.
 /// </summary>
-internal sealed class LogCompactor(GarnetDatabase database)
+internal sealed class LogCompactor(GarnetDatabase database, EngineGate gate)
 {
     /// <summary>The least that is cleaned at once.</summary>
-    public const long PartMin = 8L << 20;
+    public const long PartMin = 16L << 20;
 
     // A log shorter than this isn't worth it.
     private const long LengthMin = 64L << 20;
 
-    private const int Parts = 32;
+    private const int Parts = 16;
 
-    // With more of the oldest part alive each byte that is given back costs more than two that are copied.
-    private const double AliveMax = 0.6,
-        Growth = 1.25;
+    // The most that the logs may take, by what counts in them. A small store has to do with less, since its index and
+    // the ends of its files weigh more. The less it is, the more cleaning has to copy.
+    private const double BoundMin = 1.35,
+        BoundMax = 1.7;
+    private const long Beside = 64L << 20;
+
+    // How far below that cleaning begins, and ends.
+    private const double DueBelow = 0.1,
+        EnoughBelow = 0.2;
+
+    // What counts is estimated again when the log has grown so much: it may be new keys that it grows by.
+    private const double Growth = 1.08;
 
     // A checkpoint appends some bytes by itself.
     private const long AppendedMin = 1024;
 
-    private long _due = LengthMin,
+    private long _alive,
+        _estimateAt,
+        _cleanUntil,
+        _notFreed,
         _appended,
         _toGoThrough;
 
+    /// <summary>
+    /// By what share of their bound both logs are beyond it, since clients write faster than is cleaned; any thread
+    /// may ask. What is in memory doesn't count: after each checkpoint it is written once more, however few keys there
+    /// are.
+    /// </summary>
+    public double Excess
+    {
+        get
+        {
+            var appendLog = database.AppendOnlyFile.Log;
+            double bound = Math.Max(2 * LengthMin, Bound) + database.Store.Log.MaxMemorySizeBytes;
+            return ((Size + _notFreed + appendLog.TailAddress[0] - appendLog.BeginAddress[0]) / bound) - 1;
+        }
+    }
+
+    private double Bound => Math.Max(BoundMin * _alive, (BoundMax * _alive) - Beside);
+
+    private long Size => database.Store.Log.TailAddress - database.Store.Log.BeginAddress;
+
+    // The part that can be cleaned.
     private long Length => database.Store.Log.SafeReadOnlyAddress - database.Store.Log.BeginAddress;
+
+    private bool Pays => database.Store.Log.BeginAddress < _cleanUntil && Size > Bound - (EnoughBelow * _alive);
 
     /// <summary>Whether there is something to clean.</summary>
     public bool IsDue(bool full)
     {
-        // All was deleted: what it was due at doesn't hold any more.
+        // Maybe all was deleted: what was estimated doesn't hold any more.
         if (Length < LengthMin)
-            _due = LengthMin;
+            (_alive, _estimateAt) = (Pays ? _alive : Size, 0);
+        else if (Size >= _estimateAt)
+            Estimate();
+        if (_cleanUntil > 0 && !Pays)
+            (_cleanUntil, _estimateAt) = (0, (long)(Bound - (DueBelow * _alive)));
         long appended = database.AppendOnlyFile.Log.TailAddress[0];
         if (full && appended - _appended > AppendedMin)
             _toGoThrough = Length;
         if (full)
             _appended = appended;
-        return Length >= _due || (full && _toGoThrough > 0 && Length > 0);
+        return Pays || (full && _toGoThrough > 0 && Length > 0);
     }
 
-    /// <summary>
-    /// Cleans one part. True: the next is worth it, too. What it frees is given back at the next checkpoint.
-    /// </summary>
-    public bool Clean(bool full)
+    /// <summary>Cleans one part. What it frees is given back at the next checkpoint.</summary>
+    public void Clean(bool full)
     {
         var log = database.Store.Log;
+        // Full silos have no room for the copies of a large part.
         long begin = log.BeginAddress,
-            tail = log.TailAddress,
-            appended = database.AppendOnlyFile.Log.TailAddress[0];
-        long until = log.Compact<PinnedSpanByte, Empty, Empty, GarnetRecordTriggers>(
-            database.Store.StoreFunctions.recordTriggers,
-            Math.Min(begin + Math.Max(PartMin, Length / Parts), log.SafeReadOnlyAddress),
-            CompactionType.Lookup
-        );
+            part = full ? PartMin : Math.Max(PartMin, Length / Parts),
+            until = LogCopy.Run(database, Math.Min(begin + part, log.SafeReadOnlyAddress));
+        // Who has looked a key up before it was copied still needs its old record. If he takes too long, the next round
+        // finds the part copied already.
+        if (!gate.TryOutwait())
+            return;
+        log.ShiftBeginAddress(until);
         _toGoThrough -= until - begin;
+        _notFreed += until - begin;
+    }
 
-        // Clients wrote meanwhile, at most what they appended.
-        long copied = log.TailAddress - tail - (database.AppendOnlyFile.Log.TailAddress[0] - appended);
-        bool pays = copied < AliveMax * (until - begin);
-        if (!pays)
-            _due = (long)(Length * Growth);
-        return (pays || full) && IsDue(full);
+    /// <summary>Called after a checkpoint.</summary>
+    public void Freed() => _notFreed = 0;
+
+    private void Estimate()
+    {
+        var log = database.Store.Log;
+        _cleanUntil = log.SafeReadOnlyAddress;
+        double dead = (_cleanUntil - log.BeginAddress) * LogSample.DeadShare(database, _cleanUntil);
+        (_alive, _estimateAt) = (Size - (long)dead, (long)(Growth * Size));
     }
 }

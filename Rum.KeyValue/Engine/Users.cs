@@ -11,26 +11,28 @@ namespace Rum.KeyValue.Engine;
 internal sealed class Users(string aclFile, string password) : AclAuthenticationSettings(aclFile, password)
 {
     [ThreadStatic]
-    private static bool s_opensOwn;
+    private static RespAclCategories[]? s_ownRights;
 
-    /// <summary>Opens a session that may do everything; the engine asks for its rights while it is made.</summary>
-    public static T OpenOwn<T>(Func<T> open)
+    /// <summary>
+    /// Opens a session that may do what is named, or else everything; the engine asks for its rights while it is made.
+    /// </summary>
+    public static T OpenOwn<T>(Func<T> open, RespAclCategories[] rights)
     {
-        s_opensOwn = true;
+        s_ownRights = rights is [] ? [RespAclCategories.All] : rights;
         try
         {
             return open();
         }
         finally
         {
-            s_opensOwn = false;
+            s_ownRights = null;
         }
     }
 
     /// <inheritdoc/>
     protected override IGarnetAuthenticator CreateAuthenticatorInternal(StoreWrapper storeWrapper) =>
-        s_opensOwn
-            ? new Everything(storeWrapper.accessControlList, storeWrapper.logger)
+        s_ownRights is { } rights
+            ? new Own(rights, storeWrapper.accessControlList, storeWrapper.logger)
             : new Client(storeWrapper.accessControlList, storeWrapper.logger);
 
     private sealed class Client(AccessControlList users, ILogger logger) : GarnetACLAuthenticator(users, logger)
@@ -52,7 +54,8 @@ internal sealed class Users(string aclFile, string password) : AclAuthentication
         }
     }
 
-    private sealed class Everything(AccessControlList users, ILogger logger) : GarnetACLAuthenticator(users, logger)
+    private sealed class Own(RespAclCategories[] rights, AccessControlList users, ILogger logger)
+        : GarnetACLAuthenticator(users, logger)
     {
         protected override bool AuthenticateInternal(
             UserHandle userHandle,
@@ -61,7 +64,8 @@ internal sealed class Users(string aclFile, string password) : AclAuthentication
         )
         {
             var user = new User("rum-kvs") { IsEnabled = true };
-            user.AddCategory(RespAclCategories.All);
+            foreach (RespAclCategories category in rights)
+                user.AddCategory(category);
             _userHandle = new UserHandle(user);
             return true;
         }

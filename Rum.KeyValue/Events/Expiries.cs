@@ -78,7 +78,7 @@ internal sealed class Expiries : IAsyncDisposable
             while (TryTake(out (int Database, string Key) name))
             {
                 byte[] key = Encoding.Latin1.GetBytes(name.Key);
-                // A script may have given it another time, or none.
+                // It may have got another time just now, or none.
                 if (_engine().HasKey(name.Database, key))
                     Look(name.Database, key);
                 else

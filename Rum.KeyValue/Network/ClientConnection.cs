@@ -28,6 +28,9 @@ internal sealed unsafe class ClientConnection : INetworkHandler, INetworkSender
     // The most that is kept of a partial command's buffer for others.
     private const int PooledMax = 1 << 20;
 
+    // How long a client may read nothing while a script runs.
+    private const int UnreadMsMax = 5000;
+
     private static readonly byte[] s_anything = new byte[sizeof(int)];
 
     private readonly Socket _socket;
@@ -324,7 +327,9 @@ internal sealed unsafe class ClientConnection : INetworkHandler, INetworkSender
                 ServingThread.MayBlock();
                 EngineGate.StepOut();
                 var wanted = new pollfd { fd = Descriptor, events = Polling.POLLOUT };
-                _ = Polling.poll(&wanted, 1, -1);
+                // A script may have a message for it, and all others wait for the script.
+                if (Polling.poll(&wanted, 1, UnreadMsMax) == 0 && EngineGate.AloneFor.TotalMilliseconds >= UnreadMsMax)
+                    DisposeNetworkSender(waitForSendCompletion: false);
                 EngineGate.StepIn();
             }
             else if (error != Errno.EINTR)

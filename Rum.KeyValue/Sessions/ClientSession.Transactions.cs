@@ -30,6 +30,20 @@ internal sealed partial class ClientSession
             return;
         }
         _transaction = null;
+        if (Enumerable.Range(0, transaction.Count).All(at => IsEngines(transaction, at)))
+        {
+            Run(transaction, reply);
+            return;
+        }
+
+        // The engine can't have commands of this server within its transaction, so it gets what stands between them.
+        // Nobody sees those parts alone, but a crash may leave them.
+        using (Server.Gate.EnterAlone())
+            Run(transaction, reply);
+    }
+
+    private void Run(Transaction transaction, ReplyWriter reply)
+    {
         int next = RunTogether(transaction, 0, out ReadOnlySpan<byte> replies);
         Reply result = Reply.Take(ref replies);
         if (result.IsNull || result.IsError)
@@ -40,15 +54,12 @@ internal sealed partial class ClientSession
                 reply.Raw(result.Bytes);
             return;
         }
-
-        // The engine can't have commands of this server within its transaction: what stands between them is atomic, all
-        // of it isn't.
         reply.Array(transaction.Count);
         AddResults(transaction, 0, next, result, reply);
         while (next < transaction.Count)
         {
             int from = next;
-            if (IsEngines(transaction.Entry(from)))
+            if (IsEngines(transaction, from))
             {
                 next = RunTogether(transaction, from, out replies);
                 AddResults(transaction, from, next, Reply.Take(ref replies), reply);
@@ -61,27 +72,21 @@ internal sealed partial class ClientSession
         }
     }
 
-    private bool IsEngines(CommandEntry entry) =>
-        entry.IsPlain || entry.CountsDeleted || entry.Grows || (entry.OnlyCold && !Server.Engine.HasColdKeys(Database));
+    private bool IsEngines(Transaction transaction, int at) =>
+        transaction.Entry(at).Before is not null || !NeedsOwn(transaction.Entry(at), transaction.Command(at));
 
     // Runs the engine's own commands from a place on, maybe none, as one transaction: its last reply is left, and the
-    // place of the next command that isn't the engine's. Deleted keys are counted before, and strings that grow are
-    // copied before.
+    // place of the next command that isn't the engine's.
     private int RunTogether(Transaction transaction, int from, out ReadOnlySpan<byte> last)
     {
         CommandWriter all = Engine.Question(1).Add("MULTI"u8);
         int at = from,
             queued = 1;
-        for (; at < transaction.Count && IsEngines(transaction.Entry(at)); at++, queued++)
+        for (; at < transaction.Count && IsEngines(transaction, at); at++, queued++)
         {
-            if (transaction.Entry(at).CountsDeleted)
+            if (transaction.Entry(at).Before is { } before)
             {
-                DeleteCommands.AddCount(transaction.Command(at), all);
-                queued++;
-            }
-            else if (transaction.Entry(at).Grows)
-            {
-                GrowCommands.AddCopy(transaction.Command(at), all);
+                before.Add(transaction.Command(at), all);
                 queued++;
             }
             all.Append(transaction.Command(at).Bytes);
@@ -98,12 +103,13 @@ internal sealed partial class ClientSession
         ReadOnlySpan<byte> rest = result.Elements;
         for (int i = from; i < until; i++)
         {
-            if (transaction.Entry(i).Grows)
-                Reply.Take(ref rest);
             Reply one = Reply.Take(ref rest);
+            if (transaction.Entry(i).Before is { } before)
+            {
+                Reply second = Reply.Take(ref rest);
+                one = before.Replies ? one : second;
+            }
             reply.Raw(one.Bytes);
-            if (transaction.Entry(i).CountsDeleted)
-                Reply.Take(ref rest);
             if (transaction.Entry(i).Event is { } happened && Server.Events.IsOn)
                 Server.Events.Publish(happened, Database, transaction.Command(i), one);
         }

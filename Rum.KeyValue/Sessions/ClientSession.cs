@@ -19,7 +19,6 @@ internal sealed unsafe partial class ClientSession : IMessageConsumer
     private FrameReader _reader;
     private Transaction? _transaction;
     private bool _ended,
-        _runsScript,
         _waits,
         _commits;
 
@@ -57,7 +56,8 @@ internal sealed unsafe partial class ClientSession : IMessageConsumer
         Server.WaitForPulse();
         bool deniesWrites = Server.DeniesWrites,
             hasCold = Server.Engine.HasColdKeys(Database),
-            publishes = Server.Events.IsOn;
+            publishes = Server.Events.IsOn,
+            grows = false;
         while (at < bytesRead && !_ended)
         {
             FrameState state = _reader.Read(reqBuffer + at, bytesRead - at, out int length);
@@ -69,18 +69,16 @@ internal sealed unsafe partial class ClientSession : IMessageConsumer
                         : Server.Table.Find(
                             new ReadOnlySpan<byte>(reqBuffer + at + _reader.NameAt, _reader.NameLength)
                         );
+                grows |= entry is { NeedsRoom: true };
+                var command = new CommandFrame(new ReadOnlySpan<byte>(reqBuffer + at, length), _reader.Count);
                 if (
                     entry is not null
-                    && (entry.IsPlain || (entry.OnlyCold && !hasCold))
                     && _transaction is null
                     && !(publishes && entry.Event is not null)
                     && entry.Accepts(_reader.Count)
                     && !(deniesWrites && entry.NeedsRoom)
-                    && (
-                        entry.Check is null
-                        || entry.Check(new CommandFrame(new ReadOnlySpan<byte>(reqBuffer + at, length), _reader.Count))
-                            is null
-                    )
+                    && !entry.NeedsOwn(command, hasCold)
+                    && entry.Check?.Invoke(command) is null
                 )
                 {
                     Note(entry);
@@ -92,7 +90,7 @@ internal sealed unsafe partial class ClientSession : IMessageConsumer
                 }
                 Pass(reqBuffer + passed, at - passed);
                 if (_reader.Count > 0)
-                    Run(entry, new CommandFrame(new ReadOnlySpan<byte>(reqBuffer + at, length), _reader.Count));
+                    Run(entry, command);
             }
             else
             {
@@ -110,6 +108,8 @@ internal sealed unsafe partial class ClientSession : IMessageConsumer
         Pass(reqBuffer + passed, at - passed);
         if (!_ended)
             _sender.Send(_reply.Written);
+        if (grows)
+            Server.Housekeeper.Brake(Database, at);
         return _ended ? bytesRead : at;
     }
 
@@ -155,15 +155,14 @@ internal sealed unsafe partial class ClientSession : IMessageConsumer
         int before = reply.Written.Length;
         if (entry.Waits || Server.CommitsEach)
             ServingThread.MayBlock();
-        if (entry.RunsScript)
-            Server.Engine.GuardScripts();
         try
         {
-            if (Server.Engine.IsCluster && entry.LastKey != 0 && !IsHere(entry, command, reply))
+            bool isOwn = NeedsOwn(entry, command);
+            if (isOwn && Server.Engine.IsCluster && entry.LastKey != 0 && !IsHere(entry, command, reply))
                 return;
-            CommandFrame told = Server.Events.IsOn && entry.CountsDeleted ? Existing(command) : command;
-            if (entry.Own is { } own)
-                own(this, command, reply);
+            CommandFrame told = Server.Events.IsOn && entry.Deletes ? Existing(command) : command;
+            if (isOwn)
+                entry.Own!(this, command, reply);
             else
                 reply.Raw(Engine.Ask(command, entry.Waits).Bytes);
             if (entry.Event is not { } happened || !Server.Events.IsOn)
@@ -180,6 +179,9 @@ internal sealed unsafe partial class ClientSession : IMessageConsumer
                 Close();
         }
     }
+
+    private bool NeedsOwn(CommandEntry entry, CommandFrame command) =>
+        entry.NeedsOwn(command, Server.Engine.HasColdKeys(Database));
 
     // Whether a cluster's server has a command's keys; if not, the reply says which one has.
     private bool IsHere(CommandEntry entry, CommandFrame command, ReplyWriter reply)
@@ -208,7 +210,6 @@ internal sealed unsafe partial class ClientSession : IMessageConsumer
     // What has to be known of the commands that go to the engine in one piece.
     private void Note(CommandEntry entry)
     {
-        _runsScript |= entry.RunsScript;
         _waits |= entry.Waits;
         _commits |= entry.Writes && Server.CommitsEach;
     }
@@ -222,10 +223,8 @@ internal sealed unsafe partial class ClientSession : IMessageConsumer
         _reply.Clear();
         if (_waits || _commits)
             ServingThread.MayBlock();
-        if (_runsScript)
-            Server.Engine.GuardScripts();
         bool waits = _waits;
-        _runsScript = _waits = _commits = false;
+        _waits = _commits = false;
         Engine.Pass(commands, length, waits);
     }
 
@@ -253,7 +252,7 @@ internal sealed unsafe partial class ClientSession : IMessageConsumer
         else if (entry.NeedsRoom && Server.DeniesWrites)
         {
             _transaction?.Spoil();
-            _reply.Error("OOM command not allowed when used memory > 'maxmemory'.");
+            _reply.Error(ErrorTexts.NoRoom);
         }
         else if (_transaction is not null && entry.NotInTransaction)
         {

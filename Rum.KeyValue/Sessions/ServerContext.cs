@@ -5,6 +5,7 @@ using Rum.KeyValue.Devices;
 using Rum.KeyValue.Engine;
 using Rum.KeyValue.Events;
 using Rum.KeyValue.Protocol;
+using Rum.KeyValue.Scripts;
 
 namespace Rum.KeyValue.Sessions;
 
@@ -38,8 +39,12 @@ internal sealed class ServerContext(CommandTable table, SiloStore? silos, string
             field = value;
             Limit = new DataLimit(() => value.StoredBytes);
             Events = new KeyEvents(() => value, logger);
+            Scripts = new ScriptHost(this);
         }
     } = null!;
+
+    /// <summary>Runs scripts.</summary>
+    public ScriptHost Scripts { get; private set; } = null!;
 
     /// <summary>Tells subscribers what happens to keys.</summary>
     public KeyEvents Events { get; private set; } = null!;

@@ -134,30 +134,18 @@ public sealed class DataTests
         await FillAsync(client, Soak.Or(40_000, 600_000), i => ["SET", $"k{i % 10_000}", value], "+OK\n");
         Check(client, keys, each, "small");
         Check(client, keys, each, "small");
-        // A script would wait for good.
-        Assert.StartsWith("-ERR", client.Ask("EVAL", "return redis.call('BITOP', 'OR', 'to', 'k1', 'k2')", "0"));
+        Assert.Equal(":2000\n", client.Ask("EVAL", "return redis.call('BITOP', 'OR', 'to', 'k1', 'k2')", "0"));
         Assert.Equal(":2000\n", client.Ask("BITOP", "OR", "to", "k1", "k2"));
-        long used = await UsedAsync(cluster);
+        long used = await SiloMemory.UsedAsync(cluster);
         Assert.Equal("+OK\n", client.Ask("FLUSHALL"));
         for (int key = 0; key < keys; key += 13)
             Assert.Equal(":0\n", client.Ask("EXISTS", $"c{key}"));
         Assert.Equal(":0\n", client.Ask("DBSIZE"));
         // Not all of it: logs go by parts.
         await Eventually.Async(
-            async () => await UsedAsync(cluster) < used - (8 << 20),
+            async () => await SiloMemory.UsedAsync(cluster) < used - (8 << 20),
             "the silo has its room back",
             () => server.Said
-        );
-    }
-
-    // What the first silo says of its memory.
-    private static async Task<long> UsedAsync(TestCluster cluster)
-    {
-        const string name = "rum_silo_memory_used_bytes ";
-        (_, string metrics) = await cluster.GetAsync(0, "/metrics");
-        return long.Parse(
-            metrics.Split('\n').Single(static line => line.StartsWith(name, StringComparison.Ordinal))[name.Length..],
-            CultureInfo.InvariantCulture
         );
     }
 

@@ -51,6 +51,7 @@ public sealed class ComparisonTests(ComparisonTests.Servers servers) : IClassFix
             "set ev:x 1",
             "incr ev:x",
             "exec",
+            "eval redis.call('incr','ev:x') 0",
             "unlink ev:x",
             "set ev:e 1 px 50",
         ];

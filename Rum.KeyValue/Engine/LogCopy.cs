@@ -1,0 +1,82 @@
+using System.Reflection;
+using Garnet.server;
+using Tsavorite.core;
+
+namespace Rum.KeyValue.Engine;
+
+/// <summary>
+/// Copies what still counts in the oldest part of a log to its end. The engine's own compaction gives the part up in
+/// the same breath, and Garnet 2.2.13 then tells who was just reading one of those keys that there is none. It also
+/// keeps expired keys for good.
+/// </summary>
+internal static class LogCopy
+{
+    private const BindingFlags Members = BindingFlags.Instance | BindingFlags.NonPublic | BindingFlags.Public;
+
+    // Copies that wait for a look at the silos, whether their keys have newer records.
+    private const int PendingMax = 256;
+
+    private delegate Status CopyIfLast<TContext>(
+        ref TContext context,
+        in ITsavoriteScanIterator record,
+        long address,
+        long nextAddress
+    );
+
+    /// <summary>Goes as far as an address. The result is where the log may begin now.</summary>
+    public static long Run(GarnetDatabase database, long until)
+    {
+        var log = database.Store.Log;
+        using var session = database.Store.NewSession<ITsavoriteScanIterator, Empty, Empty, Empty, NoFunctions>(new());
+        var context = session.BasicContext;
+        var copy = CopyOf(context);
+        GarnetRecordTriggers engine = database.Store.StoreFunctions.recordTriggers;
+        using ITsavoriteScanIterator record = log.Scan(log.BeginAddress, until);
+        int pending = 0;
+        while (record.GetNext())
+        {
+            until = record.NextAddress;
+            if (record.Info.Tombstone || engine.IsDeleted(in record) || IsExpired(in record))
+                continue;
+            Status status = copy(ref context, in record, record.CurrentAddress, record.NextAddress);
+            Check(status);
+            if (status.IsPending && ++pending % PendingMax == 0)
+                Complete();
+        }
+        Complete();
+        // Failures that have no status.
+        object state = session.GetType().GetField("ctx", Members)!.GetValue(session)!;
+        return state.GetType().GetField("faultedPendingCount", Members)!.GetValue(state) is 0L
+            ? until
+            : throw new InvalidOperationException("Records of the log couldn't be copied.");
+
+        void Complete()
+        {
+            context.CompletePendingWithOutputs(out var outputs, wait: true);
+            using (outputs)
+            {
+                while (outputs.Next())
+                    Check(outputs.Current.Status);
+            }
+        }
+    }
+
+    /// <summary>Whether a record's time is over.</summary>
+    public static bool IsExpired<TRecord>(in TRecord record)
+        where TRecord : ISourceLogRecord =>
+        record.DataHeader.HasExpiration && record.Expiration < DateTimeOffset.UtcNow.Ticks;
+
+    private static void Check(Status status)
+    {
+        if (status.IsFaulted || status.IsCanceled)
+            throw new InvalidOperationException($"A record of the log couldn't be copied: {status}.");
+    }
+
+    private static CopyIfLast<TContext> CopyOf<TContext>(TContext context)
+        where TContext : struct =>
+        context
+            .GetType()
+            .GetMethod("CompactionCopyToTail", Members)!
+            .MakeGenericMethod(typeof(ITsavoriteScanIterator))
+            .CreateDelegate<CopyIfLast<TContext>>();
+}

@@ -1,0 +1,110 @@
+namespace Rum.Tests;
+
+/// <summary>How much of the silos a store takes, and what happens when they have no more.</summary>
+public sealed class RoomTests(ITestOutputHelper output)
+{
+    private const int ValueBytes = 16_000,
+        Batch = 32;
+
+    // More than the server keeps free for a checkpoint.
+    private const int ReserveMiB = 80;
+    private const string Ok = "+OK\n",
+        Oom = "-OOM command not allowed when used memory > 'maxmemory'.\n";
+
+    private static readonly string s_filling = new('v', ValueBytes - 10),
+        s_brief = new('b', 4 * ValueBytes);
+
+    /// <summary>Of so many keys one is written again; the others lie in the way of whoever cleans the log.</summary>
+    public static TheoryData<int> Shares => Soak.Runs ? [1, 2, 4] : [2];
+
+    [Fact]
+    public async Task Full_silos_refuse_writes_and_serve_reads_until_keys_are_deleted()
+    {
+        int capacity = Soak.Or(200, 1500);
+        using var cluster = new TestCluster(1) { CouncilMemory = $"{capacity}M" };
+        await cluster.StartAllAsync();
+        using KvsProcess server = await KvsProcess.ServeAsync(cluster, "--memory", "32M");
+        using var client = new RespConnection(server.Port);
+        int keys = 0;
+        while (await TrySetAsync(keys))
+            Assert.True(++keys < ((long)capacity << 20) / ValueBytes, "more was taken than the silo has room for");
+        output.WriteLine($"refused after {(long)keys * ValueBytes >> 20} of {capacity} MiB");
+        Check(server, 0, keys);
+
+        int deleted = keys * 7 / 8,
+            until = keys + (keys / 2);
+        foreach (int[] some in Enumerable.Range(0, deleted).Chunk(Batch))
+            Assert.Equal($":{some.Length}\n", client.Ask(["DEL", .. some.Select(static key => $"k{key}")]));
+        for (int key = keys; key < until; key++)
+            await Eventually.Async(() => IsTaken(key), "writes are taken again", () => server.Said);
+        Check(server, deleted, until);
+
+        bool IsTaken(int key)
+        {
+            string reply = client.Ask("SET", $"k{key}", Value(key));
+            Assert.Contains(reply, (string[])[Ok, Oom]);
+            return reply == Ok;
+        }
+
+        // While a silo fills quickly, writes are refused for a moment long before it is full.
+        async Task<bool> TrySetAsync(int key)
+        {
+            bool isTaken = false;
+            await Eventually.Async(
+                async () =>
+                    (isTaken = IsTaken(key))
+                    || await SiloMemory.UsedAsync(cluster) > (long)(capacity - ReserveMiB) << 20,
+                "a write is taken, or the silo is full",
+                () => server.Said
+            );
+            return isTaken;
+        }
+    }
+
+    [Theory, MemberData(nameof(Shares))]
+    public async Task Data_that_is_written_over_and_over_takes_less_than_twice_its_room(int share)
+    {
+        long live = (long)Soak.Or(128, 256) << 20,
+            most = 0;
+        int keys = (int)(live / ValueBytes);
+        using var cluster = new TestCluster(1) { CouncilMemory = $"{Soak.Or(2, 4)}G" };
+        await cluster.StartAllAsync();
+        using KvsProcess server = await KvsProcess.ServeAsync(cluster, "--memory", "32M");
+        using var client = new RespConnection(server.Port);
+        var random = new Random(share);
+        int batches = 0;
+        foreach (
+            int[] some in Enumerable
+                .Range(0, (1 + Soak.Or(4, 10)) * keys)
+                .Select(i => i < keys ? i : random.Next(keys / share))
+                .Chunk(Batch)
+        )
+        {
+            // Keys that expire at once, and that nobody asks for again, are no data either.
+            client.Send("SET", $"brief{batches}", s_brief, "PX", "1");
+            foreach (int key in some)
+                client.Send("SET", $"k{key}", Value(key));
+            for (int i = 0; i <= some.Length; i++)
+                Assert.Equal(Ok, client.Read());
+            if (++batches % 8 == 0)
+                most = Math.Max(most, await SiloMemory.UsedAsync(cluster));
+        }
+        string said = $"{live >> 20} MiB took at most {most >> 20} MiB";
+        output.WriteLine(said);
+        Assert.True(most < 2 * live, said);
+        Check(server, 0, keys);
+    }
+
+    private static string Value(int key) => $"{key, 10}{s_filling}";
+
+    private static void Check(KvsProcess server, int from, int until)
+    {
+        using var client = new RespConnection(server.Port);
+        for (int key = from; key < until; key++)
+        {
+            string got = client.Ask("GET", $"k{key}");
+            if (got != $"${ValueBytes}\n{Value(key)}\n")
+                Assert.Fail($"k{key} is {got[..Math.Min(got.Length, 30)]}. {server.Said}");
+        }
+    }
+}

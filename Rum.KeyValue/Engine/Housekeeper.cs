@@ -162,7 +162,7 @@ internal sealed class Housekeeper : IAsyncDisposable
             return false;
         try
         {
-            compactor.Clean(full);
+            compactor.Clean(_isFull());
             return true;
         }
         finally

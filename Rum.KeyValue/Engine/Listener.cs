@@ -1,6 +1,5 @@
 using System.Net;
 using System.Net.Sockets;
-using System.Runtime.CompilerServices;
 using Garnet.networking;
 using Garnet.server;
 using Garnet.server.TLS;
@@ -30,7 +29,7 @@ internal sealed class Listener(EndPoint address, ServerContext server, IGarnetTl
 
     /// <inheritdoc/>
     public override IEnumerable<IClusterSession> ActiveClusterSessions() =>
-        Sessions.Select(static session => ClusterSession(session.Engine.Engine));
+        Sessions.Select(static session => SessionState.ClusterOf(session.Engine.Engine)!);
 
     /// <inheritdoc/>
     public override void Start()
@@ -88,11 +87,6 @@ internal sealed class Listener(EndPoint address, ServerContext server, IGarnetTl
             throw;
         }
     }
-
-    [UnsafeAccessor(UnsafeAccessorKind.Field, Name = "clusterSession")]
-    private static extern ref IClusterSession ClusterSession(
-        [UnsafeAccessorType("Garnet.server.RespServerSession, Garnet.server")] object session
-    );
 
     private sealed class Provider(Listener listener, ISessionProvider engine, ServerContext server) : ISessionProvider
     {

@@ -43,20 +43,23 @@ internal sealed class LogCompactor(GarnetDatabase database, EngineGate gate)
 
     /// <summary>
     /// By what share of their bound both logs are beyond it, since clients write faster than is cleaned; any thread
-    /// may ask. What is in memory doesn't count: after each checkpoint it is written once more, however few keys there
-    /// are.
+    /// may ask.
     /// </summary>
     public double Excess
     {
         get
         {
             var appendLog = database.AppendOnlyFile.Log;
-            double bound = Math.Max(2 * LengthMin, Bound) + database.Store.Log.MaxMemorySizeBytes;
+            double bound = Math.Max(2 * LengthMin, Bound) + HalfMemory;
             return ((Size + _notFreed + appendLog.TailAddress[0] - appendLog.BeginAddress[0]) / bound) - 1;
         }
     }
 
-    private double Bound => Math.Max(BoundMin * _alive, (BoundMax * _alive) - Beside);
+    private double Bound => Math.Max(BoundMin * _alive, (BoundMax * _alive) - Beside) + HalfMemory;
+
+    // What is in memory is written once more after each checkpoint, however few keys there are, and cleaning makes
+    // checkpoints: without room for that it would never end. The other half is for the append-only log.
+    private long HalfMemory => database.Store.Log.MaxMemorySizeBytes / 2;
 
     private long Size => database.Store.Log.TailAddress - database.Store.Log.BeginAddress;
 

@@ -15,7 +15,7 @@ internal static class Sandbox
     private const BindingFlags Members = BindingFlags.Static | BindingFlags.NonPublic;
 
     // Each function returns its result and an error. Numbers are written as Redis does it: this Lua would make "5.0" of
-    // 10 / 2.
+    // 10 / 2. The engine refuses false in words, but takes nil for broken RESP.
     private const string Before = $"""
         local call, check = garnet_call, garnet_acl_check_cmd
         local kind, format, pack, unpack = math.type, string.format, table.pack, table.unpack
@@ -24,6 +24,7 @@ internal static class Sandbox
             if words.n == 0 then return call() end
             for i = 2, words.n do
                 if kind(words[i]) == 'float' then words[i] = format('%.17g', words[i]) end
+                if words[i] == nil then words[i] = false end
             end
             return call('{ScriptProcedure.Call}', unpack(words, 1, words.n))
         end

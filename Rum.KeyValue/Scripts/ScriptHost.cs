@@ -1,6 +1,7 @@
 using Garnet.server;
 using Garnet.server.ACL;
 using Rum.KeyValue.Commands;
+using Rum.KeyValue.Engine;
 using Rum.KeyValue.Protocol;
 using Rum.KeyValue.Sessions;
 
@@ -23,6 +24,7 @@ internal sealed class ScriptHost
     // that follows belong to who is alone in the engine.
     private EngineSession? _lua;
     private ClientSession? _caller;
+    private IClusterSession? _cluster;
     private UserHandle? _ownUser;
     private byte _asking;
     private bool _hasWritten;
@@ -42,8 +44,14 @@ internal sealed class ScriptHost
 
     private static void Run(ClientSession client, CommandFrame command, ReplyWriter reply)
     {
-        byte asking = SessionState.AskingOf(client.Engine.Engine);
-        if (!client.MayRun(command[0], reply))
+        object session = client.Engine.Engine;
+        byte asking = SessionState.AskingOf(session);
+        SessionState.SetAsking(session, 0);
+        // The second says why not, and takes as long as a short script.
+        if (
+            !SessionState.MayRun(session, command[0].Is("eval") ? RespCommand.EVAL : RespCommand.EVALSHA)
+            && !client.MayRun(command[0], reply)
+        )
             return;
         using (client.Server.Gate.EnterAlone())
             client.Server.Scripts.Run(client, asking, command, reply);
@@ -53,10 +61,13 @@ internal sealed class ScriptHost
     {
         // It may do nothing but run scripts: a command that found a way around this class would be refused.
         _lua ??= _server.Engine.OpenOwn(0, RespAclCategories.Scripting, RespAclCategories.Custom);
+        _cluster ??= SessionState.ClusterOf(_lua.Engine);
         StandIn(client);
         (_asking, _hasWritten, _lastError) = (asking, false, null);
         SessionState.SetAsking(_lua.Engine, asking);
         SessionState.SetProtocol(_lua.Engine, client.IsResp3 ? (byte)3 : (byte)2);
+        // Without keys any server of a cluster runs it, but the engine would take what follows for one.
+        SessionState.ClusterOf(_lua.Engine) = command[2] is [(byte)'0'] ? null : _cluster;
         Reply result = _lua.Ask(command);
         // The engine puts words in front of a command's error, and clients go by the first one.
         if (

@@ -105,6 +105,11 @@ public sealed class ClusterTests
                 client.Ask("GET", keys.First(static key => Slot(key) >= slots)),
                 StringComparison.Ordinal
             );
+            const string get = "return redis.call('GET', KEYS[1])";
+            string elsewhere = keys.First(static key => Slot(key) >= slots);
+            Assert.Equal(Value(moved[0]), client.Ask("EVAL", get, "1", moved[0]));
+            Assert.StartsWith("-MOVED", client.Ask("EVAL", get, "1", elsewhere), StringComparison.Ordinal);
+            Assert.Equal(":1\n", client.Ask("EVAL", "return #ARGV", "0", elsewhere));
         }
 
         static string Value(string key) => $"${key.Length + 3}\nof {key}\n";

@@ -2,7 +2,7 @@ using System.Runtime.CompilerServices;
 using Garnet.server;
 using Garnet.server.ACL;
 
-namespace Rum.KeyValue.Scripts;
+namespace Rum.KeyValue.Engine;
 
 /// <summary>What the engine's sessions know of their clients, which no command hands to another session.</summary>
 internal static class SessionState
@@ -14,6 +14,10 @@ internal static class SessionState
 
     [UnsafeAccessor(UnsafeAccessorKind.Method, Name = "SetUserHandle")]
     public static extern void SetUser([UnsafeAccessorType(Session)] object session, UserHandle user);
+
+    /// <summary>What knows whose keys are whose; null: there is no cluster.</summary>
+    [UnsafeAccessor(UnsafeAccessorKind.Field, Name = "clusterSession")]
+    public static extern ref IClusterSession? ClusterOf([UnsafeAccessorType(Session)] object session);
 
     /// <summary>For how many commands a cluster's ASKING still holds.</summary>
     [UnsafeAccessor(UnsafeAccessorKind.Method, Name = "get_SessionAsking")]

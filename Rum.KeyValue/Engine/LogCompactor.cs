@@ -71,6 +71,11 @@ internal sealed class LogCompactor(GarnetDatabase database, EngineGate gate)
     /// <summary>Whether there is something to clean.</summary>
     public bool IsDue(bool full)
     {
+        long appended = database.AppendOnlyFile.Log.TailAddress[0];
+        if (full && appended - _appended > AppendedMin)
+            (_toGoThrough, _estimateAt) = (Length, 0);
+        if (full)
+            _appended = appended;
         // Maybe all was deleted: what was estimated doesn't hold any more.
         if (Length < LengthMin)
             (_alive, _estimateAt) = (Pays ? _alive : Size, 0);
@@ -78,11 +83,6 @@ internal sealed class LogCompactor(GarnetDatabase database, EngineGate gate)
             Estimate();
         if (_cleanUntil > 0 && !Pays)
             (_cleanUntil, _estimateAt) = (0, (long)(Bound - (DueBelow * _alive)));
-        long appended = database.AppendOnlyFile.Log.TailAddress[0];
-        if (full && appended - _appended > AppendedMin)
-            _toGoThrough = Length;
-        if (full)
-            _appended = appended;
         return Pays || (full && _toGoThrough > 0 && Length > 0);
     }
 

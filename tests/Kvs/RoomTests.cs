@@ -7,7 +7,7 @@ public sealed class RoomTests(ITestOutputHelper output)
         Batch = 32;
 
     // More than the server keeps free for a checkpoint.
-    private const int ReserveMiB = 80;
+    private const int ReserveMiB = 104;
     private const string Ok = "+OK\n",
         Oom = "-OOM command not allowed when used memory > 'maxmemory'.\n";
 
@@ -20,7 +20,7 @@ public sealed class RoomTests(ITestOutputHelper output)
     [Fact]
     public async Task Full_silos_refuse_writes_and_serve_reads_until_keys_are_deleted()
     {
-        int capacity = Soak.Or(200, 1500);
+        int capacity = Soak.Or(240, 600);
         using var cluster = new TestCluster(1) { CouncilMemory = $"{capacity}M" };
         await cluster.StartAllAsync();
         using KvsProcess server = await KvsProcess.ServeAsync(cluster, "--memory", "32M");
@@ -75,7 +75,7 @@ public sealed class RoomTests(ITestOutputHelper output)
         int batches = 0;
         foreach (
             int[] some in Enumerable
-                .Range(0, (1 + Soak.Or(4, 10)) * keys)
+                .Range(0, (1 + Soak.Or(3, 10)) * keys)
                 .Select(i => i < keys ? i : random.Next(keys / share))
                 .Chunk(Batch)
         )

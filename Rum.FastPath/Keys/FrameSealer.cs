@@ -88,15 +88,18 @@ internal sealed unsafe class FrameSealer(
     public void Write(int index, byte* to)
     {
         ref TxFrame frame = ref _burst[index];
-        var header = (FrameHeader*)to;
-        *header = *(FrameHeader*)frame.Header;
+        // Not in its place: the hash would wait until the buffer has come out of its last reader's cache.
+        FrameHeader header = *(FrameHeader*)frame.Header;
         if (_keys[index] is { } key)
         {
-            key.Seal(header, frame.Payload, to + FrameHeader.Size, ahead, defect);
-            return;
+            key.Seal(&header, frame.Payload, to + FrameHeader.Size, ahead, defect);
         }
-        Buffer.MemoryCopy(frame.Payload, to + FrameHeader.Size, Layout.PageSize, frame.PayloadLength);
-        FrameCodec.Seal(header, frame.Payload, _checksummed);
+        else
+        {
+            Buffer.MemoryCopy(frame.Payload, to + FrameHeader.Size, Layout.PageSize, frame.PayloadLength);
+            FrameCodec.Seal(&header, frame.Payload, _checksummed);
+        }
+        *(FrameHeader*)to = header;
     }
 
     public void Dispose()

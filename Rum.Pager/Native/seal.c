@@ -102,6 +102,19 @@ NARROW static __m128i hash_all(const struct rum_seal_key *key, __m128i sum, cons
     return sum;
 }
 
+/* What is hashed of a frame's header. */
+enum { HEADER_BLOCKS = 7, HEADER = HEADER_BLOCKS * BLOCK };
+
+/* The whole hash of a frame without a payload, such as the request for a page, by one reduction. */
+NARROW INLINE __m128i hash_header(const struct rum_seal_key *key, const uint8_t *header, __m128i lengths)
+{
+    struct product p = {0};
+    const __m128i *power = key->power + (RUM_SEAL_POWERS - HEADER_BLOCKS - 1);
+    add_product(&p, lengths, power[HEADER_BLOCKS]);
+    UNROLLED for (int i = 0; i < HEADER_BLOCKS; i++) add_product(&p, reversed(load(header + i * BLOCK)), power[i]);
+    return reduce(p);
+}
+
 NARROW INLINE __m128i counter(__m128i first, uint32_t number)
 {
     return _mm_insert_epi32(first, (int)__builtin_bswap32(number), 3);
@@ -140,9 +153,12 @@ NARROW INLINE __m128i pass(const struct rum_seal_key *key, __m128i first, uint32
 
 NARROW INLINE __m128i nonce_block(const uint8_t nonce[12])
 {
-    int words[3];
-    memcpy(words, nonce, sizeof words);
-    return _mm_setr_epi32(words[0], words[1], words[2], 0);
+    /* Read as callers write it: a load across two fresh stores waits for both to reach the cache. */
+    uint32_t fixed;
+    uint64_t number;
+    memcpy(&fixed, nonce, sizeof fixed);
+    memcpy(&number, nonce + sizeof fixed, sizeof number);
+    return _mm_slli_si128(_mm_cvtsi64_si128((long long)number), sizeof fixed) | _mm_cvtsi32_si128((int)fixed);
 }
 
 NARROW int rum_seal_keystream(const struct rum_seal_key *key, const uint8_t nonce[12], void *to, size_t bytes)
@@ -157,6 +173,8 @@ NARROW INLINE __m128i run(const struct rum_seal_key *key, const uint8_t nonce[12
                           const void *keystream, int opens)
 {
     __m128i first = nonce_block(nonce), mask = encrypt(key, counter(first, 1));
+    __m128i lengths = _mm_set_epi64x((long long)beside_bytes * 8, (long long)bytes * 8);
+    if (bytes == 0 && beside_bytes == HEADER) return _mm_xor_si128(reversed(hash_header(key, beside, lengths)), mask);
     __m128i sum = hash_all(key, _mm_setzero_si128(), beside, beside_bytes);
     gcm_apply *apply = key->vector_bits == 512 ? gcm_apply_512 : gcm_apply_256;
     size_t done = 0;
@@ -167,7 +185,6 @@ NARROW INLINE __m128i run(const struct rum_seal_key *key, const uint8_t nonce[12
     else if (key->vector_bits == 256 && bytes >= SIXTEEN)
         done = (opens ? gcm_open_256 : gcm_seal_256)(key, first, 2, &sum, from, to, bytes);
     sum = pass(key, first, 2 + (uint32_t)(done / BLOCK), sum, from + done, to + done, bytes - done, opens);
-    __m128i lengths = _mm_set_epi64x((long long)beside_bytes * 8, (long long)bytes * 8);
     sum = multiply(_mm_xor_si128(sum, lengths), key->power[RUM_SEAL_POWERS - 1]);
     return _mm_xor_si128(reversed(sum), mask);
 }

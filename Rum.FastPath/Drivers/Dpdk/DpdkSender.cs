@@ -85,11 +85,12 @@ internal sealed unsafe class DpdkSender : IDisposable
         for (int i = 0, first = 0; i < carriers; first += _carriers[i++].Frames)
         {
             ReadOnlySpan<TxFrame> together = frames.Slice(first, _carriers[i].Frames);
-            _framing.Write(new Mbuf(_tx[i]).Data, together[0].Peer, _carriers[i].Bytes);
             if (writer is null)
                 Load(_tx[i], together, ref segment);
             else
                 Load(new Mbuf(_tx[i]), together, offset + first, writer);
+            // Last: a writer's work would wait behind a store into a buffer that is in another core's cache.
+            _framing.Write(new Mbuf(_tx[i]).Data, together[0].Peer, _carriers[i].Bytes);
         }
         int handed = Transmit(carriers),
             sent = 0;

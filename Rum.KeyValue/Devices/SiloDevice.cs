@@ -24,7 +24,8 @@ internal sealed class SiloDevice(SiloStore store, RumFile file) : StorageDeviceB
 
     private readonly bool _isLog = file.Name.Contains(Log, StringComparison.Ordinal),
         _hasObjects = file.Name.Contains(Objects, StringComparison.Ordinal);
-    private long _truncated;
+    private long _truncated,
+        _writtenUntil = file.Length;
 
     /// <summary>Opens one.</summary>
     public static SiloDevice Of(SiloStore store, RumFile file)
@@ -49,6 +50,9 @@ internal sealed class SiloDevice(SiloStore store, RumFile file) : StorageDeviceB
     /// once there are any.
     /// </summary>
     public bool CallbacksWait => _isLog && store.HasObjects;
+
+    /// <summary>Where the last write ends; before the first one, the file.</summary>
+    public long WrittenUntil => Volatile.Read(ref _writtenUntil);
 
     /// <summary>In which order reads and writes are sent.</summary>
     public WriteOrder Order { get; } = new();
@@ -87,6 +91,7 @@ internal sealed class SiloDevice(SiloStore store, RumFile file) : StorageDeviceB
     {
         if (_hasObjects)
             store.HasObjects = true;
+        Volatile.Write(ref _writtenUntil, Offset(segmentId, destinationAddress) + numBytesToWrite);
         DeviceRequest.Start(
             this,
             writes: true,

@@ -23,14 +23,15 @@ internal sealed class Checkpoints : IStateMachineCallback
 
     private readonly StoreWrapper _databases;
     private readonly GarnetDatabase _database;
+    private readonly SavedLog _saved;
     private readonly EngineGate _gate;
     private readonly ILogger _logger;
     private long _tail = -1;
     private bool _isDisturbed;
 
-    public Checkpoints(StoreWrapper databases, GarnetDatabase database, EngineGate gate, ILogger logger)
+    public Checkpoints(StoreWrapper databases, GarnetDatabase database, SavedLog saved, EngineGate gate, ILogger logger)
     {
-        (_databases, _database, _gate, _logger) = (databases, database, gate, logger);
+        (_databases, _database, _saved, _gate, _logger) = (databases, database, saved, gate, logger);
         // Before the first checkpoint: nobody else goes through the list.
         database.StateMachineDriver.UnsafeRegisterCallback(this);
     }
@@ -44,8 +45,12 @@ internal sealed class Checkpoints : IStateMachineCallback
             if (i > 0)
                 await Task.Delay(patience * Share, end).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             await SaveIndexAsync().ConfigureAwait(false);
+            long begin = _database.Store.Log.BeginAddress;
             if (await TryMakeAsync(patience).ConfigureAwait(false))
+            {
+                _saved.DiscardObjectsBefore(begin);
                 return true;
+            }
             // Other failures, as of full silos, are for the caller: he has more to do than to try again.
             if (!_isDisturbed)
                 return false;
@@ -102,6 +107,7 @@ internal sealed class Checkpoints : IStateMachineCallback
         {
             if (_gate.HasWaiting)
                 await SettleAsync(patience).ConfigureAwait(false);
+            _saved.EndHeavyPage();
             Task<CheckpointStatus> made = _databases.TakeCheckpointAsync(
                 background: false,
                 _database.Id,

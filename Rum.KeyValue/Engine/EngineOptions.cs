@@ -59,7 +59,8 @@ internal static class EngineOptions
             FullCheckpointLogInterval = Math.Max(4 * plan.Index, 64L << 20),
             // What is given back of large values and collections goes by such pieces.
             ObjectLogSegmentSize = "64m",
-            BufferPoolMemoryBudget = Size(options.Memory / 8),
+            // Each read of a collection takes a buffer of 4 MiB; where none is kept, making it is most of the cost.
+            BufferPoolMemoryBudget = Size(Math.Max(options.Memory / 8, 64L << 20)),
             EnableLua = true,
             LuaOptions = new LuaOptions(
                 LuaMemoryManagementMode.Native,

@@ -51,6 +51,9 @@ internal sealed class Housekeeper : IAsyncDisposable
         _logger = logger;
     }
 
+    // Of one page of the log: then a checkpoint ends it.
+    private long ObjectsMax => _appendedMax / 2;
+
     /// <summary>Between calls: slows down a client that has written so many bytes, if cleaning is behind.</summary>
     public void Brake(int database, int bytes)
     {
@@ -71,7 +74,13 @@ internal sealed class Housekeeper : IAsyncDisposable
             {
                 if (!_databases.TryGetDatabase(database, out GarnetDatabase found))
                     return false;
-                _checkpoints[database] = checkpoints = new Checkpoints(_databases, found, _gate, _logger);
+                _checkpoints[database] = checkpoints = new Checkpoints(
+                    _databases,
+                    found,
+                    new SavedLog(found),
+                    _gate,
+                    _logger
+                );
             }
             bool isMade = await checkpoints.MakeAsync(_stop.Token).ConfigureAwait(false);
             if (isMade)
@@ -117,10 +126,12 @@ internal sealed class Housekeeper : IAsyncDisposable
                             > _every.TotalMilliseconds;
                     last.TryAdd(database.Id, Environment.TickCount64);
                     // What was flushed goes back to the silos at a checkpoint, too.
-                    long begin = database.Store.Log.BeginAddress;
+                    var saved = new SavedLog(database);
+                    long begin = saved.PlaceOf(database.Store.Log.BeginAddress);
                     bool frees = begin - begins.GetValueOrDefault(database.Id, begin) >= FreedMin;
                     begins.TryAdd(database.Id, begin);
-                    if (!cleaned && !isTime && !frees && appended < _appendedMax && ExcessOf(database.Id) <= 0)
+                    bool isMuch = appended >= _appendedMax || saved.ObjectsOfOpenPage >= ObjectsMax;
+                    if (!cleaned && !isTime && !frees && !isMuch && ExcessOf(database.Id) <= 0)
                         continue;
                     await CheckpointAsync(database.Id).ConfigureAwait(false);
                     (last[database.Id], begins[database.Id]) = (Environment.TickCount64, begin);
@@ -157,7 +168,12 @@ internal sealed class Housekeeper : IAsyncDisposable
     private bool Clean(GarnetDatabase database, bool full)
     {
         if (!_compactors.TryGetValue(database.Id, out LogCompactor? compactor))
-            _compactors[database.Id] = compactor = new LogCompactor(database, _gate);
+            _compactors[database.Id] = compactor = new LogCompactor(
+                database,
+                new SavedLog(database),
+                ObjectsMax,
+                _gate
+            );
         if (!compactor.IsDue(full) || !_databases.TryPauseCheckpoints(database.Id))
             return false;
         try

@@ -8,7 +8,11 @@ namespace Rum.KeyValue.Engine;
 /// doesn't tell, since keys that are never written again gather there. When the silos are full anything pays: after
 /// clients have deleted something the whole log is gone through once.
 /// </summary>
-internal sealed class LogCompactor(GarnetDatabase database, EngineGate gate)
+/// <remarks>
+/// Sizes are by the places of <see cref="SavedLog"/>. A part ends at <paramref name="objectsMax"/> bytes of objects,
+/// since its copies go into one page.
+/// </remarks>
+internal sealed class LogCompactor(GarnetDatabase database, SavedLog saved, long objectsMax, EngineGate gate)
 {
     /// <summary>The least that is cleaned at once.</summary>
     public const long PartMin = 16L << 20;
@@ -34,7 +38,9 @@ internal sealed class LogCompactor(GarnetDatabase database, EngineGate gate)
     // A checkpoint appends some bytes by itself.
     private const long AppendedMin = 1024;
 
-    private long _alive,
+    private readonly LogSample _sample = new(database, saved);
+    private long _begin = saved.PlaceOf(database.Store.Log.BeginAddress),
+        _alive,
         _estimateAt,
         _cleanUntil,
         _notFreed,
@@ -61,16 +67,18 @@ internal sealed class LogCompactor(GarnetDatabase database, EngineGate gate)
     // checkpoints: without room for that it would never end. The other half is for the append-only log.
     private long HalfMemory => database.Store.Log.MaxMemorySizeBytes / 2;
 
-    private long Size => database.Store.Log.TailAddress - database.Store.Log.BeginAddress;
+    private long Size => saved.End - _begin;
 
     // The part that can be cleaned.
-    private long Length => database.Store.Log.SafeReadOnlyAddress - database.Store.Log.BeginAddress;
+    private long Length => saved.PlaceOf(database.Store.Log.SafeReadOnlyAddress) - _begin;
 
     private bool Pays => database.Store.Log.BeginAddress < _cleanUntil && Size > Bound - (EnoughBelow * _alive);
 
     /// <summary>Whether there is something to clean.</summary>
     public bool IsDue(bool full)
     {
+        // FLUSHDB moves it, too.
+        _begin = saved.PlaceOf(database.Store.Log.BeginAddress);
         long appended = database.AppendOnlyFile.Log.TailAddress[0];
         if (full && appended - _appended > AppendedMin)
             (_toGoThrough, _estimateAt) = (Length, 0);
@@ -91,26 +99,37 @@ internal sealed class LogCompactor(GarnetDatabase database, EngineGate gate)
     {
         var log = database.Store.Log;
         // Full silos have no room for the copies of a large part.
-        long begin = log.BeginAddress,
-            part = full ? PartMin : Math.Max(PartMin, Length / Parts),
-            until = LogCopy.Run(database, Math.Min(begin + part, log.SafeReadOnlyAddress));
+        long until = EndOfPart(full ? PartMin : Math.Max(PartMin, Length / Parts));
+        LogCopy.Run(database, until);
         // Who has looked a key up before it was copied still needs its old record. If he takes too long, the next round
         // finds the part copied already.
         if (!gate.TryOutwait())
             return;
         log.ShiftBeginAddress(until);
-        _toGoThrough -= until - begin;
-        _notFreed += until - begin;
+        long cleaned = saved.PlaceOf(until) - _begin;
+        (_begin, _toGoThrough, _notFreed) = (_begin + cleaned, _toGoThrough - cleaned, _notFreed + cleaned);
     }
 
     /// <summary>Called after a checkpoint.</summary>
     public void Freed() => _notFreed = 0;
 
+    // Whole pages, since their objects go only together.
+    private long EndOfPart(long bytes)
+    {
+        long until = database.Store.Log.BeginAddress,
+            last = database.Store.Log.SafeReadOnlyAddress,
+            objects = saved.ObjectsBefore(until);
+        do until = saved.NextPage(until);
+        while (
+            until < last && saved.PlaceOf(until) - _begin < bytes && saved.ObjectsBefore(until) - objects < objectsMax
+        );
+        return Math.Min(until, last);
+    }
+
     private void Estimate()
     {
-        var log = database.Store.Log;
-        _cleanUntil = log.SafeReadOnlyAddress;
-        double dead = (_cleanUntil - log.BeginAddress) * LogSample.DeadShare(database, _cleanUntil);
+        _cleanUntil = database.Store.Log.SafeReadOnlyAddress;
+        double dead = (saved.PlaceOf(_cleanUntil) - _begin) * _sample.DeadShare(_cleanUntil);
         (_alive, _estimateAt) = (Size - (long)dead, (long)(Growth * Size));
     }
 }

@@ -23,8 +23,8 @@ internal static class LogCopy
         long nextAddress
     );
 
-    /// <summary>Goes as far as an address. The result is where the log may begin now.</summary>
-    public static long Run(GarnetDatabase database, long until)
+    /// <summary>Goes as far as an address between two records, at which the log may begin then.</summary>
+    public static void Run(GarnetDatabase database, long until)
     {
         var log = database.Store.Log;
         using var session = database.Store.NewSession<ITsavoriteScanIterator, Empty, Empty, Empty, NoFunctions>(new());
@@ -35,7 +35,6 @@ internal static class LogCopy
         int pending = 0;
         while (record.GetNext())
         {
-            until = record.NextAddress;
             if (record.Info.Tombstone || engine.IsDeleted(in record) || IsExpired(in record))
                 continue;
             Status status = copy(ref context, in record, record.CurrentAddress, record.NextAddress);
@@ -46,9 +45,8 @@ internal static class LogCopy
         Complete();
         // Failures that have no status.
         object state = session.GetType().GetField("ctx", Members)!.GetValue(session)!;
-        return state.GetType().GetField("faultedPendingCount", Members)!.GetValue(state) is 0L
-            ? until
-            : throw new InvalidOperationException("Records of the log couldn't be copied.");
+        if (state.GetType().GetField("faultedPendingCount", Members)!.GetValue(state) is not 0L)
+            throw new InvalidOperationException("Records of the log couldn't be copied.");
 
         void Complete()
         {

@@ -4,6 +4,7 @@ namespace Rum.Tests;
 public sealed class RoomTests(ITestOutputHelper output)
 {
     private const int ValueBytes = 16_000,
+        LargeBytes = 1 << 20,
         Batch = 32;
 
     // More than the server keeps free for a checkpoint.
@@ -11,11 +12,16 @@ public sealed class RoomTests(ITestOutputHelper output)
     private const string Ok = "+OK\n",
         Oom = "-OOM command not allowed when used memory > 'maxmemory'.\n";
 
-    private static readonly string s_filling = new('v', ValueBytes - 10),
-        s_brief = new('b', 4 * ValueBytes);
+    private static readonly string s_brief = new('b', 4 * ValueBytes);
 
-    /// <summary>Of so many keys one is written again; the others lie in the way of whoever cleans the log.</summary>
-    public static TheoryData<int> Shares => Soak.Runs ? [1, 2, 4] : [2];
+    /// <summary>
+    /// The command, the bytes of a value, and of how many keys one is written again: the others lie in the way of
+    /// whoever cleans the log. Hashes and large strings lie beside the log, not in it.
+    /// </summary>
+    public static TheoryData<string, int, int> Overwrites =>
+        Soak.Runs
+            ? [("SET", ValueBytes, 1), ("SET", ValueBytes, 4), ("HSET", ValueBytes, 2), ("SET", LargeBytes, 2)]
+            : [("SET", ValueBytes, 2), ("HSET", ValueBytes, 2)];
 
     [Fact]
     public async Task Full_silos_refuse_writes_and_serve_reads_until_keys_are_deleted()
@@ -61,12 +67,17 @@ public sealed class RoomTests(ITestOutputHelper output)
         }
     }
 
-    [Theory, MemberData(nameof(Shares))]
-    public async Task Data_that_is_written_over_and_over_takes_less_than_twice_its_room(int share)
+    [Theory, MemberData(nameof(Overwrites))]
+    public async Task Data_that_is_written_over_and_over_takes_less_than_twice_its_room(
+        string command,
+        int bytes,
+        int share
+    )
     {
-        long live = (long)Soak.Or(128, 256) << 20,
+        long live = (Soak.Runs || command == "HSET" ? 256L : 128L) << 20,
             most = 0;
-        int keys = (int)(live / ValueBytes);
+        int keys = (int)(live / bytes);
+        string[] field = command == "HSET" ? ["field"] : [];
         using var cluster = new TestCluster(1) { CouncilMemory = $"{Soak.Or(2, 4)}G" };
         await cluster.StartAllAsync();
         using KvsProcess server = await KvsProcess.ServeAsync(cluster, "--memory", "32M");
@@ -75,35 +86,40 @@ public sealed class RoomTests(ITestOutputHelper output)
         int batches = 0;
         foreach (
             int[] some in Enumerable
-                .Range(0, (1 + Soak.Or(3, 10)) * keys)
+                .Range(0, (1 + Soak.Or(2, 10)) * keys)
                 .Select(i => i < keys ? i : random.Next(keys / share))
-                .Chunk(Batch)
+                .Chunk(Math.Max(Batch * ValueBytes / bytes, 1))
         )
         {
             // Keys that expire at once, and that nobody asks for again, are no data either.
             client.Send("SET", $"brief{batches}", s_brief, "PX", "1");
             foreach (int key in some)
-                client.Send("SET", $"k{key}", Value(key));
+                client.Send([command, $"k{key}", .. field, Value(key, bytes)]);
             for (int i = 0; i <= some.Length; i++)
-                Assert.Equal(Ok, client.Read());
+                Assert.Contains(client.Read(), (string[])[Ok, ":0\n", ":1\n"]);
             if (++batches % 8 == 0)
                 most = Math.Max(most, await SiloMemory.UsedAsync(cluster));
         }
         string said = $"{live >> 20} MiB took at most {most >> 20} MiB";
         output.WriteLine(said);
         Assert.True(most < 2 * live, said);
-        Check(server, 0, keys);
+
+        // Nothing was given back that a start needs.
+        Assert.Equal(":0\n", client.Ask("WAIT", "0", "0"));
+        await server.KillAsync();
+        using KvsProcess again = await KvsProcess.ServeAsync(cluster, "--memory", "32M");
+        Check(again, 0, keys, bytes, field);
     }
 
-    private static string Value(int key) => $"{key, 10}{s_filling}";
+    private static string Value(int key, int bytes = ValueBytes) => $"{key, 10}".PadRight(bytes, 'v');
 
-    private static void Check(KvsProcess server, int from, int until)
+    private static void Check(KvsProcess server, int from, int until, int bytes = ValueBytes, params string[] field)
     {
         using var client = new RespConnection(server.Port);
         for (int key = from; key < until; key++)
         {
-            string got = client.Ask("GET", $"k{key}");
-            if (got != $"${ValueBytes}\n{Value(key)}\n")
+            string got = client.Ask([field.Length > 0 ? "HGET" : "GET", $"k{key}", .. field]);
+            if (got != $"${bytes}\n{Value(key, bytes)}\n")
                 Assert.Fail($"k{key} is {got[..Math.Min(got.Length, 30)]}. {server.Said}");
         }
     }

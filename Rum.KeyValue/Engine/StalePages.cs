@@ -8,7 +8,8 @@ namespace Rum.KeyValue.Engine;
 /// Mends Garnet 2.2.13. Its recovery reads the log from where the index was saved, and leaves those pages in memory
 /// that lie before the checkpoint's head. When the log's tail comes round to one, it is taken for empty: old bytes stay
 /// between and behind the new records, and whoever walks the page later ends the process, or finds records that nobody
-/// wrote.
+/// wrote. It also counts the collections that lie before the head in the head's own page, and never takes them off:
+/// once they are more than the log may keep in memory, the next new page is waited for without end.
 /// </summary>
 internal static class StalePages
 {
@@ -27,6 +28,10 @@ internal static class StalePages
                 Call(allocator, "EvictPageForRecovery", page);
         }
         Call(allocator, "AllocateCurrentAndNextPage", tail);
+        allocator
+            .GetType()
+            .GetMethod("EvictRecordsInRange", Members)!
+            .Invoke(allocator, [log.HeadAddress & -log.PageSizeBytes, log.HeadAddress, EvictionSource.MainLog, true]);
     }
 
     // They are its base class's, and not all of them inherited.

@@ -24,7 +24,15 @@ internal sealed class KvsProcess : TestProcess
     {
         string[] memory = arguments.Contains("--memory") ? [] : ["--memory", "64M"];
         KvsProcess server = Start(["--machines", cluster.Machines, .. memory, .. arguments]);
-        await server.SaysAsync("serves at");
-        return server;
+        try
+        {
+            await server.SaysAsync("serves at");
+            return server;
+        }
+        catch
+        {
+            server.Dispose();
+            throw;
+        }
     }
 }

@@ -24,7 +24,7 @@ public sealed class Neighbourhoods
         Areas = 1 << 10;
 
     // The second where fewer than half of the neighbours have been used.
-    private const int TrialEvery = 8,
+    private const int TrialEvery = 12,
         HopelessEvery = 64,
         Hopeless = 128;
 
@@ -36,7 +36,7 @@ public sealed class Neighbourhoods
     // Blocks that are many times smaller than the cache: else they take the place of what is used.
     private const int CacheShift = 6;
 
-    private static ReadOnlySpan<byte> Worth => [166, 180, 205];
+    private static ReadOnlySpan<byte> Worth => [166, 166, 224];
 
     private readonly byte[] _used = new byte[Areas * OrderMax];
     private readonly byte[] _turns = new byte[Areas];

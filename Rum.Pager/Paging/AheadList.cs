@@ -10,8 +10,8 @@ namespace Rum.Pager.Paging;
 internal sealed class AheadList(FetchTable fetches, int cachePages)
 {
     // Parts of the cache. Trials have the other half of the largest block at least.
-    private const int WindowsPart = 32,
-        TrialsPart = 64,
+    private const int WindowsPart = 16,
+        TrialsPart = 32,
         TrialsMin = 1 << (Neighbourhoods.OrderMax - 1);
 
     // What the program asked for itself.

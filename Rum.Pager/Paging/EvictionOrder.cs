@@ -20,7 +20,7 @@ internal sealed class EvictionOrder
     private const int None = -1;
 
     // Of the cache: as many pages must have come since.
-    private const int RestPart = 4;
+    private const int RestPart = 8;
 
     // The queues' ends come after the pages: doubly linked rings.
     private readonly Link[] _links;

@@ -62,7 +62,7 @@ internal sealed unsafe class Evictor
     /// few pages less.
     /// </summary>
     internal static int FreeTargetFor(PagerEngineOptions options) =>
-        Math.Clamp(options.CachePages / (options.EvictionBatch > 1 ? 16 : 64), 4, 64);
+        Math.Clamp(options.CachePages / (options.EvictionBatch > 1 ? 16 : 256), 4, 64);
 
     /// <inheritdoc cref="WriteBackTable.LostHoldRoom"/>
     internal bool LostHoldRoom => _writes.LostHoldRoom;

@@ -192,6 +192,7 @@ internal sealed unsafe partial class Fetcher(
             new Span<byte>(cache.AddressOf(f.Slot), Layout.PageSize).Clear();
             cache.HashOf(f.Slot) = hash.OfZeros;
             f.Arrived = f.Zeros = 1;
+            counts.ZeroFills++;
             fetches.MarkChanged(fetch);
             return true;
         }

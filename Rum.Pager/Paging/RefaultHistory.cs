@@ -3,7 +3,7 @@ namespace Rum.Pager.Paging;
 /// <summary>
 /// The signal of use. The pager sees no access to a mapped page, and making it see one costs a fault; but how soon an
 /// evicted page is needed again, its refault distance, it learns for nothing. A page gains heat each time that it is
-/// demanded soon, and loses some each time that it isn't. Scans never heat a page.
+/// demanded soon, and loses some each time that it comes late. Scans never heat a page.
 /// </summary>
 /// <remarks>
 /// A page's history has 16 bits: its heat, and above that the tick of its eviction; all zero: never evicted. Ticks wrap
@@ -11,7 +11,7 @@ namespace Rum.Pager.Paging;
 /// </remarks>
 internal sealed class RefaultHistory(int cachePages)
 {
-    internal const int HeatMax = 4;
+    internal const int HeatMax = 6;
 
     private const int HeatBits = 3,
         Ticks = (1 << (16 - HeatBits)) - 1,
@@ -39,6 +39,9 @@ internal sealed class RefaultHistory(int cachePages)
             return HeatMax;
         int heat = history & ((1 << HeatBits) - 1);
         bool soon = history != 0 && (Tick + Ticks - (history >> HeatBits)) % Ticks < SoonTicks;
-        return Math.Clamp(heat + (soon && arrival == Arrival.Demanded ? 1 : -1), 0, HeatMax);
+        if (!soon)
+            return Math.Max(heat - 1, 0);
+        // Nobody sees whether a guess is used: it is no reason for more heat, nor for less.
+        return arrival == Arrival.Demanded ? Math.Min(heat + 1, HeatMax) : heat;
     }
 }

@@ -181,7 +181,7 @@ int main(int argc, char **argv)
     /* The others stand where lua5.4 would find them. */
     argv[program.words] = argv[0];
     struct words words = {argc - program.words, argv + program.words};
-    if (!memory_begin(script_program, NULL)) return EXIT_FAILURE;
+    if (!memory_begin(script_program)) return EXIT_FAILURE;
     lua_State *L = luaL_newstate();
     if (L == NULL) {
         script_say("cannot create state: not enough memory");

@@ -15,9 +15,8 @@ int rum_client_configure(const char *name, const char *value);
 
 static int is_remote(const void *block) { return (uintptr_t)block - heap.start < heap.bytes; }
 
-int memory_begin(const char *program, const char *cache)
+int memory_begin(const char *program)
 {
-    if (cache != NULL) rum_client_configure("RUM_CACHE", cache);
     if (getenv("RUM_START_TIMEOUT") == NULL) rum_client_configure("RUM_START_TIMEOUT", "1");
     if (rum_client_share(&heap) == 0) return 1;
     /* Who said something that makes no sense is to correct it; without a silo the script runs all the same. */

@@ -7,11 +7,8 @@
 
 #include <lua.h>
 
-/*
- * Connects to the silos; cache: as RUM_CACHE, or NULL. Without a silo everything is local, and stderr says so. Returns
- * 0 when the setting is wrong.
- */
-int memory_begin(const char *program, const char *cache);
+/* Connects to the silos. Without one everything is local, and stderr says so. Returns 0 when a setting is wrong. */
+int memory_begin(const char *program);
 
 /* From now on it allocates for a state. */
 void memory_take_over(lua_State *L);

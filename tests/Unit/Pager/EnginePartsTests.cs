@@ -71,8 +71,8 @@ public sealed class EnginePartsTests : IDisposable
     public void Windows_and_trials_have_a_small_part_of_the_cache_each()
     {
         var ahead = new AheadList(_fetches, CachePages);
-        int window = _fetches.Take(_region, 0, 32),
-            trial = _fetches.Take(_region, 64, 16);
+        int window = _fetches.Take(_region, 0, 64),
+            trial = _fetches.Take(_region, 64, 32);
         _fetches[trial].Trial = 1;
         ahead.Add(window);
         ahead.Add(trial);
@@ -82,7 +82,7 @@ public sealed class EnginePartsTests : IDisposable
         ahead.Remove(window);
         Assert.Equal(trial, ahead.Oldest);
         ahead.EndTrial(ref _fetches[trial]);
-        Assert.True(ahead.HasRoomForTrial(16) && ahead.HasRoom(16, asked: false) && !ahead.HasRoom(17, asked: false));
+        Assert.True(ahead.HasRoomForTrial(32) && ahead.HasRoom(32, asked: false) && !ahead.HasRoom(33, asked: false));
     }
 
     [Fact]
@@ -110,8 +110,9 @@ public sealed class EnginePartsTests : IDisposable
         {
             ushort page = history.Evicted(heat: 2);
             for (int others = 0; others < 8; others++, history.Evicted(0))
-                Assert.Equal((3, 1), (history.HeatOf(page, Arrival.Demanded), history.HeatOf(page, Arrival.Guessed)));
-            Assert.Equal((1, 0), (history.HeatOf(page, Arrival.Demanded), history.HeatOf(0, Arrival.Demanded)));
+                Assert.Equal((3, 2), (history.HeatOf(page, Arrival.Demanded), history.HeatOf(page, Arrival.Guessed)));
+            Assert.Equal((1, 1), (history.HeatOf(page, Arrival.Demanded), history.HeatOf(page, Arrival.Guessed)));
+            Assert.Equal(0, history.HeatOf(0, Arrival.Demanded));
         }
     }
 

@@ -57,11 +57,11 @@ public sealed class EvictionOrderTests
     [Fact]
     public void Pages_go_early_after_a_while_but_for_those_that_wait_or_are_pinned()
     {
-        // Two came after the third one, a quarter of what has room.
-        Assert.Equal([1, 2, 3], Early());
+        // One came after the fourth, an eighth of what has room.
+        Assert.Equal([1, 2, 3, 4], Early());
         _order.PutAside(1, silo: 7);
         _order.Remove(2);
-        Assert.Equal([3, 4], Early());
+        Assert.Equal([3, 4, 5], Early());
         _order.PutLast(3);
         Assert.Equal([4, 5], Early());
     }
@@ -69,7 +69,7 @@ public sealed class EvictionOrderTests
     [Theory]
     [InlineData(0, 1)]
     [InlineData(2, 3)]
-    [InlineData(RefaultHistory.HeatMax, 15)]
+    [InlineData(RefaultHistory.HeatMax, 63)]
     public void A_hot_page_outlasts_rounds_of_cold_ones_but_not_all(int heat, int rounds)
     {
         _order.Add(6, heat);

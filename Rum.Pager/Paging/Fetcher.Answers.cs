@@ -90,6 +90,9 @@ internal sealed unsafe partial class Fetcher
         ref PageFetch f = ref fetches[fetch];
         int slot = f.Slot + k;
         ulong bit = 1UL << k;
+        // A replica that doesn't know yet answers with what it had before the writes that were given up.
+        if (f.Region!.Gone)
+            c.Status = PageStatus.Gone;
         if (c.Status == PageStatus.Ok)
         {
             if (c.Lent && f.Count == 1)
@@ -122,7 +125,7 @@ internal sealed unsafe partial class Fetcher
         else
         {
             f.Status = c.Status;
-            bool open = !f.Region!.Closed,
+            bool open = !f.Region.Closed,
                 final = c.Status is PageStatus.Lost && open;
             // Nobody waits for it: it isn't asked for again.
             if (f.Count > 1 || (final || open && Refusals.IsGone(c.Status)) && f.Wanted == 0)

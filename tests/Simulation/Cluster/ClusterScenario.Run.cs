@@ -29,8 +29,9 @@ internal sealed partial class ClusterScenario
         _pages.CheckEqual();
         CheckNothingLeft();
         Until("tells silos once what is freed", () =>
-            Truth.Lifetimes.Untold([.. _cluster.Machines.Select(static machine => machine.Process!.Life)]) == null
-        );
+            // One whose drain has just ended is started again.
+            _cluster.Machines.TrueForAll(static machine => machine.Process != null)
+            && Truth.Lifetimes.Untold([.. _cluster.Machines.Select(static machine => machine.Process!.Life)]) == null);
         _story.Count("sessions that ended", Truth.Lifetimes.Ended.Sessions);
         _story.Count("segments that were freed", Truth.Lifetimes.Ended.Segments);
         _story.Count("seconds", World.NowNs / 1_000_000_000);
@@ -104,7 +105,7 @@ internal sealed partial class ClusterScenario
             }
             return status.Segments == 0
                 && status.Members.All(static m => m.Charged == 0)
-                && _cluster.Machines.TrueForAll(static m => m.Process!.Pool.Statistics.PagesStored == 0);
+                && _cluster.Machines.TrueForAll(static m => m.Process?.Pool.Statistics.PagesStored == 0);
         });
     }
 

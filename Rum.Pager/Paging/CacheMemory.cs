@@ -93,6 +93,13 @@ internal sealed unsafe class CacheMemory
     internal void GiveHole(int slot) => _slots.GiveHole(slot);
 
     /// <summary>
+    /// Whether so many pages that hold nothing may become the program's. Without moves the last one may not: a changed
+    /// page leaves through a slot, so a cache that is full of them could never be emptied. Slots that are taken for
+    /// fetches and write-backs come back.
+    /// </summary>
+    internal bool CanSpare(int count) => Room - count >= (_mapper.Moves ? 0 : 1);
+
+    /// <summary>
     /// Physical pages for a mapping that brings its own: unbacked ones, else those of free slots. False: too few.
     /// </summary>
     internal bool TryTakeUnbacked(int count)
@@ -108,6 +115,8 @@ internal sealed unsafe class CacheMemory
             Unbacked += got;
         }
 
+        if (!CanSpare(count))
+            return false;
         Unbacked -= count;
         return true;
     }

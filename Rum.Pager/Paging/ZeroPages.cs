@@ -16,7 +16,7 @@ internal sealed unsafe class ZeroPages(
     /// <summary>Maps the first of some pages at least. False: there is no room now.</summary>
     internal bool TryMap(Region region, long page, int count)
     {
-        if (cache.Unbacked < count || !mapper.MovesZeroPages && !region.Copies)
+        if (cache.Unbacked < count || !cache.CanSpare(count) || !mapper.MovesZeroPages && !region.Copies)
             return !region.Copies && FromSlots(region, page, count);
         InPlace(region, page, count);
         return true;

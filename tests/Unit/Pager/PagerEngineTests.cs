@@ -107,6 +107,41 @@ public sealed unsafe class PagerEngineTests : IPagerEvents, IDisposable
         TouchAll(at, Enumerable.Range(0, Pages), out _);
     }
 
+    /// <summary>
+    /// Without moves a changed page leaves through a slot. Threads may fault and store faster than the engine steps, so
+    /// no eviction in between keeps one free.
+    /// </summary>
+    [Fact]
+    public void Where_pages_are_copied_changed_ones_never_fill_the_cache()
+    {
+        const int Cache = 256,
+            Pages = 2 * Cache;
+        nint at = Start(Cache, Pages, neighbours: false, moves: false);
+        for (int page = 0; page < Pages; page++)
+        {
+            _engine.OnFault(at + (page * Page), false, _memory.NowNs);
+            Store(at, page);
+        }
+
+        TouchAll(at, Enumerable.Range(0, Pages), out _);
+        _engine.CheckInvariants();
+    }
+
+    [Theory]
+    [InlineData(1, 16)]
+    [InlineData(16, 1)]
+    public void Where_pages_are_copied_mappings_leave_a_slot(int count, int unbackRun)
+    {
+        const int Cache = 16;
+        Start(Cache, Cache, moves: false);
+        var cache = new CacheMemory(_memory, _channel, Cache, kept: 8, unbackRun);
+        int first = cache.Take(Cache, out int got);
+        for (int i = 0; i < got; i++)
+            cache.Give(first + i);
+        while (cache.TryTakeUnbacked(count)) { }
+        Assert.True(cache.Take(1, out _) >= 0);
+    }
+
     [Fact]
     public void A_scan_leaves_pages_that_are_used_in_the_cache()
     {
@@ -262,9 +297,9 @@ public sealed unsafe class PagerEngineTests : IPagerEvents, IDisposable
         _channel.Dispose();
     }
 
-    private nint Start(int cachePages, long pages, bool neighbours = true)
+    private nint Start(int cachePages, long pages, bool neighbours = true, bool moves = true)
     {
-        _memory = new PlainMemory(cachePages);
+        _memory = new PlainMemory(cachePages) { Moves = moves };
         _engine = new PagerEngine(
             _memory,
             _channel,

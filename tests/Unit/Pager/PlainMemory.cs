@@ -17,9 +17,9 @@ internal sealed unsafe class PlainMemory : IPageMapper, IDisposable
     public PlainMemory(int cachePages) =>
         Slots = (byte*)Map((long)PagerEngine.SlotsFor(cachePages) << Layout.PageShift);
 
-    public bool Moves => true;
+    public bool Moves { get; init; } = true;
 
-    public bool MovesZeroPages => true;
+    public bool MovesZeroPages => Moves;
 
     public long NowNs { get; set; } = 1;
 

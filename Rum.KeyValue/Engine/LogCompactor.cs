@@ -25,7 +25,7 @@ internal sealed class LogCompactor(GarnetDatabase database, SavedLog saved, long
     // The most that the logs may take, by what counts in them. A small store has to do with less, since its index and
     // the ends of its files weigh more. The less it is, the more cleaning has to copy.
     private const double BoundMin = 1.35,
-        BoundMax = 1.7;
+        BoundMax = 1.6;
     private const long Beside = 64L << 20;
 
     // How far below that cleaning begins, and ends.

@@ -11,7 +11,7 @@ namespace Rum.KeyValue.Engine;
 /// </summary>
 internal sealed unsafe class LogSample(GarnetDatabase database, SavedLog saved)
 {
-    private const int Pages = 24;
+    private const int Pages = 32;
 
     // Of so many records of a page one is taken, within bounds: to ask for a key is to read its value.
     private const int Every = 4,

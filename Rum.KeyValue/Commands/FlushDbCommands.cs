@@ -1,4 +1,3 @@
-using System.Text;
 using Rum.KeyValue.Protocol;
 using Rum.KeyValue.Sessions;
 
@@ -27,14 +26,7 @@ internal static class FlushDbCommands
         params ReadOnlySpan<int> databases
     )
     {
-        if (
-            command.Count > 2
-            || (
-                command.Count == 2
-                && !Ascii.EqualsIgnoreCase(command[1], "SYNC"u8)
-                && !Ascii.EqualsIgnoreCase(command[1], "ASYNC"u8)
-            )
-        )
+        if (command.Count > 2 || (command.Count == 2 && !command[1].Is("SYNC") && !command[1].Is("ASYNC")))
         {
             reply.Error("ERR syntax error");
             return;

@@ -1,4 +1,3 @@
-using System.Text;
 using Rum.KeyValue.Engine;
 using Rum.KeyValue.Protocol;
 using Rum.KeyValue.Sessions;
@@ -65,9 +64,9 @@ internal static class KeyspaceCommands
         bool replace = false;
         for (int i = 3; i < words.Length; i++)
         {
-            if (Ascii.EqualsIgnoreCase(words[i], "REPLACE"u8))
+            if (words[i].Is("REPLACE"))
                 replace = true;
-            else if (Ascii.EqualsIgnoreCase(words[i], "DB"u8) && i + 1 < words.Length)
+            else if (words[i].Is("DB") && i + 1 < words.Length)
             {
                 if (!TryDatabase(session, words[++i], reply, out database))
                     return;
@@ -129,7 +128,7 @@ internal static class KeyspaceCommands
             return;
         GarnetEngine engine = session.Server.Engine;
         (byte[] from, byte[] to) = (command[1].ToArray(), command[2].ToArray());
-        bool replace = Ascii.EqualsIgnoreCase(command[0], "rename"u8);
+        bool replace = command[0].Is("rename");
         bool isSame = from.AsSpan().SequenceEqual(to),
             renamed = !isSame && ValueCopy.Run(engine, session.Database, from, session.Database, to, replace, true);
         if (!renamed && ((replace && !isSame) || !engine.HasKey(session.Database, from)))

@@ -1,4 +1,3 @@
-using System.Text;
 using Rum.KeyValue.Protocol;
 
 namespace Rum.KeyValue.Commands;
@@ -63,7 +62,7 @@ internal sealed class SortOptions
                 return false;
             }
 
-            bool Is(string name) => Ascii.EqualsIgnoreCase(words[i], name);
+            bool Is(string name) => words[i].Is(name);
         }
         return true;
     }

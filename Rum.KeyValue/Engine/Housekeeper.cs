@@ -25,6 +25,7 @@ internal sealed class Housekeeper : IAsyncDisposable
     private readonly ConcurrentDictionary<int, LogCompactor> _compactors = [];
     private readonly EngineGate _gate;
     private readonly Dictionary<int, Checkpoints> _checkpoints = [];
+    private readonly ConcurrentDictionary<int, SavedLog> _saved = [];
     private readonly WriteBrake _brake = new();
     private readonly SemaphoreSlim _one = new(1);
     private readonly CancellationTokenSource _stop = new();
@@ -77,7 +78,7 @@ internal sealed class Housekeeper : IAsyncDisposable
                 _checkpoints[database] = checkpoints = new Checkpoints(
                     _databases,
                     found,
-                    new SavedLog(found),
+                    SavedOf(found),
                     _gate,
                     _logger
                 );
@@ -126,7 +127,7 @@ internal sealed class Housekeeper : IAsyncDisposable
                             > _every.TotalMilliseconds;
                     last.TryAdd(database.Id, Environment.TickCount64);
                     // What was flushed goes back to the silos at a checkpoint, too.
-                    var saved = new SavedLog(database);
+                    SavedLog saved = SavedOf(database);
                     long begin = saved.PlaceOf(database.Store.Log.BeginAddress);
                     bool frees = begin - begins.GetValueOrDefault(database.Id, begin) >= FreedMin;
                     begins.TryAdd(database.Id, begin);
@@ -168,12 +169,7 @@ internal sealed class Housekeeper : IAsyncDisposable
     private bool Clean(GarnetDatabase database, bool full)
     {
         if (!_compactors.TryGetValue(database.Id, out LogCompactor? compactor))
-            _compactors[database.Id] = compactor = new LogCompactor(
-                database,
-                new SavedLog(database),
-                ObjectsMax,
-                _gate
-            );
+            _compactors[database.Id] = compactor = new LogCompactor(database, SavedOf(database), ObjectsMax, _gate);
         if (!compactor.IsDue(full) || !_databases.TryPauseCheckpoints(database.Id))
             return false;
         try
@@ -186,6 +182,9 @@ internal sealed class Housekeeper : IAsyncDisposable
             _databases.ResumeCheckpoints(database.Id);
         }
     }
+
+    private SavedLog SavedOf(GarnetDatabase database) =>
+        _saved.GetOrAdd(database.Id, static (_, of) => new SavedLog(of), database);
 
     private double ExcessOf(int database) =>
         _compactors.TryGetValue(database, out LogCompactor? compactor) ? compactor.Excess : 0;

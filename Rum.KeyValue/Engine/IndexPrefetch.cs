@@ -13,7 +13,6 @@ namespace Rum.KeyValue.Engine;
 /// </summary>
 internal sealed unsafe class IndexPrefetch
 {
-    private const BindingFlags Fields = BindingFlags.Instance | BindingFlags.NonPublic | BindingFlags.Public;
     private const int BucketBits = 6;
 
     private readonly byte* _buckets;
@@ -22,12 +21,12 @@ internal sealed unsafe class IndexPrefetch
     /// <summary>For a database whose index keeps its size, after it was recovered.</summary>
     public IndexPrefetch(GarnetDatabase database)
     {
-        object? tables = typeof(TsavoriteBase).GetField("state", Fields)?.GetValue(database.Store);
+        object? tables = typeof(TsavoriteBase).GetField("state", Internals.Members)?.GetValue(database.Store);
         if (!Sse.IsSupported || tables is not Array { Length: > 0 } all || all.GetValue(0) is not { } table)
             return;
-        if (table.GetType().GetField("tableAligned", Fields)?.GetValue(table) is not Pointer buckets)
+        if (table.GetType().GetField("tableAligned", Internals.Members)?.GetValue(table) is not Pointer buckets)
             return;
-        _mask = (long)(table.GetType().GetField("size_mask", Fields)?.GetValue(table) ?? 0L);
+        _mask = (long)(table.GetType().GetField("size_mask", Internals.Members)?.GetValue(table) ?? 0L);
         _buckets = (byte*)Pointer.Unbox(buckets);
     }
 

@@ -1,4 +1,3 @@
-using System.Reflection;
 using Garnet.server;
 using Tsavorite.core;
 
@@ -11,8 +10,6 @@ namespace Rum.KeyValue.Engine;
 /// </summary>
 internal static class LogCopy
 {
-    private const BindingFlags Members = BindingFlags.Instance | BindingFlags.NonPublic | BindingFlags.Public;
-
     // Copies that wait for a look at the silos, whether their keys have newer records.
     private const int PendingMax = 256;
 
@@ -44,8 +41,7 @@ internal static class LogCopy
         }
         Complete();
         // Failures that have no status.
-        object state = session.GetType().GetField("ctx", Members)!.GetValue(session)!;
-        if (state.GetType().GetField("faultedPendingCount", Members)!.GetValue(state) is not 0L)
+        if (Internals.Field(Internals.Field(session, "ctx"), "faultedPendingCount") is not 0L)
             throw new InvalidOperationException("Records of the log couldn't be copied.");
 
         void Complete()
@@ -74,7 +70,7 @@ internal static class LogCopy
         where TContext : struct =>
         context
             .GetType()
-            .GetMethod("CompactionCopyToTail", Members)!
+            .GetMethod("CompactionCopyToTail", Internals.Members)!
             .MakeGenericMethod(typeof(ITsavoriteScanIterator))
             .CreateDelegate<CopyIfLast<TContext>>();
 }

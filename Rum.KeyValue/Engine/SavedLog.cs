@@ -17,8 +17,6 @@ namespace Rum.KeyValue.Engine;
 /// </remarks>
 internal sealed class SavedLog
 {
-    private const BindingFlags Members = BindingFlags.Instance | BindingFlags.NonPublic | BindingFlags.Public;
-
     // In a page's header: where its first object is.
     private const int FirstObjectAt = 8;
 
@@ -36,10 +34,10 @@ internal sealed class SavedLog
     public SavedLog(GarnetDatabase database)
     {
         _database = database;
-        _allocator = Field(database.Store, "hlogBase");
+        _allocator = Internals.AllocatorOf(database);
         (_records, _objects) = (
-            (SiloDevice)Field(_allocator, "device"),
-            (SiloDevice)Field(_allocator, "objectLogDevice")
+            (SiloDevice)Internals.Field(_allocator, "device"),
+            (SiloDevice)Internals.Field(_allocator, "objectLogDevice")
         );
     }
 
@@ -78,7 +76,7 @@ internal sealed class SavedLog
     {
         if (ObjectsOfOpenPage < ObjectsPerPageMin * PageBytes)
             return;
-        var epoch = (LightEpoch)Field(_allocator, "epoch");
+        var epoch = (LightEpoch)Internals.Field(_allocator, "epoch");
         MethodInfo allocate = _allocator
             .GetType()
             .GetMethod("TryAllocateRetryNow", [typeof(int), typeof(long).MakeByRefType()])!;
@@ -119,6 +117,4 @@ internal sealed class SavedLog
 
     private static void Read(SiloDevice device, long offset, Memory<byte> to) =>
         to.Span[device.File.ReadAsync(offset, to).AsTask().GetAwaiter().GetResult()..].Clear();
-
-    private static object Field(object owner, string name) => owner.GetType().GetField(name, Members)!.GetValue(owner)!;
 }

@@ -1,4 +1,3 @@
-using System.Reflection;
 using Garnet.server;
 using Tsavorite.core;
 
@@ -13,13 +12,11 @@ namespace Rum.KeyValue.Engine;
 /// </summary>
 internal static class StalePages
 {
-    private const BindingFlags Members = BindingFlags.Instance | BindingFlags.NonPublic | BindingFlags.Public;
-
     /// <summary>After a database's checkpoint is recovered, and before anything is written to it.</summary>
     public static void Free(GarnetDatabase database)
     {
         var log = database.Store.Log;
-        object allocator = database.Store.GetType().GetField("hlogBase", Members)!.GetValue(database.Store)!;
+        object allocator = Internals.AllocatorOf(database);
         long tail = log.TailAddress / log.PageSizeBytes,
             firstUnused = log.TailAddress % log.PageSizeBytes > PageHeader.Size ? tail + 1 : tail;
         for (long page = firstUnused; page < (log.HeadAddress / log.PageSizeBytes) + log.BufferSize; page++)
@@ -30,14 +27,14 @@ internal static class StalePages
         Call(allocator, "AllocateCurrentAndNextPage", tail);
         allocator
             .GetType()
-            .GetMethod("EvictRecordsInRange", Members)!
+            .GetMethod("EvictRecordsInRange", Internals.Members)!
             .Invoke(allocator, [log.HeadAddress & -log.PageSizeBytes, log.HeadAddress, EvictionSource.MainLog, true]);
     }
 
     // They are its base class's, and not all of them inherited.
     private static object? Call(object allocator, string method, object argument) =>
         (
-            allocator.GetType().BaseType!.GetMethod(method, Members)
+            allocator.GetType().BaseType!.GetMethod(method, Internals.Members)
             ?? throw new MissingMethodException("AllocatorBase", method)
         ).Invoke(allocator, [argument]);
 }

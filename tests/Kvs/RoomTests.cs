@@ -83,7 +83,8 @@ public sealed class RoomTests(ITestOutputHelper output)
         using KvsProcess server = await KvsProcess.ServeAsync(cluster, "--memory", "32M");
         using var client = new RespConnection(server.Port);
         var random = new Random(share);
-        int batches = 0;
+        int batches = 0,
+            written = 0;
         foreach (
             int[] some in Enumerable
                 .Range(0, (1 + Soak.Or(2, 10)) * keys)
@@ -95,8 +96,14 @@ public sealed class RoomTests(ITestOutputHelper output)
             client.Send("SET", $"brief{batches}", s_brief, "PX", "1");
             foreach (int key in some)
                 client.Send([command, $"k{key}", .. field, Value(key, bytes)]);
-            for (int i = 0; i <= some.Length; i++)
-                Assert.Contains(client.Read(), (string[])[Ok, ":0\n", ":1\n"]);
+            Expect(Ok);
+            // HSET says whether the field is new.
+            foreach (int _ in some)
+                Expect(
+                    command == "SET" ? Ok
+                    : written++ < keys ? ":1\n"
+                    : ":0\n"
+                );
             if (++batches % 8 == 0)
                 most = Math.Max(most, await SiloMemory.UsedAsync(cluster));
         }
@@ -109,6 +116,12 @@ public sealed class RoomTests(ITestOutputHelper output)
         await server.KillAsync();
         using KvsProcess again = await KvsProcess.ServeAsync(cluster, "--memory", "32M");
         Check(again, 0, keys, bytes, field);
+
+        void Expect(string reply)
+        {
+            if (client.Read() is var got && got != reply)
+                Assert.Fail($"{got} instead of {reply}. {server.Said}");
+        }
     }
 
     private static string Value(int key, int bytes = ValueBytes) => $"{key, 10}".PadRight(bytes, 'v');

@@ -105,7 +105,7 @@ public sealed unsafe partial class PagePool
                 _pages.Store(owner, extent, first, entry, default, 0);
             return PageStatus.Ok;
         }
-        if (always && count == Layout.PagesPerExtent && extent->Newest < version)
+        if (count == Layout.PagesPerExtent && extent->Newest < version)
         {
             ExtentIndex.RaiseFloor(extent, version);
             _pages.DiscardTable(owner, extent);

@@ -125,6 +125,23 @@ public abstract unsafe class PagePoolRules(bool directReads, bool warmsAhead = f
         Assert.Equal(0, pool.Statistics.TableBytes);
     }
 
+    [Theory, InlineData(false), InlineData(true)]
+    public void A_trim_of_a_whole_extent_leaves_no_table(bool replicated)
+    {
+        using PagePool pool = Pool();
+        var segment = new SegmentId(1);
+        pool.Fence(segment, 5, false, out _);
+        Write(pool, 1, 7, 5, 1, 1, out _);
+        Assert.Equal(
+            PageStatus.Ok,
+            pool.Trim(segment, 0, Layout.PagesPerExtent, new PageVersion(5, 2), out _, always: replicated)
+        );
+        Assert.Equal(PageStatus.Superseded, Write(pool, 1, 7, 5, 1, 1, out _));
+        Settle(pool);
+        Assert.Equal((0, 0), (pool.Statistics.PagesStored, pool.Statistics.TableBytes));
+        Assert.Equal(PageStatus.Ok, Write(pool, 1, 7, 5, 3, 3, out _));
+    }
+
     [Fact]
     public void Sparse_writes_may_be_refused_and_charged_ones_not()
     {

@@ -114,7 +114,8 @@ internal sealed class SiloDevice(SiloStore store, RumFile file) : StorageDeviceB
             long seen = Interlocked.CompareExchange(ref _truncated, until, from);
             if (seen == from)
             {
-                _ = DiscardAsync(from, until - from, callback, result);
+                // From the beginning: only a range that is discarded as a whole leaves nothing at the silos.
+                _ = DiscardAsync(0, until, callback, result);
                 return;
             }
             from = seen;
@@ -144,8 +145,7 @@ internal sealed class SiloDevice(SiloStore store, RumFile file) : StorageDeviceB
 
     private long Offset(int segment, ulong address) => (long)address + (segmentSize < 0 ? 0 : segment * segmentSize);
 
-    // What couldn't be given back now is only room; the next truncation is a later range, so it stays until the file
-    // goes.
+    // What couldn't be given back now is only room, which the next truncation takes along.
     private async Task DiscardAsync(long from, long length, AsyncCallback callback, IAsyncResult result)
     {
         try

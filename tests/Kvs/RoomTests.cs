@@ -110,6 +110,8 @@ public sealed class RoomTests(ITestOutputHelper output)
         string said = $"{live >> 20} MiB took at most {most >> 20} MiB";
         output.WriteLine(said);
         Assert.True(most < 2 * live, said);
+        // Nothing stays of what was given back: tables are a 170th of what they describe.
+        Assert.InRange(await SiloMemory.TablesAsync(cluster), 0, live / 32);
 
         // Nothing was given back that a start needs.
         Assert.Equal(":0\n", client.Ask("WAIT", "0", "0"));

@@ -5,12 +5,16 @@ namespace Rum.Tests;
 /// <summary>What the first silo of a cluster says of its memory.</summary>
 internal static class SiloMemory
 {
-    public static async Task<long> UsedAsync(TestCluster cluster)
+    public static Task<long> UsedAsync(TestCluster cluster) => ReadAsync(cluster, "rum_silo_memory_used_bytes ");
+
+    /// <summary>What its page tables take of that.</summary>
+    public static Task<long> TablesAsync(TestCluster cluster) => ReadAsync(cluster, "rum_silo_memory_tables_bytes ");
+
+    private static async Task<long> ReadAsync(TestCluster cluster, string name)
     {
-        const string name = "rum_silo_memory_used_bytes ";
         (_, string metrics) = await cluster.GetAsync(0, "/metrics");
         return long.Parse(
-            metrics.Split('\n').Single(static line => line.StartsWith(name, StringComparison.Ordinal))[name.Length..],
+            metrics.Split('\n').Single(line => line.StartsWith(name, StringComparison.Ordinal))[name.Length..],
             CultureInfo.InvariantCulture
         );
     }

@@ -146,13 +146,24 @@ internal sealed class EngineGate : IDisposable
     /// Waits until the calls that have begun by now have ended; new ones are held up only where they leave no gap.
     /// False: they took too long. Not while a checkpoint begins.
     /// </summary>
-    public bool TryOutwait()
+    public bool TryOutwait() => TryDrain(BriefPatience, own: 0) || TryClosed(static () => { });
+
+    /// <summary>
+    /// Does something while no call is in the engine. False: they took too long. Not while a checkpoint begins.
+    /// </summary>
+    public bool TryClosed(Action action)
     {
-        if (TryDrain(BriefPatience, own: 0))
+        if (!TryClose(BriefPatience))
+            return false;
+        try
+        {
+            action();
             return true;
-        bool hasClosed = TryClose(BriefPatience);
-        Open();
-        return hasClosed;
+        }
+        finally
+        {
+            Open();
+        }
     }
 
     /// <summary>Lets calls in again.</summary>

@@ -10,7 +10,7 @@ namespace Rum.KeyValue.Engine;
 /// </summary>
 /// <remarks>
 /// Sizes are by the places of <see cref="SavedLog"/>. A part ends at <paramref name="objectsMax"/> bytes of objects,
-/// since its copies go into one page.
+/// and so does a page of its copies.
 /// </remarks>
 internal sealed class LogCompactor(GarnetDatabase database, SavedLog saved, long objectsMax, EngineGate gate)
 {
@@ -100,7 +100,7 @@ internal sealed class LogCompactor(GarnetDatabase database, SavedLog saved, long
         var log = database.Store.Log;
         // Full silos have no room for the copies of a large part.
         long until = EndOfPart(full ? PartMin : Math.Max(PartMin, Length / Parts));
-        LogCopy.Run(database, until);
+        LogCopy.Run(database, until, objectsMax, EndPage);
         // Who has looked a key up before it was copied still needs its old record. If he takes too long, the next round
         // finds the part copied already.
         if (!gate.TryOutwait())
@@ -112,6 +112,9 @@ internal sealed class LogCompactor(GarnetDatabase database, SavedLog saved, long
 
     /// <summary>Called after a checkpoint.</summary>
     public void Freed() => _notFreed = 0;
+
+    // Where clients take too long the page grows on, until the next time.
+    private void EndPage() => gate.TryClosed(saved.EndHeavyPage);
 
     // Whole pages, since their objects go only together.
     private long EndOfPart(long bytes)

@@ -20,8 +20,12 @@ internal static class LogCopy
         long nextAddress
     );
 
-    /// <summary>Goes as far as an address between two records, at which the log may begin then.</summary>
-    public static void Run(GarnetDatabase database, long until)
+    /// <summary>
+    /// Goes as far as an address between two records, at which the log may begin then. Calls
+    /// <paramref name="endPage"/> each time that it has passed <paramref name="objectsMax"/> bytes of objects: else all
+    /// that is never written again would gather in one page, which is only ever read and given up whole.
+    /// </summary>
+    public static void Run(GarnetDatabase database, long until, long objectsMax, Action endPage)
     {
         var log = database.Store.Log;
         using var session = database.Store.NewSession<ITsavoriteScanIterator, Empty, Empty, Empty, NoFunctions>(new());
@@ -30,14 +34,22 @@ internal static class LogCopy
         GarnetRecordTriggers engine = database.Store.StoreFunctions.recordTriggers;
         using ITsavoriteScanIterator record = log.Scan(log.BeginAddress, until);
         int pending = 0;
+        long objects = 0;
         while (record.GetNext())
         {
             if (record.Info.Tombstone || engine.IsDeleted(in record) || IsExpired(in record))
                 continue;
+            // The copy takes them along.
+            objects += record.CalculateHeapMemorySize();
             Status status = copy(ref context, in record, record.CurrentAddress, record.NextAddress);
             Check(status);
             if (status.IsPending && ++pending % PendingMax == 0)
                 Complete();
+            if (objects < objectsMax)
+                continue;
+            objects = 0;
+            Complete();
+            endPage();
         }
         Complete();
         // Failures that have no status.

@@ -24,7 +24,8 @@ internal sealed class KeyValueServer : IAsyncDisposable
         var plan = MemoryPlan.For(options.Memory);
         if (options.Devices is SiloStore silos)
             plan = MemoryPlan.For(options.Memory, silos.Keep(plan.Pages));
-        GarnetServerOptions engine = EngineOptions.From(options, plan, devices, loggers.CreateLogger("Garnet"));
+        ILogger ofEngine = loggers.CreateLogger("Garnet");
+        GarnetServerOptions engine = EngineOptions.From(options, plan, devices, ofEngine);
         _context = new ServerContext(
             Catalog.Build(),
             options.Devices as SiloStore,
@@ -35,7 +36,10 @@ internal sealed class KeyValueServer : IAsyncDisposable
             Stop = options.Stop,
             CommitsEach = options.Commit == TimeSpan.Zero,
         };
-        _listeners = [.. options.Addresses.Select(address => new Listener(address, _context, engine.TlsOptions))];
+        _listeners =
+        [
+            .. options.Addresses.Select(address => new Listener(address, _context, engine.TlsOptions, ofEngine)),
+        ];
         _found = devices.Find();
         if (_found.Count > 1)
             _folders.Add(_found, engine);
@@ -49,7 +53,7 @@ internal sealed class KeyValueServer : IAsyncDisposable
             MemoryPlan.AppendedMax(options.Memory),
             () => _context.Silos is { Room.IsFull: true },
             _context.Gate,
-            _context.Logger
+            ofEngine
         );
     }
 
@@ -62,13 +66,16 @@ internal sealed class KeyValueServer : IAsyncDisposable
         if (_engine.IsCluster)
             _engine.BumpEpoch();
         _engine.RecoverAndListen();
-        _context.Index = new IndexPrefetch(_engine.Databases.GetDatabasesSnapshot()[0]);
+        _context.Index = new IndexPrefetch(Database);
         _folders.Dispose();
         _housekeeper.Start();
     }
 
     /// <summary>Whether the engine's index was found, for tests.</summary>
     public bool FetchesIndex => _context.Index is { IsOn: true };
+
+    /// <summary>Database 0, for tests.</summary>
+    public GarnetDatabase Database => _engine.Databases.GetDatabasesSnapshot()[0];
 
     /// <summary>How many keys database 0 has.</summary>
     public long CountKeys() => _engine.CountKeys(0);

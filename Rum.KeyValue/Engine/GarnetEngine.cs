@@ -16,9 +16,11 @@ internal sealed class GarnetEngine : GarnetServer
     private readonly GarnetServerOptions _options;
     private readonly GarnetProvider _sessions;
     private readonly EngineGate _gate;
+    private readonly ILogger _logger;
     private readonly Lock _creation = new();
     private readonly ConcurrentDictionary<int, KeyCount> _counts = [];
     private readonly ConcurrentDictionary<int, ConcurrentBag<EngineSession>> _idle = [];
+    private bool _isRecovered;
 
     public GarnetEngine(
         GarnetServerOptions options,
@@ -32,6 +34,7 @@ internal sealed class GarnetEngine : GarnetServer
         _devices = devices;
         _options = options;
         _gate = gate;
+        _logger = loggers.CreateLogger("Garnet");
         _sessions = new GarnetProvider(storeWrapper, storeWrapper.subscribeBroker);
         Register.NewTransactionProc(
             FlushProcedure.Name,
@@ -56,7 +59,10 @@ internal sealed class GarnetEngine : GarnetServer
             if (database == 0 || storeWrapper.GetDatabasesSnapshot().Any(one => one.Id == database))
                 return;
             using (_devices.Creating(database))
-                storeWrapper.TryGetOrAddDatabase(database, out _, out _);
+            {
+                if (storeWrapper.TryGetOrAddDatabase(database, out GarnetDatabase made, out _) && _isRecovered)
+                    MemoryTrimmer.TakeOver(made, _logger);
+            }
         }
     }
 
@@ -66,8 +72,11 @@ internal sealed class GarnetEngine : GarnetServer
         _devices.BeforeReplay = () =>
         {
             foreach (GarnetDatabase database in storeWrapper.GetDatabasesSnapshot())
+            {
                 StalePages.Free(database);
-            _devices.BeforeReplay = null;
+                MemoryTrimmer.TakeOver(database, _logger);
+            }
+            (_isRecovered, _devices.BeforeReplay) = (true, null);
         };
         Start();
         if (_devices.BeforeReplay is not null)

@@ -10,6 +10,9 @@ internal static class Internals
 
     public static object Field(object owner, string name) => owner.GetType().GetField(name, Members)!.GetValue(owner)!;
 
+    public static void Set(object owner, string name, object value) =>
+        owner.GetType().GetField(name, Members)!.SetValue(owner, value);
+
     /// <summary>What keeps the pages of a database's log.</summary>
     public static object AllocatorOf(GarnetDatabase database) => Field(database.Store, "hlogBase");
 }

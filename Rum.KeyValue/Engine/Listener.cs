@@ -3,6 +3,7 @@ using System.Net.Sockets;
 using Garnet.networking;
 using Garnet.server;
 using Garnet.server.TLS;
+using Microsoft.Extensions.Logging;
 using Rum.FastPath.Linux;
 using Rum.KeyValue.Network;
 using Rum.KeyValue.Sessions;
@@ -15,8 +16,8 @@ namespace Rum.KeyValue.Engine;
 /// looks for its own sessions among the connections (CLIENT LIST, counters, the cluster), so those are what it is
 /// shown.
 /// </summary>
-internal sealed class Listener(EndPoint address, ServerContext server, IGarnetTlsOptions? tls)
-    : GarnetServerTcp(address, tlsOptions: tls, logger: server.Logger),
+internal sealed class Listener(EndPoint address, ServerContext server, IGarnetTlsOptions? tls, ILogger ofEngine)
+    : GarnetServerTcp(address, tlsOptions: tls, logger: ofEngine),
         IGarnetServer
 {
     private readonly bool _isEngines = tls is not null;

@@ -1,8 +1,5 @@
-using System.Net;
 using System.Runtime.Intrinsics.X86;
-using Microsoft.Extensions.Logging.Abstractions;
 using Rum.KeyValue;
-using Rum.KeyValue.Devices;
 
 namespace Rum.Tests;
 
@@ -16,30 +13,11 @@ public sealed class ColdTests(SharedSilo silo)
     {
         using var directory = new TemporaryDirectory();
         using RedisServer redis = await RedisServer.StartAsync(directory.Path);
-        await using RumClient client = await RumClient.ConnectAsync(
-            new RumClientOptions
-            {
-                Machines = silo.Machines,
-                CacheBytes = RumClientOptions.MinCacheBytes,
-                Faults = RumFaults.Inline,
-            }
-        );
-        await using RumDirectory files = await client.OpenDirectoryAsync($"cold {table}");
-        await using SiloStore store = await SiloStore.OpenAsync(files, TimeSpan.FromSeconds(10), NullLogger.Instance);
-        int port = Ports.Free();
-        await using var server = new KeyValueServer(
-            new KeyValueServerOptions
-            {
-                Addresses = [new(IPAddress.Loopback, port)],
-                Memory = 64 << 20,
-                Devices = store,
-            },
-            NullLoggerFactory.Instance
-        );
-        server.Start();
+        await using HostedServer hosted = await HostedServer.StartAsync(silo, $"cold {table}", memory: 64 << 20);
+        KeyValueServer server = hosted.Server;
         // Another version of the engine may have it elsewhere, which only costs time.
         Assert.Equal(Sse.IsSupported, server.FetchesIndex);
-        var comparison = new Comparison(redis.Port, port, server.EvictAll);
+        var comparison = new Comparison(redis.Port, hosted.Port, server.EvictAll);
         using var text = new StreamReader(typeof(ColdTests).Assembly.GetManifestResourceStream(table)!);
         comparison.Run(await text.ReadToEndAsync());
         Assert.True(

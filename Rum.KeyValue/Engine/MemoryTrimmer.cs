@@ -1,0 +1,155 @@
+using System.Reflection;
+using Garnet.server;
+using Microsoft.Extensions.Logging;
+using Tsavorite.core;
+using EngineLogAccessor = Tsavorite.core.LogAccessor<
+    Tsavorite.core.StoreFunctions<Garnet.common.GarnetKeyComparer, Garnet.server.GarnetRecordTriggers>,
+    Tsavorite.core.ObjectAllocator<Tsavorite.core.StoreFunctions<
+        Garnet.common.GarnetKeyComparer,
+        Garnet.server.GarnetRecordTriggers
+    >>
+>;
+
+namespace Rum.KeyValue.Engine;
+
+/// <summary>
+/// Keeps a log or a read cache within its memory by evicting its oldest records, in the place of the engine's own task.
+/// That of Garnet 2.2.13 walks into records that have their room but no header yet, and cuts the log within one, which
+/// ends the process. It also keeps the last 80 or so values, however large.
+/// </summary>
+/// <remarks>The engine goes on taking it for its own: it wakes it, waits for it, and stops it.</remarks>
+internal sealed class MemoryTrimmer
+{
+    // The last few records stay: a collection that is larger than the memory would be written and read for each change.
+    private const int KeptBytes = 256;
+
+    // The engine wakes nobody for a few records.
+    private const int LookEveryMs = 100;
+
+    // Of the size tracker's RunState.
+    private const int Running = 1;
+
+    private readonly EngineLogAccessor _log;
+    private readonly ILogger _logger;
+    private readonly LightEpoch _epoch;
+    private readonly Func<long, LogRecord> _recordAt;
+    private readonly Func<long, long, long> _readOnlyFor;
+
+    private MemoryTrimmer(EngineLogAccessor log, ILogger logger)
+    {
+        object allocator = Internals.Field(log, "allocatorBase");
+        (_log, _logger, _epoch) = (log, logger, (LightEpoch)Internals.Field(allocator, "epoch"));
+        _recordAt = Method("CreateLogRecord", typeof(long)).CreateDelegate<Func<long, LogRecord>>(allocator);
+        _readOnlyFor = Method("CalculateReadOnlyAddress", typeof(long), typeof(long))
+            .CreateDelegate<Func<long, long, long>>(allocator);
+
+        MethodInfo Method(string name, params Type[] types) =>
+            allocator.GetType().GetMethod(name, Internals.Members, types)!;
+    }
+
+    /// <summary>Once for a database: after its checkpoint is recovered, and before anything is written to it.</summary>
+    public static void TakeOver(GarnetDatabase database, ILogger logger)
+    {
+        // It is started once at most.
+        database.SizeTracker.Start(CancellationToken.None);
+        new MemoryTrimmer(database.Store.Log, logger).Start();
+        new MemoryTrimmer(database.Store.ReadCache, logger).Start();
+    }
+
+    private void Start()
+    {
+        var tracker = _log.LogSizeTracker;
+        tracker.Stop(wait: true);
+        ((Task)Internals.Field(tracker, "resizerTask")).Wait();
+        object wake = Internals.Field(tracker, "resizeTaskEvent");
+        Internals.Set(wake, "semaphore", new SemaphoreSlim(0));
+        Internals.Set(tracker, "resizeTaskEvent", wake);
+        var task = new Task(Run, TaskCreationOptions.LongRunning);
+        Internals.Set(tracker, "resizerTask", task);
+        Internals.Set(tracker, "runState", Running);
+        task.Start(TaskScheduler.Default);
+    }
+
+    private void Run()
+    {
+        var tracker = _log.LogSizeTracker;
+        bool isWoken = false;
+        while (true)
+        {
+            // Each waking releases this one for good and puts another in its place.
+            var wake = (SemaphoreSlim)Internals.Field(Internals.Field(tracker, "resizeTaskEvent"), "semaphore");
+            Internals.Set(tracker, "resizePending", 0);
+            Interlocked.MemoryBarrier();
+            if (!tracker.IsRunning)
+                return;
+            try
+            {
+                tracker.RefreshExternalMemorySize();
+                if (tracker.IsOverBudget)
+                    Trim(
+                        tracker.TargetDeltaRange.high - tracker.TargetDeltaRange.low - tracker.RemainingBudget,
+                        isWoken
+                    );
+            }
+            catch (Exception e) when (e is not OutOfMemoryException)
+            {
+                EngineLog.TrimFailed(_logger, e);
+            }
+            isWoken = wake.Wait(LookEveryMs);
+        }
+    }
+
+    private void Trim(long bytes, bool isWoken)
+    {
+        long tail = _log.TailAddress,
+            head = _log.HeadAddress;
+        // For the kept records alone only a writer wakes it, who gets no new page before they are gone.
+        long until = isWoken && head >= tail - KeptBytes ? tail : tail - KeptBytes;
+        if (head >= until)
+            return;
+        OutwaitWriters();
+        while (bytes > 0 && head < until)
+        {
+            _epoch.Resume();
+            try
+            {
+                // What lies before the head is gone, and nothing goes while the epoch is held.
+                head = Math.Min(PassPage(Math.Max(head, _log.HeadAddress), until, ref bytes), tail);
+            }
+            finally
+            {
+                _epoch.Suspend();
+            }
+        }
+        _log.ShiftAddresses(_readOnlyFor(tail, head), head, waitForEviction: true);
+    }
+
+    // A writer holds the epoch from taking a record's room until the record is whole.
+    private void OutwaitWriters()
+    {
+        var passed = new TaskCompletionSource();
+        _epoch.Resume();
+        _epoch.BumpCurrentEpoch(passed.SetResult);
+        _epoch.Suspend();
+        passed.Task.Wait();
+    }
+
+    // Passes records of one page until they have taken so many bytes, and returns where the next one begins.
+    private long PassPage(long address, long until, ref long bytes)
+    {
+        long page = address & -_log.PageSizeBytes,
+            end = page + _log.PageSizeBytes;
+        address = _log.HeapSizeBytes == 0 && end <= until ? end : Math.Max(address, page + PageHeader.Size);
+        while (bytes > 0 && address < Math.Min(end, until))
+        {
+            LogRecord record = _recordAt(address);
+            address += record.AllocatedSize;
+            if (record.Info.Valid)
+                bytes -= record.CalculateHeapMemorySize();
+        }
+        if (address < end)
+            return address;
+        bytes -= _log.PageSizeBytes;
+        return end + PageHeader.Size;
+    }
+}

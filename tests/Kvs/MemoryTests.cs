@@ -1,0 +1,72 @@
+using Rum.KeyValue.Engine;
+using Tsavorite.core;
+
+namespace Rum.Tests;
+
+/// <summary>How a server keeps within its memory.</summary>
+[Collection("session of the test process")]
+public sealed class MemoryTests(SharedSilo silo)
+{
+    private const int Memory = 32 << 20,
+        LargeBytes = 2 << 20;
+
+    private static readonly string s_large = new('v', LargeBytes);
+
+    [Fact]
+    public async Task Large_values_leave_the_memory_however_few_they_are()
+    {
+        await using HostedServer hosted = await HostedServer.StartAsync(silo, "few large", Memory);
+        using var client = new RespConnection(hosted.Port);
+        for (int key = 0; key < 15; key++)
+            Assert.Equal("+OK\n", client.Ask("SET", $"k{key}", s_large));
+        await Eventually.Async(() => hosted.Server.Database.Store.Log.HeapSizeBytes < Memory / 2, "most have left");
+        Assert.Equal($"${LargeBytes}\n{s_large}\n", client.Ask("GET", "k0"));
+    }
+
+    [Fact]
+    public async Task A_writer_gets_a_new_page_beside_a_value_that_is_larger_than_the_memory()
+    {
+        await using HostedServer hosted = await HostedServer.StartAsync(silo, "one huge", Memory);
+        using var client = new RespConnection(hosted.Port);
+        // Two of them have room in a page.
+        string wide = new('w', 400_000);
+        foreach (string value in (string[])[wide, wide, new('h', Memory / 2), wide])
+            Assert.Equal("+OK\n", client.Ask("SET", $"{Guid.NewGuid()}", value));
+    }
+
+    [Fact]
+    public async Task The_log_is_not_cut_within_a_record_that_is_being_written()
+    {
+        const int RecordBytes = 64_000,
+            Excess = 1 << 30;
+        await using HostedServer hosted = await HostedServer.StartAsync(silo, "being written", Memory);
+        var log = hosted.Server.Database.Store.Log;
+        object allocator = Internals.AllocatorOf(hosted.Server.Database);
+        var epoch = (LightEpoch)Internals.Field(allocator, "epoch");
+        // What a writer does before he is preempted.
+        epoch.Resume();
+        try
+        {
+            long record = log.TailAddress;
+            object before = Internals.Field(epoch, "CurrentEpoch");
+            allocator
+                .GetType()
+                .GetMethod("TryAllocateRetryNow", [typeof(int), typeof(long).MakeByRefType()])!
+                .Invoke(allocator, [RecordBytes, 0L]);
+            log.LogSizeTracker.IncrementSize(Excess);
+            // Who cuts the log waits for the writers, too, but afterwards.
+            Assert.True(
+                SpinWait.SpinUntil(
+                    () => !before.Equals(Internals.Field(epoch, "CurrentEpoch")),
+                    TimeSpan.FromMinutes(1)
+                )
+            );
+            Assert.InRange(log.ReadOnlyAddress, 0, record);
+        }
+        finally
+        {
+            log.LogSizeTracker.IncrementSize(-Excess);
+            epoch.Suspend();
+        }
+    }
+}

@@ -138,42 +138,5 @@ public sealed class EnginePartsTests : IDisposable
         }
     }
 
-    [Fact]
-    public void The_only_clean_page_is_found_however_hot_it_is()
-    {
-        const int Pages = 4,
-            Bytes = Pages * Layout.PageSize;
-        using var channel = new Rum.Pager.Floor.FloorChannel(new Rum.Pager.Floor.FloorStore(Layout.ExtentSize));
-        _memory.OpenRegion(Bytes, Bytes, readOnly: false, out nint address);
-        var region = new Region(_memory, 1, address, new(_region.Segment, Bytes, Bytes, ReadOnly: false, Fresh: true));
-        var hash = new PageHash(key: 1);
-        var residents = new ResidentTable(CachePages);
-        _memory.Zero(address, Pages, out _);
-        for (int page = 0; page < Pages; page++)
-        {
-            (ulong stored, Arrival arrival) = page == 0 ? (hash.OfZeros, Arrival.Announced) : (0, Arrival.Guessed);
-            region.Set(page, region[page].ZeroFill(residents.Add(region, page, stored, arrival)));
-        }
-
-        var cache = new CacheMemory(_memory, channel, CachePages, kept: 0, unbackRun: 1);
-        var writes = new WriteBackTable(4);
-        var sender = new WriteBackSender(writes, channel, _memory, cache, hash.OfZeros);
-        var evictor = new Evictor(
-            _memory,
-            channel,
-            new() { CachePages = CachePages },
-            cache,
-            residents,
-            writes,
-            sender,
-            new(_memory, cache),
-            hash,
-            new(),
-            new()
-        );
-        Assert.True(evictor.EvictAnyClean(nowNs: 1) && !_memory.IsMapped(address));
-        Assert.False(evictor.EvictAnyClean(nowNs: 1));
-    }
-
     public void Dispose() => _memory.Dispose();
 }

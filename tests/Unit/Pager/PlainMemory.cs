@@ -28,6 +28,9 @@ internal sealed unsafe class PlainMemory : IPageMapper, IDisposable
     /// <summary>Pages that were looked at where they are mapped.</summary>
     public long Looks { get; private set; }
 
+    /// <summary>Pages whose touch was given up.</summary>
+    public List<nint> Poisoned { get; } = [];
+
     public bool IsMapped(nint page) => _mapped.Contains(page);
 
     public RumError OpenRegion(long reservedBytes, long bytes, bool readOnly, out nint address)
@@ -102,7 +105,7 @@ internal sealed unsafe class PlainMemory : IPageMapper, IDisposable
 
     public void Wake(nint page) { }
 
-    public void Poison(nint page) { }
+    public void Poison(nint page) => Poisoned.Add(page);
 
     public byte* View(nint page)
     {

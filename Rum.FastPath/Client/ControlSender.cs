@@ -22,8 +22,7 @@ public sealed unsafe class ControlSender : IDisposable
     /// <summary>Sends a message. What the driver doesn't take is lost, as anything may be.</summary>
     public void Send(PeerAddress to, ReadOnlySpan<byte> message)
     {
-        int maxPayload = Math.Min(FrameCodec.ShortPayload, _driver.Traits.MaxPayload);
-        if (FrameCodec.FragmentsFor(message.Length, maxPayload) > FrameCodec.FragmentsMax)
+        if (_link.FragmentsFor(message.Length) > FrameCodec.FragmentsMax)
             return;
         _driver.Look();
         fixed (byte* payload = message)

@@ -31,6 +31,8 @@ internal sealed unsafe class FrameLink : IDisposable
     /// <summary>Frames that were added and not sent yet.</summary>
     public int Count { get; private set; }
 
+    private int ControlPayload => Math.Min(FrameCodec.ShortPayload, _driver.Traits.MaxPayload);
+
     /// <summary>
     /// Begins the next frame: its header as <see cref="FrameCodec.Start"/> leaves it. <see cref="Add"/> completes it.
     /// Only while there is room.
@@ -65,21 +67,34 @@ internal sealed unsafe class FrameLink : IDisposable
         };
     }
 
+    /// <summary>How many frames a control message takes.</summary>
+    public int FragmentsFor(int length) => FrameCodec.FragmentsFor(length, ControlPayload);
+
     /// <summary>
-    /// Sends a control message in as many frames as it takes, each with this header. What the driver doesn't take is
-    /// lost, as anything may be: the payload is the caller's, and nothing of it stays behind.
+    /// Adds fragments of a control message, each with this header: from <paramref name="first"/> on, while there is
+    /// room, <paramref name="most"/> at most. Returns the first that wasn't added. The payload must stay until they are
+    /// sent.
     /// </summary>
-    public void SendMessage(PeerAddress peer, in FrameHeader like, byte* payload, int length)
+    public int AddMessage(PeerAddress peer, in FrameHeader like, byte* payload, int length, int first, int most)
     {
-        int maxPayload = Math.Min(FrameCodec.ShortPayload, _driver.Traits.MaxPayload);
-        int fragments = FrameCodec.FragmentsFor(length, maxPayload);
-        for (int i = 0; i < fragments && MakeRoom(1); i++)
+        int next = first;
+        for (int end = Math.Min(FragmentsFor(length), first + most); next < end && MakeRoom(1); next++)
         {
             FrameHeader* header = _headers + Count;
             *header = like;
-            FrameCodec.SetFragment(header, length, maxPayload, i);
+            FrameCodec.SetFragment(header, length, ControlPayload, next);
             Add(peer, payload + header->FragmentOffset);
         }
+        return next;
+    }
+
+    /// <summary>
+    /// Sends a whole control message. What the driver doesn't take is lost, as anything may be: the payload is the
+    /// caller's, and nothing of it stays behind.
+    /// </summary>
+    public void SendMessage(PeerAddress peer, in FrameHeader like, byte* payload, int length)
+    {
+        AddMessage(peer, like, payload, length, first: 0, FrameCodec.FragmentsMax);
         Flush();
         Clear();
     }

@@ -133,30 +133,22 @@ internal sealed unsafe class ControlMessages : IDisposable
                 }
             }
             port.Control = next;
-            port.ControlFragment = 0;
         }
         OutgoingControl answer = port.Control;
-        int part = Math.Min(FrameCodec.ShortPayload, port.Traits.MaxPayload);
-        int count = FrameCodec.FragmentsFor(answer.Length, part);
-        for (int i = 0; i < FragmentsPerStep && port.ControlFragment < count; i++, port.ControlFragment++)
-        {
-            FrameHeader* header = port.Begin(FrameType.ControlAnswer);
-            header->Generation = generation;
-            header->Incarnation = _incarnation.Value;
-            header->Session = answer.Request.Session;
-            header->Slot = answer.Request.Slot;
-            header->Counter = answer.Request.Counter;
-            header->Token = answer.Answer?.Name ?? 0;
-            header->Page = (ulong)answer.Offset;
-            header->Sequence = answer.Sum;
-            header->Status = answer.Status;
-            FrameCodec.SetFragment(header, answer.Length, part, port.ControlFragment);
-            port.Add(answer.Request.Origin.Peer, answer.Payload + header->FragmentOffset);
-        }
+        FrameHeader header = default;
+        FrameCodec.Start(&header, FrameType.ControlAnswer);
+        header.Generation = generation;
+        header.Incarnation = _incarnation.Value;
+        header.Session = answer.Request.Session;
+        header.Slot = answer.Request.Slot;
+        header.Counter = answer.Request.Counter;
+        header.Token = answer.Answer?.Name ?? 0;
+        header.Page = (ulong)answer.Offset;
+        header.Sequence = answer.Sum;
+        header.Status = answer.Status;
         // The payload is the answer's memory: it goes only when everything that points to it has gone.
-        if (port.Flush() && port.ControlFragment == count)
+        if (port.SendControl(header, FragmentsPerStep))
         {
-            port.Control = null;
             answer.Dispose();
             counters.ControlAnswers++;
         }

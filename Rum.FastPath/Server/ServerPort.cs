@@ -18,6 +18,9 @@ internal sealed unsafe partial class ServerPort : IDisposable
     private readonly NativeRegion _kept = new(FrameLink.Capacity * (long)Layout.PageSize);
     private int _nextKept;
 
+    // The first fragment of Control that hasn't gone.
+    private int _controlFragment;
+
     // Since when the driver has taken nothing; 0 while it does.
     private long _blockedSinceNs;
 
@@ -63,10 +66,8 @@ internal sealed unsafe partial class ServerPort : IDisposable
     /// <summary>Reads for copies that wait until clients are served.</summary>
     public CopyQueue Copies { get; } = new();
 
-    /// <summary>The control answer being sent, if any, and its next fragment.</summary>
+    /// <summary>The control answer being sent, if any.</summary>
     public OutgoingControl? Control { get; set; }
-
-    public int ControlFragment { get; set; }
 
     /// <summary>Polls that left this port out since its last.</summary>
     public int SkippedPolls { get; set; }
@@ -110,6 +111,21 @@ internal sealed unsafe partial class ServerPort : IDisposable
         if (!_link.Flush())
             return false;
         _blockedSinceNs = 0;
+        return true;
+    }
+
+    /// <summary>
+    /// Sends so many more fragments of <see cref="Control"/>, with this header. True: all have gone, and the port has
+    /// it no longer.
+    /// </summary>
+    public bool SendControl(in FrameHeader like, int most)
+    {
+        OutgoingControl answer = Control!;
+        PeerAddress peer = answer.Request.Origin.Peer;
+        _controlFragment = _link.AddMessage(peer, like, answer.Payload, answer.Length, _controlFragment, most);
+        if (!Flush() || _controlFragment < _link.FragmentsFor(answer.Length))
+            return false;
+        (Control, _controlFragment) = (null, 0);
         return true;
     }
 

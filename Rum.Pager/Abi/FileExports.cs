@@ -246,16 +246,5 @@ internal static unsafe class FileExports
         return Encoding.UTF8.GetString(bytes);
     }
 
-    private static int Try(Action<FileService> call)
-    {
-        try
-        {
-            call(ProcessRuntime.Current.Files);
-            return 0;
-        }
-        catch (Exception failure)
-        {
-            return LastError.Set(failure);
-        }
-    }
+    private static int Try(Action<FileService> call) => LastError.Try(() => call(ProcessRuntime.Current.Files));
 }

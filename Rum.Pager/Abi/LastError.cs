@@ -8,6 +8,20 @@ namespace Rum.Pager.Abi;
 /// <summary>No exception leaves an entry point: it becomes the thread's last error, and a code or NULL.</summary>
 internal static class LastError
 {
+    /// <summary>Returns 0, or the code of what a call threw.</summary>
+    public static int Try(Action call)
+    {
+        try
+        {
+            call();
+            return 0;
+        }
+        catch (Exception failure)
+        {
+            return Set(failure);
+        }
+    }
+
     /// <summary>Keeps the failure as the thread's last error and returns its code.</summary>
     public static int Set(Exception failure)
     {

@@ -16,7 +16,7 @@ internal static unsafe class ProgramExports
     [UnmanagedCallersOnly(EntryPoint = "rum_client_program_read")]
     private static int Read(byte* name, int count, byte** words, ProgramStart* start)
     {
-        return Try(() =>
+        return LastError.Try(() =>
         {
             string[] texts = new string[count];
             for (int i = 0; i < count; i++)
@@ -39,23 +39,10 @@ internal static unsafe class ProgramExports
     }
 
     [UnmanagedCallersOnly(EntryPoint = "rum_client_program_serve")]
-    private static int Serve() => Try(static () => s_program!.Serve(ProcessRuntime.Current));
+    private static int Serve() => LastError.Try(static () => s_program!.Serve(ProcessRuntime.Current));
 
     [UnmanagedCallersOnly(EntryPoint = "rum_client_program_stop")]
-    private static int Stop() => Try(static () => s_program!.Stop(ProcessRuntime.IfStarted));
-
-    private static int Try(Action call)
-    {
-        try
-        {
-            call();
-            return 0;
-        }
-        catch (Exception failure)
-        {
-            return LastError.Set(failure);
-        }
-    }
+    private static int Stop() => LastError.Try(static () => s_program!.Stop(ProcessRuntime.IfStarted));
 
     /// <summary>struct program of apps/lua/program.h.</summary>
     [StructLayout(LayoutKind.Sequential)]

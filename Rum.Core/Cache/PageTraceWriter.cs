@@ -4,8 +4,9 @@ namespace Rum.Core.Cache;
 
 /// <summary>
 /// Notes which pages a program uses, for the simulator of the cache (bench/Cache). A file begins with
-/// <see cref="Magic"/>; each use that the pager saw is a number behind it, the page less the one before, zigzag, seven
-/// bits a byte, the lowest first, the top bit set where more follow. Pages are numbered by address.
+/// <see cref="Magic"/>; each use that the pager saw is a number behind it, seven bits a byte, the lowest first, the top
+/// bit set where more follow: two bits of <see cref="PageUse.Before"/>, two of <see cref="PageUse.After"/>, and above
+/// them the page less the one before, zigzag.
 /// </summary>
 /// <remarks>
 /// One thread. The file is opened for each part that is written: the program may close all descriptors.
@@ -31,16 +32,16 @@ public sealed class PageTraceWriter
     }
 
     /// <summary>How each file begins.</summary>
-    public static ReadOnlySpan<byte> Magic => "rum pages 1\n"u8;
+    public static ReadOnlySpan<byte> Magic => "rum pages 2\n"u8;
 
     /// <summary>A thread touched a page that was not mapped.</summary>
-    public void Use(long page)
+    public void Use(PageUse use)
     {
         if (_used > _buffer.Length - NumberMax)
             Flush();
-        long step = page - _last;
-        _last = page;
-        ulong number = (ulong)(step << 1 ^ step >> 63);
+        long step = use.Page - _last;
+        _last = use.Page;
+        ulong number = (ulong)(step << 1 ^ step >> 63) << 4 | (uint)(use.After << 2 | use.Before);
         for (; number >= 0x80; number >>= 7)
             _buffer[_used++] = (byte)(number | 0x80);
         _buffer[_used++] = (byte)number;

@@ -50,9 +50,9 @@ internal sealed class FaultHandler(
 
     private void Bring(Region region, long page, nint touched, long nowNs)
     {
-        options.PageTrace?.Use(region.AddressOf(page) >> Layout.PageShift);
         PageWord word = region[page];
         bool touches = touched != 0;
+        options.PageTrace?.Use(touches ? prefetcher.UseOf(touched) : new(region.AddressOf(page) >> Layout.PageShift));
         if (word.State == PageState.Loading)
             prefetcher.Hit(region, page, word.Index, touches, nowNs);
         else if (word.State == PageState.Evicting)

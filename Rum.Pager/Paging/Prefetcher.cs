@@ -40,6 +40,18 @@ internal sealed class Prefetcher(
     internal Func<nint, (nint Start, int Bytes)>? BlockAt { get; set; }
 
     /// <summary>
+    /// What a program allocated as a little more than a page, such as a database's pages with their headers, it uses as
+    /// one.
+    /// </summary>
+    internal PageUse UseOf(nint touched)
+    {
+        long page = touched >> Layout.PageShift;
+        return BlockAt?.Invoke(touched) is (nint start, > Layout.PageSize and <= 2 * Layout.PageSize and int bytes)
+            ? new(page, (int)(page - (start >> Layout.PageShift)), (int)(Layout.PagesFor(start + bytes) - page - 1))
+            : new(page);
+    }
+
+    /// <summary>
     /// Fetches an absent page: a stream of faults has its next pages fetched ahead, any other page brings its
     /// neighbours. <paramref name="touched"/>: the address, as exact as the machine says; 0 for a pin. False: as
     /// <see cref="Fetcher.StartDemand"/>.
@@ -237,7 +249,8 @@ internal sealed class Prefetcher(
         int order = _neighbours.OrderOf(number, out int trial);
         long first = page - (number & ((1 << order) - 1)),
             end = first + (1 << order);
-        AddBlock(region, touched, ref first, ref end);
+        if (options.WindowPages > 0 && UseOf(touched) is var (_, before, after))
+            (first, end) = (Math.Min(first, page - before), Math.Max(end, page + after + 1));
         if (end - first == 1 || !StartTogether(region, page, first, end, stream, nowNs))
         {
             if (!fetcher.StartDemand(region, page, local: false, touches: true, nowNs))
@@ -250,22 +263,6 @@ internal sealed class Prefetcher(
         if (trial >= 0)
             StartTrial(region, page + ((number >> trial ^ 1) << trial) - number, trial);
         return true;
-    }
-
-    /// <summary>
-    /// What a program allocated as a little more than a page, such as a database's pages with their headers, it uses as
-    /// one.
-    /// </summary>
-    private void AddBlock(Region region, nint touched, ref long first, ref long end)
-    {
-        if (BlockAt is not { } blockAt || options.WindowPages == 0)
-            return;
-        (nint start, int bytes) = blockAt(touched);
-        if (bytes is <= Layout.PageSize or > 2 * Layout.PageSize)
-            return;
-        long offset = start - region.Address;
-        first = Math.Min(first, offset >> Layout.PageShift);
-        end = Math.Max(end, Layout.PagesFor(offset + bytes));
     }
 
     private bool StartTogether(Region region, long page, long first, long end, int stream, long nowNs)

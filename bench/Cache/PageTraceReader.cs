@@ -5,14 +5,12 @@ namespace Rum.Cache.Bench;
 /// <summary>Reads what <see cref="PageTraceWriter"/> noted.</summary>
 public static class PageTraceReader
 {
-    /// <summary>
-    /// The pages in the order of their uses. Throws InvalidDataException where the file is something else.
-    /// </summary>
-    public static List<long> Read(ReadOnlySpan<byte> file)
+    /// <summary>The uses in their order. Throws InvalidDataException where the file is something else.</summary>
+    public static List<PageUse> Read(ReadOnlySpan<byte> file)
     {
         if (!file.StartsWith(PageTraceWriter.Magic))
-            throw new InvalidDataException("not a trace of pages");
-        var pages = new List<long>();
+            throw new InvalidDataException("not a trace of pages, or one of another version: record it again");
+        var uses = new List<PageUse>();
         long page = 0;
         ulong number = 0;
         int shift = 0;
@@ -22,12 +20,12 @@ public static class PageTraceReader
             shift += 7;
             if (part >= 0x80)
                 continue;
-            page += (long)(number >> 1) ^ -(long)(number & 1);
-            pages.Add(page);
+            page += (long)(number >> 5) ^ -(long)(number >> 4 & 1);
+            uses.Add(new PageUse(page, (int)number & 3, (int)number >> 2 & 3));
             (number, shift) = (0, 0);
         }
 
         // A program that was killed may have left half a number.
-        return pages;
+        return uses;
     }
 }

@@ -1,5 +1,6 @@
 using System.Globalization;
 using Rum.Cache.Bench;
+using Rum.Core.Cache;
 
 // How many page faults a program would have had with another cache, from traces that RUM_PAGE_TRACE recorded
 // (docs/BENCHMARKS.md). usage: [--kib SIZE,...] TRACE...
@@ -21,23 +22,20 @@ Print("trace", "cache", ["fifo", "lru", "clock", "s3-fifo", "optimum", "rum", "p
 var rows = new List<(double ToOnline, double ToOptimum, double AllToOnline, double AllToOptimum, double Used)>();
 foreach (string path in traces)
 {
-    List<long> numbers = PageTraceReader.Read(File.ReadAllBytes(path));
+    List<PageUse> uses = PageTraceReader.Read(File.ReadAllBytes(path));
     // A process that used no remote memory.
-    if (numbers.Count == 0)
+    if (uses.Count == 0)
         continue;
     var places = new Dictionary<long, int>();
-    int[] pages =
-    [
-        .. numbers.Select(number => places.TryAdd(number, places.Count) ? places.Count - 1 : places[number]),
-    ];
+    int[] pages = [.. uses.Select(use => places.TryAdd(use.Page, places.Count) ? places.Count - 1 : places[use.Page])];
     foreach (int size in sizes?.Select(kib => kib / 4) ?? parts.Select(part => Math.Max(places.Count * part / 100, 16)))
     {
         long[] faults =
         [
             .. Policies(pages, places.Count, size).Select(policy => pages.LongCount(page => !policy.Use(page))),
         ];
-        using ReplayedPager alone = Replay(numbers, size, prefetch: false),
-            whole = Replay(numbers, size, prefetch: true);
+        using ReplayedPager alone = Replay(uses, size, prefetch: false),
+            whole = Replay(uses, size, prefetch: true);
         long[] figures = [.. faults, alone.Faults, whole.Faults, whole.Fetched, (long)whole.UsedPercent];
         Print(
             Path.GetFileName(path),
@@ -78,11 +76,11 @@ return 0;
 static void Print(string trace, string cache, IEnumerable<string> columns) =>
     Console.WriteLine($"{trace, -16} {cache, 12} {string.Join(' ', columns.Select(static one => one.PadLeft(9)))}");
 
-static ReplayedPager Replay(List<long> numbers, int size, bool prefetch)
+static ReplayedPager Replay(List<PageUse> uses, int size, bool prefetch)
 {
-    var pager = new ReplayedPager(size, numbers.Min(), numbers.Max(), prefetch);
-    foreach (long number in numbers)
-        pager.Use(number);
+    var pager = new ReplayedPager(size, uses.Min(static use => use.Page), uses.Max(static use => use.Page), prefetch);
+    foreach (PageUse use in uses)
+        pager.Use(use);
     return pager;
 }
 

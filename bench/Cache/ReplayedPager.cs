@@ -1,4 +1,5 @@
 using Rum.Core;
+using Rum.Core.Cache;
 using Rum.FastPath.Client;
 using Rum.FastPath.Linux;
 using Rum.Pager;
@@ -17,6 +18,7 @@ internal sealed unsafe class ReplayedPager : IPagerEvents, IDisposable
     private readonly PagerEngine _engine;
     private readonly long _first;
     private readonly nint _start;
+    private PageUse _use;
 
     /// <summary>Pages are numbers from <paramref name="first"/> to <paramref name="last"/>.</summary>
     public ReplayedPager(int cachePages, long first, long last, bool prefetch)
@@ -31,6 +33,7 @@ internal sealed unsafe class ReplayedPager : IPagerEvents, IDisposable
             this,
             new PagerEngineOptions { CachePages = cachePages, WindowPages = prefetch ? 64 : 0 }
         );
+        _engine.BlockAt = BlockAt;
         var segment = new SegmentHandle(new SegmentId(1), 1, default, default);
         var map = new PagerCommand
         {
@@ -53,8 +56,10 @@ internal sealed unsafe class ReplayedPager : IPagerEvents, IDisposable
     public double UsedPercent => _silo.Guesses == 0 ? 100 : 100.0 * _silo.UsedGuesses / _silo.Guesses;
 
     /// <summary>A page is used.</summary>
-    public void Use(long page)
+    public void Use(PageUse use)
     {
+        _use = use;
+        long page = use.Page;
         nint address = _start + (nint)((page - _first) << Layout.PageShift);
         if (!_memory.IsMapped(address))
         {
@@ -83,6 +88,12 @@ internal sealed unsafe class ReplayedPager : IPagerEvents, IDisposable
     void IPagerEvents.Waiting(in PageTrouble trouble) { }
 
     void IPagerEvents.GaveUp(in PageTrouble trouble) => throw new InvalidOperationException($"{trouble}");
+
+    // The shortest that reaches into the same pages.
+    private (nint Start, int Bytes) BlockAt(nint page) =>
+        _use.Before + _use.After is > 0 and int others
+            ? (page - (_use.Before * Layout.PageSize) + Layout.PageSize - 1, Layout.PageSize + others)
+            : default;
 
     private void Step() => _engine.Step(_memory.NowNs += StepNs);
 }

@@ -18,15 +18,16 @@ public sealed class PageCacheTests
             1,
             1,
         ];
+        PageUse[] uses = [.. pages.Select(static (page, i) => new PageUse(page, i % 3, i / 3 % 3))];
         string path = Path.Combine(Path.GetTempPath(), Path.GetRandomFileName());
         var trace = new PageTraceWriter(path);
         string file = $"{path}.{Environment.ProcessId}";
         try
         {
-            foreach (long page in pages)
-                trace.Use(page);
+            foreach (PageUse use in uses)
+                trace.Use(use);
             trace.Flush();
-            Assert.Equal(pages, PageTraceReader.Read(File.ReadAllBytes(file)));
+            Assert.Equal(uses, PageTraceReader.Read(File.ReadAllBytes(file)));
         }
         finally
         {

@@ -48,7 +48,7 @@ internal sealed class KeyValueServer : IAsyncDisposable
         _context.Engine = _engine;
         EngineOptions.ShrinkForMore(engine, options.Memory, plan.Pages);
         _context.Housekeeper = _housekeeper = new Housekeeper(
-            _engine.Databases,
+            _engine,
             options.Checkpoint,
             MemoryPlan.AppendedMax(options.Memory),
             () => _context.Silos is { Room.IsFull: true },

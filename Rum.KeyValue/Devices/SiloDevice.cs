@@ -22,6 +22,9 @@ internal sealed class SiloDevice(SiloStore store, RumFile file) : StorageDeviceB
     private const uint Page = 4096,
         Sector = 512;
 
+    // Only while an older store is recovered does the engine name another segment of objects than the first.
+    private const long OldObjectSegment = 64L << 20;
+
     private readonly bool _isLog = file.Name.Contains(Log, StringComparison.Ordinal),
         _hasObjects = file.Name.Contains(Objects, StringComparison.Ordinal);
     private long _truncated,
@@ -59,6 +62,13 @@ internal sealed class SiloDevice(SiloStore store, RumFile file) : StorageDeviceB
 
     /// <summary>Where it belongs.</summary>
     public SiloStore Store => store;
+
+    /// <inheritdoc/>
+    public override void Initialize(
+        long segmentSize,
+        LightEpoch? epoch = null,
+        bool omitSegmentIdFromFilename = false
+    ) => base.Initialize(_hasObjects ? OldObjectSegment : segmentSize, epoch, omitSegmentIdFromFilename);
 
     /// <inheritdoc/>
     public override void ReadAsync(

@@ -24,14 +24,22 @@ internal sealed class Checkpoints : IStateMachineCallback
     private readonly StoreWrapper _databases;
     private readonly GarnetDatabase _database;
     private readonly SavedLog _saved;
+    private readonly ReadCacheHold _hold;
     private readonly EngineGate _gate;
     private readonly ILogger _logger;
     private long _tail = -1;
     private bool _isDisturbed;
 
-    public Checkpoints(StoreWrapper databases, GarnetDatabase database, SavedLog saved, EngineGate gate, ILogger logger)
+    public Checkpoints(
+        StoreWrapper databases,
+        GarnetDatabase database,
+        SavedLog saved,
+        ReadCacheHold hold,
+        EngineGate gate,
+        ILogger logger
+    )
     {
-        (_databases, _database, _saved, _gate, _logger) = (databases, database, saved, gate, logger);
+        (_databases, _database, _saved, _hold, _gate, _logger) = (databases, database, saved, hold, gate, logger);
         // Before the first checkpoint: nobody else goes through the list.
         database.StateMachineDriver.UnsafeRegisterCallback(this);
     }
@@ -93,8 +101,8 @@ internal sealed class Checkpoints : IStateMachineCallback
             || (last != 0 && tail - last < _databases.serverOptions.FullCheckpointLogInterval)
         )
             return;
-        (bool isSaved, _) = await _database.Store.TakeIndexCheckpointAsync().ConfigureAwait(false);
-        if (isSaved)
+        IStateMachine steps = Checkpoint.IndexOnly(_database.Store, out _);
+        if (await _hold.BeginAsync(() => _database.StateMachineDriver.RunAsync(steps)).ConfigureAwait(false))
             _database.LastSaveStoreTailAddress = tail;
     }
 
@@ -108,11 +116,8 @@ internal sealed class Checkpoints : IStateMachineCallback
             if (_gate.HasWaiting)
                 await SettleAsync(patience).ConfigureAwait(false);
             _saved.EndHeavyPage();
-            Task<CheckpointStatus> made = _databases.TakeCheckpointAsync(
-                background: false,
-                _database.Id,
-                CancellationToken.None,
-                _logger
+            Task<CheckpointStatus> made = _hold.BeginAsync(() =>
+                _databases.TakeCheckpointAsync(background: false, _database.Id, CancellationToken.None, _logger)
             );
             TimeSpan held = HeldMax;
             if (_databases.serverOptions.EnableCluster)

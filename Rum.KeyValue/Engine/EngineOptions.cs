@@ -57,8 +57,9 @@ internal static class EngineOptions
             UseFoldOverCheckpoints = true,
             // The index is written again only when the log has grown by a multiple of it.
             FullCheckpointLogInterval = Math.Max(4 * plan.Index, 64L << 20),
-            // What is given back of large values and collections goes by such pieces.
-            ObjectLogSegmentSize = "64m",
+            // The index is copied by the thread that begins a checkpoint, see ReadCacheHold.
+            CheckpointThrottleFlushDelayMs = -1,
+            ObjectLogSegmentSize = Size(ObjectSegments.Bytes),
             // Each read of a collection takes a buffer of 4 MiB; where none is kept, making it is most of the cost.
             BufferPoolMemoryBudget = Size(Math.Max(options.Memory / 8, 64L << 20)),
             EnableLua = true,

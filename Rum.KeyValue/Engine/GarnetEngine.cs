@@ -20,6 +20,7 @@ internal sealed class GarnetEngine : GarnetServer
     private readonly Lock _creation = new();
     private readonly ConcurrentDictionary<int, KeyCount> _counts = [];
     private readonly ConcurrentDictionary<int, ConcurrentBag<EngineSession>> _idle = [];
+    private readonly ConcurrentDictionary<int, ReadCacheHold> _holds = [];
     private bool _isRecovered;
 
     public GarnetEngine(
@@ -61,7 +62,7 @@ internal sealed class GarnetEngine : GarnetServer
             using (_devices.Creating(database))
             {
                 if (storeWrapper.TryGetOrAddDatabase(database, out GarnetDatabase made, out _) && _isRecovered)
-                    MemoryTrimmer.TakeOver(made, _logger);
+                    Adopt(made);
             }
         }
     }
@@ -74,13 +75,24 @@ internal sealed class GarnetEngine : GarnetServer
             foreach (GarnetDatabase database in storeWrapper.GetDatabasesSnapshot())
             {
                 StalePages.Free(database);
-                MemoryTrimmer.TakeOver(database, _logger);
+                Adopt(database);
             }
             (_isRecovered, _devices.BeforeReplay) = (true, null);
         };
+        if (!IsCluster)
+            Recovery.RunAsync(storeWrapper, _logger).GetAwaiter().GetResult();
+        _options.Recover = IsCluster;
         Start();
+        _options.Recover = true;
         if (_devices.BeforeReplay is not null)
             throw new InvalidOperationException("The engine started without a look at its append-only log.");
+    }
+
+    /// <summary>That of a database; one that is just being created is waited for.</summary>
+    public ReadCacheHold HoldOf(int database)
+    {
+        lock (_creation)
+            return _holds[database];
     }
 
     /// <summary>Opens the engine's part of a session that may do everything, or what is named.</summary>
@@ -210,6 +222,17 @@ internal sealed class GarnetEngine : GarnetServer
 
     // So many names that each of the 16,384 slots is almost surely among theirs.
     private const int SlotsMany = 1 << 18;
+
+    // Before anything is written to it or read from it.
+    private void Adopt(GarnetDatabase database)
+    {
+        // A transaction that a kill has cut off stays open in the append-only log, under its session's number. A later
+        // session of that number would have its writes taken for more of it, or the log refused at the next start.
+        Internals.Set(database.Store, "maxSessionID", Random.Shared.Next(1 << 30));
+        ObjectSegments.Join(database);
+        MemoryTrimmer.TakeOver(database, _logger);
+        _holds[database.Id] = new ReadCacheHold(database);
+    }
 
     private long Ask(int database, ReadOnlySpan<byte> command, byte[] key)
     {

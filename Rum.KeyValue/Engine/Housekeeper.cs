@@ -17,6 +17,7 @@ internal sealed class Housekeeper : IAsyncDisposable
     // What is worth a checkpoint to give back.
     private const long FreedMin = 8L << 20;
 
+    private readonly GarnetEngine _engine;
     private readonly StoreWrapper _databases;
     private readonly ILogger _logger;
     private readonly Func<bool> _isFull;
@@ -36,7 +37,7 @@ internal sealed class Housekeeper : IAsyncDisposable
     /// again.
     /// </summary>
     public Housekeeper(
-        StoreWrapper databases,
+        GarnetEngine engine,
         TimeSpan every,
         long appendedMax,
         Func<bool> isFull,
@@ -44,7 +45,7 @@ internal sealed class Housekeeper : IAsyncDisposable
         ILogger logger
     )
     {
-        _databases = databases;
+        (_engine, _databases) = (engine, engine.Databases);
         _every = every;
         _appendedMax = appendedMax;
         _isFull = isFull;
@@ -79,6 +80,7 @@ internal sealed class Housekeeper : IAsyncDisposable
                     _databases,
                     found,
                     SavedOf(found),
+                    _engine.HoldOf(database),
                     _gate,
                     _logger
                 );

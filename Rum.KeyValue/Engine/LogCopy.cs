@@ -15,7 +15,7 @@ internal static class LogCopy
 
     private delegate Status CopyIfLast<TContext>(
         ref TContext context,
-        in ITsavoriteScanIterator record,
+        in CopiedRecord record,
         long address,
         long nextAddress
     );
@@ -33,6 +33,7 @@ internal static class LogCopy
         var copy = CopyOf(context);
         GarnetRecordTriggers engine = database.Store.StoreFunctions.recordTriggers;
         using ITsavoriteScanIterator record = log.Scan(log.BeginAddress, until);
+        var source = new CopiedRecord(record);
         int pending = 0;
         long objects = 0;
         while (record.GetNext())
@@ -41,7 +42,7 @@ internal static class LogCopy
                 continue;
             // The copy takes them along.
             objects += record.CalculateHeapMemorySize();
-            Status status = copy(ref context, in record, record.CurrentAddress, record.NextAddress);
+            Status status = Copy();
             Check(status);
             if (status.IsPending && ++pending % PendingMax == 0)
                 Complete();
@@ -55,6 +56,22 @@ internal static class LogCopy
         // Failures that have no status.
         if (Internals.Field(Internals.Field(session, "ctx"), "faultedPendingCount") is not 0L)
             throw new InvalidOperationException("Records of the log couldn't be copied.");
+
+        Status Copy()
+        {
+            while (true)
+            {
+                try
+                {
+                    source.BeginTry();
+                    return copy(ref context, in source, record.CurrentAddress, record.NextAddress);
+                }
+                catch (CopiedRecord.RetryException)
+                {
+                    // With the index as it is now.
+                }
+            }
+        }
 
         void Complete()
         {
@@ -83,6 +100,6 @@ internal static class LogCopy
         context
             .GetType()
             .GetMethod("CompactionCopyToTail", Internals.Members)!
-            .MakeGenericMethod(typeof(ITsavoriteScanIterator))
+            .MakeGenericMethod(typeof(CopiedRecord))
             .CreateDelegate<CopyIfLast<TContext>>();
 }

@@ -95,8 +95,8 @@ internal sealed class SavedLog
     }
 
     /// <summary>
-    /// Gives the objects before a page back, once a checkpoint begins there or later: the engine itself keeps those of
-    /// the page before, and up to 64 MiB more.
+    /// Gives the objects before a page back, once a checkpoint begins there or later: the engine itself gives back
+    /// whole segments only, see <see cref="ObjectSegments"/>.
     /// </summary>
     public void DiscardObjectsBefore(long address)
     {

@@ -63,6 +63,24 @@ public sealed class KillTests(ITestOutputHelper output)
     }
 
     [Fact]
+    public async Task A_database_with_fewer_checkpoints_than_the_first_has_its_writes_once()
+    {
+        using var cluster = new TestCluster(1);
+        await cluster.StartAllAsync();
+        for (int start = 1; start <= 3; start++)
+        {
+            using KvsProcess server = await KvsProcess.ServeAsync(cluster, "--commit", "each");
+            using var client = new RespConnection(server.Port);
+            Assert.Equal($":{start}\n", client.Ask("INCR", "starts"));
+            if (start == 1)
+                Assert.Equal("+OK\n", client.Ask("SAVE"));
+            client.Ask("SELECT", "1");
+            Assert.Equal($":{start}\n", client.Ask("INCR", "starts"));
+            await server.KillAsync();
+        }
+    }
+
+    [Fact]
     public async Task A_killed_silo_costs_time_but_no_value()
     {
         using var cluster = new TestCluster(3) { Seats = true };

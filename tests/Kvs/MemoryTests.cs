@@ -3,7 +3,7 @@ using Tsavorite.core;
 
 namespace Rum.Tests;
 
-/// <summary>How a server keeps within its memory.</summary>
+/// <summary>How values leave a server's memory, and come back.</summary>
 [Collection("session of the test process")]
 public sealed class MemoryTests(SharedSilo silo)
 {
@@ -21,6 +21,25 @@ public sealed class MemoryTests(SharedSilo silo)
             Assert.Equal("+OK\n", client.Ask("SET", $"k{key}", s_large));
         await Eventually.Async(() => hosted.Server.Database.Store.Log.HeapSizeBytes < Memory / 2, "most have left");
         Assert.Equal($"${LargeBytes}\n{s_large}\n", client.Ask("GET", "k0"));
+    }
+
+    [Fact]
+    public async Task A_scan_has_the_whole_of_a_value_that_lies_across_64_MiB()
+    {
+        const int Count = 10,
+            Bytes = 7_000_000;
+        await using HostedServer hosted = await HostedServer.StartAsync(silo, "across", 16 * Memory);
+        using var client = new RespConnection(hosted.Port);
+        for (int key = 0; key < Count; key++)
+            Assert.Equal("+OK\n", client.Ask("SET", $"{key}", new((char)('0' + key), Bytes)));
+        hosted.Server.EvictAll();
+        var log = hosted.Server.Database.Store.Log;
+        using ITsavoriteScanIterator record = log.Scan(log.BeginAddress, log.TailAddress);
+        for (int key = 0; key < Count; key++)
+        {
+            Assert.True(record.GetNext());
+            Assert.Equal(Bytes, record.ValueSpan.Count((byte)('0' + key)));
+        }
     }
 
     [Fact]

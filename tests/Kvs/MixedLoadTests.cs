@@ -1,0 +1,45 @@
+namespace Rum.Tests;
+
+/// <summary>
+/// All at once: clients in two databases with more data than the memory, so that reads from the silos, evictions,
+/// cleaning and checkpoints meet; and kills.
+/// </summary>
+public sealed class MixedLoadTests(ITestOutputHelper output)
+{
+    private const int Step = 1000;
+
+    [Fact]
+    public async Task Every_reply_is_right_and_the_server_ends_only_when_it_is_killed()
+    {
+        using var cluster = new TestCluster(1) { CouncilMemory = "2G" };
+        await cluster.StartAllAsync();
+        ModelClient[] clients = [new(0, database: 0), new(1, database: 0), new(2, database: 0), new(3, database: 1)];
+        for (int kill = 0; kill < Soak.Or(2, 10); kill++)
+        {
+            using KvsProcess server = await ServeAsync();
+            Task[] running =
+            [
+                .. clients.Select(client =>
+                    Task.Factory.StartNew(() => client.Run(server.Port), TaskCreationOptions.LongRunning)
+                ),
+            ];
+            for (int step = 0; step < Soak.Or(4, 20); step++)
+            {
+                int until = Commands() + Step;
+                await Eventually.Async(() => Commands() > until || HasEnded(), "more commands", () => server.Said);
+            }
+            bool hasEnded = HasEnded();
+            await server.KillAsync();
+            await Task.WhenAll(running);
+            Assert.False(hasEnded, server.Said);
+
+            bool HasEnded() => running.Any(static one => one.IsCompleted);
+        }
+        using KvsProcess last = await ServeAsync();
+        output.WriteLine($"{Commands()} commands, {clients.Sum(client => client.Check(last.Port))} values, all right");
+
+        int Commands() => clients.Sum(static client => client.Commands);
+
+        Task<KvsProcess> ServeAsync() => KvsProcess.ServeAsync(cluster, "--memory", "32M", "--commit", "each");
+    }
+}

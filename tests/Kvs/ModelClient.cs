@@ -1,0 +1,99 @@
+namespace Rum.Tests;
+
+/// <summary>
+/// Reads, writes and deletes keys of its own at random, strings and hashes from bytes to megabytes, and knows what each
+/// may hold: one value, or two where a write wasn't acknowledged.
+/// </summary>
+internal sealed class ModelClient(int seed, int database)
+{
+    private static readonly (string Kind, int Keys, int[] Sizes, double Share)[] s_kinds =
+    [
+        ("large", 25, [400_000, 600_000, 2_500_000], 0.05),
+        ("hash", 600, [20, 3000, 20_000], 0.45),
+        ("string", 3000, [20, 300, 5000, 30_000], 1),
+    ];
+
+    private readonly Random _random = new(seed);
+    private readonly Dictionary<(string Key, string? Field), List<Value>> _may = [];
+    private int _commands;
+
+    /// <summary>Commands that were answered; any thread may ask.</summary>
+    public int Commands => Volatile.Read(ref _commands);
+
+    /// <summary>Works until the server is gone.</summary>
+    public void Run(int port)
+    {
+        using var client = new RespConnection(port);
+        try
+        {
+            Expect(client.Ask("SELECT", $"{database}"), "+OK\n");
+            for (; ; _commands++)
+                Step(client);
+        }
+        catch (IOException)
+        {
+            // It is killed.
+        }
+    }
+
+    /// <summary>Reads all that it ever touched, and returns how many those are.</summary>
+    public int Check(int port)
+    {
+        using var client = new RespConnection(port);
+        client.Ask("SELECT", $"{database}");
+        foreach (var ((key, field), may) in _may)
+            Read(client, key, field, may);
+        return _may.Count;
+    }
+
+    private void Step(RespConnection client)
+    {
+        double share = _random.NextDouble(),
+            action = _random.NextDouble();
+        (string kind, int keys, int[] sizes, _) = s_kinds.First(one => share < one.Share);
+        string key = $"{kind}:{seed}:{Math.Min(_random.Next(keys), _random.Next(keys))}";
+        string? field = kind == "hash" ? $"{_random.Next(3)}" : null;
+        if (!_may.TryGetValue((key, field), out List<Value>? may))
+            _may[(key, field)] = may = [default];
+        if (action < 0.45)
+        {
+            Read(client, key, field, may);
+            return;
+        }
+        Value value = action < 0.95 ? new(_commands, sizes[_random.Next(sizes.Length)]) : default;
+        may.Add(value);
+        string reply = client.Ask(
+            value == default ? Form("DEL", key, field) : [.. Form("SET", key, field), value.Text]
+        );
+        Expect(reply, "+OK\n", ":0\n", ":1\n");
+        may.RemoveRange(0, may.Count - 1);
+    }
+
+    private static void Read(RespConnection client, string key, string? field, List<Value> may)
+    {
+        string reply = client.Ask(Form("GET", key, field));
+        Expect(reply, [.. may.Select(static value => value.Reply)]);
+        may.RemoveAll(value => value.Reply != reply);
+    }
+
+    private static string[] Form(string command, string key, string? field) =>
+        field is null ? [command, key] : ["H" + command, key, field];
+
+    private static void Expect(string reply, params string[] right)
+    {
+        if (reply == "(closed)")
+            throw new IOException(reply);
+        if (!right.Contains(reply))
+            Assert.Fail($"{Short(reply)} instead of {string.Join(" or ", right.Select(Short))}");
+
+        static string Short(string text) => text[..Math.Min(text.Length, 60)];
+    }
+
+    // The default: there is none.
+    private readonly record struct Value(int Number, int Bytes)
+    {
+        public string Text => $"{Number}".PadRight(Bytes, (char)('a' + (Number % 26)));
+
+        public string Reply => Bytes == 0 ? "$-1\n" : $"${Bytes}\n{Text}\n";
+    }
+}

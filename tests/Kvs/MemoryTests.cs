@@ -27,7 +27,7 @@ public sealed class MemoryTests(SharedSilo silo)
     public async Task A_scan_has_the_whole_of_a_value_that_lies_across_64_MiB()
     {
         const int Count = 10,
-            Bytes = 7_000_000;
+            Bytes = 7_400_000;
         await using HostedServer hosted = await HostedServer.StartAsync(silo, "across", 16 * Memory);
         using var client = new RespConnection(hosted.Port);
         for (int key = 0; key < Count; key++)

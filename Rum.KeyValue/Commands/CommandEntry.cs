@@ -32,8 +32,11 @@ internal sealed record CommandEntry(
     /// <summary>Of which commands <see cref="Own"/> is needed; null: of all.</summary>
     public Predicate<CommandFrame>? OnlyIf { get; init; }
 
-    /// <summary>With it the engine gets the command within MULTI, instead of <see cref="Own"/>.</summary>
-    public CommandBefore? Before { get; init; }
+    /// <summary>
+    /// With it the engine gets the command within MULTI, instead of <see cref="Own"/>: it writes one that goes before,
+    /// and whose reply the client gets.
+    /// </summary>
+    public Action<CommandFrame, CommandWriter>? Before { get; init; }
 
     /// <summary>Whether it may wait for other clients, or for the silos.</summary>
     public bool Waits { get; init; }

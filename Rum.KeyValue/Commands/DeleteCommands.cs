@@ -15,7 +15,7 @@ internal static class DeleteCommands
         new(name, -2, Delete)
         {
             OnlyCold = true,
-            Before = new(AddCount, Replies: true),
+            Before = AddCount,
             Deletes = true,
             LastKey = -1,
         };

@@ -5,31 +5,25 @@ namespace Rum.KeyValue.Commands;
 
 /// <summary>
 /// Commands that make a string longer. Garnet 2.2.13 keeps the length of a large one when it copies it to the log's
-/// tail, and then writes beyond its end; so an empty APPEND has it copied first. Where it lengthens one in place,
-/// SETRANGE leaves old bytes in the gap, and SETBIT and BITFIELD take the expiry away; so APPEND adds the zeros.
+/// tail, and then writes beyond its end; so a large one is written anew. Where it lengthens one in place, SETRANGE
+/// leaves old bytes in the gap, and SETBIT and BITFIELD take the expiry away; so the zeros are appended first.
 /// </summary>
 internal static class GrowCommands
 {
     private const long LengthMax = 512L << 20;
 
-    // Only APPEND can be in the engine's transaction: how many zeros the others need isn't known before it runs.
+    // Shorter strings lie within the log's pages, however small those are.
+    private const int Large = 500_000;
+
     public static IEnumerable<CommandEntry> All =>
         [
-            new("append", 3, Grow, NeedsRoom: true)
-            {
-                OnlyCold = true,
-                Before = new(static (command, to) => AddCopy(to.Begin(3), command[1])),
-                LastKey = 1,
-            },
+            new("append", 3, Grow, NeedsRoom: true) { OnlyCold = true, LastKey = 1 },
             new("setrange", 4, SetRange, NeedsRoom: true) { LastKey = 1 },
             new("setbit", 4, Grow, NeedsRoom: true) { OnlyIf = Writes, LastKey = 1 },
             new("bitfield", -2, Grow, NeedsRoom: true) { OnlyIf = Writes, LastKey = 1 },
         ];
 
     private static bool Writes(CommandFrame command) => LengthFor(command) > 0;
-
-    private static CommandWriter AddCopy(CommandWriter begun, ReadOnlySpan<byte> key) =>
-        begun.Add("APPEND"u8).Add(key).Add(""u8);
 
     // Nothing, put into a key that isn't there, creates none.
     private static void SetRange(ClientSession session, CommandFrame command, ReplyWriter reply)
@@ -48,39 +42,84 @@ internal static class GrowCommands
         // Not in the client's own session, whose watched keys a transaction would forget.
         EngineSession engine = session.Server.Engine.Borrow(session.Database);
         ReadOnlySpan<byte> key = command[1];
+        long? appended = null;
         if (command[0].Is("append"))
-            engine.Ask(AddCopy(engine.Question(3), key));
+            appended = AppendToLarge(session, engine, key, command[2]);
         else if (LengthFor(command) is > 0 and long length)
             Lengthen(session, engine, key, length);
         session.Server.Engine.Return(engine, session.Database);
-        reply.Raw(session.Engine.Ask(command).Bytes);
+        if (appended is long bytes)
+            reply.Integer(bytes);
+        else
+            reply.Raw(session.Engine.Ask(command).Bytes);
+    }
+
+    // The new length; null: the engine does it rightly, or refuses it.
+    private static long? AppendToLarge(
+        ClientSession session,
+        EngineSession engine,
+        ReadOnlySpan<byte> key,
+        ReadOnlySpan<byte> end
+    )
+    {
+        while (LengthOf(engine, key) is >= Large and long has && has + end.Length <= LengthMax)
+            if (TryAppend(session, engine, key, has, end))
+                return has + end.Length;
+        return null;
     }
 
     private static void Lengthen(ClientSession session, EngineSession engine, ReadOnlySpan<byte> key, long length)
     {
-        while (Lacks(engine, key, length) > 0)
-        {
-            session.Server.Engine.Watch(engine, session.Database, key);
-            long zeros = Lacks(engine, key, length);
-            var all = new CommandWriter();
-            all.Begin(1).Add("MULTI"u8);
-            if (zeros > 0)
-            {
-                AddCopy(all.Begin(3), key);
-                all.Begin(3).Add("APPEND"u8).Add(key).Add(new byte[zeros]);
-            }
-            if (engine.TryExecute(all.Begin(1).Add("EXEC"u8)))
+        while (LengthOf(engine, key) is long has && has < length)
+            if (TryAppend(session, engine, key, has, new byte[length - has]))
                 return;
-        }
     }
 
-    // A key that isn't there is made rightly by the engine, and one of another type refused.
-    private static long Lacks(EngineSession engine, ReadOnlySpan<byte> key, long length)
+    // False: the string hasn't that length any more, or changed meanwhile.
+    private static bool TryAppend(
+        ClientSession session,
+        EngineSession engine,
+        ReadOnlySpan<byte> key,
+        long has,
+        ReadOnlySpan<byte> end
+    )
+    {
+        session.Server.Engine.Watch(engine, session.Database, key);
+        var all = new CommandWriter();
+        all.Begin(1).Add("MULTI"u8);
+        bool isSame = has < Large ? LengthOf(engine, key) == has : TryAddAnew(engine, all, key, has, end);
+        if (isSame && has < Large)
+            all.Begin(3).Add("APPEND"u8).Add(key).Add(end);
+        // Also with nothing in it: it ends the watch.
+        return engine.TryExecute(all.Begin(1).Add("EXEC"u8)) && isSame;
+    }
+
+    private static bool TryAddAnew(
+        EngineSession engine,
+        CommandWriter to,
+        ReadOnlySpan<byte> key,
+        long has,
+        ReadOnlySpan<byte> end
+    )
+    {
+        long expires = engine.Ask(engine.Question(2).Add("PEXPIRETIME"u8).Add(key)).Integer;
+        Reply value = engine.Ask(engine.Question(2).Add("GET"u8).Add(key));
+        if (value.Text.Length != has)
+            return false;
+        to.Begin(3).Add("SET"u8).Add(key).Add((byte[])[.. value.Text, .. end]);
+        if (expires >= 0)
+            to.Begin(3).Add("PEXPIREAT"u8).Add(key).Add(expires);
+        return true;
+    }
+
+    // Null: there is no such string. The engine makes one rightly, and refuses a key of another type.
+    private static long? LengthOf(EngineSession engine, ReadOnlySpan<byte> key)
     {
         Reply has = engine.Ask(engine.Question(2).Add("STRLEN"u8).Add(key));
-        long bytes = has.IsError ? length : has.Integer;
-        bool isThere = bytes > 0 || engine.Ask(engine.Question(2).Add("EXISTS"u8).Add(key)).Integer > 0;
-        return isThere ? length - bytes : 0;
+        if (has.IsError)
+            return null;
+        long bytes = has.Integer;
+        return bytes > 0 || engine.Ask(engine.Question(2).Add("EXISTS"u8).Add(key)).Integer > 0 ? bytes : null;
     }
 
     // How long its string is afterwards at least; 0 where it writes nothing, or will be refused.

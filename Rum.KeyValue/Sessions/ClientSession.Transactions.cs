@@ -86,7 +86,7 @@ internal sealed partial class ClientSession
         {
             if (transaction.Entry(at).Before is { } before)
             {
-                before.Add(transaction.Command(at), all);
+                before(transaction.Command(at), all);
                 queued++;
             }
             all.Append(transaction.Command(at).Bytes);
@@ -104,11 +104,8 @@ internal sealed partial class ClientSession
         for (int i = from; i < until; i++)
         {
             Reply one = Reply.Take(ref rest);
-            if (transaction.Entry(i).Before is { } before)
-            {
-                Reply second = Reply.Take(ref rest);
-                one = before.Replies ? one : second;
-            }
+            if (transaction.Entry(i).Before is not null)
+                Reply.Take(ref rest);
             reply.Raw(one.Bytes);
             if (transaction.Entry(i).Event is { } happened && Server.Events.IsOn)
                 Server.Events.Publish(happened, Database, transaction.Command(i), one);

@@ -1,8 +1,8 @@
 namespace Rum.Tests;
 
 /// <summary>
-/// Reads, writes and deletes keys of its own at random, strings and hashes from bytes to megabytes, and knows what each
-/// may hold: one value, or two where a write wasn't acknowledged.
+/// Reads, writes, lengthens and deletes keys of its own at random, strings and hashes from bytes to megabytes, and
+/// knows what each may hold: one value, or two where a write wasn't acknowledged.
 /// </summary>
 internal sealed class ModelClient(int seed, int database)
 {
@@ -60,12 +60,18 @@ internal sealed class ModelClient(int seed, int database)
             Read(client, key, field, may);
             return;
         }
-        Value value = action < 0.95 ? new(_commands, sizes[_random.Next(sizes.Length)]) : default;
-        may.Add(value);
-        string reply = client.Ask(
-            value == default ? Form("DEL", key, field) : [.. Form("SET", key, field), value.Text]
-        );
-        Expect(reply, "+OK\n", ":0\n", ":1\n");
+        int bytes = sizes[_random.Next(sizes.Length)];
+        if (action < 0.55 && field is null && may is [{ Bytes: > 0 } old])
+        {
+            may.Add(old with { Bytes = old.Bytes + (bytes / 10) });
+            Expect(client.Ask("APPEND", key, may[1].Text[old.Bytes..]), $":{may[1].Bytes}\n");
+        }
+        else
+        {
+            may.Add(action < 0.95 ? new(_commands, bytes) : default);
+            string[] command = action < 0.95 ? [.. Form("SET", key, field), may[^1].Text] : Form("DEL", key, field);
+            Expect(client.Ask(command), "+OK\n", ":0\n", ":1\n");
+        }
         may.RemoveRange(0, may.Count - 1);
     }
 

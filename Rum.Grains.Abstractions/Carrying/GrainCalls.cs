@@ -158,6 +158,11 @@ public sealed class GrainCalls
             {
                 throw Unreachable(trouble, cancellation);
             }
+            catch (OperationCanceledException e)
+            {
+                // A silo's: the message expired while its grain was placed.
+                trouble = e.Message;
+            }
             try
             {
                 // Not all at the same moment.

@@ -15,6 +15,10 @@ public sealed unsafe partial class ControlClient
     private int _current;
     private int _unanswered; // sends to the current address since it last answered, over all calls
 
+    // Who answered last, until it says that it doesn't lead. It gets every resend, too: it may only be slow, and a
+    // round of a thousand other addresses takes longer than any call.
+    private PeerAddress? _serving;
+
     // Who answered the last request and knows nothing that a council decided; whether somebody does.
     private readonly List<PeerAddress> _homeless = [];
     private PeerAddress _answeredBy;
@@ -72,11 +76,24 @@ public sealed unsafe partial class ControlClient
         PeerAddress current = Current;
         _addresses.Clear();
         _addresses.AddRange(named.Concat(_first).Distinct());
-        TurnTo(current);
+        Select(current);
     }
 
     /// <summary>Turns to an address that answers elsewhere, before the next request. The owner's thread.</summary>
     public void TurnTo(PeerAddress address)
+    {
+        _serving = address;
+        Select(address);
+    }
+
+    /// <summary>An answer may be late: the address that was turned to meanwhile has shown nothing.</summary>
+    private void StayWithWhoAnswered()
+    {
+        if (_addresses.Contains(_answeredBy))
+            TurnTo(_answeredBy);
+    }
+
+    private void Select(PeerAddress address)
     {
         _current = _addresses.IndexOf(address);
         if (_current >= 0)
@@ -95,13 +112,15 @@ public sealed unsafe partial class ControlClient
     /// <summary>Turns to the leader that an answer names, else to the next address; false: it names none.</summary>
     private bool TurnToLeader(byte[] answer)
     {
+        if (_serving == _answeredBy)
+            _serving = null;
         PeerAddress? leader = _options.LeaderOf?.Invoke(answer);
         if (leader != null || !AnswerCodec.TryDecode(answer, out CouncilAnswer? said) || said.Decree > 0)
             _foundCluster = true;
         else if (!_homeless.Contains(_answeredBy))
             _homeless.Add(_answeredBy);
         if (leader is { } named)
-            TurnTo(named);
+            Select(named);
         else
             TurnAway();
         return leader != null;

@@ -105,7 +105,10 @@ public sealed unsafe partial class ControlClient : IDisposable
                 if (_asked.Tries == 0)
                     Measure(Now - _asked.SentNs);
                 if (reply.Error != RumError.NotLeader)
+                {
+                    StayWithWhoAnswered();
                     return true;
+                }
                 // Another silo: the request is as new there.
                 // Where nobody leads at the moment, or two name each other, a pause.
                 _asked.ResendAfterNs =
@@ -118,6 +121,7 @@ public sealed unsafe partial class ControlClient : IDisposable
                 if (_asked.Tries == 0)
                     Measure(Now - _asked.SentNs);
                 _unanswered = _asked.Tries = 0;
+                StayWithWhoAnswered();
                 _asked.ResendAfterNs = Math.Min(ResendAfter, _asked.FirstNs);
                 _asked.SentNs = Now;
                 Send(_asked.Type, _asked.Session, request, resend: false);
@@ -137,7 +141,12 @@ public sealed unsafe partial class ControlClient : IDisposable
                     : Math.Min(_asked.ResendAfterNs * 2, _options.ResendNsMax);
             // Also from those who answer and name each other, or themselves.
             if (++_asked.Tries % _options.ResendsPerAddress == 0 || _unanswered >= _options.ResendsPerAddress)
+            {
                 TurnAway();
+                // The silence of one says nothing of the next, and a whole rack may be gone.
+                if (++_asked.Turns < _addresses.Count)
+                    _asked.ResendAfterNs = Math.Min(ResendAfter, _asked.FirstNs);
+            }
             Send(_asked.Type, _asked.Session, request, resend: true);
             _asked.SentNs = now;
             Resends++;
@@ -230,7 +239,9 @@ public sealed unsafe partial class ControlClient : IDisposable
         header.Counter = _counter;
         header.Sequence = type == FrameType.Control ? Crc32C.Compute(payload, length) : 0;
         (header.Token, header.Page) = (_parts.Name, (ulong)_parts.Have);
-        _link.SendMessage(_addresses[_current], header, payload, length);
+        _link.SendMessage(Current, header, payload, length);
+        if (resend && _serving is { } serving && serving != Current)
+            _link.SendMessage(serving, header, payload, length);
     }
 
     private bool Receive(FrameType type, SessionId session, out ControlReply reply)
@@ -258,12 +269,12 @@ public sealed unsafe partial class ControlClient : IDisposable
                 if (IsForeign(header) || !_parts.Wants(header))
                     continue;
                 byte[]? message = type == FrameType.Hello ? [] : _assembly.Add(header, frame.Payload);
-                if (message != null && header->Token != 0)
-                    message = _parts.Add(header->Token, message);
                 if (message == null)
                     continue;
-                reply = new ControlReply((RumError)header->Status, message, new Incarnation(header->Incarnation));
                 _answeredBy = frame.Peer;
+                if (header->Token != 0 && (message = _parts.Add(header->Token, message)) == null)
+                    continue;
+                reply = new ControlReply((RumError)header->Status, message, new Incarnation(header->Incarnation));
                 found = true;
             }
             _driver.Release();
@@ -306,6 +317,7 @@ public sealed unsafe partial class ControlClient : IDisposable
             FirstNs,
             ResendAfterNs;
         public int Redirects,
-            Tries;
+            Tries,
+            Turns;
     }
 }

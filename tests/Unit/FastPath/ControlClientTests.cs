@@ -205,6 +205,45 @@ public sealed partial class ControlClientTests
         Assert.Equal(cluster.Drivers[1].Address, client.Current);
     }
 
+    [Fact]
+    public void Who_answers_late_is_stayed_with()
+    {
+        var echo = new Echo();
+        using var cluster = new Cluster(sink: echo);
+        PeerAddress slow = cluster.Drivers[0].Address;
+        using ControlClient client = Client(cluster, echo, addresses: [slow, .. Silent(300)]);
+        cluster.Network.SetLink(1, 2, new LinkSettings { DelayNsMin = 200_000_000, DelayNsMax = 200_000_000 });
+        Assert.Equal(RumError.None, client.Call(default, [1], TimeSpan.FromSeconds(10)).Error);
+        Assert.Equal(slow, client.Current);
+    }
+
+    [Fact]
+    public void Who_was_silent_for_a_moment_is_found_again_among_many_who_stay_so()
+    {
+        var echo = new Echo();
+        using var cluster = new Cluster(sink: echo);
+        PeerAddress leader = cluster.Drivers[0].Address;
+        using ControlClient client = Client(cluster, echo, addresses: [leader, .. Silent(300)]);
+        Assert.Equal(RumError.None, client.Call(default, [1], TimeSpan.FromSeconds(1)).Error);
+        cluster.Network.Block(2, 1);
+        Assert.Equal(RumError.Unavailable, client.Call(default, [2], TimeSpan.FromSeconds(1)).Error);
+        cluster.Network.Unblock(2, 1);
+        Assert.Equal(RumError.None, client.Call(default, [3], TimeSpan.FromSeconds(1)).Error);
+        Assert.Equal(leader, client.Current);
+    }
+
+    [Fact]
+    public void A_rack_that_is_gone_is_passed_within_one_call()
+    {
+        var echo = new Echo();
+        using var cluster = new Cluster(sink: echo);
+        using ControlClient client = Client(cluster, echo, addresses: [.. Silent(40), cluster.Drivers[0].Address]);
+        Assert.Equal(RumError.None, client.Call(default, [1], TimeSpan.FromSeconds(10)).Error);
+    }
+
+    private static PeerAddress[] Silent(int count) =>
+        [.. Enumerable.Range(100, count).Select(SimulatedNetwork.AddressOf)];
+
     /// <summary>As a silo does that believes the leader to be where it asks itself.</summary>
     [Fact]
     public void Who_names_itself_and_does_not_lead_is_turned_away_from()

@@ -47,14 +47,10 @@ internal sealed class KeyValueServer : IAsyncDisposable
             _engine = new GarnetEngine(engine, devices, loggers, _listeners, _context.Gate);
         _context.Engine = _engine;
         EngineOptions.ShrinkForMore(engine, options.Memory, plan.Pages);
-        _context.Housekeeper = _housekeeper = new Housekeeper(
-            _engine,
-            options.Checkpoint,
-            MemoryPlan.AppendedMax(options.Memory),
-            () => _context.Silos is { Room.IsFull: true },
-            _context.Gate,
-            ofEngine
+        var upkeep = new UpkeepPlan(options.Checkpoint, MemoryPlan.AppendedMax(options.Memory), () =>
+            _context.Silos is { Room.IsFull: true }
         );
+        _context.Housekeeper = _housekeeper = new Housekeeper(_engine.Databases, upkeep, _context.Gate, ofEngine);
     }
 
     /// <summary>Finds what was stored, then listens. It returns when clients can come.</summary>
@@ -65,7 +61,7 @@ internal sealed class KeyValueServer : IAsyncDisposable
         // A server that took over says where it is now, and the others of the cluster believe the newer word.
         if (_engine.IsCluster)
             _engine.BumpEpoch();
-        _engine.RecoverAndListen();
+        _engine.RecoverAndListen(_housekeeper.Add);
         _context.Index = new IndexPrefetch(Database);
         _folders.Dispose();
         _housekeeper.Start();
@@ -74,7 +70,7 @@ internal sealed class KeyValueServer : IAsyncDisposable
     /// <summary>Whether the engine's index was found, for tests.</summary>
     public bool FetchesIndex => _context.Index is { IsOn: true };
 
-    /// <summary>Database 0, for tests.</summary>
+    /// <summary>Database 0.</summary>
     public GarnetDatabase Database => _engine.Databases.GetDatabasesSnapshot()[0];
 
     /// <summary>How many keys database 0 has.</summary>

@@ -33,10 +33,15 @@ internal static class FlushDbCommands
         }
         if (!session.MayRun(command[0], reply, "?"u8))
             return;
-        foreach (int database in databases)
+        // A write or a copy that is under way would bring its key back, or be logged on the wrong side.
+        ServerContext server = session.Server;
+        using (server.Gate.EnterAlone())
         {
-            session.Server.Engine.Flush(database);
-            session.Server.Events.Forget(database);
+            foreach (int database in databases)
+            {
+                server.Housekeeper.WithoutCleaning(database, () => server.Engine.Flush(database));
+                server.Events.Forget(database);
+            }
         }
         reply.Ok();
     }

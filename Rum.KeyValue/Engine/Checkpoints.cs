@@ -27,19 +27,15 @@ internal sealed class Checkpoints : IStateMachineCallback
     private readonly ReadCacheHold _hold;
     private readonly EngineGate _gate;
     private readonly ILogger _logger;
-    private long _tail = -1;
+    private long _begin,
+        _tail = -1;
     private bool _isDisturbed;
 
-    public Checkpoints(
-        StoreWrapper databases,
-        GarnetDatabase database,
-        SavedLog saved,
-        ReadCacheHold hold,
-        EngineGate gate,
-        ILogger logger
-    )
+    /// <summary>Before anything is read from the database.</summary>
+    public Checkpoints(StoreWrapper databases, GarnetDatabase database, SavedLog saved, EngineGate gate, ILogger logger)
     {
-        (_databases, _database, _saved, _hold, _gate, _logger) = (databases, database, saved, hold, gate, logger);
+        (_databases, _database, _saved, _gate, _logger) = (databases, database, saved, gate, logger);
+        _hold = new ReadCacheHold(database);
         // Before the first checkpoint: nobody else goes through the list.
         database.StateMachineDriver.UnsafeRegisterCallback(this);
     }
@@ -53,10 +49,9 @@ internal sealed class Checkpoints : IStateMachineCallback
             if (i > 0)
                 await Task.Delay(patience * Share, end).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             await SaveIndexAsync().ConfigureAwait(false);
-            long begin = _database.Store.Log.BeginAddress;
             if (await TryMakeAsync(patience).ConfigureAwait(false))
             {
-                _saved.DiscardObjectsBefore(begin);
+                _saved.DiscardObjectsBefore(_begin);
                 return true;
             }
             // Other failures, as of full silos, are for the caller: he has more to do than to try again.
@@ -67,7 +62,8 @@ internal sealed class Checkpoints : IStateMachineCallback
     }
 
     /// <summary>
-    /// Looks at each step of the engine's: whether the log grew while the version changed, and when clients may go on.
+    /// Looks at each step of the engine's: whether the log grew or was flushed while the version changed, and when
+    /// clients may go on.
     /// </summary>
     public void BeforeEnteringState(SystemState next)
     {
@@ -82,7 +78,7 @@ internal sealed class Checkpoints : IStateMachineCallback
         }
         else if (next.Phase == Phase.WAIT_FLUSH && _tail >= 0)
         {
-            _isDisturbed = _tail != _database.Store.Log.TailAddress;
+            _isDisturbed = _tail != _database.Store.Log.TailAddress || _begin != _database.Store.Log.BeginAddress;
             _gate.Open();
             // The engine gives it up, and keeps the one before.
             if (_isDisturbed)
@@ -116,6 +112,7 @@ internal sealed class Checkpoints : IStateMachineCallback
             if (_gate.HasWaiting)
                 await SettleAsync(patience).ConfigureAwait(false);
             _saved.EndHeavyPage();
+            _begin = _database.Store.Log.BeginAddress;
             Task<CheckpointStatus> made = _hold.BeginAsync(() =>
                 _databases.TakeCheckpointAsync(background: false, _database.Id, CancellationToken.None, _logger)
             );

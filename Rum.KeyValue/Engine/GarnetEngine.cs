@@ -20,8 +20,9 @@ internal sealed class GarnetEngine : GarnetServer
     private readonly Lock _creation = new();
     private readonly ConcurrentDictionary<int, KeyCount> _counts = [];
     private readonly ConcurrentDictionary<int, ConcurrentBag<EngineSession>> _idle = [];
-    private readonly ConcurrentDictionary<int, ReadCacheHold> _holds = [];
-    private bool _isRecovered;
+
+    // Null until the databases that were found are recovered.
+    private Action<GarnetDatabase>? _adopted;
 
     public GarnetEngine(
         GarnetServerOptions options,
@@ -61,23 +62,26 @@ internal sealed class GarnetEngine : GarnetServer
                 return;
             using (_devices.Creating(database))
             {
-                if (storeWrapper.TryGetOrAddDatabase(database, out GarnetDatabase made, out _) && _isRecovered)
+                if (storeWrapper.TryGetOrAddDatabase(database, out GarnetDatabase made, out _) && _adopted is not null)
                     Adopt(made);
             }
         }
     }
 
-    /// <summary>Recovers the databases, then listens.</summary>
-    public void RecoverAndListen()
+    /// <summary>
+    /// Recovers the databases, then listens. <paramref name="adopted"/> is told of each, now or later, before anything
+    /// is written to it or read from it.
+    /// </summary>
+    public void RecoverAndListen(Action<GarnetDatabase> adopted)
     {
         _devices.BeforeReplay = () =>
         {
+            (_adopted, _devices.BeforeReplay) = (adopted, null);
             foreach (GarnetDatabase database in storeWrapper.GetDatabasesSnapshot())
             {
                 StalePages.Free(database);
                 Adopt(database);
             }
-            (_isRecovered, _devices.BeforeReplay) = (true, null);
         };
         if (!IsCluster)
             Recovery.RunAsync(storeWrapper, _logger).GetAwaiter().GetResult();
@@ -86,13 +90,6 @@ internal sealed class GarnetEngine : GarnetServer
         _options.Recover = true;
         if (_devices.BeforeReplay is not null)
             throw new InvalidOperationException("The engine started without a look at its append-only log.");
-    }
-
-    /// <summary>That of a database; one that is just being created is waited for.</summary>
-    public ReadCacheHold HoldOf(int database)
-    {
-        lock (_creation)
-            return _holds[database];
     }
 
     /// <summary>Opens the engine's part of a session that may do everything, or what is named.</summary>
@@ -223,7 +220,6 @@ internal sealed class GarnetEngine : GarnetServer
     // So many names that each of the 16,384 slots is almost surely among theirs.
     private const int SlotsMany = 1 << 18;
 
-    // Before anything is written to it or read from it.
     private void Adopt(GarnetDatabase database)
     {
         // A transaction that a kill has cut off stays open in the append-only log, under its session's number. A later
@@ -231,7 +227,7 @@ internal sealed class GarnetEngine : GarnetServer
         Internals.Set(database.Store, "maxSessionID", Random.Shared.Next(1 << 30));
         ObjectSegments.Join(database);
         MemoryTrimmer.TakeOver(database, _logger);
-        _holds[database.Id] = new ReadCacheHold(database);
+        _adopted!(database);
     }
 
     private long Ask(int database, ReadOnlySpan<byte> command, byte[] key)

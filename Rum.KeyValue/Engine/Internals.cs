@@ -1,5 +1,7 @@
 using System.Reflection;
+using System.Runtime.CompilerServices;
 using Garnet.server;
+using Tsavorite.core;
 
 namespace Rum.KeyValue.Engine;
 
@@ -13,6 +15,40 @@ internal static class Internals
     public static void Set(object owner, string name, object value) =>
         owner.GetType().GetField(name, Members)!.SetValue(owner, value);
 
+    /// <summary>A type of the engine's store.</summary>
+    public static Type TypeOf(string name) =>
+        typeof(LightEpoch).Assembly.GetType($"Tsavorite.core.{name}", throwOnError: true)!;
+
+    /// <summary>The generic method of that name that has so many parameters.</summary>
+    public static MethodInfo Method(object owner, string name, int parameters, params Type[] typeArguments) =>
+        owner
+            .GetType()
+            .GetMethods(Members)
+            .Single(one => one.Name == name && one.GetParameters().Length == parameters)
+            .MakeGenericMethod(typeArguments);
+
     /// <summary>What keeps the pages of a database's log.</summary>
     public static object AllocatorOf(GarnetDatabase database) => Field(database.Store, "hlogBase");
+
+    /// <summary>Who holds it may look at records in memory, of the log and of the read cache.</summary>
+    public static LightEpoch EpochOf(GarnetDatabase database) => (LightEpoch)Field(AllocatorOf(database), "epoch");
+
+    /// <summary>Takes room at the log's end, and leaves it zero. With the epoch held.</summary>
+    public static void TakeRoom(GarnetDatabase database, int bytes)
+    {
+        object allocator = AllocatorOf(database);
+        allocator
+            .GetType()
+            .GetMethod("TryAllocateRetryNow", [typeof(int), typeof(long).MakeByRefType()])!
+            .Invoke(allocator, [bytes, 0L]);
+    }
+
+    /// <summary>Whether the index still says what it said when the entry was looked up.</summary>
+    public static bool IsCurrent(ref HashEntryInfo entry) => AddressThen(ref entry) == AddressNow(ref entry);
+
+    [UnsafeAccessor(UnsafeAccessorKind.Method, Name = "get_Address")]
+    private static extern long AddressThen(ref HashEntryInfo entry);
+
+    [UnsafeAccessor(UnsafeAccessorKind.Method, Name = "get_CurrentAddress")]
+    private static extern long AddressNow(ref HashEntryInfo entry);
 }

@@ -26,7 +26,7 @@ internal sealed class LogCompactor(GarnetDatabase database, SavedLog saved, long
     // the ends of its files weigh more. The less it is, the more cleaning has to copy.
     private const double BoundMin = 1.35,
         BoundMax = 1.6;
-    private const long Beside = 64L << 20;
+    private const long Overhead = 64L << 20;
 
     // How far below that cleaning begins, and ends.
     private const double DueBelow = 0.1,
@@ -61,7 +61,7 @@ internal sealed class LogCompactor(GarnetDatabase database, SavedLog saved, long
         }
     }
 
-    private double Bound => Math.Max(BoundMin * _alive, (BoundMax * _alive) - Beside) + HalfMemory;
+    private double Bound => Math.Max(BoundMin * _alive, (BoundMax * _alive) - Overhead) + HalfMemory;
 
     // What is in memory is written once more after each checkpoint, however few keys there are, and cleaning makes
     // checkpoints: without room for that it would never end. The other half is for the append-only log.
@@ -94,13 +94,14 @@ internal sealed class LogCompactor(GarnetDatabase database, SavedLog saved, long
         return Pays || (full && _toGoThrough > 0 && Length > 0);
     }
 
-    /// <summary>Cleans one part. What it frees is given back at the next checkpoint.</summary>
-    public void Clean(bool full)
+    /// <summary>Cleans one part, unless it is to give up. What it frees is given back at the next checkpoint.</summary>
+    public void Clean(bool full, Func<bool> givesUp)
     {
         var log = database.Store.Log;
         // Full silos have no room for the copies of a large part.
         long until = EndOfPart(full ? PartMin : Math.Max(PartMin, Length / Parts));
-        LogCopy.Run(database, until, objectsMax, EndPage);
+        if (until <= log.BeginAddress || !LogCopy.TryRun(database, until, objectsMax, EndPage, givesUp))
+            return;
         // Who has looked a key up before it was copied still needs its old record. If he takes too long, the next round
         // finds the part copied already.
         if (!gate.TryOutwait())

@@ -2,13 +2,6 @@ using System.Reflection;
 using Garnet.server;
 using Microsoft.Extensions.Logging;
 using Tsavorite.core;
-using EngineLogAccessor = Tsavorite.core.LogAccessor<
-    Tsavorite.core.StoreFunctions<Garnet.common.GarnetKeyComparer, Garnet.server.GarnetRecordTriggers>,
-    Tsavorite.core.ObjectAllocator<Tsavorite.core.StoreFunctions<
-        Garnet.common.GarnetKeyComparer,
-        Garnet.server.GarnetRecordTriggers
-    >>
->;
 
 namespace Rum.KeyValue.Engine;
 
@@ -29,16 +22,16 @@ internal sealed class MemoryTrimmer
     // Of the size tracker's RunState.
     private const int Running = 1;
 
-    private readonly EngineLogAccessor _log;
+    private readonly LogAccessor<EngineFunctions, EngineAllocator> _log;
     private readonly ILogger _logger;
     private readonly LightEpoch _epoch;
     private readonly Func<long, LogRecord> _recordAt;
     private readonly Func<long, long, long> _readOnlyFor;
 
-    private MemoryTrimmer(EngineLogAccessor log, ILogger logger)
+    private MemoryTrimmer(LogAccessor<EngineFunctions, EngineAllocator> log, LightEpoch epoch, ILogger logger)
     {
         object allocator = Internals.Field(log, "allocatorBase");
-        (_log, _logger, _epoch) = (log, logger, (LightEpoch)Internals.Field(allocator, "epoch"));
+        (_log, _logger, _epoch) = (log, logger, epoch);
         _recordAt = Method("CreateLogRecord", typeof(long)).CreateDelegate<Func<long, LogRecord>>(allocator);
         _readOnlyFor = Method("CalculateReadOnlyAddress", typeof(long), typeof(long))
             .CreateDelegate<Func<long, long, long>>(allocator);
@@ -52,8 +45,9 @@ internal sealed class MemoryTrimmer
     {
         // It is started once at most.
         database.SizeTracker.Start(CancellationToken.None);
-        new MemoryTrimmer(database.Store.Log, logger).Start();
-        new MemoryTrimmer(database.Store.ReadCache, logger).Start();
+        LightEpoch epoch = Internals.EpochOf(database);
+        new MemoryTrimmer(database.Store.Log, epoch, logger).Start();
+        new MemoryTrimmer(database.Store.ReadCache, epoch, logger).Start();
     }
 
     private void Start()

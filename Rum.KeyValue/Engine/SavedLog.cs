@@ -1,5 +1,4 @@
 using System.Buffers.Binary;
-using System.Reflection;
 using Garnet.server;
 using Rum.KeyValue.Devices;
 using Tsavorite.core;
@@ -27,17 +26,16 @@ internal sealed class SavedLog
     private const int ObjectsPerPageMin = 4;
 
     private readonly GarnetDatabase _database;
-    private readonly object _allocator;
     private readonly SiloDevice _records,
         _objects;
 
     public SavedLog(GarnetDatabase database)
     {
         _database = database;
-        _allocator = Internals.AllocatorOf(database);
+        object allocator = Internals.AllocatorOf(database);
         (_records, _objects) = (
-            (SiloDevice)Internals.Field(_allocator, "device"),
-            (SiloDevice)Internals.Field(_allocator, "objectLogDevice")
+            (SiloDevice)Internals.Field(allocator, "device"),
+            (SiloDevice)Internals.Field(allocator, "objectLogDevice")
         );
     }
 
@@ -76,17 +74,14 @@ internal sealed class SavedLog
     {
         if (ObjectsOfOpenPage < ObjectsPerPageMin * PageBytes)
             return;
-        var epoch = (LightEpoch)Internals.Field(_allocator, "epoch");
-        MethodInfo allocate = _allocator
-            .GetType()
-            .GetMethod("TryAllocateRetryNow", [typeof(int), typeof(long).MakeByRefType()])!;
+        LightEpoch epoch = Internals.EpochOf(_database);
         epoch.Resume();
         try
         {
             // What is taken and left zero, the engine passes over like the end of any page.
             long tail = _database.Store.Log.TailAddress;
             if (NextPage(tail) - tail - EndedRoom is > 0 and long rest)
-                allocate.Invoke(_allocator, [(int)rest, 0L]);
+                Internals.TakeRoom(_database, (int)rest);
         }
         finally
         {

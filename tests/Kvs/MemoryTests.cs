@@ -60,18 +60,14 @@ public sealed class MemoryTests(SharedSilo silo)
             Excess = 1 << 30;
         await using HostedServer hosted = await HostedServer.StartAsync(silo, "being written", Memory);
         var log = hosted.Server.Database.Store.Log;
-        object allocator = Internals.AllocatorOf(hosted.Server.Database);
-        var epoch = (LightEpoch)Internals.Field(allocator, "epoch");
+        LightEpoch epoch = Internals.EpochOf(hosted.Server.Database);
         // What a writer does before he is preempted.
         epoch.Resume();
         try
         {
             long record = log.TailAddress;
             object before = Internals.Field(epoch, "CurrentEpoch");
-            allocator
-                .GetType()
-                .GetMethod("TryAllocateRetryNow", [typeof(int), typeof(long).MakeByRefType()])!
-                .Invoke(allocator, [RecordBytes, 0L]);
+            Internals.TakeRoom(hosted.Server.Database, RecordBytes);
             log.LogSizeTracker.IncrementSize(Excess);
             // Who cuts the log waits for the writers, too, but afterwards.
             Assert.True(

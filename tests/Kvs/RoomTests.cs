@@ -122,7 +122,7 @@ public sealed class RoomTests(ITestOutputHelper output)
         void Expect(string reply)
         {
             if (client.Read() is var got && got != reply)
-                Assert.Fail($"{got} instead of {reply}. {server.Said}");
+                Assert.Fail($"{got} instead of {reply} in batch {batches}, write {written}. {server.Said}");
         }
     }
 

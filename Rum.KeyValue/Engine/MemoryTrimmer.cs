@@ -1,4 +1,3 @@
-using System.Reflection;
 using Garnet.server;
 using Microsoft.Extensions.Logging;
 using Tsavorite.core;
@@ -10,11 +9,17 @@ namespace Rum.KeyValue.Engine;
 /// That of Garnet 2.2.13 walks into records that have their room but no header yet, and cuts the log within one, which
 /// ends the process. It also keeps the last 80 or so values, however large.
 /// </summary>
-/// <remarks>The engine goes on taking it for its own: it wakes it, waits for it, and stops it.</remarks>
+/// <remarks>
+/// The engine goes on taking it for its own: it wakes it, waits for it, and stops it. Nobody else makes records
+/// read-only ahead of the head while clients write, see <see cref="WrittenUntil"/>.
+/// </remarks>
 internal sealed class MemoryTrimmer
 {
     // The last few records stay: a collection that is larger than the memory would be written and read for each change.
     private const int KeptBytes = 256;
+
+    // One part in so many is saved before it has to go.
+    private const int SavedAheadPart = 10;
 
     // The engine wakes nobody for a few records.
     private const int LookEveryMs = 100;
@@ -26,18 +31,17 @@ internal sealed class MemoryTrimmer
     private readonly ILogger _logger;
     private readonly LightEpoch _epoch;
     private readonly Func<long, LogRecord> _recordAt;
-    private readonly Func<long, long, long> _readOnlyFor;
 
     private MemoryTrimmer(LogAccessor<EngineFunctions, EngineAllocator> log, LightEpoch epoch, ILogger logger)
     {
         object allocator = Internals.Field(log, "allocatorBase");
         (_log, _logger, _epoch) = (log, logger, epoch);
-        _recordAt = Method("CreateLogRecord", typeof(long)).CreateDelegate<Func<long, LogRecord>>(allocator);
-        _readOnlyFor = Method("CalculateReadOnlyAddress", typeof(long), typeof(long))
-            .CreateDelegate<Func<long, long, long>>(allocator);
-
-        MethodInfo Method(string name, params Type[] types) =>
-            allocator.GetType().GetMethod(name, Internals.Members, types)!;
+        _recordAt = allocator
+            .GetType()
+            .GetMethod("CreateLogRecord", Internals.Members, [typeof(long)])!
+            .CreateDelegate<Func<long, LogRecord>>(allocator);
+        // The engine's own saving ahead, which SaveAhead replaces.
+        Internals.Set(allocator, "logMutableFraction", 1.0);
     }
 
     /// <summary>Once for a database: after its checkpoint is recovered, and before anything is written to it.</summary>
@@ -84,6 +88,7 @@ internal sealed class MemoryTrimmer
                         tracker.TargetDeltaRange.high - tracker.TargetDeltaRange.low - tracker.RemainingBudget,
                         isWoken
                     );
+                SaveAhead();
             }
             catch (Exception e) when (e is not OutOfMemoryException)
             {
@@ -95,7 +100,7 @@ internal sealed class MemoryTrimmer
 
     private void Trim(long bytes, bool isWoken)
     {
-        long tail = _log.TailAddress,
+        long tail = WrittenUntil(),
             head = _log.HeadAddress;
         // For the kept records alone only a writer wakes it, who gets no new page before they are gone.
         long until = isWoken && head >= tail - KeptBytes ? tail : tail - KeptBytes;
@@ -115,10 +120,38 @@ internal sealed class MemoryTrimmer
                 _epoch.Suspend();
             }
         }
-        _log.ShiftAddresses(_readOnlyFor(tail, head), head, waitForEviction: true);
+        _log.ShiftAddresses(head, head, waitForEviction: true);
     }
 
-    // A writer holds the epoch from taking a record's room until the record is whole.
+    private void SaveAhead()
+    {
+        long head = _log.HeadAddress,
+            ahead = (head + ((_log.TailAddress - head) / SavedAheadPart)) & -_log.PageSizeBytes;
+        if (ahead > _log.ReadOnlyAddress)
+            _log.ShiftReadOnlyAddress(Math.Min(ahead, WrittenUntil()), wait: false);
+    }
+
+    // Who begins a page lets go of the epoch before he writes his record, and may be saving the page before for long.
+    // A record that is made read-only meanwhile is saved as zeros, and lost.
+    private long WrittenUntil()
+    {
+        long tail = _log.TailAddress;
+        _epoch.Resume();
+        try
+        {
+            long readOnly = _log.ReadOnlyAddress;
+            for (long page = readOnly & -_log.PageSizeBytes; page + PageHeader.Size < tail; page += _log.PageSizeBytes)
+                if (page + PageHeader.Size >= readOnly && _recordAt(page + PageHeader.Size).Info.IsNull)
+                    return page + PageHeader.Size;
+            return tail;
+        }
+        finally
+        {
+            _epoch.Suspend();
+        }
+    }
+
+    // Any other writer holds the epoch from taking a record's room until the record is whole.
     private void OutwaitWriters()
     {
         var passed = new TaskCompletionSource();

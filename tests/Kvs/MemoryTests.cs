@@ -54,6 +54,33 @@ public sealed class MemoryTests(SharedSilo silo)
     }
 
     [Fact]
+    public async Task The_first_record_of_a_page_is_not_saved_before_it_is_written()
+    {
+        const int Excess = 1 << 30;
+        await using HostedServer hosted = await HostedServer.StartAsync(silo, "first of a page", Memory);
+        using var client = new RespConnection(hosted.Port);
+        var log = hosted.Server.Database.Store.Log;
+        string third = new('h', (int)log.PageSizeBytes / 3);
+        Assert.Equal("+OK\n", client.Ask("SET", "before", third));
+        // What a writer does before he saves the page before.
+        LightEpoch epoch = Internals.EpochOf(hosted.Server.Database);
+        epoch.Resume();
+        Internals.TakeRoom(hosted.Server.Database, 3 * (int)log.PageSizeBytes / 4);
+        epoch.Suspend();
+        Assert.Equal("+OK\n", client.Ask("SET", "behind", third[..1000]));
+        log.LogSizeTracker.IncrementSize(Excess);
+        try
+        {
+            await Eventually.Async(() => log.HeadAddress > third.Length, "the page before is evicted");
+            Assert.InRange(log.ReadOnlyAddress, 0, log.PageSizeBytes + PageHeader.Size);
+        }
+        finally
+        {
+            log.LogSizeTracker.IncrementSize(-Excess);
+        }
+    }
+
+    [Fact]
     public async Task The_log_is_not_cut_within_a_record_that_is_being_written()
     {
         const int RecordBytes = 64_000,

@@ -17,4 +17,17 @@ public sealed class GatewayTests
         gateway.Close(next);
         Assert.NotEqual("", gateway.Trouble);
     }
+
+    [Fact]
+    public async Task A_call_that_a_silo_gave_up_is_made_again()
+    {
+        var answer = new GrainReply(0, "", 0, 0);
+        int calls = 0;
+        GrainReply reply = await new GrainCalls(null!, TimeSpan.FromMinutes(1)).RetryAsync(
+            () => calls++ == 0 ? throw new OperationCanceledException() : Task.FromResult(answer),
+            static reply => reply,
+            TestContext.Current.CancellationToken
+        );
+        Assert.Equal(answer, reply);
+    }
 }

@@ -37,7 +37,12 @@ internal sealed class FlushProcedure(GarnetEngine engine) : CustomTransactionPro
     {
         if (!engine.Databases.TryGetDatabase(procInput.parseState.GetInt(0), out GarnetDatabase database))
             return;
-        database.Store.Log.ShiftBeginAddress(database.Store.Log.TailAddress, false, false);
+        // The log begins anew with a page. Scans and starts read pages from their first byte, and what is flushed is
+        // never saved: they would take the end of its last value for a record.
+        var log = database.Store.Log;
+        if (log.TailAddress % log.PageSizeBytes is > PageHeader.Size and long used)
+            Internals.TakeRoom(database, log.PageSizeBytes - used);
+        log.ShiftBeginAddress(log.TailAddress, false, false);
         GarnetEngine.EvictReadCache(database);
     }
 }

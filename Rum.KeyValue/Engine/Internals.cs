@@ -33,14 +33,26 @@ internal static class Internals
     /// <summary>Who holds it may look at records in memory, of the log and of the read cache.</summary>
     public static LightEpoch EpochOf(GarnetDatabase database) => (LightEpoch)Field(AllocatorOf(database), "epoch");
 
-    /// <summary>Takes room at the log's end, and leaves it zero. With the epoch held.</summary>
-    public static void TakeRoom(GarnetDatabase database, int bytes)
+    /// <summary>
+    /// Takes room at the log's end, and leaves it zero: the engine passes over that like the end of any page.
+    /// </summary>
+    public static void TakeRoom(GarnetDatabase database, long bytes)
     {
         object allocator = AllocatorOf(database);
-        allocator
-            .GetType()
-            .GetMethod("TryAllocateRetryNow", [typeof(int), typeof(long).MakeByRefType()])!
-            .Invoke(allocator, [bytes, 0L]);
+        LightEpoch epoch = EpochOf(database);
+        bool isResumed = epoch.ResumeIfNotProtected();
+        try
+        {
+            allocator
+                .GetType()
+                .GetMethod("TryAllocateRetryNow", [typeof(int), typeof(long).MakeByRefType()])!
+                .Invoke(allocator, [(int)bytes, 0L]);
+        }
+        finally
+        {
+            if (isResumed)
+                epoch.Suspend();
+        }
     }
 
     /// <summary>Whether the index still says what it said when the entry was looked up.</summary>

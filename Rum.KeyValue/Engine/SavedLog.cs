@@ -74,19 +74,9 @@ internal sealed class SavedLog
     {
         if (ObjectsOfOpenPage < ObjectsPerPageMin * PageBytes)
             return;
-        LightEpoch epoch = Internals.EpochOf(_database);
-        epoch.Resume();
-        try
-        {
-            // What is taken and left zero, the engine passes over like the end of any page.
-            long tail = _database.Store.Log.TailAddress;
-            if (NextPage(tail) - tail - EndedRoom is > 0 and long rest)
-                Internals.TakeRoom(_database, (int)rest);
-        }
-        finally
-        {
-            epoch.Suspend();
-        }
+        long tail = _database.Store.Log.TailAddress;
+        if (NextPage(tail) - tail - EndedRoom is > 0 and long rest)
+            Internals.TakeRoom(_database, rest);
     }
 
     /// <summary>

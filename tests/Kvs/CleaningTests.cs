@@ -14,13 +14,15 @@ public sealed class CleaningTests(SharedSilo silo)
     [Fact]
     public async Task Nothing_that_was_flushed_is_copied_back()
     {
-        const int Keys = 20_000,
-            Batch = 100;
+        const int Keys = 5000,
+            Batch = 20;
         await using HostedServer hosted = await HostedServer.StartAsync(silo, "flushed while cleaned", Memory);
         using var client = new RespConnection(hosted.Port);
         var log = hosted.Server.Database.Store.Log;
-        string value = new('v', 2000);
-        for (int round = 0; round < Soak.Or(1, 10); round++)
+        string value = new('v', 8000);
+        // The first takes longer than a cleaning.
+        Assert.Equal("+OK\n", client.Ask("FLUSHDB"));
+        for (int round = 0; round < Soak.Or(4, 20); round++)
         {
             // Half of them are written again and again, until the others are being copied.
             for (int written = 0; written < Keys || !IsCopying(); )
@@ -49,7 +51,7 @@ public sealed class CleaningTests(SharedSilo silo)
     /// client changes the entry.
     /// </summary>
     [Fact]
-    public async Task A_copy_ends_though_its_entry_of_the_index_changes()
+    public async Task A_copy_takes_its_room_once_though_its_entry_of_the_index_changes()
     {
         await using HostedServer hosted = await HostedServer.StartAsync(silo, "one entry", Memory);
         using var client = new RespConnection(hosted.Port);
@@ -82,16 +84,19 @@ public sealed class CleaningTests(SharedSilo silo)
             TaskCreationOptions.LongRunning
         );
         begun.Wait(TestContext.Current.CancellationToken);
-        // The copy waits for the lock, and each longer value is a new record.
-        for (int bytes = 8; bytes < 4000; bytes += 8)
+        // The copy waits for the lock, and each value is a new record.
+        for (int i = 0; i < 100; i++)
         {
-            transaction.Upsert((FixedSpanByteKey)key.AsSpan(), new byte[bytes]);
-            Assert.Equal("+PONG\n", client.Ask("PING"));
+            transaction.Upsert((FixedSpanByteKey)key.AsSpan(), "changed"u8);
+            Assert.Equal("+OK\n", client.Ask("SET", "another", $"{i}"));
+            store.Log.Flush(wait: true);
         }
+        long tail = store.Log.TailAddress;
         transaction.Unlock<Held>(held);
         transaction.EndTransaction();
 
         Assert.True(await copy.WaitAsync(TimeSpan.FromMinutes(1), TestContext.Current.CancellationToken));
+        Assert.InRange(store.Log.TailAddress - tail, 1, 1000);
         store.Log.ShiftBeginAddress(until);
         Assert.Equal("$5\nstays\n", client.Ask("GET", older));
 

@@ -43,6 +43,18 @@ public sealed class MemoryTests(SharedSilo silo)
     }
 
     [Fact]
+    public async Task A_scan_finds_nothing_of_values_that_were_flushed_before_they_were_saved()
+    {
+        await using HostedServer hosted = await HostedServer.StartAsync(silo, "flushed unsaved", Memory);
+        using var client = new RespConnection(hosted.Port);
+        Assert.Equal("+OK\n", client.Ask("SET", "flushed", new('v', 8000)));
+        Assert.Equal("+OK\n", client.Ask("FLUSHDB"));
+        Assert.Equal("+OK\n", client.Ask("SET", "new", "value"));
+        hosted.Server.EvictAll();
+        Assert.Equal("*1\n$3\nnew\n", client.Ask("KEYS", "*"));
+    }
+
+    [Fact]
     public async Task A_writer_gets_a_new_page_beside_a_value_that_is_larger_than_the_memory()
     {
         await using HostedServer hosted = await HostedServer.StartAsync(silo, "one huge", Memory);
@@ -63,10 +75,7 @@ public sealed class MemoryTests(SharedSilo silo)
         string third = new('h', (int)log.PageSizeBytes / 3);
         Assert.Equal("+OK\n", client.Ask("SET", "before", third));
         // What a writer does before he saves the page before.
-        LightEpoch epoch = Internals.EpochOf(hosted.Server.Database);
-        epoch.Resume();
-        Internals.TakeRoom(hosted.Server.Database, 3 * (int)log.PageSizeBytes / 4);
-        epoch.Suspend();
+        Internals.TakeRoom(hosted.Server.Database, 3 * log.PageSizeBytes / 4);
         Assert.Equal("+OK\n", client.Ask("SET", "behind", third[..1000]));
         log.LogSizeTracker.IncrementSize(Excess);
         try
@@ -86,6 +95,8 @@ public sealed class MemoryTests(SharedSilo silo)
         const int RecordBytes = 64_000,
             Excess = 1 << 30;
         await using HostedServer hosted = await HostedServer.StartAsync(silo, "being written", Memory);
+        using var client = new RespConnection(hosted.Port);
+        Assert.Equal("+OK\n", client.Ask("SET", "first", "of the page"));
         var log = hosted.Server.Database.Store.Log;
         LightEpoch epoch = Internals.EpochOf(hosted.Server.Database);
         // What a writer does before he is preempted.

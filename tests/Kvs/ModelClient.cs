@@ -2,7 +2,8 @@ namespace Rum.Tests;
 
 /// <summary>
 /// Reads, writes, lengthens and deletes keys of its own at random, strings and hashes from bytes to megabytes, and
-/// knows what each may hold: one value, or two where a write wasn't acknowledged.
+/// knows what each may hold: one value, or two where a write wasn't acknowledged. In another database than 0 it is
+/// alone, and also lists and flushes all keys.
 /// </summary>
 internal sealed class ModelClient(int seed, int database)
 {
@@ -48,6 +49,11 @@ internal sealed class ModelClient(int seed, int database)
 
     private void Step(RespConnection client)
     {
+        int rare = database == 0 ? -1 : _random.Next(1500);
+        if (rare == 0)
+            Flush(client);
+        else if (rare is > 0 and <= 5)
+            List(client);
         double share = _random.NextDouble(),
             action = _random.NextDouble();
         (string kind, int keys, int[] sizes, _) = s_kinds.First(one => share < one.Share);
@@ -73,6 +79,28 @@ internal sealed class ModelClient(int seed, int database)
             Expect(client.Ask(command), "+OK\n", ":0\n", ":1\n");
         }
         may.RemoveRange(0, may.Count - 1);
+    }
+
+    private void Flush(RespConnection client)
+    {
+        foreach (List<Value> may in _may.Values)
+            may.Add(default);
+        Expect(client.Ask("FLUSHDB"), "+OK\n");
+        foreach (List<Value> may in _may.Values)
+            may.RemoveRange(0, may.Count - 1);
+    }
+
+    private void List(RespConnection client)
+    {
+        string reply = client.Ask("KEYS", "*");
+        if (reply == "(closed)")
+            throw new IOException(reply);
+        HashSet<string> listed = [.. reply.Split('\n').Where(static line => line.Contains(':'))];
+        Assert.Subset(listed, KeysOf(static may => !may.Contains(default)));
+        Assert.Subset(KeysOf(static may => may.Exists(static value => value != default)), listed);
+
+        HashSet<string> KeysOf(Func<List<Value>, bool> has) =>
+            [.. _may.Where(one => has(one.Value)).Select(static one => one.Key.Key)];
     }
 
     private static void Read(RespConnection client, string key, string? field, List<Value> may)

@@ -57,9 +57,10 @@ internal sealed unsafe class DeviceRequest
     /// <summary>Whether it is a write.</summary>
     public bool Writes => _writes;
 
-    /// <summary>Whether it has to do with the same bytes as another one.</summary>
-    public bool Overlaps(DeviceRequest other) =>
-        _offset < other._offset + other._length && other._offset < _offset + _length;
+    /// <summary>Whether it has to wait for an earlier write of the same <see cref="WriteOrder"/>.</summary>
+    public bool Follows(DeviceRequest write) =>
+        (_writes && _device!.IsLog)
+        || (_device == write._device && _offset < write._offset + write._length && write._offset < _offset + _length);
 
     /// <summary>Sends it, for the first time or again.</summary>
     public void Send()

@@ -27,6 +27,7 @@ internal sealed class SiloDevice(SiloStore store, RumFile file) : StorageDeviceB
 
     private readonly bool _isLog = file.Name.Contains(Log, StringComparison.Ordinal),
         _hasObjects = file.Name.Contains(Objects, StringComparison.Ordinal);
+    private readonly WriteOrder _order = new();
     private long _truncated,
         _writtenUntil = file.Length;
 
@@ -48,6 +49,9 @@ internal sealed class SiloDevice(SiloStore store, RumFile file) : StorageDeviceB
     /// <summary>The file.</summary>
     public RumFile File => file;
 
+    /// <summary>Whether it has the records of a database's log.</summary>
+    public bool IsLog => _isLog;
+
     /// <summary>
     /// Whether the engine may wait, when a read or write ends, for others: those of its collections and large values,
     /// once there are any.
@@ -58,7 +62,7 @@ internal sealed class SiloDevice(SiloStore store, RumFile file) : StorageDeviceB
     public long WrittenUntil => Volatile.Read(ref _writtenUntil);
 
     /// <summary>In which order reads and writes are sent.</summary>
-    public WriteOrder Order { get; } = new();
+    public WriteOrder Order => _isLog || _hasObjects ? store.OrderOfLogs : _order;
 
     /// <summary>Where it belongs.</summary>
     public SiloStore Store => store;

@@ -34,6 +34,9 @@ internal sealed class SiloStore : INamedDeviceFactoryCreator, IAsyncDisposable
     /// <summary>Runs the engine's callbacks that may wait.</summary>
     public Callbacks Callbacks { get; } = new();
 
+    /// <summary>In which order the databases' logs and their objects are read and written.</summary>
+    public WriteOrder OrderOfLogs { get; } = new();
+
     /// <summary>Whether there are collections or large values in the silos, or were.</summary>
     public bool HasObjects { get; set; }
 

@@ -3,7 +3,9 @@ namespace Rum.KeyValue.Devices;
 /// <summary>
 /// Keeps reads and writes behind the writes of the same bytes that came before them. The engine writes a page of its
 /// log that isn't full, and soon again with what came behind; for the second write it reads back how the first one
-/// ended, without waiting for it. What it finds too early are zeros, and those would stay.
+/// ended, without waiting for it. What it finds too early are zeros, and those would stay. And when the second
+/// write has ended it takes the first for saved, too, with its objects, and may end a checkpoint: so a write of records
+/// stays behind all writes before it.
 /// </summary>
 internal sealed class WriteOrder
 {
@@ -64,12 +66,12 @@ internal sealed class WriteOrder
     {
         foreach (DeviceRequest write in _writing)
         {
-            if (write.Overlaps(request))
+            if (request.Follows(write))
                 return true;
         }
         for (int i = 0; i < before; i++)
         {
-            if (_waiting[i].Writes && _waiting[i].Overlaps(request))
+            if (_waiting[i].Writes && request.Follows(_waiting[i]))
                 return true;
         }
         return false;

@@ -21,6 +21,7 @@ internal sealed class HostedServer : IAsyncDisposable
             },
             NullLoggerFactory.Instance
         );
+        Store = store;
         _parts = [Server, store, files, client];
         Server.Start();
     }
@@ -28,6 +29,8 @@ internal sealed class HostedServer : IAsyncDisposable
     public int Port { get; } = Ports.Free();
 
     public KeyValueServer Server { get; }
+
+    public SiloStore Store { get; }
 
     public static async Task<HostedServer> StartAsync(SharedSilo silo, string name, long memory)
     {

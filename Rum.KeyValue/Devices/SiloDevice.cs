@@ -64,6 +64,9 @@ internal sealed class SiloDevice(SiloStore store, RumFile file) : StorageDeviceB
     /// <summary>In which order reads and writes are sent.</summary>
     public WriteOrder Order => _isLog || _hasObjects ? store.OrderOfLogs : _order;
 
+    /// <summary>Gets the offset, the memory and the length of each write before it is sent.</summary>
+    public Action<long, nint, int>? BeforeWrite { get; set; }
+
     /// <summary>Where it belongs.</summary>
     public SiloStore Store => store;
 
@@ -105,16 +108,10 @@ internal sealed class SiloDevice(SiloStore store, RumFile file) : StorageDeviceB
     {
         if (_hasObjects)
             store.HasObjects = true;
-        Volatile.Write(ref _writtenUntil, Offset(segmentId, destinationAddress) + numBytesToWrite);
-        DeviceRequest.Start(
-            this,
-            writes: true,
-            Offset(segmentId, destinationAddress),
-            sourceAddress,
-            numBytesToWrite,
-            callback,
-            context
-        );
+        long offset = Offset(segmentId, destinationAddress);
+        BeforeWrite?.Invoke(offset, sourceAddress, (int)numBytesToWrite);
+        Volatile.Write(ref _writtenUntil, offset + numBytesToWrite);
+        DeviceRequest.Start(this, writes: true, offset, sourceAddress, numBytesToWrite, callback, context);
     }
 
     /// <inheritdoc/>

@@ -30,6 +30,13 @@ internal static class Internals
     /// <summary>What keeps the pages of a database's log.</summary>
     public static object AllocatorOf(GarnetDatabase database) => Field(database.Store, "hlogBase");
 
+    /// <summary>Finds a record in an allocator's memory by its address.</summary>
+    public static Func<long, LogRecord> RecordsOf(object allocator) =>
+        allocator
+            .GetType()
+            .GetMethod("CreateLogRecord", Members, [typeof(long)])!
+            .CreateDelegate<Func<long, LogRecord>>(allocator);
+
     /// <summary>Who holds it may look at records in memory, of the log and of the read cache.</summary>
     public static LightEpoch EpochOf(GarnetDatabase database) => (LightEpoch)Field(AllocatorOf(database), "epoch");
 

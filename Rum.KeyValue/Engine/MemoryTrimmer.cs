@@ -36,10 +36,7 @@ internal sealed class MemoryTrimmer
     {
         object allocator = Internals.Field(log, "allocatorBase");
         (_log, _logger, _epoch) = (log, logger, epoch);
-        _recordAt = allocator
-            .GetType()
-            .GetMethod("CreateLogRecord", Internals.Members, [typeof(long)])!
-            .CreateDelegate<Func<long, LogRecord>>(allocator);
+        _recordAt = Internals.RecordsOf(allocator);
         // The engine's own saving ahead, which SaveAhead replaces.
         Internals.Set(allocator, "logMutableFraction", 1.0);
     }

@@ -41,19 +41,22 @@ internal static class Internals
     public static LightEpoch EpochOf(GarnetDatabase database) => (LightEpoch)Field(AllocatorOf(database), "epoch");
 
     /// <summary>
-    /// Takes room at the log's end, and leaves it zero: the engine passes over that like the end of any page.
+    /// Takes room at the log's end, and leaves it zero: the engine passes over that like the end of any page. Returns
+    /// its address.
     /// </summary>
-    public static void TakeRoom(GarnetDatabase database, long bytes)
+    public static long TakeRoom(GarnetDatabase database, long bytes)
     {
         object allocator = AllocatorOf(database);
         LightEpoch epoch = EpochOf(database);
         bool isResumed = epoch.ResumeIfNotProtected();
         try
         {
+            object[] arguments = [(int)bytes, 0L];
             allocator
                 .GetType()
                 .GetMethod("TryAllocateRetryNow", [typeof(int), typeof(long).MakeByRefType()])!
-                .Invoke(allocator, [(int)bytes, 0L]);
+                .Invoke(allocator, arguments);
+            return (long)arguments[1];
         }
         finally
         {

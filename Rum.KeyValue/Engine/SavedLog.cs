@@ -75,8 +75,12 @@ internal sealed class SavedLog
         if (ObjectsOfOpenPage < ObjectsPerPageMin * PageBytes)
             return;
         long tail = _database.Store.Log.TailAddress;
-        if (NextPage(tail) - tail - EndedRoom is > 0 and long rest)
-            Internals.TakeRoom(_database, rest);
+        if (NextPage(tail) - tail - EndedRoom is not (> 0 and long rest))
+            return;
+        // Where a client that was waiting has written meanwhile, the room begins the next page. The trimmer would wait
+        // for its record for good.
+        if (Internals.TakeRoom(_database, rest) is long room && room >= NextPage(tail))
+            _database.Store.Log.ShiftReadOnlyAddress(room + rest, wait: false);
     }
 
     /// <summary>

@@ -23,7 +23,8 @@ internal sealed unsafe class DeviceRequest
     private object? _context;
     private long _offset;
     private nint _memory;
-    private int _length;
+    private int _length,
+        _partsLeft;
     private bool _writes;
     private uint _code,
         _done;
@@ -49,6 +50,7 @@ internal sealed unsafe class DeviceRequest
         request._offset = offset;
         request._memory = memory;
         request._length = (int)length;
+        request._partsLeft = writes && device.IsAppendLog && length > 2 * SiloDevice.Page ? 3 : 0;
         request._callback = callback;
         request._context = context;
         device.Order.Send(request);
@@ -59,16 +61,25 @@ internal sealed unsafe class DeviceRequest
 
     /// <summary>Whether it has to wait for an earlier write of the same <see cref="WriteOrder"/>.</summary>
     public bool Follows(DeviceRequest write) =>
-        (_writes && _device!.IsLog)
+        (_writes && _device!.WritesInOrder)
         || (_device == write._device && _offset < write._offset + write._length && write._offset < _offset + _length);
 
     /// <summary>Sends it, for the first time or again.</summary>
     public void Send()
     {
+        // Pages of one write reach the silos in any order. A start gets to the middle through the first page, and
+        // believes all that lies before the commit in the last.
+        (int skip, int length) = _partsLeft switch
+        {
+            3 => (SiloDevice.Page, _length - (2 * SiloDevice.Page)),
+            2 => (0, SiloDevice.Page),
+            1 => (_length - SiloDevice.Page, SiloDevice.Page),
+            _ => (0, _length),
+        };
         try
         {
             if (_writes)
-                _device!.File.Write(_offset, _memory, _length, s_done, this);
+                _device!.File.Write(_offset + skip, _memory + skip, length, s_done, this);
             else
                 _device!.File.Read(_offset, _memory, _length, s_done, this);
         }
@@ -87,6 +98,8 @@ internal sealed unsafe class DeviceRequest
             _device!.Store.Wait(this, full);
         else if (error is not null)
             Fail(error);
+        else if (--_partsLeft > 0)
+            Send();
         else
             Succeed(bytes);
     }

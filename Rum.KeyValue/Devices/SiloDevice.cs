@@ -11,6 +11,9 @@ internal sealed class SiloDevice(SiloStore store, RumFile file) : StorageDeviceB
     /// <summary>The largest page that a log of the engine's has.</summary>
     public const long Part = 16L << 20;
 
+    /// <summary>What the silos write as a whole or not at all.</summary>
+    public const int Page = 4096;
+
     // What the engine calls a database's log, and the file with its collections and large values, whose places are in
     // records of the log.
     private const string Log = "/hlog.",
@@ -19,8 +22,7 @@ internal sealed class SiloDevice(SiloStore store, RumFile file) : StorageDeviceB
     // The append-only log is written by whole pages, since a part of one must be read before it can be written. The
     // other log is read record by record, and what is copied with a record is most of what it costs.
     private const string AppendLog = "/aof.log.";
-    private const uint Page = 4096,
-        Sector = 512;
+    private const uint Sector = 512;
 
     // Only while an older store is recovered does the engine name another segment of objects than the first.
     private const long OldObjectSegment = 64L << 20;
@@ -49,8 +51,11 @@ internal sealed class SiloDevice(SiloStore store, RumFile file) : StorageDeviceB
     /// <summary>The file.</summary>
     public RumFile File => file;
 
-    /// <summary>Whether it has the records of a database's log.</summary>
-    public bool IsLog => _isLog;
+    /// <summary>Whether it is a database's append-only log.</summary>
+    public bool IsAppendLog { get; } = file.Name.Contains(AppendLog, StringComparison.Ordinal);
+
+    /// <summary>Whether each write stays behind all before it, see <see cref="WriteOrder"/>.</summary>
+    public bool WritesInOrder => _isLog || IsAppendLog;
 
     /// <summary>
     /// Whether the engine may wait, when a read or write ends, for others: those of its collections and large values,

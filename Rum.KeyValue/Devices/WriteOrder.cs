@@ -3,9 +3,12 @@ namespace Rum.KeyValue.Devices;
 /// <summary>
 /// Keeps reads and writes behind the writes of the same bytes that came before them. The engine writes a page of its
 /// log that isn't full, and soon again with what came behind; for the second write it reads back how the first one
-/// ended, without waiting for it. What it finds too early are zeros, and those would stay. And when the second
-/// write has ended it takes the first for saved, too, with its objects, and may end a checkpoint: so a write of records
-/// stays behind all writes before it.
+/// ended, without waiting for it. What it finds too early are zeros, and those would stay.
+/// <para>
+/// Writes of the two logs stay behind all writes before them. When a write of records has ended the engine takes the
+/// earlier ones for saved, with their objects, and may end a checkpoint. And the append-only log has no checksums: a
+/// start repeats all that lies before a commit, also where a kill has left a hole.
+/// </para>
 /// </summary>
 internal sealed class WriteOrder
 {

@@ -29,27 +29,38 @@ public sealed class DeviceTests(SharedSilo silo)
         Assert.Equal(":2\n", client.Ask("HLEN", "hash"));
     }
 
-    [Fact]
-    public async Task Records_are_saved_only_after_the_objects_that_were_written_before()
+    [Theory]
+    [InlineData("hlog_objs", "hlog")]
+    [InlineData("aof.log", null)]
+    public async Task A_write_of_a_log_ends_after_those_before_it(string first, string? second)
     {
-        await using HostedServer hosted = await HostedServer.StartAsync(silo, "order", 32 << 20);
+        await using HostedServer hosted = await HostedServer.StartAsync(silo, $"order of {first}", 32 << 20);
         INamedDeviceFactory folder = hosted.Store.Create("beside");
-        using var objects = (SiloDevice)folder.Get(new FileDescriptor("", "hlog_objs"));
-        using IDevice records = folder.Get(new FileDescriptor("", "hlog"));
-        byte[] bytes = GC.AllocateArray<byte>(32 << 20, pinned: true);
-        Array.Fill(bytes, (byte)1);
+        using var earlier = (SiloDevice)folder.Get(new FileDescriptor("", first));
+        using IDevice? other = second is null ? null : folder.Get(new FileDescriptor("", second));
+        byte[] bytes = GC.AllocateArray<byte>(32 << 20, pinned: true),
+            read = new byte[bytes.Length];
+        new Random(1).NextBytes(bytes);
 
-        Task<long> large = WriteAsync(objects, bytes.Length);
-        long seen = await WriteAsync(records, 512);
+        Task<long> large = WriteAsync(earlier, 0, bytes.Length);
+        long seen = await WriteAsync(other ?? earlier, bytes.Length, SiloDevice.Page);
         await large;
-        Assert.Equal(bytes.Length, seen);
+        Assert.InRange(seen, bytes.Length, long.MaxValue);
+        await earlier.File.ReadAsync(0, read, TestContext.Current.CancellationToken);
+        Assert.True(bytes.AsSpan().SequenceEqual(read));
 
-        // How many bytes of objects are saved when it ends.
-        Task<long> WriteAsync(IDevice device, int length)
+        // How many bytes are written when it ends.
+        Task<long> WriteAsync(IDevice device, int offset, int length)
         {
             var ended = new TaskCompletionSource<long>(TaskCreationOptions.RunContinuationsAsynchronously);
-            nint start = Marshal.UnsafeAddrOfPinnedArrayElement(bytes, 0);
-            device.WriteAsync(start, 0, 0, (uint)length, (_, _, _, _) => ended.SetResult(objects.File.Length), bytes);
+            device.WriteAsync(
+                Marshal.UnsafeAddrOfPinnedArrayElement(bytes, 0),
+                0,
+                (ulong)offset,
+                (uint)length,
+                (_, _, _, _) => ended.SetResult(hosted.Store.Counters.BytesWritten),
+                bytes
+            );
             return ended.Task;
         }
     }

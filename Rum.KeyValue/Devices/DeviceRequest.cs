@@ -51,18 +51,19 @@ internal sealed unsafe class DeviceRequest
         request._memory = memory;
         request._length = (int)length;
         request._partsLeft = writes && device.IsAppendLog && length > 2 * SiloDevice.Page ? 3 : 0;
+        request.Holds = writes || offset + length > device.LogEnd - device.SectorSize;
         request._callback = callback;
         request._context = context;
         device.Order.Send(request);
     }
 
-    /// <summary>Whether it is a write.</summary>
-    public bool Writes => _writes;
+    /// <summary>Whether later ones may have to wait for it: a write, or a read of where the next write goes.</summary>
+    public bool Holds { get; private set; }
 
-    /// <summary>Whether it has to wait for an earlier write of the same <see cref="WriteOrder"/>.</summary>
-    public bool Follows(DeviceRequest write) =>
+    /// <summary>Whether it has to wait for an earlier one of the same <see cref="WriteOrder"/> that holds.</summary>
+    public bool Follows(DeviceRequest other) =>
         (_writes && _device!.WritesInOrder)
-        || (_device == write._device && _offset < write._offset + write._length && write._offset < _offset + _length);
+        || (_device == other._device && _offset < other._offset + other._length && other._offset < _offset + _length);
 
     /// <summary>Sends it, for the first time or again.</summary>
     public void Send()
@@ -108,9 +109,12 @@ internal sealed unsafe class DeviceRequest
     {
         // Nothing was written behind a file's end; the engine reads whole pages there, and must not find what its
         // buffer held before.
+        bytes = (int)Math.Clamp(_device!.LogEnd - _offset, 0, bytes);
         if (!_writes && bytes < _length)
             Unsafe.InitBlockUnaligned((byte*)_memory + bytes, 0, (uint)(_length - bytes));
-        _device!.Store.Count(_writes, _length);
+        if (_writes && _device.LogEnd != long.MaxValue)
+            _device.LogEnd = _offset + _length;
+        _device.Store.Count(_writes, _length);
         End(0, (uint)_length, null);
     }
 
@@ -126,7 +130,7 @@ internal sealed unsafe class DeviceRequest
     private void End(uint code, uint bytes, Exception? error)
     {
         (_code, _done, _error) = (code, bytes, error);
-        if (_writes)
+        if (Holds)
             _device!.Order.End(this);
         if (_device!.CallbacksWait)
             _device.Store.Callbacks.Add(this);

@@ -31,6 +31,7 @@ internal sealed class SiloDevice(SiloStore store, RumFile file) : StorageDeviceB
         _hasObjects = file.Name.Contains(Objects, StringComparison.Ordinal);
     private readonly WriteOrder _order = new();
     private long _truncated,
+        _logEnd = long.MaxValue,
         _writtenUntil = file.Length;
 
     /// <summary>Opens one.</summary>
@@ -71,6 +72,16 @@ internal sealed class SiloDevice(SiloStore store, RumFile file) : StorageDeviceB
 
     /// <summary>Gets the offset, the memory and the length of each write before it is sent.</summary>
     public Action<long, nint, int>? BeforeWrite { get; set; }
+
+    /// <summary>
+    /// Where a recovered log of records ends in the silos; it only grows then. Scans read and walk its last page
+    /// beyond that, and must find zeros: nothing of a former life, and no half of a write.
+    /// </summary>
+    public long LogEnd
+    {
+        get => Volatile.Read(ref _logEnd);
+        set => Volatile.Write(ref _logEnd, value);
+    }
 
     /// <summary>Where it belongs.</summary>
     public SiloStore Store => store;

@@ -13,40 +13,40 @@ namespace Rum.KeyValue.Devices;
 internal sealed class WriteOrder
 {
     private readonly Lock _gate = new();
-    private readonly List<DeviceRequest> _writing = [],
+    private readonly List<DeviceRequest> _sent = [],
         _waiting = [];
-    private volatile int _writes;
+    private volatile int _holders;
 
     /// <summary>Sends a request, at once or when the writes before it have ended.</summary>
     public void Send(DeviceRequest request)
     {
         // Most reads are of what was written long ago.
-        if (request.Writes || _writes > 0)
+        if (request.Holds || _holders > 0)
         {
             lock (_gate)
             {
-                if (request.Writes)
-                    _writes++;
+                if (request.Holds)
+                    _holders++;
                 if (MustWait(request, _waiting.Count))
                 {
                     _waiting.Add(request);
                     return;
                 }
-                if (request.Writes)
-                    _writing.Add(request);
+                if (request.Holds)
+                    _sent.Add(request);
             }
         }
         request.Send();
     }
 
-    /// <summary>A write has ended.</summary>
-    public void End(DeviceRequest write)
+    /// <summary>One that holds has ended.</summary>
+    public void End(DeviceRequest ended)
     {
         List<DeviceRequest>? next = null;
         lock (_gate)
         {
-            _writes--;
-            _writing.Remove(write);
+            _holders--;
+            _sent.Remove(ended);
             for (int i = 0; i < _waiting.Count; )
             {
                 if (MustWait(_waiting[i], i))
@@ -54,8 +54,8 @@ internal sealed class WriteOrder
                     i++;
                     continue;
                 }
-                if (_waiting[i].Writes)
-                    _writing.Add(_waiting[i]);
+                if (_waiting[i].Holds)
+                    _sent.Add(_waiting[i]);
                 (next ??= []).Add(_waiting[i]);
                 _waiting.RemoveAt(i);
             }
@@ -64,17 +64,17 @@ internal sealed class WriteOrder
             one.Send();
     }
 
-    // For writes under way, and for those among the first so many that wait.
+    // For holders under way, and for those among the first so many that wait.
     private bool MustWait(DeviceRequest request, int before)
     {
-        foreach (DeviceRequest write in _writing)
+        foreach (DeviceRequest sent in _sent)
         {
-            if (request.Follows(write))
+            if (request.Follows(sent))
                 return true;
         }
         for (int i = 0; i < before; i++)
         {
-            if (_waiting[i].Writes && request.Follows(_waiting[i]))
+            if (_waiting[i].Holds && request.Follows(_waiting[i]))
                 return true;
         }
         return false;

@@ -1,5 +1,4 @@
 using Garnet.server;
-using Rum.KeyValue.Devices;
 using Tsavorite.core;
 
 namespace Rum.KeyValue.Engine;
@@ -25,11 +24,8 @@ internal sealed class FreedValues
     }
 
     /// <summary>Before anything is written to a database.</summary>
-    public static void Watch(GarnetDatabase database)
-    {
-        var watch = new FreedValues(database);
-        ((SiloDevice)Internals.Field(watch._allocator, "device")).BeforeWrite = watch.Invalidate;
-    }
+    public static void Watch(GarnetDatabase database) =>
+        Internals.DeviceOf(database).BeforeWrite = new FreedValues(database).Invalidate;
 
     // A write is of one page, by whole sectors, and comes when the engine has gone through its objects.
     private void Invalidate(long offset, nint bytes, int length)

@@ -226,6 +226,7 @@ internal sealed class GarnetEngine : GarnetServer
         // session of that number would have its writes taken for more of it, or the log refused at the next start.
         Internals.Set(database.Store, "maxSessionID", Random.Shared.Next(1 << 30));
         ObjectSegments.Join(database);
+        Internals.DeviceOf(database).LogEnd = database.Store.Log.FlushedUntilAddress;
         FreedValues.Watch(database);
         MemoryTrimmer.TakeOver(database, _logger);
         _adopted!(database);

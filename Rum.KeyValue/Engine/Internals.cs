@@ -1,6 +1,7 @@
 using System.Reflection;
 using System.Runtime.CompilerServices;
 using Garnet.server;
+using Rum.KeyValue.Devices;
 using Tsavorite.core;
 
 namespace Rum.KeyValue.Engine;
@@ -29,6 +30,9 @@ internal static class Internals
 
     /// <summary>What keeps the pages of a database's log.</summary>
     public static object AllocatorOf(GarnetDatabase database) => Field(database.Store, "hlogBase");
+
+    /// <summary>Where the records of a database's log are saved.</summary>
+    public static SiloDevice DeviceOf(GarnetDatabase database) => (SiloDevice)Field(AllocatorOf(database), "device");
 
     /// <summary>Finds a record in an allocator's memory by its address.</summary>
     public static Func<long, LogRecord> RecordsOf(object allocator) =>

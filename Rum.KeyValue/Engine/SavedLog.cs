@@ -34,7 +34,7 @@ internal sealed class SavedLog
         _database = database;
         object allocator = Internals.AllocatorOf(database);
         (_records, _objects) = (
-            (SiloDevice)Internals.Field(allocator, "device"),
+            Internals.DeviceOf(database),
             (SiloDevice)Internals.Field(allocator, "objectLogDevice")
         );
     }

@@ -29,6 +29,24 @@ public sealed class DeviceTests(SharedSilo silo)
         Assert.Equal(":2\n", client.Ask("HLEN", "hash"));
     }
 
+    [Fact]
+    public async Task A_read_of_the_last_page_has_nothing_of_a_former_life_or_of_a_later_write()
+    {
+        await using HostedServer hosted = await HostedServer.StartAsync(silo, "last page", 32 << 20);
+        using var log = (SiloDevice)hosted.Store.Create("beside").Get(new FileDescriptor("", "hlog"));
+        byte[] ones = GC.AllocateArray<byte>(4 << 20, pinned: true),
+            read = GC.AllocateArray<byte>(ones.Length, pinned: true);
+        Array.Fill(ones, (byte)1);
+        await log.File.WriteAsync(0, ones, TestContext.Current.CancellationToken);
+        log.LogEnd = SiloDevice.Page;
+
+        using var ended = new CountdownEvent(2);
+        log.ReadAsync(0, 0, Start(read), (uint)read.Length, (_, _, _, _) => ended.Signal(), read);
+        log.WriteAsync(Start(ones), 0, SiloDevice.Page, SiloDevice.Page, (_, _, _, _) => ended.Signal(), ones);
+        ended.Wait(TestContext.Current.CancellationToken);
+        Assert.Equal(SiloDevice.Page, read.AsSpan().Count((byte)1));
+    }
+
     [Theory]
     [InlineData("hlog_objs", "hlog")]
     [InlineData("aof.log", null)]
@@ -54,7 +72,7 @@ public sealed class DeviceTests(SharedSilo silo)
         {
             var ended = new TaskCompletionSource<long>(TaskCreationOptions.RunContinuationsAsynchronously);
             device.WriteAsync(
-                Marshal.UnsafeAddrOfPinnedArrayElement(bytes, 0),
+                Start(bytes),
                 0,
                 (ulong)offset,
                 (uint)length,
@@ -64,4 +82,6 @@ public sealed class DeviceTests(SharedSilo silo)
             return ended.Task;
         }
     }
+
+    private static nint Start(byte[] pinned) => Marshal.UnsafeAddrOfPinnedArrayElement(pinned, 0);
 }

@@ -36,6 +36,7 @@ internal static class Catalog
                     .. ConnectionCommands.All,
                     .. FlushDbCommands.All,
                     .. KeyspaceCommands.All,
+                    .. KeysCommand.All,
                     .. SortCommand.All,
                     .. ConfigCommand.All,
                     .. ServerCommands.All,

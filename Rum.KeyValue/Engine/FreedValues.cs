@@ -1,3 +1,4 @@
+using System.Runtime.InteropServices;
 using Garnet.server;
 using Tsavorite.core;
 
@@ -12,6 +13,10 @@ internal sealed class FreedValues
 {
     // A record's two words that say how long it is.
     private const int HeaderBytes = 16;
+
+    // Of the second word.
+    private const long AllInline = 3;
+    private const int ValueLengthShift = 24;
 
     private readonly object _allocator;
     private readonly Func<long, LogRecord> _recordAt;
@@ -40,9 +45,18 @@ internal sealed class FreedValues
         while (address + HeaderBytes <= offset + length)
         {
             var copy = new LogRecord(bytes + (address - offset));
+            int room = copy.AllocatedSize;
             if (copy.Info.Valid && IsFreed(copy.DataHeader, _recordAt(address).DataHeader))
-                copy.InfoRef.SetInvalid();
-            address += copy.AllocatedSize;
+            {
+                // As the engine's own filler: scans free the objects even of records that don't count.
+                copy.InfoRef.SealAndInvalidate();
+                Marshal.WriteInt64(
+                    bytes + (nint)(address - offset),
+                    sizeof(long),
+                    AllInline | ((long)(room - HeaderBytes) << ValueLengthShift)
+                );
+            }
+            address += room;
         }
     }
 

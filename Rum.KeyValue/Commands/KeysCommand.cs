@@ -1,0 +1,53 @@
+using System.Text;
+using Rum.KeyValue.Protocol;
+using Rum.KeyValue.Sessions;
+
+namespace Rum.KeyValue.Commands;
+
+/// <summary>
+/// KEYS, by SCAN. That of Garnet 2.2.13 takes hold of values that other clients are just replacing: it closes the
+/// connection then, or frees an object that is another command's.
+/// </summary>
+internal static class KeysCommand
+{
+    private const int KeysAtOnce = 10_000;
+
+    public static IEnumerable<CommandEntry> All => [new("keys", 2, Run)];
+
+    private static void Run(ClientSession session, CommandFrame command, ReplyWriter reply)
+    {
+        if (!session.MayRun(command[0], reply))
+            return;
+        // A key that is written meanwhile is found again.
+        HashSet<string> seen = [];
+        var found = new ReplyWriter();
+        // Not in the client's own session, which may lack the right to scan.
+        EngineSession engine = session.Server.Engine.Borrow(session.Database);
+        long cursor = 0;
+        do
+        {
+            ReadOnlySpan<byte> parts = engine
+                .Ask(
+                    engine
+                        .Question(6)
+                        .Add("SCAN"u8)
+                        .Add(cursor)
+                        .Add("MATCH"u8)
+                        .Add(command[1])
+                        .Add("COUNT"u8)
+                        .Add(KeysAtOnce)
+                )
+                .Elements;
+            cursor = long.Parse(Reply.Take(ref parts).Text);
+            for (ReadOnlySpan<byte> keys = Reply.Take(ref parts).Elements; !keys.IsEmpty; )
+            {
+                Reply key = Reply.Take(ref keys);
+                if (seen.Add(Encoding.Latin1.GetString(key.Text)))
+                    found.Raw(key.Bytes);
+            }
+        } while (cursor != 0);
+        session.Server.Engine.Return(engine, session.Database);
+        reply.Array(seen.Count);
+        reply.Raw(found.Written);
+    }
+}

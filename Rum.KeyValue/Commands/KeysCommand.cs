@@ -1,4 +1,5 @@
 using System.Text;
+using Rum.KeyValue.Engine;
 using Rum.KeyValue.Protocol;
 using Rum.KeyValue.Sessions;
 
@@ -18,7 +19,9 @@ internal static class KeysCommand
     {
         if (!session.MayRun(command[0], reply))
             return;
-        // A key that is written meanwhile is found again.
+        // As in Redis: a scan would also walk into the record that another client is writing.
+        using EngineGate.Alone alone = session.Server.Gate.EnterAlone();
+        // A key that the cleaning copies meanwhile is found again.
         HashSet<string> seen = [];
         var found = new ReplyWriter();
         // Not in the client's own session, which may lack the right to scan.

@@ -55,6 +55,37 @@ public sealed class MemoryTests(SharedSilo silo)
     }
 
     [Fact]
+    public async Task Keys_are_listed_once_while_their_values_are_replaced()
+    {
+        await using HostedServer hosted = await HostedServer.StartAsync(silo, "listed", Memory);
+        using RespConnection writer = new(hosted.Port),
+            reader = new(hosted.Port);
+        Write();
+        Task writing = Task.Factory.StartNew(
+            () =>
+            {
+                for (int i = 0; i < 5; i++)
+                    Write();
+            },
+            TaskCreationOptions.LongRunning
+        );
+        do Assert.StartsWith("*8\n", reader.Ask("KEYS", "*"), StringComparison.Ordinal);
+        while (!writing.IsCompleted);
+        await writing;
+
+        void Write()
+        {
+            // What a checkpoint has saved isn't changed in place.
+            Assert.Equal("+OK\n", writer.Ask("SAVE"));
+            for (int key = 0; key < 4; key++)
+            {
+                Assert.Equal("+OK\n", writer.Ask("SET", $"string{key}", s_large[..600_000]));
+                Assert.StartsWith(":", writer.Ask("HSET", $"hash{key}", "field", "value"), StringComparison.Ordinal);
+            }
+        }
+    }
+
+    [Fact]
     public async Task A_writer_gets_a_new_page_beside_a_value_that_is_larger_than_the_memory()
     {
         await using HostedServer hosted = await HostedServer.StartAsync(silo, "one huge", Memory);

@@ -208,18 +208,14 @@ public sealed class RumKeyValueStore : IAsyncDisposable
         return reply.IsError ? throw new InvalidOperationException(reply.ToString()) : !reply.IsNull;
     }
 
-    private static (long Next, List<byte[]> Keys) Scan(EngineSession session, long from)
+    private static (long Next, List<byte[]> Keys) Scan(EngineSession session, long cursor)
     {
-        ReadOnlySpan<byte> parts = session
-            .Ask(session.Question(4).Add("SCAN"u8).Add(from).Add("COUNT"u8).Add(1000))
-            .Elements;
-        long next = long.Parse(Reply.Take(ref parts).Text);
-        Reply found = Reply.Take(ref parts);
+        Reply found = session.Scan(ref cursor, 1000, "*"u8);
         var keys = new List<byte[]>(found.Count);
         ReadOnlySpan<byte> rest = found.Elements;
         while (keys.Count < found.Count)
             keys.Add(Reply.Take(ref rest).Text.ToArray());
-        return (next, keys);
+        return (cursor, keys);
     }
 
     private ValueTask<T> Run<T>(Func<EngineSession, T> call)

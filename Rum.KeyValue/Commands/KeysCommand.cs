@@ -29,20 +29,7 @@ internal static class KeysCommand
         long cursor = 0;
         do
         {
-            ReadOnlySpan<byte> parts = engine
-                .Ask(
-                    engine
-                        .Question(6)
-                        .Add("SCAN"u8)
-                        .Add(cursor)
-                        .Add("MATCH"u8)
-                        .Add(command[1])
-                        .Add("COUNT"u8)
-                        .Add(KeysAtOnce)
-                )
-                .Elements;
-            cursor = long.Parse(Reply.Take(ref parts).Text);
-            for (ReadOnlySpan<byte> keys = Reply.Take(ref parts).Elements; !keys.IsEmpty; )
+            for (ReadOnlySpan<byte> keys = engine.Scan(ref cursor, KeysAtOnce, command[1]).Elements; !keys.IsEmpty; )
             {
                 Reply key = Reply.Take(ref keys);
                 if (seen.Add(Encoding.Latin1.GetString(key.Text)))

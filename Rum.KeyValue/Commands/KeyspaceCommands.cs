@@ -33,28 +33,20 @@ internal static class KeyspaceCommands
         (long begin, long end) = session.Server.Engine.Extent(session.Database);
         foreach (long from in (ReadOnlySpan<long>)[Random.Shared.NextInt64(begin, end + 1), 0])
         {
-            for (Reply cursor = Scan(from); !cursor.IsError; )
+            long cursor = from;
+            do
             {
-                ReadOnlySpan<byte> parts = cursor.Elements;
-                Reply next = Reply.Take(ref parts),
-                    keys = Reply.Take(ref parts);
-                if (keys.Count > 0)
-                {
-                    ReadOnlySpan<byte> all = keys.Elements;
-                    for (int skip = Random.Shared.Next(keys.Count); skip > 0; skip--)
-                        Reply.Take(ref all);
-                    reply.Raw(Reply.Take(ref all).Bytes);
-                    return;
-                }
-                if (next.Text.SequenceEqual("0"u8))
-                    break;
-                cursor = Scan(long.Parse(next.Text));
-            }
+                Reply keys = session.Engine.Scan(ref cursor, 16, "*"u8);
+                if (keys.IsError || keys.Count == 0)
+                    continue;
+                ReadOnlySpan<byte> all = keys.Elements;
+                for (int skip = Random.Shared.Next(keys.Count); skip > 0; skip--)
+                    Reply.Take(ref all);
+                reply.Raw(Reply.Take(ref all).Bytes);
+                return;
+            } while (cursor != 0);
         }
         reply.Null();
-
-        Reply Scan(long cursor) =>
-            session.Engine.Ask(session.Engine.Question(4).Add("SCAN"u8).Add(cursor).Add("COUNT"u8).Add(16));
     }
 
     private static void Copy(ClientSession session, CommandFrame command, ReplyWriter reply)

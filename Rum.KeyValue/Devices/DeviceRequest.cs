@@ -50,7 +50,7 @@ internal sealed unsafe class DeviceRequest
         request._offset = offset;
         request._memory = memory;
         request._length = (int)length;
-        request._partsLeft = writes && device.IsAppendLog && length > 2 * SiloDevice.Page ? 3 : 0;
+        request._partsLeft = writes && device.IsAppendLog && length > 2 * Layout.PageSize ? 3 : 0;
         request.Holds = writes || offset + length > device.LogEnd - device.SectorSize;
         request._callback = callback;
         request._context = context;
@@ -72,9 +72,9 @@ internal sealed unsafe class DeviceRequest
         // believes all that lies before the commit in the last.
         (int skip, int length) = _partsLeft switch
         {
-            3 => (SiloDevice.Page, _length - (2 * SiloDevice.Page)),
-            2 => (0, SiloDevice.Page),
-            1 => (_length - SiloDevice.Page, SiloDevice.Page),
+            3 => (Layout.PageSize, _length - (2 * Layout.PageSize)),
+            2 => (0, Layout.PageSize),
+            1 => (_length - Layout.PageSize, Layout.PageSize),
             _ => (0, _length),
         };
         try

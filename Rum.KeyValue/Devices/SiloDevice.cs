@@ -1,3 +1,4 @@
+using Rum.Core;
 using Tsavorite.core;
 
 namespace Rum.KeyValue.Devices;
@@ -10,9 +11,6 @@ internal sealed class SiloDevice(SiloStore store, RumFile file) : StorageDeviceB
 {
     /// <summary>The largest page that a log of the engine's has.</summary>
     public const long Part = 16L << 20;
-
-    /// <summary>What the silos write as a whole or not at all.</summary>
-    public const int Page = 4096;
 
     // What the engine calls a database's log, and the file with its collections and large values, whose places are in
     // records of the log.
@@ -47,13 +45,13 @@ internal sealed class SiloDevice(SiloStore store, RumFile file) : StorageDeviceB
     /// The least that is read or written of a file. The engine reads its log by the largest sector among the files that
     /// belong to it, those of checkpoints too.
     /// </summary>
-    public static uint SectorOf(string name) => name.Contains(AppendLog, StringComparison.Ordinal) ? Page : Sector;
+    public static uint SectorOf(string name) => NamesAppendLog(name) ? Layout.PageSize : Sector;
 
     /// <summary>The file.</summary>
     public RumFile File => file;
 
     /// <summary>Whether it is a database's append-only log.</summary>
-    public bool IsAppendLog { get; } = file.Name.Contains(AppendLog, StringComparison.Ordinal);
+    public bool IsAppendLog { get; } = NamesAppendLog(file.Name);
 
     /// <summary>Whether each write stays behind all before it, see <see cref="WriteOrder"/>.</summary>
     public bool WritesInOrder => _isLog || IsAppendLog;
@@ -126,8 +124,13 @@ internal sealed class SiloDevice(SiloStore store, RumFile file) : StorageDeviceB
             store.HasObjects = true;
         long offset = Offset(segmentId, destinationAddress);
         BeforeWrite?.Invoke(offset, sourceAddress, (int)numBytesToWrite);
-        Volatile.Write(ref _writtenUntil, offset + numBytesToWrite);
-        DeviceRequest.Start(this, writes: true, offset, sourceAddress, numBytesToWrite, callback, context);
+        (long from, long until) =
+            _isLog && context is PageAsyncFlushResult<Empty> flush
+                ? NewRecords.Of(flush, store.Pages!.Value.Store)
+                : (offset, offset + numBytesToWrite);
+        Volatile.Write(ref _writtenUntil, until);
+        nint memory = sourceAddress + (nint)(from - offset);
+        DeviceRequest.Start(this, writes: true, from, memory, (uint)(until - from), callback, context);
     }
 
     /// <inheritdoc/>
@@ -169,6 +172,8 @@ internal sealed class SiloDevice(SiloStore store, RumFile file) : StorageDeviceB
 
     /// <inheritdoc/>
     public override void Dispose() => file.DisposeAsync().AsTask().GetAwaiter().GetResult();
+
+    private static bool NamesAppendLog(string name) => name.Contains(AppendLog, StringComparison.Ordinal);
 
     private long Offset(int segment, ulong address) => (long)address + (segmentSize < 0 ? 0 : segment * segmentSize);
 

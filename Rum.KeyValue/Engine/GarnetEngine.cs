@@ -79,10 +79,12 @@ internal sealed class GarnetEngine : GarnetServer
             (_adopted, _devices.BeforeReplay) = (adopted, null);
             foreach (GarnetDatabase database in storeWrapper.GetDatabasesSnapshot())
             {
-                StalePages.Free(database);
+                ColdStart.Finish(database);
                 Adopt(database);
             }
         };
+        foreach (GarnetDatabase database in storeWrapper.GetDatabasesSnapshot())
+            ColdStart.Prepare(database);
         if (!IsCluster)
             Recovery.RunAsync(storeWrapper, _logger).GetAwaiter().GetResult();
         _options.Recover = IsCluster;

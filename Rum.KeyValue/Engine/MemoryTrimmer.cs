@@ -10,8 +10,8 @@ namespace Rum.KeyValue.Engine;
 /// ends the process. It also keeps the last 80 or so values, however large.
 /// </summary>
 /// <remarks>
-/// The engine goes on taking it for its own: it wakes it, waits for it, and stops it. Nobody else makes records
-/// read-only ahead of the head while clients write, see <see cref="WrittenUntil"/>.
+/// The engine goes on taking it for its own: it wakes it, waits for it, and stops it. Beside it only
+/// checkpoints make records read-only ahead of the head, and those while nobody writes: see <see cref="WholeUntil"/>.
 /// </remarks>
 internal sealed class MemoryTrimmer
 {
@@ -97,7 +97,7 @@ internal sealed class MemoryTrimmer
 
     private void Trim(long bytes, bool isWoken)
     {
-        long tail = WrittenUntil(),
+        long tail = WholeUntil(),
             head = _log.HeadAddress;
         // For the kept records alone only a writer wakes it, who gets no new page before they are gone.
         long until = isWoken && head >= tail - KeptBytes ? tail : tail - KeptBytes;
@@ -125,12 +125,12 @@ internal sealed class MemoryTrimmer
         long head = _log.HeadAddress,
             ahead = (head + ((_log.TailAddress - head) / SavedAheadPart)) & -_log.PageSizeBytes;
         if (ahead > _log.ReadOnlyAddress)
-            _log.ShiftReadOnlyAddress(Math.Min(ahead, WrittenUntil()), wait: false);
+            _log.ShiftReadOnlyAddress(Math.Min(ahead, WholeUntil()), wait: false);
     }
 
     // Who begins a page lets go of the epoch before he writes his record, and may be saving the page before for long.
     // A record that is made read-only meanwhile is saved as zeros, and lost.
-    private long WrittenUntil()
+    private long WholeUntil()
     {
         long tail = _log.TailAddress;
         _epoch.Resume();

@@ -1,4 +1,5 @@
 using System.Runtime.InteropServices;
+using Rum.Core;
 using Rum.KeyValue.Devices;
 using Rum.KeyValue.Engine;
 using Tsavorite.core;
@@ -38,13 +39,13 @@ public sealed class DeviceTests(SharedSilo silo)
             read = GC.AllocateArray<byte>(ones.Length, pinned: true);
         Array.Fill(ones, (byte)1);
         await log.File.WriteAsync(0, ones, TestContext.Current.CancellationToken);
-        log.LogEnd = SiloDevice.Page;
+        log.LogEnd = Layout.PageSize;
 
         using var ended = new CountdownEvent(2);
         log.ReadAsync(0, 0, Start(read), (uint)read.Length, (_, _, _, _) => ended.Signal(), read);
-        log.WriteAsync(Start(ones), 0, SiloDevice.Page, SiloDevice.Page, (_, _, _, _) => ended.Signal(), ones);
+        log.WriteAsync(Start(ones), 0, Layout.PageSize, Layout.PageSize, (_, _, _, _) => ended.Signal(), ones);
         ended.Wait(TestContext.Current.CancellationToken);
-        Assert.Equal(SiloDevice.Page, read.AsSpan().Count((byte)1));
+        Assert.Equal(Layout.PageSize, read.AsSpan().Count((byte)1));
     }
 
     [Theory]
@@ -61,7 +62,7 @@ public sealed class DeviceTests(SharedSilo silo)
         new Random(1).NextBytes(bytes);
 
         Task<long> large = WriteAsync(earlier, 0, bytes.Length);
-        long seen = await WriteAsync(other ?? earlier, bytes.Length, SiloDevice.Page);
+        long seen = await WriteAsync(other ?? earlier, bytes.Length, Layout.PageSize);
         await large;
         Assert.InRange(seen, bytes.Length, long.MaxValue);
         await earlier.File.ReadAsync(0, read, TestContext.Current.CancellationToken);

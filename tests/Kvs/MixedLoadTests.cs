@@ -6,6 +6,7 @@ namespace Rum.Tests;
 /// </summary>
 public sealed class MixedLoadTests(ITestOutputHelper output)
 {
+    // Commands between two kills.
     private const int Step = 1000;
 
     [Fact]
@@ -14,7 +15,7 @@ public sealed class MixedLoadTests(ITestOutputHelper output)
         using var cluster = new TestCluster(1) { CouncilMemory = "2G" };
         await cluster.StartAllAsync();
         ModelClient[] clients = [new(0, database: 0), new(1, database: 0), new(2, database: 0), new(3, database: 1)];
-        for (int kill = 0; kill < Soak.Or(2, 10); kill++)
+        for (int kill = 0; kill < Soak.Or(8, 120); kill++)
         {
             using KvsProcess server = await ServeAsync();
             Task[] running =
@@ -23,11 +24,8 @@ public sealed class MixedLoadTests(ITestOutputHelper output)
                     Task.Factory.StartNew(() => client.Run(server.Port), TaskCreationOptions.LongRunning)
                 ),
             ];
-            for (int step = 0; step < Soak.Or(4, 20); step++)
-            {
-                int until = Commands() + Step;
-                await Eventually.Async(() => Commands() > until || HasEnded(), "more commands", () => server.Said);
-            }
+            int until = Commands() + Step;
+            await Eventually.Async(() => Commands() > until || HasEnded(), "more commands", () => server.Said);
             bool hasEnded = HasEnded();
             await server.KillAsync();
             await Task.WhenAll(running);
@@ -40,6 +38,8 @@ public sealed class MixedLoadTests(ITestOutputHelper output)
 
         int Commands() => clients.Sum(static client => client.Commands);
 
-        Task<KvsProcess> ServeAsync() => KvsProcess.ServeAsync(cluster, "--memory", "32M", "--commit", "each");
+        // The JSON log has the stacks of exceptions.
+        Task<KvsProcess> ServeAsync() =>
+            KvsProcess.ServeAsync(cluster, "--memory", "32M", "--commit", "each", "--log-format", "json");
     }
 }

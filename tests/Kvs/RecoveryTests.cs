@@ -1,4 +1,5 @@
 using Garnet.server;
+using Rum.KeyValue;
 using Rum.KeyValue.Engine;
 
 namespace Rum.Tests;
@@ -7,6 +8,63 @@ namespace Rum.Tests;
 [Collection("session of the test process")]
 public sealed class RecoveryTests(SharedSilo silo)
 {
+    [Theory]
+    [InlineData('a')]
+    [InlineData('c')]
+    [InlineData('~')]
+    public async Task A_store_opens_whose_checkpoint_had_little_in_memory(char letter)
+    {
+        string value = new(letter, 30_000);
+        await LivesAsync(
+            $"little {(int)letter}",
+            (server, client) =>
+            {
+                client.Ask("SET", "long", value);
+                server.EvictAll();
+                client.Ask("HSET", "hash", "field", "value");
+                Assert.Equal("+OK\n", client.Ask("SAVE"));
+            },
+            (_, client) =>
+            {
+                Assert.Equal("$5\nvalue\n", client.Ask("HGET", "hash", "field"));
+                Assert.Equal($"${value.Length}\n{value}\n", client.Ask("GET", "long"));
+            }
+        );
+    }
+
+    [Fact]
+    public Task A_record_of_a_checkpoint_stays_when_its_successor_is_saved_beside_it() =>
+        LivesAsync(
+            "successor",
+            static (server, client) =>
+            {
+                client.Ask("INCRBY", "counter", "7");
+                Assert.Equal("+OK\n", client.Ask("SAVE"));
+                client.Ask("INCR", "counter");
+                server.EvictAll();
+            },
+            static (_, client) => Assert.Equal("$1\n8\n", client.Ask("GET", "counter"))
+        );
+
+    [Fact]
+    public Task The_last_records_of_a_former_life_stay_when_the_first_of_the_next_are_saved() =>
+        LivesAsync(
+            "former life",
+            static (server, client) =>
+            {
+                client.Ask("SET", "old", "1");
+                server.EvictAll();
+                Assert.Equal("+OK\n", client.Ask("SAVE"));
+            },
+            static (server, client) =>
+            {
+                client.Ask("SET", "new", "2");
+                Assert.StartsWith("*2\n", client.Ask("KEYS", "*"), StringComparison.Ordinal);
+                server.EvictAll();
+                Assert.Equal("$1\n1\n", client.Ask("GET", "old"));
+            }
+        );
+
     [Fact]
     public async Task A_transaction_that_was_cut_off_takes_no_later_writes_with_it()
     {
@@ -28,5 +86,16 @@ public sealed class RecoveryTests(SharedSilo silo)
         }
 
         Task<HostedServer> StartAsync() => HostedServer.StartAsync(silo, "cut off", 32 << 20);
+    }
+
+    // Each with a server of its own, which makes no checkpoint as it ends.
+    private async Task LivesAsync(string name, params Action<KeyValueServer, RespConnection>[] lives)
+    {
+        foreach (Action<KeyValueServer, RespConnection> life in lives)
+        {
+            await using HostedServer hosted = await HostedServer.StartAsync(silo, name, 32 << 20);
+            using var client = new RespConnection(hosted.Port);
+            life(hosted.Server, client);
+        }
     }
 }

@@ -83,7 +83,15 @@ internal sealed class Checkpoints : IStateMachineCallback
             // The engine gives it up, and keeps the one before.
             if (_isDisturbed)
                 throw new InvalidOperationException("A client wrote while the checkpoint began.");
+            // It waits only for records that it has made read-only itself, not where the trimmer was before it.
+            Internals.Await(_database.StateMachineDriver, SavedAsync(_tail));
         }
+    }
+
+    private async Task SavedAsync(long until)
+    {
+        while (_database.Store.Log.FlushedUntilAddress < until)
+            await Task.Delay(1).ConfigureAwait(false);
     }
 
     // An index is large, and may be written while clients go on. Only a cluster's server wants it in the same

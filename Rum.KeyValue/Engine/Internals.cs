@@ -69,6 +69,12 @@ internal static class Internals
         }
     }
 
+    /// <summary>Within a step of a checkpoint: the next one waits for a task, too.</summary>
+    public static void Await(StateMachineDriver steps, Task task) =>
+        typeof(StateMachineDriver)
+            .GetMethod("AddToWaitingList", Members)!
+            .Invoke(steps, [task, Enum.Parse(TypeOf("StateMachineTaskType"), "FoldOverSMTaskHybridLogFlushed")]);
+
     /// <summary>Whether the index still says what it said when the entry was looked up.</summary>
     public static bool IsCurrent(ref HashEntryInfo entry) => AddressThen(ref entry) == AddressNow(ref entry);
 

@@ -1,6 +1,8 @@
 using Garnet.server;
 using Rum.KeyValue;
+using Rum.KeyValue.Devices;
 using Rum.KeyValue.Engine;
+using Tsavorite.core;
 
 namespace Rum.Tests;
 
@@ -66,6 +68,40 @@ public sealed class RecoveryTests(SharedSilo silo)
         );
 
     [Fact]
+    public async Task A_checkpoint_waits_for_records_that_were_on_their_way_before_it_began()
+    {
+        await using HostedServer hosted = await HostedServer.StartAsync(silo, "on their way", 256 << 20);
+        using var client = new RespConnection(hosted.Port);
+        client.Ask("SET", "large", new string('1', 6 << 20));
+        GarnetDatabase database = hosted.Server.Database;
+        var log = database.Store.Log;
+        var saving = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+        var saved = new TaskCompletionSource<long>(TaskCreationOptions.RunContinuationsAsynchronously);
+        // The index is saved first, by steps of its own.
+        bool isOfLog = false;
+        database.StateMachineDriver.UnsafeRegisterCallback(
+            new Steps(phase =>
+            {
+                isOfLog |= phase == Phase.IN_PROGRESS;
+                if (isOfLog && phase == Phase.PERSISTENCE_CALLBACK)
+                    saved.TrySetResult(log.FlushedUntilAddress);
+            })
+        );
+        // The checkpoint has a second in which to overtake the write.
+        ((SiloDevice)Internals.Field(Internals.AllocatorOf(database), "objectLogDevice")).BeforeWrite = (_, _, _) =>
+        {
+            if (saving.TrySetResult())
+                saved.Task.Wait(TimeSpan.FromSeconds(1));
+        };
+        Task trimming = Task.Run(() => log.Flush(wait: true), TestContext.Current.CancellationToken);
+        await saving.Task;
+
+        Assert.Equal("+OK\n", client.Ask("SAVE"));
+        await trimming;
+        Assert.Equal(log.TailAddress, await saved.Task);
+    }
+
+    [Fact]
     public async Task A_transaction_that_was_cut_off_takes_no_later_writes_with_it()
     {
         await using (HostedServer first = await StartAsync())
@@ -97,5 +133,10 @@ public sealed class RecoveryTests(SharedSilo silo)
             using var client = new RespConnection(hosted.Port);
             life(hosted.Server, client);
         }
+    }
+
+    private sealed class Steps(Action<Phase> entering) : IStateMachineCallback
+    {
+        public void BeforeEnteringState(SystemState next) => entering(next.Phase);
     }
 }

@@ -15,7 +15,7 @@ public sealed class RandomTests
     {
         using var directory = new TemporaryDirectory();
         using RedisServer redis = await RedisServer.StartAsync(directory.Path);
-        using var model = new RespConnection(redis.Port);
+        using var twin = new RedisTwin(redis);
         using var cluster = new TestCluster(1) { CouncilMemory = "2G" };
         await cluster.StartAllAsync();
         var commands = new RandomCommands(seed);
@@ -35,23 +35,8 @@ public sealed class RandomTests
             Assert.Equal(":0\n", client.Ask("WAIT", "0", "0"));
             await server.KillAsync();
 
-            async Task CompareAsync(string[][] batch)
-            {
-                string bytes = string.Concat(batch.Select(static command => RespConnection.Form(command)));
-                Task writing = Task.WhenAll(Task.Run(() => model.Write(bytes)), Task.Run(() => client.Write(bytes)));
-                foreach (string[] command in batch)
-                {
-                    (string wanted, string got) = (model.Read(), client.Read());
-                    if (wanted != got)
-                        Assert.Fail(
-                            $"After {start} kills {Short(string.Join(' ', command))} gives {Short(got)}, "
-                                + $"and {Short(wanted)} in Redis. {server.Errors}"
-                        );
-                }
-                await writing;
-            }
+            Task CompareAsync(string[][] batch) =>
+                twin.CompareAsync(client, batch, () => $"after {start} kills. {server.Errors}");
         }
     }
-
-    private static string Short(string text) => text.Length <= 60 ? text : $"{text[..60]}... ({text.Length} bytes)";
 }

@@ -62,13 +62,10 @@ internal sealed class KeyValueServer : IAsyncDisposable
         if (_engine.IsCluster)
             _engine.BumpEpoch();
         _engine.RecoverAndListen(_housekeeper.Add);
-        _context.Index = new IndexPrefetch(Database);
+        _context.Index = new IndexBuckets(Database);
         _folders.Dispose();
         _housekeeper.Start();
     }
-
-    /// <summary>Whether the engine's index was found, for tests.</summary>
-    public bool FetchesIndex => _context.Index is { IsOn: true };
 
     /// <summary>Database 0.</summary>
     public GarnetDatabase Database => _engine.Databases.GetDatabasesSnapshot()[0];

@@ -6,8 +6,9 @@ namespace Rum.KeyValue.Engine;
 
 /// <summary>
 /// Mends Garnet 2.2.13. It saves a copy of some records, and their objects from where they are. A client that replaces
-/// such a record meanwhile frees its object: the copy then names bytes that are another's, and each scan of its page
-/// ends the process. So such a record is saved as one that doesn't count; its key has a newer one.
+/// such a record meanwhile, past the <see cref="FlushLocks"/>, frees its object: the copy then names bytes that are
+/// another's, and each scan of its page ends the process. So such a record is saved as one that doesn't count; its key
+/// has a newer one.
 /// </summary>
 internal sealed class FreedValues
 {

@@ -230,6 +230,7 @@ internal sealed class GarnetEngine : GarnetServer
         ObjectSegments.Join(database);
         Internals.DeviceOf(database).LogEnd = database.Store.Log.FlushedUntilAddress;
         FreedValues.Watch(database);
+        FlushLocks.Watch(database);
         MemoryTrimmer.TakeOver(database, _logger);
         _adopted!(database);
     }

@@ -53,7 +53,7 @@ internal sealed class ServerContext(CommandTable table, SiloStore? silos, string
     public EngineGate Gate { get; } = new();
 
     /// <summary>Fetches places in database 0's index; there as soon as it was recovered.</summary>
-    public IndexPrefetch? Index { get; set; }
+    public IndexBuckets? Index { get; set; }
 
     /// <summary>Makes checkpoints; there before the first connection.</summary>
     public Housekeeper Housekeeper { get; set; } = null!;

@@ -21,6 +21,8 @@ public sealed class DeviceTests(SharedSilo silo)
         Assert.Equal(":1\n", client.Ask("HSET", "hash", "first", "value"));
         Assert.Equal("+OK\n", client.Ask("SET", "behind", large));
         var objects = (SiloDevice)Internals.Field(Internals.AllocatorOf(hosted.Server.Database), "objectLogDevice");
+        // As if its key couldn't be locked.
+        Internals.Set(Internals.AllocatorOf(hosted.Server.Database), "onReadOnlyObserver", null!);
         string? reply = null;
         objects.BeforeWrite = (_, _, _) => reply ??= client.Ask("HSET", "hash", "second", "value");
         hosted.Server.EvictAll();
@@ -28,6 +30,30 @@ public sealed class DeviceTests(SharedSilo silo)
         Assert.Equal(":1\n", reply);
         Assert.StartsWith("*3\n", client.Ask("KEYS", "*"), StringComparison.Ordinal);
         Assert.Equal(":2\n", client.Ask("HLEN", "hash"));
+    }
+
+    [Theory]
+    [InlineData("DEL behind", ":1\n", ":0\n")]
+    [InlineData("SET behind short KEEPTTL", "+OK\n", ":5\n")]
+    public async Task A_large_value_is_not_freed_while_it_is_saved(string command, string reply, string length)
+    {
+        await using HostedServer hosted = await HostedServer.StartAsync(silo, command, 256 << 20);
+        using var client = new RespConnection(hosted.Port);
+        string large = new('1', 6 << 20);
+        Assert.Equal("+OK\n", client.Ask("SET", "before", large));
+        Assert.Equal("+OK\n", client.Ask("SET", "behind", large));
+        var objects = (SiloDevice)Internals.Field(Internals.AllocatorOf(hosted.Server.Database), "objectLogDevice");
+        Task<string>? asking = null;
+        objects.BeforeWrite = (_, _, _) =>
+        {
+            // The client has a second in which to overtake the flush.
+            if (asking is null)
+                (asking = Task.Run(() => client.Ask(command.Split(' ')))).Wait(TimeSpan.FromSeconds(1));
+        };
+        hosted.Server.EvictAll();
+
+        Assert.Equal(reply, await asking!);
+        Assert.Equal(length, client.Ask("STRLEN", "behind"));
     }
 
     [Fact]

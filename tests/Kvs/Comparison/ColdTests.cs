@@ -1,4 +1,3 @@
-using System.Runtime.Intrinsics.X86;
 using Rum.KeyValue;
 
 namespace Rum.Tests;
@@ -15,8 +14,6 @@ public sealed class ColdTests(SharedSilo silo)
         using RedisServer redis = await RedisServer.StartAsync(directory.Path);
         await using HostedServer hosted = await HostedServer.StartAsync(silo, $"cold {table}", memory: 64 << 20);
         KeyValueServer server = hosted.Server;
-        // Another version of the engine may have it elsewhere, which only costs time.
-        Assert.Equal(Sse.IsSupported, server.FetchesIndex);
         var comparison = new Comparison(redis.Port, hosted.Port, server.EvictAll);
         using var text = new StreamReader(typeof(ColdTests).Assembly.GetManifestResourceStream(table)!);
         comparison.Run(await text.ReadToEndAsync());

@@ -73,6 +73,13 @@ internal sealed class KeyValueServer : IAsyncDisposable
     /// <summary>How many keys database 0 has.</summary>
     public long CountKeys() => _engine.CountKeys(0);
 
+    /// <summary>One step through the keys of database 0, see <see cref="KeyScan.Step"/>.</summary>
+    public long Scan(long cursor, int count, KeyVisitor visitor)
+    {
+        _context.WaitForPulse();
+        return _engine.ScanOf(0).Step(cursor, count, visitor);
+    }
+
     /// <summary>Returns when all that was written so far is stored.</summary>
     public void Commit() => _engine.Commit();
 

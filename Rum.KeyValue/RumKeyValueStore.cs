@@ -163,12 +163,22 @@ public sealed class RumKeyValueStore : IAsyncDisposable
         long cursor = 0;
         do
         {
-            cancellationToken.ThrowIfCancellationRequested();
-            long from = cursor;
-            (cursor, List<byte[]> keys) = await Run(session => Scan(session, from)).ConfigureAwait(false);
+            ThrowIfLost();
+            List<byte[]> keys = await Task.Run(Step, cancellationToken).ConfigureAwait(false);
             foreach (byte[] key in keys)
                 yield return key;
         } while (cursor != 0);
+
+        List<byte[]> Step()
+        {
+            List<byte[]> keys = [];
+            cursor = _engine.Scan(cursor, 1000, (key, _) =>
+            {
+                keys.Add(key.ToArray());
+                return true;
+            });
+            return keys;
+        }
     }
 
     /// <summary>Returns when all that was written so far is in the silos.</summary>
@@ -208,23 +218,18 @@ public sealed class RumKeyValueStore : IAsyncDisposable
         return reply.IsError ? throw new InvalidOperationException(reply.ToString()) : !reply.IsNull;
     }
 
-    private static (long Next, List<byte[]> Keys) Scan(EngineSession session, long cursor)
+    private ValueTask<T> Run<T>(Func<EngineSession, T> call)
     {
-        Reply found = session.Scan(ref cursor, 1000, "*"u8);
-        var keys = new List<byte[]>(found.Count);
-        ReadOnlySpan<byte> rest = found.Elements;
-        while (keys.Count < found.Count)
-            keys.Add(Reply.Take(ref rest).Text.ToArray());
-        return (cursor, keys);
+        ThrowIfLost();
+        return ValueTask.FromResult(_engine.Run(call));
     }
 
-    private ValueTask<T> Run<T>(Func<EngineSession, T> call)
+    private void ThrowIfLost()
     {
         if (_files.Lost.IsCancellationRequested)
             throw new ObjectDisposedException(
                 nameof(RumKeyValueStore),
                 "The silos gave the store to another process. Dispose it and open it anew."
             );
-        return ValueTask.FromResult(_engine.Run(call));
     }
 }

@@ -36,7 +36,7 @@ internal static class Catalog
                     .. ConnectionCommands.All,
                     .. FlushDbCommands.All,
                     .. KeyspaceCommands.All,
-                    .. KeysCommand.All,
+                    .. ScanCommands.All,
                     .. SortCommand.All,
                     .. ConfigCommand.All,
                     .. ServerCommands.All,

@@ -10,7 +10,6 @@ internal static class KeyspaceCommands
     public static IEnumerable<CommandEntry> All =>
         [
             new("dbsize", 1, CountKeys),
-            new("randomkey", 1, RandomKey),
             new("copy", -3, Copy, NeedsRoom: true) { LastKey = 2 },
             new("move", 3, Move) { LastKey = 1 },
             new("rename", 3, Rename) { LastKey = 2 },
@@ -25,28 +24,6 @@ internal static class KeyspaceCommands
     {
         if (session.MayRun("KEYS"u8, reply))
             reply.Integer(session.Server.Engine.CountKeys(session.Database));
-    }
-
-    // From a place in the log on: every key has its chance, though not quite the same one.
-    private static void RandomKey(ClientSession session, CommandFrame command, ReplyWriter reply)
-    {
-        (long begin, long end) = session.Server.Engine.Extent(session.Database);
-        foreach (long from in (ReadOnlySpan<long>)[Random.Shared.NextInt64(begin, end + 1), 0])
-        {
-            long cursor = from;
-            do
-            {
-                Reply keys = session.Engine.Scan(ref cursor, 16, "*"u8);
-                if (keys.IsError || keys.Count == 0)
-                    continue;
-                ReadOnlySpan<byte> all = keys.Elements;
-                for (int skip = Random.Shared.Next(keys.Count); skip > 0; skip--)
-                    Reply.Take(ref all);
-                reply.Raw(Reply.Take(ref all).Bytes);
-                return;
-            } while (cursor != 0);
-        }
-        reply.Null();
     }
 
     private static void Copy(ClientSession session, CommandFrame command, ReplyWriter reply)

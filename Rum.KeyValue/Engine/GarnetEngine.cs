@@ -18,6 +18,7 @@ internal sealed class GarnetEngine : GarnetServer
     private readonly EngineGate _gate;
     private readonly ILogger _logger;
     private readonly Lock _creation = new();
+    private readonly ConcurrentDictionary<int, KeyScan> _scans = [];
     private readonly ConcurrentDictionary<int, KeyCount> _counts = [];
     private readonly ConcurrentDictionary<int, ConcurrentBag<EngineSession>> _idle = [];
 
@@ -173,11 +174,11 @@ internal sealed class GarnetEngine : GarnetServer
     /// <summary>Gives it back, without keys that are watched or a transaction that is open.</summary>
     public void Return(EngineSession session, int database) => _idle[database].Add(session);
 
+    /// <summary>What goes through the keys of a database that is there.</summary>
+    public KeyScan ScanOf(int database) => _scans[database];
+
     /// <summary>How many keys a database has.</summary>
-    public long CountKeys(int database) =>
-        storeWrapper.TryGetDatabase(database, out GarnetDatabase found)
-            ? _counts.GetOrAdd(database, _ => new KeyCount(storeWrapper, found)).Read()
-            : 0;
+    public long CountKeys(int database) => _counts.TryGetValue(database, out KeyCount? count) ? count.Read() : 0;
 
     /// <summary>Where the log of a database begins and ends.</summary>
     public (long Begin, long End) Extent(int database) =>
@@ -198,8 +199,7 @@ internal sealed class GarnetEngine : GarnetServer
             Reply reply = session.Ask(session.Question(3).Add("RUM.FLUSH"u8).Add(database).Add(key));
             if (!reply.IsError)
             {
-                if (_counts.TryGetValue(database, out KeyCount? count))
-                    count.Flushed();
+                _counts[database].Flushed();
                 return;
             }
             if (!IsCluster)
@@ -232,6 +232,8 @@ internal sealed class GarnetEngine : GarnetServer
         FreedValues.Watch(database);
         FlushLocks.Watch(database);
         MemoryTrimmer.TakeOver(database, _logger);
+        _scans[database.Id] = new KeyScan(database, _gate);
+        _counts[database.Id] = new KeyCount(database, _scans[database.Id]);
         _adopted!(database);
     }
 

@@ -7,7 +7,7 @@ namespace Rum.KeyValue.Engine;
 /// one is counted in the background, at most a twentieth of the time; meanwhile the hash index tells how many have come
 /// since.
 /// </summary>
-internal sealed class KeyCount(StoreWrapper databases, GarnetDatabase database)
+internal sealed class KeyCount(GarnetDatabase database, KeyScan scan)
 {
     private const long ShortMax = 16L << 20;
     private const int RestFactor = 20;
@@ -24,7 +24,7 @@ internal sealed class KeyCount(StoreWrapper databases, GarnetDatabase database)
     {
         var log = database.Store.Log;
         if (log.TailAddress - log.BeginAddress <= ShortMax)
-            return databases.GetKeyspaceStats(database.Id).keyCount;
+            return Count();
         CountLater();
         long entries = database.Store.EntryCount;
         lock (_gate)
@@ -41,6 +41,13 @@ internal sealed class KeyCount(StoreWrapper databases, GarnetDatabase database)
         }
     }
 
+    private long Count()
+    {
+        long keys = 0;
+        scan.All((_, _) => ++keys > 0);
+        return keys;
+    }
+
     private void CountLater()
     {
         int flushes;
@@ -55,7 +62,7 @@ internal sealed class KeyCount(StoreWrapper databases, GarnetDatabase database)
         {
             long begun = Environment.TickCount64,
                 entries = database.Store.EntryCount,
-                keys = databases.GetKeyspaceStats(database.Id).keyCount;
+                keys = Count();
             lock (_gate)
             {
                 _counts = false;

@@ -11,7 +11,7 @@ namespace Rum.KeyValue.Engine;
 /// </summary>
 /// <remarks>
 /// The engine goes on taking it for its own: it wakes it, waits for it, and stops it. Beside it only
-/// checkpoints make records read-only ahead of the head, and those while nobody writes: see <see cref="WholeUntil"/>.
+/// checkpoints make records read-only ahead of the head, and those while nobody writes: see <see cref="LogTail"/>.
 /// </remarks>
 internal sealed class MemoryTrimmer
 {
@@ -30,12 +30,13 @@ internal sealed class MemoryTrimmer
     private readonly LogAccessor<EngineFunctions, EngineAllocator> _log;
     private readonly ILogger _logger;
     private readonly LightEpoch _epoch;
+    private readonly LogTail _tail;
     private readonly Func<long, LogRecord> _recordAt;
 
     private MemoryTrimmer(LogAccessor<EngineFunctions, EngineAllocator> log, LightEpoch epoch, ILogger logger)
     {
         object allocator = Internals.Field(log, "allocatorBase");
-        (_log, _logger, _epoch) = (log, logger, epoch);
+        (_log, _logger, _epoch, _tail) = (log, logger, epoch, new(log, epoch));
         _recordAt = Internals.RecordsOf(allocator);
         // The engine's own saving ahead, which SaveAhead replaces.
         Internals.Set(allocator, "logMutableFraction", 1.0);
@@ -97,13 +98,13 @@ internal sealed class MemoryTrimmer
 
     private void Trim(long bytes, bool isWoken)
     {
-        long tail = WholeUntil(),
+        long tail = _tail.BegunUntil(),
             head = _log.HeadAddress;
         // For the kept records alone only a writer wakes it, who gets no new page before they are gone.
         long until = isWoken && head >= tail - KeptBytes ? tail : tail - KeptBytes;
         if (head >= until)
             return;
-        OutwaitWriters();
+        _tail.OutwaitWriters();
         while (bytes > 0 && head < until)
         {
             _epoch.Resume();
@@ -125,37 +126,7 @@ internal sealed class MemoryTrimmer
         long head = _log.HeadAddress,
             ahead = (head + ((_log.TailAddress - head) / SavedAheadPart)) & -_log.PageSizeBytes;
         if (ahead > _log.ReadOnlyAddress)
-            _log.ShiftReadOnlyAddress(Math.Min(ahead, WholeUntil()), wait: false);
-    }
-
-    // Who begins a page lets go of the epoch before he writes his record, and may be saving the page before for long.
-    // A record that is made read-only meanwhile is saved as zeros, and lost.
-    private long WholeUntil()
-    {
-        long tail = _log.TailAddress;
-        _epoch.Resume();
-        try
-        {
-            long readOnly = _log.ReadOnlyAddress;
-            for (long page = readOnly & -_log.PageSizeBytes; page + PageHeader.Size < tail; page += _log.PageSizeBytes)
-                if (page + PageHeader.Size >= readOnly && _recordAt(page + PageHeader.Size).Info.IsNull)
-                    return page + PageHeader.Size;
-            return tail;
-        }
-        finally
-        {
-            _epoch.Suspend();
-        }
-    }
-
-    // Any other writer holds the epoch from taking a record's room until the record is whole.
-    private void OutwaitWriters()
-    {
-        var passed = new TaskCompletionSource();
-        _epoch.Resume();
-        _epoch.BumpCurrentEpoch(passed.SetResult);
-        _epoch.Suspend();
-        passed.Task.Wait();
+            _log.ShiftReadOnlyAddress(Math.Min(ahead, _tail.BegunUntil()), wait: false);
     }
 
     // Passes records of one page until they have taken so many bytes, and returns where the next one begins.

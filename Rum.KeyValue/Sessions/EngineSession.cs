@@ -33,21 +33,6 @@ internal sealed unsafe class EngineSession(ReplySender sender, IMessageConsumer 
         return Reply.Take(ref replies);
     }
 
-    /// <summary>
-    /// One step of SCAN: the array of keys, which stays until the next question, and the cursor of the next step, 0
-    /// behind the last. Of a session that may not scan: the error, and 0.
-    /// </summary>
-    public Reply Scan(scoped ref long cursor, int count, scoped ReadOnlySpan<byte> pattern)
-    {
-        Reply reply = Ask(Question(6).Add("SCAN"u8).Add(cursor).Add("MATCH"u8).Add(pattern).Add("COUNT"u8).Add(count));
-        cursor = 0;
-        if (reply.IsError)
-            return reply;
-        ReadOnlySpan<byte> parts = reply.Elements;
-        cursor = long.Parse(Reply.Take(ref parts).Text);
-        return Reply.Take(ref parts);
-    }
-
     /// <summary>Asks several things at once; the replies stand one behind the other.</summary>
     public ReadOnlySpan<byte> AskAll(ReadOnlySpan<byte> commands, bool waits = false)
     {

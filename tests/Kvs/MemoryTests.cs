@@ -1,3 +1,5 @@
+using System.Runtime.InteropServices;
+using Garnet.server;
 using Rum.KeyValue.Engine;
 using Tsavorite.core;
 
@@ -83,6 +85,34 @@ public sealed class MemoryTests(SharedSilo silo)
                 Assert.StartsWith(":", writer.Ask("HSET", $"hash{key}", "field", "value"), StringComparison.Ordinal);
             }
         }
+    }
+
+    [Theory]
+    [InlineData("SCAN 0", "*2\n$1\n0\n*1\n$5\nfirst\n")]
+    [InlineData("DBSIZE", ":1\n")]
+    public async Task A_scan_waits_for_a_record_that_is_being_written(string command, string reply)
+    {
+        await using HostedServer hosted = await HostedServer.StartAsync(silo, command, Memory);
+        using var client = new RespConnection(hosted.Port);
+        Assert.Equal("+OK\n", client.Ask("SET", "first", "of the page"));
+        GarnetDatabase database = hosted.Server.Database;
+        LightEpoch epoch = Internals.EpochOf(database);
+        // A writer is preempted whose value is there before its header.
+        epoch.Resume();
+        object before = Internals.Field(epoch, "CurrentEpoch");
+        long room = Internals.TakeRoom(database, 1024);
+        var value = (nint)Internals.RecordsOf(Internals.AllocatorOf(database))(room + 64).PhysicalAddress;
+        Marshal.Copy(Enumerable.Repeat((byte)'h', 512).ToArray(), 0, value, 512);
+        client.Send(command.Split(' '));
+        bool waits = SpinWait.SpinUntil(
+            () => !before.Equals(Internals.Field(epoch, "CurrentEpoch")),
+            Eventually.Patience
+        );
+        Marshal.Copy(new byte[512], 0, value, 512);
+        epoch.Suspend();
+
+        Assert.True(waits);
+        Assert.Equal(reply, client.Read());
     }
 
     [Fact]

@@ -1,5 +1,6 @@
 using System.Globalization;
 using System.Text;
+using Garnet.common;
 using Garnet.server;
 using Rum.KeyValue.Engine;
 using Rum.KeyValue.Protocol;
@@ -15,10 +16,22 @@ namespace Rum.KeyValue.Commands;
 internal static class ScanCommands
 {
     private const int CountByDefault = 10,
-        RandomOf = 16;
+        RandomOf = 16,
+        Slots = 16_384;
 
     public static IEnumerable<CommandEntry> All =>
-        [new("scan", -2, Scan), new("keys", 2, Keys), new("randomkey", 1, RandomKey)];
+        [
+            new("scan", -2, Scan),
+            new("keys", 2, Keys),
+            new("randomkey", 1, RandomKey),
+            new("cluster", -2, KeysInSlot)
+            {
+                OnlyIf = static command =>
+                    command.Count == 3
+                        ? command[1].Is("COUNTKEYSINSLOT")
+                        : command.Count == 4 && command[1].Is("GETKEYSINSLOT"),
+            },
+        ];
 
     private static void Scan(ClientSession session, CommandFrame command, ReplyWriter reply)
     {
@@ -59,8 +72,40 @@ internal static class ScanCommands
         // As in Redis.
         using (session.Server.Gate.EnterAlone())
             ScanOf(session).All(Gather(found, command[1].ToArray()));
-        // A key that the cleaning copies meanwhile is found again.
-        Write([.. found.DistinctBy(static key => Encoding.Latin1.GetString(key))], reply);
+        Write(Distinct(found), reply);
+    }
+
+    // Who moves a slot asks until none is left: the engine's own would miss keys that are written meanwhile.
+    private static void KeysInSlot(ClientSession session, CommandFrame command, ReplyWriter reply)
+    {
+        if (!session.MayRun(command[0], reply, command[1]))
+            return;
+        long most = long.MaxValue;
+        if (!session.Server.Engine.IsCluster)
+        {
+            reply.Error("ERR This instance has cluster support disabled");
+            return;
+        }
+        if (
+            !Numbers.TryRead(command[2], out long slot)
+            || slot is < 0 or >= Slots
+            || (command.Count == 4 && (!Numbers.TryRead(command[3], out most) || most < 0))
+        )
+        {
+            reply.Error("ERR Invalid slot or number of keys");
+            return;
+        }
+        List<byte[]> found = [];
+        KeyVisitor gather = Gather(found);
+        long cursor = 0;
+        do cursor = ScanOf(session)
+            .Step(cursor, most - found.Count, (key, _) => HashSlotUtils.HashSlot(key) == slot && gather(key, null));
+        while (cursor != 0 && found.Count < most);
+        found = Distinct(found);
+        if (command.Count == 3)
+            reply.Integer(found.Count);
+        else
+            Write(found[..(int)Math.Min(found.Count, most)], reply);
     }
 
     // From a place in the log on: every key has its chance, though not quite the same one.
@@ -114,6 +159,10 @@ internal static class ScanCommands
             SortedSetObject => "zset",
             _ => "string",
         };
+
+    // A key that is written or copied during a scan is found again.
+    private static List<byte[]> Distinct(List<byte[]> keys) =>
+        [.. keys.DistinctBy(static key => Encoding.Latin1.GetString(key))];
 
     private static void Write(List<byte[]> keys, ReplyWriter reply)
     {

@@ -12,7 +12,7 @@ internal delegate bool KeyVisitor(ReadOnlySpan<byte> key, IHeapObject? collectio
 /// </summary>
 internal sealed class KeyScan(GarnetDatabase database, EngineGate gate)
 {
-    // Of one step, unless more are asked for. Fewer wouldn't pay: each step reads a page of the log anew.
+    // Of one step. Fewer wouldn't pay: each step reads a page of the log anew.
     private const int ShownMax = 10_000;
 
     private readonly LogTail _tail = new(database.Store.Log, Internals.EpochOf(database));
@@ -34,7 +34,7 @@ internal sealed class KeyScan(GarnetDatabase database, EngineGate gate)
     /// </summary>
     public long Step(long cursor, long count, KeyVisitor visitor)
     {
-        if (!TryReachEnd(ref cursor, count, new Reader(visitor, Math.Max(count, ShownMax))))
+        if (!TryReachEnd(ref cursor, count, new Reader(visitor, ShownMax)))
             return _lastCursor = cursor;
         if (cursor == database.Store.Log.TailAddress)
             return 0;

@@ -67,6 +67,10 @@ public sealed class ClusterTests
         foreach (string key in keys)
             Assert.Equal("+OK\n", Ask(first.Port, "SET", key, $"of {key}"));
 
+        int inFirst = keys.Count(static key => Slot(key) == 0);
+        Assert.Equal($":{inFirst}\n", Ask(first.Port, "CLUSTER", "COUNTKEYSINSLOT", "0"));
+        Assert.StartsWith("*2\n", Ask(first.Port, "CLUSTER", "GETKEYSINSLOT", "0", "2"), StringComparison.Ordinal);
+
         // The first ones that a server has are moved.
         string[] ids =
         [

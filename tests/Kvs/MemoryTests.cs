@@ -87,6 +87,31 @@ public sealed class MemoryTests(SharedSilo silo)
         }
     }
 
+    [Fact]
+    public async Task A_scan_finds_each_key_while_they_are_evicted_and_rewritten()
+    {
+        await using HostedServer hosted = await HostedServer.StartAsync(silo, "paged", Memory);
+        using var client = new RespConnection(hosted.Port);
+        string[] keys = [.. Enumerable.Range(0, 30_000).Select(static number => $"key:{number}")];
+        Assert.Equal("+OK\n", client.Ask(["MSET", .. keys.SelectMany(static key => new[] { key, "1" })]));
+        var random = new Random(1);
+        HashSet<string> found = [];
+        string cursor = "0";
+        do
+        {
+            if (random.Next(10) == 0)
+                hosted.Server.EvictAll();
+            for (int i = 0; i < 20; i++)
+                client.Ask("SET", keys[random.Next(keys.Length)], new string('2', random.Next(200)));
+            string[] lines = client.Ask("SCAN", cursor, "COUNT", "500").Split('\n');
+            cursor = lines[2];
+            found.UnionWith(lines.Where(static line => line.Contains(':')));
+        } while (cursor != "0");
+        Assert.Equal(keys.Length, found.Count);
+        // A step ends also where nothing fits.
+        Assert.NotEqual("0", client.Ask("SCAN", "0", "MATCH", "KEY:*").Split('\n')[2]);
+    }
+
     [Theory]
     [InlineData("SCAN 0", "*2\n$1\n0\n*1\n$5\nfirst\n")]
     [InlineData("DBSIZE", ":1\n")]

@@ -42,7 +42,7 @@ internal sealed class LogTail(LogAccessor<EngineFunctions, EngineAllocator> log,
         }
     }
 
-    /// <summary>Waits for all other writers: they hold the epoch from taking a room until its record is whole.</summary>
+    /// <summary>Waits for all other writers, who hold the epoch until their records are whole.</summary>
     public void OutwaitWriters()
     {
         var passed = new TaskCompletionSource();

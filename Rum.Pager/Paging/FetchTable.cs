@@ -106,7 +106,10 @@ internal sealed class FetchTable
         _changed[_changedCount++] = fetch;
     }
 
-    /// <summary>One for which something came.</summary>
+    /// <summary>
+    /// One for which something came, the last first: guesses are mapped before the page that wakes the program, which
+    /// may take the pager's CPU.
+    /// </summary>
     internal bool TryTakeChanged(out int fetch)
     {
         fetch = -1;

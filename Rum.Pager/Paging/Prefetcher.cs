@@ -6,7 +6,8 @@ namespace Rum.Pager.Paging;
 
 /// <summary>
 /// Chooses the pages that nobody has asked for yet: windows ahead of streams, unmapped until their first fault, the
-/// next pages of a stride, and the neighbours of a page that somebody waits for, as many as have been used before.
+/// next pages of a stride, and the neighbours and successors of a page that somebody waits for, as many as have been
+/// used before.
 /// </summary>
 internal sealed class Prefetcher(
     IPageChannel channel,
@@ -22,6 +23,9 @@ internal sealed class Prefetcher(
     // Windows asked for beyond the one that the program is in: one travels while the next is being read at the silo.
     private const int WindowsAhead = 2;
 
+    // Successors that are looked at for one miss, those that are here among them.
+    private const int SuccessorsMax = 4;
+
     // As many as travel at once have room.
     private readonly StreamTable _streams = new(
         Math.Min(Math.Min(options.WindowPages, SlotPool.Run), AheadList.WindowsMax(options.CachePages) / WindowsAhead)
@@ -29,6 +33,7 @@ internal sealed class Prefetcher(
     private readonly StrideDetector _strides = new(
         Math.Min(options.WindowPages / 2, AheadList.WindowsMax(options.CachePages))
     );
+    private readonly SuccessorTable? _successors = options.WindowPages > 0 ? new(options.CachePages) : null;
     private readonly Neighbourhoods _neighbours = new(
         options is { Neighbours: true, WindowPages: > 0 } ? Neighbourhoods.MostFor(options.CachePages) : 0
     );
@@ -257,6 +262,8 @@ internal sealed class Prefetcher(
                 return false;
         }
 
+        if (_successors is not null)
+            StartSuccessors(_successors, region, page, number - page);
         // Within a block the neighbours serve.
         if (_strides.Follows(number))
             StartStride(region, page, Math.Abs(_strides.Stride) > 1 << order ? _strides.Window : 0);
@@ -286,6 +293,31 @@ internal sealed class Prefetcher(
         if (stream >= 0)
             (_streams[stream].First, _streams[stream].Last) = (f.First, f.First + f.Count - 1);
         return true;
+    }
+
+    /// <summary>
+    /// Fetches and maps the pages that missed after a page before; <paramref name="start"/> is the number of the
+    /// region's first.
+    /// </summary>
+    private void StartSuccessors(SuccessorTable successors, Region region, long page, long start)
+    {
+        int left = successors.Missed(start + page);
+        long expected = 0;
+        for (int looked = 0; looked < SuccessorsMax && expected == 0; looked++)
+        {
+            int distance = successors.DistanceFrom(start + page);
+            bool isTrusted = successors.IsTrusted(start + page);
+            page += distance;
+            if (distance == 0 || (ulong)page >= (ulong)region.Pages)
+                break;
+            if (
+                region.IsFetchable(page)
+                && (left-- == 0 || !isTrusted || StartWindow(region, page, 1, atOnce: true) == 0)
+            )
+                expected = start + page;
+        }
+
+        successors.Expect(expected);
     }
 
     /// <summary>Fetches and maps the next pages of the stride that a page is in.</summary>

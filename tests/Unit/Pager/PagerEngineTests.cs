@@ -75,6 +75,29 @@ public sealed unsafe class PagerEngineTests : IPagerEvents, IDisposable
     }
 
     [Fact]
+    public void Successors_come_with_a_page_as_long_as_the_order_repeats()
+    {
+        const int Cache = 1024,
+            Pages = 3 * Cache;
+        nint at = StartFilled(Cache, Pages);
+        var random = new Random(1);
+        int[] order = [.. Enumerable.Range(0, Pages)];
+        random.Shuffle(order);
+        long faults = 0,
+            ahead = 0;
+        for (int round = 0; round < 8; round++)
+            TouchAll(at, order, out faults);
+        Assert.InRange(faults, 1, Pages / 3);
+
+        for (int round = 0; round < 16; round++)
+        {
+            random.Shuffle(order);
+            ahead = TouchAll(at, order, out faults);
+        }
+        Assert.InRange(ahead, 0, faults / 50);
+    }
+
+    [Fact]
     public void Runs_have_few_faults_and_fetch_nothing_else()
     {
         const int Cache = 4096,

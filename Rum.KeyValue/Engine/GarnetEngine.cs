@@ -93,6 +93,8 @@ internal sealed class GarnetEngine : GarnetServer
         _options.Recover = true;
         if (_devices.BeforeReplay is not null)
             throw new InvalidOperationException("The engine started without a look at its append-only log.");
+        foreach (GarnetDatabase database in storeWrapper.GetDatabasesSnapshot())
+            StoreVersion.CatchUp(database, _gate);
     }
 
     /// <summary>Opens the engine's part of a session that may do everything, or what is named.</summary>

@@ -68,6 +68,25 @@ public sealed class RecoveryTests(SharedSilo silo)
         );
 
     [Fact]
+    public Task A_write_is_repeated_once_though_two_kills_came_within_checkpoints() =>
+        LivesAsync(
+            "two kills",
+            static (server, client) =>
+            {
+                // As a checkpoint that has begun.
+                server.Database.Store.SetVersion(server.Database.Store.CurrentVersion + 1);
+                Assert.Equal(":1\n", client.Ask("INCR", "counter"));
+            },
+            static (server, client) =>
+            {
+                // It is stored, and doesn't come to cut the append-only log off.
+                WhenStored.Call(server.Database, static () => throw new InvalidOperationException("killed"));
+                Assert.StartsWith("-ERR", client.Ask("SAVE"), StringComparison.Ordinal);
+            },
+            static (_, client) => Assert.Equal("$1\n1\n", client.Ask("GET", "counter"))
+        );
+
+    [Fact]
     public async Task A_checkpoint_waits_for_records_that_were_on_their_way_before_it_began()
     {
         await using HostedServer hosted = await HostedServer.StartAsync(silo, "on their way", 256 << 20);
@@ -77,16 +96,7 @@ public sealed class RecoveryTests(SharedSilo silo)
         var log = database.Store.Log;
         var saving = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
         var saved = new TaskCompletionSource<long>(TaskCreationOptions.RunContinuationsAsynchronously);
-        // The index is saved first, by steps of its own.
-        bool isOfLog = false;
-        database.StateMachineDriver.UnsafeRegisterCallback(
-            new Steps(phase =>
-            {
-                isOfLog |= phase == Phase.IN_PROGRESS;
-                if (isOfLog && phase == Phase.PERSISTENCE_CALLBACK)
-                    saved.TrySetResult(log.FlushedUntilAddress);
-            })
-        );
+        WhenStored.Call(database, () => saved.TrySetResult(log.FlushedUntilAddress));
         // The checkpoint has a second in which to overtake the write.
         ((SiloDevice)Internals.Field(Internals.AllocatorOf(database), "objectLogDevice")).BeforeWrite = (_, _, _) =>
         {
@@ -135,8 +145,19 @@ public sealed class RecoveryTests(SharedSilo silo)
         }
     }
 
-    private sealed class Steps(Action<Phase> entering) : IStateMachineCallback
+    private sealed class WhenStored(Action action) : IStateMachineCallback
     {
-        public void BeforeEnteringState(SystemState next) => entering(next.Phase);
+        // The index is saved first, by steps of its own.
+        private bool _isOfLog;
+
+        public static void Call(GarnetDatabase database, Action action) =>
+            database.StateMachineDriver.UnsafeRegisterCallback(new WhenStored(action));
+
+        public void BeforeEnteringState(SystemState next)
+        {
+            _isOfLog |= next.Phase == Phase.IN_PROGRESS;
+            if (_isOfLog && next.Phase == Phase.PERSISTENCE_CALLBACK)
+                action();
+        }
     }
 }

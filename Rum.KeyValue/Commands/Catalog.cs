@@ -45,6 +45,7 @@ internal static class Catalog
                     .. GrowCommands.All,
                     .. BitOpCommand.All,
                     .. TrimCommand.All,
+                    .. PopCommand.All,
                     .. ScriptHost.Commands,
                 ]
         )

@@ -33,6 +33,9 @@ internal sealed class ReplyWriter
     /// <summary>Names and values; so many pairs.</summary>
     public void Map(int pairs) => Header(IsResp3 ? (byte)'%' : (byte)'*', IsResp3 ? pairs : 2 * pairs);
 
+    /// <summary>Begins a set.</summary>
+    public void Set(int count) => Header(IsResp3 ? (byte)'~' : (byte)'*', count);
+
     public void Null() => Raw(IsResp3 ? "_\r\n"u8 : "$-1\r\n"u8);
 
     public void NullArray() => Raw(IsResp3 ? "_\r\n"u8 : "*-1\r\n"u8);

@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using Garnet.server;
 using Rum.KeyValue;
 using Rum.KeyValue.Devices;
@@ -66,6 +67,32 @@ public sealed class RecoveryTests(SharedSilo silo)
                 Assert.Equal("$1\n1\n", client.Ask("GET", "old"));
             }
         );
+
+    [Fact]
+    public async Task Members_that_clients_have_popped_are_the_ones_that_stay_gone()
+    {
+        string[] members = [.. Enumerable.Range(0, 1000).Select(static number => $"m{number}")];
+        ConcurrentBag<string> seen = [];
+        await using (HostedServer first = await HostedServer.StartAsync(silo, "popped", 32 << 20))
+        {
+            using var client = new RespConnection(first.Port);
+            client.Ask(["SADD", "set", .. members]);
+            Parallel.For(0, 4, _ =>
+            {
+                using var popper = new RespConnection(first.Port);
+                for (int i = 0; i < 50; i++)
+                    See(popper.Ask("SPOP", "set") + popper.Ask("SPOP", "set", "3"));
+            });
+        }
+        await LivesAsync("popped", (_, client) => See(client.Ask("SMEMBERS", "set")));
+        Assert.Equal(members.Order(), seen.Order());
+
+        void See(string reply)
+        {
+            foreach (string member in reply.Split('\n').Where(static line => line.StartsWith('m')))
+                seen.Add(member);
+        }
+    }
 
     [Fact]
     public Task A_write_is_repeated_once_though_two_kills_came_within_checkpoints() =>

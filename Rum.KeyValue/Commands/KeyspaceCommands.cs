@@ -12,6 +12,7 @@ internal static class KeyspaceCommands
             new("dbsize", 1, CountKeys),
             new("copy", -3, Copy, NeedsRoom: true) { LastKey = 2 },
             new("move", 3, Move) { LastKey = 1 },
+            new("swapdb", 3, RefuseSwap),
             new("rename", 3, Rename) { LastKey = 2 },
             new("renamenx", 3, Rename) { LastKey = 2 },
             new("expire", -3, Expire) { OnlyIf = HasNegativeTime },
@@ -77,6 +78,13 @@ internal static class KeyspaceCommands
                     ? 1
                     : 0
             );
+    }
+
+    // The engine would swap them in memory only: each has files of its own, and a start would take it back.
+    private static void RefuseSwap(ClientSession session, CommandFrame command, ReplyWriter reply)
+    {
+        if (session.MayRun(command[0], reply))
+            reply.Error("ERR SWAPDB isn't supported: have clients SELECT the other database, or MOVE the keys");
     }
 
     private static bool TryDatabase(ClientSession session, ReadOnlySpan<byte> text, ReplyWriter reply, out int database)

@@ -32,9 +32,11 @@ internal static class BenchDevices
                 + $"mrg_rxbuf=1,mac=02:00:00:00:00:0{port + 1}"
             : $"net_af_packet0,iface={BenchWire.ProgramFace}{Ring}";
 
-    /// <summary>The driver's own argument for an end that is traced into this file.</summary>
-    public static string TraceOf(string kind, string file) =>
-        kind.Contains("traced", StringComparison.Ordinal) ? " -- --trace " + file : "";
+    /// <summary>The driver's own arguments; an end that is traced writes into this file.</summary>
+    public static string OptionsOf(string kind, string trace) =>
+        kind.Contains("traced", StringComparison.Ordinal) ? " -- --trace " + trace
+        : kind.Contains("copy", StringComparison.Ordinal) ? " -- --copy"
+        : "";
 
     private static bool IsVhost(string kind) => kind.EndsWith("vhost", StringComparison.Ordinal);
 }

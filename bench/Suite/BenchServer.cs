@@ -51,7 +51,7 @@ internal sealed class BenchServer : IDisposable
     public string DpdkOf(int port) =>
         "--no-huge --vdev="
         + BenchDevices.OfProgram(Kind, _directory, port)
-        + BenchDevices.TraceOf(Kind, Trace("client"));
+        + BenchDevices.OptionsOf(Kind, Trace("client"));
 
     /// <summary>The trace of an end of it ("program", "client", "silo"), where it is traced.</summary>
     public string Trace(string end) => TraceIn(_directory, end);
@@ -102,6 +102,8 @@ internal sealed class BenchServer : IDisposable
             or "silo.packet"
             or "silo.sealed.vhost"
             or "silo.sealed.packet"
+            or "silo.copy.vhost"
+            or "silo.sealed.copy.vhost"
             or "silo.traced.vhost"
             or "silo.traced.packet"
             or "silo.veth"
@@ -130,7 +132,7 @@ internal sealed class BenchServer : IDisposable
                         "dpdk",
                         "--dpdk",
                         BenchDevices.AllOfSilo(kind, directory)
-                            + BenchDevices.TraceOf(kind, TraceIn(directory, "silo")),
+                            + BenchDevices.OptionsOf(kind, TraceIn(directory, "silo")),
                     ],
             ],
             "driver.vhost" or "driver.packet" =>

@@ -20,6 +20,10 @@ internal static class KeySteps
         [
             // Opening a page delivers it; in a plain round trip nobody so much as reads it, unless told to.
             SealedRoundTrips($"pingpong.*.{way}", way, "--deliver"),
+            // Virtual ports send a plain page from its place. A card gets a copy of it, as of a sealed one.
+            .. way == Vhost
+                ? [SealedRoundTrips($"pingpong.*.{CopyingVhost}", CopyingVhost, "--deliver")]
+                : (BenchStep[])[],
             SealedRoundTrips($"rtt.*.{way}", way),
             SealedFaults($"fault.read.*.{way}", "read", way, SplitOnly),
         ];

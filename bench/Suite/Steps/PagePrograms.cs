@@ -11,6 +11,9 @@ internal static class PagePrograms
 
     public const string Vhost = "vhost";
 
+    /// <summary>The same with both ends told to copy what they send, as they must for a card.</summary>
+    public const string CopyingVhost = "copy.vhost";
+
     public const string Packet = "packet";
 
     public const string Veth = "veth";
@@ -158,14 +161,14 @@ internal static class PagePrograms
     public static string ServerOf(string transport) =>
         transport switch
         {
-            Vhost or Packet or Veth or Lossy => "silo." + transport,
+            Vhost or CopyingVhost or Packet or Veth or Lossy => "silo." + transport,
             _ => "silo",
         };
 
     private static string TransportOf(string transport) =>
         transport switch
         {
-            Vhost or Packet or Lossy => "dpdk",
+            Vhost or CopyingVhost or Packet or Lossy => "dpdk",
             Veth => "udp",
             _ => transport,
         };

@@ -28,6 +28,7 @@ internal sealed class Checkpoints : IStateMachineCallback
     private readonly EngineGate _gate;
     private readonly ILogger _logger;
     private long _begin,
+        _indexedUntil,
         _tail = -1;
     private bool _isDisturbed;
 
@@ -86,6 +87,10 @@ internal sealed class Checkpoints : IStateMachineCallback
             // It waits only for records that it has made read-only itself, not where the trimmer was before it.
             Internals.Await(_database.StateMachineDriver, SavedAsync(_tail));
         }
+        else if (next.Phase == Phase.WAIT_FLUSH)
+        {
+            Internals.SetIndexStart(_database, _indexedUntil);
+        }
     }
 
     private async Task SavedAsync(long until)
@@ -105,6 +110,9 @@ internal sealed class Checkpoints : IStateMachineCallback
             || (last != 0 && tail - last < _databases.serverOptions.FullCheckpointLogInterval)
         )
             return;
+        // A start adds records to the index from here on. The engine would note the tail, and lose those before it
+        // whose writers come to the index after it was copied.
+        _indexedUntil = new LogTail(_database.Store.Log, Internals.EpochOf(_database)).Settle();
         IStateMachine steps = Checkpoint.IndexOnly(_database.Store, out _);
         if (await _hold.BeginAsync(() => _database.StateMachineDriver.RunAsync(steps)).ConfigureAwait(false))
             _database.LastSaveStoreTailAddress = tail;

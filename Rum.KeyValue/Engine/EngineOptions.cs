@@ -13,6 +13,10 @@ internal static class EngineOptions
     private const int DatabasesMax = 16,
         ClusterTimeoutSeconds = 15;
 
+    // How far an index may grow beyond its size: the smallest reaches the engine's own limit, 128 GiB. At the usual
+    // 300% writes end their connections, and the store doesn't open again.
+    private const int OverflowPercent = 100 << 17;
+
     /// <summary>Those of a server.</summary>
     public static GarnetServerOptions From(
         KeyValueServerOptions options,
@@ -40,6 +44,7 @@ internal static class EngineOptions
             LogMemorySize = Size(plan.Log),
             PageSize = Size(plan.Page),
             IndexMemorySize = Size(plan.Index),
+            IndexOverflowThreshold = OverflowPercent,
             EnableReadCache = true,
             ReadCacheMemorySize = Size(plan.ReadCache),
             ReadCachePageSize = Size(plan.Page),

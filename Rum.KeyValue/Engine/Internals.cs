@@ -75,6 +75,16 @@ internal static class Internals
             .GetMethod("AddToWaitingList", Members)!
             .Invoke(steps, [task, Enum.Parse(TypeOf("StateMachineTaskType"), "FoldOverSMTaskHybridLogFlushed")]);
 
+    /// <summary>While the index is being saved: from which address on a start adds records to it.</summary>
+    public static void SetIndexStart(GarnetDatabase database, long address)
+    {
+        object checkpoint = Field(database.Store, "_indexCheckpoint"),
+            info = Field(checkpoint, "info");
+        Set(info, "startLogicalAddress", address);
+        Set(checkpoint, "info", info);
+        Set(database.Store, "_indexCheckpoint", checkpoint);
+    }
+
     /// <summary>Whether the index still says what it said when the entry was looked up.</summary>
     public static bool IsCurrent(ref HashEntryInfo entry) => AddressThen(ref entry) == AddressNow(ref entry);
 

@@ -114,6 +114,41 @@ public sealed class RecoveryTests(SharedSilo silo)
         );
 
     [Fact]
+    public Task A_database_takes_many_times_the_keys_that_its_index_was_made_for()
+    {
+        // It has 4 MiB, for some 400,000.
+        const int Keys = 2_200_000;
+        return LivesAsync(
+            "many keys",
+            static (_, client) =>
+            {
+                foreach (int[] keys in Enumerable.Range(0, Keys).Chunk(1000))
+                    Assert.Equal(
+                        "+OK\n",
+                        client.Ask(["MSET", .. keys.SelectMany(static key => new[] { $"{key}", "1" })])
+                    );
+            },
+            static (_, client) => Assert.Equal(":2\n", client.Ask("EXISTS", "0", $"{Keys - 1}"))
+        );
+    }
+
+    [Fact]
+    public async Task A_key_is_found_that_came_into_the_index_after_that_was_copied()
+    {
+        await using (HostedServer hosted = await HostedServer.StartAsync(silo, "late", 32 << 20))
+        {
+            using RespConnection client = new(hosted.Port),
+                writer = new(hosted.Port);
+            GarnetDatabase database = hosted.Server.Database;
+            var steps = new LateWriter(database, () => Assert.Equal("+OK\n", writer.Ask("SET", "late", "1")));
+            database.StateMachineDriver.UnsafeRegisterCallback(steps);
+            client.Ask("SET", "early", "1");
+            Assert.Equal("+OK\n", client.Ask("SAVE"));
+        }
+        await LivesAsync("late", static (_, client) => Assert.Equal(":2\n", client.Ask("EXISTS", "early", "late")));
+    }
+
+    [Fact]
     public async Task A_checkpoint_waits_for_records_that_were_on_their_way_before_it_began()
     {
         await using HostedServer hosted = await HostedServer.StartAsync(silo, "on their way", 256 << 20);
@@ -169,6 +204,21 @@ public sealed class RecoveryTests(SharedSilo silo)
             await using HostedServer hosted = await HostedServer.StartAsync(silo, name, 32 << 20);
             using var client = new RespConnection(hosted.Port);
             life(hosted.Server, client);
+        }
+    }
+
+    // Writes when the index is copied, and has the engine believe that the record had its room before.
+    private sealed class LateWriter(GarnetDatabase database, Action write) : IStateMachineCallback
+    {
+        private bool _hasWritten;
+
+        public void BeforeEnteringState(SystemState next)
+        {
+            if (_hasWritten)
+                return;
+            _hasWritten = true;
+            write();
+            Internals.SetIndexStart(database, database.Store.Log.TailAddress);
         }
     }
 

@@ -36,7 +36,7 @@ public sealed class Neighbourhoods
     // Blocks that are many times smaller than the cache: else they take the place of what is used.
     private const int CacheShift = 6;
 
-    private static ReadOnlySpan<byte> Worth => [166, 166, 190];
+    private static ReadOnlySpan<byte> Worth => [166, 166, 208];
 
     private readonly byte[] _used = new byte[Areas * OrderMax];
     private readonly byte[] _turns = new byte[Areas];

@@ -10,6 +10,9 @@ namespace Rum.KeyValue;
 /// <summary>A server of keys and values that every Redis client can use.</summary>
 internal sealed class KeyValueServer : IAsyncDisposable
 {
+    // For silos that take no writes any more.
+    private const int EndPatienceMs = 10_000;
+
     private readonly DatabaseFolders _folders = new();
     private readonly IReadOnlyList<int> _found;
     private readonly IGarnetServer[] _listeners;
@@ -110,6 +113,16 @@ internal sealed class KeyValueServer : IAsyncDisposable
         await _housekeeper.DisposeAsync().ConfigureAwait(false);
         _context.Dispose();
         _engine.Commit();
+        await OutwaitWritesAsync().ConfigureAwait(false);
         _engine.Dispose();
+    }
+
+    // The engine frees the pages of its logs without a look at writes that still read from them.
+    private async Task OutwaitWritesAsync()
+    {
+        Task stopped = Task.WhenAll(_engine.Databases.GetDatabasesSnapshot().Select(MemoryTrimmer.StopAsync));
+        long until = Environment.TickCount64 + EndPatienceMs;
+        while (!(stopped.IsCompleted && _context.Silos?.OrderOfLogs.IsIdle != false) && Environment.TickCount64 < until)
+            await Task.Delay(1).ConfigureAwait(false);
     }
 }

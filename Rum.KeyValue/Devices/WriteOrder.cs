@@ -17,6 +17,9 @@ internal sealed class WriteOrder
         _waiting = [];
     private volatile int _holders;
 
+    /// <summary>Whether no write is under way or waits.</summary>
+    public bool IsIdle => _holders == 0;
+
     /// <summary>Sends a request, at once or when the writes before it have ended.</summary>
     public void Send(DeviceRequest request)
     {

@@ -52,6 +52,14 @@ internal sealed class MemoryTrimmer
         new MemoryTrimmer(database.Store.ReadCache, epoch, logger).Start();
     }
 
+    /// <summary>Has the trimmer of a database's log end, and begin no more writes.</summary>
+    public static Task StopAsync(GarnetDatabase database)
+    {
+        var tracker = database.Store.Log.LogSizeTracker;
+        tracker.Stop(wait: false);
+        return (Task?)Internals.Field(tracker, "resizerTask") ?? Task.CompletedTask;
+    }
+
     private void Start()
     {
         var tracker = _log.LogSizeTracker;

@@ -57,6 +57,21 @@ public sealed class DeviceTests(SharedSilo silo)
     }
 
     [Fact]
+    public async Task A_server_ends_after_the_writes_that_read_from_its_pages()
+    {
+        HostedServer hosted = await HostedServer.StartAsync(silo, "ending", 1 << 30);
+        using var client = new RespConnection(hosted.Port);
+        string value = new('1', 400_000);
+        for (int key = 0; key < 300; key++)
+            Assert.Equal("+OK\n", client.Ask("SET", $"{key}", value));
+        hosted.Server.Commit();
+        var log = hosted.Server.Database.Store.Log;
+        log.Flush(wait: false);
+        await hosted.DisposeAsync();
+        Assert.InRange(hosted.Store.Counters.BytesWritten, 2 * 300 * value.Length, long.MaxValue);
+    }
+
+    [Fact]
     public async Task A_read_of_the_last_page_has_nothing_of_a_former_life_or_of_a_later_write()
     {
         await using HostedServer hosted = await HostedServer.StartAsync(silo, "last page", 32 << 20);

@@ -1,3 +1,4 @@
+using System.Diagnostics;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Logging.Abstractions;
 using Rum.Core;
@@ -52,6 +53,9 @@ public sealed class RumClient : IAsyncDisposable
     public bool IsConnected => Volatile.Read(ref _disposed) == 0 && !SessionLost.IsCancellationRequested;
 
     internal WaitThreads Waiters => _session.Waiters;
+
+    /// <summary>Calls of the control plane that are under way: the session ends only after them.</summary>
+    internal UseGate UnderWay { get; } = new();
 
     /// <summary>Connects to the silos, or shares the session that this process has.</summary>
     /// <param name="options">Null: the environment's settings, else the local dev silo.</param>
@@ -219,22 +223,10 @@ public sealed class RumClient : IAsyncDisposable
         RumDirectory.CheckName(name);
         options ??= new RumDirectoryOptions();
         options.Check();
-        double wait =
-            options.Wait == Timeout.InfiniteTimeSpan
-                ? TimeSpan.FromDays(36_500).TotalSeconds
-                : options.Wait.TotalSeconds;
         nint handle = 0;
         await ControlAsync(
                 "open directory",
-                () =>
-                    Calls.Handle(
-                        handle = LibRum.rum_dir_open(
-                            name,
-                            access == RumAccess.Write ? 1 : 0,
-                            (uint)options.Copies << 8,
-                            wait
-                        )
-                    ),
+                () => OpenDirectory(name, access, options, cancellationToken, out handle),
                 () => _ = LibRum.rum_dir_close(handle),
                 cancellationToken
             )
@@ -302,6 +294,8 @@ public sealed class RumClient : IAsyncDisposable
             }
         }
 
+        UnderWay.Close();
+        await UnderWay.Drained.ConfigureAwait(false);
         _lostRegistration.Dispose();
         RumClientMetrics.Ended();
         await Task
@@ -317,19 +311,29 @@ public sealed class RumClient : IAsyncDisposable
             System.Runtime.ExceptionServices.ExceptionDispatchInfo.Throw(first);
     }
 
+    /// <summary><paramref name="entered"/> is left when the call has ended, or isn't made.</summary>
     internal async ValueTask ControlAsync(
         string name,
         Func<int> call,
         Action? undo,
-        CancellationToken cancellationToken
+        CancellationToken cancellationToken,
+        UseGate? entered = null
     )
     {
-        ObjectDisposedException.ThrowIf(Volatile.Read(ref _disposed) != 0, this);
-        cancellationToken.ThrowIfCancellationRequested();
+        if (Volatile.Read(ref _disposed) != 0 || !UnderWay.TryEnter())
+        {
+            entered?.Exit();
+            throw new ObjectDisposedException(GetType().FullName);
+        }
+        var control = new ControlCall(call, undo, () =>
+        {
+            entered?.Exit();
+            UnderWay.Exit();
+        });
         using RumOperation operation = RumOperation.Start(name);
         try
         {
-            await Waiters.RunAsync(new ControlCall(call, undo), cancellationToken).ConfigureAwait(false);
+            await Waiters.RunAsync(control, cancellationToken).ConfigureAwait(false);
         }
         catch (Exception failure) when (operation.Failed(failure))
         {
@@ -347,6 +351,33 @@ public sealed class RumClient : IAsyncDisposable
     {
         lock (_directories)
             _directories.Remove(directory);
+    }
+
+    // Another writer is waited for in slices: a call that nobody wants any more must not keep the client from ending.
+    private int OpenDirectory(
+        string name,
+        RumAccess access,
+        RumDirectoryOptions options,
+        CancellationToken cancellationToken,
+        out nint handle
+    )
+    {
+        const double SliceSeconds = 0.5;
+        double left = options.Wait == Timeout.InfiniteTimeSpan ? double.MaxValue : options.Wait.TotalSeconds;
+        long begun = Stopwatch.GetTimestamp();
+        while (true)
+        {
+            double wait = Math.Clamp(left - Stopwatch.GetElapsedTime(begun).TotalSeconds, 0, SliceSeconds);
+            handle = LibRum.rum_dir_open(name, access == RumAccess.Write ? 1 : 0, (uint)options.Copies << 8, wait);
+            int code = Calls.Handle(handle);
+            if (
+                code != (int)RumError.SegmentBusy
+                || wait < SliceSeconds
+                || UnderWay.IsClosed
+                || cancellationToken.IsCancellationRequested
+            )
+                return code;
+        }
     }
 
     private RumSegment Add(RumSegment segment)

@@ -1,4 +1,5 @@
 using System.Buffers;
+using Rum.Core;
 using Rum.Native;
 using Rum.Session;
 

@@ -1,4 +1,5 @@
 using System.Diagnostics.CodeAnalysis;
+using Rum.Core;
 using Rum.Native;
 using Rum.Session;
 

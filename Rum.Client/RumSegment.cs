@@ -115,6 +115,7 @@ public sealed partial class RumSegment : IAsyncDisposable
     {
         if (Interlocked.Exchange(ref _disposed, 1) != 0)
             return;
+        UseGate? underWay = _client.UnderWay.TryEnter() ? _client.UnderWay : null;
         UseGate gate;
         do
         {
@@ -131,7 +132,10 @@ public sealed partial class RumSegment : IAsyncDisposable
         try
         {
             await _client
-                .Waiters.RunAsync(new ControlCall(() => LibRum.rum_close(address)), CancellationToken.None)
+                .Waiters.RunAsync(
+                    new ControlCall(() => LibRum.rum_close(address), null, () => underWay?.Exit()),
+                    CancellationToken.None
+                )
                 .ConfigureAwait(false);
         }
         catch (RumException) when (Key.IsAnonymous || Access == RumAccess.Read)

@@ -72,7 +72,7 @@ int rum_init(const char *machines_csv);
 
 /*
  * Writes named segments back, gives all anonymous memory up and disconnects. Remote pointers are invalid afterwards.
- * Returns 0 or an error code.
+ * Operations on files that are under way fail, and are told so before it returns. Returns 0 or an error code.
  */
 int rum_end(void);
 

@@ -137,24 +137,7 @@ public sealed class RumFile : IAsyncDisposable
     {
         Enter();
         // The call may outlive a cancelled wait, and the file must outlive the call.
-        await _client
-            .ControlAsync(
-                name,
-                () =>
-                {
-                    try
-                    {
-                        return call();
-                    }
-                    finally
-                    {
-                        _gate.Exit();
-                    }
-                },
-                null,
-                cancellationToken
-            )
-            .ConfigureAwait(false);
+        await _client.ControlAsync(name, call, null, cancellationToken, _gate).ConfigureAwait(false);
     }
 
     private void Enter()

@@ -1,3 +1,4 @@
+using Rum.Core;
 using Rum.Native;
 
 namespace Rum.Session;

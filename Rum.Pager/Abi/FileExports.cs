@@ -3,6 +3,7 @@ using System.Text;
 using Rum.Core;
 using Rum.Pager.Common;
 using Rum.Pager.Files;
+using Rum.Pager.Session;
 
 namespace Rum.Pager.Abi;
 
@@ -33,8 +34,9 @@ internal static unsafe class FileExports
                     RumError.InvalidArgument,
                     $"the flags {flags:x} are unknown; there is RUM_COPIES(n)."
                 );
+            using SessionFiles.Use files = ProcessRuntime.Current.Files.Enter();
             return Directories.Add(
-                ProcessRuntime.Current.Files.Open(
+                files.Service.Open(
                     TextOf(name, "directory"),
                     write != 0,
                     Arguments.CopiesOf(flags),
@@ -65,9 +67,10 @@ internal static unsafe class FileExports
         {
             string start = Marshal.PtrToStringUTF8((nint)prefix) ?? "";
             RemoteDirectory open = Directories[directory];
-            ProcessRuntime.Current.Files.Changes.Refresh(open);
+            using SessionFiles.Use files = ProcessRuntime.Current.Files.Enter();
+            files.Service.Changes.Refresh(open);
             FileRecord[] all;
-            lock (ProcessRuntime.Current.Files.Driver.Gate)
+            lock (files.Service.Driver.Gate)
                 all = [.. open.Table.Files.Where(file => file.Name.StartsWith(start, StringComparison.Ordinal))];
             Array.Sort(all, static (a, b) => string.CompareOrdinal(a.Name, b.Name));
             long used = 0;
@@ -98,7 +101,8 @@ internal static unsafe class FileExports
         {
             string text = TextOf(name, "file");
             RemoteDirectory open = Directories[directory];
-            FileRecord file = ProcessRuntime.Current.Files.Changes.Open(open, text, create != 0)
+            using SessionFiles.Use files = ProcessRuntime.Current.Files.Enter();
+            FileRecord file = files.Service.Changes.Open(open, text, create != 0)
                 ?? throw new CallException(RumError.NotFound, $"the directory '{open.Name}' has no file '{text}'.");
             return OpenFiles.Add(file);
         }
@@ -151,8 +155,9 @@ internal static unsafe class FileExports
     {
         try
         {
-            return ProcessRuntime
-                .Current.Files.Driver.Do(
+            using SessionFiles.Use files = ProcessRuntime.Current.Files.Enter();
+            return files
+                .Service.Driver.Do(
                     write != 0 ? FileAction.Write : FileAction.Read,
                     FileFor(file, write),
                     CheckRange(offset, length),
@@ -187,8 +192,9 @@ internal static unsafe class FileExports
         try
         {
             *bytes = 0;
+            using SessionFiles.Use files = ProcessRuntime.Current.Files.Enter();
             if (
-                !ProcessRuntime.Current.Files.Driver.Start(
+                !files.Service.Driver.Start(
                     write != 0 ? FileAction.Write : FileAction.Read,
                     FileFor(file, write),
                     CheckRange(offset, length),
@@ -246,5 +252,10 @@ internal static unsafe class FileExports
         return Encoding.UTF8.GetString(bytes);
     }
 
-    private static int Try(Action<FileService> call) => LastError.Try(() => call(ProcessRuntime.Current.Files));
+    private static int Try(Action<FileService> call) =>
+        LastError.Try(() =>
+        {
+            using SessionFiles.Use files = ProcessRuntime.Current.Files.Enter();
+            call(files.Service);
+        });
 }

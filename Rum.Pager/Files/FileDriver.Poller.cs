@@ -91,7 +91,6 @@ internal sealed unsafe partial class FileDriver
         _stop = true;
         _wake.Set();
         _poller.Join();
-        _wake.Dispose();
     }
 
     private void RunPoller()

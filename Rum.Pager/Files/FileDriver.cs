@@ -9,7 +9,7 @@ namespace Rum.Pager.Files;
 /// <summary>
 /// Who drives the engine: whoever has the gate. A thread that waits for its own operation carries all on while it
 /// waits; for operations that nobody waits for there is a poller, a thread that sleeps otherwise
-/// (FileDriver.Attendant.cs). Ends are told outside the gate, by whoever saw them. Any thread.
+/// (FileDriver.Poller.cs). Ends are told outside the gate, by whoever saw them. Any thread.
 /// </summary>
 internal sealed unsafe partial class FileDriver : IFileCalls, IDisposable
 {
@@ -171,10 +171,19 @@ internal sealed unsafe partial class FileDriver : IFileCalls, IDisposable
         _wake.Set();
     }
 
+    /// <summary>After <see cref="Revoke"/>, when nobody begins anything: tells the ends that are still owed.</summary>
+    public void Drain()
+    {
+        StopPoller();
+        while (_unattended > 0)
+            Step(MonotonicClock.NowNs);
+    }
+
     /// <summary>Nobody may be using it.</summary>
     public void Dispose()
     {
         StopPoller();
+        _wake.Dispose();
         _listenerWake.Dispose();
         _engine.Dispose();
     }

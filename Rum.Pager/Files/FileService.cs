@@ -19,6 +19,7 @@ internal sealed class FileService : IDisposable
     private readonly ICouncilSession _council;
     private readonly byte _copies;
     private readonly IClusterNews _news;
+    private readonly UseGate _calls;
     private readonly PageClient _client;
     private readonly FileUpkeep _upkeep;
     private readonly FileDriver _driver;
@@ -26,17 +27,21 @@ internal sealed class FileService : IDisposable
     private readonly object _gate = new();
     private readonly Dictionary<string, RemoteDirectory?> _open = new(StringComparer.Ordinal);
 
-    /// <summary>Its threads and descriptors are as those of the calling thread.</summary>
+    /// <summary>
+    /// Its threads and descriptors are as those of the calling thread. Who calls it has entered
+    /// <paramref name="calls"/>.
+    /// </summary>
     public FileService(
         ICouncilSession council,
         Transports transports,
         PageClientOptions options,
         ClientSettings settings,
         Action viewIsStale,
-        IClusterNews news
+        IClusterNews news,
+        UseGate calls
     )
     {
-        (_council, _copies, _news) = (council, settings.Copies, news);
+        (_council, _copies, _news, _calls) = (council, settings.Copies, news, calls);
         FileUpkeep? upkeep = null;
         _client = new PageClient(
             options with
@@ -194,7 +199,7 @@ internal sealed class FileService : IDisposable
             throw new CallException(freed.Error, $"the directory '{name}': {freed.Message}");
     }
 
-    /// <summary>Closes what is open.</summary>
+    /// <summary>Closes what is open, and fails what is under way. No more calls are let in by now.</summary>
     public void Dispose()
     {
         foreach (RemoteDirectory directory in Directories())
@@ -208,6 +213,10 @@ internal sealed class FileService : IDisposable
                 // The next writer finds it as after the end of this process.
             }
         }
+        // Calls that have begun use the driver's memory until they return.
+        _driver.Revoke();
+        _calls.Drained.Wait();
+        _driver.Drain();
         _upkeep.Dispose();
         _driver.Dispose();
         _client.Dispose();
@@ -262,7 +271,7 @@ internal sealed class FileService : IDisposable
                 return segment;
             if (result.Error == RumError.NotFound)
                 throw NoSuch(name);
-            if (result.Error != RumError.SegmentBusy || Environment.TickCount64 >= end)
+            if (result.Error != RumError.SegmentBusy || Environment.TickCount64 >= end || _calls.IsClosed)
                 throw new CallException(result.Error, $"the directory '{name}': {result.Message}");
             Thread.Sleep(BusyPause);
         }

@@ -79,6 +79,7 @@ internal sealed class FileUpkeep : IDisposable
         }
         if (_thread.IsAlive)
             _thread.Join();
+        DoWork();
         _wake.Dispose();
     }
 
@@ -108,9 +109,14 @@ internal sealed class FileUpkeep : IDisposable
             }
             foreach (RemoteDirectory directory in _directories())
                 Grow(directory);
-            while (TakeWork() is { } work)
-                work();
+            DoWork();
         }
+    }
+
+    private void DoWork()
+    {
+        while (TakeWork() is { } work)
+            work();
     }
 
     private Action? TakeWork()

@@ -68,7 +68,7 @@ internal sealed partial class RumRuntime
 
     public SessionStatistics Statistics { get; }
 
-    public FileService Files => _files.Service;
+    public SessionFiles Files => _files;
 
     /// <summary>Frees what any allocating call returned.</summary>
     public void Free(nint address)

@@ -1,3 +1,4 @@
+using Rum.Core;
 using Rum.FastPath.Client;
 using Rum.Pager.Common;
 using Rum.Pager.Files;
@@ -13,13 +14,13 @@ internal sealed class SessionFiles(
 )
 {
     private readonly Lock _gate = new();
+    private readonly UseGate _calls = new();
     private volatile FileService? _service;
 
     /// <summary>Their page client; null while no directory was opened.</summary>
     public PageClient? Client => _service?.Client;
 
-    /// <summary>What serves files.</summary>
-    public FileService Service
+    private FileService Service
     {
         get
         {
@@ -34,6 +35,22 @@ internal sealed class SessionFiles(
                     _service.Revoke();
                 return _service;
             }
+        }
+    }
+
+    /// <summary>For the time of a call of the program's: the session's end waits for it.</summary>
+    public Use Enter()
+    {
+        if (!_calls.TryEnter())
+            throw new CallException(RumError.NotInitialized, "RUM is not in use any more: rum_end was called.");
+        try
+        {
+            return new Use(Service, _calls);
+        }
+        catch
+        {
+            _calls.Exit();
+            throw;
         }
     }
 
@@ -57,8 +74,11 @@ internal sealed class SessionFiles(
 
     public void End()
     {
-        FileService? files = _service;
-        if (files is not null)
+        _calls.Close();
+        // A first call may be about to make one.
+        if (_service is null)
+            _calls.Drained.Wait();
+        if (_service is { } files)
             Workers.Of(apart: false).Run(files.Dispose);
     }
 
@@ -72,7 +92,16 @@ internal sealed class SessionFiles(
             silos,
             settings,
             session.ViewIsStale,
-            new ClusterNews(session, waits)
+            new ClusterNews(session, waits),
+            _calls
         );
+    }
+
+    /// <summary>What serves files, until this is disposed.</summary>
+    public readonly ref struct Use(FileService service, UseGate calls)
+    {
+        public FileService Service => service;
+
+        public void Dispose() => calls.Exit();
     }
 }

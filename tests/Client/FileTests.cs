@@ -4,6 +4,25 @@ namespace Rum.Client.Tests;
 public sealed class FileTests(Silo silo)
 {
     [Fact]
+    public async Task A_file_can_be_disposed_after_calls_that_were_never_made()
+    {
+        RumClient client = await silo.ConnectAsync();
+        RumDirectory directory = await client.OpenDirectoryAsync("file tests: never made");
+        RumFile file = await directory.OpenFileAsync("a");
+        await Assert.ThrowsAnyAsync<OperationCanceledException>(() =>
+            file.FlushAsync(new CancellationToken(canceled: true)).AsTask()
+        );
+        await client.DisposeAsync();
+        await Assert.ThrowsAsync<ObjectDisposedException>(() => file.SetLengthAsync(1).AsTask());
+
+        // Its session may be gone by now.
+        Exception? failure = await Record.ExceptionAsync(() =>
+            file.DisposeAsync().AsTask().WaitAsync(TimeSpan.FromMinutes(1))
+        );
+        Assert.True(failure is not TimeoutException, "it waits for ever");
+    }
+
+    [Fact]
     public async Task What_was_written_is_read_in_any_pieces_and_after_the_directory_was_opened_again()
     {
         await using RumClient client = await silo.ConnectAsync();

@@ -11,9 +11,6 @@ namespace Rum.Tests;
 [Collection("session of the test process")]
 public sealed class RecoveryTests(SharedSilo silo)
 {
-    private const string CrashesInCi =
-        "Beside the other suites the test process ended here by a segmentation fault of unknown cause: make soak.";
-
     [Theory]
     [InlineData('a')]
     [InlineData('c')]
@@ -119,7 +116,6 @@ public sealed class RecoveryTests(SharedSilo silo)
     [Fact]
     public Task A_database_takes_many_times_the_keys_that_its_index_was_made_for()
     {
-        Assert.SkipUnless(Soak.Runs, CrashesInCi);
         // It has 4 MiB, for some 400,000.
         const int Keys = 2_200_000;
         return LivesAsync(
@@ -139,7 +135,6 @@ public sealed class RecoveryTests(SharedSilo silo)
     [Fact]
     public async Task A_key_is_found_that_came_into_the_index_after_that_was_copied()
     {
-        Assert.SkipUnless(Soak.Runs, CrashesInCi);
         await using (HostedServer hosted = await HostedServer.StartAsync(silo, "late", 32 << 20))
         {
             using RespConnection client = new(hosted.Port),

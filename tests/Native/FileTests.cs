@@ -17,6 +17,7 @@ public sealed class FileTests(NativePrograms programs) : IClassFixture<NativePro
         "reads_zeros_where_nothing_is",
         "goes_on_from_one_end_to_the_next",
         "serves_threads_that_wait_and_threads_that_are_told",
+        "ends_while_files_are_in_use",
         "has_thousands_of_files",
         "says_what_is_wrong",
     ];
@@ -25,7 +26,7 @@ public sealed class FileTests(NativePrograms programs) : IClassFixture<NativePro
     {
         var data = new TheoryData<string, int>();
         for (int way = 0; way < Ways.Length; way++)
-            foreach (string test in way == 0 ? All : All[..4])
+            foreach (string test in way == 0 ? All : All[..5])
                 data.Add(test, way);
         return data;
     }

@@ -3,6 +3,7 @@
 
 #include <pthread.h>
 #include <semaphore.h>
+#include <signal.h>
 
 enum { BYTES = 1 << 20 };
 
@@ -221,6 +222,65 @@ static void has_thousands_of_files(void)
     finish();
 }
 
+static int under_way;
+
+static void write_again(void *state, int64_t bytes, int error)
+{
+    static char pages[BYTES] = {1};
+    (void)bytes;
+    if (error) __atomic_sub_fetch(&under_way, 1, __ATOMIC_SEQ_CST);
+    else rum_file_write_async(state, 0, pages, BYTES, write_again, state);
+}
+
+struct maker {
+    rum_dir *dir;
+    char name[2];
+    sem_t at_work;
+    pthread_t thread;
+};
+
+static void *make_files_until_refused(void *argument)
+{
+    struct maker *maker = argument;
+    rum_file *file;
+    while ((file = rum_file_open(maker->dir, maker->name, 1)) != NULL && rum_file_write(file, 0, "a", 1) == 1
+           && rum_file_close(file) == 0 && rum_file_delete(maker->dir, maker->name) == 0)
+        sem_post(&maker->at_work);
+    return NULL;
+}
+
+/* As a busy machine does, in the middle of a call and for longer than rum_end takes. */
+static void lose_processor(int number)
+{
+    (void)number;
+    nanosleep(&(struct timespec){.tv_nsec = 50000000}, NULL);
+}
+
+static void ends_while_files_are_in_use(void)
+{
+    sigaction(SIGUSR1, &(struct sigaction){.sa_handler = lose_processor, .sa_flags = SA_RESTART}, NULL);
+    for (int round = 0; round < ROUNDS; round++) {
+        rum_dir *dir = open_dir("files.c: in use");
+        struct maker makers[THREADS];
+        for (int i = 0; i < THREADS; i++) {
+            makers[i] = (struct maker){.dir = dir, .name = {(char)('a' + i)}};
+            sem_init(&makers[i].at_work, 0, 0);
+            pthread_create(&makers[i].thread, NULL, make_files_until_refused, &makers[i]);
+        }
+        for (int i = 0; i < THREADS; i++) sem_wait(&makers[i].at_work);
+        under_way = 1;
+        write_again(open_file(dir, "told"), 0, 0);
+        for (int i = 0; i < THREADS; i++) pthread_kill(makers[i].thread, SIGUSR1);
+        if (round % 2 == 1) CHECK(rum_dir_close(dir) == 0, "close");
+        finish();
+        CHECK(__atomic_load_n(&under_way, __ATOMIC_SEQ_CST) == 0, "a write's end is never told");
+        for (int i = 0; i < THREADS; i++) pthread_join(makers[i].thread, NULL);
+    }
+    begin();
+    CHECK(rum_dir_delete("files.c: in use") == 0, "delete");
+    finish();
+}
+
 static void says_what_is_wrong(void)
 {
     CHECK(rum_dir_open("a", RUM_WRITE, 0, 0) == NULL, "before rum_init");
@@ -274,6 +334,7 @@ static const struct test tests[] = {
     {"reads_zeros_where_nothing_is", reads_zeros_where_nothing_is},
     {"goes_on_from_one_end_to_the_next", goes_on_from_one_end_to_the_next},
     {"serves_threads_that_wait_and_threads_that_are_told", serves_threads_that_wait_and_threads_that_are_told},
+    {"ends_while_files_are_in_use", ends_while_files_are_in_use},
     {"has_thousands_of_files", has_thousands_of_files},
     {"says_what_is_wrong", says_what_is_wrong},
 };

@@ -1,10 +1,10 @@
-namespace Rum.Session;
+namespace Rum.Core;
 
 /// <summary>
-/// Counts the calls that use a mapping, so that it is taken away only after the last of them left. Entering and leaving
+/// Counts the calls that use something, so that it is taken away only after the last of them left. Entering and leaving
 /// cost one interlocked operation each; nobody waits but the one who closes.
 /// </summary>
-internal sealed class UseGate
+public sealed class UseGate
 {
     // State: the calls inside, plus this bit once closing began. Invariant: who sees the state at exactly this bit
     // completes the drain.
@@ -13,10 +13,11 @@ internal sealed class UseGate
     private readonly TaskCompletionSource _drained = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private int _state;
 
-    internal bool IsClosed => (Volatile.Read(ref _state) & ClosedBit) != 0;
+    /// <summary>Whether closing began.</summary>
+    public bool IsClosed => (Volatile.Read(ref _state) & ClosedBit) != 0;
 
-    /// <summary>False: closing began; the mapping must not be touched.</summary>
-    internal bool TryEnter()
+    /// <summary>False: closing began; it must not be touched.</summary>
+    public bool TryEnter()
     {
         if ((Interlocked.Increment(ref _state) & ClosedBit) == 0)
             return true;
@@ -24,14 +25,15 @@ internal sealed class UseGate
         return false;
     }
 
-    internal void Exit()
+    /// <summary>Once for each entering.</summary>
+    public void Exit()
     {
         if (Interlocked.Decrement(ref _state) == ClosedBit)
             _drained.TrySetResult();
     }
 
     /// <summary>Lets nobody in any more. True for the one caller that closed it.</summary>
-    internal bool Close()
+    public bool Close()
     {
         int before = Interlocked.Or(ref _state, ClosedBit);
         if (before == 0)
@@ -40,5 +42,5 @@ internal sealed class UseGate
     }
 
     /// <summary>Completes when the last call left.</summary>
-    internal Task Drained => _drained.Task;
+    public Task Drained => _drained.Task;
 }

@@ -113,7 +113,7 @@ public sealed class DpdkWays
 
     private bool TryOpen(Way way)
     {
-        if (way.Driver is { IsDisposed: false })
+        if (way.Driver is { HasLeftPort: false })
         {
             // The page client ends it when it takes over routes without it.
             if (way.GivenOut)

@@ -200,6 +200,7 @@ internal sealed class DpdkCluster : IAsyncDisposable
                 "-D_GNU_SOURCE",
                 "-O2",
                 "-g",
+                "-rdynamic",
                 "-Wall",
                 "-Wextra",
                 "-Werror",

@@ -88,6 +88,18 @@ public sealed class KillTests
         );
     }
 
+    [Fact]
+    public async Task A_port_is_made_anew_only_when_the_pager_has_stopped_it()
+    {
+        await using DpdkCluster cluster = await DpdkCluster.StartAsync(Way.Of("vhost"));
+        using DpdkClient client = cluster.Start("tests/Dpdk/programs/preempted.c");
+        await client.SaysAsync("at work");
+        cluster.Silo.Dispose();
+        await cluster.StartSiloAsync();
+
+        Assert.True(await client.ExitAsync(60) is Bus, client.Said);
+    }
+
     private static async Task WorksAsync(DpdkCluster cluster, int seed)
     {
         (int code, string output) = await cluster.RunAsync(Stress, "--seconds", "1", "--seed", $"{seed + 5}");

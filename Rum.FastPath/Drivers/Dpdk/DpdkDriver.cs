@@ -22,7 +22,8 @@ public sealed class DpdkDriver : IDriver, IBufferedDriver
     private readonly bool _detaches;
     private DpdkWaiter? _waiter; // null: the port must be polled
     private int _thread; // that DPDK was told of
-    private volatile bool _disposed;
+    private volatile bool _disposed,
+        _hasLeftPort;
 
     private DpdkDriver(DpdkPort port, DpdkOptions options, bool detaches)
     {
@@ -59,6 +60,9 @@ public sealed class DpdkDriver : IDriver, IBufferedDriver
 
     /// <summary>Whether it is disposed. Any thread.</summary>
     internal bool IsDisposed => _disposed;
+
+    /// <summary>Whether its disposal has ended, so that another may have the port. Any thread.</summary>
+    internal bool HasLeftPort => _hasLeftPort;
 
     /// <inheritdoc/>
     public DriverTraits Traits { get; }
@@ -139,6 +143,7 @@ public sealed class DpdkDriver : IDriver, IBufferedDriver
         if (_detaches)
             Port.Detach();
         _sender.Dispose();
+        _hasLeftPort = true;
     }
 
     /// <summary>

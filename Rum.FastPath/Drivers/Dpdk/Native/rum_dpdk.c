@@ -101,7 +101,7 @@ static void passed(void *semaphore) { sem_post(semaphore); }
  */
 static void settle(void)
 {
-    static sem_t done;
+    sem_t done;
     sem_init(&done, 0, 0);
     for (int i = 0; i < 2; i++)
         if (rte_eal_alarm_set(1, passed, &done) == 0) while (sem_wait(&done) && errno == EINTR) continue;

@@ -16,9 +16,10 @@
 //
 // Usage: fault --pattern read|write|mixed|scan|idle [--memory remote|local] [--mib 256] [--ops 200000] [--threads 1]
 // [--cpu N] [--seed 1] [--peers PID,...]
-//              [--trace FILE] [--laps]
+//              [--trace FILE] [--laps] [--small-pages]
 #include <getopt.h>
 #include <pthread.h>
+#include <sys/prctl.h>
 #include <x86intrin.h>
 
 #include "measure.h"
@@ -177,7 +178,7 @@ int main(int argc, char **argv) {
     static const struct option options[] = {
         {"pattern", 1, 0, 'p'}, {"memory", 1, 0, 'M'}, {"mib", 1, 0, 'm'},  {"ops", 1, 0, 'o'},
         {"threads", 1, 0, 't'}, {"cpu", 1, 0, 'c'},    {"seed", 1, 0, 's'}, {"peers", 1, 0, 'P'},
-        {"trace", 1, 0, 'T'},   {"laps", 0, 0, 'l'},   {0, 0, 0, 0}};
+        {"trace", 1, 0, 'T'},   {"laps", 0, 0, 'l'},   {"small-pages", 0, 0, 'S'}, {0, 0, 0, 0}};
     uint64_t mib = 256, seed = 1;
     for (int o; (o = getopt_long(argc, argv, "", options, NULL)) != -1;) {
         switch (o) {
@@ -191,6 +192,7 @@ int main(int argc, char **argv) {
             case 'P': peers = optarg; break;
             case 'T': trace_path = optarg; break;
             case 'l': by_turns = 1; break;
+            case 'S': prctl(PR_SET_THP_DISABLE, 1, 0, 0, 0); break;
             default: return 2;
         }
     }

@@ -27,7 +27,8 @@ internal sealed unsafe class CacheMemory
         _mapper = mapper;
         _channel = channel;
         _slots = new SlotPool(PagerEngine.SlotsFor(pages));
-        _hashes = new ulong[_slots.Slots];
+        Huge = new(HugeSlots.SizeFor(pages, mapper.HugePages), (long)mapper.Slots >> Layout.PageShift, _slots.Slots);
+        _hashes = new ulong[PagerEngine.SlotsFor(pages, mapper.HugePages)];
         // The smallest caches have none to spare.
         _lentMax = Math.Max(Math.Min(pages / 8, pages / 4 - 8), 0);
         _unbackRun = unbackRun;
@@ -37,6 +38,9 @@ internal sealed unsafe class CacheMemory
 
     /// <summary>Pages that the machine hasn't given yet, or has back.</summary>
     internal int Unbacked { get; private set; }
+
+    /// <summary>Slots for huge pages. None of them is ever free: its physical page goes back to the machine.</summary>
+    internal HugeSlots Huge { get; }
 
     /// <summary>Slots that are backed and unused.</summary>
     internal int Free => _slots.Free;
@@ -48,10 +52,10 @@ internal sealed unsafe class CacheMemory
     internal int Kept { get; }
 
     /// <summary>All pages that the program doesn't have.</summary>
-    internal int Pages => Unbacked + _slots.Backed;
+    internal int Pages => Unbacked + _slots.Backed + Huge.Taken;
 
     /// <summary>Whether each slot is free, a hole, or lent.</summary>
-    internal bool IsIdle => _slots.Free + _slots.Holes + _lent == _slots.Slots;
+    internal bool IsIdle => _slots.Free + _slots.Holes + _lent == _slots.Slots && Huge.Taken == 0;
 
     /// <summary>Slots that are lent, or will be.</summary>
     internal int LentMost => Math.Max(_lent, LentWanted);
@@ -84,13 +88,44 @@ internal sealed unsafe class CacheMemory
     }
 
     /// <summary>A taken slot, backed, is free again.</summary>
-    internal void Give(int slot) => _slots.GiveFree(slot);
+    internal void Give(int slot)
+    {
+        if (!Huge.Has(slot))
+        {
+            _slots.GiveFree(slot);
+            return;
+        }
+
+        _mapper.UnbackSlots(slot, 1);
+        Huge.GiveHoles(slot, 1);
+        Unbacked++;
+    }
+
+    /// <summary>Backs a huge slot that was taken, out of pages that hold nothing. False: it is given back.</summary>
+    internal bool TryBackHuge(int slot)
+    {
+        if (TryTakeUnbacked(Huge.Size))
+        {
+            if (_mapper.TryBackHuge(slot))
+                return true;
+            Unbacked += Huge.Size;
+        }
+
+        Huge.GiveHoles(slot, Huge.Size);
+        return false;
+    }
 
     /// <summary>Takes a run of up to <paramref name="want"/> holes, for pages of the program.</summary>
     internal int TakeHoles(int want, out int got) => _slots.TakeHoles(want, out got);
 
     /// <summary>The program has the physical page of a taken slot.</summary>
-    internal void GiveHole(int slot) => _slots.GiveHole(slot);
+    internal void GiveHole(int slot)
+    {
+        if (Huge.Has(slot))
+            Huge.GiveHoles(slot, 1);
+        else
+            _slots.GiveHole(slot);
+    }
 
     /// <summary>
     /// Whether so many pages that hold nothing may become the program's. Without moves the last one may not: a changed

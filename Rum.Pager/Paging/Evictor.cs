@@ -186,6 +186,35 @@ internal sealed unsafe class Evictor
         return false;
     }
 
+    /// <summary>Whether all of a run may go now, before its turn.</summary>
+    internal bool MayGoWhole(Region region, long first, int count) => _residents.MayGoEarly(region, first, count);
+
+    /// <summary>
+    /// Takes such a run away by one move, into hole slots that the caller has. True: the silo has all of it, and the
+    /// slots are still the caller's, backed. Else they are given back as their pages go on in the ordinary ways.
+    /// </summary>
+    internal bool TryEvictClean(Region region, long first, int count, int slot)
+    {
+        int done = 0,
+            clean = 0;
+        if (region.Leave(first, count) == count)
+            _mapper.MoveOut(slot, region.AddressOf(first), count, out done);
+        while (clean < done && IsUnchanged(region[first + clean], _hash.Of(_cache.AddressOf(slot + clean))))
+            clean++;
+        for (int i = 0; i < count; i++)
+        {
+            if (clean == count)
+                region.Set(first + i, Evicted(region[first + i]).DropClean());
+            else if (i < done)
+                MovedOut(region, first + i, slot + i, _cache.AddressOf(slot + i));
+            else
+                _cache.GiveHole(slot + i);
+        }
+
+        region.Left();
+        return clean == count;
+    }
+
     /// <summary>Whether the silo has a mapped page as it is, by a look at it.</summary>
     internal bool IsClean(Region region, long page, ulong hash) =>
         region.ReadOnly || !region[page].Dirty && _hash.Of(_mapper.View(region.AddressOf(page))) == hash;
@@ -239,11 +268,9 @@ internal sealed unsafe class Evictor
     private void MovedOut(Region region, long page, int slot, byte* image)
     {
         PageWord word = region[page];
-        int entry = word.Index;
         ulong hash = _hash.Of(image);
-        bool clean = hash == _residents[entry].Hash && !word.Dirty;
-        word = _residents.Evict(word);
-        _counts.Evictions++;
+        bool clean = IsUnchanged(word, hash);
+        word = Evicted(word);
         if (clean)
         {
             region.Set(page, word.DropClean());
@@ -259,6 +286,14 @@ internal sealed unsafe class Evictor
         }
 
         WriteBack(region, page, word, slot, hash);
+    }
+
+    private bool IsUnchanged(PageWord word, ulong hash) => hash == _residents[word.Index].Hash && !word.Dirty;
+
+    private PageWord Evicted(PageWord word)
+    {
+        _counts.Evictions++;
+        return _residents.Evict(word);
     }
 
     private void MapBack(Region region, long page, int slot, ulong hash)
@@ -287,9 +322,8 @@ internal sealed unsafe class Evictor
     {
         _mapper.Drop(region.AddressOf(page), count);
         for (int i = 0; i < count; i++)
-            region.Set(page + i, _residents.Evict(region[page + i]).DropClean());
+            region.Set(page + i, Evicted(region[page + i]).DropClean());
         _cache.GiveUnbacked(count);
-        _counts.Evictions += count;
         return count;
     }
 
@@ -305,7 +339,7 @@ internal sealed unsafe class Evictor
         byte* view = _mapper.View(address);
         ulong hash = _hash.Of(view);
         int slot = -1;
-        if (word.Dirty || hash != _residents[word.Index].Hash)
+        if (!IsUnchanged(word, hash))
         {
             slot = _sender.LeftFor(region, page) <= 0 ? -1 : _cache.Take(1, out _);
             if (slot < 0)
@@ -320,8 +354,7 @@ internal sealed unsafe class Evictor
 
         _mapper.Drop(address, 1);
         _cache.GiveUnbacked(1);
-        word = _residents.Evict(word);
-        _counts.Evictions++;
+        word = Evicted(word);
         if (slot < 0)
             region.Set(page, word.DropClean());
         else

@@ -184,6 +184,14 @@ internal sealed unsafe partial class Fetcher
     private void MapReady(int fetch)
     {
         ref PageFetch f = ref fetches[fetch];
+        if (f.IsOfHuge && f.Gone != 0)
+            Separate(f.Slot);
+        if (f.IsOfHuge)
+        {
+            MapHuge(f.Slot);
+            return;
+        }
+
         ulong ready = f.Arrived & ~f.Gone;
         if (f.Held && f.Asked != 0)
             return;
@@ -209,14 +217,19 @@ internal sealed unsafe partial class Fetcher
             f.AtOnce = true;
         }
 
-        if (f.Gone == f.All && f.Asked == 0 && !f.Queued)
+        if (f.Gone == f.All && f.Asked == 0 && !f.Queued && !f.Changed)
             EndFetch(fetch);
     }
 
     private void MapRun(ref PageFetch f, int k, int count)
     {
+        installer.FillRun(f.Region!, f.First + k, f.Slot + k, count);
+        NoteMapped(ref f, k, count);
+    }
+
+    private void NoteMapped(ref PageFetch f, int k, int count)
+    {
         Region region = f.Region!;
-        installer.FillRun(region, f.First + k, f.Slot + k, count);
         for (int i = k; i < k + count; i++)
         {
             long page = f.First + i;
@@ -250,6 +263,8 @@ internal sealed unsafe partial class Fetcher
 
     private void EndFetch(int fetch)
     {
+        if (fetches[fetch].IsOfHuge)
+            Separate(fetches[fetch].Slot);
         if (fetches[fetch].Held)
             _held.Remove(fetch);
         if (fetches[fetch].Ahead)

@@ -23,6 +23,13 @@ internal sealed partial class Fetcher
         ref PageFetch f = ref fetches[fetch];
         if (f.Count == 0)
             return;
+        // Nobody is told of a page, or loses it, because its neighbours are late.
+        if (f.IsOfHuge)
+        {
+            Separate(f.Slot);
+            return;
+        }
+
         long waited = nowNs - f.FaultNs;
         if (f.RetryNs != 0)
             alarm.Arm(f.RetryNs);

@@ -73,21 +73,7 @@ internal sealed unsafe partial class Fetcher(
             return -1;
         if (keep >= first + got)
             first = keep - got + 1;
-        int fetch = fetches.Take(region, first, got);
-        if (fetch >= 0)
-            fetches[fetch].Slot = slot;
-        if (fetch < 0 || !TryIssue(fetch))
-        {
-            for (int k = 0; k < got; k++)
-                FreeSlot(region, slot + k);
-            if (fetch >= 0)
-                ReleaseFetch(fetch);
-            return -1;
-        }
-
-        for (int k = 0; k < got; k++)
-            region.Set(first + k, region[first + k].StartLoad(fetch, true));
-        return fetch;
+        return StartInto(region, first, got, slot);
     }
 
     /// <summary>Whether a pin may have a fetch: some stay for threads that touch a page.</summary>
@@ -169,6 +155,26 @@ internal sealed unsafe partial class Fetcher(
         for (int fetch = 0; fetch < fetches.All.Length; fetch++)
             if (fetches[fetch].Asked != 0)
                 channel.Cancel(fetches.CookieOf(fetch));
+    }
+
+    /// <summary>Asks for a run of absent pages into slots. -1: not now; the slots are given back.</summary>
+    private int StartInto(Region region, long first, int count, int slot)
+    {
+        int fetch = fetches.Take(region, first, count);
+        if (fetch >= 0)
+            fetches[fetch].Slot = slot;
+        if (fetch < 0 || !TryIssue(fetch))
+        {
+            for (int k = 0; k < count; k++)
+                FreeSlot(region, slot + k);
+            if (fetch >= 0)
+                ReleaseFetch(fetch);
+            return -1;
+        }
+
+        for (int k = 0; k < count; k++)
+            region.Set(first + k, region[first + k].StartLoad(fetch, true));
+        return fetch;
     }
 
     /// <summary>

@@ -20,6 +20,9 @@ public unsafe interface IPageMapper
     /// </summary>
     bool CopiesFaster => false;
 
+    /// <summary>Pages of a huge page, which moves in one step: a power of two from 16 to 512, or 0.</summary>
+    int HugePages => 0;
+
     /// <summary>A monotonic clock in nanoseconds.</summary>
     long NowNs { get; }
 
@@ -54,6 +57,9 @@ public unsafe interface IPageMapper
 
     /// <summary>Backs hole slots with zeroed pages.</summary>
     void BackSlots(int slot, int count);
+
+    /// <summary>Backs the hole slots at the address of a huge page with one. False: the machine has none now.</summary>
+    bool TryBackHuge(int slot) => false;
 
     /// <summary>Makes slots holes; their physical pages go back to the machine.</summary>
     void UnbackSlots(int slot, int count);

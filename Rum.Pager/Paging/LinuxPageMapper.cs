@@ -213,6 +213,7 @@ internal sealed unsafe partial class LinuxPageMapper : IPageMapper, IDisposable
         SparseAreas.Unmap((nint)_zeros, ZeroRun * Layout.PageSize);
         SparseAreas.Unmap((nint)_looked, ZeroRun * Layout.PageSize);
         SparseAreas.Unmap((nint)_copy, Layout.PageSize);
+        CloseNursery();
         if (_memory >= 0)
             PagerNative.Close(_memory);
         if (_pageMap >= 0)
@@ -279,6 +280,7 @@ internal sealed unsafe partial class LinuxPageMapper : IPageMapper, IDisposable
         done = 0;
         int retries = 0;
         bool locks = true;
+        DropPageTable(to, count);
         while (left > 0)
         {
             nint offset = (nint)done << Layout.PageShift;

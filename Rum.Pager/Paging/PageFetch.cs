@@ -56,6 +56,9 @@ internal struct PageFetch
     /// <summary>A thread waits for a page of it, but answers keep coming: the window is mapped as a whole.</summary>
     internal bool Held;
 
+    /// <summary>A part of a huge page: it is mapped with the other parts.</summary>
+    internal bool IsOfHuge;
+
     /// <summary>Why its pages come that nobody waits for.</summary>
     internal Arrival Unwanted;
 

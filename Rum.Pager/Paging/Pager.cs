@@ -41,7 +41,13 @@ public sealed partial class Pager : IPager, IResidentAccess
         _channel = channel;
         _options = options;
         int pages = (int)(options.CacheBytes >> Layout.PageShift);
-        _mapper = new LinuxPageMapper(uffd, PagerEngine.SlotsFor(pages), move, faults, options.Trace);
+        _mapper = new LinuxPageMapper(
+            uffd,
+            PagerEngine.SlotsFor(pages, LinuxPageMapper.PagesPerHuge),
+            move,
+            faults,
+            options.Trace
+        );
         _commands = new CommandPages(commandUffd);
         _tripwire = new LockTripwire(commandUffd, _mapper);
         _engine = new PagerEngine(

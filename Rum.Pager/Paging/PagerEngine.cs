@@ -37,8 +37,13 @@ public sealed class PagerEngine : IDisposable
     private readonly RegionCloser _closer;
     private readonly CommandRunner _commands;
 
-    /// <summary>Slots the mapper must provide: twice the cache, so that a run of holes is always found.</summary>
-    public static int SlotsFor(int cachePages) => (2 * cachePages + 2 * SlotPool.Run - 1) / SlotPool.Run * SlotPool.Run;
+    /// <summary>
+    /// Slots the mapper must provide: twice the cache, so that a run of holes is always found, and those for its
+    /// <see cref="IPageMapper.HugePages"/>.
+    /// </summary>
+    public static int SlotsFor(int cachePages, int hugePages = 0) =>
+        ((2 * cachePages + 2 * SlotPool.Run - 1) / SlotPool.Run * SlotPool.Run)
+        + HugeSlots.SlotsFor(HugeSlots.SizeFor(cachePages, hugePages));
 
     /// <summary>Starts an engine; the channel gets its landing buffers.</summary>
     public PagerEngine(IPageMapper mapper, IPageChannel channel, IPagerEvents events, PagerEngineOptions options)

@@ -30,6 +30,7 @@ internal sealed class Prefetcher(
     private readonly StreamTable _streams = new(
         Math.Min(Math.Min(options.WindowPages, SlotPool.Run), AheadList.WindowsMax(options.CachePages) / WindowsAhead)
     );
+    private readonly HugeWindows _huge = new(cache, evictor, counts, options.CachePages);
     private readonly StrideDetector _strides = new(
         Math.Min(options.WindowPages / 2, AheadList.WindowsMax(options.CachePages))
     );
@@ -82,7 +83,7 @@ internal sealed class Prefetcher(
         if (guessed && f.Trial > 0)
             JudgeTrial(ref f, used: true);
         // The fetch may end with the call.
-        (int stream, long first, int count) = (f.Stream, f.First, f.Count);
+        (int stream, (long first, int count)) = (f.Stream, fetcher.WindowOf(f));
         fetcher.Want(fetch, page, touches, nowNs);
         if (!guessed)
             return;
@@ -111,7 +112,11 @@ internal sealed class Prefetcher(
         );
 
     /// <summary>A region is gone.</summary>
-    internal void Forget(Region region) => _streams.Forget(region);
+    internal void Forget(Region region)
+    {
+        _streams.Forget(region);
+        _huge.Forget(region);
+    }
 
     /// <summary>Ends trials whose pages nobody has used while a good part of the cache changed.</summary>
     internal void EndTrials()
@@ -156,15 +161,45 @@ internal sealed class Prefetcher(
     private bool StartNext(Region region, int s, long next)
     {
         ref StreamTable.Stream stream = ref _streams[s];
-        long first = stream.Direction > 0 ? next : Math.Max(next - stream.Window + 1, 0);
-        int count = stream.Direction > 0 ? stream.Window : (int)(next - first + 1);
-        if (next < 0 || count <= 0)
+        bool down = stream.Direction < 0;
+        int count = stream.Window,
+            got = 0;
+        if (next < 0)
             return false;
-        int got = StartWindow(region, first, count, s, fromEnd: stream.Direction < 0);
+        if (_huge.Suit(region, stream.Fetched))
+        {
+            // Small windows lead to where a huge page begins.
+            int within = (int)(region.AddressOf(next) >> Layout.PageShift) & (_huge.Size - 1),
+                left = down ? within + 1 : _huge.Size - within;
+            count = Math.Min(count, left);
+            if (left == _huge.Size)
+                got = StartHuge(region, down ? next - left + 1 : next, s);
+        }
+
+        long first = down ? Math.Max(next - count + 1, 0) : next;
+        if (got == 0)
+            got = StartWindow(region, first, down ? (int)(next - first + 1) : count, s, fromEnd: down);
         if (got == 0)
             return false;
-        stream.First = stream.Last = stream.Direction > 0 ? first + got - 1 : next - got + 1;
+        stream.Fetched += got;
+        stream.First = stream.Last = next + (stream.Direction * (got - 1));
         return true;
+    }
+
+    /// <summary>Asks for a huge page as one window. Returns its pages; 0: not now.</summary>
+    private int StartHuge(Region region, long first, int stream)
+    {
+        int size = _huge.Size;
+        if (
+            FetchableRun(region, first, 1, size) < size
+            || channel.Capacity - channel.Outstanding <= Fetcher.HugeParts
+            || !MakeRoomAhead(size, asked: false)
+            || _huge.Take(region, first) is not (>= 0 and int slot)
+        )
+            return 0;
+        int got = fetcher.StartHuge(region, first, slot, stream);
+        counts.Prefetched += got;
+        return got == size ? size : 0;
     }
 
     /// <summary>

@@ -88,5 +88,8 @@ internal sealed class StreamTable
         internal int Direction;
         internal int Steps;
         internal int Window;
+
+        // Pages of all its windows.
+        internal long Fetched;
     }
 }

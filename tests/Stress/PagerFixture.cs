@@ -16,10 +16,16 @@ internal sealed class PagerFixture : IDisposable
 
     private ulong _nextSegment;
 
-    internal PagerFixture(PagerMode mode, long cacheBytes = 1 << 20, long delayNs = 0, PagerOptions? options = null)
+    internal PagerFixture(
+        PagerMode mode,
+        long cacheBytes = 1 << 20,
+        long delayNs = 0,
+        PagerOptions? options = null,
+        int requests = 256
+    )
     {
         Store = new FloorStore();
-        Channel = new FloorChannel(Store, delayNs: delayNs);
+        Channel = new FloorChannel(Store, requests, delayNs);
         options = (options ?? new PagerOptions()) with { CacheBytes = cacheBytes, Mode = mode };
         options = options with { Log = options.Log ?? (text => Log.Enqueue(text)) };
         RumError error = PagerOfProcess.Start(Channel, options, out PagerOfProcess? pager, out string why);

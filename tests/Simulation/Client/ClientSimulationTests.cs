@@ -30,9 +30,22 @@ public sealed class ClientSimulationTests
     [Fact]
     public void Readers_beside_their_writer_see_no_page_of_two_versions()
     {
-        long mixed = RunAll(Trouble.Pauses | Trouble.Duel, Seeds / 8);
+        long mixed = 0;
+        RunAll(Trouble.Pauses | Trouble.Duel, Seeds / 8, ran => mixed += ran.MixedFragments);
         TestContext.Current.TestOutputHelper?.WriteLine($"fragments of two versions met {mixed} times");
         Assert.True(mixed > 0 || OnlySeed != 0, "no fragments of two versions met: what this is about did not happen");
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void Scans_by_huge_pages_see_what_was_stored(bool losses)
+    {
+        Trouble trouble = Trouble.Pauses | Trouble.Scans | (losses ? Trouble.Restarts | Trouble.Expiry : 0);
+        (long In, long Out) moves = default;
+        RunAll(trouble, Seeds / 20, ran => moves = (moves.In + ran.HugeMoves.In, moves.Out + ran.HugeMoves.Out));
+        TestContext.Current.TestOutputHelper?.WriteLine($"{moves.In} huge pages were mapped, {moves.Out} used again");
+        Assert.True(moves.Out > 0 || OnlySeed != 0, "no huge page was used again");
     }
 
     [Fact]
@@ -154,29 +167,23 @@ public sealed class ClientSimulationTests
         return scenario.Run();
     }
 
-    private static long RunAll(Trouble trouble, int seeds)
+    private static void RunAll(Trouble trouble, int seeds, Action<Scenario>? ran = null)
     {
-        if (OnlySeed != 0)
-            return Run(OnlySeed, trouble);
-        long mixed = 0;
-        for (int seed = 1; seed <= seeds; seed++)
-            mixed += Run(seed, trouble);
-        return mixed;
+        foreach (int seed in OnlySeed != 0 ? [OnlySeed] : Enumerable.Range(1, seeds))
+            Run(seed, trouble, ran);
     }
 
-    /// <summary>How often fragments of different versions met.</summary>
-    private static long Run(int seed, Trouble trouble)
+    private static void Run(int seed, Trouble trouble, Action<Scenario>? ran)
     {
-        using var scenario = new Scenario(seed, trouble, 400);
+        using var scenario = new Scenario(seed, trouble, trouble.HasFlag(Trouble.Scans) ? 120 : 400);
         try
         {
             scenario.Run();
-            return scenario.MixedFragments;
+            ran?.Invoke(scenario);
         }
         catch (Exception wrong) when (wrong is SimulationException or InvariantViolationException)
         {
             Assert.Fail($"seed {seed} ({scenario}): {wrong.Message}\n{wrong.StackTrace}\n{scenario.Trace.Tail()}");
-            throw;
         }
     }
 }

@@ -26,6 +26,9 @@ internal enum Trouble
     /// for the rest of them.
     /// </summary>
     Duel = 16,
+
+    /// <summary>Threads scan more than their cache has, which is large enough for huge pages.</summary>
+    Scans = 32,
 }
 
 /// <summary>
@@ -81,13 +84,20 @@ internal sealed unsafe class Scenario : Surroundings, IDisposable
         );
         _world = new World(seed, _network);
         Choose(random);
+        if (trouble.HasFlag(Trouble.Scans))
+            (HugePages, CachePages, WindowPages, Moves) = (16, random.Next(512, 700), 64, true);
         LeaseMs = trouble.HasFlag(Trouble.Expiry) ? 400 : 10_000;
         FaultTimeoutNs = trouble.HasFlag(Trouble.Restarts) ? 1_500_000_000 : 0;
         Council = new SimulatedCouncil(_world, RingShards) { Decided = Decided, Expired = Expired };
         int silos = random.Next(1, 4),
             processes = trouble.HasFlag(Trouble.Duel) ? 3 : random.Next(1, 4);
         for (int i = 0; i < silos; i++)
-            _silos.Add(new SimulatedSilo(_world, Council, $"silo{i}", broken));
+            _silos.Add(
+                new SimulatedSilo(_world, Council, $"silo{i}", broken)
+                {
+                    CapacityBytes = (HugePages > 0 ? 32 : 4) << 20,
+                }
+            );
         foreach (SimulatedSilo silo in _silos)
             silo.Start();
         var workload = new Workload(_world, this);
@@ -115,6 +125,10 @@ internal sealed unsafe class Scenario : Surroundings, IDisposable
 
     /// <summary>How often fragments of one page met that were of different versions.</summary>
     public long MixedFragments => _processes.Sum(p => p.Pages.Counters.MixedFragments);
+
+    /// <summary>How often a huge page was moved as a whole, in and out.</summary>
+    public (long In, long Out) HugeMoves =>
+        (_processes.Sum(p => p.Memory.HugeMovesIn), _processes.Sum(p => p.Memory.HugeMovesOut));
 
     /// <summary>Runs to the end. Returns a hash over everything that happened.</summary>
     public ulong Run()
@@ -290,19 +304,25 @@ internal sealed unsafe class Scenario : Surroundings, IDisposable
         Random random = _world.Random;
         if (random.Next(4_000) == 0)
             Partition();
+        // Filling the segments takes long, and nothing would be left to scan.
+        bool mayLose = HugePages == 0 || HugeMoves.Out > 0;
         if (_trouble.HasFlag(Trouble.Pauses) && random.Next(3_000) == 0)
         {
             SimulatedSilo silo = _silos[random.Next(_silos.Count)];
             silo.PausedUntilNs = _world.NowNs + random.Next(1_000_000, 60_000_000);
             _world.Note(silo.Name, "stands still");
         }
-        if (_trouble.HasFlag(Trouble.Expiry) && random.Next(_trouble.HasFlag(Trouble.Cut) ? 500 : 6_000) == 0)
+        if (
+            mayLose
+            && _trouble.HasFlag(Trouble.Expiry)
+            && random.Next(_trouble.HasFlag(Trouble.Cut) ? 500 : 6_000) == 0
+        )
         {
             SimulatedProcess process = _processes[random.Next(_processes.Count)];
             process.PausedUntilNs = _world.NowNs + random.Next(1_000_000, 900_000_000);
             _world.Note(process.Name, "stands still");
         }
-        if (_trouble.HasFlag(Trouble.Restarts) && _restarts < 2 && random.Next(6_000) == 0)
+        if (mayLose && _trouble.HasFlag(Trouble.Restarts) && _restarts < 2 && random.Next(6_000) == 0)
         {
             _restarts++;
             SimulatedSilo silo = _silos[random.Next(_silos.Count)];

@@ -34,7 +34,14 @@ internal sealed class SimulatedProcess : IPagerEvents, IDisposable
         Name = name;
         _endpoint = world.Network.CreateEndpoint();
         Driver = broken.Client?.Invoke(_endpoint) ?? world.Seals(_endpoint, false);
-        Memory = new SimulatedMemory(world, name, scenario.CachePages, scenario.Moves, scenario.MovesZeroPages)
+        Memory = new SimulatedMemory(
+            world,
+            name,
+            scenario.CachePages,
+            scenario.Moves,
+            scenario.MovesZeroPages,
+            scenario.HugePages
+        )
         {
             BusyRate = scenario.BusyRate,
             CopiesFaster = scenario.CopiesFaster,

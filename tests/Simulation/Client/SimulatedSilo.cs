@@ -41,6 +41,8 @@ internal sealed unsafe class SimulatedSilo : IDisposable
         world.Addresses[$"sim:{_endpoint.Number}"] = _endpoint.Address;
     }
 
+    public long CapacityBytes { get; init; } = 4 << 20;
+
     /// <summary>A rule that its lives don't keep.</summary>
     public ReplicaDefect Defect { get; init; }
 
@@ -108,7 +110,7 @@ internal sealed unsafe class SimulatedSilo : IDisposable
         _pool = new PagePool(
             new PagePoolOptions
             {
-                CapacityBytes = 4 << 20,
+                CapacityBytes = CapacityBytes,
                 SegmentsMax = 64,
                 ExtentsMax = 128,
                 ReserveFrames = 256,

@@ -20,6 +20,9 @@ internal abstract class Surroundings
 
     public bool CopiesFaster { get; protected set; }
 
+    /// <summary>Pages of a huge page; where there are any, segments have many pages, which are scanned.</summary>
+    public int HugePages { get; protected set; }
+
     public double BusyRate { get; protected set; }
 
     public int EvictionBatch { get; protected set; }

@@ -19,12 +19,16 @@ internal sealed partial class Workload(World world, Surroundings scenario)
     private const long CutBytes = (Layout.PagesPerExtent - 4L) << Layout.PageShift;
 
     // Few pages, around the borders of extents, so that they live on different silos.
-    private static readonly long[] Numbers =
+    private static readonly long[] Few =
     [
         .. Around(0, 0, 20),
         .. Around(Layout.PagesPerExtent, 10, 10),
         .. Around(2 * Layout.PagesPerExtent, 6, 10),
     ];
+
+    private static readonly long[] Many = [.. Around(Layout.PagesPerExtent, 800, 400)];
+
+    private long[] Numbers => scenario.HugePages > 0 ? Many : Few;
 
     private Random Random => world.Random;
 
@@ -72,6 +76,11 @@ internal sealed partial class Workload(World world, Surroundings scenario)
             var own = new SegmentModel($"{process.Name}'s memory", made.Segment, Numbers);
             foreach (long w in Map(process, t, own, made, readOnly: false, fresh: true))
                 yield return w;
+            // Only what silos hold is fetched.
+            foreach (Attachment at in scenario.HugePages > 0 ? process.Attachments.ToArray() : [])
+                for (int page = 0; page < own.Count; page++)
+                    foreach (long w in Store(t, at, page, 0))
+                        yield return w;
         }
         for (int i = 0; i < threads; i++)
             Run(process, i + 2, worker => Worker(process, worker));

@@ -7,13 +7,14 @@ using Rum.Pager.Paging;
 namespace Rum.Unit.Tests.Pager;
 
 /// <summary>The pager's decisions, over plain memory.</summary>
-public sealed unsafe class PagerEngineTests : IPagerEvents, IDisposable
+public sealed unsafe partial class PagerEngineTests : IPagerEvents, IDisposable
 {
     private const int Page = Layout.PageSize,
         Extent = (int)Layout.PagesPerExtent;
     private const long StepNs = 1_000_000;
 
-    private readonly FloorChannel _channel = new(new FloorStore(4 * Layout.ExtentSize));
+    private readonly FloorStore _store = new(4 * Layout.ExtentSize);
+    private FloorChannel _channel = null!;
     private readonly List<PageTrouble> _waiting = [];
     private PlainMemory _memory = null!;
     private PagerEngine _engine = null!;
@@ -320,9 +321,11 @@ public sealed unsafe class PagerEngineTests : IPagerEvents, IDisposable
         _channel.Dispose();
     }
 
-    private nint Start(int cachePages, long pages, bool neighbours = true, bool moves = true)
+    private nint Start(int cachePages, long pages, bool neighbours = true, bool moves = true, int huge = 0)
     {
-        _memory = new PlainMemory(cachePages) { Moves = moves };
+        // It takes a request for each page.
+        _channel = new FloorChannel(_store, capacity: 256 + (2 * huge));
+        _memory = new PlainMemory(cachePages, huge) { Moves = moves };
         _engine = new PagerEngine(
             _memory,
             _channel,
@@ -340,9 +343,9 @@ public sealed unsafe class PagerEngineTests : IPagerEvents, IDisposable
     }
 
     /// <summary>Every page is at the silo only, and comes without neighbours.</summary>
-    private nint StartFilled(int cachePages, int pages)
+    private nint StartFilled(int cachePages, int pages, int huge = 0)
     {
-        nint at = Start(cachePages, pages, neighbours: false);
+        nint at = Start(cachePages, pages, neighbours: false, huge: huge);
         for (int page = 0; page < pages; page++)
             Store(at, page);
         Carry(new PagerCommand { Kind = PagerCommandKind.FlushAndDrop });

@@ -14,10 +14,6 @@ internal sealed unsafe class Evictor
 
     private const int LookAtMost = 64;
 
-    // Pages that go together, and the part of the cache that they may be.
-    internal const int TogetherMax = 16;
-    private const int TogetherPart = 32;
-
     private readonly IPageMapper _mapper;
     private readonly IPageChannel _channel;
     private readonly PagerEngineOptions _options;
@@ -29,7 +25,7 @@ internal sealed unsafe class Evictor
     private readonly PageHash _hash;
     private readonly PagerCounts _counts;
     private readonly PagerAlarm _alarm;
-    private readonly int _together;
+    private readonly EvictionRuns _runs;
 
     internal Evictor(
         IPageMapper mapper,
@@ -48,7 +44,7 @@ internal sealed unsafe class Evictor
         (_mapper, _channel, _options, _cache, _residents) = (mapper, channel, options, cache, residents);
         (_writes, _sender, _installer, _hash, _counts, _alarm) = (writes, sender, installer, hash, counts, alarm);
         FreeTarget = FreeTargetFor(options);
-        _together = Math.Clamp(options.CachePages / TogetherPart, 1, TogetherMax);
+        _runs = new EvictionRuns(options.CachePages);
     }
 
     /// <summary>So many pages are to hold nothing.</summary>
@@ -72,6 +68,9 @@ internal sealed unsafe class Evictor
 
     /// <summary>Free pages were taken, or pages can go that couldn't.</summary>
     internal void WantRoom() => RoomWanted = true;
+
+    /// <inheritdoc cref="EvictionRuns.Missed"/>
+    internal void Missed(nint page) => _runs.Missed(page);
 
     /// <summary>An evicted page is at its silo, or back, or nobody's any more.</summary>
     internal void Ended() => UnderWay--;
@@ -158,9 +157,10 @@ internal sealed unsafe class Evictor
         int most =
             region.Copies && !region.ReadOnly
                 ? 1
-                : Math.Clamp(_sender.LeftFor(region, page), 1, Math.Max(want, _together));
+                : Math.Clamp(_sender.LeftFor(region, page), 1, Math.Max(want, _runs.Length));
         int count = _residents.RunAround(entry, most, out long first);
         int gone = EvictRun(region, first, count);
+        _runs.Evicted(region.AddressOf(first), gone);
         PrefetchIntoCache(_residents.Order.First);
         return gone;
     }

@@ -53,6 +53,7 @@ internal sealed class FaultHandler(
         PageWord word = region[page];
         bool touches = touched != 0;
         options.PageTrace?.Use(touches ? prefetcher.UseOf(touched) : new(region.AddressOf(page) >> Layout.PageShift));
+        evictor.Missed(region.AddressOf(page));
         if (word.State == PageState.Loading)
             prefetcher.Hit(region, page, word.Index, touches, nowNs);
         else if (word.State == PageState.Evicting)

@@ -57,7 +57,7 @@ public sealed class PagerEngine : IDisposable
             channel,
             pages,
             mapper.Moves ? 0 : Math.Max(8, Evictor.FreeTargetFor(options)),
-            mapper.CopiesFaster ? Evictor.TogetherMax : 1
+            mapper.CopiesFaster ? EvictionRuns.LengthMax : 1
         );
         // Each part knows only those made before it; the two events at the end are all that leads back.
         var regions = new RegionTable();

@@ -54,6 +54,25 @@ public sealed class EvictorTests
     }
 
     [Fact]
+    public void Runs_are_short_while_each_is_missed_before_the_next_has_gone()
+    {
+        var runs = new EvictionRuns(cachePages: 1024);
+        Evict(missed: 0);
+        Assert.Equal(1, runs.Length);
+        Evict(missed: EvictionRuns.LengthMax);
+        Assert.Equal(EvictionRuns.LengthMax, runs.Length);
+
+        void Evict(int missed)
+        {
+            for (nint first = 1 << 20; first < 32 << 20; first += 1 << 20)
+            {
+                runs.Evicted(first, runs.Length);
+                runs.Missed(first + (missed * Layout.PageSize));
+            }
+        }
+    }
+
+    [Fact]
     public void A_held_page_stays_and_is_looked_at_again_soon()
     {
         using var parts = new PagingParts();

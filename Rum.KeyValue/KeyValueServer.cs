@@ -1,5 +1,6 @@
 using Garnet.server;
 using Microsoft.Extensions.Logging;
+using Rum.Core;
 using Rum.KeyValue.Commands;
 using Rum.KeyValue.Devices;
 using Rum.KeyValue.Engine;
@@ -14,6 +15,7 @@ internal sealed class KeyValueServer : IAsyncDisposable
     private const int EndPatienceMs = 10_000;
 
     private readonly DatabaseFolders _folders = new();
+    private readonly UseGate _calls = new();
     private readonly IReadOnlyList<int> _found;
     private readonly IGarnetServer[] _listeners;
     private readonly ServerContext _context;
@@ -74,21 +76,31 @@ internal sealed class KeyValueServer : IAsyncDisposable
     public GarnetDatabase Database => _engine.Databases.GetDatabasesSnapshot()[0];
 
     /// <summary>How many keys database 0 has.</summary>
-    public long CountKeys() => _engine.CountKeys(0);
+    public long CountKeys()
+    {
+        using Call entered = new(_calls);
+        return _engine.CountKeys(0);
+    }
 
     /// <summary>One step through the keys of database 0, see <see cref="KeyScan.Step"/>.</summary>
     public long Scan(long cursor, int count, KeyVisitor visitor)
     {
+        using Call entered = new(_calls);
         _context.WaitForPulse();
         return _engine.ScanOf(0).Step(cursor, count, visitor);
     }
 
     /// <summary>Returns when all that was written so far is stored.</summary>
-    public void Commit() => _engine.Commit();
+    public void Commit()
+    {
+        using Call entered = new(_calls);
+        _engine.Commit();
+    }
 
     /// <summary>Asks the engine for this process itself, on database 0.</summary>
     public T Run<T>(Func<EngineSession, T> call)
     {
+        using Call entered = new(_calls);
         _context.WaitForPulse();
         EngineSession session = _engine.Borrow(0);
         T result = call(session);
@@ -108,8 +120,12 @@ internal sealed class KeyValueServer : IAsyncDisposable
     /// <summary>Lets no more clients in, stores what they wrote, and ends.</summary>
     public async ValueTask DisposeAsync()
     {
+        if (!_calls.Close())
+            return;
         foreach (IGarnetServer listener in _listeners)
             listener.Dispose();
+        await _calls.Drained.ConfigureAwait(false);
+        await _engine.StopCountingAsync().ConfigureAwait(false);
         await _housekeeper.DisposeAsync().ConfigureAwait(false);
         _context.Dispose();
         _engine.Commit();
@@ -124,5 +140,19 @@ internal sealed class KeyValueServer : IAsyncDisposable
         long until = Environment.TickCount64 + EndPatienceMs;
         while (!(stopped.IsCompleted && _context.Silos?.OrderOfLogs.IsIdle != false) && Environment.TickCount64 < until)
             await Task.Delay(1).ConfigureAwait(false);
+    }
+
+    // Of this process itself: the engine's memory stays until it has returned.
+    private readonly ref struct Call
+    {
+        private readonly UseGate _calls;
+
+        public Call(UseGate calls)
+        {
+            ObjectDisposedException.ThrowIf(!calls.TryEnter(), typeof(RumKeyValueStore));
+            _calls = calls;
+        }
+
+        public void Dispose() => _calls.Exit();
     }
 }

@@ -97,10 +97,12 @@ internal static class ScanCommands
         }
         List<byte[]> found = [];
         KeyVisitor gather = Gather(found);
-        long cursor = 0;
-        do cursor = ScanOf(session)
-            .Step(cursor, most - found.Count, (key, _) => HashSlotUtils.HashSlot(key) == slot && gather(key, null));
-        while (cursor != 0 && found.Count < most);
+        ScanOf(session)
+            .Until(
+                () => found.Count >= most,
+                (key, _) => HashSlotUtils.HashSlot(key) == slot && gather(key, null),
+                most
+            );
         found = Distinct(found);
         if (command.Count == 3)
             reply.Integer(found.Count);
@@ -116,13 +118,8 @@ internal static class ScanCommands
         List<byte[]> found = [];
         (long begin, long end) = session.Server.Engine.Extent(session.Database);
         foreach (long from in (ReadOnlySpan<long>)[Random.Shared.NextInt64(begin, end + 1), 0])
-        {
-            for (long cursor = from; found.Count == 0; )
-            {
-                if ((cursor = ScanOf(session).Step(cursor, RandomOf, Gather(found))) == 0)
-                    break;
-            }
-        }
+            if (found.Count == 0)
+                ScanOf(session).Until(() => found.Count > 0, Gather(found), RandomOf, from);
         if (found.Count == 0)
             reply.Null();
         else

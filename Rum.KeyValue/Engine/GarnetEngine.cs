@@ -18,7 +18,6 @@ internal sealed class GarnetEngine : GarnetServer
     private readonly EngineGate _gate;
     private readonly ILogger _logger;
     private readonly Lock _creation = new();
-    private readonly ConcurrentDictionary<int, KeyScan> _scans = [];
     private readonly ConcurrentDictionary<int, KeyCount> _counts = [];
     private readonly ConcurrentDictionary<int, ConcurrentBag<EngineSession>> _idle = [];
 
@@ -177,10 +176,13 @@ internal sealed class GarnetEngine : GarnetServer
     public void Return(EngineSession session, int database) => _idle[database].Add(session);
 
     /// <summary>What goes through the keys of a database that is there.</summary>
-    public KeyScan ScanOf(int database) => _scans[database];
+    public KeyScan ScanOf(int database) => _counts[database].Scan;
 
     /// <summary>How many keys a database has.</summary>
     public long CountKeys(int database) => _counts.TryGetValue(database, out KeyCount? count) ? count.Read() : 0;
+
+    /// <summary>Ends the counts in the background, when nobody asks for any more.</summary>
+    public Task StopCountingAsync() => Task.WhenAll(_counts.Values.Select(static count => count.StopAsync()));
 
     /// <summary>Where the log of a database begins and ends.</summary>
     public (long Begin, long End) Extent(int database) =>
@@ -234,8 +236,7 @@ internal sealed class GarnetEngine : GarnetServer
         FreedValues.Watch(database);
         FlushLocks.Watch(database);
         MemoryTrimmer.TakeOver(database, _logger);
-        _scans[database.Id] = new KeyScan(database, _gate);
-        _counts[database.Id] = new KeyCount(database, _scans[database.Id]);
+        _counts[database.Id] = new KeyCount(database, new KeyScan(database, _gate));
         _adopted!(database);
     }
 

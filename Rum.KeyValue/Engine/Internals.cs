@@ -34,6 +34,10 @@ internal static class Internals
     /// <summary>Where the records of a database's log are saved.</summary>
     public static SiloDevice DeviceOf(GarnetDatabase database) => (SiloDevice)Field(AllocatorOf(database), "device");
 
+    /// <summary>Where its collections and large values are.</summary>
+    public static SiloDevice ObjectsOf(GarnetDatabase database) =>
+        (SiloDevice)Field(AllocatorOf(database), "objectLogDevice");
+
     /// <summary>Finds a record in an allocator's memory by its address.</summary>
     public static Func<long, LogRecord> RecordsOf(object allocator) =>
         allocator

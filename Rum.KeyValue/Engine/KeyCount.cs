@@ -16,8 +16,12 @@ internal sealed class KeyCount(GarnetDatabase database, KeyScan scan)
     private long _counted = -1,
         _entriesThen,
         _nextMs;
-    private bool _counts;
+    private Task _counting = Task.CompletedTask;
+    private volatile bool _stops;
     private int _flushes;
+
+    /// <summary>What it counts by.</summary>
+    public KeyScan Scan => scan;
 
     /// <summary>The number: exact for a short log, else as of some seconds ago for keys that were deleted.</summary>
     public long Read()
@@ -41,36 +45,41 @@ internal sealed class KeyCount(GarnetDatabase database, KeyScan scan)
         }
     }
 
+    /// <summary>Ends the count that is under way.</summary>
+    public async Task StopAsync()
+    {
+        _stops = true;
+        await _counting.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+    }
+
     private long Count()
     {
         long keys = 0;
-        scan.All((_, _) => ++keys > 0);
+        scan.Until(() => _stops, (_, _) => ++keys > 0);
         return keys;
     }
 
     private void CountLater()
     {
-        int flushes;
         lock (_gate)
         {
-            if (_counts || Environment.TickCount64 < _nextMs)
-                return;
-            _counts = true;
-            flushes = _flushes;
+            int flushes = _flushes;
+            if (_counting.IsCompleted && Environment.TickCount64 >= _nextMs)
+                _counting = Task.Run(() => CountSince(flushes));
         }
-        _ = Task.Run(() =>
+    }
+
+    private void CountSince(int flushes)
+    {
+        long begun = Environment.TickCount64,
+            entries = database.Store.EntryCount,
+            keys = Count();
+        lock (_gate)
         {
-            long begun = Environment.TickCount64,
-                entries = database.Store.EntryCount,
-                keys = Count();
-            lock (_gate)
-            {
-                _counts = false;
-                if (flushes != _flushes)
-                    return;
-                (_counted, _entriesThen) = (keys, entries);
-                _nextMs = Environment.TickCount64 + RestFactor * (Environment.TickCount64 - begun);
-            }
-        });
+            if (flushes != _flushes)
+                return;
+            (_counted, _entriesThen) = (keys, entries);
+            _nextMs = Environment.TickCount64 + RestFactor * (Environment.TickCount64 - begun);
+        }
     }
 }

@@ -21,11 +21,16 @@ internal sealed class KeyScan(GarnetDatabase database, EngineGate gate)
     private long _lastCursor;
 
     /// <summary>Shows all keys; one that is written meanwhile may come twice. Between calls of the engine.</summary>
-    public void All(KeyVisitor visitor)
+    public void All(KeyVisitor visitor) => Until(static () => false, visitor);
+
+    /// <summary>
+    /// The same from a cursor on, in steps that find about <paramref name="count"/>, until one has made it
+    /// <paramref name="enough"/>.
+    /// </summary>
+    public void Until(Func<bool> enough, KeyVisitor visitor, long count = ShownMax, long cursor = 0)
     {
-        long cursor = 0;
-        do cursor = Step(cursor, ShownMax, visitor);
-        while (cursor != 0);
+        do cursor = Step(cursor, count, visitor);
+        while (cursor != 0 && !enough());
     }
 
     /// <summary>

@@ -32,11 +32,7 @@ internal sealed class SavedLog
     public SavedLog(GarnetDatabase database)
     {
         _database = database;
-        object allocator = Internals.AllocatorOf(database);
-        (_records, _objects) = (
-            Internals.DeviceOf(database),
-            (SiloDevice)Internals.Field(allocator, "objectLogDevice")
-        );
+        (_records, _objects) = (Internals.DeviceOf(database), Internals.ObjectsOf(database));
     }
 
     public long PageBytes => _database.Store.Log.PageSizeBytes;

@@ -20,7 +20,7 @@ public sealed class DeviceTests(SharedSilo silo)
         Assert.Equal("+OK\n", client.Ask("SET", "before", large));
         Assert.Equal(":1\n", client.Ask("HSET", "hash", "first", "value"));
         Assert.Equal("+OK\n", client.Ask("SET", "behind", large));
-        var objects = (SiloDevice)Internals.Field(Internals.AllocatorOf(hosted.Server.Database), "objectLogDevice");
+        SiloDevice objects = Internals.ObjectsOf(hosted.Server.Database);
         // As if its key couldn't be locked.
         Internals.Set(Internals.AllocatorOf(hosted.Server.Database), "onReadOnlyObserver", null!);
         string? reply = null;
@@ -42,7 +42,7 @@ public sealed class DeviceTests(SharedSilo silo)
         string large = new('1', 6 << 20);
         Assert.Equal("+OK\n", client.Ask("SET", "before", large));
         Assert.Equal("+OK\n", client.Ask("SET", "behind", large));
-        var objects = (SiloDevice)Internals.Field(Internals.AllocatorOf(hosted.Server.Database), "objectLogDevice");
+        SiloDevice objects = Internals.ObjectsOf(hosted.Server.Database);
         Task<string>? asking = null;
         objects.BeforeWrite = (_, _, _) =>
         {
@@ -69,6 +69,32 @@ public sealed class DeviceTests(SharedSilo silo)
         log.Flush(wait: false);
         await hosted.DisposeAsync();
         Assert.InRange(hosted.Store.Counters.BytesWritten, 2 * 300 * value.Length, long.MaxValue);
+    }
+
+    [Fact]
+    public async Task A_server_ends_after_the_calls_and_the_count_that_read_its_pages()
+    {
+        HostedServer hosted = await HostedServer.StartAsync(silo, "ending in use", 256 << 20);
+        using var client = new RespConnection(hosted.Port);
+        string value = new('1', 100);
+        foreach (int[] keys in Enumerable.Range(0, 200_000).Chunk(1000))
+            client.Ask(["MSET", .. keys.SelectMany(key => new[] { $"{key}", value })]);
+        var scans = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+        Task scanning = Task.Run(
+            () =>
+            {
+                for (long cursor = 0; ; scans.TrySetResult())
+                    cursor = hosted.Server.Scan(cursor, 10_000, static (_, _) => true);
+            },
+            TestContext.Current.CancellationToken
+        );
+        await scans.Task;
+        client.Ask("DBSIZE");
+
+        await hosted.DisposeAsync();
+
+        await Assert.ThrowsAsync<ObjectDisposedException>(() => scanning);
+        Assert.Throws<ObjectDisposedException>(() => hosted.Server.Run(static _ => 0));
     }
 
     [Fact]

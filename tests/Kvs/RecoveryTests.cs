@@ -1,7 +1,6 @@
 using System.Collections.Concurrent;
 using Garnet.server;
 using Rum.KeyValue;
-using Rum.KeyValue.Devices;
 using Rum.KeyValue.Engine;
 using Tsavorite.core;
 
@@ -160,7 +159,7 @@ public sealed class RecoveryTests(SharedSilo silo)
         var saved = new TaskCompletionSource<long>(TaskCreationOptions.RunContinuationsAsynchronously);
         WhenStored.Call(database, () => saved.TrySetResult(log.FlushedUntilAddress));
         // The checkpoint has a second in which to overtake the write.
-        ((SiloDevice)Internals.Field(Internals.AllocatorOf(database), "objectLogDevice")).BeforeWrite = (_, _, _) =>
+        Internals.ObjectsOf(database).BeforeWrite = (_, _, _) =>
         {
             if (saving.TrySetResult())
                 saved.Task.Wait(TimeSpan.FromSeconds(1));

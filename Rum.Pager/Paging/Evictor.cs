@@ -186,12 +186,9 @@ internal sealed unsafe class Evictor
         return false;
     }
 
-    /// <summary>Whether all of a run may go now, before its turn.</summary>
-    internal bool MayGoWhole(Region region, long first, int count) => _residents.MayGoEarly(region, first, count);
-
     /// <summary>
-    /// Takes such a run away by one move, into hole slots that the caller has. True: the silo has all of it, and the
-    /// slots are still the caller's, backed. Else they are given back as their pages go on in the ordinary ways.
+    /// Takes a run of evictable pages away by one move, into hole slots that the caller has. True: the silo has all of
+    /// it, and the slots are still the caller's, backed. Else they are given back as their pages go the ordinary ways.
     /// </summary>
     internal bool TryEvictClean(Region region, long first, int count, int slot)
     {

@@ -1,22 +1,36 @@
 namespace Rum.Pager.Paging;
 
 /// <summary>
-/// Finds huge pages for long scans. Such a scan keeps to a quarter of the cache: each window takes the huge page of an
-/// earlier one, so that none is made or split, and the rest of the cache stays what it is.
+/// Finds huge pages for long scans. Each window takes the huge page of an earlier one, so that none is made or split,
+/// and the rest of the cache stays what it is. Scans that this doesn't suit go without for a while.
 /// </summary>
-internal sealed class HugeWindows(CacheMemory cache, Evictor evictor, PagerCounts counts, int cachePages)
+internal sealed class HugeWindows(
+    CacheMemory cache,
+    ResidentTable residents,
+    Evictor evictor,
+    PagerCounts counts,
+    int cachePages
+)
 {
     // A loop that fits into the cache is all there after its second round.
-    private const int ScanPart = 2,
+    private const int ScanPart = 2;
+
+    // Three for each of four scans. Few, since a virtual machine may take 6 ms to make one.
+    private const int KeptMax = 12,
         KeptPart = 4;
 
-    // Caches of evictions for which scans go without, when one has changed its pages or the machine had no huge one.
-    private const int PauseCaches = 8;
+    // In caches of evictions. A pause doubles unless so many huge pages were used again since the last.
+    private const int PauseMin = 8,
+        PauseMax = 1024,
+        ReusesPay = 512;
 
-    private readonly (Region? Region, long First)[] _last = new (Region?, long)[
-        cache.Huge.Size == 0 ? 0 : cachePages / KeptPart / cache.Huge.Size
+    private readonly Window[] _kept = new Window[
+        cache.Huge.Size == 0 ? 0 : Math.Min(cachePages / KeptPart / cache.Huge.Size, KeptMax)
     ];
+    private Window _reused;
     private int _oldest;
+    private int _pause;
+    private long _reuses;
     private long _pausedUntil;
 
     /// <summary>Pages of each.</summary>
@@ -24,52 +38,88 @@ internal sealed class HugeWindows(CacheMemory cache, Evictor evictor, PagerCount
 
     private int RoomWanted => Size + evictor.FreeTarget;
 
-    /// <summary>Whether a stream that has fetched so many pages gets them.</summary>
+    /// <summary>Whether a stream that has fetched so many pages gets them. A cache with room is filled first.</summary>
     internal bool Suit(Region region, long fetched) =>
         Size > 0
         && fetched >= cachePages / ScanPart
+        && cache.Room < RoomWanted
         && counts.Evictions >= _pausedUntil
         && region is { Copies: false, Poisoned: false };
 
-    /// <summary>A huge slot, backed, for the window that begins at a page; -1: not now.</summary>
-    internal int Take(Region region, long first)
+    /// <summary>A huge slot, backed, for a window of a scan in a direction; -1: not now.</summary>
+    internal int Take(Region region, long first, int direction)
     {
         int slot = cache.Huge.Take();
         if (slot < 0)
             return -1;
-        (Region? before, long beforeFirst) = _last[_oldest];
-        bool reuses = cache.Room < RoomWanted && before is not null && evictor.MayGoWhole(before, beforeFirst, Size);
-        if (!(reuses ? TryReuse(before!, beforeFirst, slot) : TryMake(slot)))
+        if (!(CanGo(_kept[_oldest]) ? TryReuse(_kept[_oldest], slot) : TryMake(slot)))
             return -1;
-        _last[_oldest] = (region, first);
-        _oldest = (_oldest + 1) % _last.Length;
+        _kept[_oldest] = new Window(region, first, direction);
+        _oldest = (_oldest + 1) % _kept.Length;
         return slot;
+    }
+
+    /// <summary>Notes a miss: a program that looks back needs what the cache would have kept of its scan.</summary>
+    internal void Missed(Region region, long page)
+    {
+        long behind = (_reused.First - page) * _reused.Direction;
+        if (region == _reused.Region && behind > -Size && behind < cachePages && residents.LeftLately(region[page]))
+            Pause();
     }
 
     /// <summary>A region is gone.</summary>
     internal void Forget(Region region)
     {
-        foreach (ref (Region? Region, long First) window in _last.AsSpan())
+        if (_reused.Region == region)
+            _reused = default;
+        foreach (ref Window window in _kept.AsSpan())
             if (window.Region == region)
                 window = default;
     }
 
+    private bool CanGo(Window window)
+    {
+        for (long page = window.First; page < window.First + Size; page++)
+            if (window.Region is not { } region || page >= region.Pages || !region.IsEvictable(page))
+                return false;
+        return true;
+    }
+
     // What is changed leaves a few pages at a time, as its silo takes them, and that splits a huge page.
-    private bool TryReuse(Region region, long first, int slot) =>
-        evictor.TryEvictClean(region, first, Size, slot) || Pause();
+    private bool TryReuse(Window window, int slot)
+    {
+        if (!evictor.TryEvictClean(window.Region!, window.First, Size, slot))
+        {
+            Pause();
+            return false;
+        }
+
+        _reused = window;
+        _reuses++;
+        return true;
+    }
 
     private bool TryMake(int slot)
     {
         while (cache.Room + evictor.UnderWay < RoomWanted && evictor.EvictSome(SlotPool.Run) > 0) { }
-        if (cache.Room >= RoomWanted)
-            return cache.TryBackHuge(slot) || Pause();
-        cache.Huge.GiveHoles(slot, Size);
-        return false;
+        if (cache.Room < RoomWanted)
+        {
+            cache.Huge.GiveHoles(slot, Size);
+            return false;
+        }
+
+        bool isMade = cache.TryBackHuge(slot);
+        if (!isMade)
+            Pause();
+        return isMade;
     }
 
-    private bool Pause()
+    private void Pause()
     {
-        _pausedUntil = counts.Evictions + ((long)PauseCaches * cachePages);
-        return false;
+        _pause = Math.Clamp(_reuses >= ReusesPay ? 0 : 2 * _pause, PauseMin, PauseMax);
+        _pausedUntil = counts.Evictions + ((long)_pause * cachePages);
+        (_reused, _reuses) = (default, 0);
     }
+
+    private readonly record struct Window(Region? Region, long First, int Direction);
 }

@@ -18,7 +18,10 @@ internal sealed unsafe partial class LinuxPageMapper
     // Twice a huge page, so that one lies in it; 0 until the first is wanted.
     private nint _nursery;
 
-    public int HugePages => Moves ? PagesPerHuge : 0;
+    /// <summary>Whether pages come by system calls, beside which moves cost little on most machines.</summary>
+    internal bool IsChannelSlow { get; init; }
+
+    public int HugePages => Moves && (!IsChannelSlow || CopiesFaster) ? PagesPerHuge : 0;
 
     public bool TryBackHuge(int slot)
     {

@@ -47,7 +47,10 @@ public sealed partial class Pager : IPager, IResidentAccess
             move,
             faults,
             options.Trace
-        );
+        )
+        {
+            IsChannelSlow = options.EvictionBatch > 1,
+        };
         _commands = new CommandPages(commandUffd);
         _tripwire = new LockTripwire(commandUffd, _mapper);
         _engine = new PagerEngine(

@@ -93,7 +93,8 @@ public sealed class PagerEngine : IDisposable
             _counts,
             _alarm
         );
-        _prefetcher = new(channel, options, fetches, ahead, _fetcher, _cache, _evictor, _counts);
+        var huge = new HugeWindows(_cache, _residents, _evictor, _counts, pages);
+        _prefetcher = new(channel, options, fetches, ahead, _fetcher, _cache, _evictor, huge, _counts);
         _ranges = new(_prefetcher, channel, pages);
         _faults = new(mapper, options, regions, _fetcher, _prefetcher, _rescues, zeros, _evictor, _waiters);
         _closer = new(mapper, regions, _cache, _residents, _pins, _fetcher, _prefetcher, _writeBacks);

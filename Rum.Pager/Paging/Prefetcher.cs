@@ -17,6 +17,7 @@ internal sealed class Prefetcher(
     Fetcher fetcher,
     CacheMemory cache,
     Evictor evictor,
+    HugeWindows huge,
     PagerCounts counts
 )
 {
@@ -30,7 +31,6 @@ internal sealed class Prefetcher(
     private readonly StreamTable _streams = new(
         Math.Min(Math.Min(options.WindowPages, SlotPool.Run), AheadList.WindowsMax(options.CachePages) / WindowsAhead)
     );
-    private readonly HugeWindows _huge = new(cache, evictor, counts, options.CachePages);
     private readonly StrideDetector _strides = new(
         Math.Min(options.WindowPages / 2, AheadList.WindowsMax(options.CachePages))
     );
@@ -64,6 +64,7 @@ internal sealed class Prefetcher(
     /// </summary>
     internal bool Miss(Region region, long page, nint touched, long nowNs)
     {
+        huge.Missed(region, page);
         int stream = _streams.Window > 0 ? _streams.Of(region, page) : -1;
         bool streams = stream >= 0 && _streams[stream].Window > 0;
         if (!streams && touched != 0)
@@ -115,7 +116,7 @@ internal sealed class Prefetcher(
     internal void Forget(Region region)
     {
         _streams.Forget(region);
-        _huge.Forget(region);
+        huge.Forget(region);
     }
 
     /// <summary>Ends trials whose pages nobody has used while a good part of the cache changed.</summary>
@@ -166,13 +167,13 @@ internal sealed class Prefetcher(
             got = 0;
         if (next < 0)
             return false;
-        if (_huge.Suit(region, stream.Fetched))
+        if (huge.Suit(region, stream.Fetched))
         {
             // Small windows lead to where a huge page begins.
-            int within = (int)(region.AddressOf(next) >> Layout.PageShift) & (_huge.Size - 1),
-                left = down ? within + 1 : _huge.Size - within;
+            int within = (int)(region.AddressOf(next) >> Layout.PageShift) & (huge.Size - 1),
+                left = down ? within + 1 : huge.Size - within;
             count = Math.Min(count, left);
-            if (left == _huge.Size)
+            if (left == huge.Size)
                 got = StartHuge(region, down ? next - left + 1 : next, s);
         }
 
@@ -189,12 +190,12 @@ internal sealed class Prefetcher(
     /// <summary>Asks for a huge page as one window. Returns its pages; 0: not now.</summary>
     private int StartHuge(Region region, long first, int stream)
     {
-        int size = _huge.Size;
+        int size = huge.Size;
         if (
             FetchableRun(region, first, 1, size) < size
             || channel.Capacity - channel.Outstanding <= Fetcher.HugeParts
             || !MakeRoomAhead(size, asked: false)
-            || _huge.Take(region, first) is not (>= 0 and int slot)
+            || huge.Take(region, first, _streams[stream].Direction) is not (>= 0 and int slot)
         )
             return 0;
         int got = fetcher.StartHuge(region, first, slot, stream);

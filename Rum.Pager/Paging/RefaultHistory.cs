@@ -31,6 +31,9 @@ internal sealed class RefaultHistory(int cachePages)
         return (ushort)(Tick << HeatBits | heat);
     }
 
+    /// <summary>Whether a page that comes back now does so soon.</summary>
+    internal bool IsSoon(ushort history) => history != 0 && (Tick + Ticks - (history >> HeatBits)) % Ticks < SoonTicks;
+
     /// <summary>The heat of a page that comes back now.</summary>
     internal int HeatOf(ushort history, Arrival arrival)
     {
@@ -38,8 +41,7 @@ internal sealed class RefaultHistory(int cachePages)
         if (arrival == Arrival.Announced)
             return HeatMax;
         int heat = history & ((1 << HeatBits) - 1);
-        bool soon = history != 0 && (Tick + Ticks - (history >> HeatBits)) % Ticks < SoonTicks;
-        if (!soon)
+        if (!IsSoon(history))
             return Math.Max(heat - 1, 0);
         // Nobody sees whether a guess is used: it is no reason for more heat, nor for less.
         return arrival == Arrival.Demanded ? Math.Min(heat + 1, HeatMax) : heat;

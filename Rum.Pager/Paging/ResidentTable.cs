@@ -84,14 +84,8 @@ internal sealed class ResidentTable
         return (int)(end - first);
     }
 
-    /// <summary>Whether all pages of a run are there and may go before their turn.</summary>
-    internal bool MayGoEarly(Region region, long first, int count)
-    {
-        for (long page = first; page < first + count; page++)
-            if (page >= region.Pages || !MayGoEarly(region, page))
-                return false;
-        return true;
-    }
+    /// <summary>Whether a page that is absent was evicted within half a cache of evictions.</summary>
+    internal bool LeftLately(PageWord word) => _history.IsSoon(word.History);
 
     private bool MayGoEarly(Region region, long page) =>
         region.IsEvictable(page) && Order.MayGoEarly(region[page].Index);

@@ -12,7 +12,7 @@ internal static class BenchCatalog
         .. PageSteps.RoundTrips(),
         .. PageSteps.Faults(),
         .. PageSteps.Scans(),
-        .. PageSteps.LongScans(),
+        PageSteps.LongScan(),
         .. KeySteps.Sealing(),
         .. FileSteps.All(),
         .. S3Steps.All(),

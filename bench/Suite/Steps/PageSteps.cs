@@ -75,26 +75,26 @@ internal static class PageSteps
             Fault([$"scan.{transport}"], "scan", transport, Everywhere, SplitOnly, "memcpy", rates: true)
         );
 
-    /// <summary>Scans of eight times a cache that is large enough for huge pages, with them and without.</summary>
-    public static IEnumerable<BenchStep> LongScans() =>
-        Transports.Select(static transport =>
+    /// <summary>A scan of eight times a cache that is large enough for huge pages, with them and without.</summary>
+    public static BenchStep LongScan()
+    {
+        const int CacheMib = 64,
+            Mib = 8 * CacheMib;
+        const string Small = "scan.small.shm",
+            Huge = "scan.huge.shm";
+        return new BenchStep([Small, Huge], Everywhere, 1, (context, layout) =>
         {
-            const int CacheMib = 64,
-                Mib = 8 * CacheMib;
-            (string small, string huge) = ($"scan.small.{transport}", $"scan.huge.{transport}");
-            return new BenchStep([small, huge], Everywhere, 1, (context, layout) =>
+            BenchProgram Scan(params string[] more)
             {
-                BenchProgram Scan(params string[] more)
-                {
-                    BenchProgram scan = FaultProgram(context, layout, "scan", transport, 1, Handler, Mib * 256);
-                    return new(
-                        [.. scan.Command, "--mib", Text(Mib), .. more],
-                        [.. scan.Environment, ("RUM_CACHE", $"{Text(CacheMib)}M")]
-                    );
-                }
-                return BenchTurns.Take(context, [(small, () => Scan("--small-pages")), (huge, () => Scan())]);
-            }) { Of = figure => figure == huge ? small : null, RatioOfRates = true };
-        });
+                BenchProgram scan = FaultProgram(context, layout, "scan", "shm", 1, Handler, Mib * 256);
+                return new(
+                    [.. scan.Command, "--mib", Text(Mib), .. more],
+                    [.. scan.Environment, ("RUM_CACHE", $"{Text(CacheMib)}M")]
+                );
+            }
+            return BenchTurns.Take(context, [(Small, () => Scan("--small-pages")), (Huge, () => Scan())]);
+        }) { Of = figure => figure == Huge ? Small : null, RatioOfRates = true };
+    }
 
     public static BenchStep RoundTrip(string name, string transport, int depth) =>
         new([name], SplitOnly, 1, (context, layout) =>

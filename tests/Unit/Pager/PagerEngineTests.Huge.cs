@@ -34,19 +34,37 @@ public sealed partial class PagerEngineTests
     {
         const int Pages = 6 * HugeCache;
         nint at = StartFilled(HugeCache, Pages, Huge);
-        for (int page = 0; page < Pages; page++)
+        TouchAll(at, Enumerable.Range(0, 2 * HugeCache), out _);
+        for (int page = 2 * HugeCache; page < Pages; page++)
         {
             Touch(at, page);
             Marshal.WriteInt32(at + (page * Page) + 8, -page);
         }
 
-        Assert.InRange(_memory.HugeMade, 1, HugeCache / Huge);
-        for (int page = 0; page < Pages; page++)
+        Assert.InRange(_memory.HugeMade, 1, HugeCache / Huge / 2);
+        for (int page = 2 * HugeCache; page < Pages; page++)
         {
             Touch(at, page);
             Assert.Equal(-page, Marshal.ReadInt32(at + (page * Page) + 8));
         }
         _engine.CheckInvariants();
+    }
+
+    [Fact]
+    public void A_scan_that_looks_back_by_less_than_its_cache_fetches_few_pages_twice()
+    {
+        const int Pages = 6 * HugeCache,
+            Back = HugeCache / 2;
+        nint at = StartFilled(HugeCache, Pages, Huge);
+        long before = _engine.Statistics(0).PagesFetched;
+
+        TouchAll(
+            at,
+            Enumerable.Range(0, Pages).SelectMany(static page => new[] { page, Math.Max(page - Back, 0) }),
+            out _
+        );
+
+        Assert.InRange(_engine.Statistics(0).PagesFetched - before, Pages, Pages + (Pages / 10));
     }
 
     [Fact]

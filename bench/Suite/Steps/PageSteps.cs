@@ -106,7 +106,15 @@ internal static class PageSteps
 
     public static IEnumerable<BenchStep> Floors() =>
         [
-            new(["kernel.touch", "memcpy", "malloc.64", "malloc.4096"], OneOnly, 1, Machine) { Quick = OneOnly },
+            new(
+                ["kernel.touch", "signal.protection", "signal.accessed", "memcpy", "malloc.64", "malloc.4096"],
+                OneOnly,
+                1,
+                Machine
+            )
+            {
+                Quick = OneOnly,
+            },
             Fault(["floor.pager"], "read", "floor", OneOnly, OneOnly, null),
             Fault(["floor.pager.write"], "write", "floor", OneOnly, OneOnly, null),
             Fault(["floor.pager.inline"], "read", "floor", OneOnly, OneOnly, "floor.pager", fault: Inline),

@@ -107,7 +107,7 @@ internal static class PageSteps
     public static IEnumerable<BenchStep> Floors() =>
         [
             new(
-                ["kernel.touch", "signal.protection", "signal.accessed", "memcpy", "malloc.64", "malloc.4096"],
+                ["kernel.touch", "memcpy", "malloc.64", "malloc.4096", "signal.protection", "signal.accessed"],
                 OneOnly,
                 1,
                 Machine

@@ -34,7 +34,7 @@ public sealed class BenchNamesTests
     {
         IReadOnlyList<BenchStep> steps = new BenchNames(["scan.shm"]).Select(BenchCatalog.Steps);
         Assert.Equal(
-            ["kernel.touch signal.protection signal.accessed memcpy malloc.64 malloc.4096", "scan.shm"],
+            ["kernel.touch memcpy malloc.64 malloc.4096 signal.protection signal.accessed", "scan.shm"],
             steps.Select(step => string.Join(' ', step.Names))
         );
         Assert.Equal(["memcpy", "scan.shm"], new BenchNames(["scan.shm"]).Wanted(BenchCatalog.Steps).Order());

@@ -16,6 +16,10 @@ internal sealed class ModelClient(int seed, int database)
 
     private readonly Random _random = new(seed);
     private readonly Dictionary<(string Key, string? Field), List<Value>> _may = [];
+
+    // For the words of a failure: the commands with which each life of the server began, and the last uses of keys.
+    private readonly List<int> _starts = [];
+    private readonly Dictionary<(string Key, string? Field), int> _used = [];
     private int _commands;
 
     /// <summary>Commands that were answered; any thread may ask.</summary>
@@ -25,6 +29,7 @@ internal sealed class ModelClient(int seed, int database)
     public void Run(int port)
     {
         using var client = new RespConnection(port);
+        _starts.Add(_commands);
         try
         {
             Expect(client.Ask("SELECT", $"{database}"), "+OK\n");
@@ -79,6 +84,7 @@ internal sealed class ModelClient(int seed, int database)
             Expect(client.Ask(command), "+OK\n", ":0\n", ":1\n");
         }
         may.RemoveRange(0, may.Count - 1);
+        _used[(key, field)] = _commands;
     }
 
     private void Flush(RespConnection client)
@@ -103,11 +109,20 @@ internal sealed class ModelClient(int seed, int database)
             [.. _may.Where(one => has(one.Value)).Select(static one => one.Key.Key)];
     }
 
-    private static void Read(RespConnection client, string key, string? field, List<Value> may)
+    private void Read(RespConnection client, string key, string? field, List<Value> may)
     {
         string reply = client.Ask(Form("GET", key, field));
-        Expect(reply, [.. may.Select(static value => value.Reply)]);
+        if (reply == "(closed)")
+            throw new IOException(reply);
+        if (!may.Exists(value => value.Reply == reply))
+            Assert.Fail(
+                $"{key} {field} of database {database} is {Short(reply)} instead of {string.Join(" or ", may)} "
+                    + $"at command {_commands}; it was last used at {_used.GetValueOrDefault((key, field))}, "
+                    + $"and the server started at {string.Join(", ", _starts)}. "
+                    + $"Asked again: {Short(client.Ask(Form("GET", key, field)))} TYPE: {client.Ask("TYPE", key)}"
+            );
         may.RemoveAll(value => value.Reply != reply);
+        _used[(key, field)] = _commands;
     }
 
     private static string[] Form(string command, string key, string? field) =>
@@ -119,14 +134,16 @@ internal sealed class ModelClient(int seed, int database)
             throw new IOException(reply);
         if (!right.Contains(reply))
             Assert.Fail($"{Short(reply)} instead of {string.Join(" or ", right.Select(Short))}");
-
-        static string Short(string text) => text[..Math.Min(text.Length, 60)];
     }
+
+    private static string Short(string text) => text[..Math.Min(text.Length, 60)];
 
     // The default: there is none.
     private readonly record struct Value(int Number, int Bytes)
     {
         public string Text => $"{Number}".PadRight(Bytes, (char)('a' + (Number % 26)));
+
+        public override string ToString() => $"{Bytes} bytes of command {Number}";
 
         public string Reply => Bytes == 0 ? "$-1\n" : $"${Bytes}\n{Text}\n";
     }

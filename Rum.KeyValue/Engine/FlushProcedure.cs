@@ -8,6 +8,9 @@ namespace Rum.KeyValue.Engine;
 /// Empties a database, by an entry of its append-only log. Garnet's own FLUSHALL cuts that log off instead: a server
 /// that is killed before the next checkpoint then starts from the last one, with all the keys that were deleted.
 /// </summary>
+/// <remarks>
+/// Its arguments are the database, its <see cref="StoreVersion"/> (not in older logs) and any key of this server's.
+/// </remarks>
 internal sealed class FlushProcedure(GarnetEngine engine) : CustomTransactionProcedure
 {
     /// <summary>
@@ -36,6 +39,10 @@ internal sealed class FlushProcedure(GarnetEngine engine) : CustomTransactionPro
     )
     {
         if (!engine.Databases.TryGetDatabase(procInput.parseState.GetInt(0), out GarnetDatabase database))
+            return;
+        // A kill can leave entries in the append-only log that the last checkpoint holds. Garnet 2.2.13 passes over
+        // the writes among them but repeats procedures: this one would delete what was written after it.
+        if (procInput.parseState.Count > 2 && procInput.parseState.GetLong(1) < database.Store.CurrentVersion)
             return;
         // The log begins anew with a page. Scans and starts read pages from their first byte, and what is flushed is
         // never saved: they would take the end of its last value for a record.

@@ -197,18 +197,12 @@ internal sealed class GarnetEngine : GarnetServer
     public void Flush(int database)
     {
         using EngineSession session = OpenOwn(database);
-        // In a cluster some name is this server's, unless it has no keys at all.
-        for (int key = 0; key < (IsCluster ? SlotsMany : 1); key++)
-        {
-            Reply reply = session.Ask(session.Question(3).Add("RUM.FLUSH"u8).Add(database).Add(key));
-            if (!reply.IsError)
-            {
-                _counts[database].Flushed();
-                return;
-            }
-            if (!IsCluster)
-                throw new InvalidOperationException(reply.ToString());
-        }
+        storeWrapper.TryGetDatabase(database, out GarnetDatabase flushed);
+        // Where a checkpoint begins just now, the flush may be taken for one that it holds.
+        long version;
+        do FlushOnce(session, database, version = flushed.Store.CurrentVersion);
+        while (version != flushed.Store.CurrentVersion);
+        _counts[database].Flushed();
     }
 
     /// <summary>Whether it has only a part of the keys.</summary>
@@ -225,6 +219,19 @@ internal sealed class GarnetEngine : GarnetServer
 
     // So many names that each of the 16,384 slots is almost surely among theirs.
     private const int SlotsMany = 1 << 18;
+
+    private void FlushOnce(EngineSession session, int database, long version)
+    {
+        // In a cluster some name is this server's, unless it has no keys at all.
+        for (int key = 0; key < (IsCluster ? SlotsMany : 1); key++)
+        {
+            Reply reply = session.Ask(session.Question(4).Add("RUM.FLUSH"u8).Add(database).Add(version).Add(key));
+            if (!reply.IsError)
+                return;
+            if (!IsCluster)
+                throw new InvalidOperationException(reply.ToString());
+        }
+    }
 
     private void Adopt(GarnetDatabase database)
     {

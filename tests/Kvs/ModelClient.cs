@@ -119,10 +119,23 @@ internal sealed class ModelClient(int seed, int database)
                 $"{key} {field} of database {database} is {Short(reply)} instead of {string.Join(" or ", may)} "
                     + $"at command {_commands}; it was last used at {_used.GetValueOrDefault((key, field))}, "
                     + $"and the server started at {string.Join(", ", _starts)}. "
-                    + $"Asked again: {Short(client.Ask(Form("GET", key, field)))} TYPE: {client.Ask("TYPE", key)}"
+                    + $"Asked again: {Short(AskAgain(client, key, field))}"
             );
         may.RemoveAll(value => value.Reply != reply);
         _used[(key, field)] = _commands;
+    }
+
+    // A kill just now must not hide the failure.
+    private static string AskAgain(RespConnection client, string key, string? field)
+    {
+        try
+        {
+            return client.Ask(Form("GET", key, field));
+        }
+        catch (IOException)
+        {
+            return "(closed)";
+        }
     }
 
     private static string[] Form(string command, string key, string? field) =>

@@ -103,13 +103,28 @@ public sealed class RecoveryTests(SharedSilo silo)
                 server.Database.Store.SetVersion(server.Database.Store.CurrentVersion + 1);
                 Assert.Equal(":1\n", client.Ask("INCR", "counter"));
             },
+            SaveUntilKilled,
+            static (_, client) => Assert.Equal("$1\n1\n", client.Ask("GET", "counter"))
+        );
+
+    [Fact]
+    public Task A_flush_that_a_checkpoint_holds_isnt_repeated() =>
+        LivesAsync(
+            "flushed once",
             static (server, client) =>
             {
-                // It is stored, and doesn't come to cut the append-only log off.
-                WhenStored.Call(server.Database, static () => throw new InvalidOperationException("killed"));
-                Assert.StartsWith("-ERR", client.Ask("SAVE"), StringComparison.Ordinal);
+                client.Ask("SET", "before", "1");
+                Assert.Equal("+OK\n", client.Ask("FLUSHDB"));
+                client.Ask("SET", "after", "1");
+                SaveUntilKilled(server, client);
             },
-            static (_, client) => Assert.Equal("$1\n1\n", client.Ask("GET", "counter"))
+            static (_, client) =>
+            {
+                Assert.Equal("*1\n$5\nafter\n", client.Ask("KEYS", "*"));
+                Assert.Equal("+OK\n", client.Ask("FLUSHDB"));
+                client.Ask("SET", "last", "1");
+            },
+            static (_, client) => Assert.Equal("*1\n$4\nlast\n", client.Ask("KEYS", "*"))
         );
 
     [Fact]
@@ -193,6 +208,13 @@ public sealed class RecoveryTests(SharedSilo silo)
         }
 
         Task<HostedServer> StartAsync() => HostedServer.StartAsync(silo, "cut off", 32 << 20);
+    }
+
+    // The checkpoint is stored, and doesn't come to cut the append-only log off.
+    private static void SaveUntilKilled(KeyValueServer server, RespConnection client)
+    {
+        WhenStored.Call(server.Database, static () => throw new InvalidOperationException("killed"));
+        Assert.StartsWith("-ERR", client.Ask("SAVE"), StringComparison.Ordinal);
     }
 
     // Each with a server of its own, which makes no checkpoint as it ends.

@@ -106,6 +106,8 @@ int main(int count, char **arguments)
             const char *line = told(pause);
             if (*line == 's') break;
             if (*line == 'f') {
+                /* One in each extent: else a flush may have nothing for some silo. */
+                for (size_t extent = 0; extent < 3; extent++) write_page(extent * (Pages - 1) / 2, ++stamp);
                 if (rum_flush((const void *)memory, Bytes) != 0) return failed();
                 say("flushed");
             }

@@ -25,14 +25,16 @@ internal sealed unsafe class CpuPlacement(IdleClass idle) : IDisposable
         if (!idle.IsOn)
         {
             // Where no CPU is idle the kernel leaves the two together, and the idle class would only starve.
-            if (idle.IsReady && _sharing.Begins(thread, nowNs) && IsElsewhere(thread, nowNs, out int cpu))
-                idle.Enter(cpu);
+            if (!idle.IsReady || !_sharing.IsDue(thread, nowNs) || !IsElsewhere(thread, nowNs, out int cpu))
+                return;
+            _sharing.Begin();
+            idle.Enter(cpu);
         }
         else if (_sharing.IsWith(thread))
         {
             _sharing.Shared(nowNs);
             idle.Progress();
-            if (nowNs >= _nextLookNs && IsElsewhere(thread, nowNs, out int cpu))
+            if (IsElsewhere(thread, nowNs, out int cpu))
                 idle.MoveTo(cpu);
         }
         else
@@ -44,8 +46,12 @@ internal sealed unsafe class CpuPlacement(IdleClass idle) : IDisposable
     /// <inheritdoc/>
     public void Dispose() => idle.Dispose();
 
+    // False also where it is too soon for another look.
     private bool IsElsewhere(int thread, long nowNs, out int cpu)
     {
+        cpu = -1;
+        if (nowNs < _nextLookNs)
+            return false;
         _nextLookNs = nowNs + LookEveryNs;
         cpu = CpuOf(thread);
         return cpu >= 0 && cpu != Scheduling.sched_getcpu();

@@ -1,52 +1,51 @@
 namespace Rum.Pager.Paging;
 
 /// <summary>
-/// When the pager does well to share a CPU with the program (<see cref="IdleClass"/>): while one thread faults, and so
-/// often that it waits for the pager most of the time. Each time that sharing ends soon doubles the pause before the
-/// next.
+/// When the pager tries to share a CPU with the program (<see cref="IdleClass"/>): after a few faults of one thread.
+/// How often they come says little, since waking an idle CPU of a virtual machine can take a millisecond: faults are
+/// rarest where sharing helps most. So each try that doesn't pay doubles the pause before the next.
 /// </summary>
 internal sealed class CpuSharing
 {
-    /// <summary>Faults that come less often, on average, are too rare; Native/idle.c ends it by the same.</summary>
-    internal const long GapNsMax = 250_000;
+    /// <summary>So many faults in a row begin it, with gaps of at most <see cref="GapNsMax"/>.</summary>
+    internal const int RunFaults = 4;
 
-    /// <summary>So many faults in a row begin it.</summary>
-    internal const int RunFaults = 16;
+    internal const long GapNsMax = 4_000_000;
 
-    private const long LastingNs = 10_000_000,
-        PauseNsMin = 500_000,
+    /// <summary>So many faults save about as much time as the pager may starve at the end.</summary>
+    internal const int PayingFaults = 64;
+
+    private const long PauseNsMin = 500_000,
         PauseNsMax = 64_000_000;
 
     private int _thread;
     private int _run;
-    private long _runNs;
-    private long _begunNs;
     private long _lastNs;
     private long _pauseNs;
+    private long _nextNs;
+    private long _shared;
     private bool _shares;
 
     /// <summary>Whether a fault is of the thread that the CPU is shared with.</summary>
     internal bool IsWith(int thread) => thread == _thread;
 
-    /// <summary>Notes a fault while the CPU is shared.</summary>
-    internal void Shared(long nowNs) => _lastNs = nowNs;
-
-    /// <summary>Notes a fault while it isn't. True: sharing is to begin.</summary>
-    internal bool Begins(int thread, long nowNs)
+    /// <summary>Notes a fault while the CPU isn't shared. True: it may be now.</summary>
+    internal bool IsDue(int thread, long nowNs)
     {
         if (_shares)
         {
-            _shares = false;
-            _run = 0;
-            _pauseNs =
-                _lastNs - _begunNs >= LastingNs ? _pauseNs / 4 : Math.Clamp(2 * _pauseNs, PauseNsMin, PauseNsMax);
+            _pauseNs = _shared >= PayingFaults ? _pauseNs / 4 : Math.Clamp(2 * _pauseNs, PauseNsMin, PauseNsMax);
+            (_shares, _nextNs) = (false, _lastNs + _pauseNs);
         }
 
-        if (thread != _thread || _run == 0 || nowNs - _runNs > RunFaults * GapNsMax)
-            (_thread, _run, _runNs) = (thread, 0, nowNs);
-        if (++_run < RunFaults || nowNs - _lastNs < _pauseNs)
-            return false;
-        _begunNs = _lastNs = nowNs;
-        return _shares = true;
+        _run = thread == _thread && nowNs - _lastNs <= GapNsMax ? Math.Min(_run + 1, RunFaults) : 1;
+        (_thread, _lastNs) = (thread, nowNs);
+        return _run == RunFaults && nowNs >= _nextNs;
     }
+
+    /// <summary>It is, with the thread of that fault.</summary>
+    internal void Begin() => (_shares, _shared, _run) = (true, 0, 0);
+
+    /// <summary>Notes a fault while it is.</summary>
+    internal void Shared(long nowNs) => (_shared, _lastNs) = (_shared + 1, nowNs);
 }

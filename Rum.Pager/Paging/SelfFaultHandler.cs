@@ -10,8 +10,9 @@ namespace Rum.Pager.Paging;
 /// </summary>
 internal sealed unsafe class SelfFaultHandler : IDisposable
 {
-    private const int TickMs = 5;
-    private const int QuietTicks = 200;
+    // Each tick on another CPU costs the pager's next move an interrupt there.
+    private const int TickMs = 20;
+    private const int QuietTicks = 50;
     private const int MessageBatch = 16;
 
     // What the pager thread and this one do at a page, in one word: either begins only where it finds the other out of

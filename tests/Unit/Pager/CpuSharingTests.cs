@@ -9,10 +9,13 @@ public sealed class CpuSharingTests
     private readonly CpuSharing _sharing = new();
     private long _nowNs = 1;
 
-    [Fact]
-    public void It_begins_with_a_run_of_one_threads_faults()
+    [Theory]
+    [InlineData(DenseNs)]
+    // As where the two wake each other's CPUs on a busy host.
+    [InlineData(1_500_000)]
+    public void It_begins_with_a_run_of_one_threads_faults(long gapNs)
     {
-        Assert.Equal(CpuSharing.RunFaults, FaultsUntilItBegins(DenseNs));
+        Assert.Equal(CpuSharing.RunFaults, FaultsUntilItBegins(gapNs));
         Assert.True(_sharing.IsWith(1));
         Assert.False(_sharing.IsWith(2));
     }
@@ -25,27 +28,40 @@ public sealed class CpuSharingTests
     }
 
     [Fact]
-    public void On_a_busy_cpu_it_is_tried_ever_more_rarely_and_at_once_again_when_it_has_lasted()
+    public void On_a_busy_cpu_it_is_tried_ever_more_rarely_and_at_once_again_when_it_has_paid()
     {
         for (int starved = 0; starved < 15; starved++)
             Assert.NotNull(FaultsUntilItBegins(DenseNs));
         Assert.InRange(FaultsUntilItBegins(DenseNs)!.Value * DenseNs, 32_000_000, 64_000_000);
 
         int? faults = null;
-        for (int lasted = 0; lasted < 8; lasted++)
+        for (int paid = 0; paid < 8; paid++)
         {
-            _sharing.Shared(_nowNs += 50_000_000);
+            for (int fault = 0; fault < CpuSharing.PayingFaults; fault++)
+                _sharing.Shared(_nowNs += DenseNs);
             faults = FaultsUntilItBegins(DenseNs);
         }
 
         Assert.Equal(CpuSharing.RunFaults, faults);
     }
 
+    [Fact]
+    public void While_the_kernel_keeps_the_two_together_it_stays_due()
+    {
+        bool[] due = [.. Enumerable.Range(0, 10_000).Select(_ => _sharing.IsDue(1, _nowNs += DenseNs))];
+        Assert.DoesNotContain(false, due[CpuSharing.RunFaults..]);
+    }
+
     private int? FaultsUntilItBegins(long gapNs, int threads = 1)
     {
         for (int fault = 0; fault < 200_000; fault++)
-            if (_sharing.Begins(1 + fault % threads, _nowNs += gapNs))
-                return fault + 1;
+        {
+            if (!_sharing.IsDue(1 + fault % threads, _nowNs += gapNs))
+                continue;
+            _sharing.Begin();
+            return fault + 1;
+        }
+
         return null;
     }
 }

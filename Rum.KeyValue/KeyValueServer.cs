@@ -25,6 +25,7 @@ internal sealed class KeyValueServer : IAsyncDisposable
     /// <summary>Makes one; nothing is read or listened to before <see cref="Start"/>.</summary>
     public KeyValueServer(KeyValueServerOptions options, ILoggerFactory loggers)
     {
+        loggers = new EngineLoggers(loggers);
         var devices = new DatabaseDevices(options.Devices, _folders.Root);
         var plan = MemoryPlan.For(options.Memory);
         if (options.Devices is SiloStore silos)

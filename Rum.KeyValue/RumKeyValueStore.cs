@@ -43,7 +43,7 @@ public sealed class RumKeyValueStore : IAsyncDisposable
     {
         ArgumentNullException.ThrowIfNull(client);
         options ??= new RumKeyValueStoreOptions();
-        loggers = new EngineLoggers(loggers ?? NullLoggerFactory.Instance);
+        loggers ??= NullLoggerFactory.Instance;
         RumDirectory directory = await client
             .OpenDirectoryAsync(
                 "store/" + options.Name,

@@ -2,7 +2,7 @@ using Microsoft.Extensions.Logging;
 
 namespace Rum.KeyValue.Engine;
 
-/// <summary>Passes on of the engine's messages what is a warning at least: the rest is for its developers.</summary>
+/// <summary>Passes the engine's messages on, those that are for its developers at the level for debugging.</summary>
 internal sealed class EngineLoggers(ILoggerFactory loggers) : ILoggerFactory
 {
     /// <inheritdoc/>
@@ -23,10 +23,14 @@ internal sealed class EngineLoggers(ILoggerFactory loggers) : ILoggerFactory
 
     private sealed class Quiet(ILogger logger) : ILogger
     {
+        // What a cluster's server warns of at each checkpoint.
+        private const string Routine = "Deleting outdated checkpoint";
+
         public IDisposable? BeginScope<TState>(TState state)
             where TState : notnull => logger.BeginScope(state);
 
-        public bool IsEnabled(LogLevel logLevel) => logLevel >= LogLevel.Warning && logger.IsEnabled(logLevel);
+        public bool IsEnabled(LogLevel logLevel) =>
+            logger.IsEnabled(logLevel == LogLevel.Information ? LogLevel.Debug : logLevel);
 
         public void Log<TState>(
             LogLevel logLevel,
@@ -36,8 +40,10 @@ internal sealed class EngineLoggers(ILoggerFactory loggers) : ILoggerFactory
             Func<TState, Exception?, string> formatter
         )
         {
-            if (IsEnabled(logLevel))
-                logger.Log(logLevel, eventId, state, exception, formatter);
+            bool isRoutine =
+                logLevel == LogLevel.Information
+                || (logLevel == LogLevel.Warning && formatter(state, null).Contains(Routine, StringComparison.Ordinal));
+            logger.Log(isRoutine ? LogLevel.Debug : logLevel, eventId, state, exception, formatter);
         }
     }
 }

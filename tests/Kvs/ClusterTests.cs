@@ -44,6 +44,9 @@ public sealed class ClusterTests
             Assert.Equal($"${$"{i}".Length}\n{i}\n", Ask(first.Port, "GET", $"key{i}"));
         using var taken = new RespConnection(spare.Port);
         Assert.NotEqual(":0\n", taken.Ask("DBSIZE"));
+        Assert.Equal("+OK\n+OK\n", taken.Ask("SAVE") + taken.Ask("SAVE"));
+        await spare.KillAsync();
+        Assert.DoesNotContain("outdated checkpoint", spare.Said, StringComparison.Ordinal);
     }
 
     [Fact]

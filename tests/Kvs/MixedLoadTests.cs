@@ -6,8 +6,9 @@ namespace Rum.Tests;
 /// </summary>
 public sealed class MixedLoadTests(ITestOutputHelper output)
 {
-    // Commands between two kills.
-    private const int Step = 1000;
+    // Commands between two kills, and about as many as are answered during a checkpoint.
+    private const int Step = 1000,
+        CheckpointStep = 64;
 
     [Fact]
     public async Task Every_reply_is_right_and_the_server_ends_only_when_it_is_killed()
@@ -15,6 +16,7 @@ public sealed class MixedLoadTests(ITestOutputHelper output)
         using var cluster = new TestCluster(1) { CouncilMemory = "2G" };
         await cluster.StartAllAsync();
         ModelClient[] clients = [new(0, database: 0), new(1, database: 0), new(2, database: 0), new(3, database: 1)];
+        var random = new Random(0);
         for (int kill = 0; kill < Soak.Or(8, 120); kill++)
         {
             using KvsProcess server = await ServeAsync();
@@ -26,6 +28,15 @@ public sealed class MixedLoadTests(ITestOutputHelper output)
             ];
             int until = Commands() + Step;
             await Eventually.Async(() => Commands() > until || HasEnded(), "more commands", () => server.Said);
+            // Half of them come within a checkpoint, whose steps are too short to be met by chance.
+            using var saver = new RespConnection(server.Port);
+            if (random.Next(2) == 0)
+            {
+                saver.Ask("SELECT", $"{random.Next(2)}");
+                saver.Send("SAVE");
+                until = Commands() + random.Next(CheckpointStep);
+                Assert.True(SpinWait.SpinUntil(() => Commands() > until || HasEnded(), Eventually.Patience));
+            }
             bool hasEnded = HasEnded();
             await server.KillAsync();
             await Task.WhenAll(running);

@@ -103,7 +103,7 @@ public sealed class RecoveryTests(SharedSilo silo)
                 server.Database.Store.SetVersion(server.Database.Store.CurrentVersion + 1);
                 Assert.Equal(":1\n", client.Ask("INCR", "counter"));
             },
-            SaveUntilKilled,
+            WhenStored.Kill,
             static (_, client) => Assert.Equal("$1\n1\n", client.Ask("GET", "counter"))
         );
 
@@ -116,7 +116,7 @@ public sealed class RecoveryTests(SharedSilo silo)
                 client.Ask("SET", "before", "1");
                 Assert.Equal("+OK\n", client.Ask("FLUSHDB"));
                 client.Ask("SET", "after", "1");
-                SaveUntilKilled(server, client);
+                WhenStored.Kill(server, client);
             },
             static (_, client) =>
             {
@@ -210,13 +210,6 @@ public sealed class RecoveryTests(SharedSilo silo)
         Task<HostedServer> StartAsync() => HostedServer.StartAsync(silo, "cut off", 32 << 20);
     }
 
-    // The checkpoint is stored, and doesn't come to cut the append-only log off.
-    private static void SaveUntilKilled(KeyValueServer server, RespConnection client)
-    {
-        WhenStored.Call(server.Database, static () => throw new InvalidOperationException("killed"));
-        Assert.StartsWith("-ERR", client.Ask("SAVE"), StringComparison.Ordinal);
-    }
-
     // Each with a server of its own, which makes no checkpoint as it ends.
     private async Task LivesAsync(string name, params Action<KeyValueServer, RespConnection>[] lives)
     {
@@ -240,22 +233,6 @@ public sealed class RecoveryTests(SharedSilo silo)
             _hasWritten = true;
             write();
             Internals.SetIndexStart(database, database.Store.Log.TailAddress);
-        }
-    }
-
-    private sealed class WhenStored(Action action) : IStateMachineCallback
-    {
-        // The index is saved first, by steps of its own.
-        private bool _isOfLog;
-
-        public static void Call(GarnetDatabase database, Action action) =>
-            database.StateMachineDriver.UnsafeRegisterCallback(new WhenStored(action));
-
-        public void BeforeEnteringState(SystemState next)
-        {
-            _isOfLog |= next.Phase == Phase.IN_PROGRESS;
-            if (_isOfLog && next.Phase == Phase.PERSISTENCE_CALLBACK)
-                action();
         }
     }
 }

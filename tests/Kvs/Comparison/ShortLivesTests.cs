@@ -48,12 +48,23 @@ public sealed class ShortLivesTests(SharedSilo silo)
                         foreach (string[][] reads in commands.Reads.Values.Chunk(Batch).ToList())
                             await CompareAsync(reads);
                         break;
+                    case 4 when random.Next(4) == 0:
+                        events.Add("FLUSHDB");
+                        await CompareAsync([
+                            ["FLUSHDB"],
+                        ]);
+                        break;
                     default:
                         int count = 1 << random.Next(7);
                         events.Add($"{count} commands");
                         await CompareAsync([.. Enumerable.Range(0, count).SelectMany(_ => commands.Next())]);
                         break;
                 }
+            }
+            if (random.Next(2) == 0)
+            {
+                events.Add("kill within a checkpoint");
+                WhenStored.Kill(hosted.Server, client);
             }
 
             Task CompareAsync(string[][] batch) =>

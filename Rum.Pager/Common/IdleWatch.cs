@@ -19,4 +19,5 @@ internal unsafe struct IdleWatch
     internal int Pager;
     internal int Call;
     internal int On;
+    internal int Uffd;
 }

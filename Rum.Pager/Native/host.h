@@ -12,11 +12,12 @@ struct rum_idle_watch {
     int64_t faults; /* the pager counts them */
     uint64_t cpus[16]; /* where it may run otherwise */
     int32_t pager, call, on; /* its thread; a descriptor that is readable when it wants to leave; 0 once it is to */
+    int32_t uffd; /* what it takes faults from */
 };
 
 enum { RUM_IDLE_LEFT, RUM_IDLE_REFUSED, RUM_IDLE_STRANDED };
 
-/* Puts the pager into SCHED_IDLE, and brings it back as soon as it takes few faults. */
+/* Puts the pager into SCHED_IDLE, and brings it back as soon as it starves or no faults come. */
 int rum_watch_idle(struct rum_idle_watch *watch);
 
 struct rum_host {

@@ -19,20 +19,19 @@ internal sealed unsafe class CpuPlacement(IdleClass idle) : IDisposable
     /// <summary>Whether the program runs only while the pager doesn't, so that polling for it is in vain.</summary>
     internal bool Shares => idle.IsOn;
 
-    /// <summary>A fault of thread <paramref name="thread"/> was taken.</summary>
-    internal void Faulted(int thread, long nowNs)
+    /// <summary>A fault of thread <paramref name="thread"/> was taken, after so many pages were fetched ahead.</summary>
+    internal void Faulted(int thread, long ahead, long nowNs)
     {
         if (!idle.IsOn)
         {
             // Where no CPU is idle the kernel leaves the two together, and the idle class would only starve.
             if (!idle.IsReady || !_sharing.IsDue(thread, nowNs) || !IsElsewhere(thread, nowNs, out int cpu))
                 return;
-            _sharing.Begin();
+            _sharing.Begin(ahead);
             idle.Enter(cpu);
         }
-        else if (_sharing.IsWith(thread))
+        else if (_sharing.GoesOn(thread, ahead, nowNs))
         {
-            _sharing.Shared(nowNs);
             idle.Progress();
             if (IsElsewhere(thread, nowNs, out int cpu))
                 idle.MoveTo(cpu);
@@ -41,6 +40,13 @@ internal sealed unsafe class CpuPlacement(IdleClass idle) : IDisposable
         {
             idle.Leave();
         }
+    }
+
+    /// <summary>The program wants pages fetched while it goes on: a pager on its CPU would wait for it.</summary>
+    internal void Announced()
+    {
+        if (idle.IsOn)
+            idle.Leave();
     }
 
     /// <inheritdoc/>

@@ -26,10 +26,10 @@ internal sealed unsafe class IdleClass : IDisposable
     private volatile bool _isRefused;
     private volatile bool _stop;
 
-    private IdleClass(Action stranded)
+    private IdleClass(Userfaultfd uffd, Action stranded)
     {
         _stranded = stranded;
-        _watch->Call = _call.Descriptor;
+        (_watch->Call, _watch->Uffd) = (_call.Descriptor, uffd.Descriptor);
         _ = Scheduling.sched_getaffinity(0, MaskBytes, _watch->Cpus);
         _watchdog = new Thread(Watch, StackBytes) { IsBackground = true, Name = "rum-watchdog" };
     }
@@ -45,11 +45,11 @@ internal sealed unsafe class IdleClass : IDisposable
     /// <paramref name="stranded"/> is called, on the watchdog, where that right is lost later, as by a daemon that
     /// changes its user.
     /// </summary>
-    internal static IdleClass? Open(Action stranded)
+    internal static IdleClass? Open(Userfaultfd uffd, Action stranded)
     {
         if (!Host.IsThere || Scheduling.AllowedCpus().Length < 2 || !ProcessRights.MayLeaveIdleClass())
             return null;
-        var idle = new IdleClass(stranded);
+        var idle = new IdleClass(uffd, stranded);
         try
         {
             idle._watchdog.Start();

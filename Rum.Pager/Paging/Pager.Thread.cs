@@ -200,7 +200,7 @@ public sealed partial class Pager
                 Execute(command);
             else if (!isCommand && !IsLocking(page))
             {
-                _placement?.Faulted((int)messages[i].Thread, now);
+                _placement?.Faulted((int)messages[i].Thread, _engine.Prefetched, now);
                 _engine.OnFault(address, (messages[i].Flags & UserfaultfdAbi.PagefaultFlagWp) != 0, now);
             }
         }
@@ -231,6 +231,8 @@ public sealed partial class Pager
             return;
         }
 
+        if (command.Kind == PagerCommandKind.Prefetch)
+            _placement?.Announced();
         _engine.OnCommand(command);
     }
 

@@ -78,7 +78,7 @@ public sealed partial class Pager : IPager, IResidentAccess
         else
         {
             _mapper.SelfFaultHandler = _selfFaults = new SelfFaultHandler(uffd, _mapper);
-            if (options.FollowFaults && uffd.HasThreadId && IdleClass.Open(TakeOverThread) is { } idle)
+            if (options.FollowFaults && uffd.HasThreadId && IdleClass.Open(uffd, TakeOverThread) is { } idle)
                 _placement = new CpuPlacement(idle);
         }
 

@@ -129,6 +129,9 @@ public sealed class PagerEngine : IDisposable
     /// <summary>Whether someone waits for what only <see cref="Step"/> brings: a fault, a command, room.</summary>
     public bool Urgent => _waiters.Count > 0 || _commands.Any || _fetcher.Queued > 0;
 
+    /// <summary>Pages that were fetched ahead so far.</summary>
+    internal long Prefetched => _counts.Prefetched;
+
     /// <summary>
     /// Whether <see cref="Step"/> must be called even if no fault comes. Otherwise answers that are outstanding
     /// (acknowledgements, windows fetched ahead) can wait for the next fault.

@@ -16,8 +16,18 @@ public sealed class CpuSharingTests
     public void It_begins_with_a_run_of_one_threads_faults(long gapNs)
     {
         Assert.Equal(CpuSharing.RunFaults, FaultsUntilItBegins(gapNs));
-        Assert.True(_sharing.IsWith(1));
-        Assert.False(_sharing.IsWith(2));
+        Assert.True(_sharing.GoesOn(1, ahead: 0, _nowNs += gapNs));
+        Assert.False(_sharing.GoesOn(2, ahead: 0, _nowNs += gapNs));
+    }
+
+    [Theory]
+    [InlineData(CpuSharing.WindowPages, CpuSharing.WindowNs, false)]
+    [InlineData(CpuSharing.WindowPages, DenseNs, true)]
+    [InlineData(2, CpuSharing.WindowNs, true)]
+    public void It_ends_where_a_scan_computes_while_its_next_pages_could_come(int pages, long gapNs, bool goesOn)
+    {
+        FaultsUntilItBegins(DenseNs);
+        Assert.Equal(goesOn, Enumerable.Range(1, 10).All(fault => _sharing.GoesOn(1, fault * pages, _nowNs += gapNs)));
     }
 
     [Fact]
@@ -38,7 +48,7 @@ public sealed class CpuSharingTests
         for (int paid = 0; paid < 8; paid++)
         {
             for (int fault = 0; fault < CpuSharing.PayingFaults; fault++)
-                _sharing.Shared(_nowNs += DenseNs);
+                _sharing.GoesOn(1, ahead: 0, _nowNs += DenseNs);
             faults = FaultsUntilItBegins(DenseNs);
         }
 
@@ -58,7 +68,7 @@ public sealed class CpuSharingTests
         {
             if (!_sharing.IsDue(1 + fault % threads, _nowNs += gapNs))
                 continue;
-            _sharing.Begin();
+            _sharing.Begin(ahead: 0);
             return fault + 1;
         }
 

@@ -19,7 +19,7 @@ internal sealed unsafe class CpuPlacement(IdleClass idle) : IDisposable
     /// <summary>Whether the program runs only while the pager doesn't, so that polling for it is in vain.</summary>
     internal bool Shares => idle.IsOn;
 
-    /// <summary>A fault of thread <paramref name="thread"/> was taken, after so many pages were fetched ahead.</summary>
+    /// <summary>A fault of a thread was taken, after so many pages were fetched ahead.</summary>
     internal void Faulted(int thread, long ahead, long nowNs)
     {
         if (!idle.IsOn)

@@ -150,8 +150,11 @@ internal sealed partial class CouncilSession
         _ended = true;
         Expiring?.Invoke();
         // Its memory is unmapped now: who touches it ends, and can't say why.
-        Host.Say($"rum: the session ended: {EndedBecause}");
+        Host.Say(
+            $"rum: the session ended: {EndedBecause} Touching remote memory ends in SIGSEGV or SIGBUS from now on"
+        );
         _expired();
+        _revoked = true;
         GiveUp();
         _wake.Set();
     }

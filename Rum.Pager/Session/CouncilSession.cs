@@ -52,6 +52,7 @@ internal sealed partial class CouncilSession : ICouncilSession, IDisposable
     private int _expiring;
     private volatile uint _generation;
     private volatile bool _ended;
+    private volatile bool _revoked;
     private volatile bool _stopping;
 
     private CouncilSession(
@@ -86,6 +87,9 @@ internal sealed partial class CouncilSession : ICouncilSession, IDisposable
 
     /// <summary>Whether the silos ended it.</summary>
     public bool IsEnded => _ended;
+
+    /// <summary>Whether its memory is taken away since, too.</summary>
+    public bool IsRevoked => _revoked;
 
     /// <summary>What the silos said when they ended it.</summary>
     public string EndedBecause { get; private set; } =

@@ -124,10 +124,6 @@ internal sealed partial class RumRuntime
                     pager?.Revoke(RumError.SessionExpired);
                     runtime?.Heap.Revoke(RumError.SessionExpired);
                     runtime?._files.Revoke();
-                    Host.Say(
-                        $"rum: the session ended: {session?.EndedBecause} Touching remote "
-                            + $"memory ends in SIGSEGV or SIGBUS from now on"
-                    );
                 }
             );
             client.Session = session.Session;

@@ -56,8 +56,8 @@ internal sealed partial class RumRuntime
     /// <summary>The session with the council.</summary>
     public CouncilSession Council => _session;
 
-    /// <summary>Whether the silos ended the session.</summary>
-    public bool Expired => _session.IsEnded;
+    /// <summary>Whether the silos ended the session. Who is told so finds none of its memory any more.</summary>
+    public bool Expired => _session.IsRevoked;
 
     /// <summary>The pager, as far as it needn't be asked.</summary>
     public IResidentAccess Resident { get; }

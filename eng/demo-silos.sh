@@ -4,8 +4,11 @@ RUM=$PWD/out/bin/rum
 directory=$(mktemp -d) pids=()
 # Only what was started here, each by its id.
 finish() {
-    for pid in "${pids[@]}"; do kill -9 "$pid" 2> /dev/null || true; done
-    wait 2> /dev/null || true
+    # The shell tells of each one's death whenever it notices.
+    {
+        for pid in "${pids[@]}"; do kill -9 "$pid" || true; done
+        wait || true
+    } 2> /dev/null
     rm -rf "$directory"
 }
 trap finish EXIT

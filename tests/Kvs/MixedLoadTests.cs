@@ -20,6 +20,8 @@ public sealed class MixedLoadTests(ITestOutputHelper output)
         for (int kill = 0; kill < Soak.Or(8, 120); kill++)
         {
             using KvsProcess server = await ServeAsync();
+            using var saver = new RespConnection(server.Port);
+            saver.Ask("SELECT", $"{random.Next(2)}");
             Task[] running =
             [
                 .. clients.Select(client =>
@@ -29,10 +31,8 @@ public sealed class MixedLoadTests(ITestOutputHelper output)
             int until = Commands() + Step;
             await Eventually.Async(() => Commands() > until || HasEnded(), "more commands", () => server.Said);
             // Half of them come within a checkpoint, whose steps are too short to be met by chance.
-            using var saver = new RespConnection(server.Port);
-            if (random.Next(2) == 0)
+            if (random.Next(2) == 0 && !HasEnded())
             {
-                saver.Ask("SELECT", $"{random.Next(2)}");
                 saver.Send("SAVE");
                 until = Commands() + random.Next(CheckpointStep);
                 Assert.True(SpinWait.SpinUntil(() => Commands() > until || HasEnded(), Eventually.Patience));

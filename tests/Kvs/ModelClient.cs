@@ -32,7 +32,7 @@ internal sealed class ModelClient(int seed, int database)
         _starts.Add(_commands);
         try
         {
-            Expect(client.Ask("SELECT", $"{database}"), "+OK\n");
+            Expect(Ask(client, "SELECT", $"{database}"), "+OK\n");
             for (; ; _commands++)
                 Step(client);
         }
@@ -75,13 +75,13 @@ internal sealed class ModelClient(int seed, int database)
         if (action < 0.55 && field is null && may is [{ Bytes: > 0 } old])
         {
             may.Add(old with { Bytes = old.Bytes + (bytes / 10) });
-            Expect(client.Ask("APPEND", key, may[1].Text[old.Bytes..]), $":{may[1].Bytes}\n");
+            Expect(Ask(client, "APPEND", key, may[1].Text[old.Bytes..]), $":{may[1].Bytes}\n");
         }
         else
         {
             may.Add(action < 0.95 ? new(_commands, bytes) : default);
             string[] command = action < 0.95 ? [.. Form("SET", key, field), may[^1].Text] : Form("DEL", key, field);
-            Expect(client.Ask(command), "+OK\n", ":0\n", ":1\n");
+            Expect(Ask(client, command), "+OK\n", ":0\n", ":1\n");
         }
         may.RemoveRange(0, may.Count - 1);
         _used[(key, field)] = _commands;
@@ -91,16 +91,14 @@ internal sealed class ModelClient(int seed, int database)
     {
         foreach (List<Value> may in _may.Values)
             may.Add(default);
-        Expect(client.Ask("FLUSHDB"), "+OK\n");
+        Expect(Ask(client, "FLUSHDB"), "+OK\n");
         foreach (List<Value> may in _may.Values)
             may.RemoveRange(0, may.Count - 1);
     }
 
     private void List(RespConnection client)
     {
-        string reply = client.Ask("KEYS", "*");
-        if (reply == "(closed)")
-            throw new IOException(reply);
+        string reply = Ask(client, "KEYS", "*");
         HashSet<string> listed = [.. reply.Split('\n').Where(static line => line.Contains(':'))];
         Assert.Subset(listed, KeysOf(static may => !may.Contains(default)));
         Assert.Subset(KeysOf(static may => may.Exists(static value => value != default)), listed);
@@ -111,9 +109,7 @@ internal sealed class ModelClient(int seed, int database)
 
     private void Read(RespConnection client, string key, string? field, List<Value> may)
     {
-        string reply = client.Ask(Form("GET", key, field));
-        if (reply == "(closed)")
-            throw new IOException(reply);
+        string reply = Ask(client, Form("GET", key, field));
         if (!may.Exists(value => value.Reply == reply))
             Assert.Fail(
                 $"{key} {field} of database {database} is {Short(reply)} instead of {string.Join(" or ", may)} "
@@ -124,6 +120,10 @@ internal sealed class ModelClient(int seed, int database)
         may.RemoveAll(value => value.Reply != reply);
         _used[(key, field)] = _commands;
     }
+
+    // A kill ends the work, whether it meets the command or its reply.
+    private static string Ask(RespConnection client, params ReadOnlySpan<string> command) =>
+        client.Ask(command) is var reply and not "(closed)" ? reply : throw new IOException("closed");
 
     // A kill just now must not hide the failure.
     private static string AskAgain(RespConnection client, string key, string? field)
@@ -143,8 +143,6 @@ internal sealed class ModelClient(int seed, int database)
 
     private static void Expect(string reply, params string[] right)
     {
-        if (reply == "(closed)")
-            throw new IOException(reply);
         if (!right.Contains(reply))
             Assert.Fail($"{Short(reply)} instead of {string.Join(" or ", right.Select(Short))}");
     }

@@ -6,8 +6,9 @@ namespace Rum.Pager.Paging;
 /// <summary>
 /// Which page goes next. A page stays for a round of the cache, twice as many for each degree of its heat
 /// (<see cref="RefaultHistory"/>), and the one whose time ends first goes: GreedyDual, with a queue for each heat, so
-/// that no step depends on the cache's size. Whether a page can go, and how, is the evictor's matter, which says what
-/// came of it. Pages are numbers from 1 on, below a bound; pinned ones are in no queue.
+/// that no step depends on the cache's size. A page on probation has a queue of its own and goes after a short while,
+/// before all others. Whether a page can go, and how, is the evictor's matter, which says what came of it. Pages are
+/// numbers from 1 on, below a bound; pinned ones are in no queue.
 /// </summary>
 /// <remarks>
 /// Each silo has a queue too, of pages that were seen to be changed while it took no more writes, so that nobody looks
@@ -15,16 +16,22 @@ namespace Rum.Pager.Paging;
 /// </remarks>
 internal sealed class EvictionOrder
 {
-    private const int Heats = RefaultHistory.HeatMax + 1;
+    private const int Probation = RefaultHistory.Probation;
+    private const int Heats = Probation + 1;
     private const int Queues = Heats + IPageChannel.SilosMax;
     private const int None = -1;
 
     // Of the cache: as many pages must have come since.
     private const int RestPart = 8;
 
+    // Probation ends when so many pages have come since: time to use a window or two of a scan.
+    private const int ProbationPart = 16,
+        ProbationMin = 32;
+
     // The queues' ends come after the pages: doubly linked rings.
     private readonly Link[] _links;
     private readonly int _ends;
+    private readonly int _probation;
     private ulong _waiting;
     private uint _came;
     private uint _round;
@@ -33,6 +40,7 @@ internal sealed class EvictionOrder
     internal EvictionOrder(int bound)
     {
         _ends = bound;
+        _probation = Math.Max(bound / ProbationPart, ProbationMin);
         _links = new Link[bound + Queues];
         for (int i = 0; i < bound; i++)
             _links[i].Queue = None;
@@ -45,12 +53,15 @@ internal sealed class EvictionOrder
     {
         get
         {
-            int first = 0;
+            int passing = Oldest(Probation),
+                first = 0;
+            if (passing != 0 && CameSince(passing) >= _probation)
+                return passing;
             // Of two that are due in one round the hotter came earlier.
-            for (int heat = Heats - 1; heat >= 0; heat--)
+            for (int heat = RefaultHistory.HeatMax; heat >= 0; heat--)
                 if (Oldest(heat) is var page and not 0 && (first == 0 || RoundsLeft(page) < RoundsLeft(first)))
                     first = page;
-            return first;
+            return first != 0 ? first : passing;
         }
     }
 
@@ -74,13 +85,15 @@ internal sealed class EvictionOrder
     }
 
     /// <summary>
-    /// Whether a page may go before its turn, along with a neighbour: it has been here for a while, and is in its last
-    /// round.
+    /// Whether a neighbour may go before its turn, along with a page: it has been here for a while, and is in its last
+    /// round, or on probation like that one.
     /// </summary>
-    internal bool MayGoEarly(int page) =>
-        _links[page].Queue is >= 0 and < Heats
-        && _came - _links[page].Came >= _ends / RestPart
-        && RoundsLeft(page) <= 1;
+    internal bool MayGoWith(int page, int neighbour) =>
+        _links[page].Queue == Probation
+            ? _links[neighbour].Queue == Probation && CameSince(neighbour) >= _probation / 2
+            : _links[neighbour].Queue is >= 0 and < Probation
+                && CameSince(neighbour) >= _ends / RestPart
+                && RoundsLeft(neighbour) <= 1;
 
     /// <summary>A page came, or is pinned no more.</summary>
     internal void Add(int page, int heat = 0) => Append(page, heat, 1 << heat);
@@ -129,12 +142,14 @@ internal sealed class EvictionOrder
 
     private int Oldest(int queue) => _links[_ends + queue].Next is var page && page < _ends ? page : 0;
 
+    private uint CameSince(int page) => _came - _links[page].Came;
+
     private int RoundsLeft(int page) => (int)(_links[page].Due - _round);
 
-    // Time passes by turns only, not by pages that go early or are freed.
+    // Time passes by turns only, not by pages that go early, pass through or are freed.
     private void EndTurn(int page)
     {
-        if (page == First)
+        if (_links[page].Queue != Probation && page == First)
             _round = _links[page].Due;
         Remove(page);
     }

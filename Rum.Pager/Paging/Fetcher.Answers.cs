@@ -233,8 +233,7 @@ internal sealed unsafe partial class Fetcher
         for (int i = k; i < k + count; i++)
         {
             long page = f.First + i;
-            Arrival arrival = (f.Wanted >> i & 1) != 0 ? Arrival.Demanded : f.Unwanted;
-            int entry = residents.Add(region, page, cache.HashOf(f.Slot + i), arrival);
+            int entry = residents.Add(region, page, cache.HashOf(f.Slot + i), f.Arrival);
             region.Set(page, region[page].LoadDone(entry, (f.Zeros >> i & 1) == 0));
         }
     }

@@ -59,8 +59,8 @@ internal struct PageFetch
     /// <summary>A part of a huge page: it is mapped with the other parts.</summary>
     internal bool IsOfHuge;
 
-    /// <summary>Why its pages come that nobody waits for.</summary>
-    internal Arrival Unwanted;
+    /// <summary>How its pages come.</summary>
+    internal Arrival Arrival;
 
     /// <summary>Maps pages as they arrive.</summary>
     internal bool AtOnce;

@@ -179,7 +179,7 @@ internal sealed class Prefetcher(
 
         long first = down ? Math.Max(next - count + 1, 0) : next;
         if (got == 0)
-            got = StartWindow(region, first, down ? (int)(next - first + 1) : count, s, fromEnd: down);
+            got = StartWindow(region, first, down ? (int)(next - first + 1) : count, s, down, arrival: Arrival.Scanned);
         if (got == 0)
             return false;
         stream.Fetched += got;
@@ -217,7 +217,7 @@ internal sealed class Prefetcher(
         bool fromEnd = false,
         bool atOnce = false,
         int trial = 0,
-        Arrival arrival = Arrival.Guessed
+        Arrival arrival = Arrival.Ordinary
     )
     {
         Clip(region, ref first, ref count, fromEnd);
@@ -235,7 +235,7 @@ internal sealed class Prefetcher(
         ref PageFetch f = ref fetches[fetch];
         f.Stream = stream;
         f.AtOnce = atOnce;
-        f.Unwanted = arrival;
+        f.Arrival = arrival;
         f.Ahead = true;
         f.Trial = trial;
         f.Evictions = counts.Evictions;
@@ -290,8 +290,8 @@ internal sealed class Prefetcher(
         int order = _neighbours.OrderOf(number, out int trial);
         long first = page - (number & ((1 << order) - 1)),
             end = first + (1 << order);
-        if (options.WindowPages > 0 && UseOf(touched) is var (_, before, after))
-            (first, end) = (Math.Min(first, page - before), Math.Max(end, page + after + 1));
+        PageUse use = options.WindowPages > 0 ? UseOf(touched) : new(number);
+        (first, end) = (Math.Min(first, page - use.Before), Math.Max(end, page + use.After + 1));
         if (end - first == 1 || !StartTogether(region, page, first, end, stream, nowNs))
         {
             if (!fetcher.StartDemand(region, page, local: false, touches: true, nowNs))
@@ -299,7 +299,7 @@ internal sealed class Prefetcher(
         }
 
         if (_successors is not null)
-            StartSuccessors(_successors, region, page, number - page);
+            StartSuccessors(_successors, region, use);
         // Within a block the neighbours serve.
         if (_strides.Follows(number))
             StartStride(region, page, Math.Abs(_strides.Stride) > 1 << order ? _strides.Window : 0);
@@ -331,26 +331,28 @@ internal sealed class Prefetcher(
         return true;
     }
 
-    /// <summary>
-    /// Fetches and maps the pages that missed after a page before; <paramref name="start"/> is the number of the
-    /// region's first.
-    /// </summary>
-    private void StartSuccessors(SuccessorTable successors, Region region, long page, long start)
+    /// <summary>Fetches and maps the blocks that missed after this one before.</summary>
+    private void StartSuccessors(SuccessorTable successors, Region region, PageUse use)
     {
-        int left = successors.Missed(start + page);
-        long expected = 0;
+        int left = successors.Missed(use);
+        long start = region.Address >> Layout.PageShift,
+            expected = 0;
         for (int looked = 0; looked < SuccessorsMax && expected == 0; looked++)
         {
-            int distance = successors.DistanceFrom(start + page);
-            bool isTrusted = successors.IsTrusted(start + page);
-            page += distance;
-            if (distance == 0 || (ulong)page >= (ulong)region.Pages)
+            long last = use.Page;
+            use = successors.After(last);
+            long page = use.Page - start;
+            if (use.Page == last || (ulong)page >= (ulong)region.Pages)
                 break;
+            if (!region.IsFetchable(page))
+                continue;
+            int before = FetchableRun(region, page, -1, use.Before + 1) - 1;
             if (
-                region.IsFetchable(page)
-                && (left-- == 0 || !isTrusted || StartWindow(region, page, 1, atOnce: true) == 0)
+                left-- == 0
+                || !successors.IsTrusted(last)
+                || StartWindow(region, page - before, before + 1 + use.After, atOnce: true) == 0
             )
-                expected = start + page;
+                expected = use.Page;
         }
 
         successors.Expect(expected);

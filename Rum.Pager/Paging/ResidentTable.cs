@@ -8,6 +8,8 @@ namespace Rum.Pager.Paging;
 /// </summary>
 internal sealed class ResidentTable
 {
+    private const int SegmentShift = 32;
+
     private readonly Entry[] _entries;
     private readonly RefaultHistory _history;
     private int _unused;
@@ -32,7 +34,7 @@ internal sealed class ResidentTable
     internal ref Entry this[int entry] => ref _entries[entry];
 
     /// <summary>A page is mapped.</summary>
-    internal int Add(Region region, long page, ulong hash, Arrival arrival = Arrival.Demanded)
+    internal int Add(Region region, long page, ulong hash, Arrival arrival = Arrival.Ordinary)
     {
         int entry = _unused;
         Invariant.Check(entry != 0);
@@ -44,8 +46,11 @@ internal sealed class ResidentTable
             Hash = hash,
         };
         Count++;
+        // Not its address: a run is then the same wherever the kernel puts the region.
+        long number = ((long)region.Segment.Segment.Value << SegmentShift) + page;
+        int heat = _history.Arrived(number, region[page].History, arrival);
         if (region[page].Pins == 0)
-            Order.Add(entry, _history.HeatOf(region[page].History, arrival));
+            Order.Add(entry, heat);
         return entry;
     }
 
@@ -77,9 +82,9 @@ internal sealed class ResidentTable
             end = page + 1;
         long last = Math.Min(extent + Layout.PagesPerExtent, region.Pages);
         first = page;
-        while (end < last && end - first < most && MayGoEarly(region, end))
+        while (end < last && end - first < most && MayGoWith(entry, region, end))
             end++;
-        while (first > extent && end - first < most && MayGoEarly(region, first - 1))
+        while (first > extent && end - first < most && MayGoWith(entry, region, first - 1))
             first--;
         return (int)(end - first);
     }
@@ -87,8 +92,8 @@ internal sealed class ResidentTable
     /// <summary>Whether a page that is absent was evicted within half a cache of evictions.</summary>
     internal bool LeftLately(PageWord word) => _history.IsSoon(word.History);
 
-    private bool MayGoEarly(Region region, long page) =>
-        region.IsEvictable(page) && Order.MayGoEarly(region[page].Index);
+    private bool MayGoWith(int entry, Region region, long page) =>
+        region.IsEvictable(page) && Order.MayGoWith(entry, region[page].Index);
 
     /// <summary>The silo has what the page was when it was written: it may go without another write.</summary>
     internal void Written(int entry, ulong hash)

@@ -1,4 +1,5 @@
 using System.Numerics;
+using Rum.Core.Cache;
 
 namespace Rum.Pager.Paging;
 
@@ -34,18 +35,27 @@ internal sealed class SuccessorTable(int cachePages)
     /// <summary>
     /// Notes a miss, after which <see cref="Expect"/> is due. Returns how many absent successors may be fetched.
     /// </summary>
-    internal int Missed(long page)
+    internal int Missed(PageUse use)
     {
+        long page = use.Page;
         if (_expected.AsSpan().IndexOf(page) is >= 0 and int at)
             Judge(at, +1);
         if (TrustIn(_last) == 0)
-            LinkOf(_last) = new Link { Tag = TagOf(_last), Distance = (int)(page - _last) };
+            LinkOf(_last) = new Link
+            {
+                Tag = TagOf(_last),
+                Distance = (int)(page - _last),
+                Block = (byte)(use.Before << 4 | use.After),
+            };
         _last = page;
         return Math.Max(TrustIn(page) - TrustByChance, 0);
     }
 
-    /// <summary>How many pages from a page its successor lies; 0: it has none.</summary>
-    internal int DistanceFrom(long page) => LinkOf(page).Tag == TagOf(page) ? LinkOf(page).Distance : 0;
+    /// <summary>What missed after a page, with its block; the page itself if nothing did.</summary>
+    internal PageUse After(long page) =>
+        LinkOf(page) is var link && link.Tag == TagOf(page)
+            ? new(page + link.Distance, link.Block >> 4, link.Block & 0xF)
+            : new(page);
 
     /// <summary>Whether a page's successor has come often enough to be fetched.</summary>
     internal bool IsTrusted(long page) => TrustIn(page) > TrustByChance;
@@ -64,7 +74,7 @@ internal sealed class SuccessorTable(int cachePages)
         _expected[at] = 0;
         ref Link link = ref LinkOf(_missed[at]);
         if (link.Tag == TagOf(_missed[at]))
-            link.Trust = (short)Math.Clamp(link.Trust + change, 0, TrustMax);
+            link.Trust = (byte)Math.Clamp(link.Trust + change, 0, TrustMax);
     }
 
     private int TrustIn(long page) => LinkOf(page).Tag == TagOf(page) ? LinkOf(page).Trust : 0;
@@ -77,6 +87,9 @@ internal sealed class SuccessorTable(int cachePages)
     {
         internal int Distance;
         internal short Tag;
-        internal short Trust;
+        internal byte Trust;
+
+        /// <summary>Four bits of <see cref="PageUse.Before"/>, above four of <see cref="PageUse.After"/>.</summary>
+        internal byte Block;
     }
 }

@@ -76,14 +76,40 @@ public sealed class EvictionOrderTests
         for (int turn = 0; turn < 5 * rounds; turn++)
         {
             Assert.NotEqual(6, _order.First);
-            Assert.False(turn < 5 * (rounds - 1) && _order.MayGoEarly(6));
+            Assert.False(turn < 5 * (rounds - 1) && _order.MayGoWith(_order.First, 6));
             _order.PutLast(_order.First);
         }
 
         Assert.Equal((6, heat), (_order.First, _order.Evict(6)));
     }
 
-    private List<int> Early() => [.. Enumerable.Range(1, 5).Where(_order.MayGoEarly)];
+    [Fact]
+    public void A_page_on_probation_goes_first_after_a_while_and_takes_only_its_like_along()
+    {
+        var order = new EvictionOrder(bound: 1024);
+        order.Add(1);
+        order.Add(2, RefaultHistory.Probation);
+        order.Add(3, RefaultHistory.Probation);
+        for (int page = 4; page <= 2 + (1024 / 16); page++)
+        {
+            Assert.Equal(1, order.First);
+            order.Add(page);
+        }
+
+        Assert.Equal((2, true, false), (order.First, order.MayGoWith(2, 3), order.MayGoWith(2, 1)));
+        Assert.Equal((RefaultHistory.Probation, 1), (order.Evict(2), order.First));
+    }
+
+    [Fact]
+    public void A_page_on_probation_goes_early_where_no_other_can()
+    {
+        _order.Add(6, RefaultHistory.Probation);
+        for (int page = 1; page <= 5; page++)
+            _order.Remove(page);
+        Assert.Equal(6, _order.First);
+    }
+
+    private List<int> Early() => [.. Enumerable.Range(1, 5).Where(page => _order.MayGoWith(_order.First, page))];
 
     // A full round, after which cold pages stand as they did.
     private List<int> Line()

@@ -1,0 +1,64 @@
+using System.Numerics;
+
+namespace Rum.Pager.Paging;
+
+/// <summary>
+/// Whether a page that comes back is admitted, and takes the place of another, or only passes through, on probation. A
+/// program that goes round in more than its cache has hits only where some of its pages stay for good; most others need
+/// what they used last. So both ways are always tried, the losing one on a sample of the memory (set dueling), and that
+/// one wins whose pages stay away longer after their eviction.
+/// </summary>
+/// <remarks>Time is the ticks of <see cref="RefaultHistory"/>.</remarks>
+internal sealed class AdmissionDuel(int cachePages)
+{
+    // In a smaller one probation would take too much.
+    private const int CacheMin = 256;
+
+    // One piece of memory in so many is in the sample, for some ticks.
+    private const int SampleEvery = 64,
+        SampleTicks = 8;
+
+    // A piece is a part of the cache, within bounds: small ones cut the windows of scans, large ones are too few.
+    private const int PiecePart = 32,
+        PieceMin = 8,
+        PieceMax = 512;
+
+    // To begin with, probation has to win by so much.
+    private const double Lead = 1.25;
+
+    // A page that is back within this part of an admitted one's absence is worth more than that.
+    private const int HotPart = 4;
+
+    private readonly Absences _admitted = new(),
+        _passed = new();
+
+    private readonly int _pieceShift = BitOperations.Log2((uint)Math.Clamp(cachePages / PiecePart, PieceMin, PieceMax));
+    private long _now;
+    private int _hotTicks;
+    private bool _probationWins;
+
+    internal void Tick()
+    {
+        _now++;
+        _admitted.Tick(_now);
+        _passed.Tick(_now);
+        double absence = _admitted.Mean;
+        _hotTicks = (int)Math.Min(absence, Absences.Horizon) / HotPart;
+        // Where hardly anything comes back, nothing is known.
+        _probationWins = absence < 2 * Absences.Horizon && _passed.Mean > absence * (_probationWins ? 1 : Lead);
+    }
+
+    internal void Evicted(bool fromProbation) => (fromProbation ? _passed : _admitted).Begin(_now);
+
+    /// <summary>A page is back, so many ticks after its eviction.</summary>
+    internal void Returned(bool fromProbation, int ticks) => (fromProbation ? _passed : _admitted).End(_now, ticks);
+
+    /// <summary>Whether a page is admitted when it is back after so many ticks.</summary>
+    internal bool Admits(long page, int ticks)
+    {
+        if (cachePages < CacheMin || ticks <= _hotTicks)
+            return true;
+        long turn = (long)((ulong)(page >> _pieceShift) * 0x9E3779B97F4A7C15 >> 40) + (_now / SampleTicks);
+        return turn % SampleEvery == 0 ? _probationWins : !_probationWins;
+    }
+}

@@ -6,7 +6,8 @@ namespace Rum.Pager.Heap;
 /// <summary>
 /// The sizes that small objects are rounded up to: every 16 bytes up to 128, then eight per doubling up to 32 KiB, so
 /// at most an eighth of an object is lost to rounding. Each class has its slab size, chosen so that at most a sixteenth
-/// of a slab is left over.
+/// of a slab is left over. Between one page and two there are 32 classes, whose slabs fit more tightly: there lie a
+/// database's pages with their headers, and what is lost takes room in the cache.
 /// </summary>
 internal static class SizeClasses
 {
@@ -14,7 +15,7 @@ internal static class SizeClasses
     public const int MaxSmall = 32 * 1024 - 1;
 
     /// <summary>Number of classes.</summary>
-    public const int Count = 8 + 8 * 8;
+    public const int Count = 8 + 7 * 8 + 32;
 
     /// <summary>Pages of the largest slab; a slab's idle pages are one bit each of a 64-bit word.</summary>
     public const int MaxSlabPages = 64;
@@ -35,14 +36,16 @@ internal static class SizeClasses
     /// <summary>Objects in a slab of the class.</summary>
     public static int SlabObjects(int sizeClass) => SlabPages(sizeClass) * Layout.PageSize / SizeOf(sizeClass);
 
-    /// <summary>The class of <paramref name="size"/> bytes, 1 to <see cref="MaxSmall"/>.</summary>
+    /// <summary>The class of <paramref name="size"/> bytes, 1 to 32 KiB; as class_of in librum.c.</summary>
     public static int Of(nuint size)
     {
         uint last = (uint)size - 1;
         if (last < 128)
             return (int)(last >> 4);
         int log = BitOperations.Log2(last);
-        return 8 + ((log - 7) << 3) + (int)((last >> (log - 3)) & 7);
+        if (log == Layout.PageShift)
+            return 48 + (int)((last >> 7) & 31);
+        return (log < Layout.PageShift ? 8 : 32) + ((log - 7) << 3) + (int)((last >> (log - 3)) & 7);
     }
 
     /// <summary>
@@ -67,13 +70,8 @@ internal static class SizeClasses
     private static ushort[] MakeSizes()
     {
         var sizes = new ushort[Count];
-        for (int i = 0; i < 8; i++)
-            sizes[i] = (ushort)((i + 1) * 16);
-        for (int i = 8; i < Count; i++)
-        {
-            int log = 7 + ((i - 8) >> 3);
-            sizes[i] = (ushort)((1 << log) + ((((i - 8) & 7) + 1) << (log - 3)));
-        }
+        for (int size = 16; size <= MaxSmall + 1; size += 16)
+            sizes[Of((nuint)size)] = (ushort)size;
         return sizes;
     }
 
@@ -82,12 +80,13 @@ internal static class SizeClasses
         var slabs = new byte[Count];
         for (int i = 0; i < Count; i++)
         {
-            int best = MinSlabPages;
+            int best = MinSlabPages,
+                part = Layout.PagesFor(Sizes[i]) == 2 ? 256 : 16;
             for (int pages = MinSlabPages; pages <= MaxSlabPages; pages++)
             {
                 if (LeftOver(pages, i) * best < LeftOver(best, i) * pages)
                     best = pages;
-                bool good = LeftOver(pages, i) * 16 <= pages * Layout.PageSize;
+                bool good = LeftOver(pages, i) * part <= pages * Layout.PageSize;
                 if (good && pages * Layout.PageSize / SizeOf(Sizes, i) >= 4)
                 {
                     best = pages;

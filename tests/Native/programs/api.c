@@ -20,6 +20,13 @@ static void allocates_and_frees(void)
     CHECK(rum_flush_cache() == 0, "rum_flush_cache");
     for (int i = 0; i < COUNT; i++) verify(p[i], sizes[i], (uint64_t)i);
     for (int i = 0; i < COUNT; i++) CHECK(rum_free(p[i]) == 0, "rum_free of %zu bytes", sizes[i]);
+    /* The first block of a class is the C# part's to give, the next the C part's: both round alike. */
+    for (size_t size = 1; size < 32768; size += 15) {
+        void *first = rum_alloc(size), *second = rum_alloc(size);
+        size_t usable = rum_usable_size(second);
+        CHECK(usable >= size && usable <= size + 15 + size / 8 && usable == rum_usable_size(first), "%zu", size);
+        CHECK(rum_free(first) == 0 && rum_free(second) == 0, "rum_free of %zu bytes", size);
+    }
     finish();
 }
 

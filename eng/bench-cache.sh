@@ -1,10 +1,12 @@
 #!/bin/bash
-# Records which pages real programs use into artifacts/traces, and replays that in bench/Cache. usage: eng/bench-cache.sh
+# Records which pages real programs use into artifacts/traces, and replays that in bench/Cache.
+# usage: [SCALE=10] eng/bench-cache.sh; that scale is the one of rum bench --only programs, and takes ten minutes.
 set -euo pipefail
 cd "$(dirname "$0")/.."
 
 . eng/demo-silos.sh
 start_silos 1G
+scale=${SCALE:-1}
 traces=artifacts/traces
 mkdir -p $traces
 
@@ -23,18 +25,20 @@ redis() {
     "$RUM" run --require --mmap -- redis-server --bind 127.0.0.1 --port "$port" --save '' > "$directory/redis.log" &
     pids+=($!)
     wait_for "$directory/redis.log" "Ready to accept" $!
-    out/bin/bench/peer --protocol redis --port "$port" --op get --keys 16000 --bytes 1000 --pattern zipf --connections 16 --ops 60000
+    out/bin/bench/peer --protocol redis --port "$port" --op get --keys $((16000 * scale)) --bytes 1000 --pattern zipf \
+        --connections 16 --ops $((60000 * scale))
     redis-cli -p "$port" shutdown nosave
     wait $!
     unset 'pids[-1]'
 }
 
 # The first five are those of rum bench --only programs.
-seq 0 149999 | awk '{ print $1 * 7919 % 1000003, "line", $1 }' > "$directory/lines"
-record sqlite3 "$RUM" run --require --at-least 2K -- sqlite3 :memory: < bench/programs/rows.sql
+seq 0 $((150000 * scale - 1)) | awk -v keys=$((1000000 * scale + 3)) '{ print $1 * 7919 % keys, "line", $1 }' > "$directory/lines"
+record sqlite3 "$RUM" run --require --at-least 2K -- sqlite3 -cmd ".parameter set \$rows $((100000 * scale))" :memory: \
+    < bench/programs/rows.sql
 LC_ALL=C record sort "$RUM" run --require -- sort --parallel=1 -S 1G "$directory/lines"
-record lua.trees out/bin/rum-lua bench/programs/trees.lua
-record lua.strings out/bin/rum-lua bench/programs/strings.lua
+record lua.trees out/bin/rum-lua -e "SCALE = $scale" bench/programs/trees.lua
+record lua.strings out/bin/rum-lua -e "SCALE = $scale" bench/programs/strings.lua
 record redis.zipf redis
 record gcc "$RUM" run --mmap -- sh tests/Native/scripts/gcc.sh 60
 record python3 "$RUM" run --mmap -- sh tests/Native/scripts/python3.sh 8000

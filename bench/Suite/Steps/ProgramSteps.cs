@@ -17,10 +17,13 @@ internal static class ProgramSteps
         Cpu = ".cpu",
         Redis = "redis-server";
 
-    private const int RedisKeys = 16_000,
-        RedisBytes = 1000,
+    // Times the scale.
+    private const int Rows = 100_000,
+        RedisKeys = 16_000,
         RedisReads = 60_000,
         SortedLines = 150_000;
+
+    private const int RedisBytes = 1000;
 
     private static readonly (string Name, int Percent)[] ProgramShares = [(".50", 50), (".25", 25)];
 
@@ -29,7 +32,14 @@ internal static class ProgramSteps
             OfProgram(
                 "sqlite3",
                 "sqlite3",
-                static (_, _) => ["sqlite3", ":memory:", Script("rows.sql")],
+                static (context, _) =>
+                    [
+                        "sqlite3",
+                        "-cmd",
+                        $".parameter set $rows {Text(Rows * ScaleOf(context))}",
+                        ":memory:",
+                        Script("rows.sql"),
+                    ],
                 ("RUM_RUN_AT_LEAST", "2K")
             ),
             OfProgram(
@@ -47,6 +57,11 @@ internal static class ProgramSteps
                 ("RUM_RUN_MMAP", "on")
             ),
         ];
+
+    /// <summary>
+    /// At scale 1 RUM's start weighs against a program, and code and libraries, which count as its memory, for it.
+    /// </summary>
+    private static int ScaleOf(BenchContext context) => context.Quick ? 1 : 10;
 
     private static BenchStep OfProgram(
         string name,
@@ -86,21 +101,18 @@ internal static class ProgramSteps
             (AllLocal, null),
             .. ProgramShares.Select(share => (share.Name, (int?)(kib * share.Percent / 100))),
         ];
-        var laps = new List<(string Figure, Sample Sample)>();
-        for (int lap = 0; lap < (context.Quick ? 1 : 3); lap++)
+        var figures = new Dictionary<string, Sample>();
+        foreach ((string share, int? cache) in turns)
         {
-            foreach ((string share, int? cache) in turns)
-            {
-                JsonElement printed = Timed(context, silo, command(context, cache), cache, environment);
-                Sample elapsed = BenchContext.ToSample(printed);
-                double cpuUs = printed.GetProperty("cpu_us").GetDouble();
-                laps.Add((name + share, elapsed));
-                laps.Add((name + share + Cpu, elapsed with { P50Us = cpuUs, OpsPerSecond = 1e6 / cpuUs }));
-            }
+            JsonElement printed = Timed(context, silo, command(context, cache), cache, environment);
+            Sample elapsed = BenchContext.ToSample(printed);
+            double cpuUs = printed.GetProperty("cpu_us").GetDouble();
+            // As a lap, so that it is compared with the run beside it.
+            figures[name + share] = Sample.OfLaps([elapsed]);
+            figures[name + share + Cpu] = Sample.OfLaps([elapsed with { P50Us = cpuUs, OpsPerSecond = 1e6 / cpuUs }]);
         }
 
-        return laps.GroupBy(static lap => lap.Figure, static lap => lap.Sample)
-            .ToDictionary(static figure => figure.Key, static figure => Sample.OfLaps([.. figure]));
+        return figures;
     }
 
     private static JsonElement Timed(
@@ -157,7 +169,7 @@ internal static class ProgramSteps
                     "--op",
                     "get",
                     "--keys",
-                    Text(RedisKeys),
+                    Text(RedisKeys * ScaleOf(context)),
                     "--bytes",
                     Text(RedisBytes),
                     "--pattern",
@@ -165,7 +177,7 @@ internal static class ProgramSteps
                     "--connections",
                     Text(KvsSteps.KvsConnections),
                     "--ops",
-                    Text(RedisReads),
+                    Text(RedisReads * ScaleOf(context)),
                 ]
             );
             last.GetStream().Write("SHUTDOWN NOSAVE\r\n"u8);
@@ -207,20 +219,23 @@ internal static class ProgramSteps
     }
 
     private static string[] Lua(BenchContext context, int? cacheKib, string script) =>
-        cacheKib is int cache
-            ? [context.Server("rum-lua"), "--cache", $"{Text(cache)}K", "-e", script]
-            : ["lua5.4", "-e", script];
+        [
+            .. cacheKib is int cache ? [context.Server("rum-lua"), "--cache", $"{Text(cache)}K"] : (string[])["lua5.4"],
+            "-e",
+            $"SCALE = {Text(ScaleOf(context))}",
+            "-e",
+            script,
+        ];
 
     private static string LinesIn(BenchContext context)
     {
         string file = Path.Combine(context.NewDirectory(), "lines");
+        int keys = (1_000_000 * ScaleOf(context)) + 3;
         File.WriteAllLines(
             file,
             Enumerable
-                .Range(0, SortedLines)
-                .Select(static line =>
-                    string.Create(CultureInfo.InvariantCulture, $"{line * 7919L % 1_000_003} line {line}")
-                )
+                .Range(0, SortedLines * ScaleOf(context))
+                .Select(line => string.Create(CultureInfo.InvariantCulture, $"{line * 7919L % keys} line {line}"))
         );
         return file;
     }

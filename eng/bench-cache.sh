@@ -33,7 +33,8 @@ redis() {
 }
 
 # The first five are those of rum bench --only programs.
-seq 0 $((150000 * scale - 1)) | awk -v keys=$((1000000 * scale + 3)) '{ print $1 * 7919 % keys, "line", $1 }' > "$directory/lines"
+seq 0 $((150000 * scale - 1)) |
+    awk -v keys=$((1000000 * scale + 3)) '{ print $1 * 7919 % keys, "line", $1 }' > "$directory/lines"
 record sqlite3 "$RUM" run --require --at-least 2K -- sqlite3 -cmd ".parameter set \$rows $((100000 * scale))" :memory: \
     < bench/programs/rows.sql
 LC_ALL=C record sort "$RUM" run --require -- sort --parallel=1 -S 1G "$directory/lines"

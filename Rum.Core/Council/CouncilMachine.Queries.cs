@@ -20,6 +20,9 @@ public sealed partial class CouncilMachine
     /// <inheritdoc cref="DecreeCounter.ViewDecree"/>
     public ulong ViewDecree => _decrees.ViewDecree;
 
+    /// <inheritdoc cref="DecreeCounter.ViewChanges"/>
+    public long ViewChanges => _decrees.ViewChanges;
+
     /// <inheritdoc cref="RestoreState.Count"/>
     public uint Restores => _restores.Count;
 

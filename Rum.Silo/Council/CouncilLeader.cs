@@ -249,11 +249,11 @@ public sealed partial class CouncilLeader : ICouncil, IDisposable
         List<Asked> asked = _leadership?.TakeDecided(value) ?? [];
         for (int i = 0; i < proposals.Count; i++)
         {
-            (ulong view, (int, int) there) = (machine.ViewDecree, machine.Counts);
+            (long changes, (int, int) there) = (machine.ViewChanges, machine.Counts);
             Command command = proposals[i].Command;
             Result result = machine.Apply(decree, proposals[i]);
             if (_leadership is { Leads: true } leads)
-                leads.Learn(decree, command, result, machine.ViewDecree != view, machine.Counts != there);
+                leads.Learn(decree, command, result, machine.ViewChanges != changes, machine.Counts != there);
             if (i < asked.Count)
                 asked[i]
                     .Answer(
@@ -266,6 +266,8 @@ public sealed partial class CouncilLeader : ICouncil, IDisposable
                         )
                     );
         }
+        if (machine.ViewDecree == decree && _leadership is { Leads: true })
+            _leadership.LearnView();
         _seat.Adopt(machine);
         _seat.Counters.Decrees++;
         _seat.Counters.Commands += proposals.Count;

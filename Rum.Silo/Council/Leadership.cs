@@ -173,10 +173,15 @@ internal sealed partial class Leadership(SeatState seat, SiloSigns signs, SeatPo
     {
         _sessions.Learn(command, result, cameOrWent);
         seat.Journal.Decided(decree, command, result, viewChanged, cameOrWent);
-        if (!viewChanged)
-            return;
-        _silos.Learn(command, result);
-        seat.Journal.Seen(decree, seat.Machine.View);
+        if (viewChanged)
+            _silos.Learn(command, result);
+    }
+
+    /// <summary>A decree has changed the view. Once for all its commands: a view is dear to make.</summary>
+    public void LearnView()
+    {
+        _silos.ForgetLeft();
+        seat.Journal.Seen(seat.Machine.ViewDecree, seat.Machine.View);
     }
 
     /// <summary>What is said of a result beyond what was decided.</summary>

@@ -101,7 +101,7 @@ internal sealed class SiloWatch(SeatState seat, SiloSigns signs)
         seat.Log.LogDoubted(seat.NameOf(doubt.Silo));
     }
 
-    /// <summary>What a decree that changed the view says of silos.</summary>
+    /// <summary>What a command that changed the view says of silos.</summary>
     public void Learn(Command command, Result result)
     {
         if (command is Join join && result is JoinResult { Error: RumError.None } joined)
@@ -115,6 +115,11 @@ internal sealed class SiloWatch(SeatState seat, SiloSigns signs)
             Suspect(new SiloLife(suspect.Silo, suspect.Incarnation));
         foreach (SiloLife silent in command is SuspectTogether together ? together.Silos : [])
             Suspect(silent);
+    }
+
+    /// <summary>Who has left is missed no more.</summary>
+    public void ForgetLeft()
+    {
         foreach (Member member in seat.Machine.View.Members)
         {
             if (member.State == MemberState.Left)

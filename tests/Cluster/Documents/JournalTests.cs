@@ -48,10 +48,10 @@ public sealed class JournalTests
 
     private Result Decide(RequestId request, Command command)
     {
-        (ulong view, (int, int) there) = (_machine.ViewDecree, _machine.Counts);
+        (long changes, (int, int) there) = (_machine.ViewChanges, _machine.Counts);
         Result result = _machine.Apply(++_decree, request, command);
         Assert.Equal(RumError.None, result.Error);
-        _journal.Decided(_decree, command, result, _machine.ViewDecree != view, _machine.Counts != there);
+        _journal.Decided(_decree, command, result, _machine.ViewChanges != changes, _machine.Counts != there);
         return result;
     }
 }

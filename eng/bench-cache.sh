@@ -37,7 +37,7 @@ seq 0 $((150000 * scale - 1)) |
     awk -v keys=$((1000000 * scale + 3)) '{ print $1 * 7919 % keys, "line", $1 }' > "$directory/lines"
 record sqlite3 "$RUM" run --require --at-least 2K -- sqlite3 -cmd ".parameter set \$rows $((100000 * scale))" :memory: \
     < bench/programs/rows.sql
-LC_ALL=C record sort "$RUM" run --require -- sort --parallel=1 -S 1G "$directory/lines"
+LC_ALL=C record sort "$RUM" run --require -- sort --parallel=1 -S 256M "$directory/lines"
 record lua.trees out/bin/rum-lua -e "SCALE = $scale" bench/programs/trees.lua
 record lua.strings out/bin/rum-lua -e "SCALE = $scale" bench/programs/strings.lua
 record redis.zipf redis

@@ -158,8 +158,7 @@ internal sealed class BenchContext(string outDirectory, bool quick) : IDisposabl
         string output = process.StandardOutput.ReadToEnd();
         process.WaitForExit();
         Ended(process);
-        if (process.ExitCode != 0)
-            throw new BenchException($"{program.Name} ended with {process.ExitCode}: {errors.Result.Trim()}");
+        program.CheckEnd(process.ExitCode, errors.Result);
         try
         {
             return [.. output.Split('\n', StringSplitOptions.RemoveEmptyEntries).Select(ParseLine)];

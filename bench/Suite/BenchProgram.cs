@@ -12,4 +12,11 @@ internal sealed record BenchProgram(string[] Command, params (string Name, strin
 
     /// <summary>For people.</summary>
     public string Name => $"{Path.GetFileName(Command[0])} {string.Join(' ', Command.Skip(1))}";
+
+    /// <summary>Throws where it failed, or says that it went on with local memory, which isn't measured.</summary>
+    public void CheckEnd(int exitCode, string errors)
+    {
+        if (exitCode != 0 || errors.Contains("local memory", StringComparison.Ordinal))
+            throw new BenchException($"{Name} ended with {exitCode}: {errors.Trim()}");
+    }
 }

@@ -45,7 +45,7 @@ internal static class ProgramSteps
             OfProgram(
                 "sort",
                 "sort",
-                static (context, _) => ["sort", "--parallel=1", "-S", "1G", LinesIn(context)],
+                static (context, _) => ["sort", "--parallel=1", "-S", "256M", LinesIn(context)],
                 ("LC_ALL", "C")
             ),
             OfProgram("lua.trees", "lua5.4", static (context, cache) => Lua(context, cache, Script("trees.lua"))),
@@ -101,6 +101,8 @@ internal static class ProgramSteps
             (AllLocal, null),
             .. ProgramShares.Select(share => (share.Name, (int?)(kib * share.Percent / 100))),
         ];
+        // A new silo hasn't touched its memory yet, nor compiled its code.
+        Timed(context, silo, command(context, turns[1].Cache), turns[1].Cache, environment);
         var figures = new Dictionary<string, Sample>();
         foreach ((string share, int? cache) in turns)
         {
@@ -183,9 +185,8 @@ internal static class ProgramSteps
             last.GetStream().Write("SHUTDOWN NOSAVE\r\n"u8);
             string printed = server.StandardOutput.ReadToEnd();
             server.WaitForExit();
-            return server.ExitCode == 0
-                ? BenchContext.ParseLine(printed)
-                : throw new BenchException($"{Redis} ended: {errors.Result.Trim()}");
+            program.CheckEnd(server.ExitCode, errors.Result);
+            return BenchContext.ParseLine(printed);
         }
         finally
         {

@@ -23,8 +23,10 @@ internal sealed class AdmissionDuel(int cachePages)
         PieceMin = 8,
         PieceMax = 512;
 
-    // To begin with, probation has to win by so much.
-    private const double Lead = 1.25;
+    // Probation begins with so much of the other's absence, and ends with so little: samples are noisy, and each change
+    // of the winner mixes up what has stayed.
+    private const double Begins = 1.1,
+        Ends = 0.8;
 
     // A page that is back within this part of an admitted one's absence is worth more than that.
     private const int HotPart = 4;
@@ -45,7 +47,7 @@ internal sealed class AdmissionDuel(int cachePages)
         double absence = _admitted.Mean;
         _hotTicks = (int)Math.Min(absence, Absences.Horizon) / HotPart;
         // Where hardly anything comes back, nothing is known.
-        _probationWins = absence < 2 * Absences.Horizon && _passed.Mean > absence * (_probationWins ? 1 : Lead);
+        _probationWins = absence < 2 * Absences.Horizon && _passed.Mean > absence * (_probationWins ? Ends : Begins);
     }
 
     internal void Evicted(bool fromProbation) => (fromProbation ? _passed : _admitted).Begin(_now);

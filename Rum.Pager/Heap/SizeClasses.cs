@@ -6,8 +6,8 @@ namespace Rum.Pager.Heap;
 /// <summary>
 /// The sizes that small objects are rounded up to: every 16 bytes up to 128, then eight per doubling up to 32 KiB, so
 /// at most an eighth of an object is lost to rounding. Each class has its slab size, chosen so that at most a sixteenth
-/// of a slab is left over. Between one page and two there are 32 classes, whose slabs fit more tightly: there lie a
-/// database's pages with their headers, and what is lost takes room in the cache.
+/// of a slab is left over. One more, with a tight slab, is for a database's pages with their headers: what is lost
+/// takes room in the cache. More would scatter what is allocated together, so that less is fetched ahead.
 /// </summary>
 internal static class SizeClasses
 {
@@ -15,12 +15,14 @@ internal static class SizeClasses
     public const int MaxSmall = 32 * 1024 - 1;
 
     /// <summary>Number of classes.</summary>
-    public const int Count = 8 + 7 * 8 + 32;
+    public const int Count = 8 + 8 * 8 + 1;
 
     /// <summary>Pages of the largest slab; a slab's idle pages are one bit each of a 64-bit word.</summary>
     public const int MaxSlabPages = 64;
 
     private const int MinSlabPages = 8;
+
+    private const int HeadedPage = Layout.PageSize + 384;
 
     private static readonly ushort[] Sizes = MakeSizes();
     private static readonly byte[] Slabs = MakeSlabs();
@@ -43,9 +45,7 @@ internal static class SizeClasses
         if (last < 128)
             return (int)(last >> 4);
         int log = BitOperations.Log2(last);
-        if (log == Layout.PageShift)
-            return 48 + (int)((last >> 7) & 31);
-        return (log < Layout.PageShift ? 8 : 32) + ((log - 7) << 3) + (int)((last >> (log - 3)) & 7);
+        return (last < HeadedPage ? 8 : 9) + ((log - 7) << 3) + (int)((last >> (log - 3)) & 7);
     }
 
     /// <summary>
@@ -81,7 +81,7 @@ internal static class SizeClasses
         for (int i = 0; i < Count; i++)
         {
             int best = MinSlabPages,
-                part = Layout.PagesFor(Sizes[i]) == 2 ? 256 : 16;
+                part = Sizes[i] == HeadedPage ? 256 : 16;
             for (int pages = MinSlabPages; pages <= MaxSlabPages; pages++)
             {
                 if (LeftOver(pages, i) * best < LeftOver(best, i) * pages)

@@ -122,8 +122,7 @@ static inline int class_of(size_t size)
     uint32_t last = (uint32_t)size - 1;
     if (last < 128) return (int)(last >> 4);
     int log = 31 - __builtin_clz(last);
-    if (log == 12) return 48 + (int)((last >> 7) & 31);
-    return (log < 12 ? 8 : 32) + ((log - 7) << 3) + (int)((last >> (log - 3)) & 7);
+    return (last < 4096 + 384 ? 8 : 9) + ((log - 7) << 3) + (int)((last >> (log - 3)) & 7);
 }
 
 EXPORT void *rum_alloc(size_t size)

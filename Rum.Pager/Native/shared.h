@@ -6,7 +6,7 @@
 #include <stddef.h>
 #include <stdint.h>
 
-enum { RUM_MAX_SMALL = 32 * 1024 - 1, RUM_CLASSES = 96, RUM_MESSAGE_BYTES = 1024 };
+enum { RUM_MAX_SMALL = 32 * 1024 - 1, RUM_CLASSES = 73, RUM_MESSAGE_BYTES = 1024 };
 enum { RUM_SPAN_SLAB = 1 };
 enum { RUM_OBJECT_USED = 1, RUM_OBJECT_CACHED = 2 };
 

@@ -22,11 +22,10 @@ public sealed class SizeClassTests
     [Fact]
     public void A_page_with_a_header_takes_little_more_of_its_slab_than_it_has()
     {
-        for (int size = Layout.PageSize + 1; size <= 2 * Layout.PageSize; size++)
-        {
-            int sizeClass = SizeClasses.Of((nuint)size);
-            int taken = SizeClasses.SlabPages(sizeClass) * Layout.PageSize / SizeClasses.SlabObjects(sizeClass);
-            Assert.InRange(taken, size, 1.04 * size);
-        }
+        // SQLite's.
+        const int Size = 4368;
+        int sizeClass = SizeClasses.Of(Size);
+        int taken = SizeClasses.SlabPages(sizeClass) * Layout.PageSize / SizeClasses.SlabObjects(sizeClass);
+        Assert.InRange(taken, Size, 1.03 * Size);
     }
 }

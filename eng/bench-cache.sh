@@ -1,6 +1,6 @@
 #!/bin/bash
 # Records which pages real programs use into artifacts/traces, and replays that in bench/Cache.
-# usage: [SCALE=10] eng/bench-cache.sh; that scale is the one of rum bench --only programs, and takes ten minutes.
+# usage: [SCALE=10] eng/bench-cache.sh; that scale is the one of rum bench --only programs, and takes long.
 set -euo pipefail
 cd "$(dirname "$0")/.."
 

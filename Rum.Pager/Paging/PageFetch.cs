@@ -59,7 +59,7 @@ internal struct PageFetch
     /// <summary>A part of a huge page: it is mapped with the other parts.</summary>
     internal bool IsOfHuge;
 
-    /// <summary>How its pages come.</summary>
+    /// <summary>How its pages come, but for those that somebody waits for.</summary>
     internal Arrival Arrival;
 
     /// <summary>Maps pages as they arrive.</summary>

@@ -179,7 +179,7 @@ internal sealed class Prefetcher(
 
         long first = down ? Math.Max(next - count + 1, 0) : next;
         if (got == 0)
-            got = StartWindow(region, first, down ? (int)(next - first + 1) : count, s, down, arrival: Arrival.Scanned);
+            got = StartWindow(region, first, down ? (int)(next - first + 1) : count, s, fromEnd: down);
         if (got == 0)
             return false;
         stream.Fetched += got;
@@ -217,7 +217,7 @@ internal sealed class Prefetcher(
         bool fromEnd = false,
         bool atOnce = false,
         int trial = 0,
-        Arrival arrival = Arrival.Ordinary
+        Arrival arrival = Arrival.Guessed
     )
     {
         Clip(region, ref first, ref count, fromEnd);

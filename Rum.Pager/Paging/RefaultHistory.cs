@@ -3,7 +3,7 @@ namespace Rum.Pager.Paging;
 /// <summary>
 /// The signal of use. The pager sees no access to a mapped page, and making it see one costs a fault; but how soon an
 /// evicted page is needed again, its refault distance, it learns for nothing. A page gains heat each time that it is
-/// back soon, and loses some each time that it comes late; unless it is on <see cref="Probation"/>.
+/// demanded soon, and loses some each time that it comes late; unless it is on <see cref="Probation"/>.
 /// </summary>
 /// <remarks>
 /// A page's history has 16 bits: its heat, and above that the tick of its eviction; all zero: never evicted. Ticks wrap
@@ -60,8 +60,8 @@ internal sealed class RefaultHistory(int cachePages)
             return 0;
         if (!_duel.Admits(page, TicksSince(history)))
             return Probation;
-        // Hot pages behind a scan would leave no room for those that it still looks back at.
-        int gain = arrival == Arrival.Scanned ? 0 : 1;
+        // Nobody sees whether a guess is used: it is no reason for more heat, nor for less.
+        int gain = arrival == Arrival.Demanded ? 1 : 0;
         return Math.Clamp((heat == Probation ? 0 : heat) + (IsSoon(history) ? gain : -1), 0, HeatMax);
     }
 

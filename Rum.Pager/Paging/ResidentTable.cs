@@ -34,7 +34,7 @@ internal sealed class ResidentTable
     internal ref Entry this[int entry] => ref _entries[entry];
 
     /// <summary>A page is mapped.</summary>
-    internal int Add(Region region, long page, ulong hash, Arrival arrival = Arrival.Ordinary)
+    internal int Add(Region region, long page, ulong hash, Arrival arrival = Arrival.Demanded)
     {
         int entry = _unused;
         Invariant.Check(entry != 0);

@@ -102,7 +102,7 @@ public sealed class EnginePartsTests : IDisposable
     }
 
     [Fact]
-    public void Only_a_page_that_is_back_soon_after_its_eviction_gains_heat()
+    public void Only_a_page_that_is_touched_soon_after_its_eviction_gains_heat()
     {
         var history = new RefaultHistory(cachePages: 16);
         // Over the end of the ticks, too.
@@ -110,9 +110,9 @@ public sealed class EnginePartsTests : IDisposable
         {
             ushort page = history.Evicted(heat: 2);
             for (int others = 0; others < 8; others++, history.Evicted(0))
-                Assert.Equal((3, 2), (HeatOf(page, Arrival.Ordinary), HeatOf(page, Arrival.Scanned)));
-            Assert.Equal((1, 1), (HeatOf(page, Arrival.Ordinary), HeatOf(page, Arrival.Scanned)));
-            Assert.Equal(0, HeatOf(0, Arrival.Ordinary));
+                Assert.Equal((3, 2), (HeatOf(page, Arrival.Demanded), HeatOf(page, Arrival.Guessed)));
+            Assert.Equal((1, 1), (HeatOf(page, Arrival.Demanded), HeatOf(page, Arrival.Guessed)));
+            Assert.Equal(0, HeatOf(0, Arrival.Demanded));
         }
 
         int HeatOf(ushort evicted, Arrival arrival) => history.Arrived(page: 0, evicted, arrival);

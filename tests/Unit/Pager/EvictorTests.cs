@@ -111,7 +111,7 @@ public sealed class EvictorTests
         using var parts = new PagingParts();
         int[] changed = [1, 2, 3];
         parts.Map([0], Arrival.Announced);
-        parts.Map(changed);
+        parts.Map(changed, Arrival.Guessed);
         foreach (int page in changed)
             parts.FirstOf(page) = 1;
         Assert.True(parts.Evictor.EvictAnyClean(nowNs: 1) && !parts.IsMapped(0));

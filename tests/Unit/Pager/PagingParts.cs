@@ -88,7 +88,7 @@ internal sealed unsafe class PagingParts : IPagerEvents, IDisposable
     }
 
     /// <summary>Maps pages as their silo has them: zeros.</summary>
-    public void Map(IEnumerable<int> pages, Arrival arrival = Arrival.Ordinary)
+    public void Map(IEnumerable<int> pages, Arrival arrival = Arrival.Demanded)
     {
         foreach (int page in pages)
         {

@@ -12,7 +12,7 @@ namespace Rum.KeyValue.Engine;
 /// A key that a writer has already is waited for briefly, and then saved without the lock: the writer may be this very
 /// thread, or wait for the flush. <see cref="FreedValues"/> sees to what is saved then.
 /// </remarks>
-internal sealed class FlushLocks : IObserver<ITsavoriteScanIterator>
+internal sealed class FlushLocks
 {
     // For all keys of a flush together.
     private static readonly TimeSpan Patience = TimeSpan.FromMilliseconds(20);
@@ -33,19 +33,19 @@ internal sealed class FlushLocks : IObserver<ITsavoriteScanIterator>
         );
 
     /// <summary>After a database is recovered, and before anything is written to it.</summary>
-    public static void Watch(GarnetDatabase database)
+    public static FlushLocks Watch(GarnetDatabase database)
     {
         var locks = new FlushLocks(database);
-        database.Store.Log.Subscribe(locks);
         // Records are written when their objects have been gone through.
         Internals.DeviceOf(database).BeforeWrite += (offset, _, length) => locks.UnlockBefore(offset + length);
         // Those before the log's beginning are never written.
         Action<CommitInfo> saved = flush => locks.UnlockBefore(flush.UntilAddress);
         Internals.Set(Internals.AllocatorOf(database), "FlushCallback", saved);
+        return locks;
     }
 
     /// <summary>The engine is about to save these records, on the calling thread.</summary>
-    public void OnNext(ITsavoriteScanIterator value)
+    public void LockRecords(long from, long until)
     {
         var log = _database.Store.Log;
         if (log.HeapSizeBytes == 0)
@@ -53,8 +53,8 @@ internal sealed class FlushLocks : IObserver<ITsavoriteScanIterator>
         // A checkpoint keeps its own records from being freed, and may be saving them for seconds.
         bool isCheckpoint = _database.StateMachineDriver.SystemState.Phase is Phase.IN_PROGRESS or Phase.WAIT_FLUSH;
         long begun = Stopwatch.GetTimestamp(),
-            address = Math.Max(value.BeginAddress, log.BeginAddress);
-        while ((address = Math.Max(address, (address & -log.PageSizeBytes) + PageHeader.Size)) < value.EndAddress)
+            address = Math.Max(from, log.BeginAddress);
+        while ((address = Math.Max(address, (address & -log.PageSizeBytes) + PageHeader.Size)) < until)
         {
             LogRecord record = _recordAt(address);
             if (
@@ -66,12 +66,6 @@ internal sealed class FlushLocks : IObserver<ITsavoriteScanIterator>
             address += record.AllocatedSize;
         }
     }
-
-    /// <inheritdoc/>
-    public void OnCompleted() { }
-
-    /// <inheritdoc/>
-    public void OnError(Exception error) { }
 
     private void Lock(long address, long bucket, long begun)
     {

@@ -49,7 +49,7 @@ internal sealed class FlushProcedure(GarnetEngine engine) : CustomTransactionPro
         var log = database.Store.Log;
         if (log.TailAddress % log.PageSizeBytes is > PageHeader.Size and long used)
             Internals.TakeRoom(database, log.PageSizeBytes - used);
-        log.ShiftBeginAddress(log.TailAddress, false, false);
+        LogBegin.Move(database, log.TailAddress);
         GarnetEngine.EvictReadCache(database);
     }
 }

@@ -241,7 +241,7 @@ internal sealed class GarnetEngine : GarnetServer
         ObjectSegments.Join(database);
         Internals.DeviceOf(database).LogEnd = database.Store.Log.FlushedUntilAddress;
         FreedValues.Watch(database);
-        FlushLocks.Watch(database);
+        LogBegin.Watch(database, FlushLocks.Watch(database));
         MemoryTrimmer.TakeOver(database, _logger);
         _counts[database.Id] = new KeyCount(database, new KeyScan(database, _gate));
         _adopted!(database);

@@ -106,7 +106,7 @@ internal sealed class LogCompactor(GarnetDatabase database, SavedLog saved, long
         // finds the part copied already.
         if (!gate.TryOutwait())
             return;
-        log.ShiftBeginAddress(until);
+        LogBegin.Move(database, until);
         long cleaned = saved.PlaceOf(until) - _begin;
         (_begin, _toGoThrough, _notFreed) = (_begin + cleaned, _toGoThrough - cleaned, _notFreed + cleaned);
     }

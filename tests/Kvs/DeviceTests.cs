@@ -57,6 +57,39 @@ public sealed class DeviceTests(SharedSilo silo)
     }
 
     [Fact]
+    public async Task A_flush_frees_no_page_while_a_part_of_it_is_written()
+    {
+        await using HostedServer hosted = await HostedServer.StartAsync(silo, "part of a page", 32 << 20);
+        using var client = new RespConnection(hosted.Port);
+        var log = hosted.Server.Database.Store.Log;
+        long first = Write("first"),
+            second = Write("second"),
+            third = Write("third");
+        using IDevice beside = hosted.Store.Create("beside").Get(new FileDescriptor("", "hlog"));
+        byte[] page = GC.AllocateArray<byte>(Layout.PageSize, pinned: true);
+        var judged = new TaskCompletionSource();
+        // The flush has time to overtake each write: the one before it keeps the thread that ends them all.
+        Internals.DeviceOf(hosted.Server.Database).BeforeWrite += (_, _, _) =>
+            beside.WriteAsync(Start(page), 0, 0, Layout.PageSize, (_, _, _, _) => judged.Task.Wait(500), page);
+
+        log.ShiftReadOnlyAddress(first, wait: false);
+        client.Send("FLUSHDB");
+        await Eventually.Async(() => log.TailAddress > third, "the flush has ended the page");
+        // As the trimmer, which goes on beside it.
+        log.ShiftReadOnlyAddress(second, wait: false);
+
+        Assert.Equal("+OK\n", client.Read());
+        Assert.True(hosted.Store.OrderOfLogs.IsIdle);
+        judged.SetResult();
+
+        long Write(string key)
+        {
+            Assert.Equal("+OK\n", client.Ask("SET", key, "value"));
+            return log.TailAddress;
+        }
+    }
+
+    [Fact]
     public async Task A_server_ends_after_the_writes_that_read_from_its_pages()
     {
         HostedServer hosted = await HostedServer.StartAsync(silo, "ending", 1 << 30);

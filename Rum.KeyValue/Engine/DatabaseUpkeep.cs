@@ -89,18 +89,21 @@ internal sealed class DatabaseUpkeep
 
     private bool Clean(bool full)
     {
-        _compactor ??= new LogCompactor(_database, _saved, _plan.ObjectsMax, _gate);
-        if (!_compactor.IsDue(full) || !_databases.TryPauseCheckpoints(_database.Id))
-            return false;
-        try
+        // The estimate, too, needs the log to begin where it did.
+        lock (_cleaning)
         {
-            lock (_cleaning)
+            _compactor ??= new LogCompactor(_database, _saved, _plan.ObjectsMax, _gate);
+            if (!_compactor.IsDue(full) || !_databases.TryPauseCheckpoints(_database.Id))
+                return false;
+            try
+            {
                 _compactor.Clean(_plan.SilosAreFull(), () => Volatile.Read(ref _waiting) > 0);
-            return true;
-        }
-        finally
-        {
-            _databases.ResumeCheckpoints(_database.Id);
+                return true;
+            }
+            finally
+            {
+                _databases.ResumeCheckpoints(_database.Id);
+            }
         }
     }
 }

@@ -2,7 +2,7 @@ namespace Rum.Tests;
 
 /// <summary>
 /// All at once: clients in two databases with more data than the memory, so that reads from the silos, evictions,
-/// cleaning and checkpoints meet; and kills.
+/// cleaning and checkpoints meet; and kills and flushes.
 /// </summary>
 public sealed class MixedLoadTests(ITestOutputHelper output)
 {
@@ -52,5 +52,34 @@ public sealed class MixedLoadTests(ITestOutputHelper output)
         // The JSON log has the stacks of exceptions.
         Task<KvsProcess> ServeAsync() =>
             KvsProcess.ServeAsync(cluster, "--memory", "32M", "--commit", "each", "--log-format", "json");
+    }
+
+    [Fact]
+    public async Task Flushes_may_meet_evictions_checkpoints_and_cleaning_at_any_moment()
+    {
+        using var cluster = new TestCluster(1) { CouncilMemory = "2G" };
+        await cluster.StartAllAsync();
+        using KvsProcess server = await KvsProcess.ServeAsync(cluster, "--memory", "32M");
+        using var client = new RespConnection(server.Port);
+        var random = new Random(0);
+        string value = new('v', 30_000);
+        for (int flush = 0; flush < Soak.Or(40, 500); flush++)
+        {
+            // Now and then a log that is long enough to be cleaned.
+            int keys = flush % 10 == 9 ? random.Next(2500, 3500) : random.Next(600);
+            for (int key = 0; key < keys; key++)
+                Expect("+OK\n", "SET", $"{key}", value);
+            if (random.Next(2) == 0)
+                client.Ask("BGSAVE");
+            Expect("+OK\n", "FLUSHDB");
+            Expect(":0\n", "DBSIZE");
+        }
+        Assert.DoesNotContain("housekeeping", server.Errors, StringComparison.Ordinal);
+
+        void Expect(string right, params ReadOnlySpan<string> command)
+        {
+            if (client.Ask(command) is var reply && reply != right)
+                Assert.Fail($"{command[0]}: {reply} {server.Said}");
+        }
     }
 }

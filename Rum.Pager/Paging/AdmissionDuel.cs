@@ -35,32 +35,31 @@ internal sealed class AdmissionDuel(int cachePages)
         _passed = new();
 
     private readonly int _pieceShift = BitOperations.Log2((uint)Math.Clamp(cachePages / PiecePart, PieceMin, PieceMax));
-    private long _now;
     private int _hotTicks;
     private bool _probationWins;
 
-    internal void Tick()
+    internal void Tick(long now)
     {
-        _now++;
-        _admitted.Tick(_now);
-        _passed.Tick(_now);
+        _admitted.Tick(now);
+        _passed.Tick(now);
         double absence = _admitted.Mean;
         _hotTicks = (int)Math.Min(absence, Absences.Horizon) / HotPart;
         // Where hardly anything comes back, nothing is known.
         _probationWins = absence < 2 * Absences.Horizon && _passed.Mean > absence * (_probationWins ? Ends : Begins);
     }
 
-    internal void Evicted(bool fromProbation) => (fromProbation ? _passed : _admitted).Begin(_now);
+    internal void Evicted(long now, bool fromProbation) => (fromProbation ? _passed : _admitted).Begin(now);
 
     /// <summary>A page is back, so many ticks after its eviction.</summary>
-    internal void Returned(bool fromProbation, int ticks) => (fromProbation ? _passed : _admitted).End(_now, ticks);
+    internal void Returned(long now, bool fromProbation, int ticks) =>
+        (fromProbation ? _passed : _admitted).End(now, ticks);
 
     /// <summary>Whether a page is admitted when it is back after so many ticks.</summary>
-    internal bool Admits(long page, int ticks)
+    internal bool Admits(long now, long page, int ticks)
     {
         if (cachePages < CacheMin || ticks <= _hotTicks)
             return true;
-        long turn = (long)((ulong)(page >> _pieceShift) * 0x9E3779B97F4A7C15 >> 40) + (_now / SampleTicks);
+        long turn = (long)((ulong)(page >> _pieceShift) * 0x9E3779B97F4A7C15 >> 40) + (now / SampleTicks);
         return turn % SampleEvery == 0 ? _probationWins : !_probationWins;
     }
 }

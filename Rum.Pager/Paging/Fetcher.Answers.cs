@@ -233,7 +233,10 @@ internal sealed unsafe partial class Fetcher
         for (int i = k; i < k + count; i++)
         {
             long page = f.First + i;
-            Arrival arrival = (f.Wanted >> i & 1) != 0 && f.Arrival != Arrival.Huge ? Arrival.Demanded : f.Arrival;
+            Arrival arrival =
+                f.IsOfHuge ? Arrival.Huge
+                : (f.Wanted >> i & 1) != 0 ? Arrival.Demanded
+                : f.Arrival;
             int entry = residents.Add(region, page, cache.HashOf(f.Slot + i), arrival);
             region.Set(page, region[page].LoadDone(entry, (f.Zeros >> i & 1) == 0));
         }

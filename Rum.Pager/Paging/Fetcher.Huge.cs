@@ -27,7 +27,7 @@ internal sealed partial class Fetcher
             if (fetch < 0)
                 break;
             ref PageFetch f = ref fetches[fetch];
-            (f.Stream, f.Arrival, f.Ahead, f.Evictions) = (stream, Arrival.Huge, true, counts.Evictions);
+            (f.Stream, f.Ahead, f.Evictions) = (stream, true, counts.Evictions);
             ahead.Add(fetch);
         }
 

@@ -29,19 +29,18 @@ internal sealed class RefaultHistory(int cachePages)
 
     // Of a tick, in units of which it has as many as the cache has pages.
     private long _part;
-    private int _tick = 1;
+    private long _now;
+
+    // As a history has it: never 0.
+    private int Tick => (int)(_now % Ticks) + 1;
 
     /// <summary>The history of a page that is evicted now.</summary>
     internal ushort Evicted(int heat)
     {
         for (_part += TicksPerCache; _part >= cachePages; _part -= cachePages)
-        {
-            _tick = (_tick % Ticks) + 1;
-            _duel.Tick();
-        }
-
-        _duel.Evicted(heat == Probation);
-        return (ushort)(_tick << HeatBits | heat);
+            _duel.Tick(++_now);
+        _duel.Evicted(_now, heat == Probation);
+        return (ushort)(Tick << HeatBits | heat);
     }
 
     /// <summary>Whether a page that comes back now does so soon.</summary>
@@ -52,18 +51,18 @@ internal sealed class RefaultHistory(int cachePages)
     {
         int heat = history & ((1 << HeatBits) - 1);
         if (history != 0)
-            _duel.Returned(heat == Probation, TicksSince(history));
+            _duel.Returned(_now, heat == Probation, TicksSince(history));
         // Else the end of an announced range would evict its beginning, where most of the cache is hot.
         if (arrival == Arrival.Announced)
             return HeatMax;
         if (history == 0 || arrival == Arrival.Huge)
             return 0;
-        if (!_duel.Admits(page, TicksSince(history)))
+        if (!_duel.Admits(_now, page, TicksSince(history)))
             return Probation;
         // Nobody sees whether a guess is used: it is no reason for more heat, nor for less.
         int gain = arrival == Arrival.Demanded ? 1 : 0;
         return Math.Clamp((heat == Probation ? 0 : heat) + (IsSoon(history) ? gain : -1), 0, HeatMax);
     }
 
-    private int TicksSince(ushort history) => (_tick + Ticks - (history >> HeatBits)) % Ticks;
+    private int TicksSince(ushort history) => (Tick + Ticks - (history >> HeatBits)) % Ticks;
 }

@@ -87,6 +87,15 @@ internal sealed class BenchContext(string outDirectory, bool quick) : IDisposabl
     /// <summary>A new directory, gone at the end. Its name is short enough for sockets.</summary>
     public string NewDirectory() => Directory.CreateDirectory(Path.Combine(_directory, $"{++_directories}")).FullName;
 
+    /// <summary>A file that all runs share; the first who asks for it writes its lines.</summary>
+    public string SharedFile(string name, IEnumerable<string> lines)
+    {
+        string file = Path.Combine(_directory, name);
+        if (!File.Exists(file))
+            File.WriteAllLines(file, lines);
+        return file;
+    }
+
     /// <summary>Swap for one run; nothing else runs beside it.</summary>
     public SwapArea Swap()
     {

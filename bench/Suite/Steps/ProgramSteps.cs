@@ -230,14 +230,12 @@ internal static class ProgramSteps
 
     private static string LinesIn(BenchContext context)
     {
-        string file = Path.Combine(context.NewDirectory(), "lines");
         int keys = (1_000_000 * ScaleOf(context)) + 3;
-        File.WriteAllLines(
-            file,
+        return context.SharedFile(
+            "lines",
             Enumerable
                 .Range(0, SortedLines * ScaleOf(context))
                 .Select(line => string.Create(CultureInfo.InvariantCulture, $"{line * 7919L % keys} line {line}"))
         );
-        return file;
     }
 }

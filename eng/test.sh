@@ -92,7 +92,10 @@ for module in $modules; do
     cat "artifacts/test/$module.log" >> "$log"
     # 2: tests have failed, which are counted below.
     code=$(cat "artifacts/test/$module.code" 2> /dev/null)
-    [ "$code" = 0 ] || [ "$code" = 2 ] || fail "tests/$module: dotnet test ended with code ${code:-unknown}"
+    [ "$code" != 0 ] && [ "$code" != 2 ] || continue
+    fail "tests/$module: dotnet test ended with code ${code:-unknown}"
+    # Nobody names the tests that were running then.
+    grep -E '^(passed|failed) ' "artifacts/test/$module.log" | tail -3 | cut -c1-180 | sed 's/^/  before that: /' >> "$failures"
 done
 # Each module ends with a summary of its own.
 count() { awk -v what="$1:" '/^Running tests from / { ended = 0 } /^Test run summary: / { ended = 1 } ended && $1 == what { all += $2 } END { print all + 0 }' "$log"; }

@@ -96,6 +96,7 @@ internal static class StatusText
                 ">alone",
                 new Column("learning", Right: true) { Spare = 2 },
                 new Column("council") { Spare = 4 },
+                new Column("version") { Spare = 4 },
                 new Column("http") { Spare = 5 },
             ],
             silos.Select(static s =>
@@ -111,6 +112,7 @@ internal static class StatusText
                         $"{s.ShardsAlone}",
                         $"{s.ShardsLearning}",
                         s.Council ? "yes" : "",
+                        s.Version ?? "",
                         s.Http,
                     ]
             )

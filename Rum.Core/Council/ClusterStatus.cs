@@ -49,6 +49,9 @@ public sealed record ClusterStatus(
 
     /// <summary>Tenants that have a quota.</summary>
     public IReadOnlyList<TenantStatus> Tenants { get; init; } = [];
+
+    /// <summary>Added by the leader; null if the leader or the client runs 0.1.</summary>
+    internal ClusterDetails? Details { get; init; }
 }
 
 /// <summary>A seat as the leader sees it.</summary>

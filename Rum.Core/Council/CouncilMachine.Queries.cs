@@ -38,6 +38,9 @@ public sealed partial class CouncilMachine
     /// <inheritdoc cref="ClusterPolicy.Security"/>
     public SecurityRule Security => _policy.Security;
 
+    /// <inheritdoc cref="ClusterPolicy.Level"/>
+    internal int Level => _policy.Level;
+
     /// <inheritdoc cref="SeatTable.Council"/>
     public IReadOnlyList<ulong> Council => _seats.Council;
 

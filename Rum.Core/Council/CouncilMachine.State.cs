@@ -7,17 +7,19 @@ namespace Rum.Core.Council;
 // computed again.
 public sealed partial class CouncilMachine
 {
-    /// <inheritdoc cref="RestoreState.HasRecord"/>
-    internal bool HasRestore => _restores.HasRecord;
-
-    /// <inheritdoc cref="TenantQuotas.HasQuotas"/>
-    internal bool HasQuotas => _quotas.HasQuotas;
+    /// <summary>The optional sections that a checkpoint of this state needs.</summary>
+    internal CheckpointSections Sections =>
+        (_restores.HasRecord ? CheckpointSections.Restore : 0)
+        | (HasTenants ? CheckpointSections.TenantNumbers : 0)
+        | (_quotas.HasQuotas ? CheckpointSections.Quotas : 0)
+        | (Security != SecurityRule.AsStarted ? CheckpointSections.Security : 0)
+        | (Level != FeatureLevel.Released ? CheckpointSections.Level : 0);
 
     /// <summary>
     /// Whether sessions or segments are a tenant's. Silos from before there were tenants would give what such a session
     /// makes to nobody.
     /// </summary>
-    internal bool HasTenants =>
+    private bool HasTenants =>
         _sessions.Ids.Any(static session => KeyOwner.Of(session.Value).IsTenant)
         || _segments.Values.Any(static segment => KeyOwner.Of(segment.Id.Value).IsTenant);
 
@@ -60,9 +62,11 @@ public sealed partial class CouncilMachine
             _quotas.Write(ref to);
         if (_policy.Security != SecurityRule.AsStarted)
             to.U8((byte)_policy.Security);
+        if (Level != FeatureLevel.Released)
+            to.U8((byte)Level);
     }
 
-    internal static CouncilMachine? ReadState(ref SpanReader from, bool hasRestore, bool hasQuotas, bool hasSecurity)
+    internal static CouncilMachine? ReadState(ref SpanReader from, CheckpointSections sections)
     {
         Guid id = from.Guid();
         uint generation = from.U32(),
@@ -72,9 +76,10 @@ public sealed partial class CouncilMachine
         var machine = new CouncilMachine(id, generation, (int)ringShards);
         return
             machine.ReadTables(ref from)
-            && (!hasRestore || machine._restores.Read(ref from))
-            && (!hasQuotas || machine._quotas.Read(ref from))
-            && (!hasSecurity || machine._policy.ReadSecurity(ref from))
+            && (!sections.HasFlag(CheckpointSections.Restore) || machine._restores.Read(ref from))
+            && (!sections.HasFlag(CheckpointSections.Quotas) || machine._quotas.Read(ref from))
+            && (!sections.HasFlag(CheckpointSections.Security) || machine._policy.ReadSecurity(ref from))
+            && (!sections.HasFlag(CheckpointSections.Level) || machine._policy.ReadLevel(ref from))
             && machine.Rebuild()
             ? machine
             : null;

@@ -144,6 +144,13 @@ public sealed partial class CouncilMachine
                 $"{command.GetType().Name} speaks for {speaker}, but its request id names {request.Session}."
             );
         }
+        if (command.RequiredLevel > Level)
+        {
+            return _decrees.Refuse(
+                RumError.Incompatible,
+                $"{command.GetType().Name} needs RUM {FeatureLevel.FirstVersionOf(command.RequiredLevel)} on every silo."
+            );
+        }
         if (speaker.Value != 0)
             return ExecuteOnce(request, command);
         return NeedsSession(command)
@@ -225,6 +232,7 @@ public sealed partial class CouncilMachine
             Dropped it => _siloLifecycle.Execute(it),
             Configure it => _policy.Execute(it),
             Secure it => _policy.Execute(it),
+            RaiseLevel it => _policy.Execute(it),
             SetQuota it => _quotas.Execute(it),
             OfferSeat it => _seats.Execute(it),
             ChangeCouncil it => _seats.Execute(it),

@@ -4,7 +4,11 @@ namespace Rum.Core.Council;
 // answer them.
 
 /// <summary>A request to the council.</summary>
-public abstract record CouncilRequest;
+public abstract record CouncilRequest
+{
+    /// <summary>What to ask instead when a 0.1 silo cannot decode this request; null if there is no such form.</summary>
+    internal virtual CouncilRequest? ReleasedForm => null;
+}
 
 /// <summary>
 /// A command to be decided; all other requests only read. <see cref="Expire"/> is the council's own and doesn't travel.
@@ -82,7 +86,13 @@ public readonly record struct LeaseMark(SessionId Session, ulong Counter)
 /// A silo says that it lives and which view it serves. Answered by <see cref="SiloHeartbeatAnswer"/>; StaleView: that
 /// incarnation was replaced.
 /// </summary>
-public sealed record SiloHeartbeat(SiloId Silo, Incarnation Incarnation, ulong ViewDecree) : CouncilRequest;
+public sealed record SiloHeartbeat(SiloId Silo, Incarnation Incarnation, ulong ViewDecree) : CouncilRequest
+{
+    /// <summary>What the silo reports about itself; null from a 0.1 silo. The leader notes it before the join too.</summary>
+    internal SiloFacts? Facts { get; init; }
+
+    internal override CouncilRequest? ReleasedForm => Facts is null ? null : this with { Facts = null };
+}
 
 /// <summary>
 /// Somebody with another way of looking doubts an incarnation of a silo: the leader listens to it more closely
@@ -92,7 +102,13 @@ public sealed record SiloHeartbeat(SiloId Silo, Incarnation Incarnation, ulong V
 public sealed record DoubtSilo(SiloId Silo, Incarnation Incarnation) : CouncilRequest;
 
 /// <summary>The cluster's status as data. Answered by <see cref="StatusAnswer"/>.</summary>
-public sealed record Describe : CouncilRequest;
+public sealed record Describe : CouncilRequest
+{
+    /// <summary>Whether the client can decode <see cref="ClusterStatus.Details"/>.</summary>
+    internal bool WithDetails { get; init; } = true;
+
+    internal override CouncilRequest? ReleasedForm => WithDetails ? this with { WithDetails = false } : null;
+}
 
 /// <summary>Segments in the order of their ids, behind one of them. Answered by <see cref="SegmentsAnswer"/>.</summary>
 public sealed record ListSegments(SegmentId After, int Max) : CouncilRequest;

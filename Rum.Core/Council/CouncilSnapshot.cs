@@ -11,13 +11,7 @@ public static class CouncilSnapshot
 {
     private const uint Magic = 0x534D5552; // "RUMS"
 
-    // Silos of before read what has no restore, no tenants, no quotas and no rule about keys in it.
-    private const ushort Version = 4,
-        WithRestore = 1,
-        WithTenants = 2,
-        WithQuotas = 4,
-        WithSecurity = 8,
-        WithAll = WithRestore + WithTenants + WithQuotas + WithSecurity;
+    private const ushort Version = 4;
 
     private const int BytesAtFirst = 1 << 17;
 
@@ -33,15 +27,7 @@ public static class CouncilSnapshot
             byte[] buffer = GC.AllocateUninitializedArray<byte>(size);
             var to = new SpanWriter(buffer);
             to.U32(Magic);
-            to.U16(
-                (ushort)(
-                    Version
-                    + (machine.HasRestore ? WithRestore : 0)
-                    + (machine.HasTenants ? WithTenants : 0)
-                    + (machine.HasQuotas ? WithQuotas : 0)
-                    + (machine.Security != SecurityRule.AsStarted ? WithSecurity : 0)
-                )
-            );
+            to.U16((ushort)(Version + (int)machine.Sections));
             machine.WriteState(ref to);
             if (!to.Overflowed)
                 return buffer[..to.Length];
@@ -55,15 +41,10 @@ public static class CouncilSnapshot
     {
         var from = new SpanReader(bytes);
         uint magic = from.U32();
-        int with = from.U16() - Version;
+        var sections = (CheckpointSections)(from.U16() - Version);
         machine =
-            magic == Magic && with is >= 0 and <= WithAll
-                ? CouncilMachine.ReadState(
-                    ref from,
-                    (with & WithRestore) != 0,
-                    (with & WithQuotas) != 0,
-                    (with & WithSecurity) != 0
-                )
+            magic == Magic && (sections & ~CheckpointSections.All) == 0
+                ? CouncilMachine.ReadState(ref from, sections)
                 : null;
         if (from.Failed || from.Remaining != 0)
             machine = null;

@@ -222,6 +222,8 @@ public sealed partial class Membership
                 $"the silos are cluster {now.ClusterId} now, but this silo stores pages of cluster "
                     + $"{map.View.ClusterId}, which is gone. Start it anew to join them, empty."
             );
+        // The leader admits only silos whose version it knows.
+        await _council.AskAsync(Heartbeat(), stop);
         Result result = await DecideAsync(new Join(_self), stop);
         if (result.Error == RumError.StaleView && await HasLeftAsync(stop))
         {
@@ -245,9 +247,11 @@ public sealed partial class Membership
         && members.Any(member => member.Incarnation == _self.Incarnation && member.State == MemberState.Left)
         && !members.Any(member => member.Endpoint == _self.Endpoint && member.State != MemberState.Left);
 
+    private SiloHeartbeat Heartbeat() => new(_id, _self.Incarnation, _viewDecree) { Facts = SiloFacts.OfThisBuild };
+
     private async Task BeatAsync(CancellationToken stop)
     {
-        CouncilAnswer answer = await _council.AskAsync(new SiloHeartbeat(_id, _self.Incarnation, _viewDecree), stop);
+        CouncilAnswer answer = await _council.AskAsync(Heartbeat(), stop);
         if (answer.Error == RumError.StaleView)
         {
             // The join that follows is refused if a later process has the place; else the council had lost sight of

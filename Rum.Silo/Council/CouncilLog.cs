@@ -96,6 +96,13 @@ internal static partial class CouncilLog
     [LoggerMessage(114, LogLevel.Warning, "no last checkpoint: {Disk}. Nothing is missing, the log has it all")]
     public static partial void LogNoCheckpoint(this ILogger log, string disk);
 
+    [LoggerMessage(
+        130,
+        LogLevel.Information,
+        "the cluster's feature level is now {Level}: silos older than RUM {Version} can no longer join"
+    )]
+    public static partial void LogLevelRaised(this ILogger log, int level, string version);
+
     [LoggerMessage(106, LogLevel.Critical, "the council has failed and decides nothing any more")]
     public static partial void LogFailed(this ILogger log, Exception defect);
 }

@@ -42,6 +42,9 @@ internal sealed partial class Leadership
             case JudgeLeases judge:
                 asked.Answer(_sessions.CountersOf(judge.Marks.Select(static mark => mark.Session)));
                 return;
+            case SiloHeartbeat report:
+                _versions.Take(report);
+                break;
             case ListSilent:
                 asked.Answer(_sessions.ListSilent());
                 return;
@@ -56,10 +59,10 @@ internal sealed partial class Leadership
             SessionId session = asked.Request is GetView get ? get.Session : ((Heartbeat)asked.Request).Session;
             answer = answer with { Message = ends.WhyEnded(session, answer.Message) };
         }
-        asked.Answer(answer is StatusAnswer status ? AddKnowledge(status) : answer);
+        asked.Answer(answer is StatusAnswer status ? AddKnowledge(status, (Describe)asked.Request) : answer);
     }
 
-    private StatusAnswer AddKnowledge(StatusAnswer answer)
+    private StatusAnswer AddKnowledge(StatusAnswer answer, Describe request)
     {
         long now = seat.NowNs,
             observed = signs.ObservedNs;
@@ -72,6 +75,9 @@ internal sealed partial class Leadership
                     .. answer.Status.Members.Select(member => member with { SilentMs = SilentMs(member.Member) }),
                 ],
                 Council = [.. seat.Machine.CouncilSeats().Select(one => Describe(one, now))],
+                Details = request.WithDetails
+                    ? new ClusterDetails(seat.Machine.Level) { Silos = _versions.OfMembers() }
+                    : null,
             },
         };
 

@@ -20,6 +20,7 @@ internal sealed partial class Leadership(SeatState seat, SiloSigns signs, SeatPo
     private readonly SessionLeases _sessions = new(seat, ends);
     private readonly SiloWatch _silos = new(seat, signs);
     private readonly SeatPlan _plan = new(seat, post);
+    private readonly SiloVersions _versions = new(seat);
     private readonly List<Asked> _commands = [];
     private readonly List<(Asked Asked, ulong Confirm)> _reads = [];
     private readonly List<Asked> _judges = [];
@@ -173,6 +174,8 @@ internal sealed partial class Leadership(SeatState seat, SiloSigns signs, SeatPo
     {
         _sessions.Learn(command, result, cameOrWent);
         seat.Journal.Decided(decree, command, result, viewChanged, cameOrWent);
+        if (command is RaiseLevel raised)
+            seat.Log.LogLevelRaised(raised.Level, FeatureLevel.FirstVersionOf(raised.Level));
         if (viewChanged)
             _silos.Learn(command, result);
     }
@@ -229,6 +232,7 @@ internal sealed partial class Leadership(SeatState seat, SiloSigns signs, SeatPo
             .Concat(_proposals.Select(static proposal => proposal.Command));
         if (_plan.Next(now, coming) is { } change)
             _proposals.Add(new Proposal(default, change));
+        _versions.ProposeLevel(_proposals);
         if (_proposals.Count == 0)
             return;
         if (_batch.Length == 0)
@@ -258,7 +262,8 @@ internal sealed partial class Leadership(SeatState seat, SiloSigns signs, SeatPo
     {
         for (int i = 0; i < _commands.Count; i++)
         {
-            if (seat.Machine.Objection(((CommandRequest)_commands[i].Request).Command) is not { } refused)
+            Command command = ((CommandRequest)_commands[i].Request).Command;
+            if ((_versions.Objection(command) ?? seat.Machine.Objection(command)) is not { } refused)
                 continue;
             _commands[i].Answer(AnswerWith(refused));
             _commands.RemoveAt(i--);

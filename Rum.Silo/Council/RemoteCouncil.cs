@@ -73,7 +73,34 @@ public sealed class RemoteCouncil : ICouncil, IDisposable
         _turn.Dispose();
     }
 
+    // A 0.1 silo refuses what it cannot decode instead of naming the leader. The released form finds the leader, and a
+    // leader that was found that way may understand the request after all.
     private CouncilAnswer Ask(CouncilRequest request, CancellationToken cancellation)
+    {
+        CouncilAnswer answer = AskOnce(request, cancellation);
+        if (!IsUnreadable(answer))
+            return answer;
+        IPEndPoint refusing = Address;
+        CouncilAnswer released = AskOnce(request.ReleasedForm ?? new Describe { WithDetails = false }, cancellation);
+        if (!Address.Equals(refusing))
+            answer = AskOnce(request, cancellation);
+        if (!IsUnreadable(answer))
+            return answer;
+        return request.ReleasedForm is not null
+            ? released
+            : answer with
+            {
+                Message =
+                    $"the council's leader at {Address} does not understand this request: it runs an older "
+                    + $"version of RUM. Upgrade every silo to {FeatureLevel.ProductVersion} first",
+            };
+    }
+
+    private static bool IsUnreadable(CouncilAnswer answer) =>
+        answer is { Error: RumError.InvalidArgument, Decree: 0 }
+        && answer.Message.StartsWith("the control request can't be read", StringComparison.Ordinal);
+
+    private CouncilAnswer AskOnce(CouncilRequest request, CancellationToken cancellation)
     {
         byte[] buffer = new byte[RequestCodec.BytesMax];
         int length = RequestCodec.Encode(buffer, request);

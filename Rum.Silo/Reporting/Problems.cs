@@ -23,6 +23,8 @@ public static class Problems
             );
         if (Open(cluster) is { Length: > 0 } open)
             found.Add(open);
+        if (MixedVersions(cluster) is { Length: > 0 } mixed)
+            found.Add(mixed);
         found.AddRange(cluster.Silos.Select(silo => Drain(cluster, silo)).Where(static text => text.Length > 0));
         return found;
     }
@@ -88,6 +90,25 @@ public static class Problems
             : "When all programs have keys: rum cluster security require";
         return $"no security: {who} serve whoever reaches them, without a key; "
             + $"he can read, change and free all memory. {next}, or keep strangers off that network.";
+    }
+
+    private static string MixedVersions(ClusterReport cluster)
+    {
+        string[] versions =
+        [
+            .. cluster
+                .Silos.Where(static silo => silo.State != "left" && silo.Version is not null)
+                .GroupBy(static silo => silo.Version, static silo => silo.Name)
+                .OrderBy(static silos => silos.Key, StringComparer.Ordinal)
+                .Select(static silos =>
+                    $"{silos.Key} on {string.Join(", ", silos.Take(3))}"
+                    + (silos.Count() > 3 ? $" and {silos.Count() - 3} more" : "")
+                ),
+        ];
+        return versions.Length < 2
+            ? ""
+            : $"the silos run different versions ({string.Join("; ", versions)}). "
+                + "Upgrade the remaining silos one at a time; new features stay off until then.";
     }
 
     private static string Unreachable(ClusterReport cluster)

@@ -41,7 +41,11 @@ public static class ReportMapper
             status.Members.Where(m => m.Member.State != MemberState.Left).Sum(m => m.Member.Capacity),
             status.Members.Sum(m => m.Charged),
             Survivable(status),
-            [.. status.Members.Select(Report)],
+            [
+                .. status.Members.Select(member =>
+                    Report(member, status.Details?.Silos.GetValueOrDefault(member.Member.Id))
+                ),
+            ],
             [.. status.Council.Select(seat => Report(seat, status.Decree))],
             status.Snapshot is { } making ? Report(making) : null,
             status.LastSnapshot is { } last ? Report(last) : null,
@@ -185,7 +189,7 @@ public static class ReportMapper
     private static long Counter(LocalReport local, string name) =>
         local.Counters.TryGetValue(name, out long value) ? value : 0;
 
-    private static SiloReport Report(MemberStatus status)
+    private static SiloReport Report(MemberStatus status, SiloFacts? facts)
     {
         Member silo = status.Member;
         double silent = SilentSeconds(status);
@@ -209,7 +213,10 @@ public static class ReportMapper
             silent,
             status.Learning,
             status.Alone
-        );
+        )
+        {
+            Version = facts?.Version,
+        };
     }
 
     /// <summary>How long a member that the leader counts as silent has been so; 0 for any other.</summary>

@@ -97,6 +97,9 @@ public sealed record SiloReport(
     /// keys).
     /// </summary>
     public string? Security { get; init; }
+
+    /// <summary>Its product version; null while that is not known.</summary>
+    public string? Version { get; init; }
 }
 
 /// <summary>What /health says: this silo, and which others the council doesn't hear.</summary>

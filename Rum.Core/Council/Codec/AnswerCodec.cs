@@ -26,6 +26,7 @@ public static partial class AnswerCodec
         Silent = 11,
         Snapshots = 20,
         SnapshotDuty = 21,
+        StatusWithDetails = 22,
     }
 
     /// <summary>Writes an answer and returns its length; -1 when it doesn't fit.</summary>
@@ -70,6 +71,8 @@ public static partial class AnswerCodec
                     to.U8((byte)it.Security);
                 break;
             case StatusAnswer it:
+                if (it.Status.Details is not null)
+                    DetailsCodec.Write(ref to, it.Status.Details);
                 WriteStatus(ref to, it.Status);
                 break;
             case SegmentsAnswer it:
@@ -126,7 +129,7 @@ public static partial class AnswerCodec
             ViewAnswer => Kind.View,
             DropsAnswer => Kind.Drops,
             SiloHeartbeatAnswer => Kind.SiloHeartbeat,
-            StatusAnswer => Kind.Status,
+            StatusAnswer it => it.Status.Details is null ? Kind.Status : Kind.StatusWithDetails,
             SegmentsAnswer => Kind.Segments,
             SegmentAnswer => Kind.Segment,
             SessionsAnswer => Kind.Sessions,
@@ -181,8 +184,10 @@ public static partial class AnswerCodec
                     Security = from.Remaining > 0 ? ReadSecurity(ref from) : default,
                 };
             case Kind.Status:
+            case Kind.StatusWithDetails:
+                ClusterDetails? details = kind == Kind.Status ? null : DetailsCodec.ReadDetails(ref from);
                 return ReadStatus(ref from) is { } status
-                    ? new StatusAnswer(error, message, decree, view, status)
+                    ? new StatusAnswer(error, message, decree, view, status with { Details = details })
                     : null;
             case Kind.Segments:
                 var segments = new SegmentInfo[from.Count(InfoBytes)];

@@ -32,6 +32,7 @@ public static partial class CommandCodec
         OpenOwnedSession = 19,
         SetQuota = 20,
         Secure = 21,
+        RaiseLevel = 22,
         OfferSeat = 40,
         ChangeCouncil = 41,
         LimitCouncil = 42,
@@ -106,6 +107,10 @@ public static partial class CommandCodec
             case Secure it:
                 to.U8((byte)Kind.Secure);
                 to.U8((byte)it.Rule);
+                break;
+            case RaiseLevel it:
+                to.U8((byte)Kind.RaiseLevel);
+                to.U8((byte)it.Level);
                 break;
             case SetQuota it:
                 to.U8((byte)Kind.SetQuota);

@@ -31,6 +31,8 @@ public static class RequestCodec
         GetServedView = 18,
         ListSnapshots = 20,
         GetSnapshotDuty = 21,
+        SiloHeartbeatWithFacts = 22,
+        DescribeWithDetails = 23,
     }
 
     /// <summary>Writes a request and returns its length; -1 when it doesn't fit.</summary>
@@ -60,18 +62,20 @@ public static class RequestCodec
                 to.U64(it.Session.Value);
                 break;
             case SiloHeartbeat it:
-                to.U8((byte)Kind.SiloHeartbeat);
+                to.U8((byte)(it.Facts is null ? Kind.SiloHeartbeat : Kind.SiloHeartbeatWithFacts));
                 to.U16(it.Silo.Value);
                 to.U64(it.Incarnation.Value);
                 to.U64(it.ViewDecree);
+                if (it.Facts is not null)
+                    DetailsCodec.Write(ref to, it.Facts);
                 break;
             case DoubtSilo it:
                 to.U8((byte)Kind.DoubtSilo);
                 to.U16(it.Silo.Value);
                 to.U64(it.Incarnation.Value);
                 break;
-            case Describe:
-                to.U8((byte)Kind.Describe);
+            case Describe it:
+                to.U8((byte)(it.WithDetails ? Kind.DescribeWithDetails : Kind.Describe));
                 break;
             case ListSegments it:
                 to.U8((byte)Kind.ListSegments);
@@ -156,7 +160,7 @@ public static class RequestCodec
             case Kind.Command:
             case Kind.CarriedCommand:
                 RequestId id = CommandCodec.ReadId(ref from);
-                request = CommandCodec.Read(ref from) is { } command and not (Expire or ChangeCouncil)
+                request = CommandCodec.Read(ref from) is { } command and not (Expire or ChangeCouncil or RaiseLevel)
                     ? new CommandRequest(id, command) { Carried = kind == Kind.CarriedCommand }
                     : null;
                 break;
@@ -171,13 +175,18 @@ public static class RequestCodec
                 request = new Heartbeat(new SessionId(from.U64()));
                 break;
             case Kind.SiloHeartbeat:
-                request = new SiloHeartbeat(new SiloId(from.U16()), new Incarnation(from.U64()), from.U64());
+            case Kind.SiloHeartbeatWithFacts:
+                request = new SiloHeartbeat(new SiloId(from.U16()), new Incarnation(from.U64()), from.U64())
+                {
+                    Facts = kind == Kind.SiloHeartbeat ? null : DetailsCodec.ReadFacts(ref from),
+                };
                 break;
             case Kind.DoubtSilo:
                 request = new DoubtSilo(new SiloId(from.U16()), new Incarnation(from.U64()));
                 break;
             case Kind.Describe:
-                request = new Describe();
+            case Kind.DescribeWithDetails:
+                request = new Describe { WithDetails = kind == Kind.DescribeWithDetails };
                 break;
             case Kind.ListSegments:
                 request = new ListSegments(new SegmentId(from.U64()), (int)from.U32());

@@ -15,6 +15,15 @@ internal sealed class ClusterPolicy(DecreeCounter decrees)
     /// <summary>What silos do with who has no key.</summary>
     public SecurityRule Security { get; private set; }
 
+    /// <summary>The cluster's <see cref="FeatureLevel"/>.</summary>
+    public int Level { get; private set; }
+
+    public Result Execute(RaiseLevel raise)
+    {
+        Level = Math.Max(Level, raise.Level);
+        return decrees.Done();
+    }
+
     public Result Execute(Configure configure)
     {
         if (configure.Copies is 0 or > SiloSet.Max)
@@ -51,6 +60,12 @@ internal sealed class ClusterPolicy(DecreeCounter decrees)
         DefaultCopies = CopiesCodec.Read(ref from, out bool racks);
         DefaultRacks = racks;
         return DefaultCopies is > 0 and <= SiloSet.Max;
+    }
+
+    public bool ReadLevel(ref SpanReader from)
+    {
+        Level = from.UpTo(FeatureLevel.Supported);
+        return Level != FeatureLevel.Released;
     }
 
     public bool ReadSecurity(ref SpanReader from)

@@ -23,6 +23,9 @@ public abstract class SeatTests : IDisposable
     /// <summary>For how long silent sessions are kept; as it is when a seat starts.</summary>
     protected TimeSpan Grace { get; init; }
 
+    /// <summary>What silos report before they join; null as 0.1 silos do.</summary>
+    private protected SiloFacts? Facts { get; set; }
+
     public void Dispose()
     {
         foreach (Place place in _places)
@@ -114,6 +117,8 @@ public abstract class SeatTests : IDisposable
             64 << 20,
             false
         );
+        if (Facts is not null)
+            Ask(council, new SiloHeartbeat(default, silo.Incarnation, 0) { Facts = Facts });
         var joined = Assert.IsType<JoinResult>(
             Assert.IsType<CommandAnswer>(Ask(council, new CommandRequest(default, new Join(silo)))).Result
         );

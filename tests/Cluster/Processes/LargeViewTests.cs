@@ -54,7 +54,7 @@ public sealed class LargeViewTests
         Assert.Equal(MadeUp + 2, (await cluster.StatusAsync()).Silos.Count);
     }
 
-    private Task<Result> JoinAsync(RemoteCouncil council, int number)
+    private async Task<Result> JoinAsync(RemoteCouncil council, int number)
     {
         string words = $"{number}-".PadRight(WordsMax, 'x');
         var silo = new Member(
@@ -70,6 +70,10 @@ public sealed class LargeViewTests
             0,
             false
         );
-        return TestCluster.DecideAsync(council, default, new Join(silo));
+        await council.AskAsync(
+            new SiloHeartbeat(default, silo.Incarnation, 0) { Facts = SiloFacts.OfThisBuild },
+            default
+        );
+        return await TestCluster.DecideAsync(council, default, new Join(silo));
     }
 }

@@ -1,0 +1,19 @@
+namespace Rum.Core.Council;
+
+/// <summary>
+/// The optional sections of a checkpoint. Their sum is added to its version number, so a build refuses exactly those
+/// checkpoints that hold something it does not know.
+/// </summary>
+[Flags]
+internal enum CheckpointSections
+{
+    None = 0,
+    Restore = 1,
+
+    /// <summary>No bytes of its own: session or segment numbers carry tenant numbers.</summary>
+    TenantNumbers = 2,
+    Quotas = 4,
+    Security = 8,
+    Level = 16,
+    All = Restore | TenantNumbers | Quotas | Security | Level,
+}

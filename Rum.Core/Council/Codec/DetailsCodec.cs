@@ -1,0 +1,41 @@
+using Rum.Core.Wire;
+
+namespace Rum.Core.Council.Codec;
+
+/// <summary>Encodes <see cref="SiloFacts"/> and <see cref="ClusterDetails"/>.</summary>
+internal static class DetailsCodec
+{
+    public static void Write(ref SpanWriter to, SiloFacts facts)
+    {
+        to.String(facts.Version);
+        to.U8((byte)facts.Level);
+    }
+
+    public static SiloFacts ReadFacts(ref SpanReader from)
+    {
+        var facts = new SiloFacts(from.String(), from.U8());
+        if (facts.Version.Length > SiloFacts.VersionMax)
+            from.Fail();
+        return facts;
+    }
+
+    public static void Write(ref SpanWriter to, ClusterDetails details)
+    {
+        to.U8((byte)details.Level);
+        to.U32((uint)details.Silos.Count);
+        foreach ((SiloId silo, SiloFacts facts) in details.Silos)
+        {
+            to.U16(silo.Value);
+            Write(ref to, facts);
+        }
+    }
+
+    public static ClusterDetails ReadDetails(ref SpanReader from)
+    {
+        int level = from.U8();
+        var silos = new Dictionary<SiloId, SiloFacts>();
+        for (int left = from.Count(5); left > 0; left--)
+            silos[new SiloId(from.U16())] = ReadFacts(ref from);
+        return new ClusterDetails(level) { Silos = silos };
+    }
+}

@@ -1,0 +1,35 @@
+using System.Reflection;
+
+namespace Rum.Core.Council;
+
+/// <summary>
+/// Which commands and checkpoint sections a cluster may use. A log entry must be readable, and mean the same, on every
+/// voter, so the level rises only when all silos support it, and it never falls.
+/// </summary>
+internal static class FeatureLevel
+{
+    /// <summary>What the 0.1 releases understand.</summary>
+    public const int Released = 0;
+
+    /// <summary>What version 0.2 added.</summary>
+    public const int V02 = 1;
+
+    /// <summary>The highest level that this build supports.</summary>
+    public const int Supported = V02;
+
+    /// <summary>The version of every silo that does not report one.</summary>
+    public const string ReleasedVersion = "0.1.0";
+
+    /// <summary>The product version of this build, without the commit.</summary>
+    public static string ProductVersion { get; } =
+        typeof(FeatureLevel)
+            .Assembly.GetCustomAttribute<AssemblyInformationalVersionAttribute>()
+            ?.InformationalVersion.Split('+')[0]
+        ?? "unknown";
+
+    /// <summary>The first product version that supports a level.</summary>
+    public static string FirstVersionOf(int level) => level == Released ? "0.1" : "0.2";
+}
+
+/// <summary>Raises the cluster's feature level for good. Only the leader proposes it.</summary>
+internal sealed record RaiseLevel(int Level) : Command;

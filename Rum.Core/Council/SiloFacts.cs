@@ -1,0 +1,24 @@
+namespace Rum.Core.Council;
+
+/// <summary>What a silo reports about itself with each heartbeat. The leader keeps it in memory, not in the log.</summary>
+/// <param name="Version">Its product version.</param>
+/// <param name="Level">The highest <see cref="FeatureLevel"/> that it supports.</param>
+internal sealed record SiloFacts(string Version, int Level)
+{
+    /// <summary>The longest version, in characters.</summary>
+    public const int VersionMax = 64;
+
+    /// <summary>A silo of this build.</summary>
+    public static SiloFacts OfThisBuild { get; } = new(FeatureLevel.ProductVersion, FeatureLevel.Supported);
+
+    /// <summary>A silo whose heartbeats report nothing.</summary>
+    public static SiloFacts OfRelease { get; } = new(FeatureLevel.ReleasedVersion, FeatureLevel.Released);
+}
+
+/// <summary>The part of the cluster's status that 0.1 clients cannot decode.</summary>
+/// <param name="Level">The cluster's <see cref="FeatureLevel"/>.</param>
+internal sealed record ClusterDetails(int Level)
+{
+    /// <summary>What the silos have reported to this leader.</summary>
+    public IReadOnlyDictionary<SiloId, SiloFacts> Silos { get; init; } = new Dictionary<SiloId, SiloFacts>();
+}

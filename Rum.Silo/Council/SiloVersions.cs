@@ -1,0 +1,112 @@
+using Rum.Core;
+using Rum.Core.Council;
+
+namespace Rum.Silo.Council;
+
+/// <summary>
+/// What the silos have reported to this leader, and the feature level that follows from it. A silo that has reported
+/// nothing counts as a 0.1 silo.
+/// </summary>
+internal sealed class SiloVersions(SeatState seat)
+{
+    // Reports of incarnations that are not members, because they are about to join or have been replaced.
+    private const int NonMembersMax = 1024;
+    private const int NamesMax = 8;
+
+    private readonly Dictionary<Incarnation, SiloFacts> _facts = [];
+
+    /// <summary>Notes a heartbeat, also one that is sent before the join.</summary>
+    public void Take(SiloHeartbeat beat)
+    {
+        if (beat.Facts is null)
+            _facts.TryAdd(beat.Incarnation, SiloFacts.OfRelease);
+        else
+            _facts[beat.Incarnation] = beat.Facts;
+        if (_facts.Count <= NonMembersMax || _facts.Count <= seat.Machine.View.Members.Count + NonMembersMax)
+            return;
+        HashSet<Incarnation> kept =
+        [
+            beat.Incarnation,
+            .. seat.Machine.View.Members.Select(static it => it.Incarnation),
+        ];
+        foreach (Incarnation gone in _facts.Keys.Where(it => !kept.Contains(it)).ToList())
+            _facts.Remove(gone);
+    }
+
+    /// <summary>The reports of the members' current incarnations.</summary>
+    public Dictionary<SiloId, SiloFacts> OfMembers() =>
+        seat
+            .Machine.View.Members.Where(member => _facts.ContainsKey(member.Incarnation))
+            .ToDictionary(static member => member.Id, member => _facts[member.Incarnation]);
+
+    /// <summary>Why a command must not be logged at the current level; null if it may be.</summary>
+    public Result? Objection(Command command)
+    {
+        int level = seat.Machine.Level;
+        if (command is Join join && LevelOf(join.Silo) < level)
+        {
+            return new JoinResult(
+                RumError.Incompatible,
+                $"silo {join.Silo.Name} cannot join: this cluster has been upgraded to RUM "
+                    + $"{FeatureLevel.FirstVersionOf(level)} and no longer accepts older silos. Upgrade the silo.",
+                seat.Machine.Decree,
+                default
+            );
+        }
+        if (command.RequiredLevel <= level)
+            return null;
+        string[] names = [.. Outdated([])];
+        return new Result(
+            RumError.Incompatible,
+            $"this operation needs RUM {FeatureLevel.FirstVersionOf(command.RequiredLevel)} on every silo. "
+                + (
+                    names.Length == 0
+                        ? "The upgrade is being completed; try again."
+                        : $"Upgrade or drain these silos first: {string.Join(", ", names.Take(NamesMax))}"
+                            + (names.Length > NamesMax ? $" and {names.Length - NamesMax} more." : ".")
+                ),
+            seat.Machine.Decree
+        );
+    }
+
+    /// <summary>
+    /// Appends the command that raises the level, if every member and voter supports it after these proposals. A new
+    /// cluster thus gets the level in the log entry of its first join.
+    /// </summary>
+    public void ProposeLevel(List<Proposal> proposals)
+    {
+        if (seat.Machine.Level >= FeatureLevel.Supported || _facts.Count == 0)
+            return;
+        Member[] joining = [.. proposals.Select(static it => it.Command).OfType<Join>().Select(static it => it.Silo)];
+        if (
+            proposals.Exists(static it => it.Command is ChangeCouncil)
+            || !joining.All(IsCurrent)
+            || (joining.Length == 0 && seat.Machine.View.Members.Count == 0)
+            || Outdated(joining).Any()
+        )
+            return;
+        proposals.Add(new Proposal(default, new RaiseLevel(FeatureLevel.Supported)));
+    }
+
+    // Members and voters that are not known to support this build's level, except an only silo that is restarting.
+    private IEnumerable<string> Outdated(Member[] joining)
+    {
+        CouncilSeat[] voters = [.. seat.Machine.CouncilSeats().Where(it => it.Seated && it.Seat != seat.Core.Seat)];
+        foreach (Member member in seat.Machine.View.Members)
+        {
+            bool votes = voters.Any(voter => voter.Silo == member.Id);
+            if (
+                (member.State != MemberState.Left || votes)
+                && !IsCurrent(member)
+                && !(seat.Machine.View.Members.Count == 1 && joining.Any(silo => silo.Name == member.Name))
+            )
+                yield return member.Name;
+        }
+        foreach (CouncilSeat voter in voters.Where(static voter => voter.Silo.Value == 0))
+            yield return $"voter {voter.Seat:x16}";
+    }
+
+    private bool IsCurrent(Member silo) => LevelOf(silo) >= FeatureLevel.Supported;
+
+    private int LevelOf(Member silo) => _facts.GetValueOrDefault(silo.Incarnation, SiloFacts.OfRelease).Level;
+}

@@ -3,9 +3,9 @@ using System.Globalization;
 namespace Rum.Core.Configuration;
 
 /// <summary>
-/// Sizes in bytes as people write them: a number, then K, M, G or T in powers of 1,024, optionally followed by B or iB
-/// ("4G", "512M", "1GiB", "1.3G", "4096"). Upper or lower case; a space may stand before the unit. What is left of a
-/// byte is dropped.
+/// Sizes in bytes as people write them: a number, then K, M, G or T in powers of 1,024, optionally followed by i, B or
+/// iB ("4G", "512Mi", "1GiB", "1.3G", "4096"). Case is ignored, and a space may precede the unit. A fraction of a byte
+/// is dropped.
 /// </summary>
 public static class ByteSize
 {
@@ -23,7 +23,8 @@ public static class ByteSize
             return false;
         if (!TryUnit(unit, out int shift))
             return false;
-        if (number > long.MaxValue)
+        // Before multiplying, which could overflow even a decimal.
+        if (number > (long.MaxValue >> shift) + 1m)
             return false;
         decimal exact = number * (1L << shift);
         if (exact > long.MaxValue || (shift == 0 && exact != decimal.Truncate(exact)))
@@ -72,7 +73,7 @@ public static class ByteSize
             return unit is "b" or "B";
         shift = 10 * (power + 1);
         ReadOnlySpan<char> tail = unit[1..];
-        return tail.IsEmpty
+        return tail is "" or "i" or "I"
             || tail.Equals("B", StringComparison.OrdinalIgnoreCase)
             || tail.Equals("iB", StringComparison.OrdinalIgnoreCase);
     }

@@ -4,9 +4,9 @@ namespace Rum.Core.Configuration;
 internal static class Quantity
 {
     /// <summary>Returns the digits and points at the beginning, which may be none; the unit is what follows.</summary>
-    public static ReadOnlySpan<char> Split(string? text, out ReadOnlySpan<char> unit)
+    public static ReadOnlySpan<char> Split(ReadOnlySpan<char> text, out ReadOnlySpan<char> unit)
     {
-        ReadOnlySpan<char> all = text.AsSpan().Trim();
+        ReadOnlySpan<char> all = text.Trim();
         int digits = 0;
         while (digits < all.Length && (char.IsAsciiDigit(all[digits]) || all[digits] == '.'))
             digits++;

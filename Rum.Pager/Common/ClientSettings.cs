@@ -196,7 +196,9 @@ internal sealed record ClientSettings
         string? text = variable(name);
         if (string.IsNullOrEmpty(text))
             return TimeSpan.Zero;
-        return TimeSpanText.TryParse(text, out TimeSpan time) ? time : throw Wrong(name, text, TimeSpanText.Expected);
+        return TimeSpanText.TryParse(text, out TimeSpan time)
+            ? time
+            : throw Wrong(name, text, $"{TimeSpanText.Expected}, at most 1d");
     }
 
     /// <summary>The first of the allowed words where the variable isn't set.</summary>

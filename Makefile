@@ -94,7 +94,7 @@ $(OUT)/include/%.h: include/%.h
 
 $(OUT)/lib/pkgconfig/rum.pc: eng/rum.pc.in Directory.Build.props
 	@mkdir -p $(@D)
-	@sed -e "s|@VERSION@|$$(sed -n 's|.*<Version>\(.*\)</Version>.*|\1|p' Directory.Build.props)|" $< > $@
+	@sed -e "s|@VERSION@|$$(eng/version.sh)|" $< > $@
 
 # A program is a folder of apps/. One with C or C++ sources is linked to librum.so and finds it in ../lib; one with a project is published (target dotnet).
 apps: native $(addprefix $(OUT)/bin/,$(APPS) $(if $(LUA),rum-lua)) $(if $(SQLITE),$(OUT)/lib/librum_sqlite.so)

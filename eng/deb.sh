@@ -2,7 +2,7 @@
 # Makes out/packages/rum_VERSION_amd64.deb of what is built.
 set -euo pipefail
 cd "$(dirname "$0")/.."
-version=$(sed -n 's|.*<Version>\(.*\)</Version>.*|\1|p' Directory.Build.props)
+version=$(eng/version.sh)
 stage=$(mktemp -d)
 trap 'rm -rf "$stage"' EXIT
 chmod 755 "$stage"

@@ -2,7 +2,7 @@
 # Makes out/packages/rum-VERSION.tgz, a Helm chart of the manifests in k8s/: the same text, with values where clusters differ. rum-kvs and rum-s3 are in it where their values say so.
 set -euo pipefail
 cd "$(dirname "$0")/.."
-version=$(sed -n 's|.*<Version>\(.*\)</Version>.*|\1|p' Directory.Build.props)
+version=$(eng/version.sh)
 stage=$(mktemp -d)
 trap 'rm -rf "$stage"' EXIT
 mkdir -p "$stage/rum/templates" out/packages

@@ -3,7 +3,7 @@
 # (its form: https://github.com/opencontainers/image-spec/blob/main/image-layout.md).
 set -euo pipefail
 cd "$(dirname "$0")/.."
-version=$(sed -n 's|.*<Version>\(.*\)</Version>.*|\1|p' Directory.Build.props)
+version=$(eng/version.sh)
 created=$(git log -1 --format=%ct 2> /dev/null || date +%s)
 stage=$(mktemp -d)
 trap 'rm -rf "$stage"' EXIT

@@ -47,7 +47,7 @@ spec:
               app.kubernetes.io/name: rum-silo
       containers:
         - name: silo
-          image: localhost/rum:0.1.0
+          image: localhost/rum:0.2.0
           command: [rum, silo, run]
           env:
             - name: RUM_SILO_SECURITY

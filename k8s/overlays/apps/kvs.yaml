@@ -44,7 +44,7 @@ spec:
           type: Unconfined
       containers:
         - name: server
-          image: localhost/rum:0.1.0
+          image: localhost/rum:0.2.0
           command: [rum-kvs]
           env:
             - name: RUM_KVS_MACHINES

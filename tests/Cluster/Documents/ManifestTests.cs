@@ -48,7 +48,7 @@ public sealed class ManifestTests
     )]
     [InlineData("containerPort: 7480", "containerPort: 7481", "nobody listens at 7480")]
     [InlineData("RUM_SILO_MEMORY", "RUM_SILO_MEMROY", "RUM_SILO_MEMROY is no setting")]
-    [InlineData("image: localhost/rum:0.1.0", "image: rum", "rum is not the image")]
+    [InlineData("image: localhost/rum:", "image: rum:", "is not the image")]
     [InlineData("enableServiceLinks: false", "enableServiceLinks: true", "taken for settings")]
     public void AMistakeIsFound(string right, string wrong, string problem)
     {

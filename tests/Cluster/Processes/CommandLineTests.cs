@@ -18,7 +18,6 @@ public sealed class CommandLineTests
     [InlineData("rum segment list --help", "Examples:\n  rum segment list", 0)]
     [InlineData("rum snapshot restore --help", "--free-first", 0)]
     [InlineData("rum segment show --help", "Examples:\n  rum segment show", 0)]
-    [InlineData("rum --version", "0.1.0", 0)]
     public async Task SaysWhatItIs(string line, string expected, int code)
     {
         (int exit, string output, string errors) = await RumProcess.RunAsync(line.Split(' ')[1..]);

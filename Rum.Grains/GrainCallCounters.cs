@@ -24,12 +24,7 @@ public sealed class GrainCallCounters
             int split = 1 + name.AsSpan(1).IndexOfAnyInRange('A', 'Z');
             string method = $"{name[..split].ToLowerInvariant()}.{name[split..].ToLowerInvariant()}";
             metrics.Add(
-                new Metric(
-                    $"rum.grains.{method}",
-                    "{call}",
-                    "Calls of grains that programs' requests became",
-                    IsCounter: true
-                )
+                new Metric($"rum.grains.{method}", "{call}", "Grain calls made for client requests", IsCounter: true)
                 {
                     Family = "rum.grains.calls",
                     Label = "method",

@@ -35,27 +35,22 @@ public sealed class SiloMetrics : IDisposable
         AddPages(server);
         foreach (IGrouping<string, IDriver> kind in drivers.GroupBy(driver => driver.Traits.Name))
             AddDrivers(kind.Key, [.. kind]);
-        Counter("rum.silo.signs.given", "{sign}", "Signs of life given to the council's seats", () =>
+        Counter("rum.silo.signs.given", "{sign}", "Heartbeats sent to council members", () =>
             server.Counters.SignsGiven
         );
-        Counter("rum.silo.signs.heard", "{sign}", "Signs of life heard of other silos", () =>
+        Counter("rum.silo.signs.heard", "{sign}", "Heartbeats received from other silos", () =>
             server.Counters.SignsHeard
         );
-        Counter("rum.silo.control.requests", "{request}", "Requests of the control plane received", () =>
+        Counter("rum.silo.control.requests", "{request}", "Control-plane requests received", () =>
             server.Counters.ControlRequests
         );
         Counter(
             "rum.silo.control.dropped",
             "{request}",
-            "Requests of the control plane dropped because too many waited",
+            "Control-plane requests dropped because the queue was full",
             () => server.Counters.ControlRequestsDropped
         );
-        Counter(
-            "rum.silo.control.malformed",
-            "{request}",
-            "Requests of the control plane that weren't understood",
-            () => control.Malformed
-        );
+        Counter("rum.silo.control.malformed", "{request}", "Malformed control-plane requests", () => control.Malformed);
         AddCouncil(council);
         if (drivers.OfType<SealedDriver>().ToArray() is { Length: > 0 } ways)
             AddSeals(ways);
@@ -84,82 +79,73 @@ public sealed class SiloMetrics : IDisposable
     private void AddPages(PageServer server)
     {
         Gauge("rum.silo.pages", "{page}", "Pages stored", () => server.PoolStatistics.PagesStored);
-        Gauge("rum.silo.pages.sparse", "{page}", "Pages stored of sparse segments, which are allocated nowhere", () =>
+        Gauge("rum.silo.pages.sparse", "{page}", "Pages stored for sparse segments", () =>
             server.PoolStatistics.SparsePagesStored
         );
-        Gauge("rum.silo.frames.free", "{frame}", "Frames of the pool that are free for pages", () =>
+        Gauge("rum.silo.frames.free", "{frame}", "Free page frames in the pool", () =>
             server.PoolStatistics.FramesFree
         );
         Gauge("rum.silo.memory.resident", "By", "Memory that the pool has taken from the system", () =>
             server.PoolStatistics.ResidentBytes
         );
-        Gauge("rum.silo.memory.used", "By", "Memory that pages, their tables and records take", () =>
+        Gauge("rum.silo.memory.used", "By", "Memory used by pages, page tables and records", () =>
             server.PoolStatistics.UsedBytes
         );
-        Gauge("rum.silo.memory.tables", "By", "Memory that tables and records take", () =>
+        Gauge("rum.silo.memory.tables", "By", "Memory used by page tables and records", () =>
             server.PoolStatistics.TableBytes + server.PoolStatistics.RecordBytes
         );
-        Gauge("rum.silo.segments", "{segment}", "Segments of which pages are stored", () =>
+        Gauge("rum.silo.segments", "{segment}", "Segments with pages on this silo", () =>
             server.PoolStatistics.Segments
         );
-        Gauge("rum.silo.extents", "{extent}", "Extents of which pages are stored", () => server.PoolStatistics.Extents);
-        Gauge("rum.silo.view.decree", "{decree}", "Decree of the newest view that the silo has carried out", () =>
+        Gauge("rum.silo.extents", "{extent}", "Extents with pages on this silo", () => server.PoolStatistics.Extents);
+        Gauge("rum.silo.view.decree", "{decree}", "Log index of the newest view applied", () =>
             (long)server.ViewDecree
         );
-        Counter("rum.silo.pages.read", "{page}", "Pages answered, zeros among them", () => server.Counters.PagesRead);
-        Counter("rum.silo.pages.read.zero", "{page}", "Pages of zeros answered, which travel as a flag", () =>
+        Counter("rum.silo.pages.read", "{page}", "Pages read, including zero pages", () => server.Counters.PagesRead);
+        Counter("rum.silo.pages.read.zero", "{page}", "Zero pages read, which are sent as a flag", () =>
             server.Counters.ZeroPagesRead
         );
-        Counter("rum.silo.pages.written", "{page}", "Writes of pages applied", () => server.Counters.PagesWritten);
-        Counter(
-            "rum.silo.pages.copied",
-            "{page}",
-            "Pages that came and had to be copied to the frame that they live in",
-            () => server.Counters.PagesCopied
+        Counter("rum.silo.pages.written", "{page}", "Page writes applied", () => server.Counters.PagesWritten);
+        Counter("rum.silo.pages.copied", "{page}", "Received pages that needed an extra copy", () =>
+            server.Counters.PagesCopied
         );
-        Counter("rum.silo.pages.written.again", "{page}", "Repeated writes acknowledged again", () =>
+        Counter("rum.silo.pages.written.again", "{page}", "Duplicate writes acknowledged", () =>
             server.Counters.DuplicateWrites
         );
-        Counter("rum.silo.pages.learned", "{page}", "Pages learned from other silos", () => server.PagesLearned);
-        Counter("rum.silo.pages.recalled", "{page}", "Pages taken from the last snapshot instead of other silos", () =>
-            server.PagesRecalled
-        );
-        Counter("rum.silo.trims", "{request}", "Requests to forget pages", () => server.Counters.Trims);
-        Counter("rum.silo.fences", "{request}", "Fences answered", () => server.Counters.Fences);
+        Counter("rum.silo.pages.learned", "{page}", "Pages re-replicated from other silos", () => server.PagesLearned);
         Counter(
-            "rum.silo.answers.dropped",
-            "{answer}",
-            "Answers dropped, because a driver took none or no frame was free",
-            () => server.Counters.AnswersDropped
+            "rum.silo.pages.recalled",
+            "{page}",
+            "Pages loaded from the local snapshot instead of other silos",
+            () => server.PagesRecalled
         );
-        Counter("rum.silo.relay.requests", "{request}", "Requests passed on for programs that don't reach a silo", () =>
+        Counter("rum.silo.trims", "{request}", "Requests to discard pages", () => server.Counters.Trims);
+        Counter("rum.silo.fences", "{request}", "Fence requests answered", () => server.Counters.Fences);
+        Counter("rum.silo.answers.dropped", "{answer}", "Replies dropped for lack of buffers", () =>
+            server.Counters.AnswersDropped
+        );
+        Counter("rum.silo.relay.requests", "{request}", "Requests forwarded for clients that cannot reach a silo", () =>
             server.Counters.RequestsRelayed
         );
-        Counter("rum.silo.relay.answers", "{answer}", "Answers passed back to programs that don't reach a silo", () =>
+        Counter("rum.silo.relay.answers", "{answer}", "Replies forwarded to those clients", () =>
             server.Counters.AnswersRelayed
         );
-        Counter("rum.silo.relay.dropped", "{frame}", "Frames that were to be passed on and weren't", () =>
+        Counter("rum.silo.relay.dropped", "{frame}", "Packets that could not be forwarded", () =>
             server.Counters.RelaysDropped
         );
         foreach (PageStatus status in Enum.GetValues<PageStatus>())
         {
             int index = (int)status;
             if (status != PageStatus.Ok)
-                Add(Kind("rum.silo.refused", status.ToString(), "{request}", "Requests for pages refused"), () =>
+                Add(Kind("rum.silo.refused", status.ToString(), "{request}", "Page requests refused"), () =>
                     server.Counters.Refused[index]
                 );
         }
         for (int i = 1; i < (int)FrameFault.Count; i++)
         {
             int index = i;
-            Add(
-                Kind(
-                    "rum.silo.frames.bad",
-                    ((FrameFault)i).ToString(),
-                    "{frame}",
-                    "Frames that were dropped as they came"
-                ),
-                () => server.Counters.Faults[index]
+            Add(Kind("rum.silo.frames.bad", ((FrameFault)i).ToString(), "{frame}", "Invalid packets dropped"), () =>
+                server.Counters.Faults[index]
             );
         }
     }
@@ -178,33 +164,33 @@ public sealed class SiloMetrics : IDisposable
                 read
             );
 
-        Driver("frames.sent", "{frame}", "Frames sent", () => drivers.Sum(driver => driver.Counters.FramesSent));
-        Driver("frames.received", "{frame}", "Frames received", () =>
+        Driver("frames.sent", "{frame}", "Packets sent", () => drivers.Sum(driver => driver.Counters.FramesSent));
+        Driver("frames.received", "{frame}", "Packets received", () =>
             drivers.Sum(driver => driver.Counters.FramesReceived)
         );
         Driver("bytes.sent", "By", "Bytes sent", () => drivers.Sum(driver => driver.Counters.BytesSent));
         Driver("bytes.received", "By", "Bytes received", () => drivers.Sum(driver => driver.Counters.BytesReceived));
-        Driver("frames.dropped", "{frame}", "Frames dropped", () =>
+        Driver("frames.dropped", "{frame}", "Packets dropped", () =>
             drivers.Sum(driver => driver.Counters.FramesDropped)
         );
-        Driver("send.back.pressure", "{burst}", "Bursts of which the driver didn't take all at once", () =>
+        Driver("send.back.pressure", "{burst}", "Bursts that the driver accepted only in part", () =>
             drivers.Sum(driver => driver.Counters.SendBackPressure)
         );
         if (name != DpdkDriver.Name)
             return;
-        Driver("frames.foreign", "{frame}", "Frames of others received (DPDK)", () =>
+        Driver("frames.foreign", "{frame}", "Packets of other protocols received (DPDK)", () =>
             drivers.Sum(driver => driver.Counters.FramesForeign)
         );
-        Driver("bytes.copied.sending", "By", "Bytes copied to be sent (DPDK)", () =>
+        Driver("bytes.copied.sending", "By", "Bytes copied for sending (DPDK)", () =>
             drivers.Sum(driver => driver.Counters.BytesCopiedSending)
         );
-        Driver("bytes.copied.receiving", "By", "Bytes copied when they came (DPDK)", () =>
+        Driver("bytes.copied.receiving", "By", "Bytes copied on receipt (DPDK)", () =>
             drivers.Sum(driver => driver.Counters.BytesCopiedReceiving)
         );
-        Driver("port.missed", "{frame}", "Frames that the port had no room for (DPDK)", () =>
+        Driver("port.missed", "{frame}", "Packets missed because the port's queue was full (DPDK)", () =>
             drivers.Sum(driver => ((DpdkDriver)SealedDriver.Unwrap(driver)).Port.ReadCounters().Missed)
         );
-        Driver("port.errors", "{frame}", "Frames that came damaged (DPDK)", () =>
+        Driver("port.errors", "{frame}", "Damaged packets received (DPDK)", () =>
             drivers.Sum(driver => ((DpdkDriver)SealedDriver.Unwrap(driver)).Port.ReadCounters().Errors)
         );
     }
@@ -212,21 +198,24 @@ public sealed class SiloMetrics : IDisposable
     // Only where there are keys.
     private void AddSeals(SealedDriver[] ways)
     {
-        Counter("rum.silo.seal.handshakes", "{handshake}", "Keys made with programs and silos", () =>
+        Counter("rum.silo.seal.handshakes", "{handshake}", "Handshakes completed with clients and silos", () =>
             ways.Sum(static way => way.Seals.Handshakes)
         );
-        Counter("rum.silo.seal.agreements", "{handshake}", "Key agreements computed for others' handshakes", () =>
+        Counter("rum.silo.seal.agreements", "{handshake}", "Key agreements computed for incoming handshakes", () =>
             ways.Sum(static way => way.Seals.Agreements)
         );
-        Counter("rum.silo.seal.plain", "{frame}", "Frames taken without a seal, which --security require refuses", () =>
-            ways.Sum(static way => way.Seals.PlainFrames)
+        Counter(
+            "rum.silo.seal.plain",
+            "{frame}",
+            "Unauthenticated packets accepted, which --security require would refuse",
+            () => ways.Sum(static way => way.Seals.PlainFrames)
         );
         foreach (SealFault fault in Enum.GetValues<SealFault>())
         {
             int index = (int)fault;
             if (fault != SealFault.None)
                 Add(
-                    Kind("rum.silo.seal.refused", fault.ToString(), "{frame}", "Frames refused because of their seal"),
+                    Kind("rum.silo.seal.refused", fault.ToString(), "{frame}", "Packets that failed authentication"),
                     () => ways.Sum(way => way.Seals.Refused[index])
                 );
         }
@@ -236,44 +225,33 @@ public sealed class SiloMetrics : IDisposable
     {
         // A silo may get its seat later; until then it has counted nothing.
         CouncilCounters Counters() => council.Here?.Counters ?? default;
-        Counter("rum.council.decrees", "{decree}", "Decrees that this seat decided as leader", () =>
-            Counters().Decrees
+        Counter("rum.council.decrees", "{decree}", "Log entries committed as leader", () => Counters().Decrees);
+        Counter("rum.council.commands", "{command}", "Commands committed as leader", () => Counters().Commands);
+        Counter("rum.council.queries", "{request}", "Queries answered as leader", () => Counters().Queries);
+        Counter("rum.council.doubts", "{doubt}", "Failure timeouts shortened because Orleans suspected a silo", () =>
+            Counters().Doubts
         );
-        Counter("rum.council.commands", "{command}", "Commands that this seat decided as leader", () =>
-            Counters().Commands
-        );
-        Counter("rum.council.queries", "{request}", "Queries that this seat answered as leader", () =>
-            Counters().Queries
-        );
-        Counter(
-            "rum.council.doubts",
-            "{doubt}",
-            "Silos listened to more closely because another one doubted them",
-            () => Counters().Doubts
-        );
-        Counter("rum.council.sessions.expired", "{session}", "Sessions of programs whose lease ended", () =>
+        Counter("rum.council.sessions.expired", "{session}", "Sessions whose lease expired", () =>
             Counters().SessionsExpired
         );
-        Counter("rum.council.sync.time", "ns", "Time that the log's writes took to be on the disk", () =>
-            Counters().SyncNs
-        );
-        Gauge("rum.council.sync.time.p50", "ns", "Median time that the log's writes took to be on the disk", () =>
+        Counter("rum.council.sync.time", "ns", "Time spent syncing the log to disk", () => Counters().SyncNs);
+        Gauge("rum.council.sync.time.p50", "ns", "Median time to sync the log to disk", () =>
             council.Here is { } here ? (long)TimeHistogram.Quantile(here.SyncTimes, 0.5) : 0
         );
         Counter("rum.council.checkpoints", "{checkpoint}", "Checkpoints written", () => Counters().Checkpoints);
-        Counter("rum.council.elections", "{election}", "Elections that this seat began", () => Counters().Elections);
-        Gauge("rum.council.leads", "{leader}", "1 where the silo leads the council, else 0", () =>
+        Counter("rum.council.elections", "{election}", "Elections started", () => Counters().Elections);
+        Gauge("rum.council.leads", "{leader}", "1 if this silo is the council's leader, else 0", () =>
             council.LeadsHere ? 1 : 0
         );
         Gauge(
             "rum.council.disk.failed",
             "{seat}",
-            "1 while the seat can't write its log and so doesn't vote, else 0",
+            "1 while this member cannot write its log and does not vote, else 0",
             () => council.Here is { Trouble.Length: > 0 } ? 1 : 0
         );
-        Gauge("rum.council.decree", "{decree}", "Newest decree that this seat knows", () => (long)Counters().Decree);
+        Gauge("rum.council.decree", "{decree}", "Highest log index known", () => (long)Counters().Decree);
         Gauge("rum.council.log", "By", "Size of the log", () => Counters().LogBytes);
-        Gauge("rum.council.sessions", "{session}", "Sessions of programs", () => Counters().Sessions);
+        Gauge("rum.council.sessions", "{session}", "Open client sessions", () => Counters().Sessions);
     }
 
     /// <summary>Adds a counter of another room, such as the grains'.</summary>

@@ -21,22 +21,20 @@ internal static class RumClientMetrics
     internal static readonly Histogram<double> Duration = Meter.CreateHistogram<double>(
         "rum.client.operation.duration",
         "s",
-        "Time of calls of the control plane and of flushes."
+        "Duration of control-plane calls and flushes."
     );
 
     static RumClientMetrics()
     {
         Counter("rum.client.faults", "{fault}", "Page faults resolved.", static s => s.Faults);
         Counter("rum.client.pages.fetched", "{page}", "Pages fetched from silos.", static s => s.PagesFetched);
-        Counter("rum.client.pages.prefetched", "{page}", "Pages fetched ahead of their use.", static s =>
-            s.PagesPrefetched
-        );
-        Counter("rum.client.pages.evicted", "{page}", "Pages that left the cache.", static s => s.Evictions);
-        Counter("rum.client.pages.written", "{page}", "Changed pages sent to silos.", static s => s.WriteBacks);
+        Counter("rum.client.pages.prefetched", "{page}", "Pages prefetched.", static s => s.PagesPrefetched);
+        Counter("rum.client.pages.evicted", "{page}", "Pages evicted from the cache.", static s => s.Evictions);
+        Counter("rum.client.pages.written", "{page}", "Dirty pages written to silos.", static s => s.WriteBacks);
         Gauge("rum.client.cache.usage", "By", "Bytes of pages in the cache.", static s => s.ResidentBytes);
-        Gauge("rum.client.cache.limit", "By", "The cache's limit.", static s => s.CacheBytes);
+        Gauge("rum.client.cache.limit", "By", "Size limit of the cache.", static s => s.CacheBytes);
         Gauge("rum.client.pinned", "By", "Bytes pinned.", static s => s.PinnedBytes);
-        Gauge("rum.client.faults.waiting", "{fault}", "Page faults that wait.", static s => s.FaultsWaiting);
+        Gauge("rum.client.faults.waiting", "{fault}", "Page faults waiting for a page.", static s => s.FaultsWaiting);
     }
 
     /// <summary>A client began; before the first one the library isn't touched.</summary>

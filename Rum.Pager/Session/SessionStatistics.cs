@@ -86,25 +86,19 @@ internal sealed class SessionStatistics(
         );
         return
         [
-            new("cache.limit", "cache_limit_bytes", "By", "The cache's limit", pager.CacheBytes),
+            new("cache.limit", "cache_limit_bytes", "By", "Size limit of the cache", pager.CacheBytes),
             new("cache.usage", "cache_usage_bytes", "By", "Bytes of pages in the cache", pager.ResidentBytes),
-            new("fault.p50", "fault_p50_seconds", "s", "Median time of page faults since the start", p50),
-            new("fault.p99", "fault_p99_seconds", "s", "Time that 99 of 100 page faults took at most", p99),
+            new("fault.p50", "fault_p50_seconds", "s", "Median page fault latency since the start", p50),
+            new("fault.p99", "fault_p99_seconds", "s", "99th percentile of page fault latency", p99),
             new("faults", "faults_total", "{fault}", "Page faults resolved", pager.Faults),
-            new("faults.waiting", "faults_waiting", "{fault}", "Page faults that wait", pager.FaultsWaiting),
-            new("pages.evicted", "pages_evicted_total", "{page}", "Pages that left the cache", pager.Evictions),
+            new("faults.waiting", "faults_waiting", "{fault}", "Page faults waiting for a page", pager.FaultsWaiting),
+            new("pages.evicted", "pages_evicted_total", "{page}", "Pages evicted from the cache", pager.Evictions),
             new("pages.fetched", "pages_fetched_total", "{page}", "Pages fetched from silos", pager.PagesFetched),
-            new(
-                "pages.prefetched",
-                "pages_prefetched_total",
-                "{page}",
-                "Pages fetched ahead of their use",
-                pager.PagesPrefetched
-            ),
-            new("pages.written", "pages_written_total", "{page}", "Changed pages sent to silos", pager.WriteBacks),
+            new("pages.prefetched", "pages_prefetched_total", "{page}", "Pages prefetched", pager.PagesPrefetched),
+            new("pages.written", "pages_written_total", "{page}", "Dirty pages written to silos", pager.WriteBacks),
             new("pinned", "pinned_bytes", "By", "Bytes pinned", pager.PinnedBytes),
             new("bytes.received", "received_bytes_total", "By", "Bytes received from silos", received),
-            new("resends", "resends_total", "{request}", "Requests sent again, because no answer came", client.Resends),
+            new("resends", "resends_total", "{request}", "Requests retransmitted after a timeout", client.Resends),
             new("bytes.sent", "sent_bytes_total", "By", "Bytes sent to silos", sent),
         ];
     }

@@ -11,133 +11,133 @@ public sealed record SiloSetting(string Key, string Argument, string Help)
     /// <summary>All of them, in the order of the help.</summary>
     public static IReadOnlyList<SiloSetting> All { get; } =
     [
-        new("dev", "", "One silo on this machine for development: 127.0.0.1:7400, no file needed, memory only"),
-        new("machines", "file", "The cluster's silos, a line each: ip[:port],mac, or the name of a host"),
+        new("dev", "", "Run one development silo on 127.0.0.1:7400, with no machines file and no disk"),
+        new("machines", "file", "File that lists the cluster's silos, one per line: ip[:port],mac or a host name"),
         new(
             "self",
             "ip:port",
-            "Which line of the machines file this silo is (default: the one with an address of this machine)"
+            "This silo's entry in the machines file (default: the entry with an address of this machine)"
         ),
         new(
             "announce",
             "ip[:port]",
-            "The line of the machines file where others reach this silo, when that is no address of this "
-                + "machine (published ports, NAT); it listens at --self, else at all its addresses"
+            "This silo's entry in the machines file when the address is not local (published ports, "
+                + "NAT). The silo listens on --self, or else on all addresses"
         ),
-        new("memory", "size", "Memory offered to the cluster: 4G, 512M (default 1G); 0 for a council without pages"),
+        new("memory", "size", "Memory offered to the cluster: 4G, 512Mi (default 1G); 0 for a witness that only votes"),
         new(
             "transport",
             "udp|shm|dpdk|auto",
-            "How clients reach it; auto is udp, and shared memory for clients on this machine (default auto)"
+            "Transport for pages; auto is UDP, plus shared memory for local clients (default auto)"
         ),
         new(
             "direct-reads",
             "on|off",
-            "Whether programs of this user on this machine may read pages out of the silo's memory "
-                + "without asking it, whichever tenant's they are (default on, with keys off)"
+            "Let local programs of the same user read any tenant's pages directly from the silo's "
+                + "memory (default on; off with --key-file)"
         ),
         new(
             "dpdk",
             "arguments",
-            "With --transport dpdk: EAL arguments and, behind ' -- ', the driver's own; "
-                + "see docs/DPDK.md and rum dpdk check"
+            "With --transport dpdk: EAL arguments, then ' -- ' and driver options; see docs/DPDK.md "
+                + "and rum dpdk check"
         ),
-        new(
-            "data",
-            "directory",
-            "Where this silo keeps its seat of the council; a silo without one is never a council member"
-        ),
-        new("init", "", "Give birth to the cluster if the data directory is empty"),
+        new("data", "directory", "Directory for the council's log; a silo without one is never a council member"),
+        new("init", "", "Initialize a new cluster if the data directory is empty"),
         new(
             "snapshots",
             "directory",
-            "Where this silo keeps its part of snapshots (default: snapshots in the data directory)"
+            "Directory for this silo's snapshot files (default: snapshots in the data directory)"
         ),
         new(
             "snapshot-every",
             "time",
-            "Make a snapshot so often while this silo leads the council, for example 10m (default: only when asked)"
+            "Interval of scheduled snapshots, such as 10m; the council leader's value applies (default: none)"
         ),
-        new("snapshot-keep", "n", "How many of those are kept (default 3)"),
+        new("snapshot-keep", "n", "Number of scheduled snapshots to keep (default 3)"),
         new(
             "snapshot-on-stop",
             "",
-            "Make a snapshot on SIGTERM or SIGINT before the silo ends; a second signal ends it at once"
+            "Take a snapshot on SIGTERM or SIGINT before exiting; a second signal exits at once"
         ),
         new(
             "http",
             "ip:port",
-            "Address of the web pages: /rum, /health, /status, /stats, /metrics; "
-                + "'off' for none (default: 127.0.0.1, port + 80)"
+            "Address of the HTTP endpoints /rum, /health, /status, /stats and /metrics, or 'off' "
+                + "(default: 127.0.0.1, port + 80)"
         ),
         new(
             "http-token",
             "secret",
-            "What readers of the web pages except /health must show; the same at all silos (default: none)"
+            "Token required for all HTTP endpoints except /health; use the same on every silo (default: none)"
         ),
         new(
             "otlp",
             "url",
-            "Send the same counters, and traces of commands, to a collector of OpenTelemetry by HTTP: "
-                + "http://collector:4318 (default: to none)"
+            "Export metrics and command traces to an OpenTelemetry collector over HTTP, such as "
+                + "http://collector:4318 (default: none)"
         ),
         new(
             "key-file",
             "file",
-            "The cluster's root key, the same at all silos (default: cluster.key in the data directory, "
-                + "which rum cluster init makes; with --dev a key of this user, which his programs find)"
+            "The cluster's root key, the same on every silo (default: cluster.key in the data "
+                + "directory; with --dev, a key that the user's programs find automatically)"
         ),
         new(
             "security",
             "none|accept|require",
-            "Whether others need a key over UDP: require takes nothing without one, "
-                + "accept serves both and is for upgrades (default require where there is a key, else none)"
+            "require refuses peers without a key; accept serves them too, for upgrades (default "
+                + "require if the silo has a key, else none)"
         ),
-        new("cpu", "n", "The CPU that the page server's thread is bound to (default: none)"),
+        new("cpu", "n", "Pin the page server thread to this CPU (default: none)"),
         new(
             "suspect",
             "time",
-            "How long a silo may give no sign of life (one each 100 ms) before others go on without it (default 1s)"
+            "Failure timeout: a silo that sends no heartbeat for this long is marked dead (default 1s)"
         ),
-        new("lease", "time", "How long a client may be silent before others get what it holds (default 10s)"),
+        new("lease", "time", "How long a client may be unresponsive before others can take its segments (default 10s)"),
         new(
             "lease-grace",
             "time",
-            "How long its anonymous memory stays after that while nobody needs the room (default 1h)"
+            "How much longer its anonymous memory is kept if the capacity is not needed (default 1h)"
         ),
         new("name", "text", "The silo's name in rum status (default: its ip:port)"),
-        new("label", "text", "Its rack or zone (default: none)"),
+        new("label", "text", "The silo's rack or zone (default: none)"),
         new(
             "plane",
             "static|orleans",
-            "Who carries commands: the silos themselves, or grains, "
-                + "on Microsoft Orleans where that is built in (default static)"
+            "Control plane: the silos' own, or grains on Microsoft Orleans if it is built in (default static)"
         ),
         new(
             "clustering",
             "dev|redis|adonet",
-            "Where Orleans keeps its silos: at the first silo of the machines file, "
-                + "in Redis, in PostgreSQL (default dev)"
+            "Where Orleans stores its membership table: on the first silo of the machines file, in "
+                + "Redis or in PostgreSQL (default dev)"
         ),
-        new("connection", "text", "How to reach Redis (host:port) or PostgreSQL (Host=...;Username=...;Database=...)"),
+        new(
+            "connection",
+            "text",
+            "Connection string of Redis (host:port) or PostgreSQL (Host=...;Username=...;Database=...)"
+        ),
         new(
             "dashboard-password",
             "secret",
-            "Password of user rum for Orleans' dashboard at /dashboard (default: drawn at each start; see the log)"
+            "Password of user rum for the Orleans dashboard at /dashboard (default: generated at each "
+                + "start; see the log)"
         ),
         new(
             "tls-certificate",
             "file",
-            "PKCS#12 file with certificate and key for Orleans' connections (default: no TLS)"
+            "PKCS#12 file with the certificate and private key for Orleans connections (default: no TLS)"
         ),
         new(
             "tls-authority",
             "file",
-            "PEM file with the authority that the certificates of others must come from (default: the system's)"
+            "PEM file of the authority that must have signed peers' certificates (default: the system's)"
         ),
-        new("tls-mutual", "", "Ask the other end of a TLS connection for its certificate, too"),
-        new("log-level", "error|warn|info|debug", "What is logged to stderr (default info)"),
-        new("log-format", "text|json", "A short line or a JSON object for each message (default text)"),
+        new("tls-mutual", "", "Require a certificate from TLS clients too"),
+        new("log-level", "error|warn|info|debug", "Lowest level that is logged to stderr (default info)"),
+        new("log-format", "text|json", "Log each message as a text line or as a JSON object (default text)"),
     ];
 
     /// <summary>All of them, and who has them.</summary>

@@ -10,37 +10,41 @@ internal static class ClusterMetrics
     {
         foreach (string state in (string[])["up", "silent", "draining"])
             yield return (
-                Labelled("rum.cluster.silos", "{silo}", "Silos of the cluster", state),
+                Labelled("rum.cluster.silos", "{silo}", "Silos in the cluster", state),
                 cluster.Silos.Count(silo => silo.State == state)
             );
-        yield return (Labelled("rum.cluster.shards", "{shard}", "Shards of memory", "served"), cluster.Shards.Served);
         yield return (
-            Labelled("rum.cluster.shards", "{shard}", "Shards of memory", "unassigned"),
+            Labelled("rum.cluster.shards", "{shard}", "Shards in the cluster", "served"),
+            cluster.Shards.Served
+        );
+        yield return (
+            Labelled("rum.cluster.shards", "{shard}", "Shards in the cluster", "unassigned"),
             cluster.Shards.Unassigned
         );
-        yield return (Labelled("rum.cluster.shards", "{shard}", "Shards of memory", "lost"), cluster.Shards.Lost);
+        yield return (Labelled("rum.cluster.shards", "{shard}", "Shards in the cluster", "lost"), cluster.Shards.Lost);
         yield return (
-            Gauge("rum.cluster.shards.incomplete", "{shard}", "Shards in use with fewer copies than asked for"),
+            Gauge("rum.cluster.shards.incomplete", "{shard}", "Shards in use with fewer copies than requested"),
             cluster.Shards.Incomplete
         );
         yield return (
-            Gauge("rum.cluster.shards.learning", "{shard}", "Shards that are being copied"),
+            Gauge("rum.cluster.shards.learning", "{shard}", "Shards being re-replicated"),
             cluster.Shards.Learning
         );
         yield return (
-            Gauge("rum.cluster.shards.unreachable", "{shard}", "Shards in use whose only copies are on silent silos"),
+            Gauge(
+                "rum.cluster.shards.unreachable",
+                "{shard}",
+                "Shards in use whose only copies are on unresponsive silos"
+            ),
             Problems.OutOfReach(cluster)
         );
         yield return (Gauge("rum.cluster.memory.capacity", "By", "Memory that the silos offer"), cluster.CapacityBytes);
         yield return (
-            Gauge("rum.cluster.memory.allocated", "By", "Memory that is allocated, each copy counted"),
+            Gauge("rum.cluster.memory.allocated", "By", "Memory allocated, counting every copy"),
             cluster.ChargedBytes
         );
-        yield return (Gauge("rum.cluster.segments", "{segment}", "Segments of the cluster"), cluster.Segments);
-        yield return (
-            Gauge("rum.cluster.sessions", "{session}", "Sessions of programs with the cluster"),
-            cluster.Sessions
-        );
+        yield return (Gauge("rum.cluster.segments", "{segment}", "Segments in the cluster"), cluster.Segments);
+        yield return (Gauge("rum.cluster.sessions", "{session}", "Open client sessions"), cluster.Sessions);
     }
 
     private static Metric Gauge(string name, string unit, string help) => new(name, unit, help, IsCounter: false);

@@ -8,17 +8,17 @@ internal static class KvsMetrics
     /// <summary>All of them.</summary>
     public static ServerMetrics All { get; } =
         new ServerMetrics("rum.kvs")
-            .Gauge("rum.kvs.connections", "{connection}", "Connections of clients")
-            .Counter("rum.kvs.connections.received", "{connection}", "Connections that clients opened")
-            .Counter("rum.kvs.commands", "{command}", "Commands carried out")
+            .Gauge("rum.kvs.connections", "{connection}", "Open client connections")
+            .Counter("rum.kvs.connections.received", "{connection}", "Client connections accepted")
+            .Counter("rum.kvs.commands", "{command}", "Commands executed")
             .Gauge("rum.kvs.commands.rate", "{command}", "Commands in the last second")
             .Counter("rum.kvs.keys.found", "{key}", "Reads that found their key")
-            .Counter("rum.kvs.keys.missed", "{key}", "Reads that didn't find their key")
+            .Counter("rum.kvs.keys.missed", "{key}", "Reads that did not find their key")
             .Counter("rum.kvs.bytes.received", "By", "Bytes received from clients")
             .Counter("rum.kvs.bytes.sent", "By", "Bytes sent to clients")
-            .Gauge("rum.kvs.memory.used", "By", "Memory of this machine that data takes")
-            .Gauge("rum.kvs.stored", "By", "What is stored, most of it in the silos")
-            .Gauge("rum.kvs.log.appended", "By", "Size of the log of writes, which a start after a crash reads")
+            .Gauge("rum.kvs.memory.used", "By", "Local memory used for data")
+            .Gauge("rum.kvs.stored", "By", "Bytes stored, mostly on the silos")
+            .Gauge("rum.kvs.log.appended", "By", "Size of the write-ahead log that is replayed after a crash")
             .Gauge(
                 "rum.kvs.writes.refused",
                 "{server}",

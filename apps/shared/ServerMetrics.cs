@@ -10,7 +10,7 @@ internal sealed class ServerMetrics(string prefix)
     private readonly Metric _ready = new(
         $"{prefix}.ready",
         "{server}",
-        "1 while clients can come, else 0",
+        "1 while the server accepts clients, else 0",
         IsCounter: false
     );
 

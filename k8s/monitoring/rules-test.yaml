@@ -40,22 +40,22 @@ tests:
         alertname: RumSiloSilent
         exp_alerts:
           - exp_labels: { severity: warning, instance: a, state: silent }
-            exp_annotations: { summary: 1 silos give no sign of life, runbook: docs/ALERTS.md#rumsilosilent }
+            exp_annotations: { summary: 1 silos send no heartbeats, runbook: docs/ALERTS.md#rumsilosilent }
       - eval_time: 2m
         alertname: RumPagesUnreachable
         exp_alerts:
           - exp_labels: { severity: critical, instance: a }
-            exp_annotations: { summary: 7 shards have their only copies on silent silos; programs wait for them, runbook: docs/ALERTS.md#rumpagesunreachable }
+            exp_annotations: { summary: 7 shards have their only copies on unresponsive silos; programs wait for them, runbook: docs/ALERTS.md#rumpagesunreachable }
       - eval_time: 15m
         alertname: RumCopiesMissing
         exp_alerts:
           - exp_labels: { severity: warning, instance: a }
-            exp_annotations: { summary: "90 shards have fewer copies than asked for, and none is being made", runbook: docs/ALERTS.md#rumcopiesmissing }
+            exp_annotations: { summary: "90 shards have fewer copies than requested, and re-replication is not running", runbook: docs/ALERTS.md#rumcopiesmissing }
       - eval_time: 15m
         alertname: RumRoomShort
         exp_alerts:
           - exp_labels: { severity: warning, instance: a }
-            exp_annotations: { summary: "60% of the memory is allocated: the loss of a silo couldn't be healed", runbook: docs/ALERTS.md#rumroomshort }
+            exp_annotations: { summary: "60% of the memory is allocated: too little is free to re-replicate a failed silo", runbook: docs/ALERTS.md#rumroomshort }
   # The council has lost its majority: nobody leads, so nobody tells of the cluster either.
   - interval: 30s
     input_series:
@@ -65,7 +65,7 @@ tests:
         alertname: RumNoCouncil
         exp_alerts:
           - exp_labels: { severity: critical }
-            exp_annotations: { summary: No silo leads the council; nothing can be allocated or opened, runbook: docs/ALERTS.md#rumnocouncil }
+            exp_annotations: { summary: The council has no leader; allocations and opens wait, runbook: docs/ALERTS.md#rumnocouncil }
   - interval: 30s
     input_series:
       - { series: 'rum_silo_refused_total{instance="a", cause="out_of_memory"}', values: 0+10x20 }
@@ -76,5 +76,5 @@ tests:
         alertname: RumSiloFull
         exp_alerts:
           - exp_labels: { severity: critical, instance: a, cause: out_of_memory }
-            exp_annotations: { summary: The silo at a has no room for pages; writes wait, runbook: docs/ALERTS.md#rumsilofull }
+            exp_annotations: { summary: The silo at a has no free memory for pages; writes wait, runbook: docs/ALERTS.md#rumsilofull }
       - { eval_time: 10m, alertname: RumS3Fails }

@@ -1,5 +1,5 @@
-# Alerts for Prometheus. What each means, how to look and what to do: docs/ALERTS.md, under its name.
-# The leader of the council alone tells rum_cluster_...: a rule about the cluster holds for all of it.
+# Alerts for Prometheus. docs/ALERTS.md has a runbook for each.
+# Only the council's leader reports rum_cluster_..., so those rules cover the whole cluster.
 groups:
   - name: rum-cluster
     rules:
@@ -8,7 +8,7 @@ groups:
         for: 1m
         labels: { severity: critical }
         annotations:
-          summary: No silo leads the council; nothing can be allocated or opened
+          summary: The council has no leader; allocations and opens wait
           runbook: docs/ALERTS.md#rumnocouncil
       - alert: RumPagesLost
         expr: rum_cluster_shards{state="lost"} > 0
@@ -21,21 +21,21 @@ groups:
         for: 30s
         labels: { severity: critical }
         annotations:
-          summary: "{{ $value }} shards have their only copies on silent silos; programs wait for them"
+          summary: "{{ $value }} shards have their only copies on unresponsive silos; programs wait for them"
           runbook: docs/ALERTS.md#rumpagesunreachable
       - alert: RumSiloSilent
         expr: rum_cluster_silos{state="silent"} > 0
         for: 1m
         labels: { severity: warning }
         annotations:
-          summary: "{{ $value }} silos give no sign of life"
+          summary: "{{ $value }} silos send no heartbeats"
           runbook: docs/ALERTS.md#rumsilosilent
       - alert: RumCopiesMissing
         expr: rum_cluster_shards_incomplete > 0 and rum_cluster_shards_learning == 0
         for: 5m
         labels: { severity: warning }
         annotations:
-          summary: "{{ $value }} shards have fewer copies than asked for, and none is being made"
+          summary: "{{ $value }} shards have fewer copies than requested, and re-replication is not running"
           runbook: docs/ALERTS.md#rumcopiesmissing
       - alert: RumRoomShort
         # What one silo of n holds must find room on the others.
@@ -45,7 +45,7 @@ groups:
         for: 10m
         labels: { severity: warning }
         annotations:
-          summary: "{{ $value | humanizePercentage }} of the memory is allocated: the loss of a silo couldn't be healed"
+          summary: "{{ $value | humanizePercentage }} of the memory is allocated: too little is free to re-replicate a failed silo"
           runbook: docs/ALERTS.md#rumroomshort
   - name: rum-silo
     rules:
@@ -54,34 +54,34 @@ groups:
         for: 5m
         labels: { severity: warning }
         annotations:
-          summary: "The silo at {{ $labels.instance }} runs, but doesn't serve"
+          summary: "The silo at {{ $labels.instance }} is running but not ready"
           runbook: docs/ALERTS.md#rumsilonotready
       - alert: RumSiloFull
         expr: rate(rum_silo_refused_total{cause="out_of_memory"}[5m]) > 0
         for: 1m
         labels: { severity: critical }
         annotations:
-          summary: "The silo at {{ $labels.instance }} has no room for pages; writes wait"
+          summary: "The silo at {{ $labels.instance }} has no free memory for pages; writes wait"
           runbook: docs/ALERTS.md#rumsilofull
       - alert: RumCouncilDisk
         expr: rum_council_disk_failed == 1
         labels: { severity: critical }
         annotations:
-          summary: "The silo at {{ $labels.instance }} can't write the council's log and doesn't vote"
+          summary: "The silo at {{ $labels.instance }} cannot write the council's log and does not vote"
           runbook: docs/ALERTS.md#rumcouncildisk
       - alert: RumCouncilSlow
         expr: rum_council_sync_p50_seconds > 0.1
         for: 10m
         labels: { severity: warning }
         annotations:
-          summary: "The disk of the silo at {{ $labels.instance }} takes {{ $value | humanizeDuration }} for the council's writes"
+          summary: "The disk of the silo at {{ $labels.instance }} takes {{ $value | humanizeDuration }} to sync the council's log"
           runbook: docs/ALERTS.md#rumcouncilslow
       - alert: RumFramesBad
         expr: sum by (instance) (rate(rum_silo_frames_bad_total[5m])) > 10
         for: 10m
         labels: { severity: warning }
         annotations:
-          summary: "The silo at {{ $labels.instance }} gets {{ $value | humanize }} damaged or foreign frames a second"
+          summary: "The silo at {{ $labels.instance }} receives {{ $value | humanize }} invalid packets per second"
           runbook: docs/ALERTS.md#rumframesbad
   - name: rum-servers
     rules:
@@ -90,7 +90,7 @@ groups:
         for: 5m
         labels: { severity: critical }
         annotations:
-          summary: "The server at {{ $labels.instance }} runs, but takes no clients"
+          summary: "The server at {{ $labels.instance }} is running but does not accept clients"
           runbook: docs/ALERTS.md#rumservernotready
       - alert: RumKvsFull
         expr: rum_kvs_writes_refused == 1
@@ -103,5 +103,5 @@ groups:
         for: 5m
         labels: { severity: warning }
         annotations:
-          summary: "rum-s3 at {{ $labels.instance }} can't carry out {{ $value | humanize }} requests a second"
+          summary: "rum-s3 at {{ $labels.instance }} fails {{ $value | humanize }} requests per second"
           runbook: docs/ALERTS.md#rums3fails

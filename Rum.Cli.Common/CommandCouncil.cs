@@ -146,6 +146,6 @@ internal sealed class CommandCouncil : IDisposable
         !string.IsNullOrEmpty(machines)
             ? $"rum silo run --machines {machines} --memory 4G --data /var/lib/rum   (on each of its machines)"
         : IPAddress.IsLoopback(asked)
-            ? "rum silo run --dev   (or name those of a cluster: --machines FILE, or RUM_MACHINES)"
+            ? "rum silo run --dev   (or select a cluster with --machines FILE or RUM_MACHINES)"
         : "rum silo run --machines machines.csv --memory 4G --data /var/lib/rum";
 }

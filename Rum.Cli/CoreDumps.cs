@@ -30,8 +30,8 @@ internal static class CoreDumps
         // The runtime has read it before any code of ours ran.
         if (IsSet("DOTNET_DbgEnableMiniDump") || IsSet("COMPlus_DbgEnableMiniDump"))
             Console.Error.WriteLine(
-                $"{program}: DbgEnableMiniDump is set, so a crash leaves a dump with keys and passwords; "
-                    + $"unset it, or confirm it by {Variable}=on"
+                $"{program}: DbgEnableMiniDump is set, so a crash writes a dump that contains keys and "
+                    + $"passwords; unset it, or confirm with {Variable}=on"
             );
         _ = getrlimit(CoreLimit, out Limit limit);
         _ = setrlimit(CoreLimit, limit with { Soft = 0 });

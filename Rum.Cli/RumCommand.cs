@@ -11,16 +11,16 @@ namespace Rum.Cli;
 internal static class RumCommand
 {
     private const string Commonest = """
-        rum: memory of other machines for your programs
+        rum: remote memory for your programs
 
-          rum silo run --dev          start a silo on this machine to develop against
-          rum run -- PROGRAM ...      run any program on remote memory
-          rum demo                    see a program work on more memory than its cache holds
-          rum status                  the cluster: silos, room, shards
-          rum segment list            what is allocated
-          rum stats                   counters of every silo
+          rum silo run --dev          start a local silo (memory server) for development
+          rum run -- PROGRAM ...      run an unmodified program on remote memory
+          rum demo                    run a program on more memory than its cache holds
+          rum status                  show the cluster's silos, capacity and problems
+          rum segment list            list the allocated segments
+          rum stats                   show every silo's counters
 
-        All commands: rum --help; one of them: rum segment list --help
+        List all commands with rum --help, or describe one with rum segment list --help
         """;
 
     public static Task<int> RunAsync(string[] args) => CommandLineRunner.RunAsync("rum", Build(), args);
@@ -28,7 +28,8 @@ internal static class RumCommand
     internal static RootCommand Build()
     {
         var root = new RootCommand(
-            "Memory of other machines for your programs: silos offer it, programs allocate it, pages travel on demand."
+            "RUM gives programs remote memory: silos (memory servers) store the pages, and programs "
+                + "fetch them on demand."
         )
         {
             SiloCommands.Build(),

@@ -41,8 +41,9 @@ internal sealed class ClientKey(
                 {
                     if (IsBarred)
                         throw new AuthenticationException(
-                            "RUM's gateways take an operator's key, and this is a tenant's. Its programs need no "
-                                + "Orleans client of their own: AddRumClient().UseOrleans(client => ...)"
+                            "RUM's gateways require an operator key, and this is a tenant key. A "
+                                + "tenant's program needs no Orleans client of its own: use "
+                                + "AddRumClient().UseOrleans(client => ...)"
                         );
                     // With a tenant's key this is the program's own Orleans cluster, which secures its links itself.
                     TlsLink? link = Keys is { Tenant.Length: 0 } keys

@@ -70,7 +70,7 @@ internal sealed class CommandGateway : IControlSink, IAsyncDisposable
                     request,
                     new CouncilAnswer(
                         RumError.InvalidArgument,
-                        "only commands are carried here; the silos answer everything else",
+                        "this gateway forwards only commands; send other requests to a silo",
                         0,
                         0
                     )

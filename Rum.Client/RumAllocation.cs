@@ -33,7 +33,7 @@ public readonly record struct RumAllocation
         {
             if (value.Count > SiloSet.Max || value.Contains((ushort)0))
                 throw new ArgumentException(
-                    $"an allocation names at most {SiloSet.Max} silos, by numbers from 1 on.",
+                    $"an allocation can name at most {SiloSet.Max} silos, whose numbers start at 1.",
                     nameof(value)
                 );
             _silos = [.. value];

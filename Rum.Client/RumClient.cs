@@ -153,7 +153,7 @@ public sealed class RumClient : IAsyncDisposable
     )
     {
         if (key.IsAnonymous)
-            throw new ArgumentException("The zero key names no segment.", nameof(key));
+            throw new ArgumentException("A segment key must not be zero.", nameof(key));
         NativeSegment mapped = default;
         await ControlAsync(
                 "open",
@@ -178,7 +178,7 @@ public sealed class RumClient : IAsyncDisposable
     public async ValueTask<bool> DeleteAsync(SegmentKey key, CancellationToken cancellationToken = default)
     {
         if (key.IsAnonymous)
-            throw new ArgumentException("The zero key names no segment.", nameof(key));
+            throw new ArgumentException("A segment key must not be zero.", nameof(key));
         lock (_segments)
         {
             if (_segments.Any(segment => segment.Key == key))

@@ -34,7 +34,7 @@ public static class RumMemory
         lock (Gate)
         {
             if (s_session is not null)
-                throw RumErrors.Create(RumError.AlreadyInitialized, "RumMemory.Init was called already.");
+                throw RumErrors.Create(RumError.AlreadyInitialized, "RumMemory.Init was already called.");
             s_session = NativeSession.Acquire(options);
         }
     }

@@ -253,6 +253,6 @@ public sealed partial class RumSegment
     private void CheckWritable()
     {
         if (Access == RumAccess.Read)
-            throw RumErrors.Create(RumError.ReadOnly, $"{Id} is open for reading.");
+            throw RumErrors.Create(RumError.ReadOnly, $"{Id} is open read-only.");
     }
 }

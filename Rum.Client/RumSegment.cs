@@ -179,7 +179,7 @@ public sealed partial class RumSegment : IAsyncDisposable
     private void ThrowRange(long offset, long length) =>
         throw new ArgumentOutOfRangeException(
             nameof(offset),
-            $"{length} bytes at offset {offset} don't lie in a segment of {Length} bytes."
+            $"{length} bytes at offset {offset} exceed the segment's length of {Length} bytes."
         );
 
     private Exception Unusable() =>

@@ -65,8 +65,9 @@ public sealed partial class SiloNode
                     return null;
                 }
                 throw new SiloStartException(
-                    $"{directory} holds no cluster. If this is a new one: rum cluster init --data {directory} (o"
-                        + "r add --init). If the cluster exists already, its log is elsewhere: say where with --data."
+                    $"{directory} holds no cluster. For a new cluster, run rum cluster init --data "
+                        + $"{directory} (or add --init). For an existing cluster, point --data to the "
+                        + $"directory with its log."
                 );
             }
             LogBorn(CouncilStore.Create(directory), directory);
@@ -86,10 +87,10 @@ public sealed partial class SiloNode
             if (here.ClusterId == view.ClusterId && here.Generation == view.Generation)
                 return;
             throw new SiloStartException(
-                $"{_settings.DataDirectory} belongs to cluster {here.ClusterId}, generation {here.Generation}, "
-                    + $"but the silos of {_settings.MachinesPath} are cluster {view.ClusterId}, "
-                    + $"generation {view.Generation}. Nothing was changed. "
-                    + "Start with an empty directory to join them, or name the right machines file."
+                $"{_settings.DataDirectory} belongs to cluster {here.ClusterId}, generation "
+                    + $"{here.Generation}, but the silos of {_settings.MachinesPath} are cluster "
+                    + $"{view.ClusterId}, generation {view.Generation}. Nothing was changed. Start with an "
+                    + $"empty directory to join them, or correct the machines file."
             );
         }
         if (_settings.DataDirectory is not { } directory)
@@ -106,11 +107,11 @@ public sealed partial class SiloNode
     [LoggerMessage(
         10,
         LogLevel.Information,
-        "{Directory} holds no cluster: this silo joins the one of the other silos, "
-            + "and then keeps a seat for the council there. If there is none yet: rum cluster init"
+        "{Directory} holds no cluster: this silo will join the cluster of the other silos and keep "
+            + "its council log there. To create a new cluster, run rum cluster init"
     )]
     private partial void LogJoinsOnly(string directory);
 
-    [LoggerMessage(11, LogLevel.Information, "{Directory} is seat {Seat}: this silo can be a council member")]
+    [LoggerMessage(11, LogLevel.Information, "{Directory} is voter {Seat}: this silo can be a council member")]
     private partial void LogSeat(string directory, string seat);
 }

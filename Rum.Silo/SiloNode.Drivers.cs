@@ -22,7 +22,7 @@ public sealed partial class SiloNode
     {
         if (!UdpPath.TryReadDatagram(Environment.GetEnvironmentVariable(UdpPath.Variable), out _))
             throw new SiloStartException(
-                $"the environment variable {UdpPath.Variable} is no number of bytes from "
+                $"the environment variable {UdpPath.Variable} must be a number of bytes from "
                     + $"{UdpDriverOptions.MaxPayloadMin} to {UdpDriverOptions.MaxPayloadMax}."
             );
         // Silos reach each other from the sockets that they listen at.
@@ -32,9 +32,9 @@ public sealed partial class SiloNode
         )
         {
             throw new SiloStartException(
-                $"{_settings.MachinesPath} has addresses of IPv4 and of IPv6, and from {_settings.Listen} "
-                    + $"no silo can reach {other}. Give all machines addresses of one kind, or let each silo "
-                    + $"listen at both: --self [::]:{_settings.Listen.Port} --announce {_settings.Self}"
+                $"{_settings.MachinesPath} mixes IPv4 and IPv6 addresses, and a silo at "
+                    + $"{_settings.Listen} cannot reach {other}. Use one address family, or let each silo "
+                    + $"listen on both: --self [::]:{_settings.Listen.Port} --announce {_settings.Self}"
             );
         }
         UseKeys();
@@ -46,16 +46,16 @@ public sealed partial class SiloNode
         catch (ErrnoException e) when (e.Number == Errno.EADDRNOTAVAIL)
         {
             throw new SiloStartException(
-                $"UDP address {_settings.Listen} can't be used: this machine has no such address. If others "
-                    + $"reach this silo there all the same (published ports, NAT): --announce {_settings.Listen}",
+                $"cannot listen on UDP address {_settings.Listen}: this machine has no such address. "
+                    + $"If the silo is behind NAT or published ports, use --announce {_settings.Listen}",
                 e
             );
         }
         catch (IOException e)
         {
             throw new SiloStartException(
-                $"UDP address {_settings.Listen} can't be used: {e.Message}. "
-                    + $"Is another silo running there? See: ss -ulpn 'sport = :{_settings.Listen.Port}'",
+                $"cannot listen on UDP address {_settings.Listen}: {e.Message}. Is another silo "
+                    + $"running there? See: ss -ulpn 'sport = :{_settings.Listen.Port}'",
                 e
             );
         }
@@ -76,7 +76,7 @@ public sealed partial class SiloNode
         catch (IOException e)
         {
             drivers[0].Dispose();
-            throw new SiloStartException($"shared memory (transport shm) is not possible: {e.Message}", e);
+            throw new SiloStartException($"shared memory (transport shm) is unavailable: {e.Message}", e);
         }
         return drivers;
     }
@@ -117,7 +117,7 @@ public sealed partial class SiloNode
             ushort[] ports = Eal.Ports();
             if (ports.Length == 0)
                 throw new DpdkException(
-                    "DPDK has no port: name a device (--vdev=...) or bind a card to vfio-pci. See 'rum dpdk check'."
+                    "DPDK has no port: name a device (--vdev=...) or bind a NIC to vfio-pci. See 'rum dpdk check'."
                 );
             foreach (ushort port in ports)
             {
@@ -162,13 +162,13 @@ public sealed partial class SiloNode
         return best is null ? _settings.Mac : DpdkPeer.Format(best.Address);
     }
 
-    [LoggerMessage(14, LogLevel.Warning, "No direct reads, pages are read by messages: {Why}")]
+    [LoggerMessage(14, LogLevel.Warning, "direct reads are unavailable, so local clients read pages by request: {Why}")]
     private partial void LogNoWindow(string why);
 
     [LoggerMessage(
         8,
         LogLevel.Information,
-        "DPDK port {Port} at {Address}, {Payload} bytes of a page in a frame, {Waiting}"
+        "DPDK port {Port} at {Address}, {Payload} page bytes per packet, {Waiting}"
     )]
     private partial void LogDpdkPort(string port, string address, int payload, string waiting);
 }

@@ -45,16 +45,16 @@ public sealed partial class SiloNode
         catch (Exception e) when (e is KeyFileException or IOException or UnauthorizedAccessException)
         {
             throw new SiloStartException(
-                $"the silo has no key: {e.Message}. Name one (--key-file FILE), "
-                    + "or let everybody use the silo who reaches it (--security none)",
+                $"the silo has no key: {e.Message}. Pass one with --key-file FILE, or turn "
+                    + $"authentication off with --security none",
                 e
             );
         }
         if (settings.Security == SealRule.None)
             return settings;
         throw new SiloStartException(
-            $"--security {settings.Security.ToString().ToLowerInvariant()} needs the cluster's root key; "
-                + "say which with --key-file, made by: rum key init FILE"
+            $"--security {settings.Security.ToString().ToLowerInvariant()} needs the cluster's root "
+                + $"key; pass it with --key-file (rum key init FILE generates one)"
         );
     }
 
@@ -69,7 +69,7 @@ public sealed partial class SiloNode
         if (File.Exists(file))
             return file;
         if (File.Exists(Path.Combine(data, SecuredFileName)))
-            throw new KeyFileException($"its cluster wants keys, and there is no {file}");
+            throw new KeyFileException($"its cluster requires keys, and {file} does not exist");
         if (!settings.Init || CouncilStore.Exists(data) || ClusterKeys.WhyUnusable is not null)
             return null;
         Directory.CreateDirectory(data, UnixFileMode.UserRead | UnixFileMode.UserWrite | UnixFileMode.UserExecute);
@@ -161,8 +161,8 @@ public sealed partial class SiloNode
         {
             File.WriteAllText(
                 Path.Combine(data, SecuredFileName),
-                "This silo's cluster wants keys. While this file is here it doesn't start without one, "
-                    + "unless told so (--security none).\n"
+                "This silo's cluster requires keys. While this file exists, the silo does not start "
+                    + "without a key unless it is given --security none.\n"
             );
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
@@ -222,23 +222,25 @@ public sealed partial class SiloNode
     [LoggerMessage(
         17,
         LogLevel.Warning,
-        "whoever has no key is served, too: that is for the time in which programs get theirs. "
-            + "rum.silo.seal.plain of rum stats counts their frames, rum cluster security require ends it"
+        "clients without a key are still accepted, which is meant for migration only. "
+            + "rum.silo.seal.plain in rum stats counts their packets; rum cluster security require refuses "
+            + "them"
     )]
     private partial void LogAccepts();
 
     [LoggerMessage(
         19,
         LogLevel.Warning,
-        "no keys: whoever reaches UDP {Address} can read, change and free all memory of the cluster. "
-            + "Keep strangers off that network, or give silos and programs keys: --key-file, docs/SECURITY.md"
+        "no keys: any host that reaches UDP {Address} can read, change and free all memory of the "
+            + "cluster. Restrict access to that network, or give silos and programs keys: --key-file, "
+            + "docs/SECURITY.md"
     )]
     private partial void LogNoKeys(IPEndPoint address);
 
     [LoggerMessage(
         20,
         LogLevel.Information,
-        "frames are sealed by {File}: who has no key of this cluster isn't answered"
+        "traffic is encrypted with keys from {File}; peers without a key of this cluster are refused"
     )]
     private partial void LogSealed(string file);
 
@@ -248,21 +250,21 @@ public sealed partial class SiloNode
     [LoggerMessage(
         22,
         LogLevel.Error,
-        "the council wants keys, and this silo has none: who has one can't use it. "
-            + "Give it the cluster's root key (--key-file FILE) and start it again"
+        "the council requires keys, and this silo has none, so clients with keys cannot use it. "
+            + "Restart it with the cluster's root key (--key-file FILE)"
     )]
     private partial void LogLacksKey();
 
-    [LoggerMessage(23, LogLevel.Information, "{File} was read again: all root keys in it are taken")]
+    [LoggerMessage(23, LogLevel.Information, "{File} was read again: all root keys in it are accepted")]
     private partial void LogRenewed(string file);
 
-    [LoggerMessage(24, LogLevel.Warning, "the keys of before hold: {Why}")]
+    [LoggerMessage(24, LogLevel.Warning, "key reload failed; keeping the previous keys: {Why}")]
     private partial void LogNotRenewed(string why);
 
     [LoggerMessage(
         21,
         LogLevel.Information,
-        "programs on this machine don't find the key by themselves: RUM_KEY_FILE={File}"
+        "local programs cannot find the key automatically; set RUM_KEY_FILE={File}"
     )]
     private partial void LogNotOffered(string file);
 }

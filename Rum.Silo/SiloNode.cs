@@ -336,8 +336,8 @@ public sealed partial class SiloNode : IAsyncDisposable
     [LoggerMessage(
         15,
         LogLevel.Warning,
-        "it offers {Memory}, and this machine lets it have {Machine}: "
-            + "once that is full the kernel ends the silo, and its pages with it; a smaller --memory prevents that"
+        "it offers {Memory}, but this machine allows it only {Machine}: once that is used up, the "
+            + "kernel ends the silo and its pages are lost. Lower --memory"
     )]
     private partial void LogTooMuch(string memory, string machine);
 
@@ -353,13 +353,13 @@ public sealed partial class SiloNode : IAsyncDisposable
     [LoggerMessage(3, LogLevel.Information, "stopped")]
     private partial void LogStopped();
 
-    [LoggerMessage(4, LogLevel.Information, "cluster {Cluster} is born in {Directory}")]
+    [LoggerMessage(4, LogLevel.Information, "initialized cluster {Cluster} in {Directory}")]
     private partial void LogBorn(Guid cluster, string directory);
 
     [LoggerMessage(5, LogLevel.Warning, "{Message}")]
     private partial void LogStore(string message);
 
-    [LoggerMessage(6, LogLevel.Critical, "a defect ends this silo")]
+    [LoggerMessage(6, LogLevel.Critical, "the silo is exiting because of an internal error")]
     private partial void LogDefect(Exception defect);
 
     [LoggerMessage(7, LogLevel.Warning, "no shared memory: {Reason}; clients on this machine use UDP")]
@@ -368,8 +368,8 @@ public sealed partial class SiloNode : IAsyncDisposable
     [LoggerMessage(
         9,
         LogLevel.Warning,
-        "the web pages at {Address} are open to whoever reaches it: addresses, keys and sizes of segments, "
-            + "names of clients (no contents); set http-token, or --http 127.0.0.1:PORT"
+        "the HTTP endpoints at {Address} need no token and expose addresses, segment keys and sizes, "
+            + "and client names (no contents); set http-token, or --http 127.0.0.1:PORT"
     )]
     private partial void LogOpenPages(string address);
 }

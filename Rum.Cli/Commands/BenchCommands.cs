@@ -14,40 +14,39 @@ internal static partial class BenchCommands
     {
         var command = new ExampleCommand(
             "bench",
-            "Measure floors, RUM and its peers in one run",
+            "Benchmark RUM, baselines and comparable systems in one run",
             "rum bench --quick",
             "rum bench --only fault.read --layout split --json"
         );
         var only = new Option<string[]>("--only")
         {
             Description =
-                "Only these figures (a name, its beginning up to a dot, "
-                + "or a pattern with *) and what they are compared with",
+                "Run only these benchmarks (a name, a prefix up to a dot, or a pattern with *) and their baselines",
             HelpName = "name,...",
             AllowMultipleArgumentsPerToken = true,
         };
         var layout = new Option<string[]>("--layout")
         {
-            Description = "Only these layouts",
+            Description = "Run only in these CPU layouts",
             AllowMultipleArgumentsPerToken = true,
         };
         layout.AcceptOnlyFromAmong("split", "one", "free");
         var quick = new Option<bool>("--quick")
         {
-            Description = "One run of the most important figures, under a minute",
+            Description = "Run the most important benchmarks once, in under a minute",
         };
         var json = new Option<bool>("--json")
         {
-            Description = "Print one JSON object a line instead of a table, and draw nothing",
+            Description = "Print one JSON object per line instead of a table, and draw no charts",
         };
         var repeats = new Option<int?>("--repeats")
         {
-            Description = "Runs of each figure, of which the median counts (default 5; 1 with --quick)",
+            Description = "Runs of each benchmark; the median is reported (default 5; 1 with --quick)",
             HelpName = "n",
         };
         var output = new Option<string>("--out")
         {
-            Description = "Where make put the programs",
+            Description = "Directory of the benchmark programs that make built",
             HelpName = "directory",
             DefaultValueFactory = _ => DefaultOutDirectory(),
         };
@@ -88,7 +87,7 @@ internal static partial class BenchCommands
     private static Option<string> ChartsOption() =>
         new("--charts")
         {
-            Description = "Where figures.jsonl and the charts (SVG) go",
+            Description = "Directory for figures.jsonl and the SVG charts",
             HelpName = "directory",
             DefaultValueFactory = _ => "artifacts/bench",
         };
@@ -97,12 +96,12 @@ internal static partial class BenchCommands
     {
         var command = new ExampleCommand(
             "report",
-            "Table and charts of figures that were measured before",
+            "Print the table and draw the charts of earlier results",
             "rum bench report monday.jsonl tuesday.jsonl --charts charts"
         );
         var files = new Argument<string[]>("file")
         {
-            Description = "Lines that rum bench --json printed",
+            Description = "Files with the output of rum bench --json",
             Arity = ArgumentArity.OneOrMore,
         };
         Option<string> charts = ChartsOption();
@@ -116,13 +115,13 @@ internal static partial class BenchCommands
     {
         var command = new ExampleCommand(
             "size",
-            "What a cluster of so many silos costs: state, decrees, clients' maps, balance; simulated",
+            "Simulate the cost of large clusters: state size, log entries, client views and balance",
             "rum bench size",
             "rum bench size 10 100 --copies 3 --shards 16384"
         );
         var sizes = new Argument<int[]>("silos")
         {
-            Description = "How many, 2 to 10,000 (default: 10 100 1000 10000, a minute or two)",
+            Description = "Cluster sizes, 2 to 10,000 (default: 10 100 1000 10000, which takes a minute or two)",
             Arity = ArgumentArity.ZeroOrMore,
         };
         var copies = new Option<int>("--copies")
@@ -158,7 +157,7 @@ internal static partial class BenchCommands
                 )
                     throw new CommandFailedException(
                         ExitCode.Usage,
-                        $"{wrong} silos: must be 2 (and as many as copies) to 10,000"
+                        $"{wrong} silos: must be from 2 to 10,000, and at least the number of copies"
                     );
                 return ClusterSize.RunAsync(asked, ring, (byte)replicas);
             }
@@ -170,12 +169,12 @@ internal static partial class BenchCommands
     {
         var command = new ExampleCommand(
             "client",
-            "The .NET client's calls, against a running silo",
+            "Benchmark the .NET client against a running silo",
             "rum bench client --machines machines.csv"
         );
         var machines = new Option<string>("--machines")
         {
-            Description = "The cluster's silos, a line each: ip[:port],mac",
+            Description = "File that lists the cluster's silos, one per line: ip[:port],mac",
             HelpName = "file",
             Required = true,
         };
@@ -199,19 +198,19 @@ internal static partial class BenchCommands
     private static Option<string> PeersOption() =>
         new("--peers")
         {
-            Description = "Process ids that serve, for the accounting of foreign CPU time",
+            Description = "Process ids of the servers, whose CPU time does not count as interference",
             HelpName = "pid,...",
             DefaultValueFactory = _ => "",
         };
 
     private static Option<bool> LapsOption() =>
-        new("--laps") { Description = "Measure for each line that comes, by turns with other programs" };
+        new("--laps") { Description = "Measure once for each line on stdin, to alternate with other programs" };
 
     private static Command BuildRoundTrip()
     {
         var command = new ExampleCommand(
             "round-trip",
-            "One transport without the pager, against a running silo",
+            "Benchmark one transport without the pager, against a running silo",
             "rum bench round-trip --transport udp --depth 32"
         );
         ClusterOptions cluster = new ClusterOptions().AddTo(command);
@@ -222,10 +221,14 @@ internal static partial class BenchCommands
         };
         var depth = new Option<int>("--depth")
         {
-            Description = "Reads outstanding, 1 to 256",
+            Description = "Reads in flight, 1 to 256",
             DefaultValueFactory = _ => 1,
         };
-        var operations = new Option<int>("--ops") { Description = "Reads in all", DefaultValueFactory = _ => 100_000 };
+        var operations = new Option<int>("--ops")
+        {
+            Description = "Total number of reads",
+            DefaultValueFactory = _ => 100_000,
+        };
         var copies = new Option<int>("--copies")
         {
             Description = "Copies of each page, 1 to 5",
@@ -234,11 +237,11 @@ internal static partial class BenchCommands
         var write = new Option<bool>("--write") { Description = "Write pages instead of reading them" };
         var deliver = new Option<bool>("--deliver")
         {
-            Description = "Copy each page out of the driver, as a pager must",
+            Description = "Copy each page out of the driver, as the pager does",
         };
         var apart = new Option<bool>("--apart")
         {
-            Description = "Write as many pages at once as --copies says, each of one copy and at another silo",
+            Description = "Write --copies unreplicated pages at once, each to a different silo",
         };
         Option<string> peers = PeersOption();
         Option<bool> laps = LapsOption();
@@ -283,24 +286,24 @@ internal static partial class BenchCommands
     {
         var command = new ExampleCommand(
             "driver",
-            "The DPDK driver at both ends, and nothing above it",
+            "Benchmark the DPDK driver alone, at both ends",
             "rum bench driver --serve --dpdk \"--no-huge --vdev=net_vhost0,iface=/tmp/v.sock,queues=1\""
         );
         var dpdk = new Option<string>("--dpdk")
         {
-            Description = "EAL arguments with one port, as of rum silo run",
+            Description = "EAL arguments with one port, as for rum silo run",
             HelpName = "arguments",
             Required = true,
         };
-        var serve = new Option<bool>("--serve") { Description = "Answer each frame with a page, until killed" };
+        var serve = new Option<bool>("--serve") { Description = "Reply to each packet with a page, until killed" };
         var depth = new Option<int>("--depth")
         {
-            Description = "Frames outstanding, 1 to 32",
+            Description = "Packets in flight, 1 to 32",
             DefaultValueFactory = _ => 1,
         };
         var operations = new Option<int>("--ops")
         {
-            Description = "Round trips in all",
+            Description = "Total number of round trips",
             DefaultValueFactory = _ => 200_000,
         };
         Option<string> peers = PeersOption();

@@ -23,46 +23,45 @@ internal static class ClusterCommands
     {
         var data = new Option<string>("--data")
         {
-            Description = "Directory for the council's log; made if absent",
+            Description = "Directory for the council's log; created if it does not exist",
             HelpName = "directory",
             Required = true,
         };
         var copies = new Option<int>("--copies")
         {
-            Description = "Copies of each page of segments that don't ask for a number: 1 to 5",
+            Description = "Default number of copies of each page (the replication factor), 1 to 5",
             HelpName = "n",
             DefaultValueFactory = static _ => 1,
         };
         var racks = new Option<bool>("--across-racks")
         {
-            Description =
-                "Those copies lie in different racks (rum silo run --label), unless an allocation says otherwise",
+            Description = "Place copies in different racks (rum silo run --label) by default",
         };
         var shards = new Option<int>("--shards")
         {
             Description =
-                $"Shards that memory is spread over, for good: {ShardsMin} to {ShardsMax}, "
-                + "64 for each silo that there may be one day",
+                $"Number of shards, which cannot be changed later: {ShardsMin} to {ShardsMax}; plan 64 "
+                + $"for each silo that the cluster may ever have",
             HelpName = "n",
             DefaultValueFactory = static _ => Layout.DefaultShardCount,
         };
         var key = new Option<string?>("--key-file")
         {
             Description =
-                "Where the cluster's root key goes, a new file: without a key nobody can use silos on "
-                + "a network, see docs/SECURITY.md (default: cluster.key in the data directory)",
+                "New file for the cluster's root key; see docs/SECURITY.md (default: cluster.key in "
+                + "the data directory)",
             HelpName = "file",
         };
         var security = new Option<string?>("--security")
         {
-            Description = "none: a cluster without keys, which serves whoever reaches its silos",
+            Description = "none: create a cluster without keys, which accepts any client",
             HelpName = "none|require",
         };
         security.AcceptOnlyFromAmong("none", "require");
         var json = new Option<bool>("--json") { Description = "Print JSON" };
         var init = new ExampleCommand(
             "init",
-            "Give birth to a cluster, once, on the machine of the first silo",
+            "Initialize a new cluster. Run once, on the first silo's host",
             "rum cluster init --data /var/lib/rum",
             "rum cluster init --data /var/lib/rum --copies 2 --across-racks"
         )
@@ -85,12 +84,7 @@ internal static class ClusterCommands
                 parsed.GetValue(json)
             )
         );
-        return new Command("cluster", "Make a cluster, and say how large its council may be and whom it serves")
-        {
-            init,
-            BuildCouncil(),
-            BuildSecurity(),
-        };
+        return new Command("cluster", "Initialize and configure a cluster") { init, BuildCouncil(), BuildSecurity() };
     }
 
     private static ExampleCommand BuildCouncil()
@@ -98,7 +92,7 @@ internal static class ClusterCommands
         var seats = new Argument<int>("silos") { Description = "1, 3 or 5" };
         var command = new ExampleCommand(
             "council",
-            "How many silos the council has at most; it grows as silos with a data directory are there",
+            "Set the maximum number of council members; silos with a data directory join it automatically",
             "rum cluster council 5"
         )
         {
@@ -114,7 +108,7 @@ internal static class ClusterCommands
                 if (parsed.GetValue(options.Json))
                     Report.Json(new DoneReport("council", $"{wanted}"), ReportJson.Default.DoneReport);
                 else
-                    Console.WriteLine($"The council has at most {wanted} silos from now on; rum status shows it.");
+                    Console.WriteLine($"The council now has at most {wanted} members; rum status lists them.");
             }
         );
         return command;
@@ -125,13 +119,13 @@ internal static class ClusterCommands
         var rule = new Argument<string>("rule")
         {
             Description =
-                "require: nobody; accept: him too, while programs get their keys; none: "
-                + "silos use no keys among themselves either",
+                "require: refuse them; accept: serve them while programs get their keys; none: also "
+                + "turn encryption between silos off",
         };
         rule.AcceptOnlyFromAmong("none", "accept", "require");
         var command = new ExampleCommand(
             "security",
-            "Whom silos that have a key serve without one, from now on and without a restart",
+            "Set whether unauthenticated clients are accepted (no restart needed)",
             "rum cluster security require"
         )
         {
@@ -158,9 +152,9 @@ internal static class ClusterCommands
                     if (open.Length > 0)
                         throw new CommandFailedException(
                             ExitCode.Failed,
-                            $"{string.Join(", ", open)} {(open.Length == 1 ? "has" : "have")} no key, "
-                                + "or use none: say rum cluster security accept first, "
-                                + "and start those again with --key-file FILE that lack it still"
+                            $"{string.Join(", ", open)} {(open.Length == 1 ? "has" : "have")} no key "
+                                + $"in use: run rum cluster security accept first, then restart the silos "
+                                + $"that still lack a key with --key-file FILE"
                         );
                 }
                 await council.DecideAsync(new Secure(Enum.Parse<SecurityRule>(said, ignoreCase: true)));
@@ -171,9 +165,9 @@ internal static class ClusterCommands
                         "Silos with a key "
                             + said switch
                             {
-                                "require" => "answer nobody without one",
-                                "accept" => "serve who has none, too",
-                                _ => "serve everybody, and seal nothing among themselves",
+                                "require" => "refuse clients without one",
+                                "accept" => "also accept clients without one",
+                                _ => "accept any client and do not encrypt traffic between silos",
                             }
                             + " from now on; rum status shows it."
                     );
@@ -193,10 +187,7 @@ internal static class ClusterCommands
                 ?? (named is null ? Environment.GetEnvironmentVariable($"{SiloSetting.VariablePrefix}SECURITY") : null)
             ) == "none";
         if (none && named is not null)
-            throw new CommandFailedException(
-                ExitCode.Usage,
-                "--security none and --key-file contradict each other; say one of them"
-            );
+            throw new CommandFailedException(ExitCode.Usage, "--security none and --key-file cannot be combined");
         if (named is not null)
             return named;
         string own = Path.Combine(directory, SiloNode.KeyFileName);
@@ -218,14 +209,11 @@ internal static class ClusterCommands
                 $"--shards {shards}: must be from {ShardsMin} to {ShardsMax}"
             );
         if (copies is < 1 or > SiloSet.Max)
-            throw new CommandFailedException(
-                ExitCode.Usage,
-                $"--copies {copies}: a page has 1 to {SiloSet.Max} copies"
-            );
+            throw new CommandFailedException(ExitCode.Usage, $"--copies {copies}: must be from 1 to {SiloSet.Max}");
         if (acrossRacks && copies == 1)
             throw new CommandFailedException(
                 ExitCode.Usage,
-                "--across-racks: one copy of each page is in one rack; add --copies 2"
+                "--across-racks needs at least two copies; add --copies 2"
             );
         // First: a cluster without the key that was asked for must not be born.
         if (key is not null)
@@ -245,8 +233,8 @@ internal static class ClusterCommands
             Report.Json(new DoneReport("init", id.ToString()), ReportJson.Default.DoneReport);
         else
             Console.WriteLine(
-                $"Cluster {id} is born in {directory}.\nStart its first silo: "
-                    + $"{OwnName.Rum} silo run --machines machines.csv --data {directory} --memory 4G"
+                $"Initialized cluster {id} in {directory}.\nStart its first silo: {OwnName.Rum} silo "
+                    + $"run --machines machines.csv --data {directory} --memory 4G"
                     + (key is null || key == Path.Combine(directory, SiloNode.KeyFileName) ? "" : $" --key-file {key}")
                     + (key is null ? "" : $"\n{KeyCommands.NextSteps(key)}")
             );

@@ -14,14 +14,14 @@ internal sealed class ClusterOptions
     public Option<string?> Silo { get; } =
         new("--silo")
         {
-            Description = "Ask the silo at this address (default: 127.0.0.1:7400)",
+            Description = "Connect to the silo at this address (default: 127.0.0.1:7400)",
             HelpName = "ip[:port]",
         };
 
     public Option<string?> Machines { get; } =
         new("--machines")
         {
-            Description = "Ask the silos of this machines file (default: RUM_MACHINES)",
+            Description = "Connect to the silos in this machines file (default: RUM_MACHINES)",
             HelpName = "file",
         };
 
@@ -49,7 +49,7 @@ internal sealed class ClusterOptions
         string? silo = parsed.GetValue(Silo);
         string? machines = parsed.GetValue(Machines);
         if (silo is not null && machines is not null)
-            throw new CommandFailedException(ExitCode.Usage, "--silo and --machines both name a silo; say one of them");
+            throw new CommandFailedException(ExitCode.Usage, "--silo and --machines cannot be combined");
         if (silo is not null)
         {
             if (silo == "localhost" || silo.StartsWith("localhost:", StringComparison.Ordinal))
@@ -94,7 +94,7 @@ internal sealed class ClusterOptions
             return file;
         throw new CommandFailedException(
             ExitCode.Usage,
-            $"{HostNames.WithoutAddress(file)}, and all silos must be known for this; write their addresses"
+            $"{HostNames.WithoutAddress(file)}, and this command needs all silos; list their addresses instead"
         );
     }
 
@@ -105,7 +105,7 @@ internal sealed class ClusterOptions
             ? file
             : throw new CommandFailedException(
                 ExitCode.NoSilo,
-                $"{HostNames.WithoutAddress(file)}; correct the name, or write the address"
+                $"{HostNames.WithoutAddress(file)}; correct the name, or use an IP address"
             );
     }
 
@@ -123,7 +123,7 @@ internal sealed class ClusterOptions
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
-            throw new CommandFailedException(ExitCode.Usage, $"machines file {path} can't be read: {e.Message}");
+            throw new CommandFailedException(ExitCode.Usage, $"cannot read the machines file {path}: {e.Message}");
         }
     }
 }

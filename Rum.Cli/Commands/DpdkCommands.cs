@@ -7,7 +7,7 @@ namespace Rum.Cli.Commands;
 /// <summary><c>rum dpdk</c>.</summary>
 internal static class DpdkCommands
 {
-    public static Command Build() => new("dpdk", "The DPDK transport on this machine") { BuildCheck() };
+    public static Command Build() => new("dpdk", "Check this machine for the DPDK transport") { BuildCheck() };
 
     private static ExampleCommand BuildCheck()
     {
@@ -18,8 +18,8 @@ internal static class DpdkCommands
         };
         var command = new ExampleCommand(
             "check",
-            "Look at library, huge pages, IOMMU, VFIO, cards and NUMA, "
-                + "and print the commands that fix what is missing. Changes nothing.",
+            "Check the DPDK library, huge pages, IOMMU, VFIO, NICs and NUMA, and print the commands "
+                + "that fix problems. Changes nothing.",
             "rum dpdk check",
             "rum dpdk check --start \"--no-huge --vdev=net_vhost0,iface=/tmp/rum.vhost,queues=1\""
         );
@@ -36,9 +36,7 @@ internal static class DpdkCommands
         if (arguments is not null)
             good &= Start(arguments);
         Console.WriteLine(
-            good
-                ? "DPDK can be used here; see docs/DPDK.md."
-                : "DPDK can't be used here yet: run what is printed above."
+            good ? "DPDK can be used here; see docs/DPDK.md." : "DPDK cannot be used here yet: run the commands above."
         );
         return good ? ExitCode.Ok : ExitCode.Failed;
     }
@@ -67,12 +65,8 @@ internal static class DpdkCommands
                         CheckState.Good,
                         $"{port.DriverName}, {DpdkPeer.Format(driver.Address)}, MTU {port.Mtu}, "
                             + $"{port.Queues} queues, link {(port.LinkUp ? "up" : "down")}, NUMA node {port.Socket}, "
-                            + (driver.WaitDescriptor < 0 ? "polled" : "can be waited for")
-                            + (
-                                port.SendsFromPlace
-                                    ? ", pages are sent from their place"
-                                    : ", pages are copied to be sent"
-                            )
+                            + (driver.WaitDescriptor < 0 ? "polled" : "supports blocking waits")
+                            + (port.SendsFromPlace ? ", sends pages without a copy" : ", copies pages to send them")
                     )
                 );
             }

@@ -19,16 +19,16 @@ internal static class HealthCommand
     {
         var command = new ExampleCommand(
             "health",
-            "Whether the silo and the servers that run here are ready: exit code 0 if all that answer are, and one "
-                + "does. For health checks of containers",
+            "Check that the local silo and servers are ready, for container health checks. Exits with "
+                + "0 if at least one answers and all that answer are ready",
             "rum health",
             "rum health 127.0.0.1:6459"
         );
         var named = new Argument<string[]>("address")
         {
             Description =
-                "Where their web pages are, ip:port "
-                + "(default: of a silo, rum-kvs and rum-s3, as the variables of their settings say)",
+                "Their HTTP addresses, ip:port (default: those of a silo, rum-kvs and rum-s3, "
+                + "according to their environment variables)",
             Arity = ArgumentArity.ZeroOrMore,
         };
         command.Arguments.Add(named);
@@ -101,7 +101,7 @@ internal static class HealthCommand
         }
         catch (UriFormatException)
         {
-            return "not an address: ip:port is";
+            return "not an address; expected ip:port";
         }
         catch (TaskCanceledException) when (!cancellation.IsCancellationRequested)
         {

@@ -32,5 +32,5 @@ internal static class MisspeltVariables
         let meant = ClosestName.Of(name, Known)
         where meant is not null
         orderby name
-        select $"the environment variable {name} is not read; did you mean {meant}?";
+        select $"the environment variable {name} is unknown; did you mean {meant}?";
 }

@@ -20,31 +20,31 @@ internal static class RecoverCommand
     {
         var accept = new Option<bool>("--accept-loss")
         {
-            Description = "Needed: what only the lost silos knew is given up",
+            Description = "Required: accept the loss of changes that only the lost members had",
         };
         var data = new Option<string>("--data")
         {
-            Description = "The data directory of the council member to go on from; its silo must be stopped",
+            Description = "Data directory of the council member to recover from; its silo must be stopped",
             HelpName = "directory",
             Required = true,
         };
         var cluster = new Option<Guid>("--cluster")
         {
-            Description = "The cluster's id, as rum status shows it: so that it is this cluster that is meant",
+            Description = "The cluster's id from rum status, as a safeguard against recovering the wrong cluster",
             HelpName = "id",
             Required = true,
         };
         var machines = new Option<string>("--machines")
         {
-            Description = "The silos, to see that no majority answers",
+            Description = "The machines file, used to verify that no quorum answers",
             HelpName = "file",
             Required = true,
         };
         var json = new Option<bool>("--json") { Description = "Print JSON" };
         var command = new ExampleCommand(
             "recover",
-            "After the loss of a council's majority: "
-                + "begin a new generation of the cluster from one member's disk. Sessions end; named segments stay.",
+            "Recover from the permanent loss of the council's quorum by starting a new generation "
+                + "from one member's disk. Sessions are closed; named segments remain.",
             "rum recover --accept-loss --data /var/lib/rum --machines machines.csv "
                 + "--cluster 6d0f2c1e-8f4b-4c1e-9d2a-0b6c5a4f3e21"
         )
@@ -61,8 +61,8 @@ internal static class RecoverCommand
                 if (!parsed.GetValue(accept))
                     throw new CommandFailedException(
                         ExitCode.Usage,
-                        "what only the lost silos knew is lost by this, and their disks can never come back; "
-                            + "say --accept-loss if that is meant"
+                        "recovery discards changes that only the lost members had, and their data "
+                            + "directories can never rejoin; add --accept-loss to continue"
                     );
                 await RefuseWhileAnsweredAsync(parsed.GetRequiredValue(machines), cancellation);
                 string directory = parsed.GetRequiredValue(data);
@@ -79,11 +79,11 @@ internal static class RecoverCommand
                     else
                     {
                         Console.WriteLine(
-                            $"Generation {generation} of cluster {parsed.GetRequiredValue(cluster)} goes "
-                                + $"on from decree {decree}, with the silo of {directory} as its council. "
-                                + "Start that silo now.\n"
-                                + "The data directories of the other former members belong to the past: "
-                                + "empty them before their silos start again."
+                            $"Generation {generation} of cluster {parsed.GetRequiredValue(cluster)} "
+                                + $"continues from log index {decree}, with the silo of {directory} as its "
+                                + $"only council member. Start that silo now.\nThe data directories of the "
+                                + $"other former members are obsolete: empty them before you start their "
+                                + $"silos."
                         );
                     }
                 }
@@ -133,8 +133,8 @@ internal static class RecoverCommand
             if (await council.AskAsync(new Describe(), cancellation) is StatusAnswer answer)
                 throw new CommandFailedException(
                     ExitCode.Failed,
-                    $"a majority of the council answers (decree {answer.Decree}): "
-                        + "there is nothing to recover from. Nothing was changed."
+                    $"a majority of the council answers (log index {answer.Decree}), so recovery is "
+                        + $"not needed. Nothing was changed."
                 );
         }
         catch (CouncilUnreachableException)

@@ -16,39 +16,39 @@ internal static class RunCommand
     {
         var cache = new Option<string?>("--cache")
         {
-            Description = "Local memory for its remote pages (default: RUM_CACHE, else 64M)",
+            Description = "Size of the local cache (default: RUM_CACHE, else 64M)",
             HelpName = "size",
         };
         var atLeast = new Option<string?>("--at-least")
         {
-            Description = "Allocations from this size on are remote (default: 128K)",
+            Description = "Make allocations of at least this size remote (default: 128K)",
             HelpName = "size",
         };
-        var all = new Option<bool>("--all") { Description = "All allocations are remote, the small ones too" };
+        var all = new Option<bool>("--all") { Description = "Make all allocations remote, including small ones" };
         var maps = new Option<bool>("--mmap")
         {
-            Description = "Anonymous private mappings, too: for programs with an allocator of their own",
+            Description = "Also make anonymous private mappings remote, for programs with their own allocator",
         };
         var copies = new Option<int?>("--copies")
         {
-            Description = "Copies of each page, 1 to 5 (default: as the cluster is configured)",
+            Description = "Copies of each page, 1 to 5 (default: the cluster's)",
             HelpName = "n",
         };
         var cluster = new ClusterOptions();
-        var stats = new Option<bool>("--stats") { Description = "Print figures to stderr at its end" };
+        var stats = new Option<bool>("--stats") { Description = "Print statistics to stderr on exit" };
         var require = new Option<bool>("--require")
         {
-            Description = "End it where there is no silo, instead of going on with local memory",
+            Description = "Fail if no silo answers, instead of falling back to local memory",
         };
-        var alone = new Option<bool>("--no-children") { Description = "Programs that it starts have local memory" };
+        var alone = new Option<bool>("--no-children") { Description = "Give child programs local memory" };
         var program = new Argument<string[]>("program")
         {
-            Description = "The program and its arguments, behind --",
+            Description = "The program and its arguments, after --",
             Arity = ArgumentArity.OneOrMore,
         };
         var command = new ExampleCommand(
             "run",
-            "Run any program on remote memory",
+            "Run an unmodified program on remote memory",
             "rum run --cache 1G -- sqlite3 big.db",
             "rum run --at-least 1M --stats -- sort big.txt",
             "rum run --mmap -- python3 script.py"
@@ -69,13 +69,10 @@ internal static class RunCommand
             async (parsed, cancellation) =>
             {
                 if (parsed.GetValue(all) && parsed.GetValue(atLeast) is not null)
-                    throw new CommandFailedException(
-                        ExitCode.Usage,
-                        "--all and --at-least both say which allocations are remote; say one of them"
-                    );
+                    throw new CommandFailedException(ExitCode.Usage, "--all and --at-least cannot be combined");
                 string preload = Path.Combine(AppContext.BaseDirectory, Library);
                 if (!File.Exists(preload))
-                    throw new CommandFailedException(ExitCode.Failed, $"{preload} is not there; build it with make");
+                    throw new CommandFailedException(ExitCode.Failed, $"{preload} is missing; build it with make");
                 var variables = new Dictionary<string, string?>
                 {
                     ["RUM_CACHE"] = Size(parsed, cache),
@@ -96,7 +93,7 @@ internal static class RunCommand
                 {
                     if (parsed.GetValue(require))
                         throw failure;
-                    Console.Error.WriteLine($"rum: {words[0]} goes on with local memory alone: {failure.Message}");
+                    Console.Error.WriteLine($"rum: {words[0]} falls back to local memory: {failure.Message}");
                     variables.Clear();
                 }
                 Become(words, variables);
@@ -126,7 +123,7 @@ internal static class RunCommand
     private static void Become(string[] words, Dictionary<string, string?> variables) =>
         throw new CommandFailedException(
             ExitCode.NotFound,
-            $"{words[0]} can't be run: {ProcessImage.Replace(words, variables)}"
+            $"cannot run {words[0]}: {ProcessImage.Replace(words, variables)}"
         );
 
     private static string? Switch(ParseResult parsed, Option<bool> option) => parsed.GetValue(option) ? "on" : null;
@@ -140,7 +137,7 @@ internal static class RunCommand
             ? bytes.ToString(CultureInfo.InvariantCulture)
             : throw new CommandFailedException(
                 ExitCode.Usage,
-                $"{option.Name}: '{text}' is not right; expected {ByteSize.Expected}"
+                $"{option.Name}: '{text}' is invalid; expected {ByteSize.Expected}"
             );
     }
 }

@@ -12,15 +12,17 @@ namespace Rum.Cli.Commands;
 /// <summary><c>rum segment</c>.</summary>
 internal static class SegmentCommands
 {
-    private const string WhichHelp = "Its number, its 32 hex digits, or its name, or that of a directory of files";
+    private const string WhichHelp =
+        "The segment's number, key (32 hex digits) or name, or the name of a directory of files";
 
-    public static Command Build() => new("segment", "What is allocated") { BuildList(), BuildShow(), BuildDelete() };
+    public static Command Build() =>
+        new("segment", "List, inspect and delete segments (allocations)") { BuildList(), BuildShow(), BuildDelete() };
 
     private static ExampleCommand BuildList()
     {
         var command = new ExampleCommand(
             "list",
-            "All segments",
+            "List all segments",
             "rum segment list",
             "rum segment list --lines 0 | less",
             "rum segment list --json"
@@ -60,7 +62,7 @@ internal static class SegmentCommands
         var which = new Argument<string>("segment") { Description = WhichHelp };
         var command = new ExampleCommand(
             "show",
-            "One segment and where its extents are",
+            "Show a segment and the silos that hold its extents",
             "rum segment show 17",
             "rum segment show table-of-users"
         )
@@ -90,7 +92,7 @@ internal static class SegmentCommands
         var which = new Argument<string>("segment") { Description = WhichHelp };
         var command = new ExampleCommand(
             "delete",
-            "Free a named segment; its pages are gone",
+            "Delete a named segment and its data",
             "rum segment delete table-of-users"
         )
         {
@@ -106,13 +108,14 @@ internal static class SegmentCommands
                 {
                     throw new CommandFailedException(
                         ExitCode.Failed,
-                        $"{info.Id} is anonymous memory of {info.Owner}; it goes when its program frees it or ends"
+                        $"{info.Id} is anonymous memory of {info.Owner}; it is freed when its program "
+                            + $"frees it or exits"
                     );
                 }
                 if (info.Owner.Value != 0)
                     throw new CommandFailedException(
                         ExitCode.Failed,
-                        $"{info.Id} is being restored by {info.Owner}; it goes when that ends early"
+                        $"{info.Id} is being restored by {info.Owner}; it is freed if that restore is cancelled"
                     );
                 await council.DecideAsync(new Free(default, default, info.Key));
                 string name = $"segment {info.Id.Value}";
@@ -142,8 +145,8 @@ internal static class SegmentCommands
         }
         throw new CommandFailedException(
             ExitCode.Failed,
-            $"there is no segment and no directory '{which}'; "
-                + "rum segment list shows all that there are, by the hashes of their names"
+            $"there is no segment or directory '{which}'; rum segment list shows all segments by the "
+                + $"hashes of their names"
         );
     }
 

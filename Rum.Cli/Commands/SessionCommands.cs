@@ -11,11 +11,11 @@ namespace Rum.Cli.Commands;
 /// <summary><c>rum session</c>.</summary>
 internal static class SessionCommands
 {
-    public static Command Build() => new("session", "Programs that use the cluster") { BuildList() };
+    public static Command Build() => new("session", "List the programs that use the cluster") { BuildList() };
 
     private static ExampleCommand BuildList()
     {
-        var command = new ExampleCommand("list", "Open sessions", "rum session list", "rum session list --json");
+        var command = new ExampleCommand("list", "List open sessions", "rum session list", "rum session list --json");
         ClusterOptions options = new ClusterOptions().AddTo(command);
         Lines lines = new Lines().AddTo(command);
         command.SetAction(

@@ -43,7 +43,7 @@ internal sealed class SettingOptions
 
     /// <summary>Says that a secret stands where it is none, and the <paramref name="better"/> way.</summary>
     public static void WarnOfSecret(string flag, string better) =>
-        Console.Error.WriteLine($"warning: every user of this machine can read {flag}; give it by {better}");
+        Console.Error.WriteLine($"warning: every user of this machine can read {flag}; use {better} instead");
 
     /// <summary>What was said: the command line wins, then the environment.</summary>
     public SettingSources Read(ParseResult parsed)
@@ -58,7 +58,7 @@ internal sealed class SettingOptions
                 continue;
             sources.AddFlag(setting, text);
             if (text.Length > 0 && setting.IsSecret(text))
-                WarnOfSecret(setting.Flag, $"{setting.Variable} or the file of --config");
+                WarnOfSecret(setting.Flag, $"{setting.Variable} or the --config file");
         }
         foreach ((Setting setting, Option<bool> option) in _switches)
         {

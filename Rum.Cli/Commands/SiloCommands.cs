@@ -13,7 +13,7 @@ namespace Rum.Cli.Commands;
 internal static class SiloCommands
 {
     public static Command Build() =>
-        new("silo", "Offer memory")
+        new("silo", "Run, drain and remove silos (memory servers)")
         {
             BuildRun(),
             SiloMemberCommands.BuildWait(),
@@ -25,8 +25,9 @@ internal static class SiloCommands
     {
         var command = new ExampleCommand(
             "run",
-            "Run a silo until SIGINT or SIGTERM. Each option is also a setting of the file (without dashes) "
-                + "and a variable (RUM_SILO_MEMORY ...); the command line wins, then the environment.",
+            "Run a silo until SIGINT or SIGTERM. Each option can also be set in the --config file "
+                + "(without the dashes) or as a variable such as RUM_SILO_MEMORY. The command line "
+                + "overrides the environment, which overrides the file.",
             "rum silo run --dev",
             "rum silo run --machines machines.csv --memory 4G",
             "rum silo run --machines machines.csv --self 10.0.0.1:7400 --memory 4G --data /var/lib/rum",
@@ -137,7 +138,7 @@ internal static class SiloCommands
             $"""
             The silo runs at {settings.Self} with {Core.Configuration.ByteSize.Format(
                 settings.Memory
-            )}; Ctrl-C stops it, and its memory is gone then.
+            )}; Ctrl-C stops it and discards its data.
             Paste into another terminal:
 
               {OwnName.Rum} status{silo}
@@ -145,9 +146,10 @@ internal static class SiloCommands
         );
         Console.WriteLine(
             usual
-                ? "\nIn a program: rum_init(NULL) finds this silo by itself."
-                : $"  echo {settings.Self} > /tmp/machines.csv; export RUM_MACHINES=/tmp/machines.csv\n"
-                    + "\nIn a program: rum_init(NULL) finds this silo by RUM_MACHINES."
+                ? "\nIn a program, rum_init(NULL) finds this silo automatically."
+                : $"  echo {settings.Self} > /tmp/machines.csv; export "
+                    + $"RUM_MACHINES=/tmp/machines.csv\n\nIn a program, rum_init(NULL) finds this silo "
+                    + $"through RUM_MACHINES."
         );
     }
 }

@@ -16,8 +16,8 @@ internal static partial class SiloMemberCommands
     {
         var command = new ExampleCommand(
             "wait",
-            "Wait until a silo can be stopped for a while without loss: "
-                + "what it holds is elsewhere too, and the council goes on",
+            "Wait until a silo can be restarted without data loss: its pages have other copies, and "
+                + "the council keeps its quorum",
             "rum silo wait 10.0.0.2:7400",
             "rum silo wait rack2-a --for 10m && systemctl restart rum"
         );
@@ -28,7 +28,7 @@ internal static partial class SiloMemberCommands
         };
         var most = new Option<string>("--for")
         {
-            Description = "How long at most; then the exit code is 1 (default: as long as it takes)",
+            Description = "Exit with 1 after this long (default: no limit)",
             HelpName = "time",
         };
         command.Arguments.Add(name);
@@ -39,12 +39,12 @@ internal static partial class SiloMemberCommands
             {
                 string silo = parsed.GetValue(name)
                     ?? Environment.GetEnvironmentVariable(OwnName)
-                    ?? throw new CommandFailedException(ExitCode.Usage, $"say which silo: its name, or {OwnName}");
+                    ?? throw new CommandFailedException(ExitCode.Usage, $"specify the silo's name, or set {OwnName}");
                 TimeSpan limit = TimeSpan.MaxValue;
                 if (parsed.GetValue(most) is { } text && !TimeSpanText.TryParse(text, out limit))
                     throw new CommandFailedException(
                         ExitCode.Usage,
-                        $"--for: '{text}' is no time; expected {TimeSpanText.Expected}"
+                        $"--for: '{text}' is invalid; expected {TimeSpanText.Expected}"
                     );
                 using CommandCouncil council = options.OpenCouncil(parsed, cancellation);
                 await WaitUntilSpareAsync(council, silo, limit, parsed.GetValue(options.Json), cancellation);
@@ -75,15 +75,15 @@ internal static partial class SiloMemberCommands
             }
             catch (CommandFailedException e) when (answered && e.ExitCode == ExitCode.NoSilo)
             {
-                cost = "the council doesn't answer";
+                cost = "the council does not answer";
             }
             if (cost.Length == 0)
                 return;
             if (waited.Elapsed >= limit)
                 throw new CommandFailedException(
                     ExitCode.Failed,
-                    $"silo {name} can't be stopped without loss: {cost}. "
-                        + $"With one copy of each page: rum silo drain {name}"
+                    $"silo {name} cannot be stopped without loss: {cost}. With one copy of each page, "
+                        + $"use rum silo drain {name}"
                 );
             if (cost != said && !quiet)
                 Console.WriteLine(said = cost);

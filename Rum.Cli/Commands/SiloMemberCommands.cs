@@ -16,13 +16,13 @@ internal static partial class SiloMemberCommands
     {
         var command = new ExampleCommand(
             "drain",
-            "Empty a silo: its pages move to the others while they are used; ends when it is safe to stop",
+            "Move all pages off a silo while they are in use, and wait until it is safe to stop",
             "rum silo drain 10.0.0.2:7400",
             "rum silo drain rack2-a --undo"
         );
         Argument<string> name = Name(command);
-        var undo = new Option<bool>("--undo") { Description = "Give it pages again" };
-        var now = new Option<bool>("--no-wait") { Description = "Don't wait until it is empty" };
+        var undo = new Option<bool>("--undo") { Description = "Cancel the drain" };
+        var now = new Option<bool>("--no-wait") { Description = "Return without waiting for the drain to finish" };
         command.Options.Add(undo);
         command.Options.Add(now);
         ClusterOptions options = new ClusterOptions().AddTo(command);
@@ -43,14 +43,14 @@ internal static partial class SiloMemberCommands
                 );
                 if (waits && !json)
                     Console.WriteLine(
-                        $"silo {silo.Member.Name} is being emptied; Ctrl-C ends the waiting, --undo the drain"
+                        $"silo {silo.Member.Name} is draining; Ctrl-C stops waiting, and --undo cancels the drain"
                     );
                 if (waits)
                     await WaitAsync(council, silo.Member, json, cancellation);
                 string detail =
-                    !on ? $"silo {silo.Member.Name} is given pages again"
+                    !on ? $"the drain of silo {silo.Member.Name} is cancelled"
                     : waits ? $"silo {silo.Member.Name} holds nothing and has left: it is safe to stop"
-                    : $"silo {silo.Member.Name} is being emptied; rum status shows how far it is";
+                    : $"silo {silo.Member.Name} is draining; rum status shows the progress";
                 PrintOutcome("drain", detail, json);
             }
         );
@@ -61,7 +61,7 @@ internal static partial class SiloMemberCommands
     {
         var command = new ExampleCommand(
             "remove",
-            "Take a silo for dead now instead of waiting until it is missed: other copies go on without it",
+            "Mark a silo dead without waiting for failure detection",
             "rum silo remove 10.0.0.2:7400"
         );
         Argument<string> name = Name(command);
@@ -76,7 +76,8 @@ internal static partial class SiloMemberCommands
                     silo.Alone == 0 ? "" : $"; {silo.Alone} shards have their only copy there and wait for it";
                 PrintOutcome(
                     "remove",
-                    $"silo {silo.Member.Name} is taken for dead; when it is heard again it begins anew{alone}",
+                    $"silo {silo.Member.Name} is marked dead; if it responds again, it rejoins as a "
+                        + $"new replica{alone}",
                     parsed.GetValue(options.Json)
                 );
             }
@@ -106,7 +107,8 @@ internal static partial class SiloMemberCommands
         status.Members.FirstOrDefault(m => m.Member.Name == name || $"{m.Member.Id.Value}" == name)
         ?? throw new CommandFailedException(
             ExitCode.Failed,
-            $"no silo is called {name}; there are: {string.Join(", ", status.Members.Select(m => m.Member.Name))}"
+            $"there is no silo named {name}; the silos are: "
+                + $"{string.Join(", ", status.Members.Select(m => m.Member.Name))}"
         );
 
     // The decree that it has left is what counts, not that it looks empty.
@@ -121,10 +123,10 @@ internal static partial class SiloMemberCommands
             if (now is null || now.State == "left")
                 return;
             if (now.State == "up")
-                throw new CommandFailedException(ExitCode.Failed, $"silo {silo.Name} is not draining any more");
+                throw new CommandFailedException(ExitCode.Failed, $"silo {silo.Name} is no longer draining");
             string problem =
                 now.State == "silent"
-                    ? $"silo {silo.Name} is silent: what only it holds can't be moved until it is heard again"
+                    ? $"silo {silo.Name} is unresponsive: pages stored only there cannot be moved until it responds"
                     : Problems.Drain(cluster, now);
             // Between two steps nobody learns for a moment.
             stuck = problem.Length == 0 ? 0 : stuck + 1;
@@ -135,8 +137,7 @@ internal static partial class SiloMemberCommands
                     Console.WriteLine(
                         problem.Length > 0
                             ? problem
-                            : $"{now.ShardsInUse} shards in use are there still, "
-                                + $"{cluster.Shards.Learning} are being copied"
+                            : $"{now.ShardsInUse} shards in use remain, {cluster.Shards.Learning} are being copied"
                     );
             }
             await Task.Delay(Pause, cancellation);

@@ -48,19 +48,19 @@ internal static class SiloSettingsCheck
     private static string WaitsFor(SiloSettings? settings, string unresolved, TimeSpan waited)
     {
         if (settings is null)
-            return $"{unresolved}; asking again each second, since this silo may be one of them";
+            return $"{unresolved}; retrying every second, because this silo may be one of them";
         if (!settings.HasNames)
             return "";
         if (settings.Init || (settings.DataDirectory is { } data && CouncilStore.Exists(data)))
             return unresolved.Length > 0 && waited < OthersPatience
-                ? $"{unresolved}; this silo starts without, if that is so in {OthersPatience.TotalSeconds:0} s"
+                ? $"{unresolved}; this silo will start without them in {OthersPatience.TotalSeconds:0} s"
                 : "";
         if (!settings.IsAlone)
             return "";
         string first = settings.DataDirectory is { } empty
             ? $". If this is the first silo of a new cluster: rum cluster init --data {empty}"
             : "";
-        return $"the names in {settings.MachinesPath} have no address yet but this silo's own, "
-            + $"{settings.Self}, and it holds no cluster; asking again each second{first}";
+        return $"only this silo's own name in {settings.MachinesPath} resolves ({settings.Self}), and it "
+            + $"holds no cluster; retrying every second{first}";
     }
 }

@@ -14,7 +14,7 @@ internal static class StatusCommands
     {
         var command = new ExampleCommand(
             "status",
-            "The cluster: silos, room, shards, and which loss it survives",
+            "Show the cluster's silos, capacity, copies and problems, and which failure it survives",
             "rum status",
             "rum status --machines machines.csv --json"
         );
@@ -34,7 +34,7 @@ internal static class StatusCommands
                 {
                     int max = lines.Max(parsed, json: false);
                     Report.Write(StatusText.Lines(report, (await council.SilentAsync()).Values, Report.Width, max));
-                    Lines.SayRest(max, report.Silos.Count, "silos, of which there is less to say");
+                    Lines.SayRest(max, report.Silos.Count, "silos");
                 }
             }
         );
@@ -45,14 +45,14 @@ internal static class StatusCommands
     {
         var command = new ExampleCommand(
             "stats",
-            "Counters of the silos: a column for each, or how they are spread where there are many",
+            "Show the silos' counters: one column per silo, or their distribution in a large cluster",
             "rum stats",
             "rum stats silo3 silo7",
             "rum stats --json"
         );
         var names = new Argument<string[]>("silo")
         {
-            Description = "Only these silos",
+            Description = "Show only these silos",
             Arity = ArgumentArity.ZeroOrMore,
         };
         command.Arguments.Add(names);
@@ -68,7 +68,7 @@ internal static class StatusCommands
                 if (asked.FirstOrDefault(name => cluster.Silos.All(silo => silo.Name != name)) is { } unknown)
                     throw new CommandFailedException(
                         ExitCode.Usage,
-                        $"no silo is called {unknown}; rum status lists them"
+                        $"there is no silo named {unknown}; rum status lists them"
                     );
                 IReadOnlyList<StatsReport> stats = await FetchAsync(
                     asked.Length == 0 ? cluster.Silos : [.. cluster.Silos.Where(silo => asked.Contains(silo.Name))],
@@ -105,10 +105,10 @@ internal static class StatusCommands
         );
         for (int i = 0; i < there.Length; i++)
             if (found[i].Stats is null)
-                Console.Error.WriteLine($"rum: no counters of silo {there[i].Name}: {found[i].Missing}");
+                Console.Error.WriteLine($"rum: cannot read the counters of silo {there[i].Name}: {found[i].Missing}");
         StatsReport[] stats = [.. found.Select(static one => one.Stats).OfType<StatsReport>()];
         return stats.Length > 0
             ? stats
-            : throw new CommandFailedException(ExitCode.Failed, "no silo's counters can be had from here");
+            : throw new CommandFailedException(ExitCode.Failed, "no silo's counters are available from here");
     }
 }

@@ -19,7 +19,7 @@ internal static class DemoCommand
         };
         var cache = new Option<int?>("--cache-mib")
         {
-            Description = "Its local cache, in MiB (default: DEMO_CACHE_MIB, else 64)",
+            Description = "Size of its local cache, in MiB (default: DEMO_CACHE_MIB, else 64)",
             HelpName = "n",
         };
         var copies = new Option<int?>("--copies")
@@ -40,7 +40,7 @@ internal static class DemoCommand
         };
         var output = new Option<string>("--out")
         {
-            Description = "Where summary.json and faults.svg go",
+            Description = "Directory for summary.json and faults.svg",
             DefaultValueFactory = _ => "artifacts/demo",
             HelpName = "directory",
         };
@@ -51,7 +51,7 @@ internal static class DemoCommand
         };
         var command = new ExampleCommand(
             "demo",
-            "Three silos on this machine and a program on more memory than its cache",
+            "Start three local silos and run a program that uses more memory than its cache holds",
             "rum demo",
             "rum demo --copies 2",
             "rum demo --mib 2048 --cache-mib 128 --transport udp"
@@ -83,7 +83,7 @@ internal static class DemoCommand
                 if (!File.Exists(options.Program))
                     throw new CommandFailedException(
                         ExitCode.Failed,
-                        $"the demo's program is not at {options.Program}; build it with make, or name it with --program"
+                        $"the demo program {options.Program} is missing; build it with make, or use --program"
                     );
                 CheckOutput(options.OutputDirectory);
                 using var stop = new StopSignals();
@@ -116,7 +116,7 @@ internal static class DemoCommand
         {
             throw new CommandFailedException(
                 ExitCode.Failed,
-                $"the figures can't be written to {directory}: {e.Message} Say where they can with --out"
+                $"cannot write the results to {directory}: {e.Message} Choose another directory with --out"
             );
         }
     }
@@ -131,8 +131,8 @@ internal static class DemoCommand
         throw new CommandFailedException(
             ExitCode.Usage,
             text == "orleans"
-                ? "plane: orleans is not in this build: its packages could not be restored then"
-                : $"plane: '{text}' is not right; expected static or orleans"
+                ? "plane: this build has no Orleans, because its packages could not be restored"
+                : $"plane: '{text}' is invalid; expected static or orleans"
         );
     }
 
@@ -153,7 +153,7 @@ internal static class DemoCommand
             return number;
         throw new CommandFailedException(
             ExitCode.Usage,
-            $"{(said is null ? variable : option.Name)}: '{text}' is not right; expected {what} from 1 to {max}"
+            $"{(said is null ? variable : option.Name)}: '{text}' is invalid; expected {what} from 1 to {max}"
         );
     }
 }

@@ -42,7 +42,7 @@ internal sealed class DemoRun(DemoOptions options)
             if (exit is not 0 and not 1 || program.VerifiedBytes == 0)
                 throw new CommandFailedException(
                     ExitCode.Failed,
-                    $"the program ended with exit code {exit} before it had a result"
+                    $"the program exited with code {exit} before it reported a result"
                 );
             IReadOnlyList<StatsReport> stats = await FetchStatsAsync(silos, stop);
             var summary = DemoSummary.From(options, program, stats);
@@ -132,7 +132,7 @@ internal sealed class DemoRun(DemoOptions options)
                 if (silo.HasExited)
                     throw new CommandFailedException(
                         ExitCode.Failed,
-                        $"{silo.Name} ended at once; what it said stands above"
+                        $"{silo.Name} exited at startup; its output is above"
                     );
                 if (waited.Elapsed > StartPatience)
                     throw new CommandFailedException(
@@ -222,7 +222,7 @@ internal sealed class DemoRun(DemoOptions options)
                 ["fault time p99", $"{summary.FaultUs.P99:0.0} us"],
                 ["fault time p99.9", $"{summary.FaultUs.P999:0.0} us"],
                 ["bytes on the wire", $"{summary.WireBytes:#,0}"],
-                ["busiest silo, of the mean", $"{summary.BusiestOverMean:0.00}"],
+                ["busiest silo, relative to the mean", $"{summary.BusiestOverMean:0.00}"],
             ]
         );
         Console.WriteLine();
@@ -242,11 +242,11 @@ internal sealed class DemoRun(DemoOptions options)
             )
         );
         if (summary.Silos.Sum(s => s.PagesRead) < summary.Faults)
-            Console.WriteLine("The other pages were read straight out of the silos' memory; no silo counts these.");
+            Console.WriteLine("The other pages were read directly from the silos' memory, which silos do not count.");
         Console.WriteLine();
         Console.WriteLine(
             summary.WrongBytes == 0
-                ? $"Every byte is right. Wrote {json} and {svg}."
+                ? $"Every byte is correct. Wrote {json} and {svg}."
                 : $"WRONG BYTES: {summary.WrongBytes:#,0}. Wrote {json} and {svg}."
         );
     }

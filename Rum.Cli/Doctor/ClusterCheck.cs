@@ -70,8 +70,8 @@ internal static class ClusterCheck
                 "silos",
                 CheckState.Bad,
                 $"{states}: {string.Join(", ", silent.Take(8))}{(silent.Length > 8 ? ", ..." : "")}",
-                "there, if the process has ended: sudo systemctl start rum, or the rum silo run that started it",
-                "if it runs: look at its log, and at firewalls for its UDP port"
+                "if the process has exited, restart it on its machine: sudo systemctl start rum, or rum silo run",
+                "if it is running, check its log and the firewall rules for its UDP port"
             );
     }
 
@@ -92,11 +92,12 @@ internal static class ClusterCheck
                 ),
         ];
         yield return apart.Length == 0
-            ? new CheckResult("clocks", CheckState.Good, "those of the silos and of this machine agree")
+            ? new CheckResult("clocks", CheckState.Good, "the silos' clocks agree with this machine's")
             : new CheckResult(
                 "clocks",
                 CheckState.Note,
-                $"not as here: {string.Join(", ", apart)}; leases don't mind, logs and names of snapshots do",
+                $"differ from this machine's: {string.Join(", ", apart)}; this affects logs and "
+                    + $"snapshot names, but not leases",
                 "on each machine: sudo timedatectl set-ntp true"
             );
         string[] others =
@@ -110,8 +111,8 @@ internal static class ClusterCheck
             yield return new CheckResult(
                 "versions",
                 CheckState.Note,
-                $"{Version} is here, {string.Join(", ", others)}",
-                "upgrade one silo after the other: rum silo wait NAME && systemctl restart rum"
+                $"this machine has {Version}, {string.Join(", ", others)}",
+                "upgrade one silo at a time: rum silo wait NAME && systemctl restart rum"
             );
     }
 

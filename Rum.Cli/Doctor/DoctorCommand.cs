@@ -15,8 +15,8 @@ internal static class DoctorCommand
     {
         var command = new ExampleCommand(
             "doctor",
-            "Look at this machine, and at the cluster where there is one: what is wrong, "
-                + "and the command that mends it. Changes nothing. The exit code is 1 if something doesn't work.",
+            "Diagnose this machine and the cluster, and print the commands that fix each problem. "
+                + "Changes nothing. Exits with 1 if something does not work.",
             "rum doctor",
             "rum doctor --machines machines.csv"
         );
@@ -85,7 +85,11 @@ internal static class DoctorCommand
     {
         CheckResult library = HostCheck.Library();
         return library.State == CheckState.Good
-            ? new CheckResult("DPDK", CheckState.Good, $"{library.Found}; rum dpdk check looks at cards and huge pages")
+            ? new CheckResult(
+                "DPDK",
+                CheckState.Good,
+                $"{library.Found}; rum dpdk check also checks NICs and huge pages"
+            )
             : new CheckResult(
                 "DPDK",
                 CheckState.Note,

@@ -33,18 +33,18 @@ internal sealed class MachineCheck(string root, bool privileged)
         string release = Read("/proc/sys/kernel/osrelease");
         string[] parts = release.Split('.', '-', '+');
         if (parts.Length < 2 || !Version.TryParse($"{parts[0]}.{parts[1]}", out Version? version))
-            return new CheckResult("kernel", CheckState.Note, $"'{release}' tells no version");
+            return new CheckResult("kernel", CheckState.Note, $"cannot find a version in '{release}'");
         if (version < s_oldest)
             return new CheckResult(
                 "kernel",
                 CheckState.Bad,
-                $"{release}; {s_oldest} is the oldest that RUM works with",
+                $"{release}; RUM needs {s_oldest} or later",
                 "apt-get install linux-image-amd64 && reboot"
             );
         return new CheckResult(
             "kernel",
             CheckState.Good,
-            version >= s_moves ? release : $"{release}; from {s_moves} on pages move without a copy"
+            version >= s_moves ? release : $"{release}; {s_moves} and later map pages without a copy"
         );
     }
 
@@ -60,14 +60,14 @@ internal sealed class MachineCheck(string root, bool privileged)
                 "apt-get install linux-image-amd64 && reboot"
             );
         if (privileged)
-            return new CheckResult("userfaultfd", CheckState.Good, "allowed to root, for all faults");
+            return new CheckResult("userfaultfd", CheckState.Good, "allowed for all faults, as root");
         if (setting == "1" || MayOpenDevice())
             return new CheckResult("userfaultfd", CheckState.Good, "allowed for all faults");
         return new CheckResult(
             "userfaultfd",
             CheckState.Note,
-            "for loads and stores only: system calls (read, write, "
-                + "send) on remote memory that isn't local fail with EFAULT",
+            "allowed for loads and stores only: system calls (read, write, send) on non-resident "
+                + "remote memory fail with EFAULT",
             $"sudo setfacl -m u:$USER:rw {Device}",
             "or for all users: sudo sysctl vm.unprivileged_userfaultfd=1"
         );
@@ -84,14 +84,14 @@ internal sealed class MachineCheck(string root, bool privileged)
             quota.Length == 2
             && long.TryParse(quota[0], CultureInfo.InvariantCulture, out long time)
             && long.TryParse(quota[1], CultureInfo.InvariantCulture, out long period)
-                ? string.Create(CultureInfo.InvariantCulture, $", of which a limit allows {(double)time / period:0.#}")
+                ? string.Create(CultureInfo.InvariantCulture, $", limited to {(double)time / period:0.#}")
                 : "";
         return cores > 1
             ? new CheckResult("cores", CheckState.Good, $"{cores}{limit}")
             : new CheckResult(
                 "cores",
                 CheckState.Note,
-                $"{cores}{limit}; a silo and a program beside it take turns, and each fault waits for one"
+                $"{cores}{limit}; a local silo and a program must share the CPU, which slows every fault"
             );
     }
 
@@ -103,13 +103,15 @@ internal sealed class MachineCheck(string root, bool privileged)
             ? new CheckResult(
                 "huge pages",
                 CheckState.Note,
-                "transparent ones are off; a silo's pages are found more slowly",
+                "transparent huge pages are off, which slows a silo's page lookups",
                 "echo madvise | sudo tee /sys/kernel/mm/transparent_hugepage/enabled"
             )
             : new CheckResult(
                 "huge pages",
                 CheckState.Good,
-                enabled.Length == 0 ? "the kernel has no transparent ones" : "a silo gets transparent ones"
+                enabled.Length == 0
+                    ? "the kernel has no transparent huge pages"
+                    : "transparent huge pages are available"
             );
     }
 
@@ -143,12 +145,12 @@ internal sealed class MachineCheck(string root, bool privileged)
             || !long.TryParse(setting, CultureInfo.InvariantCulture, out long bytes)
             || bytes >= ReceiveBufferWanted
         )
-            return new CheckResult("receive buffer", CheckState.Good, "as large as RUM asks for");
+            return new CheckResult("receive buffer", CheckState.Good, "large enough");
         return new CheckResult(
             "receive buffer",
             CheckState.Note,
-            $"{ByteSize.Format(bytes)} at most; with less than {ByteSize.Format(ReceiveBufferWanted)} "
-                + "frames are lost when many come at once, and sent again",
+            $"limited to {ByteSize.Format(bytes)}; below {ByteSize.Format(ReceiveBufferWanted)}, "
+                + $"bursts of packets are dropped and retransmitted",
             $"sudo sysctl net.core.rmem_max={ReceiveBufferWanted}"
         );
     }
@@ -173,12 +175,12 @@ internal sealed class MachineCheck(string root, bool privileged)
             int payload = Math.Max(1, mtu - IpAndUdp - FrameHeader.Size),
                 frames = (PageBytes + payload - 1) / payload;
             yield return frames == 1
-                ? new CheckResult($"MTU of {name}", CheckState.Good, $"{mtu}: a page is one frame")
+                ? new CheckResult($"MTU of {name}", CheckState.Good, $"{mtu}: a page fits in one packet")
                 : new CheckResult(
                     $"MTU of {name}",
                     CheckState.Note,
-                    $"{mtu}: a page takes {frames} frames; with jumbo frames it is one, "
-                        + "if all machines and the switch have them",
+                    $"{mtu}: a page takes {frames} packets; with jumbo frames on all machines and "
+                        + $"switches it takes one",
                     $"sudo ip link set {name} mtu {Jumbo}"
                 );
         }
@@ -192,8 +194,8 @@ internal sealed class MachineCheck(string root, bool privileged)
             ? new CheckResult(
                 "clock",
                 CheckState.Note,
-                $"{source}, which takes a microsecond or more to read, several times a fault",
-                "add clocksource=tsc tsc=reliable to the kernel's command line, where the processor's counter is steady"
+                $"{source}, which takes a microsecond or more to read and is read several times per fault",
+                "add clocksource=tsc tsc=reliable to the kernel's command line if the CPU has an invariant TSC"
             )
             : new CheckResult("clock", CheckState.Good, source);
     }

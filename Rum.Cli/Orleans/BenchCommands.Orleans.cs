@@ -12,25 +12,24 @@ internal static partial class BenchCommands
     {
         var command = new ExampleCommand(
             "orleans",
-            "Grain calls of an Orleans client, against a running silo",
+            "Benchmark the grain calls of an Orleans client against a running silo",
             "rum bench orleans --machines machines.csv --http 127.0.0.1:7480"
         );
         var machines = new Option<string>("--machines")
         {
-            Description = "The cluster's silos, a line each: ip[:port],mac",
+            Description = "File that lists the cluster's silos, one per line: ip[:port],mac",
             HelpName = "file",
             Required = true,
         };
         var http = new Option<string>("--http")
         {
-            Description = "Web address of the silo with the council",
+            Description = "HTTP address of the council's leader",
             HelpName = "ip:port",
             Required = true,
         };
         var load = new Option<bool>("--load")
         {
-            Description =
-                "Measure nothing: make and free segments, as many at a time as when it is measured, until killed",
+            Description = "Only generate load: create and free segments until killed",
         };
         Option<string> peers = PeersOption();
         foreach (Option option in new Option[] { machines, http, load, peers })

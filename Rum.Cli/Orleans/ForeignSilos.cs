@@ -38,8 +38,9 @@ internal sealed class ForeignSilos(SiloNode node, IMembershipTable table, ILocal
         if (clusters.FirstOrDefault(c => c is not null && c != view.ClusterId) is not { } other)
             return;
         throw new OrleansConfigurationException(
-            $"the membership table has silos of another cluster of RUM in it ({other}, this one is {view.ClusterId}). "
-                + "Give each cluster a database of its own by --connection (Redis: host:port,defaultDatabase=1)"
+            $"the membership table contains silos of another RUM cluster ({other}; this one is "
+                + $"{view.ClusterId}). Give each cluster its own database with --connection (Redis: "
+                + $"host:port,defaultDatabase=1)"
         );
     }
 

@@ -28,11 +28,11 @@ internal sealed partial class OrleansPlane : IPlane
         if (settings.Self.Port + OrleansSettings.GatewayOffset > 65535)
             throw new CommandFailedException(
                 ExitCode.Usage,
-                $"self: on the orleans plane port {settings.Self.Port} is too high: "
-                    + $"the gateway stands {OrleansSettings.GatewayOffset} above it"
+                $"self: port {settings.Self.Port} is too high for the orleans plane, whose gateway "
+                    + $"uses that port + {OrleansSettings.GatewayOffset}"
             );
         string wrong =
-            "TLS for Orleans is not in this build: Microsoft.Orleans.Connections.Security could not be restored then";
+            "this build has no TLS for Orleans, because Microsoft.Orleans.Connections.Security could not be restored";
         if (settings.Orleans.TlsCertificate.Length > 0)
             CheckTls(settings.Orleans, ref wrong);
         if (settings.Orleans.TlsCertificate.Length > 0 && wrong.Length > 0)

@@ -19,15 +19,15 @@ internal sealed partial class OrleansPlane
             wrong =
                 !own.HasPrivateKey ? $"{settings.TlsCertificate} has no private key"
                 : !Serves(own, ForServers)
-                    ? $"{settings.TlsCertificate} is not for servers (extended key usage {ForServers})"
+                    ? $"{settings.TlsCertificate} is not a server certificate (extended key usage {ForServers})"
                 : settings.TlsMutual && !Serves(own, ForClients)
-                    ? $"{settings.TlsCertificate} is for servers only; "
-                        + $"with tls-mutual silos are clients of each other, too (extended key usage {ForClients})"
+                    ? $"{settings.TlsCertificate} is a server certificate only; with tls-mutual, silos "
+                        + $"also use it as clients (extended key usage {ForClients})"
                 : "";
         }
         catch (Exception e) when (e is CryptographicException or IOException or UnauthorizedAccessException)
         {
-            wrong = $"{settings.TlsCertificate} can't be read: {e.Message}";
+            wrong = $"cannot read {settings.TlsCertificate}: {e.Message}";
         }
     }
 

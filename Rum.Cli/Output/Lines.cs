@@ -13,8 +13,7 @@ internal sealed class Lines
 
     private readonly Option<int?> _option = new("--lines")
     {
-        Description =
-            $"Print so many lines of the list at most, 0 for all (default: {Default} on a terminal, else all)",
+        Description = $"Print at most this many rows, 0 for all (default: {Default} on a terminal, else all)",
         HelpName = "n",
     };
 

@@ -36,7 +36,7 @@ internal static class StatsText
         bool fits = each is not null && each.Fits(width);
         List<string> lines = [.. (fits ? each! : Spread(names, stats)).Lines(width)];
         if (!fits)
-            lines.Add($"{stats.Count} silos; rum stats SILO... shows those named");
+            lines.Add($"{stats.Count} silos; rum stats SILO... shows individual silos");
         if (names.Length < all.Length)
             lines.Add($"all other counters are 0 ({all.Length - names.Length})");
         return lines;

@@ -51,7 +51,7 @@ internal static class StatusText
 
     private static IEnumerable<(string, string)> Of(ClusterReport cluster, IReadOnlyCollection<SilentSession> silent) =>
         [
-            ("cluster", $"{cluster.ClusterId}, generation {cluster.Generation}, decree {cluster.Decree}"),
+            ("cluster", $"{cluster.ClusterId}, generation {cluster.Generation}, log index {cluster.Decree}"),
             ("silos", Silos(cluster)),
             (
                 "room",
@@ -61,8 +61,7 @@ internal static class StatusText
             ("shards", Shards(cluster)),
             (
                 "copies",
-                $"{cluster.Copies}{(cluster.AcrossRacks ? " in different racks" : "")} unless asked otherwise; "
-                    + $"{Copies(cluster)}"
+                $"{cluster.Copies}{(cluster.AcrossRacks ? " in different racks" : "")} by default; {Copies(cluster)}"
             ),
             (
                 "use",
@@ -70,9 +69,9 @@ internal static class StatusText
                     + (
                         silent.Count == 0
                             ? ""
-                            : $"; {silent.Count} silent, "
-                                + $"whose {ByteSize.Format(silent.Sum(static one => one.Bytes))} "
-                                + "stay until somebody needs the room"
+                            : $"; {silent.Count} silent, whose "
+                                + $"{ByteSize.Format(silent.Sum(static one => one.Bytes))} are kept until "
+                                + $"the capacity is needed"
                     )
             ),
             ("council", Council(cluster)),
@@ -104,7 +103,7 @@ internal static class StatusText
                     [
                         $"{s.Id}",
                         s.Name,
-                        s.SilentSeconds > 0 ? $"silent since {s.SilentSeconds:0} s" : s.State,
+                        s.SilentSeconds > 0 ? $"silent for {s.SilentSeconds:0} s" : s.State,
                         ByteSize.Format(s.CapacityBytes),
                         ByteSize.Format(s.ChargedBytes),
                         $"{s.Shards}",
@@ -151,10 +150,11 @@ internal static class StatusText
         string of =
             all == shards.Ring
                 ? ""
-                : $"; {shards.Ring}{(kinds > 1 ? $" for each of {kinds} kinds of copies" : " of the ring")}"
+                : $"; {shards.Ring}"
+                    + $"{(kinds > 1 ? $" for each of {kinds} replication policies" : " of the ring")}"
                     + $"{(pinned > 0 ? $", {pinned} of pinned segments" : "")}";
-        return $"{shards.Served - away} served, {(away > 0 ? $"{away} out of reach, " : "")}{shards.Unassigned} "
-            + $"unassigned, {shards.Lost} lost{of}";
+        return $"{shards.Served - away} served, {(away > 0 ? $"{away} unreachable, " : "")}"
+            + $"{shards.Unassigned} unassigned, {shards.Lost} lost{of}";
     }
 
     private static string Copies(ClusterReport cluster)
@@ -162,13 +162,11 @@ internal static class StatusText
         (ShardsReport shards, int away) = (cluster.Shards, Problems.OutOfReach(cluster));
         var missing = new List<string>();
         if (away > 0)
-            missing.Add(
-                $"{(away == 1 ? "1 shard in use has" : $"{away} shards in use have")} none that can be reached"
-            );
+            missing.Add($"{(away == 1 ? "1 shard in use has" : $"{away} shards in use have")} no reachable copy");
         if (shards.Learning + shards.Incomplete > 0)
-            missing.Add($"{shards.Incomplete} shards in use lack some, {shards.Learning} are being copied");
+            missing.Add($"{shards.Incomplete} shards in use are under-replicated, {shards.Learning} are being copied");
         return missing.Count > 0 ? string.Join(", ", missing)
-            : shards.Lost > 0 ? "all there but those of lost shards"
+            : shards.Lost > 0 ? "all there, except those of lost shards"
             : "all there";
     }
 
@@ -180,9 +178,9 @@ internal static class StatusText
             yield break;
         yield return (
             "security",
-            said.Contains("none") ? "none: who reaches the silos needs no key"
-            : said.Contains("accept") ? "none yet: who has no key is served, too"
-            : "frames are sealed; who has no key isn't answered"
+            said.Contains("none") ? "none: clients need no key"
+            : said.Contains("accept") ? "none yet: clients without a key are still accepted"
+            : "traffic is encrypted; clients without a key are refused"
         );
     }
 
@@ -230,8 +228,8 @@ internal static class StatusText
                 Name(s)
                 + (
                     s.Role == "leader" ? " (leads)"
-                    : s.Trouble.Length > 0 ? $" (doesn't vote: {s.Trouble})"
-                    : s.AnsweredMs >= AwayMs ? $" (away for {s.AnsweredMs / 1000} s)"
+                    : s.Trouble.Length > 0 ? $" (not voting: {s.Trouble})"
+                    : s.AnsweredMs >= AwayMs ? $" (unresponsive for {s.AnsweredMs / 1000} s)"
                     : ""
                 )
             )

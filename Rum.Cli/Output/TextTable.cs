@@ -40,7 +40,7 @@ internal sealed class TextTable(IReadOnlyList<Column> columns, IEnumerable<IRead
         lines.AddRange(_rows.Select(row => Line(shown, widths, gap, row)));
         if (shown.Count < columns.Count)
             lines.Add(
-                "not shown for lack of room: "
+                "columns that do not fit: "
                     + string.Join(
                         ", ",
                         columns.Where((_, i) => !shown.Contains(i)).Select(static column => column.Name)

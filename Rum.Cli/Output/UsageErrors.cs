@@ -19,14 +19,14 @@ internal static partial class UsageErrors
             string meant = ClosestName.Of(unknown, Known(command, unknown)) is { } name
                 ? $"; did you mean {name}?"
                 : "";
-            yield return $"there is no '{unknown}' here{meant}";
+            yield return $"unknown command or option '{unknown}'{meant}";
             yield break;
         }
         foreach (ParseError error in parsed.Errors)
         {
             string message = DotnetType().Replace(error.Message, "");
             Option? option = command.Options.FirstOrDefault(one => message.EndsWith($" for option '{one.Name}'."));
-            yield return option?.Description is { } what ? $"{message} It is: {what}" : message;
+            yield return option?.Description is { } what ? $"{message} Expected: {what}" : message;
         }
     }
 

@@ -30,8 +30,8 @@ internal static partial class PlaneCatalog
         return make?.Invoke(settings, loggers)
             ?? throw new CommandFailedException(
                 ExitCode.Usage,
-                "plane: orleans is not in this build: its packages could not be restored then. "
-                    + "Build where they can, or use --plane static"
+                "plane: this build has no Orleans, because its packages could not be restored. "
+                    + "Rebuild with access to them, or use --plane static"
             );
     }
 

@@ -21,18 +21,14 @@ internal static class TopCommand
     {
         var command = new ExampleCommand(
             "top",
-            "Silos, programs and segments with the most traffic, live; q ends it. "
-                + "What programs read straight out of a silo's memory on their own machine isn't counted.",
+            "Show the busiest silos, programs and segments, live; q quits. Direct reads from a local "
+                + "silo's memory are not counted.",
             "rum top",
             "rum top --once --machines machines.csv"
         );
         ClusterOptions options = new();
-        var once = new Option<bool>("--once") { Description = "Print one frame, as into a pipe" };
-        var every = new Option<string>("--every")
-        {
-            Description = "How often it is drawn anew (default 2s)",
-            HelpName = "time",
-        };
+        var once = new Option<bool>("--once") { Description = "Print one screen and exit" };
+        var every = new Option<string>("--every") { Description = "Refresh interval (default 2s)", HelpName = "time" };
         command.Options.Add(options.Silo);
         command.Options.Add(options.Machines);
         command.Options.Add(once);
@@ -44,7 +40,7 @@ internal static class TopCommand
                 if (parsed.GetValue(every) is { } text && !TimeSpanText.TryParse(text, out pause))
                     throw new CommandFailedException(
                         ExitCode.Usage,
-                        $"--every: '{text}' is no time; expected {TimeSpanText.Expected}"
+                        $"--every: '{text}' is invalid; expected {TimeSpanText.Expected}"
                     );
                 using var stop = new StopSignals();
                 using CommandCouncil council = options.OpenCouncil(parsed, stop.Token);

@@ -64,7 +64,7 @@ public sealed class RumArray<T>
         {
             throw new ArgumentOutOfRangeException(
                 nameof(index),
-                $"{count} values from {index} on don't lie in an array of {Length}."
+                $"{count} values from index {index} exceed the array's length of {Length}."
             );
         }
 

@@ -30,8 +30,8 @@ public sealed partial class RumDictionary<TKey, TValue>
 
         if (header.Growing != 0)
             throw new InvalidDataException(
-                $"The dictionary in {segment.Id} was being enlarged when its program ended; "
-                    + "it can't be told which entries it had."
+                $"The dictionary in {segment.Id} was being enlarged when its program exited, so its "
+                    + $"entries cannot be recovered."
             );
         return header;
     }

@@ -79,7 +79,7 @@ public sealed partial class RumDictionary<TKey, TValue>
     {
         if (at >= SlotsOf(_header.CapacityLog2) - 1)
             throw new InvalidOperationException(
-                "A thousand keys have neighbouring hashes: these keys don't suit a hash table."
+                "A thousand keys have adjacent hashes; this key type's hash distribution is unsuitable."
             );
         WriteSlot(at, slot);
     }
@@ -153,7 +153,7 @@ public sealed partial class RumDictionary<TKey, TValue>
     {
         Span<Slot> window = _window.AsSpan(0, (int)Math.Min(_window.Length, SlotsOf(_header.CapacityLog2) - at));
         if (window.Length == 0)
-            throw new InvalidDataException($"{_segment.Id}: a probe ran out of the table; something else wrote to it.");
+            throw new InvalidDataException($"{_segment.Id}: a probe ran past the end of the table, which is corrupt.");
         ReadSlots(at, window);
         return window;
     }

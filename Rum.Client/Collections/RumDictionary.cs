@@ -161,7 +161,7 @@ public sealed partial class RumDictionary<TKey, TValue> : IAsyncDisposable
     public void Add(TKey key, TValue value)
     {
         if (!TryAdd(key, value))
-            throw new ArgumentException($"The key {key} is in the dictionary already.", nameof(key));
+            throw new ArgumentException($"The key {key} is already in the dictionary.", nameof(key));
     }
 
     /// <summary>Whether the key is there.</summary>

@@ -15,7 +15,7 @@ internal static partial class RumClientLog
     [LoggerMessage(
         7002,
         LogLevel.Critical,
-        "The silos ended the session: its lease ran out. Anonymous memory is freed, pages are unmapped."
+        "The session's lease expired. Anonymous memory was freed, and pages were unmapped."
     )]
     internal static partial void SessionLost(ILogger logger);
 

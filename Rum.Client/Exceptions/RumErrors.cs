@@ -70,23 +70,23 @@ internal static class RumErrors
         {
             RumError.InvalidArgument => "An argument is out of range.",
             RumError.NotInitialized => "There is no RUM session in this process.",
-            RumError.AlreadyInitialized => "This process has a RUM session already.",
-            RumError.BadConfiguration => "A setting makes no sense.",
+            RumError.AlreadyInitialized => "This process already has a RUM session.",
+            RumError.BadConfiguration => "A setting is invalid.",
             RumError.Unavailable => "No silo answered.",
-            RumError.OutOfMemory => "The silos have no room.",
+            RumError.OutOfMemory => "The silos are out of memory.",
             RumError.NotFound => "No segment has that key.",
             RumError.AlreadyExists => "A segment with that key exists.",
             RumError.SegmentBusy => "Another session has the segment open for writing.",
             RumError.SessionExpired =>
-                "The session's lease ended: its anonymous memory is freed, its pages are unmapped.",
-            RumError.ShardLost => "No replica of the shard is left that holds the page.",
-            RumError.BadPointer => "The address is not one that RUM gave out, or was freed.",
+                "The session's lease expired: its anonymous memory was freed, and its pages were unmapped.",
+            RumError.ShardLost => "No replica of the page is left.",
+            RumError.BadPointer => "RUM did not allocate the address, or it was already freed.",
             RumError.UserfaultfdUnavailable => "userfaultfd is not permitted or too old here.",
-            RumError.PinBudgetExceeded => "The local cache can't hold that many pinned pages.",
-            RumError.ReadOnly => "The segment is open for reading.",
-            RumError.Timeout => "A page could not be had within the fault time-out.",
+            RumError.PinBudgetExceeded => "The local cache cannot hold that many pinned pages.",
+            RumError.ReadOnly => "The segment is open read-only.",
+            RumError.Timeout => "A page was not available within the fault timeout.",
             RumError.UnknownSilo => "The cluster has no such silo.",
-            RumError.Incompatible => "Client and silo speak different versions of the protocol.",
+            RumError.Incompatible => "Client and silo use different protocol versions.",
             RumError.Fenced => "A later writer opened the segment.",
             _ => "RUM failed.",
         };
@@ -96,18 +96,18 @@ internal static class RumErrors
         error switch
         {
             RumError.NotInitialized => "Call RumMemory.Init() or RumClient.ConnectAsync() first.",
-            RumError.AlreadyInitialized => "Use the session that is there, or end it first.",
+            RumError.AlreadyInitialized => "Use the existing session, or end it first.",
             RumError.Unavailable when !cause.Contains("rum silo run") =>
-                "Is one running? 'rum silo run --dev' starts one here; 'rum status' says what is missing.",
+                "Is one running? 'rum silo run --dev' starts one here; 'rum status' shows what is missing.",
             RumError.OutOfMemory when !cause.Contains("Free ") =>
-                "Free something, or add a silo; 'rum status' says what is free where.",
+                "Free segments or add a silo; 'rum status' shows the free capacity.",
             // Files and directories have names, which say all.
-            RumError.NotFound when !file => "'rum segment list' shows the keys there are.",
+            RumError.NotFound when !file => "'rum segment list' shows the existing keys.",
             RumError.AlreadyExists when !cause.Contains("open it") => "Open it, or delete it first.",
             RumError.SegmentBusy when !cause.Contains("close") && !cause.Contains("can be opened") =>
                 "Open it with RumAccess.Read, or wait until the other session closes it or its lease ends.",
-            RumError.SessionExpired or RumError.Fenced => "Dispose the client and connect anew.",
-            RumError.ShardLost => "'rum status' names the silos; what they held has to be restored or given up.",
+            RumError.SessionExpired or RumError.Fenced => "Dispose the client and reconnect.",
+            RumError.ShardLost => "See 'rum status'; restore the segment from a snapshot, or delete it.",
             RumError.PinBudgetExceeded => "Dispose other pins, pin less at once, or raise CacheBytes.",
             RumError.ReadOnly => "Open it with RumAccess.Write.",
             RumError.UnknownSilo => "'rum status' lists the silos.",

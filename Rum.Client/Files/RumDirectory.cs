@@ -113,7 +113,7 @@ public sealed class RumDirectory : IAsyncDisposable
     {
         ArgumentException.ThrowIfNullOrEmpty(name);
         if (name.Contains('\0'))
-            throw new ArgumentException("A name has no character U+0000.", nameof(name));
+            throw new ArgumentException("A name must not contain U+0000.", nameof(name));
     }
 
     private void Check() => ObjectDisposedException.ThrowIf(Volatile.Read(ref _disposed) != 0, this);

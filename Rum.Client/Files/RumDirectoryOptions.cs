@@ -19,6 +19,10 @@ public sealed record RumDirectoryOptions
         ArgumentOutOfRangeException.ThrowIfNegative(Copies);
         ArgumentOutOfRangeException.ThrowIfGreaterThan(Copies, SiloSet.Max);
         if (Wait < TimeSpan.Zero && Wait != Timeout.InfiniteTimeSpan)
-            throw new ArgumentOutOfRangeException(nameof(Wait), Wait, "A time, or Timeout.InfiniteTimeSpan.");
+            throw new ArgumentOutOfRangeException(
+                nameof(Wait),
+                Wait,
+                "Expected a duration, or Timeout.InfiniteTimeSpan."
+            );
     }
 }

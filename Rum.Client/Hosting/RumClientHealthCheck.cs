@@ -15,7 +15,7 @@ internal sealed class RumClientHealthCheck(RumClientConnection connection) : IHe
         if (connection.Current is not { } client)
             return Task.FromResult(new HealthCheckResult(failure, "RUM is not connected."));
         if (client.SessionLost.IsCancellationRequested)
-            return Task.FromResult(new HealthCheckResult(failure, "The silos ended the RUM session: connect anew."));
+            return Task.FromResult(new HealthCheckResult(failure, "The RUM session has expired: reconnect."));
         if (!client.IsConnected)
             return Task.FromResult(new HealthCheckResult(failure, "The RUM client was disposed."));
         RumStatistics statistics = client.GetStatistics();

@@ -21,7 +21,7 @@ internal static class MacText
         {
             if (char.IsAsciiHexDigit(text[at]) || (text[at] is ':' or '-' or '.' && at > 0 && at < text.Length - 1))
                 continue;
-            error = $"'{text[at]}' is out of place; {Expected}";
+            error = $"unexpected '{text[at]}'; {Expected}";
             return false;
         }
         at = 0;
@@ -34,7 +34,11 @@ internal static class MacText
             // A spreadsheet that takes one for a number leaves its zeros out.
             error =
                 $"'{text}' has {digits.Length} digits, not {Digits}; {Expected}"
-                + (text.All(char.IsAsciiDigit) ? ", with colons, so that no spreadsheet takes it for a number" : "");
+                + (
+                    text.All(char.IsAsciiDigit)
+                        ? ", with colons, so that a spreadsheet does not convert it to a number"
+                        : ""
+                );
             return false;
         }
         mac = string.Join(':', digits.ToLowerInvariant().Chunk(2).Select(static pair => new string(pair)));

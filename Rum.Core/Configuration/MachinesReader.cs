@@ -41,7 +41,7 @@ internal sealed class MachinesReader(string file, HostLookup? lookup)
             return Fail(
                 number,
                 fields[0].At,
-                $"'{line.Trim()}' names no silo; expected ip[:port],mac, and '#' before what is for people"
+                $"'{line.Trim()}' is not a silo; expected ip[:port],mac, or '#' before a comment"
             );
         return TrySilo(_columns, fields, line, number);
     }
@@ -92,7 +92,7 @@ internal sealed class MachinesReader(string file, HostLookup? lookup)
             return Fail(
                 machine.Line,
                 at,
-                $"{machine.Endpoint} stands already in line {other.Line}; expected each silo once"
+                $"{machine.Endpoint} is already listed in line {other.Line}; expected each silo once"
             );
         _machines.Add(machine);
         return true;

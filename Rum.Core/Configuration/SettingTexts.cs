@@ -27,7 +27,7 @@ public sealed class SettingTexts(string owner, string help, string prefix, IRead
 
     /// <summary>The error about a value.</summary>
     public static string Wrong(string key, string text, string origin, string expected) =>
-        $"{key}: '{text}' (from {origin}) is not right; expected {expected}";
+        $"{key}: '{text}' (from {origin}) is invalid; expected {expected}";
 
     /// <summary>Takes a flag's value.</summary>
     public void AddFlag(string key, string text) => _values[key] = (text, "--" + key);
@@ -44,7 +44,7 @@ public sealed class SettingTexts(string owner, string help, string prefix, IRead
             _values[known] = (text, name);
         else
             _errors.Add(
-                $"environment variable {name} is no setting of {owner}; "
+                $"environment variable {name} is not a setting of {owner}; "
                     + Meant(name, keys.Select(key => VariableOf(prefix, key)))
             );
     }
@@ -76,7 +76,7 @@ public sealed class SettingTexts(string owner, string help, string prefix, IRead
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
-            _errors.Add($"settings file {path} can't be read: {e.Message}");
+            _errors.Add($"cannot read the settings file {path}: {e.Message}");
         }
     }
 
@@ -84,7 +84,7 @@ public sealed class SettingTexts(string owner, string help, string prefix, IRead
     {
         if (!keys.Contains(property.Name))
         {
-            _errors.Add($"{path}: '{property.Name}' is no setting of {owner}; " + $"{Meant(property.Name, keys)}");
+            _errors.Add($"{path}: '{property.Name}' is not a setting of {owner}; {Meant(property.Name, keys)}");
             return;
         }
         string? text = property.Value.ValueKind switch
@@ -99,8 +99,8 @@ public sealed class SettingTexts(string owner, string help, string prefix, IRead
             _errors.Add($"{path}: '{property.Name}' must be a string, a number, true or false");
         else if (!isUtf && !Ascii.IsValid(text))
             _errors.Add(
-                $"{path}: '{property.Name}' has letters in an old encoding, which may be read as '{text}'; "
-                    + "save the file as UTF-8"
+                $"{path}: '{property.Name}' contains characters in a legacy encoding, which may be "
+                    + $"read as '{text}'; save the file as UTF-8"
             );
         else
             _values[property.Name] = (text, path);

@@ -61,7 +61,7 @@ public readonly record struct SegmentKey(UInt128 Value)
     public static SegmentKey Parse(ReadOnlySpan<char> text) =>
         TryParse(text, out SegmentKey key)
             ? key
-            : throw new FormatException($"'{text}' is not a segment key: it has 32 hex digits.");
+            : throw new FormatException($"'{text}' is not a segment key: expected 32 hex digits.");
 
     /// <summary>32 lower-case hex digits.</summary>
     public override string ToString() => Value.ToString("x32", CultureInfo.InvariantCulture);

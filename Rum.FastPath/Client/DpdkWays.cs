@@ -43,7 +43,8 @@ public sealed class DpdkWays
         {
             throw new DpdkException(
                 $"DPDK started with '{string.Join(' ', Eal.Arguments)}' and has no port: name a device "
-                    + "(--vdev=net_af_packet0,iface=eth1,...) or bind a card to vfio-pci. See 'rum dpdk check'."
+                    + $"(--vdev=net_af_packet0,iface=eth1,...) or bind a NIC to vfio-pci. See 'rum dpdk "
+                    + $"check'."
             );
         }
     }

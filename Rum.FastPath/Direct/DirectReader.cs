@@ -62,12 +62,12 @@ public sealed unsafe class DirectReader : IDisposable
             || (Descriptors.fcntl(descriptor, Descriptors.F_GET_SEALS, 0) & Needed) != Needed
         )
         {
-            whyNot = "the memory could be taken away again";
+            whyNot = "the memory is not sealed against shrinking";
             return null;
         }
         if (SparseAreas.Exposed)
         {
-            whyNot = "mlockall would fill it, without notice: userfaultfd is permitted here for user mode only";
+            whyNot = "mlockall would silently fill it, because userfaultfd is permitted here for user mode only";
             return null;
         }
         MemoryMapping? memory = null;
@@ -103,7 +103,7 @@ public sealed unsafe class DirectReader : IDisposable
                 whyNot = "";
                 return new DirectReader(memory, start, header, defect);
             }
-            whyNot = "it is laid out differently";
+            whyNot = "it has an incompatible layout";
         }
         catch (ErrnoException e)
         {

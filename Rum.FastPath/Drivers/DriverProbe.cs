@@ -96,7 +96,7 @@ public static unsafe class DriverProbe
                     _ = Scheduling.sched_yield();
                 // Seldom: reading the clock takes longer than looking for a frame.
                 if ((++empty & 0xFFF) == 0 && MonotonicClock.NowNs - heard > LostNs)
-                    throw new TimeoutException($"{asked - answered} frames were not answered within two seconds.");
+                    throw new TimeoutException($"{asked - answered} packets were not answered within two seconds.");
                 continue;
             }
             heard = MonotonicClock.NowNs;

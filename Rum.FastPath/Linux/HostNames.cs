@@ -57,7 +57,7 @@ public static class HostNames
             )
                 return file;
             if (first)
-                waiting($"{WithoutAddress(file)}; asking again for {patience.TotalSeconds:0.#} s");
+                waiting($"{WithoutAddress(file)}; retrying for {patience.TotalSeconds:0.#} s");
             Thread.Sleep(Pause);
         }
     }
@@ -65,5 +65,5 @@ public static class HostNames
     /// <summary>Says which names have no address.</summary>
     public static string WithoutAddress(MachinesFile file) =>
         $"{string.Join(", ", file.Unresolved)} "
-        + $"{(file.Unresolved.Count == 1 ? "is a host name without an address" : "are host names without an address")}";
+        + (file.Unresolved.Count == 1 ? "is a host name that does not resolve" : "are host names that do not resolve");
 }

@@ -18,7 +18,7 @@ public static unsafe class UnixSocket
         int bytes = Encoding.UTF8.GetByteCount(path);
         if (bytes is 0 or >= sockaddr_un.PathBytesMax)
             throw new ArgumentException(
-                $"A Unix socket's path has 1 to {sockaddr_un.PathBytesMax - 1} bytes, not {bytes}: '{path}'.",
+                $"A Unix socket path must have 1 to {sockaddr_un.PathBytesMax - 1} bytes, not {bytes}: '{path}'.",
                 nameof(path)
             );
         fixed (byte* to = name.sun_path)

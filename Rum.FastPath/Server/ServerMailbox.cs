@@ -24,7 +24,7 @@ internal sealed class ServerMailbox(int queueMax) : IDisposable
         {
             Interlocked.Decrement(ref _queued);
             throw new InvalidOperationException(
-                $"{queueMax} operations wait for the page server: its data thread doesn't run."
+                $"{queueMax} operations are waiting for the page server: its data thread is not running."
             );
         }
         _operations.Enqueue(operation);

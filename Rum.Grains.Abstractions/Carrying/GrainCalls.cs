@@ -29,7 +29,7 @@ public sealed class GrainCalls
         // As the council would refuse it: rights were checked for the command's session, and grains act for the id's.
         if (command.Speaker != id.Session)
         {
-            string why = $"{command.GetType().Name} speaks for {command.Speaker}, but its id names {id.Session}.";
+            string why = $"{command.GetType().Name} is for {command.Speaker}, but its request id names {id.Session}.";
             return Answer(new GrainReply((ushort)RumError.InvalidArgument, why, 0, 0));
         }
         var mark = new RequestMark(id.Session.Value, id.Slot, id.Counter);
@@ -120,7 +120,7 @@ public sealed class GrainCalls
                     opened: false
                 );
             default:
-                throw new ArgumentException($"{command.GetType().Name} is no command of a program.", nameof(command));
+                throw new ArgumentException($"{command.GetType().Name} is not a client command.", nameof(command));
         }
     }
 

@@ -54,7 +54,8 @@ public sealed class TlsLink
         using var timeout = new CancellationTokenSource(HandshakeTimeout);
         var stream = new DuplexPipeStream(connection.Transport);
         string refusal =
-            $"{connection.RemoteEndPoint} doesn't take this key of {keys.Owner}: it has no keys, or another cluster's";
+            $"{connection.RemoteEndPoint} rejected this key of {keys.Owner}: it has no keys, or "
+            + $"belongs to another cluster";
         try
         {
             VouchedPeer peer = await CertificateExchange
@@ -93,9 +94,9 @@ public sealed class TlsLink
         VouchedPeer peer = await CertificateExchange
             .RespondAsync(stream, keys, OwnFingerprint, cancellation)
             .ConfigureAwait(false)
-            ?? throw new AuthenticationException("its key isn't one of this cluster's");
+            ?? throw new AuthenticationException("its key does not belong to this cluster");
         if (!admits(peer.Owner))
-            throw new AuthenticationException("gateways take an operator's key, links between silos the root key");
+            throw new AuthenticationException("gateways require an operator key, and links between silos the root key");
         var link = new TlsLink(connection, stream, peer);
         var options = new SslServerAuthenticationOptions
         {

@@ -151,8 +151,8 @@ public sealed partial class GrainGateway : IRequestCarrier, IAsyncDisposable
                     ? new CouncilAnswer(
                         reply.Counters[i] == 0 ? RumError.SessionExpired : RumError.None,
                         reply.Counters[i] == 0
-                            ? $"session {sessions[i]} has ended: its lease ran out or it was closed. "
-                                + "Its anonymous memory was freed; open a new session."
+                            ? $"session {sessions[i]} has ended: its lease expired or it was closed. Its "
+                                + $"anonymous memory was freed; open a new session."
                             : "",
                         reply.Reply.Decree,
                         reply.Reply.ViewDecree
@@ -192,6 +192,6 @@ public sealed partial class GrainGateway : IRequestCarrier, IAsyncDisposable
         }
     }
 
-    [LoggerMessage(320, LogLevel.Warning, "a {Request} could not be carried: {Reason}; its sender asks again")]
+    [LoggerMessage(320, LogLevel.Warning, "could not forward a {Request}: {Reason}; its sender will retry")]
     private partial void LogNotCarried(string request, string reason);
 }

@@ -66,7 +66,7 @@ internal sealed partial class LinkGuard(SiloNode node, ILogger<LinkGuard> log)
             if (await OffersKeyAsync(connection.Transport.Input, cancellation))
                 link = await TlsLink.AcceptAsync(connection, Policy.Keys, admits, cancellation);
             else if (!IsAllowed(connection, null))
-                throw new AuthenticationException("it shows no key");
+                throw new AuthenticationException("it presented no key");
         }
         catch (AuthenticationException e)
         {
@@ -138,6 +138,6 @@ internal sealed partial class LinkGuard(SiloNode node, ILogger<LinkGuard> log)
         LogRefused(connection.RemoteEndPoint, why);
     }
 
-    [LoggerMessage(343, LogLevel.Warning, "Orleans refuses {Peer}: {Why} (docs/ORLEANS.md; said once a minute)")]
+    [LoggerMessage(343, LogLevel.Warning, "Orleans refused {Peer}: {Why} (docs/ORLEANS.md; logged once a minute)")]
     private partial void LogRefused(System.Net.EndPoint? peer, string why);
 }

@@ -146,7 +146,7 @@ public sealed partial class OrleansRunner(SiloNode node, GrainGateway gateway, I
     [LoggerMessage(340, LogLevel.Information, "Orleans has joined its cluster as {Name}")]
     private partial void LogJoined(string name);
 
-    [LoggerMessage(341, LogLevel.Warning, "Orleans can't start: {Reason}; pages are served, and it is tried again")]
+    [LoggerMessage(341, LogLevel.Warning, "Orleans failed to start: {Reason}; retrying, and pages are still served")]
     private partial void LogNotStarted(string reason);
 
     [LoggerMessage(342, LogLevel.Debug, "the Orleans host did not stop in time: {Reason}")]

@@ -28,7 +28,7 @@ internal sealed partial class RejoinOnFatalError(ILogger<RejoinOnFatalError> log
     [LoggerMessage(
         330,
         LogLevel.Warning,
-        "Orleans can't go on in this silo: {Cause}. Its host stops and rejoins; pages are served on"
+        "Orleans failed in this silo: {Cause}. Its host will restart and rejoin; pages are still served"
     )]
     private partial void LogFatal(string cause);
 }

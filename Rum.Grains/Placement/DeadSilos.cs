@@ -84,6 +84,6 @@ internal sealed partial class DeadSilos(
         }
     }
 
-    [LoggerMessage(362, LogLevel.Warning, "the process of silo {Name} is gone: nothing listens at {Address} any more")]
+    [LoggerMessage(362, LogLevel.Warning, "the process of silo {Name} has exited: nothing listens at {Address}")]
     private partial void LogDead(string name, string address);
 }

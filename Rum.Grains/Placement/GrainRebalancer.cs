@@ -139,7 +139,7 @@ internal sealed partial class GrainRebalancer(
     [LoggerMessage(
         360,
         LogLevel.Debug,
-        "the ring has changed: {Moved} activations move off, {Woken} were activated here"
+        "the ring has changed: {Moved} activations are migrating away, {Woken} were activated here"
     )]
     private partial void LogKept(int moved, int woken);
 

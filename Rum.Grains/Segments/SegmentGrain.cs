@@ -32,7 +32,7 @@ internal sealed class SegmentGrain(GrainCouncil council, GrainRing ring, LocalGr
     {
         string grain = this.GetPrimaryKeyString();
         if (!GrainKeys.TryParseSegment(grain, out _key, out _segment))
-            throw new ArgumentException($"'{grain}' names no segment: 32 hex digits, or # and a number.");
+            throw new ArgumentException($"'{grain}' is not a segment id: expected 32 hex digits, or # and a number.");
         local.Add(GrainContext, this);
         // Calls that only ask, about a segment that isn't there, must not leave an activation behind.
         LeaveSoon();

@@ -52,7 +52,12 @@ internal sealed class SessionGrain(
         counters.Count(GrainCall.SessionOpen);
         if (_session != 0)
             return new SessionReply(
-                new GrainReply((ushort)RumError.InvalidArgument, "a session is opened at a door", 0, 0),
+                new GrainReply(
+                    (ushort)RumError.InvalidArgument,
+                    "a session must be opened through a grain that is keyed by its nonce",
+                    0,
+                    0
+                ),
                 0,
                 0
             );

@@ -25,10 +25,11 @@ internal static unsafe class Arguments
         if ((flags & ~(FlagSparse | FlagRacks | FlagAnyRack | CopiesMask)) != 0)
             throw new CallException(
                 RumError.InvalidArgument,
-                $"the flags {flags:x} are unknown; there are RUM_SPARSE, RUM_RACKS, RUM_ANY_RACK and RUM_COPIES(n)."
+                $"the flags {flags:x} are unknown; valid flags are RUM_SPARSE, RUM_RACKS, RUM_ANY_RACK "
+                    + $"and RUM_COPIES(n)."
             );
         if ((flags & (FlagRacks | FlagAnyRack)) == (FlagRacks | FlagAnyRack))
-            throw new CallException(RumError.InvalidArgument, "RUM_RACKS and RUM_ANY_RACK contradict each other.");
+            throw new CallException(RumError.InvalidArgument, "RUM_RACKS and RUM_ANY_RACK cannot be combined.");
         return ((flags & FlagSparse) != 0 ? SegmentFlags.Sparse : SegmentFlags.None)
             | ((flags & FlagRacks) != 0 ? SegmentFlags.Racks : SegmentFlags.None)
             | ((flags & FlagAnyRack) != 0 ? SegmentFlags.AnyRack : SegmentFlags.None);
@@ -40,7 +41,7 @@ internal static unsafe class Arguments
         ReadOnlySpan<byte> given = MemoryMarshal.CreateReadOnlySpanFromNullTerminated(name);
         return given.Length > 0
             ? given
-            : throw new CallException(RumError.InvalidArgument, "the name of a segment is empty.");
+            : throw new CallException(RumError.InvalidArgument, "the segment name is empty.");
     }
 
     public static SegmentKey ReadKey(byte* key)
@@ -51,7 +52,7 @@ internal static unsafe class Arguments
             return parsed;
         throw new CallException(
             RumError.InvalidArgument,
-            "a HASH_TYPE holds 32 hex digits, not all of them 0; rum_key makes one of a name."
+            "a HASH_TYPE must hold 32 hex digits that are not all 0; rum_key derives one from a name."
         );
     }
 

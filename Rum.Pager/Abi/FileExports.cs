@@ -32,7 +32,7 @@ internal static unsafe class FileExports
             if ((flags & ~Arguments.CopiesMask) != 0)
                 throw new CallException(
                     RumError.InvalidArgument,
-                    $"the flags {flags:x} are unknown; there is RUM_COPIES(n)."
+                    $"the flags {flags:x} are unknown; the only valid flag is RUM_COPIES(n)."
                 );
             using SessionFiles.Use files = ProcessRuntime.Current.Files.Enter();
             return Directories.Add(
@@ -232,8 +232,8 @@ internal static unsafe class FileExports
             ? offset
             : throw new CallException(
                 RumError.InvalidArgument,
-                $"{length} bytes at offset {offset} are in no file: "
-                    + $"all end below {DirectoryFormat.FileBytesMax >> 50} PiB."
+                $"{length} bytes at offset {offset} exceed the maximum file size of "
+                    + $"{DirectoryFormat.FileBytesMax >> 50} PiB."
             );
 
     private static string TextOf(byte* name, string what)
@@ -242,12 +242,12 @@ internal static unsafe class FileExports
         if (bytes.Length is 0 or > FileName.BytesMax)
             throw new CallException(
                 RumError.InvalidArgument,
-                $"the name of a {what} has 1 to {FileName.BytesMax} bytes, not {bytes.Length}."
+                $"a {what} name must have 1 to {FileName.BytesMax} bytes, not {bytes.Length}."
             );
         if (!System.Text.Unicode.Utf8.IsValid(bytes))
             throw new CallException(
                 RumError.InvalidArgument,
-                $"the name of a {what} is UTF-8; these {bytes.Length} bytes are not."
+                $"a {what} name must be UTF-8; these {bytes.Length} bytes are not."
             );
         return Encoding.UTF8.GetString(bytes);
     }

@@ -96,6 +96,8 @@ internal sealed class FileHandles<T>(string what, int kind)
     private CallException Bad(nint handle) =>
         new(
             RumError.BadPointer,
-            handle == 0 ? $"NULL is none of {what}." : $"0x{handle:x} is none of {what} of this process, or was closed."
+            handle == 0
+                ? $"NULL is not a valid handle for {what}."
+                : $"0x{handle:x} is not among {what} that this process has open."
         );
 }

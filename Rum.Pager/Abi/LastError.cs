@@ -34,9 +34,9 @@ internal static class LastError
             ),
             ErrnoException { Number: Errno.EMFILE or Errno.ENFILE } => (
                 RumError.Internal,
-                $"this process may not open more files (ulimit -n): {failure.Message}"
+                $"this process has reached its limit of open files (ulimit -n): {failure.Message}"
             ),
-            _ => (RumError.Internal, $"a defect in RUM, please report it: {failure}"),
+            _ => (RumError.Internal, $"internal error in RUM, please report it: {failure}"),
         };
         RemoteHeap.SetThreadError(error, words);
         return (int)error;

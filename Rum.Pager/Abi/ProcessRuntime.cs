@@ -17,7 +17,7 @@ internal static class ProcessRuntime
         s_current
         ?? throw new CallException(
             RumError.NotInitialized,
-            "RUM is not in use: call rum_init first (and nothing after rum_end)."
+            "RUM is not initialized: call rum_init first, and make no calls after rum_end."
         );
 
     public static void Start(string? machines)
@@ -27,7 +27,7 @@ internal static class ProcessRuntime
             if (s_current is not null)
                 throw new CallException(
                     RumError.AlreadyInitialized,
-                    "rum_init was called already; call rum_end before calling it again."
+                    "rum_init was already called; call rum_end before calling it again."
                 );
             s_current = RumRuntime.Start(machines);
         }

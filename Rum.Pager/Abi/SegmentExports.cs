@@ -28,10 +28,7 @@ internal static unsafe class SegmentExports
                 silos[i] = SiloAt(runtime, locations + (i * (IpBytes + MacBytes)));
                 // Of one place "anywhere" is an answer; of several it would make one copy fewer.
                 if (count > 1 && silos[i].Value == 0)
-                    throw new CallException(
-                        RumError.InvalidArgument,
-                        "a location without address can't be one of several."
-                    );
+                    throw new CallException(RumError.InvalidArgument, "each of several locations needs an address.");
             }
             return runtime.Segments.Allocate(size, named, SiloSet.Of(silos), kind, Arguments.CopiesOf(flags));
         }
@@ -87,7 +84,7 @@ internal static unsafe class SegmentExports
             if (mode is < 0 or > 2)
                 throw new CallException(
                     RumError.InvalidArgument,
-                    $"the mode {mode} is unknown; there are RUM_READ, RUM_WRITE and RUM_WRITE_ELSE_READ."
+                    $"the mode {mode} is unknown; valid modes are RUM_READ, RUM_WRITE and RUM_WRITE_ELSE_READ."
                 );
             if (!SegmentKey.TryParse(Encoding.Latin1.GetString(given), out SegmentKey key) || key.IsAnonymous)
                 key = SegmentKey.FromName(given);

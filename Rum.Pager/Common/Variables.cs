@@ -45,5 +45,5 @@ internal static class Variables
         let meant = ClosestName.Of(name, Known)
         where meant is not null
         orderby name
-        select $"rum: the environment variable {name} is not read; did you mean {meant}?";
+        select $"rum: the environment variable {name} is unknown; did you mean {meant}?";
 }

@@ -66,7 +66,7 @@ internal sealed unsafe partial class DirectoryChanges
     }
 
     private static CallException Unreadable(RemoteDirectory directory, string why) =>
-        new(RumError.Incompatible, $"the directory '{directory.Name}' can't be read: {why}.");
+        new(RumError.Incompatible, $"cannot read the directory '{directory.Name}': {why}.");
 
     /// <summary>
     /// Finishes what a writer before left half done. What can't be, because pages are lost, is left: such pages can't

@@ -102,7 +102,7 @@ internal sealed unsafe partial class FileDriver
         catch (Exception defect)
         {
             // Whoever waits for an operation would wait for ever.
-            Environment.FailFast($"rum: files met a defect, and the process is stopped: {defect}", defect);
+            Environment.FailFast($"rum: internal error in file I/O; aborting the process: {defect}", defect);
         }
     }
 

@@ -99,7 +99,7 @@ internal sealed class FileService : IDisposable
     public RemoteDirectory Open(string name, bool write, int copies, TimeSpan wait)
     {
         if (name.Length == 0)
-            throw new CallException(RumError.InvalidArgument, "the name of a directory is empty.");
+            throw new CallException(RumError.InvalidArgument, "the directory name is empty.");
         lock (_gate)
         {
             while (_open.TryGetValue(name, out RemoteDirectory? known))
@@ -112,7 +112,7 @@ internal sealed class FileService : IDisposable
                 if (write && !known.Writable)
                     throw new CallException(
                         RumError.ReadOnly,
-                        $"the directory '{name}' is open read-only in this process already; close it first."
+                        $"the directory '{name}' is already open read-only in this process; close it first."
                     );
                 known.Opens++;
                 return known;

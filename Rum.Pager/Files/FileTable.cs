@@ -65,11 +65,11 @@ internal sealed class FileTable
         if (header is { Magic: 0, Version: 0, Pages: 0 })
             return null;
         if (header.Magic != DirectoryFormat.Magic)
-            return "its first page is no directory's header";
+            return "its first page is not a directory header";
         return header.Version == DirectoryFormat.Version
             ? null
-            : $"its format is version {header.Version}; this program knows {DirectoryFormat.Version}. "
-                + "Bring programs to one version";
+            : $"its format version is {header.Version}, and this program supports "
+                + $"{DirectoryFormat.Version}. Upgrade the program";
     }
 
     /// <summary>
@@ -249,7 +249,7 @@ internal sealed class FileTable
             || entry.Reach < 0
             || entry.Reach > DirectoryFormat.FileBytesMax
         )
-            return "it makes no sense";
+            return "it is invalid";
         var file = new FileRecord
         {
             Directory = _directory,
@@ -264,14 +264,14 @@ internal sealed class FileTable
         };
         foreach (FileRun run in file.Runs.All)
             if (!_space.TryTakeAt(run.Unit, run.Order))
-                return $"a part of '{file.Name}' is another's";
+                return $"'{file.Name}' overlaps another file";
         _lastCreated = Math.Max(_lastCreated, file.Created);
         _free.Remove(slot);
         // One that was deleted may have a successor of the same name.
         if (file.State == FileState.Deleted)
             Unfinished.Add(file);
         else if (!_files.TryAdd(file.Name, file))
-            return $"there are two files '{file.Name}'";
+            return $"two files are named '{file.Name}'";
         else if (file.State == FileState.Cut || file.Reach > FileRecord.PageEnd(file.Length))
             Unfinished.Add(file);
         return null;

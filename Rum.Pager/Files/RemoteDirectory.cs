@@ -74,24 +74,24 @@ internal sealed class RemoteDirectory
         string what = file.IsTable ? $"the directory '{Name}'" : $"the file '{file.Name}' in the directory '{Name}'";
         return status switch
         {
-            PageStatus.OutOfMemory when page < 0 => $"{what} can't grow: "
-                + $"{Refusal?.Message ?? $"a directory has room for {Layout.MaxSegmentSize >> 40} TiB."}",
-            PageStatus.OutOfMemory =>
-                $"{what} can't be written, for want of room on {_news.Place(Handle, page)}: {_news.Room()}. Del"
-                    + "ete or discard something, or add a silo, and write it again; what was there before still is.",
+            PageStatus.OutOfMemory when page < 0 => $"{what} cannot grow: "
+                + $"{Refusal?.Message ?? $"a directory holds at most {Layout.MaxSegmentSize >> 40} TiB."}",
+            PageStatus.OutOfMemory => $"cannot write {what}: there is no free memory on {_news.Place(Handle, page)}: "
+                + $"{_news.Room()}. Delete or discard data, or add a silo, and retry; existing data is "
+                + $"unchanged.",
             PageStatus.Lost => $"{what} has lost a page: {_news.Place(Handle, page)}.",
-            PageStatus.Gone when Closed => $"{what} can't be used any more: the directory was closed.",
+            PageStatus.Gone when Closed => $"{what} is no longer usable: the directory was closed.",
             PageStatus.Gone when file.State == FileState.Deleted => $"{what} was deleted.",
             PageStatus.Gone => $"{what} is gone: its segment was freed.",
             PageStatus.Fenced or PageStatus.Superseded =>
-                $"{what} has another writer now; from here nothing can be written any more.",
-            PageStatus.SessionExpired => $"{what} can't be reached any more: the session ended.",
+                $"{what} has another writer now; this process can no longer write to it.",
+            PageStatus.SessionExpired => $"{what} is no longer accessible: the session ended.",
             PageStatus.TimedOut when Silent.Value != 0 =>
-                $"{what} can't be opened for writing: the silo {_news.Name(Silent)} holds some of it "
-                    + "and doesn't answer, and its former writer may still write there. Try again when 'rum "
-                    + "status' says that the silo is back or has been replaced, or open it read-only.",
+                $"cannot open {what} for writing: silo {_news.Name(Silent)} holds part of it and does "
+                    + $"not answer, so its previous writer cannot be fenced. Retry when 'rum status' shows "
+                    + $"that the silo is back or replaced, or open it read-only.",
             PageStatus.TimedOut =>
-                $"{what}: no answer within the fault time-out (RUM_FAULT_TIMEOUT) from {_news.Place(Handle, page)}.",
+                $"{what}: no answer within the fault timeout (RUM_FAULT_TIMEOUT) from {_news.Place(Handle, page)}.",
             _ => $"{what}: {status}.",
         };
     }

@@ -104,7 +104,7 @@ internal sealed unsafe class Userfaultfd : IDisposable
         {
             if (fd >= 0)
                 Close(fd);
-            why = "userfaultfd of this kernel refuses its API; Linux 5.15 or newer is needed.";
+            why = "this kernel's userfaultfd API is incompatible; Linux 5.15 or newer is needed.";
             return RumError.UserfaultfdUnavailable;
         }
 

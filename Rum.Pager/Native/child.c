@@ -31,8 +31,8 @@ static void on_fault(int signal, siginfo_t *info, void *context)
         && address < atomic_load(&highest)) {
         char line[256];
         int bytes = snprintf(line, sizeof line,
-                             "rum: process %d touches 0x%lx, remote memory of its parent, which a child made by fork "
-                             "doesn't have: copy what it needs into local memory before, or call exec\n",
+                             "rum: process %d accessed 0x%lx, which is remote memory of its parent and is not "
+                             "inherited by fork: copy the data to local memory before forking, or call exec\n",
                              (int)getpid(), (unsigned long)address);
         if (write(STDERR_FILENO, line, (size_t)bytes) < 0) {}
     }

@@ -57,8 +57,8 @@ int rum_keep_open(int file, uint32_t *until)
  */
 void rum_check_file(int userfaultfd)
 {
-    static const char words[] = "rum: the program closed the files of the library with its own, so its remote memory "
-                                "can't be brought any more. It may do so with RUM_FAULT=handler, not with inline\n";
+    static const char words[] = "rum: the program closed the library's file descriptors, so its remote memory is no "
+                                "longer accessible. That is supported with RUM_FAULT=handler, but not with inline\n";
     struct uffdio_range none = {0, 0};
     if (ioctl(userfaultfd, UFFDIO_WAKE, &none) == 0 || errno == EINVAL) return;
     if (write(STDERR_FILENO, words, sizeof words - 1) >= 0 || errno != 0) abort();

@@ -272,7 +272,7 @@ static int give_zeros(uintptr_t page)
 /* A page that is there and faults all the same would go on for ever. */
 static int repeats_itself(uintptr_t page)
 {
-    static const char words[] = "rum: an access faults again and again although its page is there; it ends in SIGBUS\n";
+    static const char words[] = "rum: an access keeps faulting although its page is resident; raising SIGBUS\n";
     if (page != repeated_page) {
         repeated_page = page;
         repeats = 0;

@@ -20,12 +20,13 @@
 enum { PIECE = 1 << 20, DEPTH_MAX = 16 };
 
 static const char Remote[] =
-    "the buffer is remote memory: rum_file_read and rum_file_write take it, the asynchronous calls need local memory.";
+    "the buffer is remote memory: rum_file_read and rum_file_write accept that, but asynchronous calls need local "
+    "memory.";
 
 EXPORT rum_dir *rum_dir_open(const char *name, int mode, unsigned flags, double wait_seconds)
 {
     if (mode != RUM_READ && mode != RUM_WRITE) {
-        rum_fail(RUM_ERROR_INVALID_ARGUMENT, "a directory is opened with RUM_READ or RUM_WRITE.");
+        rum_fail(RUM_ERROR_INVALID_ARGUMENT, "a directory must be opened with RUM_READ or RUM_WRITE.");
         return NULL;
     }
     char *copy = rum_refused() ? NULL : rum_local_copy(name);

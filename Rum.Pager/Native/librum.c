@@ -38,8 +38,8 @@ static atomic_int forked;
 /* Whether the thread ends: compiled managed code can't be entered from what runs after its own end there. */
 static __thread int ending __attribute__((tls_model("initial-exec")));
 
-static const char Forked[] = "this process is a fork()ed child of one that uses RUM: it has none of its remote memory. "
-                             "Call exec, or rum_init in the parent only.";
+static const char Forked[] = "this process is a fork()ed child of a process that uses RUM, and does not inherit its "
+                             "remote memory. Call exec, or use RUM in the parent only.";
 
 static void in_child(void)
 {
@@ -198,7 +198,7 @@ EXPORT int rum_end(void)
 {
     int error = rum_refused(), goes_on = error ? 0 : rum_share_end();
     if (goes_on > 0) return rum_flush(NULL, 0);
-    if (goes_on < 0) return rum_fail(RUM_ERROR_NOT_INITIALIZED, "RUM is not in use: call rum_init first.");
+    if (goes_on < 0) return rum_fail(RUM_ERROR_NOT_INITIALIZED, "RUM is not initialized: call rum_init first.");
     return error ? error : MANAGED(rum_managed_end());
 }
 

@@ -69,8 +69,8 @@ public sealed partial class Pager
             return RumError.None;
         why =
             number == PagerNative.Enosys
-                ? "faults are resolved in the faulting thread only where librum.so is loaded as such"
-                : "the handler of SIGBUS could not be installed: "
+                ? "inline fault handling is only available in the native librum.so"
+                : $"cannot install the SIGBUS handler: "
                     + $"{System.Runtime.InteropServices.Marshal.GetPInvokeErrorMessage(number)}";
         commandUffd!.Dispose();
         return RumError.BadConfiguration;

@@ -72,9 +72,9 @@ public sealed partial class Pager
     private static void Stop(Exception failure) =>
         Environment.FailFast(
             failure is OutOfMemoryException
-                ? "rum: the kernel gives this process no more memory (a cgroup's limit, ulimit -v or -l, "
-                    + $"vm.max_map_count), so its remote memory can't be brought any more: {failure.Message}"
-                : $"rum: the pager met a defect and stops the process: {failure}",
+                ? $"rum: the kernel refuses this process more memory (a cgroup limit, ulimit -v or -l, "
+                    + $"or vm.max_map_count), so remote pages can no longer be fetched: {failure.Message}"
+                : $"rum: internal error in the pager; aborting the process: {failure}",
             failure
         );
 
@@ -214,9 +214,9 @@ public sealed partial class Pager
             return false;
         if (refused != 0)
             Say(
-                $"rum: a thread that locks all memory (mlockall) waits for ever: "
-                    + $"the pager's thread may not lock any ({Marshal.GetPInvokeErrorMessage(refused)}); "
-                    + $"give all threads CAP_IPC_LOCK, or use MCL_ONFAULT"
+                $"rum: a thread in mlockall is blocked, because the pager thread may not lock memory "
+                    + $"({Marshal.GetPInvokeErrorMessage(refused)}); give all threads CAP_IPC_LOCK, or use "
+                    + $"MCL_ONFAULT"
             );
         return true;
     }
@@ -236,8 +236,7 @@ public sealed partial class Pager
         _engine.OnCommand(command);
     }
 
-    private const string NoRoom =
-        "no room: the cache is full of changed pages whose shards are Lost; rum status names them";
+    private const string NoRoom = "the cache is full of dirty pages whose shards are Lost; see rum status";
 
     private void Say(string text)
     {
@@ -256,18 +255,18 @@ public sealed partial class Pager
         if (_options.ShouldReport?.Invoke(trouble) == false)
             return;
         Say(
-            $"rum: {Name(trouble)} {(trouble.Writing ? "can't be written back" : "is waited for")} "
-                + $"since {trouble.WaitedNs / 1e9:F1} s ({trouble.Status})"
+            $"rum: {Name(trouble)} {(trouble.Writing ? "cannot be written back" : "is unavailable")} "
+                + $"since {trouble.WaitedNs / 1e9:F1} s ago ({trouble.Status})"
         );
     }
 
     private void SayGaveUp(in PageTrouble trouble) =>
         Say(
             trouble.Writing
-                ? $"rum: {Name(trouble)} can't be written back any more ({trouble.Status}): "
-                    + "another writer has the segment; it is unmapped here"
-                : $"rum: {Name(trouble)} could not be had within {trouble.WaitedNs / 1e9:F1} s "
-                    + $"({(trouble.NoRoom ? NoRoom : $"{trouble.Status}")}): touching it ends in SIGBUS"
+                ? $"rum: {Name(trouble)} can no longer be written back ({trouble.Status}): the segment "
+                    + $"has another writer and is now unmapped in this process"
+                : $"rum: {Name(trouble)} was not available within {trouble.WaitedNs / 1e9:F1} s "
+                    + $"({(trouble.NoRoom ? NoRoom : $"{trouble.Status}")}): accessing it raises SIGBUS"
         );
 
     /// <summary>What the engine tells: commands that ended, pages that are waited for.</summary>

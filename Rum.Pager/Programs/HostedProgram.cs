@@ -42,10 +42,10 @@ internal sealed class HostedProgram
             if (Workers.Of(apart: true).Run(() => WebListener.Open(address, pages.Answer, out why)) is null)
                 throw new CallException(
                     RumError.BadConfiguration,
-                    $"HTTP address {address} can't be used: {why}. Choose another with --http, or --http off"
+                    $"cannot listen on HTTP address {address}: {why}. Choose another with --http, or --http off"
                 );
         }
-        Inform("Serves", $"{Title} runs{(_settings.Http is null ? "" : $", with its web pages at {_settings.Http}")}");
+        Inform("Serves", $"{Title} runs{(_settings.Http is null ? "" : $", with HTTP endpoints at {_settings.Http}")}");
     }
 
     /// <summary>
@@ -54,7 +54,7 @@ internal sealed class HostedProgram
     public void Stop(RumRuntime? runtime)
     {
         if (IsServer)
-            Inform("Stops", "stopping: what was written goes to the silos; a second signal ends it at once");
+            Inform("Stops", "stopping: flushing to the silos; a second signal exits at once");
         runtime?.FlushNamed();
         runtime?.EndAtExit();
     }
@@ -71,11 +71,11 @@ internal sealed class HostedProgram
         {
             throw new CallException(
                 RumError.SegmentBusy,
-                $"another {_settings.Program} has the name '{_settings.Name}': {holder}. "
-                    + "Start this one with --standby to take over when that one ends, or with another --name"
+                $"another {_settings.Program} has the name '{_settings.Name}': {holder}. Start this "
+                    + $"one with --standby to take over when that one exits, or with another --name"
             );
         }
-        Inform("StandsBy", $"standing by until the other {_settings.Program} of {_settings.Name} ends: {holder}");
+        Inform("StandsBy", $"standing by until the other {_settings.Program} of {_settings.Name} exits: {holder}");
         ProgramName.Take(runtime.Council, name, TimeSpan.MaxValue);
     }
 
@@ -83,8 +83,8 @@ internal sealed class HostedProgram
     private void EndNow()
     {
         Host.WriteLine(
-            $"{_settings.Program}: the silos ended this program's session, since they didn't hear of it for its lease; "
-                + "another may have its name now. Start it again, or run one with --standby"
+            $"{_settings.Program}: the session's lease expired, and another process may have taken "
+                + $"over its name. Restart it, or run one with --standby"
         );
         LibC.Exit(Failed);
     }

@@ -11,7 +11,7 @@ internal sealed class ProgramPages(ProgramSettings settings, RumRuntime runtime)
     {
         bool ready = runtime.Council.IsFresh;
         string status = ready ? WebAnswer.Ok : WebAnswer.Unavailable,
-            trouble = ready ? "" : "the silos don't answer";
+            trouble = ready ? "" : "the silos do not answer";
         return path switch
         {
             "/health/live" => new("live\n"),

@@ -24,49 +24,43 @@ internal sealed record ProgramSetting(
     /// <summary>In the order of the help.</summary>
     public static readonly ProgramSetting[] All =
     [
-        new("name", "text", "One of a name runs at a time, on any machine (default: none)", Any),
+        new("name", "text", "Only one instance with this name runs in the cluster at a time (default: none)", Any),
         new(
             "machines",
             "file",
-            "The cluster's silos (default: RUM_MACHINES, else the silo of rum silo run --dev)",
+            "The machines file (default: RUM_MACHINES, else the local development silo)",
             Any,
             "RUM_MACHINES"
         ),
-        new(
-            "copies",
-            "n",
-            "In how many silos each page is (default: RUM_COPIES, else the cluster's)",
-            Copies,
-            "RUM_COPIES"
-        ),
-        new("cache", "size", "This machine's memory for it (default: RUM_CACHE, else 64M)", Cache, "RUM_CACHE"),
-        new("stats", "", "Figures on stderr at the end", Switch),
-        new("standby", "", "Wait while another has this name, and take over when it ends", Switch),
+        new("copies", "n", "Copies of each page (default: RUM_COPIES, else the cluster's)", Copies, "RUM_COPIES"),
+        new("cache", "size", "Size of the local cache (default: RUM_CACHE, else 64M)", Cache, "RUM_CACHE"),
+        new("stats", "", "Print statistics to stderr on exit", Switch),
+        new("standby", "", "Wait while another instance has this name, and take over when it exits", Switch),
         new(
             "lease",
             "time",
-            "How long it may be silent before others get what it holds (default with a name: 2s)",
+            "How long it may be unresponsive before others can take its segments (default with a name: 2s)",
             Lease,
             "RUM_LEASE"
         ),
-        new("http", "ip:port", "Address of the web pages: /health, /stats, /metrics (default off)", Http),
+        new("http", "ip:port", "Address of the HTTP endpoints /health, /stats and /metrics (default off)", Http),
         new(
             "otlp",
             "url",
-            "Send counters and traces to a collector of OpenTelemetry (default: RUM_OTLP)",
+            "Export metrics and traces to an OpenTelemetry collector (default: RUM_OTLP)",
             Otlp,
             "RUM_OTLP"
         ),
         new(
             "log-level",
             "error|warn|info|debug",
-            "What is logged to stderr (default info)",
+            "Lowest level that is logged to stderr (default info)",
             OneOf("info", "error", "warn", "debug")
         ),
         new(
             "log-format",
             "text|json",
-            "A short line or a JSON object for each message (default text)",
+            "Log each message as a text line or as a JSON object (default text)",
             OneOf("text", "json")
         ),
     ];

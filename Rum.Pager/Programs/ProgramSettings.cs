@@ -68,8 +68,8 @@ internal sealed class ProgramSettings
 
     /// <summary>The help's lines about them.</summary>
     public string Describe() =>
-        $"Settings; each is also one of the file (without dashes) and a variable ({Prefix}NAME ...).\n"
-        + "The command line wins, then the environment:\n"
+        $"Settings; each can also be set in the --config file (without the dashes) or as a variable "
+        + $"({Prefix}NAME).\nThe command line overrides the environment, which overrides the file:\n"
         + string.Concat(
             Array.ConvertAll([.. ProgramSetting.All, ProgramSetting.Config], static setting => setting.Describe())
         );
@@ -108,7 +108,7 @@ internal sealed class ProgramSettings
             else if (Words + 1 < words.Length)
                 flags[setting.Key] = words[++Words];
             else
-                _errors.Add($"{parts[0]} needs a value. It is: {setting.Help}");
+                _errors.Add($"{parts[0]} needs a value. Expected: {setting.Help}");
         }
         return flags;
     }
@@ -125,7 +125,7 @@ internal sealed class ProgramSettings
                 _errors.Add(SettingTexts.Wrong(setting.Key, said.Text, said.Origin, expected));
         }
         if (Standby && Name.Length == 0)
-            _errors.Add("name: missing; --standby waits for the end of who has the same --name");
+            _errors.Add("name: missing; --standby waits for the instance with the same --name to exit");
     }
 
     private string? Text(string key) =>

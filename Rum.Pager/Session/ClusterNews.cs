@@ -45,8 +45,8 @@ internal sealed class ClusterNews(ICouncilSession council, WaitNews waits) : ICl
         if (!waits.IsDue(PageLocations.SilosOf(view, segment, page), waitedNs, MonotonicClock.NowNs))
             return;
         Host.Say(
-            $"rum: page {page} of {segment.Segment}, a directory of files, "
-                + $"is waited for since {waitedNs / 1e9:F1} s ({PageLocations.Describe(view, segment, page)})"
+            $"rum: page {page} of {segment.Segment}, a directory of files, is unavailable since "
+                + $"{waitedNs / 1e9:F1} s ago ({PageLocations.Describe(view, segment, page)})"
         );
     }
 
@@ -59,7 +59,7 @@ internal sealed class ClusterNews(ICouncilSession council, WaitNews waits) : ICl
             ),
         ];
         if (silos.Length == 0)
-            return "no silo that offers memory is in the cluster";
+            return "the cluster has no silo that offers memory";
         long[] used;
         try
         {
@@ -69,7 +69,7 @@ internal sealed class ClusterNews(ICouncilSession council, WaitNews waits) : ICl
         }
         catch (IOException failure)
         {
-            return $"the silos can't be asked how full they are: {failure.Message}";
+            return $"cannot query the silos' free memory: {failure.Message}";
         }
         (Member Silo, long Used)[] all =
         [
@@ -80,7 +80,7 @@ internal sealed class ClusterNews(ICouncilSession council, WaitNews waits) : ICl
             all.Take(ListedMax)
                 .Select(static one =>
                     one.Used < 0
-                        ? $"silo {one.Silo.Name} doesn't answer"
+                        ? $"silo {one.Silo.Name} does not answer"
                         : $"silo {one.Silo.Name} has {ByteText.Format(Math.Max(0, one.Silo.Capacity - one.Used))} "
                             + $"free of {ByteText.Format(one.Silo.Capacity)}"
                 )

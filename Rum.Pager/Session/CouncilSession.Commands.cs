@@ -150,9 +150,7 @@ internal sealed partial class CouncilSession
         _ended = true;
         Expiring?.Invoke();
         // Its memory is unmapped now: who touches it ends, and can't say why.
-        Host.Say(
-            $"rum: the session ended: {EndedBecause} Touching remote memory ends in SIGSEGV or SIGBUS from now on"
-        );
+        Host.Say($"rum: the session ended: {EndedBecause} Accessing remote memory now raises SIGSEGV or SIGBUS");
         _expired();
         _revoked = true;
         GiveUp();
@@ -165,22 +163,23 @@ internal sealed partial class CouncilSession
         if (incompatible)
             return new(
                 RumError.Incompatible,
-                $"the silo at {silos} speaks another version of the protocol than this program; "
-                    + "bring both to one version."
+                $"the silo at {silos} uses another protocol version than this program; upgrade both to "
+                    + $"compatible versions."
             );
         if (_client.WantsKey)
             return new(
                 RumError.Forbidden,
-                $"the silos at {silos} answer nobody without a key. {ProcessKeys.Variable} names the file "
-                    + "with one, which 'rum key tenant NAME' makes where the cluster's root key is."
+                $"the silos at {silos} require a key. Set {ProcessKeys.Variable} to a key file; 'rum "
+                    + $"key tenant NAME' derives one from the cluster's root key."
             );
         return new(
             RumError.Unavailable,
             _client.WithoutCluster is { Count: > 0 } homeless
-                ? $"the silos at {TextOf(homeless)} run, but hold no cluster. If there is none yet: 'rum cluster "
-                    + "init --data DIR' with the data directory of one of them, which is then started again."
-                : $"no silo answers at {silos}. Is it running? 'rum silo run --dev' starts one on this machine; "
-                    + $"RUM_MACHINES or rum_init's argument names others. {ProcessKeys.Hint}."
+                ? $"the silos at {TextOf(homeless)} are running, but no cluster is initialized. For a "
+                    + $"new cluster, run 'rum cluster init --data DIR' with the data directory of one silo, "
+                    + $"then restart that silo."
+                : $"no silo answers at {silos}. Is it running? 'rum silo run --dev' starts one on this "
+                    + $"machine; RUM_MACHINES or rum_init's argument selects others. {ProcessKeys.Hint}."
         );
     }
 

@@ -93,7 +93,7 @@ internal sealed partial class CouncilSession : ICouncilSession, IDisposable
 
     /// <summary>What the silos said when they ended it.</summary>
     public string EndedBecause { get; private set; } =
-        "the silos did not hear of this process for its lease; its anonymous memory is gone.";
+        "the lease expired; the anonymous memory of this process is gone.";
 
     /// <inheritdoc/>
     public SessionId Session { get; private set; }
@@ -225,7 +225,7 @@ internal sealed partial class CouncilSession : ICouncilSession, IDisposable
     private static CallException Unexpected(object said) =>
         new(
             RumError.Internal,
-            $"the council answered {said.GetType().Name} where a session was due; please report it."
+            $"the council replied with {said.GetType().Name} instead of a session; please report this."
         );
 
     private CallException Ended() =>

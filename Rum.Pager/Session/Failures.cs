@@ -17,11 +17,11 @@ internal static class Failures
             error,
             error switch
             {
-                RumError.InvalidArgument => $"{size} bytes were asked for; an allocation has 1 byte to "
-                    + $"{Layout.MaxSegmentSize >> 40} TiB, an alignment is a power of two.",
+                RumError.InvalidArgument => $"{size} bytes were requested; the size must be 1 byte to "
+                    + $"{Layout.MaxSegmentSize >> 40} TiB, and the alignment a power of two.",
                 RumError.SessionExpired => Explain(error),
                 _ when refusal.Length > 0 => refusal,
-                _ => $"{size} bytes could not be had: {error}.",
+                _ => $"cannot allocate {size} bytes: {error}.",
             }
         );
     }
@@ -44,9 +44,9 @@ internal static class Failures
         {
             RumError.PinBudgetExceeded => "more pages would be pinned than the cache (RUM_CACHE) can hold.",
             RumError.SessionExpired =>
-                "the session ended: the silos did not hear of it for its lease, or are another cluster now; "
+                "the session ended: its lease expired, or the silos now belong to another cluster; "
                     + "its memory is gone.",
-            RumError.Timeout => "the silos did not answer within the fault time-out (RUM_FAULT_TIMEOUT).",
+            RumError.Timeout => "the silos did not answer within the fault timeout (RUM_FAULT_TIMEOUT).",
             RumError.ShardLost => "a silo that held some of the pages is gone.",
             RumError.ReadOnly => "the segment is open read-only.",
             RumError.OutOfMemory => "the silos are full.",
@@ -57,7 +57,7 @@ internal static class Failures
     public static CallException BadPointer(nint address) =>
         new(
             RumError.BadPointer,
-            $"0x{address:x} is not the start of an allocation: RUM did not give it out, "
-                + "or it was freed already. Nothing was changed."
+            $"0x{address:x} is not the start of an allocation: RUM did not allocate it, or it was "
+                + $"already freed. Nothing was changed."
         );
 }

@@ -14,7 +14,7 @@ internal sealed class RemoteCopier(IResidentAccess resident)
 
     /// <summary>A pin that lasts only as long as a copy; <see cref="IResidentAccess.EndHold"/> ends it.</summary>
     public void Hold(nint address, long length) =>
-        Failures.Check(resident.Hold(address, length), $"{length} bytes at 0x{address:x} can't be had");
+        Failures.Check(resident.Hold(address, length), $"{length} bytes at 0x{address:x} are unavailable");
 
     /// <summary>
     /// Copies out of remote memory (<paramref name="write"/>: into it), waiting for pages without touching them before
@@ -49,14 +49,14 @@ internal sealed class RemoteCopier(IResidentAccess resident)
                     }
                 }
 
-                Failures.Check(error, $"{chunk} bytes at 0x{at:x} can't be had");
+                Failures.Check(error, $"{chunk} bytes at 0x{at:x} are unavailable");
                 error = resident.TryCopy(at, local + (nint)done, chunk, write);
                 resident.EndHold(at, chunk);
             }
 
             if (error == RumError.Pending)
                 continue;
-            Failures.Check(error, $"{chunk} bytes at 0x{at:x} can't be {(write ? "written" : "read")}");
+            Failures.Check(error, $"{chunk} bytes at 0x{at:x} cannot be {(write ? "written" : "read")}");
             done += chunk;
             single = false;
             giveUp = 0;

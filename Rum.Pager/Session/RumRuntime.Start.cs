@@ -182,7 +182,7 @@ internal sealed partial class RumRuntime
                     path =>
                         path.StartsWith("/metrics", StringComparison.Ordinal)
                             ? new WebAnswer(ClientMetric.Write(runtime.Statistics.Measure()), WebAnswer.Prometheus)
-                            : new WebAnswer("There is /metrics here.\n", Status: WebAnswer.NotFound),
+                            : new WebAnswer("Metrics are at /metrics.\n", Status: WebAnswer.NotFound),
                     out string closed
                 );
                 if (runtime._metrics is null)
@@ -233,9 +233,9 @@ internal sealed partial class RumRuntime
     /// </summary>
     internal static string? RelayNews(long before, long now) =>
         now == before ? null
-        : now == 0 ? "rum: all silos answer this process directly again"
-        : $"rum: {now} silo{(now == 1 ? " doesn't" : "s don't")} answer this process; "
-            + "pages there go through other silos, which is slower: look after the network between them";
+        : now == 0 ? "rum: all silos are directly reachable again"
+        : $"rum: {now} silo{(now == 1 ? " is" : "s are")} unreachable from this process; requests are "
+            + $"forwarded through other silos, which is slower. Check the network";
 
     private static void UseKeys(ClientSettings settings, IPEndPoint[] silos)
     {
@@ -293,14 +293,14 @@ internal sealed partial class RumRuntime
         }
         catch (Exception failure) when (failure is IOException or UnauthorizedAccessException)
         {
-            throw new CallException(RumError.BadConfiguration, $"the machines file can't be read: {failure.Message}");
+            throw new CallException(RumError.BadConfiguration, $"cannot read the machines file: {failure.Message}");
         }
         if (file is null)
             throw new CallException(RumError.BadConfiguration, error);
         if (file.Machines.Count == 0)
             throw new CallException(
                 RumError.Unavailable,
-                $"{HostNames.WithoutAddress(file)}; correct the name, or write the address"
+                $"{HostNames.WithoutAddress(file)}; correct the name, or use an IP address"
             );
         return [.. file.Machines.Select(static machine => machine.Endpoint)];
     }

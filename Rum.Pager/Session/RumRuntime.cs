@@ -78,7 +78,7 @@ internal sealed partial class RumRuntime
             RumError error = Heap.Free(address);
             if (error == RumError.BadPointer)
                 throw Failures.BadPointer(address);
-            Failures.Check(error, $"0x{address:x} can't be freed");
+            Failures.Check(error, $"cannot free 0x{address:x}");
             return;
         }
         Segments.Free(address);
@@ -140,7 +140,7 @@ internal sealed partial class RumRuntime
         _pager.Unpin(address, (long)length);
         throw new CallException(
             RumError.PinBudgetExceeded,
-            $"{length} bytes at 0x{address:x} can't be pinned: {Failures.Explain(RumError.PinBudgetExceeded)}"
+            $"{length} bytes at 0x{address:x} cannot be pinned: {Failures.Explain(RumError.PinBudgetExceeded)}"
         );
     }
 
@@ -164,7 +164,7 @@ internal sealed partial class RumRuntime
     public void Flush(nint address, nuint length)
     {
         if (address == 0 && length == 0)
-            Failures.Check(_pager.Flush(0, 0), "everything could not be flushed");
+            Failures.Check(_pager.Flush(0, 0), "the flush failed");
         else
             OnRange(address, length, "flushed", _pager.Flush);
     }
@@ -183,8 +183,8 @@ internal sealed partial class RumRuntime
         if (!known || length == 0)
             throw new CallException(
                 RumError.BadPointer,
-                $"{length} bytes at 0x{address:x} can't be {what}: they are not remote memory of this process."
+                $"{length} bytes at 0x{address:x} cannot be {what}: they are not remote memory of this process."
             );
-        Failures.Check(act(address, (long)length), $"{length} bytes at 0x{address:x} can't be {what}");
+        Failures.Check(act(address, (long)length), $"{length} bytes at 0x{address:x} cannot be {what}");
     }
 }

@@ -16,8 +16,8 @@ internal sealed partial class SegmentMapper
         {
             throw new CallException(
                 RumError.InvalidArgument,
-                $"{segment.Segment} can't become {size} bytes: "
-                    + $"it has 1 byte to {segment.ReservedBytes} where it is mapped."
+                $"cannot resize {segment.Segment} to {size} bytes: its current mapping allows 1 to "
+                    + $"{segment.ReservedBytes} bytes."
             );
         }
         if (!segment.Writable)
@@ -30,8 +30,8 @@ internal sealed partial class SegmentMapper
             if (segment.Opens > 1)
                 throw new CallException(
                     RumError.SegmentBusy,
-                    $"{segment.Segment} is open {segment.Opens} times in this process; "
-                        + "close it elsewhere before it is resized."
+                    $"{segment.Segment} is open {segment.Opens} times in this process; close the other "
+                        + $"handles before resizing it."
                 );
             return ResizeTaken(segment, size);
         }

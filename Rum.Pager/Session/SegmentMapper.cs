@@ -42,11 +42,11 @@ internal sealed partial class SegmentMapper(
         {
             throw new CallException(
                 RumError.InvalidArgument,
-                $"{size} bytes were asked for; a segment has 1 byte to {Layout.MaxSegmentSize >> 40} TiB."
+                $"{size} bytes were requested; a segment must have 1 byte to {Layout.MaxSegmentSize >> 40} TiB."
             );
         }
         if (!silos.IsSound)
-            throw new CallException(RumError.InvalidArgument, "an allocation names each of its silos once.");
+            throw new CallException(RumError.InvalidArgument, "an allocation must not name a silo twice.");
         SegmentResult made = Opened(
             council.Execute(
                 new Allocate(
@@ -79,7 +79,7 @@ internal sealed partial class SegmentMapper(
             {
                 throw new CallException(
                     RumError.ReadOnly,
-                    $"the segment {new SegmentKey(key)} is open read-only in this process already; close it first."
+                    $"the segment {new SegmentKey(key)} is already open read-only in this process; close it first."
                 );
             }
             known.Opens++;
@@ -168,7 +168,7 @@ internal sealed partial class SegmentMapper(
         }
         throw new CallException(
             RumError.UnknownSilo,
-            $"no silo of the cluster is at '{(ip.Length > 0 ? ip : macText)}'; there are: "
+            $"the cluster has no silo at '{(ip.Length > 0 ? ip : macText)}'; its silos are: "
                 + $"{string.Join(", ", council.View.Members.Select(static member => member.Endpoint))}."
         );
     }
@@ -187,17 +187,18 @@ internal sealed partial class SegmentMapper(
         {
             throw new CallException(
                 error,
-                $"{segment.Segment} can't be opened for writing: "
-                    + $"the silo {PageLocations.NameOf(council.View, silent)} holds some of it and doesn't answer, "
-                    + "and its former writer may still write there. Try again when 'rum status' says "
-                    + "that the silo is back or has been replaced, or open it read-only."
+                $"cannot open {segment.Segment} for writing: silo "
+                    + $"{PageLocations.NameOf(council.View, silent)} holds part of it and does not answer, "
+                    + $"so its previous writer cannot be fenced. Retry when 'rum status' shows that the silo "
+                    + $"is back or replaced, or open it read-only."
             );
         }
         if (error != RumError.None)
         {
             string why =
                 error == RumError.OutOfMemory
-                    ? "this process gets no more address space (ulimit -v) or areas of memory (vm.max_map_count)."
+                    ? "this process has reached its limit of address space (ulimit -v) or mappings "
+                        + "(vm.max_map_count)."
                     : Failures.Explain(error);
             throw new CallException(error, $"{segment.Segment} of {segment.Size} bytes could not be mapped: {why}");
         }
@@ -288,7 +289,7 @@ internal sealed partial class SegmentMapper(
         return result as SegmentResult
             ?? throw new CallException(
                 RumError.Internal,
-                $"the council answered {result.GetType().Name} where a segment was due."
+                $"the council replied with {result.GetType().Name} instead of a segment."
             );
     }
 

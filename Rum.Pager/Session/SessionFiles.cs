@@ -42,7 +42,7 @@ internal sealed class SessionFiles(
     public Use Enter()
     {
         if (!_calls.TryEnter())
-            throw new CallException(RumError.NotInitialized, "RUM is not in use any more: rum_end was called.");
+            throw new CallException(RumError.NotInitialized, "RUM is no longer initialized: rum_end was called.");
         try
         {
             return new Use(Service, _calls);

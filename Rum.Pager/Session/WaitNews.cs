@@ -40,8 +40,8 @@ internal sealed class WaitNews
             string[] lines =
             [
                 .. over.Select(place =>
-                    $"rum: no page on {place} is waited for any more, "
-                    + $"after {(_waits[place].SeenNs - _waits[place].SinceNs) / 1e9:F0} s"
+                    $"rum: pages on {place} are available again, after "
+                    + $"{(_waits[place].SeenNs - _waits[place].SinceNs) / 1e9:F0} s"
                 ),
             ];
             foreach (string place in over)

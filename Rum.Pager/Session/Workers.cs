@@ -43,7 +43,7 @@ internal sealed class Workers
         lock (_lock)
         {
             if (!_served && this == Among && Host.Start(false) is var error and not 0)
-                throw new CallException(Core.RumError.Internal, $"no thread can be started: error {error}.");
+                throw new CallException(Core.RumError.Internal, $"cannot start a thread: error {error}.");
             _served = true;
             _jobs.Enqueue(job);
             if (_jobs.Count > _idle)

@@ -74,11 +74,11 @@ internal static unsafe class HttpPost
         {
             nint more = Sockets.recv(socket, answer + length, (nuint)(StatusEnd - length), 0);
             if (more <= 0)
-                return more < 0 ? Trouble("the answer") : "it says nothing";
+                return more < 0 ? Trouble("the answer") : "it sent no response";
             length += (int)more;
         }
         string status = Encoding.ASCII.GetString(answer + StatusAt, StatusEnd - StatusAt);
-        return status[0] == '2' ? "" : $"it answers {status}";
+        return status[0] == '2' ? "" : $"it returned {status}";
     }
 
     private static string Trouble(string call) => new ErrnoException(call, Marshal.GetLastPInvokeError()).Message;

@@ -100,7 +100,7 @@ internal sealed class OtlpReporter : IDisposable
         if (trouble.Length == 0 && spans.Count > 0)
             trouble = HttpPost.TrySend(_to, "traces", _text.Traces(spans, epochNs), s_patience);
         if (trouble != _said && trouble.Length > 0)
-            _say($"rum: RUM_OTLP: {_to} takes nothing: {trouble}");
+            _say($"rum: RUM_OTLP: export to {_to} failed: {trouble}");
         _said = trouble;
     }
 

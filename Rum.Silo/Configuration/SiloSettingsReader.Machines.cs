@@ -19,12 +19,12 @@ public sealed partial class SiloSettingsReader
         if (dev)
         {
             if (Values.TryGetValue("machines", out SettingValue both))
-                Add($"machines: ({both.Origin}) can't go together with dev; a development silo is alone");
+                Add($"machines: ({both.Origin}) cannot be combined with dev; a development silo runs alone");
             return null;
         }
         if (!Values.TryGetValue("machines", out SettingValue path))
         {
-            Add("machines: missing; say --machines machines.csv, or --dev for a development silo on this machine");
+            Add("machines: missing; use --machines machines.csv, or --dev for a local development silo");
             return null;
         }
         try
@@ -47,7 +47,7 @@ public sealed partial class SiloSettingsReader
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
-            Add($"machines: {path.Text} ({path.Origin}) can't be read: {e.Message}");
+            Add($"machines: cannot read {path.Text} ({path.Origin}): {e.Message}");
         }
         return null;
     }
@@ -65,9 +65,9 @@ public sealed partial class SiloSettingsReader
         if (machines.Machines.FirstOrDefault(m => IsHidden(m, machines)) is { } hidden)
         {
             Add(
-                $"self: the host in line {hidden.Line} of {machines.Name} is {hidden.Endpoint.Address} "
-                    + "on this machine (see /etc/hosts), where no other reaches it; "
-                    + "say --announce with the address that others use"
+                $"self: the host in line {hidden.Line} of {machines.Name} resolves to "
+                    + $"{hidden.Endpoint.Address} on this machine (see /etc/hosts), which others cannot "
+                    + $"reach; use --announce with the address that they use"
             );
             return null;
         }
@@ -77,13 +77,13 @@ public sealed partial class SiloSettingsReader
         if (found.Count > 1)
             Add(
                 $"self: missing, and several lines of {machines.Name} have addresses of this machine; "
-                    + $"say --self with one of {Names(found)}"
+                    + $"use --self with one of {Names(found)}"
             );
         else if (Unresolved.Length == 0)
             Add(
-                $"self: missing, and no line of {machines.Name} has an address of this machine; "
-                    + $"say --self with one of {Names(machines.Machines)}, "
-                    + "or --announce where that address is another machine's that passes its ports on"
+                $"self: missing, and no line of {machines.Name} has an address of this machine; use "
+                    + $"--self with one of {Names(machines.Machines)}, or --announce if the silo is behind "
+                    + $"NAT"
             );
         return null;
     }
@@ -103,8 +103,8 @@ public sealed partial class SiloSettingsReader
         if (machines.IndexOf(self) >= 0 || machines.HasNames)
             return self;
         Add(
-            $"{key}: {self} ({Values[key].Origin}) stands in no line of {machines.Name}; "
-                + $"expected one of {Names(machines.Machines)}"
+            $"{key}: {self} ({Values[key].Origin}) is not listed in {machines.Name}; expected one of "
+                + $"{Names(machines.Machines)}"
         );
         return null;
     }
@@ -114,8 +114,8 @@ public sealed partial class SiloSettingsReader
         if (!announced.Address.Equals(IPAddress.Any) && !announced.Address.Equals(IPAddress.IPv6Any))
             return machines is null ? announced : InFile("announce", announced, machines);
         Add(
-            $"announce: {announced.Address} ({Values["announce"].Origin}) is no address that others can reach; "
-                + "say which one they use"
+            $"announce: {announced.Address} ({Values["announce"].Origin}) is not an address that "
+                + $"others can reach; specify the one they use"
         );
         return null;
     }

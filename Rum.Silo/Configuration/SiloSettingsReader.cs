@@ -88,16 +88,16 @@ public sealed partial class SiloSettingsReader(IReadOnlyDictionary<string, Setti
         bool onStop = Switch("snapshot-on-stop");
         if (snapshots is null && memory > 0 && (every > TimeSpan.Zero || onStop))
             Add(
-                $"{(onStop ? "snapshot-on-stop" : "snapshot-every")}: snapshots need a directory; "
-                    + "say which with --snapshots (or --data), for example --snapshots /var/lib/rum/snapshots"
+                $"{(onStop ? "snapshot-on-stop" : "snapshot-every")}: snapshots need a directory; set "
+                    + $"--snapshots (or --data), for example --snapshots /var/lib/rum/snapshots"
             );
         if (self is not null && machines is { Machines.Count: 1, HasNames: false } && data is null)
             Add(
-                "data: missing; this silo is alone in the machines file, so it holds the council, "
-                    + "whose log needs a directory, for example --data /var/lib/rum"
+                "data: missing; this is the only silo in the machines file, so it needs a directory "
+                    + "for the council's log, for example --data /var/lib/rum"
             );
         if (init && data is null && !dev)
-            Add("init: a cluster is born in a directory; say which with --data, for example --data /var/lib/rum");
+            Add("init: a new cluster needs a data directory, for example --data /var/lib/rum");
         string? keys = Text("key-file");
         SealRule security = Choice(
             "security",
@@ -159,7 +159,12 @@ public sealed partial class SiloSettingsReader(IReadOnlyDictionary<string, Setti
         Wrong(
             "memory",
             said,
-            ByteSize.Expected + (bytes is > 0 and < MemoryMin ? $", at least 1M: {bytes} are bytes" : ", at most 64T")
+            ByteSize.Expected
+                + (
+                    bytes is > 0 and < MemoryMin
+                        ? $", at least 1M: {bytes} without a unit means bytes"
+                        : ", at most 64T"
+                )
         );
         return 0;
     }
@@ -184,7 +189,8 @@ public sealed partial class SiloSettingsReader(IReadOnlyDictionary<string, Setti
             );
         if (Text("tls-certificate") is null && (Switch("tls-mutual") || Text("tls-authority") is not null))
             Add(
-                "tls-certificate: missing; TLS needs a certificate with its key, for example --tls-certificate silo.p12"
+                "tls-certificate: missing; TLS needs a certificate with its private key, for example "
+                    + "--tls-certificate silo.p12"
             );
         return new OrleansSettings
         {
@@ -203,7 +209,7 @@ public sealed partial class SiloSettingsReader(IReadOnlyDictionary<string, Setti
         if (transport != SiloTransport.Dpdk)
         {
             if (there)
-                Add($"dpdk: ({said.Origin}) is for --transport dpdk");
+                Add($"dpdk: ({said.Origin}) requires --transport dpdk");
             return null;
         }
         try

@@ -162,7 +162,8 @@ public sealed partial class ControlPlane : IControlSink, IDisposable
                 request,
                 new CouncilAnswer(
                     RumError.InvalidArgument,
-                    "the control request can't be read; do both ends have the same version?",
+                    // Other versions recognize this refusal by its first words.
+                    "the control request can't be read; check that both ends run compatible versions",
                     0,
                     0
                 )
@@ -235,15 +236,7 @@ public sealed partial class ControlPlane : IControlSink, IDisposable
         }
         else if (decoded is CommandRequest { Command: Expire })
         {
-            Answer(
-                request,
-                new CouncilAnswer(
-                    RumError.InvalidArgument,
-                    "only the council itself ends a session for its lease",
-                    0,
-                    0
-                )
-            );
+            Answer(request, new CouncilAnswer(RumError.InvalidArgument, "only the council can expire a session", 0, 0));
         }
         else
         {
@@ -327,7 +320,7 @@ public sealed partial class ControlPlane : IControlSink, IDisposable
             LogTooLong(answer.GetType().Name);
             answer = new CouncilAnswer(
                 RumError.Internal,
-                "the answer is longer than any may be",
+                "the reply exceeds the maximum size",
                 answer.Decree,
                 answer.ViewDecree
             );
@@ -336,6 +329,6 @@ public sealed partial class ControlPlane : IControlSink, IDisposable
 
     private sealed record EncodedView(ClusterView View, LongAnswer Answer);
 
-    [LoggerMessage(200, LogLevel.Error, "a {Answer} is longer than any answer may be")]
+    [LoggerMessage(200, LogLevel.Error, "a {Answer} exceeds the maximum reply size")]
     private partial void LogTooLong(string answer);
 }

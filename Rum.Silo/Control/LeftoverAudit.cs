@@ -129,17 +129,13 @@ internal sealed partial class LeftoverAudit(ICouncil council, PageServer server,
         return dropped;
     }
 
-    [LoggerMessage(
-        218,
-        LogLevel.Information,
-        "dropped what late writes had left here of {Count} segments that were freed"
-    )]
+    [LoggerMessage(218, LogLevel.Information, "discarded late writes to {Count} freed segments")]
     private partial void LogOrphans(int count);
 
     [LoggerMessage(
         219,
         LogLevel.Information,
-        "dropped {Count} pages that late writes had left here behind the end of segments"
+        "discarded {Count} pages that late writes had left past the end of segments"
     )]
     private partial void LogCutOff(int count);
 }

@@ -138,9 +138,8 @@ public sealed partial class Membership
             {
                 // It has stored nothing yet. Later it is for the operator to say what becomes of its pages.
                 throw new SiloStartException(
-                    "the cluster has keys, and this silo has none. "
-                        + "Copy the cluster's root key to this machine (rum cluster init made it as cluster.key "
-                        + "in the data directory of the first silo) and name it: --key-file FILE",
+                    "the cluster requires a key, and this silo has none. Copy cluster.key from the "
+                        + "first silo's data directory to this machine and pass it with --key-file FILE",
                     e
                 );
             }
@@ -219,8 +218,9 @@ public sealed partial class Membership
             && now.ClusterId != map.View.ClusterId
         )
             throw new SiloStartException(
-                $"the silos are cluster {now.ClusterId} now, but this silo stores pages of cluster "
-                    + $"{map.View.ClusterId}, which is gone. Start it anew to join them, empty."
+                $"the other silos now belong to cluster {now.ClusterId}, but this silo stores pages of "
+                    + $"cluster {map.View.ClusterId}, which no longer exists. Restart it to join them "
+                    + $"without those pages."
             );
         // The leader admits only silos whose version it knows.
         await _council.AskAsync(Heartbeat(), stop);
@@ -231,7 +231,7 @@ public sealed partial class Membership
             return false;
         }
         if (result.Error == RumError.StaleView)
-            throw new SiloStartException($"another process has taken the place of silo {_self.Name}: {result.Message}");
+            throw new SiloStartException($"another process has replaced silo {_self.Name}: {result.Message}");
         _id = ((JoinResult)result).Silo;
         Joined?.Invoke(_id);
         _offered = 0;
@@ -427,16 +427,16 @@ public sealed partial class Membership
     [LoggerMessage(210, LogLevel.Information, "joined as silo {Id} under the name {Name}, incarnation {Incarnation}")]
     private partial void LogJoined(string name, ushort id, string incarnation);
 
-    [LoggerMessage(211, LogLevel.Debug, "serving the view of decree {Decree}")]
+    [LoggerMessage(211, LogLevel.Debug, "serving the view at log index {Decree}")]
     private partial void LogView(ulong decree);
 
-    [LoggerMessage(212, LogLevel.Debug, "dropped the memory of {Count} freed segments or extents, up to drop {Last}")]
+    [LoggerMessage(212, LogLevel.Debug, "released the memory of {Count} freed segments or extents, up to drop {Last}")]
     private partial void LogDropped(int count, ulong last);
 
-    [LoggerMessage(213, LogLevel.Warning, "{Trouble}; asking again until it answers")]
+    [LoggerMessage(213, LogLevel.Warning, "{Trouble}; retrying")]
     private partial void LogTrouble(string trouble);
 
-    [LoggerMessage(214, LogLevel.Information, "the council answers again")]
+    [LoggerMessage(214, LogLevel.Information, "the council is reachable again")]
     private partial void LogRecovered();
 
     [LoggerMessage(209, LogLevel.Information, "silo {Name} was drained and has left the cluster")]
@@ -448,18 +448,18 @@ public sealed partial class Membership
     [LoggerMessage(
         217,
         LogLevel.Warning,
-        "this silo stores {Pages} pages ({Size}) of {Segments} segments; those that have no other copy end"
-            + " with it: programs that use them wait or fail, naming the segment. rum silo drain moves them away first"
+        "this silo stores {Pages} pages ({Size}) of {Segments} segments; pages without another copy "
+            + "are lost when it exits. Use rum silo drain to move them first"
     )]
     private partial void LogLeavesPages(long pages, string size, long segments);
 
-    [LoggerMessage(216, LogLevel.Warning, "could not tell the council that this silo leaves: {Reason}")]
+    [LoggerMessage(216, LogLevel.Warning, "could not notify the council that this silo is leaving: {Reason}")]
     private partial void LogLeaveFailed(string reason);
 }
 
 /// <summary>The council answered, but not with what was asked for.</summary>
 public sealed class CouncilRefusedException(RumError error, string message)
-    : Exception($"the council refuses: {message} ({error})")
+    : Exception($"the council refused: {message} ({error})")
 {
     /// <summary>Why.</summary>
     public RumError Error { get; } = error;

@@ -86,25 +86,25 @@ public sealed class CouncilJournal(TimeProvider time)
     {
         int lost = view.Shards.Count(shard => shard.State == ShardState.Lost);
         if (lost > _lost)
-            Add(decree, "lost", $"{lost - _lost} shards are lost: no silo holds their pages any more");
+            Add(decree, "lost", $"{lost - _lost} shards are lost: no silo holds their pages");
         _lost = lost;
     }
 
     /// <summary>A silo that hasn't been heard for long.</summary>
     public void Silent(string silo) =>
-        Add(0, "silent", $"silo {silo} is silent: what it stores can't be had until it is heard again");
+        Add(0, "silent", $"silo {silo} is unresponsive: pages stored only there are unavailable until it responds");
 
     /// <summary>A session whose lease is over, and that is kept.</summary>
     public void Silent(SessionId session) =>
         Add(
             0,
             "session",
-            $"session {session.Value} is silent: its anonymous memory stays until somebody needs the room, "
-                + "or it has been silent for too long"
+            $"session {session.Value} is unresponsive: its anonymous memory is kept until the capacity "
+                + $"is needed or the grace period ends"
         );
 
     /// <summary>A silent silo that is heard.</summary>
-    public void HeardAgain(string silo) => Add(0, "heard", $"silo {silo} is heard again");
+    public void HeardAgain(string silo) => Add(0, "heard", $"silo {silo} is responding again");
 
     private void Resized(ulong decree, Resize resize, SegmentResult now)
     {
@@ -120,8 +120,8 @@ public sealed class CouncilJournal(TimeProvider time)
         Add(
             decree,
             "segment",
-            $"segment {now.Segment.Value} has {Core.Configuration.ByteSize.Format(now.Size)} now, "
-                + $"asked for by session {resize.Session.Value}"
+            $"segment {now.Segment.Value} resized to {Core.Configuration.ByteSize.Format(now.Size)} by "
+                + $"session {resize.Session.Value}"
         );
     }
 

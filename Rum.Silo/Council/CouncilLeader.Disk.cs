@@ -22,9 +22,9 @@ public sealed partial class CouncilLeader
             _seat.Adopt(before.Machine);
         _seat.Log.LogSilenced(
             disk.Message,
-            _seat.IsOnlySeat ? "Until then nothing is decided, for it is the only seat"
-                : _seat.Core.IsMember ? $"Until then {seats - 1} of {seats} seats decide"
-                : "The council goes on: this seat is no member now"
+            _seat.IsOnlySeat ? "Until then the council cannot commit anything, because this is its only member"
+                : _seat.Core.IsMember ? $"Until then {seats - 1} of {seats} members vote"
+                : "The council is not affected, because this silo is not a voter now"
         );
         _seat.Disk.Begin(disk.Message, _seat.NowNs);
         _following = new Following(_seat, _post) { LastLed = lastLed };
@@ -70,8 +70,9 @@ public sealed partial class CouncilLeader
             if ((store.ClusterId, store.Generation, store.Seat) != (ClusterId, Generation, Seat))
             {
                 throw new CouncilStoreException(
-                    $"the data directory holds another seat now ({store.Seat:x16} of cluster {store.ClusterId}, "
-                        + $"generation {store.Generation}): put back the one of before, or start the silo anew"
+                    $"the data directory now belongs to another voter ({store.Seat:x16} of cluster "
+                        + $"{store.ClusterId}, generation {store.Generation}): put the previous directory "
+                        + $"back, or restart the silo"
                 );
             }
             _seat.Machine = new CouncilMachine(store.ClusterId, store.Generation);

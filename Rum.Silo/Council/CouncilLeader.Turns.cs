@@ -120,10 +120,10 @@ public sealed partial class CouncilLeader
         if (_seat.Core.Disowned)
         {
             throw new CouncilStoreException(
-                $"this seat ({Seat:x16}) has forgotten what it had promised to the other council members: "
-                    + "its data directory was put back from a copy, or another process runs with a copy of it. "
-                    + "Nothing was changed by it. Move the directory away and start the silo with an empty one: "
-                    + "it joins as a new member."
+                $"this voter ({Seat:x16}) has lost promises that it made to the other council members: "
+                    + $"its data directory was restored from a copy, or another process runs with a copy of "
+                    + $"it. Nothing was changed. Move the directory away and start the silo with an empty "
+                    + $"one; it will join as a new member."
             );
         }
         FollowElection();

@@ -244,7 +244,8 @@ public sealed partial class CouncilLeader : ICouncil, IDisposable
         _seat.Drive?.Applied?.Invoke(decree, value);
         List<Proposal> proposals = BatchCodec.Decode(value)
             ?? throw new CouncilStoreException(
-                $"decree {decree} is whole, but this build can't read its commands; start the version that wrote it"
+                $"log entry {decree} is intact, but this version cannot read its commands; start the "
+                    + $"version that wrote it"
             );
         List<Asked> asked = _leadership?.TakeDecided(value) ?? [];
         for (int i = 0; i < proposals.Count; i++)
@@ -291,8 +292,8 @@ public sealed partial class CouncilLeader : ICouncil, IDisposable
         {
             if (!CouncilSnapshot.TryDecode(state, out CouncilMachine? machine))
                 throw new CouncilStoreException(
-                    $"the state of decree {decree} is whole, but this build can't read it; "
-                        + "start the version that wrote it"
+                    $"the state at log index {decree} is intact, but this version cannot read it; "
+                        + $"start the version that wrote it"
                 );
             Invariant.Check(machine.ClusterId == host.ClusterId);
             host._seat.Adopt(machine);

@@ -8,7 +8,7 @@ internal static partial class CouncilLog
     [LoggerMessage(
         100,
         LogLevel.Information,
-        "council of cluster {Cluster}, generation {Generation}: recovered to decree {Decree}, {Sessions} sessions"
+        "council of cluster {Cluster}, generation {Generation}: recovered to log index {Decree}, {Sessions} sessions"
     )]
     public static partial void LogRecovered(
         this ILogger log,
@@ -30,8 +30,8 @@ internal static partial class CouncilLog
     [LoggerMessage(
         121,
         LogLevel.Warning,
-        "session {Session} sent no heartbeat for its whole lease; "
-            + "its anonymous memory stays for {Grace} (--lease-grace), or until somebody needs the room"
+        "session {Session} sent no heartbeat for its whole lease; its anonymous memory is kept for "
+            + "{Grace} (--lease-grace), or until the capacity is needed"
     )]
     public static partial void LogSessionSilent(this ILogger log, ulong session, string grace);
 
@@ -41,59 +41,63 @@ internal static partial class CouncilLog
     [LoggerMessage(
         122,
         LogLevel.Information,
-        "the data directory of silo {Before} is that of silo {Now} now: {Before} has left as soon as it is silent"
+        "silo {Now} now has the data directory of silo {Before}; {Before} is removed as soon as it is unresponsive"
     )]
     public static partial void LogMoved(this ILogger log, string before, string now);
 
     [LoggerMessage(105, LogLevel.Information, "silo {Id} left")]
     public static partial void LogLeft(this ILogger log, ushort id);
 
-    [LoggerMessage(107, LogLevel.Warning, "silo {Name} is silent; what it stores can't be had until it is heard again")]
+    [LoggerMessage(
+        107,
+        LogLevel.Warning,
+        "silo {Name} is unresponsive; pages stored only there are unavailable until it responds"
+    )]
     public static partial void LogSilent(this ILogger log, string name);
 
-    [LoggerMessage(120, LogLevel.Information, "silo {Name} is doubted by others: it is listened to more closely")]
+    [LoggerMessage(120, LogLevel.Information, "Orleans suspects silo {Name}; shortening its failure timeout")]
     public static partial void LogDoubted(this ILogger log, string name);
 
-    [LoggerMessage(
-        119,
-        LogLevel.Warning,
-        "silo {Name} is taken for dead: the other copies of what it stores go on without it"
-    )]
+    [LoggerMessage(119, LogLevel.Warning, "silo {Name} is marked dead; failing over to the other copies")]
     public static partial void LogSuspected(this ILogger log, string name);
 
-    [LoggerMessage(108, LogLevel.Information, "silo {Name} is heard again")]
+    [LoggerMessage(108, LogLevel.Information, "silo {Name} is responding again")]
     public static partial void LogHeardAgain(this ILogger log, string name);
 
     [LoggerMessage(
         109,
         LogLevel.Information,
-        "leads the council from decree {Decree} on, round {Round}; {Sessions} sessions have a full lease"
+        "became the council's leader at log index {Decree}, round {Round}; renewed the leases of {Sessions} sessions"
     )]
     public static partial void LogLeads(this ILogger log, ulong decree, ulong round, int sessions);
 
-    [LoggerMessage(110, LogLevel.Information, "leads the council no more, after decree {Decree}")]
+    [LoggerMessage(110, LogLevel.Information, "stopped being the council's leader after log index {Decree}")]
     public static partial void LogLeadsNoMore(this ILogger log, ulong decree);
 
-    [LoggerMessage(111, LogLevel.Information, "proposes a council of {Silos}")]
+    [LoggerMessage(111, LogLevel.Information, "proposing a council of {Silos}")]
     public static partial void LogCouncil(this ILogger log, string silos);
 
     [LoggerMessage(
         112,
         LogLevel.Error,
-        "{Disk}. This silo's seat of the council is silent until that can be written: "
-            + "make room there or mend the disk, it is tried again by itself. {Until}. Pages are served as before"
+        "{Disk}. This silo does not vote until the write succeeds: free space or fix the disk, and it "
+            + "retries automatically. {Until}. Pages are still served"
     )]
     public static partial void LogSilenced(this ILogger log, string disk, string until);
 
     [LoggerMessage(
         113,
         LogLevel.Information,
-        "the council's log can be written again after {Seconds} s: this silo's seat votes again, "
-            + "as after a restart (start {Start}), from decree {Decree} on"
+        "the council's log is writable again after {Seconds} s: this silo votes again (start {Start}) "
+            + "from log index {Decree}"
     )]
     public static partial void LogReturned(this ILogger log, long seconds, ulong start, ulong decree);
 
-    [LoggerMessage(114, LogLevel.Warning, "no last checkpoint: {Disk}. Nothing is missing, the log has it all")]
+    [LoggerMessage(
+        114,
+        LogLevel.Warning,
+        "could not write a final checkpoint: {Disk}. Nothing is lost, because the log is complete"
+    )]
     public static partial void LogNoCheckpoint(this ILogger log, string disk);
 
     [LoggerMessage(
@@ -103,6 +107,6 @@ internal static partial class CouncilLog
     )]
     public static partial void LogLevelRaised(this ILogger log, int level, string version);
 
-    [LoggerMessage(106, LogLevel.Critical, "the council has failed and decides nothing any more")]
+    [LoggerMessage(106, LogLevel.Critical, "the council member has failed and no longer processes commands")]
     public static partial void LogFailed(this ILogger log, Exception defect);
 }

@@ -68,7 +68,7 @@ internal sealed class Following(SeatState seat, SeatPost post)
         else if (_leader.Seat != 0 && now - _leader.HeardNs < BriefNs)
             asked.Answer(Refusal(RumError.NotLeader, post.AddressOf(_leader.Seat)));
         else if (nobodyElseCan && now - seat.Disk.SinceNs >= BriefNs)
-            asked.Answer(Refusal(RumError.Unavailable, $"nothing can be decided now: {seat.Disk.Why}"));
+            asked.Answer(Refusal(RumError.Unavailable, $"the council cannot commit anything now: {seat.Disk.Why}"));
         else
             asked.Answer(Refusal(RumError.NotLeader, ""));
     }

@@ -20,10 +20,10 @@ internal sealed partial class Leadership
             asked.Answer(
                 new CouncilAnswer(
                     RumError.SessionExpired,
-                    "the silos belong to cluster "
-                        + $"{seat.ClusterId}{(machine.Generation > 1 ? $", generation {machine.Generation}" : "")} "
-                        + "now, and this session to another cluster, or to the time before a restore or recovery "
-                        + "of this one. Nothing was read or changed. Its memory is gone; open a new session.",
+                    $"the silos now belong to cluster {seat.ClusterId}"
+                        + $"{(machine.Generation > 1 ? $", generation {machine.Generation}" : "")}, and this "
+                        + $"session belongs to another cluster or predates a restore or recovery. Nothing "
+                        + $"was read or changed. Its memory is gone; open a new session.",
                     0,
                     0
                 )

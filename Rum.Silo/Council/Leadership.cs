@@ -300,10 +300,10 @@ internal sealed partial class Leadership(SeatState seat, SiloSigns signs, SeatPo
         command switch
         {
             Drain { On: true } drain when _plan.MustGiveUpSeat(drain.Silo) =>
-                $"silo {seat.NameOf(drain.Silo)} has a seat of the council: "
-                    + "waiting until another silo with a data directory has taken it over.",
+                $"silo {seat.NameOf(drain.Silo)} is a council member: waiting for another silo with a "
+                    + $"data directory to replace it.",
             Open or Free or BeginRestore when _sessions.MustEndFor(command, now) =>
-                "a program that is silent has it; its session is being ended.",
+                "an unresponsive program has it open; its session is being closed.",
             _ => null,
         };
 

@@ -119,23 +119,21 @@ public sealed class RemoteCouncil : ICouncil, IDisposable
     {
         if (reply.Payload.Length > 0 || reply.Error == RumError.Incompatible)
             return new(
-                $"{Address} speaks another version of the protocol than this program; bring both to one version"
+                $"{Address} uses another protocol version than this program; upgrade both to compatible versions"
             );
         if (_client.FoundCluster)
         {
             return new(
-                $"silos answer, but nobody leads their council (waited {_patience.TotalSeconds:0.#} s): "
-                    + "it needs a majority of its members. Start those that are away; "
-                    + "rum recover --help if their disks are gone for good"
+                $"silos answer, but the council has no leader (waited {_patience.TotalSeconds:0.#} s): "
+                    + $"it needs a majority of its members. Start the missing members, or see rum recover "
+                    + $"--help if their disks are gone"
             )
             {
                 SilosAnswer = true,
             };
         }
         if (_client.WantsKey)
-            return new(
-                $"the silos at {Address} answer nobody without a key. {ProcessKeys.Variable} names the file with one"
-            )
+            return new($"the silos at {Address} require a key. Set {ProcessKeys.Variable} to a key file")
             {
                 SilosAnswer = true,
                 WantsKey = true,
@@ -149,8 +147,9 @@ public sealed class RemoteCouncil : ICouncil, IDisposable
             homeless.Select(static silo => UdpPeer.ToEndPoint(silo).ToString()).Order().Take(8)
         );
         return new(
-            $"{silos} answer{(homeless.Count == 1 ? "s" : "")}, but without a cluster. If there is none yet: "
-                + "rum cluster init --data DIR with the data directory of one silo, then start that silo again"
+            $"{silos} answer{(homeless.Count == 1 ? "s" : "")}, but no cluster is initialized. For a "
+                + $"new cluster, run rum cluster init --data DIR with the data directory of one silo, then "
+                + $"restart that silo"
         )
         {
             SilosAnswer = true,

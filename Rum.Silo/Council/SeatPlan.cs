@@ -127,5 +127,5 @@ internal sealed class SeatPlan(SeatState seat, SeatPost post)
     private string NameOf(ulong number) =>
         seat.Machine.CouncilSeats().FirstOrDefault(one => one.Seat == number) is { Silo.Value: > 0 } known
             ? seat.NameOf(known.Silo)
-            : $"seat {number:x16}";
+            : $"voter {number:x16}";
 }

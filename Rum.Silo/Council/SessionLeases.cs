@@ -140,10 +140,10 @@ internal sealed class SessionLeases(SeatState seat, SessionEnds ends)
         if (_stopped.Count == 0)
             return;
         for (int i = 0; i < _stopped.Count - SilentMax; i++)
-            End(_stopped[i], $"more than {SilentMax} programs were silent");
+            End(_stopped[i], $"more than {SilentMax} programs were unresponsive");
         SessionId inTheWay = seat.Machine.EndForCopies([.. _stopped.Select(static one => one.Session)]);
         if (inTheWay.Value != 0)
-            End(_stopped.Find(one => one.Session == inTheWay), "its room was needed for copies of other memory");
+            End(_stopped.Find(one => one.Session == inTheWay), "its capacity was needed for re-replication");
     }
 
     /// <summary>
@@ -168,7 +168,7 @@ internal sealed class SessionLeases(SeatState seat, SessionEnds ends)
         string why =
             command is BeginRestore
                 ? "a snapshot was restored"
-                : $"a segment that it had open for writing was asked for by {Name(command.Speaker)}";
+                : $"a segment that it had open for writing was requested by {Name(command.Speaker)}";
         foreach ((SessionId Session, long) silent in _stopped)
         {
             if (holders.Contains(silent.Session))
@@ -225,13 +225,13 @@ internal sealed class SessionLeases(SeatState seat, SessionEnds ends)
         string who = command is OpenSession open ? $"another program of tenant {open.Tenant}" : Name(command.Speaker);
         int count = silent.Length == 0 ? 0 : seat.Machine.EndsForRoom(command, silent);
         for (int i = 0; i < count; i++)
-            End(_stopped[i], $"its room was needed by {who}");
+            End(_stopped[i], $"its capacity was needed by {who}");
         if (count > 0)
             _tookNs = now;
         return now - _tookNs < TookNs
             ? new Result(
                 RumError.Pending,
-                $"{result.Message} Memory of programs that are silent is being freed for it; ask again.",
+                $"{result.Message} Memory of unresponsive programs is being freed; try again.",
                 result.Decree
             )
             : result;
@@ -243,7 +243,7 @@ internal sealed class SessionLeases(SeatState seat, SessionEnds ends)
         string time = Text(TimeSpan.FromMicroseconds(silent.SilentNs / 1000));
         ends.Note(
             silent.Session,
-            $"nothing was heard of its program for {time}, and {why}. Its anonymous memory was freed."
+            $"its program sent no heartbeat for {time}, and {why}. Its anonymous memory was freed."
         );
     }
 

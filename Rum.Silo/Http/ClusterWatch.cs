@@ -97,7 +97,7 @@ public sealed class ClusterWatch(ICouncil council, LocalView here, string token)
             cluster,
             live,
             leader?.Events ?? [],
-            leader is null ? "the silo that leads the council can't be asked from here" : ""
+            leader is null ? "the council's leader is not reachable from here" : ""
         )
         {
             Problems = Problems.Of(cluster),

@@ -45,7 +45,7 @@ internal sealed partial class CollectorNews(Uri collector, string signal, ILogge
 
     private HttpResponseMessage Heard(HttpResponseMessage answer)
     {
-        Say(answer.IsSuccessStatusCode ? "" : $"it answers {(int)answer.StatusCode}");
+        Say(answer.IsSuccessStatusCode ? "" : $"it returned HTTP {(int)answer.StatusCode}");
         return answer;
     }
 

@@ -28,7 +28,11 @@ internal sealed class HttpAccess(IPEndPoint address, string token)
             if (!IPAddress.IsLoopback(address.Address) || NamesLoopback(request.Host.Host))
                 await next(context);
             else
-                await RefuseAsync(context, StatusCodes.Status421MisdirectedRequest, "ask for 127.0.0.1 or localhost\n");
+                await RefuseAsync(
+                    context,
+                    StatusCodes.Status421MisdirectedRequest,
+                    "use the host name 127.0.0.1 or localhost\n"
+                );
         }
         else if (request.Query.TryGetValue("token", out var asked) && IsRight(asked.ToString()))
         {
@@ -54,8 +58,8 @@ internal sealed class HttpAccess(IPEndPoint address, string token)
             await RefuseAsync(
                 context,
                 StatusCodes.Status401Unauthorized,
-                "a token is needed: Authorization: Bearer TOKEN, "
-                    + "or /rum?token=TOKEN once in a browser (setting http-token)\n"
+                "a token is required: send Authorization: Bearer TOKEN, or open /rum?token=TOKEN once "
+                    + "in a browser (setting http-token)\n"
             );
         }
     }

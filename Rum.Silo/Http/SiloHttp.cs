@@ -83,7 +83,7 @@ public sealed class SiloHttp : IAsyncDisposable
     {
         context.Response.StatusCode = StatusCodes.Status404NotFound;
         return context.Response.WriteAsync(
-            "there is no dashboard here now: only the orleans plane has one (rum silo run --plane orleans)\n"
+            "the dashboard is only available on the orleans plane (rum silo run --plane orleans)\n"
         );
     }
 
@@ -119,7 +119,7 @@ public sealed class SiloHttp : IAsyncDisposable
             return answer is StatusAnswer status
                 ? WebPages.Json(ReportMapper.Report(status.Status), ReportJson.Default.ClusterReport)
                 : Results.Text(
-                    $"the council refuses: {answer.Message}\n",
+                    $"the council refused: {answer.Message}\n",
                     statusCode: StatusCodes.Status503ServiceUnavailable
                 );
         }

@@ -21,11 +21,11 @@ public sealed class SiloPages(string token, TimeSpan patience) : IDisposable
     public static string WhyNot(SiloReport silo, string host)
     {
         if (silo.State == "left")
-            return "it left";
+            return "it has left the cluster";
         if (silo.Http.Length == 0)
-            return "it has no web pages (--http off)";
+            return "its HTTP endpoints are off (--http off)";
         return new Uri(silo.Http).IsLoopback && silo.HostId != host
-            ? "its web pages are for its own machine only (--http)"
+            ? "its HTTP endpoints listen on loopback only (--http)"
             : "";
     }
 
@@ -47,9 +47,9 @@ public sealed class SiloPages(string token, TimeSpan patience) : IDisposable
                 request.Headers.Authorization = new AuthenticationHeaderValue("Bearer", token);
             using HttpResponseMessage response = await _http.SendAsync(request, cancellation);
             if (response.StatusCode == HttpStatusCode.Unauthorized)
-                return (null, "its web pages ask for the token (RUM_SILO_HTTP_TOKEN)");
+                return (null, "its HTTP endpoints require a token (RUM_SILO_HTTP_TOKEN)");
             if (!response.IsSuccessStatusCode)
-                return (null, $"its web pages refuse: {(int)response.StatusCode}");
+                return (null, $"it returned HTTP {(int)response.StatusCode}");
             await using Stream body = await response.Content.ReadAsStreamAsync(cancellation);
             return (await JsonSerializer.DeserializeAsync(body, type, cancellation), "");
         }
@@ -58,7 +58,7 @@ public sealed class SiloPages(string token, TimeSpan patience) : IDisposable
                 && !cancellation.IsCancellationRequested
             )
         {
-            return (null, "it doesn't answer");
+            return (null, "it does not answer");
         }
     }
 

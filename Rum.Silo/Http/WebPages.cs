@@ -68,7 +68,7 @@ public sealed class WebPages : IAsyncDisposable
         catch (SocketException e)
         {
             throw new SiloStartException(
-                $"HTTP address {_address} can't be used: {e.Message}. Choose another with --http, or --http off",
+                $"cannot listen on HTTP address {_address}: {e.Message}. Choose another with --http, or --http off",
                 e
             );
         }

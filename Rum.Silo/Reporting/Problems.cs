@@ -17,9 +17,9 @@ public static class Problems
             found.Add(Unreachable(cluster));
         if (cluster.Shards.Lost > 0)
             found.Add(
-                $"{Shards(cluster.Shards.Lost)} lost: the silos that held them have ended. "
-                    + "Accesses to those pages fail; what else is in their segments can be read. "
-                    + "rum segment show SEGMENT tells which, rum snapshot restore brings back what was saved."
+                $"{Shards(cluster.Shards.Lost)} lost: the silos that held them have exited. Accesses "
+                    + $"to those pages fail; other pages of their segments remain readable. rum segment show "
+                    + $"SEGMENT lists the lost extents, and rum snapshot restore restores a snapshot."
             );
         if (Open(cluster) is { Length: > 0 } open)
             found.Add(open);
@@ -51,17 +51,18 @@ public static class Problems
             free = others.Sum(Free),
             most = others.Select(Free).DefaultIfEmpty().Max();
         string why =
-            others.Length == 0 ? "there is no other silo to take it"
+            others.Length == 0 ? "there is no other silo to move it to"
             : size > free
-                ? $"the other silos have {ByteSize.Format(free)} free: {ByteSize.Format(size - free)} is missing"
+                ? $"the other silos have {ByteSize.Format(free)} free: {ByteSize.Format(size - free)} more is needed"
             : shard > most
                 ? $"a shard moves as a whole ({ByteSize.Format(shard)}), and no other silo has more than "
-                    + $"{ByteSize.Format(most)} free: {ByteSize.Format(shard - most)} is missing"
-            : "the silos that the ring names for it are full, "
-                + $"or it belongs to segments that are pinned to {silo.Name} and stay until they are freed";
-        return $"silo {silo.Name} can't be emptied: {ByteSize.Format(size)} in "
-            + $"{(silo.ShardsInUse == 1 ? "1 shard" : $"{silo.ShardsInUse} shards")} is there still, and {why}. Fr"
-            + $"ee memory or start another silo, and the drain goes on; rum silo drain {silo.Name} --undo ends it.";
+                    + $"{ByteSize.Format(most)} free: {ByteSize.Format(shard - most)} more is needed"
+            : $"the silos that it would move to are full, or it belongs to segments that are pinned to "
+                + $"{silo.Name} and stay until they are freed";
+        return $"silo {silo.Name} cannot be drained: it still holds {ByteSize.Format(size)} in "
+            + $"{(silo.ShardsInUse == 1 ? "1 shard" : $"{silo.ShardsInUse} shards")}, and {why}. Free memory "
+            + $"or start another silo to let the drain continue, or cancel it with rum silo drain "
+            + $"{silo.Name} --undo.";
     }
 
     /// <summary>
@@ -88,8 +89,8 @@ public static class Problems
         string next = open.Any(static silo => silo.Security == "none")
             ? "Give silos and programs keys (rum key --help)"
             : "When all programs have keys: rum cluster security require";
-        return $"no security: {who} serve whoever reaches them, without a key; "
-            + $"he can read, change and free all memory. {next}, or keep strangers off that network.";
+        return $"no security: {who} accept clients without a key, which can read, change and free all memory. "
+            + $"{next}, or restrict access to that network.";
     }
 
     private static string MixedVersions(ClusterReport cluster)
@@ -117,10 +118,10 @@ public static class Problems
         string who =
             string.Join(", ", silent.Take(3).Select(static silo => $"{silo.Name} (for {silo.SilentSeconds:0} s)"))
             + (silent.Length > 3 ? $" and {silent.Length - 3} more" : "");
-        return $"{Shards(OutOfReach(cluster))} out of reach: "
-            + $"the only copies are on {(silent.Length == 1 ? "a silo that is" : "silos that are")} silent, "
-            + $"{who}. Programs wait for those pages. Mend the network or start the silo again; "
-            + "if its process has ended its pages are lost, and programs are told so when it is back.";
+        return $"{Shards(OutOfReach(cluster))} unreachable: the only copies are on "
+            + $"{(silent.Length == 1 ? "an unresponsive silo" : "unresponsive silos")}, {who}. Programs wait "
+            + $"for those pages. Fix the network or restart the silo; if its process has exited, its pages "
+            + $"are lost, and programs get an error once it is back.";
     }
 
     private static bool IsSilent(SiloReport silo) => silo.State == "silent";

@@ -241,7 +241,7 @@ public static class ReportMapper
     /// <summary>What the end of a silo would cost now, for a person; empty: nothing but time.</summary>
     public static string CostOfEnd(ClusterStatus status, MemberStatus silo) =>
         silo.Alone > 0 ? $"{silo.Alone} shards in use have their only copy there"
-        : !CouncilSurvives(status, silo.Member.Id) ? "the council has no majority without it"
+        : !CouncilSurvives(status, silo.Member.Id) ? "the council loses its quorum without it"
         : "";
 
     /// <summary>Whether the council goes on without a silo: a quorum of the others answers the leader.</summary>
@@ -274,15 +274,19 @@ public static class ReportMapper
         string already =
             silent.Length == 0
                 ? ""
-                : $"; {string.Join(", ", silent)} {(silent.Length == 1 ? "is" : "are")} silent already";
+                : $"; {string.Join(", ", silent)} {(silent.Length == 1 ? "is" : "are")} already unresponsive";
         int seated = status.Council.Count(s => s.Seat.Seated);
         string council =
             seated <= 1
                 ? "the council is one silo"
-                    + (status.Council.Any(s => s.Seat.Seated && s.Trouble.Length > 0) ? " and decides nothing now" : "")
+                    + (
+                        status.Council.Any(s => s.Seat.Seated && s.Trouble.Length > 0)
+                            ? " and cannot commit anything now"
+                            : ""
+                    )
             : status.Members.All(m => CouncilSurvives(status, m.Member.Id))
-                ? $"the council of {seated} goes on without any one silo"
-            : $"the council of {seated} has no silo to spare now";
+                ? $"the council of {seated} keeps its quorum without any one silo"
+            : $"the council of {seated} cannot lose another silo now";
         List<MemberStatus> up =
         [
             .. status.Members.Where(m =>
@@ -291,10 +295,11 @@ public static class ReportMapper
         ];
         List<MemberStatus> spare = [.. up.Where(m => CostOfEnd(status, m).Length == 0)];
         string stored = spare.Exists(m => m.ShardsInUse > 0)
-            ? " (what is stored there is elsewhere too)"
-            : " (nothing is stored there)";
+            ? " (its pages have other copies)"
+            : " (it stores nothing)";
         return (
-                spare.Count == 0 ? "no single loss: every silo holds the only copy of some pages, or the council"
+                spare.Count == 0
+                    ? "no single loss: every silo holds the only copy of some pages, or is needed for the quorum"
                 : spare.Count > 1 && spare.Count == up.Count ? "the loss of any one silo" + stored
                 : "only the loss of " + string.Join(" or ", spare.Select(m => m.Member.Name)) + stored
             )

@@ -32,8 +32,7 @@ public sealed partial class CouncilStore
         if (Exists(directory))
         {
             throw new CouncilStoreException(
-                $"{directory} holds a cluster already; a cluster is born once. "
-                    + "To start anew, choose another directory (the old one's memory stays its own)."
+                $"{directory} already holds a cluster. To create another cluster, choose another directory."
             );
         }
         // The version says that the cluster's silos have a table of their own: OrleansSettings.TableNameOf.
@@ -53,7 +52,7 @@ public sealed partial class CouncilStore
         MakeDirectory(directory);
         using var store = new CouncilStore(directory, TakeLock(directory));
         if (Exists(directory))
-            throw new CouncilStoreException($"{directory} holds a cluster already.");
+            throw new CouncilStoreException($"{directory} already holds a cluster.");
         store.ClusterId = cluster;
         store.Seat = DrawSeat();
         store.Make(generation, []);
@@ -79,10 +78,10 @@ public sealed partial class CouncilStore
             );
         if (store.Found.State is not { } state)
             throw new CouncilStoreException(
-                $"{directory} is a seat that has learned nothing yet: there is nothing in it to recover from."
+                $"{directory} has not received any log entries yet, so there is nothing to recover from."
             );
         if (!CouncilSnapshot.TryDecode(state, out CouncilMachine? machine))
-            throw Refuse(store.CheckpointPath, "is whole, but this build can't read its state");
+            throw Refuse(store.CheckpointPath, "is intact, but this version cannot read its state");
         // The last decree may not have been decided; keeping it loses less than dropping it, and nobody is left who
         // could know.
         foreach (
@@ -94,7 +93,7 @@ public sealed partial class CouncilStore
         {
             foreach (
                 Proposal proposal in BatchCodec.Decode(accept.Value)
-                    ?? throw Refuse(store.LogPath, $"has a decree {accept.Decree} that this build can't read")
+                    ?? throw Refuse(store.LogPath, $"has a log entry {accept.Decree} that this version cannot read")
             )
                 machine.Apply(accept.Decree, proposal);
         }
@@ -103,10 +102,11 @@ public sealed partial class CouncilStore
             CouncilMachine? placed = machine.WithPlacesOf(served);
             notice(
                 placed is null
-                    ? $"silos serve a view of decree {served.Decree}, which doesn't fit what this seat "
-                        + $"knows up to decree {machine.Decree}: pages that moved since are not found"
-                    : $"this seat knows decrees up to {machine.Decree}; "
-                        + $"where pages are is taken from the silos, which serve a view of decree {served.Decree}"
+                    ? $"silos serve the view at log index {served.Decree}, which conflicts with this "
+                        + $"member's log up to index {machine.Decree}: pages that moved since then will not "
+                        + $"be found"
+                    : $"this member's log ends at index {machine.Decree}; page locations are taken from "
+                        + $"the silos, which serve the view at index {served.Decree}"
             );
             machine = placed ?? machine;
         }
@@ -158,7 +158,7 @@ public sealed partial class CouncilStore
         directory = Path.GetFullPath(directory);
         if (!Exists(directory))
             throw new CouncilStoreException(
-                $"{directory} holds no cluster; make one with: rum cluster init --data {directory}"
+                $"{directory} holds no cluster; create one with: rum cluster init --data {directory}"
             );
         var store = new CouncilStore(directory, TakeLock(directory));
         try
@@ -193,7 +193,7 @@ public sealed partial class CouncilStore
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
-            throw new CouncilStoreException($"{directory} can't be made: {e.Message}", e);
+            throw new CouncilStoreException($"cannot create {directory}: {e.Message}", e);
         }
     }
 
@@ -212,7 +212,7 @@ public sealed partial class CouncilStore
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
             throw new CouncilStoreException(
-                $"{path} can't be locked: another silo uses this directory, or it isn't writable ({e.Message})",
+                $"cannot lock {path}: another silo uses this directory, or it is not writable ({e.Message})",
                 e
             );
         }
@@ -232,7 +232,7 @@ public sealed partial class CouncilStore
             out uint crc
         );
         if (wrong is null && length != file.Length - StoreFormat.HeaderSize)
-            wrong = "has another length than its header says";
+            wrong = "has a length that differs from its header";
         if (wrong is null && StoreFormat.Crc(0, file.AsSpan(StoreFormat.HeaderSize)) != crc)
             wrong = "is damaged (its checksum is wrong)";
         if (wrong is not null)
@@ -261,11 +261,12 @@ public sealed partial class CouncilStore
         )
         {
             wrong =
-                $"belongs to cluster {identity.ClusterId} generation {identity.Generation} seat {identity.Seat:x16}, "
-                + $"the checkpoint to {ClusterId} generation {Generation} seat {Seat:x16}";
+                $"belongs to cluster {identity.ClusterId} generation {identity.Generation} voter "
+                + $"{identity.Seat:x16}, but the checkpoint belongs to {ClusterId} generation "
+                + $"{Generation} voter {Seat:x16}";
         }
         if (wrong is null && identity.Decree > Found.Decree)
-            wrong = $"starts after decree {identity.Decree}, but the checkpoint ends with {Found.Decree}";
+            wrong = $"starts after log index {identity.Decree}, but the checkpoint ends at {Found.Decree}";
         if (wrong is not null)
             throw Refuse(LogPath, wrong);
 
@@ -277,17 +278,17 @@ public sealed partial class CouncilStore
         )
         {
             if (number != _sequence + 1)
-                throw Refuse(LogPath, $"has record {number} at byte {at} where {_sequence + 1} was due");
+                throw Refuse(LogPath, $"has record {number} at byte {at} where {_sequence + 1} was expected");
             if (!ReadRecords(bytes, records))
-                throw Refuse(LogPath, $"has a record at byte {at} that is whole, but that this build can't read");
+                throw Refuse(LogPath, $"has an intact record at byte {at} that this version cannot read");
             _sequence = number;
             at += StoreFormat.RecordSize(bytes.Length);
         }
         if (recovered)
         {
             notice(
-                $"{LogPath}: the recovery that began generation {Generation} was cut short "
-                    + $"behind its checkpoint; it is completed now."
+                $"{LogPath}: the recovery that began generation {Generation} was interrupted after its "
+                    + $"checkpoint; it has now been completed."
             );
             records.RemoveAll(static record => record is not PromiseRecord);
         }
@@ -299,7 +300,7 @@ public sealed partial class CouncilStore
         foreach (AcceptRecord accept in records.OfType<AcceptRecord>())
         {
             if (accept.Decree > decree + 1)
-                throw Refuse(LogPath, $"has decree {accept.Decree} behind decree {decree}: one is missing");
+                throw Refuse(LogPath, $"has log entry {accept.Decree} after entry {decree}: an entry is missing");
             decree = Math.Max(decree, accept.Decree);
         }
         Found = Found with { Records = records };
@@ -329,13 +330,13 @@ public sealed partial class CouncilStore
             if (StoreFormat.TryReadRecord(file[later..], out ulong number, out _) && number > _sequence + 1)
                 throw Refuse(
                     LogPath,
-                    $"is damaged at byte {at} (record {_sequence + 1}), "
-                        + $"with whole records behind it (record {number} at byte {later})"
+                    $"is damaged at byte {at} (record {_sequence + 1}), with intact records after it "
+                        + $"(record {number} at byte {later})"
                 );
         }
         notice(
-            $"{LogPath}: the last record is torn ({file.Length - at} bytes from byte {at}); "
-                + $"nobody was told of it, so it is cut off. The log ends with record {_sequence}."
+            $"{LogPath}: the last record is torn ({file.Length - at} bytes from byte {at}); it was "
+                + $"never acknowledged, so it was truncated. The log ends with record {_sequence}."
         );
     }
 
@@ -348,19 +349,20 @@ public sealed partial class CouncilStore
         catch (FileNotFoundException e)
         {
             throw new CouncilStoreException(
-                $"{path} is missing: the directory is not whole; put back a copy of all of its files",
+                $"{path} is missing: the data directory is incomplete; restore all of its files",
                 e
             );
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
-            throw new CouncilStoreException($"{path} can't be read: {e.Message}", e);
+            throw new CouncilStoreException($"cannot read {path}: {e.Message}", e);
         }
     }
 
     private static CouncilStoreException Refuse(string path, string wrong) =>
         new(
-            $"{path} {wrong}. Nothing was changed. Put back a copy of the directory, "
-                + "or start a new cluster in an empty one."
+            $"{path} {wrong}. Nothing was changed. If other council members survive, move the "
+                + $"directory away and start with an empty one. Otherwise restore a copy of it, or create a "
+                + $"new cluster."
         );
 }

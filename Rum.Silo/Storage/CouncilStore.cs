@@ -75,7 +75,7 @@ public sealed partial class CouncilStore : ICouncilStore
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
             _failed = true;
-            throw new CouncilStoreException($"the council's log {LogPath} can't be written: {e.Message}", e)
+            throw new CouncilStoreException($"cannot write the council's log {LogPath}: {e.Message}", e)
             {
                 DiskFailed = true,
             };
@@ -107,7 +107,7 @@ public sealed partial class CouncilStore : ICouncilStore
     private void CheckSound()
     {
         if (_failed)
-            throw new CouncilStoreException($"{LogPath} failed before and must be opened anew") { DiskFailed = true };
+            throw new CouncilStoreException($"{LogPath} failed earlier and must be reopened") { DiskFailed = true };
     }
 
     // The log that begins with what must be kept; the old one until it is whole.
@@ -170,7 +170,7 @@ public sealed partial class CouncilStore : ICouncilStore
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
-            throw new CouncilStoreException($"{LogPath} can't be opened: {e.Message}", e) { DiskFailed = true };
+            throw new CouncilStoreException($"cannot open {LogPath}: {e.Message}", e) { DiskFailed = true };
         }
         _logEnd = RandomAccess.GetLength(_log);
     }

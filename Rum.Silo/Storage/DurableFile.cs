@@ -60,7 +60,7 @@ internal static class DurableFile
             TryDelete(temporary);
             if (e is CouncilStoreException)
                 throw;
-            throw new CouncilStoreException($"{path} can't be written: {e.Message}", e) { DiskFailed = true };
+            throw new CouncilStoreException($"cannot write {path}: {e.Message}", e) { DiskFailed = true };
         }
         SyncDirectory(Path.GetDirectoryName(path)!);
     }

@@ -39,7 +39,7 @@ public sealed class MemoryCouncilStore : ICouncilStore
     }
 
     /// <inheritdoc/>
-    public ICouncilStore Reopen() => throw new CouncilStoreException("a council without a disk can't be opened anew");
+    public ICouncilStore Reopen() => throw new CouncilStoreException("a council without a disk cannot be reopened");
 
     /// <inheritdoc/>
     public void Dispose()

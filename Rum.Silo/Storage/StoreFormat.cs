@@ -63,7 +63,7 @@ internal static class StoreFormat
         if (file.Length < HeaderSize)
             return $"is {file.Length} bytes long, shorter than its header";
         if (!file[..8].SequenceEqual(magic))
-            return "is not a file of RUM (its first 8 bytes are foreign)";
+            return "is not a RUM file (its first 8 bytes are wrong)";
         uint version = BinaryPrimitives.ReadUInt32LittleEndian(file[8..]);
         if (BinaryPrimitives.ReadUInt32LittleEndian(file[HeaderCrcAt..]) != Crc(0, file[..HeaderCrcAt]))
             return "has a damaged header (its checksum is wrong)";

@@ -43,7 +43,7 @@ public sealed class SegmentTests(Silo silo)
         ArgumentException twice = await Assert.ThrowsAsync<ArgumentException>(async () =>
             await client.AllocateAsync(1, new RumAllocation { Silos = [1, 1] })
         );
-        Assert.Contains("once", twice.Message);
+        Assert.Contains("twice", twice.Message);
         Assert.Throws<ArgumentException>(() => new RumAllocation { Silos = [1, 2, 3, 4, 5, 6] });
         Assert.Throws<ArgumentException>(() => new RumAllocation { Silos = [1, 0] });
         Assert.Empty(default(RumAllocation).Silos);

@@ -27,7 +27,7 @@ public sealed class KeyTests
         await using DpdkCluster cluster = await DpdkCluster.StartAsync(Way.Of("sealed af_packet-9000"));
         Assert.Equal("a key is needed", await HelloAsync());
         await cluster.CommandAsync("cluster", "security", "accept");
-        await cluster.Silo.WaitForErrorAsync("whoever has no key is served");
+        await cluster.Silo.WaitForErrorAsync("clients without a key are still accepted");
         Assert.Equal("served", await HelloAsync());
 
         async Task<string> HelloAsync()

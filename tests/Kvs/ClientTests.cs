@@ -10,7 +10,7 @@ public sealed class ClientTests(SharedServer server, SharedSilo silo) : IClassFi
     public async Task StackExchange_Redis_works()
     {
         using KvsProcess secured = await silo.ServeAsync("secured", "--password", "secret");
-        Assert.Contains("can read --password; give it by RUM_KVS_PASSWORD", secured.Errors);
+        Assert.Contains("can read --password; use RUM_KVS_PASSWORD", secured.Errors);
         Assert.Equal("00000000\n", await File.ReadAllTextAsync($"/proc/{secured.Id}/coredump_filter"));
         await using ConnectionMultiplexer redis = await ConnectionMultiplexer.ConnectAsync(
             $"127.0.0.1:{secured.Port},password=secret,allowAdmin=true"

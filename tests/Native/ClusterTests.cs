@@ -42,17 +42,17 @@ public sealed class ClusterTests(NativePrograms programs, SharedSilos shared)
         Passed("gives_up_after_the_fault_timeout", (code, output));
         // A busy machine may make a page of another silo wait for a second, too; each line is whole, and those of the
         // stalled silo come after one, two and four seconds.
-        string[] waiting = [.. output.Split('\n').Where(line => line.Contains("is waited for since"))];
+        string[] waiting = [.. output.Split('\n').Where(line => line.Contains("is unavailable since"))];
         Assert.All(waiting, line =>
             Assert.Matches(
-                @"^rum: page \d+ of segment \d+ \(shard \d+ \(Served\) on [\d.:]+\) is waited for since \d",
+                @"^rum: page \d+ of segment \d+ \(shard \d+ \(Served\) on [\d.:]+\) is unavailable since \d",
                 line
             )
         );
         Assert.True(waiting.Count(line => line.Contains($"on {silos.Address(1)})")) >= 2, output);
         Assert.Matches(
             $@"rum: page 5 of segment \d+ \(shard \d+ \(Served\) on {silos.Address(1)}\) "
-                + @"could not be had within \d+\.\d s .*SIGBUS",
+                + @"was not available within \d+\.\d s .*SIGBUS",
             output
         );
     }
@@ -71,7 +71,7 @@ public sealed class ClusterTests(NativePrograms programs, SharedSilos shared)
         );
         Passed("loses_no_byte_silently", (code, output));
         Assert.Matches(
-            @"rum: page 0 of segment \d+ \(shard \d+ \(Lost\) on .*\) could not be had .*\(Lost\).*SIGBUS",
+            @"rum: page 0 of segment \d+ \(shard \d+ \(Lost\) on .*\) was not available .*\(Lost\).*SIGBUS",
             output
         );
     }
@@ -168,7 +168,7 @@ public sealed class ClusterTests(NativePrograms programs, SharedSilos shared)
         Passed("works_in_user_mode_only", (code, output));
         // That a page was waited for is said on a busy machine, whoever the program's user is.
         Assert.DoesNotContain(output.Split('\n'), line =>
-            line.StartsWith("rum: ") && !line.Contains("is waited for since")
+            line.StartsWith("rum: ") && !line.Contains("is unavailable since")
         );
     }
 

@@ -12,7 +12,7 @@ public sealed class GuestTests(NativePrograms programs) : IClassFixture<NativePr
             Assert.True(code == 0 && output.Contains($"ok {test}"), $"{test} ended with {code}:\n{output}");
             if (test == "warns_of_misspelt_settings")
                 Assert.Equal(
-                    "rum: the environment variable RUM_CAHCE is not read; did you mean RUM_CACHE?",
+                    "rum: the environment variable RUM_CAHCE is unknown; did you mean RUM_CACHE?",
                     Assert.Single(output.Split('\n'), line => line.Contains("variable"))
                 );
         }

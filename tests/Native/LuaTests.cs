@@ -60,7 +60,7 @@ public sealed class LuaTests(NativePrograms programs) : IClassFixture<NativeProg
             await second.SaysAsync("run 2");
         }
         Assert.Equal(1, await first.ExitAsync());
-        Assert.StartsWith("rum-lua: the silos ended this program's session", first.Log[^1]);
+        Assert.StartsWith("rum-lua: the session's lease expired", first.Log[^1]);
     }
 
     [Fact]

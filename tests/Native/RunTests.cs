@@ -192,7 +192,7 @@ public sealed partial class RunTests(NativePrograms programs) : IClassFixture<Na
             "--",
             "no-such-program"
         );
-        Assert.Equal((127, "rum: no-such-program can't be run: No such file or directory"), (code, errors));
+        Assert.Equal((127, "rum: cannot run no-such-program: No such file or directory"), (code, errors));
     }
 
     [GeneratedRegex(@"^  evictions +(\d+)$", RegexOptions.Multiline)]

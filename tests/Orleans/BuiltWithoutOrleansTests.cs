@@ -8,7 +8,7 @@ public sealed class BuiltWithoutOrleansTests
     {
         (int exit, _, string errors) = await RumProcess.RunAsync("silo", "run", "--dev", "--plane", "orleans");
         Assert.Equal(2, exit);
-        Assert.Contains("orleans is not in this build", errors);
+        Assert.Contains("this build has no Orleans", errors);
     }
 
     [Fact]

@@ -25,7 +25,7 @@ public sealed class RightsTests
         Assert.Empty(without.Output);
         using S3Process first = S3Process.Start("--machines", cluster.Machines, "--http", $"{there}");
         Assert.Equal(1, await first.ExitAsync());
-        Assert.Contains($"HTTP address {there} can't be used", first.Errors);
+        Assert.Contains($"cannot listen on HTTP address {there}", first.Errors);
         Assert.Contains("access key ", first.Output);
     }
 
@@ -133,7 +133,7 @@ public sealed class RightsTests
         (exit, keys, errors) = await server.RunAsync("user", "add", "bob", "--secret", secret.Trim());
         Assert.Equal((0, $"access key bob\nsecret key {secret}"), (exit, keys));
         Assert.Contains("bob is an owner", errors);
-        Assert.Contains("can read --secret; give it by --secret-file", errors);
+        Assert.Contains("can read --secret; use --secret-file", errors);
         await File.WriteAllTextAsync(directory.File("secret"), secret.Trim() + "\n");
         (exit, keys, errors) = await server.RunAsync("user", "add", "bob", "--secret-file", directory.File("secret"));
         Assert.Equal((0, $"access key bob\nsecret key {secret}"), (exit, keys));
@@ -160,7 +160,7 @@ public sealed class RightsTests
         using S3Process server = S3Process.Start("--keys", directory.File("keys"), "--secret-key", "short");
         Assert.Equal(2, await server.ExitAsync());
         Assert.Contains("access-key and secret-key", server.Errors);
-        Assert.Contains("can read --secret-key; give it by RUM_S3_SECRET_KEY", server.Errors);
+        Assert.Contains("can read --secret-key; use RUM_S3_SECRET_KEY", server.Errors);
         using S3Process second = S3Process.Start("--keys", directory.File("keys"));
         Assert.Equal(2, await second.ExitAsync());
         Assert.Contains(":1: a key needs its secret", second.Errors);

@@ -238,7 +238,7 @@ public sealed unsafe class CommandTests
             line.Contains("page 5 of segment 1")
             && line.Contains("shard 3 on silo 7")
             && line.Contains("NotReady")
-            && line.Contains("is waited for")
+            && line.Contains("is unavailable")
         );
         Assert.Contains(rum.Log, line => line.Contains("SIGBUS"));
         rum.Channel.Refuse = PageStatus.Ok;
@@ -309,7 +309,7 @@ public sealed unsafe class CommandTests
         Assert.Equal(RumError.Timeout, rum.Pager.Resize(at, 50 * Page));
         Assert.Equal(RumError.Timeout, rum.Pager.Unmap(at, writeBack: true));
         Assert.Contains(rum.Log, line =>
-            line.Contains("page 10 of segment 1") && line.Contains("can't be written back since")
+            line.Contains("page 10 of segment 1") && line.Contains("cannot be written back since")
         );
         rum.Channel.Stalled = false;
         Assert.Equal(8u, Native.Load(at));
@@ -380,9 +380,9 @@ public sealed unsafe class CommandTests
             page++;
         Assert.InRange(page, 100, 999);
         Assert.Contains(rum.Log, line =>
-            line.Contains($"page {page} of segment 1") && line.Contains("no room") && line.Contains("SIGBUS")
+            line.Contains($"page {page} of segment 1") && line.Contains("the cache is full") && line.Contains("SIGBUS")
         );
-        Assert.Contains(rum.Log, line => line.Contains("can't be written back since") && line.Contains("(Lost)"));
+        Assert.Contains(rum.Log, line => line.Contains("cannot be written back since") && line.Contains("(Lost)"));
         Assert.Equal(RumError.ShardLost, rum.Pager.Pin(other, Page));
         Assert.Equal(RumError.ShardLost, rum.Pager.Flush(at, 1000 * Page));
         Assert.Equal(0, rum.Pager.Statistics.FaultsWaiting);

@@ -57,11 +57,11 @@ public sealed class PageTests
 
         // The search filters, by the name that the key was made of.
         await page.FillAsync("#segment-search", Site.SegmentName);
-        await browser.UntilAsync("#segment-words", text => text == "One.", "the search by name finds the segment");
+        await browser.UntilAsync("#segment-words", text => text == "1 found.", "the search by name finds the segment");
         await page.FillAsync("#segment-search", "no such segment");
         await browser.UntilAsync(
             "#segment-words",
-            text => text == "None fits.",
+            text => text == "No match.",
             "the search for what isn't there finds nothing"
         );
         await page.FillAsync("#segment-search", "");
@@ -75,13 +75,13 @@ public sealed class PageTests
         Assert.Contains("silo-b", await dead.InnerTextAsync());
         await browser.UntilAsync(
             "#event-list",
-            text => text.Contains("silo silo-b is silent"),
+            text => text.Contains("silo silo-b is unresponsive"),
             "its silence is among the events"
         );
         Assert.Equal("up", await page.Locator("#silo-list li[data-dead=false] .badge").InnerTextAsync());
         await browser.UntilAsync(
             "#problems",
-            text => text.Contains("out of reach") && text.Contains("silo-b"),
+            text => text.Contains("unreachable") && text.Contains("silo-b"),
             "what can't be had is said first"
         );
         await Shoot(page, "rum-dead-silo.png");
@@ -126,7 +126,7 @@ public sealed class PageTests
         )
             await page.Keyboard.PressAsync("Tab");
         await page.Keyboard.TypeAsync("no such segment");
-        await browser.UntilAsync("#segment-words", text => text == "None fits.", "what is typed filters");
+        await browser.UntilAsync("#segment-words", text => text == "No match.", "what is typed filters");
 
         Assert.Empty(browser.Complaints);
     }

@@ -36,7 +36,7 @@ public static unsafe partial class DpdkLibrary
                 return;
             nint handle = Open(Places(), out string why);
             if (handle == 0)
-                throw new DpdkException($"{why} 'rum dpdk check' looks at the rest.");
+                throw new DpdkException($"{why} Run 'rum dpdk check' for a full check.");
             _handle = handle;
             NativeLibrary.SetDllImportResolver(typeof(DpdkLibrary).Assembly, Resolve);
         }
@@ -44,7 +44,7 @@ public static unsafe partial class DpdkLibrary
         NativeMethods.rum_dpdk_layout(&layout);
         if (layout.Abi != Abi)
             throw new DpdkException(
-                $"{FileName} is of another build (interface {layout.Abi}, wanted {Abi}): build both again (make)."
+                $"{FileName} is from another build (interface {layout.Abi}, expected {Abi}): rebuild both with make."
             );
         if (layout.Version < VersionMin)
             throw new DpdkException(
@@ -63,7 +63,7 @@ public static unsafe partial class DpdkLibrary
             };
         if (!fits)
             throw new DpdkException(
-                $"{Version} lays its packet buffers out in another way than this build expects: use DPDK 22.11."
+                $"{Version} has a packet buffer layout that this build does not support: use DPDK 22.11."
             );
         Invariant.Check(sizeof(NativePortSetup) == 32 && sizeof(NativePortInfo) == 160);
         Headroom = (int)layout.Headroom;
@@ -112,12 +112,12 @@ public static unsafe partial class DpdkLibrary
         }
         why =
             broken is not null
-                ? $"{FileName} can't be loaded: {broken}. Where it names a library of DPDK, "
-                    + "that isn't installed (apt-get install dpdk); else build again: make."
+                ? $"cannot load {FileName}: {broken}. If a DPDK library is missing, install it (apt-get "
+                    + $"install dpdk); otherwise rebuild with make."
             : places is [var only] && only != FileName
-                ? $"{FileName} can't be loaded: {only}, which {Variable} names, isn't there."
-            : $"{FileName} isn't there: it is built where DPDK is installed. "
-                + $"apt-get install libdpdk-dev dpdk && make. Or name it by {Variable}.";
+                ? $"cannot load {FileName}: {only}, which {Variable} names, does not exist."
+            : $"{FileName} is missing: it is built only where DPDK is installed. Run apt-get install "
+                + $"libdpdk-dev dpdk && make, or set {Variable} to its path.";
         return 0;
     }
 

@@ -87,7 +87,7 @@ public sealed record DpdkOptions
             if (equals >= 0)
                 (name, value) = (name[..equals], name[(equals + 1)..]);
             else if (name != "--copy")
-                value = ++i < words.Length ? words[i] : throw Wrong(name, "", "a value behind it");
+                value = ++i < words.Length ? words[i] : throw Wrong(name, "", "a value after it");
             options = options.With(name, value ?? "");
         }
         return options;
@@ -135,8 +135,8 @@ public sealed record DpdkOptions
             _ => throw Wrong(
                 name,
                 value,
-                "--wait, --mtu, --queues, --ip, --gateway, --udp-port, --checksum, "
-                    + "--ethertype, --copy or --trace behind the '--'"
+                "--wait, --mtu, --queues, --ip, --gateway, --udp-port, --checksum, --ethertype, "
+                    + "--copy or --trace after the '--'"
             ),
         };
 
@@ -173,5 +173,5 @@ public sealed record DpdkOptions
             : throw Wrong(name, value, $"a number from {min} to {max}");
 
     private static DpdkException Wrong(string name, string value, string expected) =>
-        new($"the DPDK option {name} '{value}' is not right; expected {expected}.");
+        new($"the DPDK option {name} '{value}' is invalid; expected {expected}.");
 }

@@ -119,7 +119,7 @@ public sealed unsafe class DpdkPort
         NativePortInfo info;
         int error = NativeMethods.rum_dpdk_port_info(id, &info);
         if (error < 0)
-            throw new DpdkException($"port {id} can't be looked at: {DpdkLibrary.Words(error)}.");
+            throw new DpdkException($"cannot query port {id}: {DpdkLibrary.Words(error)}.");
         string name = DpdkLibrary.Text(info.Name);
         foreach (string device in EalArguments.Devices(Eal.Arguments))
             if (device == name || device.StartsWith(name + ",", StringComparison.Ordinal))
@@ -134,7 +134,7 @@ public sealed unsafe class DpdkPort
         NativePortInfo info;
         int error = NativeMethods.rum_dpdk_port_info(id, &info);
         if (error < 0)
-            throw new DpdkException($"the device '{device}' can't be looked at: {DpdkLibrary.Words(error)}.");
+            throw new DpdkException($"cannot query the device '{device}': {DpdkLibrary.Words(error)}.");
         return Known[id] = new DpdkPort(id, info, device);
     }
 
@@ -193,7 +193,7 @@ public sealed unsafe class DpdkPort
         {
             string why = DpdkLibrary.Words(error);
             throw new DpdkException(
-                $"port {Name} ({DriverName}) can't be started: {why} (DPDK's own words are on stderr). "
+                $"cannot start port {Name} ({DriverName}): {why} (DPDK's own messages are on stderr). "
                     + $"{EalArguments.DeviceAdvice(Device.Length > 0 ? Device : Name)}"
             );
         }
@@ -265,7 +265,7 @@ public sealed unsafe class DpdkPort
         if (options.Mtu <= MtuMost)
             return options.Mtu;
         throw new DpdkException(
-            $"port {Name} carries frames of {MtuMost} bytes and not --mtu {options.Mtu}."
+            $"port {Name} supports frames of {MtuMost} bytes, not --mtu {options.Mtu}."
                 + (
                     DriverName == "net_af_packet"
                         ? " Give its device framesz=16384,blocksz=65536 and the interface the MTU: "
@@ -296,8 +296,9 @@ public sealed unsafe class DpdkPort
             return pool;
         FreePools();
         throw new DpdkException(
-            $"port {Name} has no memory for {count} buffers of {room} bytes: give DPDK more (-m 512 behind --no-"
-                + "huge, or reserve huge pages: echo 512 > /sys/kernel/mm/hugepages/hugepages-2048kB/nr_hugepages)."
+            $"port {Name} has no memory for {count} buffers of {room} bytes: give DPDK more (-m 512 "
+                + $"after --no-huge, or reserve huge pages: echo 512 > "
+                + $"/sys/kernel/mm/hugepages/hugepages-2048kB/nr_hugepages)."
         );
     }
 

@@ -34,8 +34,8 @@ public static unsafe class Eal
                 if (_arguments.SequenceEqual(complete))
                     return;
                 throw new DpdkException(
-                    $"DPDK runs in this process already, with other arguments ({string.Join(' ', _arguments)}); "
-                        + "it can be started once in a process's life."
+                    $"DPDK is already running in this process with other arguments "
+                        + $"({string.Join(' ', _arguments)}); it can be initialized only once per process."
                 );
             }
             foreach (string device in EalArguments.Devices(complete))
@@ -71,7 +71,7 @@ public static unsafe class Eal
             int error = NativeMethods.rum_dpdk_attach(device);
             if (error < 0)
                 throw new DpdkException(
-                    $"the device '{device}' can't be attached: {DpdkLibrary.Words(error)}. "
+                    $"cannot attach the device '{device}': {DpdkLibrary.Words(error)}. "
                         + $"{EalArguments.DeviceAdvice(device)}"
                 );
             foreach (ushort port in Ports())
@@ -135,10 +135,10 @@ public static unsafe class Eal
     private static DpdkException Refused(string[] arguments, int error)
     {
         string said =
-            $"DPDK doesn't start with '{string.Join(' ', arguments)}': "
-            + $"{DpdkLibrary.Words(error)} (DPDK's own words are on stderr above).";
+            $"DPDK failed to start with '{string.Join(' ', arguments)}': {DpdkLibrary.Words(error)} "
+            + $"(DPDK's own messages are on stderr above).";
         return new DpdkException(
-            $"{said} {EalArguments.StartAdvice(arguments)} 'rum dpdk check' looks at every point."
+            $"{said} {EalArguments.StartAdvice(arguments)} Run 'rum dpdk check' for a full check."
         );
     }
 }

@@ -67,14 +67,14 @@ public static class EalArguments
     internal static string DeviceAdvice(string device)
     {
         if (device.StartsWith("net_virtio_user", StringComparison.Ordinal))
-            return "Is the silo running that listens there (its net_vhost with "
-                + $"iface={DeviceSetting(device, "path")}), and may this user open the socket?";
+            return $"Is a silo listening there (net_vhost with iface={DeviceSetting(device, "path")}), and "
+                + $"may this user open the socket?";
         if (device.StartsWith("net_vhost", StringComparison.Ordinal))
             return $"Is {DeviceSetting(device, "iface")} free (a dead process may have left it: "
                 + "rm it), and its directory writable?";
         if (device.StartsWith("net_af_", StringComparison.Ordinal))
-            return $"Does the interface {DeviceSetting(device, "iface")} exist in this network "
-                + "namespace (ip -br link), and is CAP_NET_RAW there (run as root)?";
+            return $"Does the interface {DeviceSetting(device, "iface")} exist in this network namespace (ip "
+                + $"-br link), and does the process have CAP_NET_RAW (run as root)?";
         return "See: dpdk-devbind.py --status-dev net";
     }
 
@@ -89,7 +89,7 @@ public static class EalArguments
         foreach (string device in Devices(arguments))
             if (DeviceAdvice(device) is { Length: > 0 } advice)
                 return advice;
-        return "A PCI card must be bound to vfio-pci: dpdk-devbind.py --bind=vfio-pci ADDRESS.";
+        return "A PCI NIC must be bound to vfio-pci: dpdk-devbind.py --bind=vfio-pci ADDRESS.";
     }
 
     private static bool Has(IReadOnlyList<string> arguments, params ReadOnlySpan<string> names)

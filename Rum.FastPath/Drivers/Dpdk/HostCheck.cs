@@ -58,7 +58,7 @@ public sealed class HostCheck(string root = "")
             return new CheckResult(
                 "huge pages",
                 CheckState.Note,
-                found + "; virtual devices work without (--no-huge), cards don't",
+                found + "; virtual devices work without them (--no-huge), NICs do not",
                 "echo 512 > /sys/kernel/mm/hugepages/hugepages-2048kB/nr_hugepages",
                 "mkdir -p /dev/hugepages && mount -t hugetlbfs none /dev/hugepages"
             );
@@ -75,7 +75,7 @@ public sealed class HostCheck(string root = "")
             : new CheckResult(
                 "huge pages",
                 CheckState.Note,
-                found + "; no hugetlbfs is mounted, which only --in-memory (RUM's default) does without",
+                found + "; hugetlbfs is not mounted, so only --in-memory (RUM's default) works",
                 "mkdir -p /dev/hugepages && mount -t hugetlbfs none /dev/hugepages"
             );
     }
@@ -89,7 +89,7 @@ public sealed class HostCheck(string root = "")
             : new CheckResult(
                 "IOMMU",
                 CheckState.Note,
-                "off; a card can be used without protection only, virtual devices don't need it",
+                "off; a NIC can only be used without DMA protection, and virtual devices do not need it",
                 "add intel_iommu=on iommu=pt (Intel) or iommu=pt (AMD) to the kernel's command line, "
                     + "and switch VT-d or AMD-Vi on in the firmware",
                 "without an IOMMU: echo 1 > /sys/module/vfio/parameters/enable_unsafe_noiommu_mode"
@@ -103,7 +103,7 @@ public sealed class HostCheck(string root = "")
             : new CheckResult(
                 "VFIO",
                 CheckState.Note,
-                "vfio-pci is not loaded; only cards need it (Mellanox cards don't)",
+                "vfio-pci is not loaded; only NICs need it (except Mellanox)",
                 "modprobe vfio-pci"
             );
 
@@ -125,27 +125,28 @@ public sealed class HostCheck(string root = "")
                 driver switch
                 {
                     "vfio-pci" or "igb_uio" or "uio_pci_generic" => new CheckResult(
-                        $"card {card}",
+                        $"NIC {card}",
                         CheckState.Good,
                         $"bound to {driver}{where}"
                     ),
                     "mlx5_core" or "mlx4_en" => new CheckResult(
-                        $"card {card}",
+                        $"NIC {card}",
                         CheckState.Good,
                         $"{driver}{kernel}{where}; DPDK shares it with the kernel"
                     ),
                     "" => new CheckResult(
-                        $"card {card}",
+                        $"NIC {card}",
                         CheckState.Note,
                         $"no driver{where}",
                         $"dpdk-devbind.py --bind=vfio-pci {card}"
                     ),
                     _ => new CheckResult(
-                        $"card {card}",
+                        $"NIC {card}",
                         CheckState.Note,
-                        $"the kernel's ({driver}{kernel}{where})",
-                        "if the machine is not reached through it: ip link set "
-                            + $"{(names.Count > 0 ? names[0] : "IFACE")} down && dpdk-devbind.py --bind=vfio-pci {card}"
+                        $"bound to the kernel ({driver}{kernel}{where})",
+                        $"if you do not reach the machine through it: ip link set "
+                            + $"{(names.Count > 0 ? names[0] : "IFACE")} down && dpdk-devbind.py "
+                            + $"--bind=vfio-pci {card}"
                     ),
                 }
             );
@@ -156,7 +157,7 @@ public sealed class HostCheck(string root = "")
                 new CheckResult(
                     "cards",
                     CheckState.Note,
-                    "no PCI Ethernet card; virtual devices can be used",
+                    "no PCI Ethernet NIC; virtual devices can be used",
                     "rum silo run ... --transport dpdk --dpdk \"--no-huge "
                         + "--vdev=net_vhost0,iface=/tmp/rum.vhost,queues=1\""
                 )
@@ -174,7 +175,7 @@ public sealed class HostCheck(string root = "")
             CheckState.Good,
             topology.Nodes.Count <= 1
                 ? "one node"
-                : $"{topology.Nodes.Count} nodes; the silo's thread belongs on the card's: --cpu"
+                : $"{topology.Nodes.Count} nodes; use --cpu to pin the silo to the NIC's node"
         );
     }
 

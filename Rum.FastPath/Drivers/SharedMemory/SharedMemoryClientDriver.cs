@@ -106,9 +106,9 @@ public sealed unsafe partial class SharedMemoryClientDriver : IDriver
             if (got > 0)
             {
                 if (descriptor < 0)
-                    throw new IOException($"The silo at {path} sent no memory: it speaks another protocol.");
+                    throw new IOException($"The silo at {path} sent no shared memory: it uses another protocol.");
                 var memory = new FileDescriptor(descriptor, nameof(Sockets.recvmsg));
-                string? whyNot = got == bytes.Length ? hello.WhyNot() : "its greeting is too short";
+                string? whyNot = got == bytes.Length ? hello.WhyNot() : "its handshake is too short";
                 if (whyNot is null)
                 {
                     entries = (int)hello.Entries;
@@ -123,13 +123,13 @@ public sealed unsafe partial class SharedMemoryClientDriver : IDriver
             int errno = Marshal.GetLastPInvokeError();
             if (got == 0 || errno == Errno.ECONNRESET)
                 throw new IOException(
-                    $"The silo at {path} refused: it serves as many clients as it may, or is ending."
+                    $"The silo at {path} refused the connection: it has reached its client limit, or is stopping."
                 );
             if (errno is not (Errno.EAGAIN or Errno.EINTR))
                 throw new ErrnoException(nameof(Sockets.recvmsg), errno, path);
             long leftNs = timeoutMs * 1_000_000L - (long)Stopwatch.GetElapsedTime(start).TotalNanoseconds;
             if (leftNs <= 0)
-                throw new IOException($"The silo at {path} didn't greet within {timeoutMs} ms.");
+                throw new IOException($"The silo at {path} sent no handshake within {timeoutMs} ms.");
             Polling.WaitReadable([socket], leftNs);
         }
     }
@@ -169,7 +169,7 @@ public sealed unsafe partial class SharedMemoryClientDriver : IDriver
         bool sealedWell = (Descriptors.fcntl(memory.Value, Descriptors.F_GET_SEALS, 0) & Needed) == Needed;
         if (!sealedWell || Descriptors.lseek(memory.Value, 0, Descriptors.SEEK_END) != bytes)
             throw new IOException(
-                $"The silo at {path} sent memory of the wrong size or that could be taken away again."
+                $"The silo at {path} sent memory that has the wrong size or is not sealed against shrinking."
             );
         return new MemoryMapping(
             bytes,

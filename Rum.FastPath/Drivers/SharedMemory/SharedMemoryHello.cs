@@ -46,9 +46,10 @@ internal struct SharedMemoryHello
     public readonly string? WhyNot()
     {
         if (Magic != MagicValue)
-            return "what listens there is no RUM silo";
+            return "the listener is not a RUM silo";
         if (Version != CurrentVersion)
-            return $"the silo speaks version {Version} of the shared-memory rings, this program {CurrentVersion}";
+            return $"the silo uses version {Version} of the shared-memory rings, and this program version "
+                + $"{CurrentVersion}";
         if (!RingLayout.IsLegal((int)Entries))
             return $"the silo's rings have {Entries} entries, "
                 + $"which is not a power of two from {RingLayout.EntriesMin} to {RingLayout.EntriesMax}";
@@ -59,7 +60,7 @@ internal struct SharedMemoryHello
             && EntryStride == ours.EntryStride
             && RegionBytes == ours.RegionBytes
             ? null
-            : "the silo lays its rings out differently";
+            : "the silo's rings have an incompatible layout";
     }
 }
 

@@ -49,8 +49,8 @@ public sealed unsafe partial class SharedMemoryServerDriver : IDriver
         _options = options ?? new SharedMemoryOptions();
         if (!RingLayout.IsLegal(_options.RingEntries))
             throw new ArgumentException(
-                $"A ring has a power of two of entries from {RingLayout.EntriesMin} to {RingLayout.EntriesMax}, "
-                    + $"not {_options.RingEntries}.",
+                $"A ring must have a power of two from {RingLayout.EntriesMin} to "
+                    + $"{RingLayout.EntriesMax} entries, not {_options.RingEntries}.",
                 nameof(options)
             );
         ArgumentOutOfRangeException.ThrowIfLessThan(_options.ConnectionsMax, 1, nameof(options));

@@ -75,7 +75,7 @@ function rates(/** @type {LiveReport} */ live) {
 
 function showCluster(/** @type {OverviewReport} */ overview) {
   const cluster = overview.cluster;
-  put($('cluster'), `cluster ${cluster.cluster_id.slice(0, 8)}, decree ${cluster.decree}, as silo ${overview.here} sees it`);
+  put($('cluster'), `cluster ${cluster.cluster_id.slice(0, 8)}, log index ${cluster.decree}, seen from silo ${overview.here}`);
   put($('used'), `${bytes(cluster.charged_bytes)} of ${bytes(cluster.capacity_bytes)}`);
   put($('segment-count'), count(cluster.segments));
   put($('session-count'), count(cluster.sessions));
@@ -114,7 +114,7 @@ function siloCard(/** @type {SiloReport} */ silo) {
 /** @param {HTMLElement} card @param {SiloReport} silo @param {LiveReport} live @param {Rates | null} now @param {string} trouble */
 function showSilo(card, silo, live, now, trouble) {
   // The council can't tell a dead silo from one that is cut off; its web page is asked too before this says dead.
-  const state = silo.state === 'silent' && live.missing === "it doesn't answer" ? 'dead' : silo.state, badge = part(card, '.badge');
+  const state = silo.state === 'silent' && live.missing === 'it does not answer' ? 'dead' : silo.state, badge = part(card, '.badge');
   badge.dataset.state = state;
   card.dataset.dead = String(state === 'dead');
   put(badge, state === 'dead' ? `dead: silent for ${silo.silent_seconds.toFixed(0)} s` : state === 'silent' ? `silent for ${silo.silent_seconds.toFixed(0)} s` : state);
@@ -157,7 +157,7 @@ function showShards(/** @type {ClusterReport} */ cluster, /** @type {SiloReport[
   const most = Math.max(1, ...silos.map(silo => silo.shards)), all = silos.reduce((sum, silo) => sum + silo.shards, 0);
   const key = silos.map(silo => `${silo.id} ${silo.shards} ${silo.shards_in_use}`).join();
   const list = $('shard-list');
-  put($('shard-words'), `${plural(cluster.shards.ring, 'shard')}${all > cluster.shards.ring ? ' for each number of copies' : ''}, ${cluster.copies === 1 ? 'one copy' : cluster.copies + ' copies'} unless asked otherwise. In full colour: in use.`);
+  put($('shard-words'), `${plural(cluster.shards.ring, 'shard')}${all > cluster.shards.ring ? ' for each number of copies' : ''}, ${cluster.copies === 1 ? 'one copy' : cluster.copies + ' copies'} by default. Shards in use are in full color.`);
   if (list.dataset.key === key) return;
   list.dataset.key = key;
   list.replaceChildren(...[...silos].sort((a, b) => a.id - b.id).map(silo => {
@@ -181,7 +181,7 @@ function showTimes(/** @type {LiveReport[]} */ live) {
     total += count;
   }
   const chart = $('times-chart');
-  if (total === 0) { chart.replaceChildren(); put($('times-words'), 'No page was asked for yet.'); return; }
+  if (total === 0) { chart.replaceChildren(); put($('times-words'), 'No page has been requested yet.'); return; }
   // As wide as it is shown, so that its texts stay as large as others.
   const wide = Math.max(260, Math.round(chart.getBoundingClientRect().width)), left = 40, right = 8, top = 8, bottom = 24, width = wide - left - right, height = 220 - top - bottom;
   chart.setAttribute('viewBox', `0 0 ${wide} 220`);
@@ -216,7 +216,7 @@ function quantile(live, total, share) {
 }
 
 function showEvents(/** @type {OverviewReport} */ overview) {
-  put($('event-words'), overview.events_missing ? `None to show: ${overview.events_missing}.` : 'Decided or noticed by the council since the silo that leads it started.');
+  put($('event-words'), overview.events_missing ? `Events are unavailable: ${overview.events_missing}.` : 'Council events since the current leader started.');
   const list = $('event-list'), key = `${overview.events.at(-1)?.number ?? 0}/${overview.events.length}`;
   if (list.dataset.key === key) return;
   list.dataset.key = key;
@@ -243,13 +243,13 @@ function rows(body, items, cells) {
 }
 
 /** @param {number} n @param {boolean} more @param {string} none */
-const found = (n, more, none) => n === 0 ? none : more ? `The first ${n}; search for others.` : n === 1 ? 'One.' : `${n} of them.`;
+const found = (n, more, none) => n === 0 ? none : more ? `Showing the first ${n}; search to find others.` : `${n} found.`;
 
 async function showTables() {
   /** @type {SegmentPageReport} */
   const segments = await ask('segments?search=' + encodeURIComponent(typed('segment-search')));
   if (segments.search === typed('segment-search')) {
-    put($('segment-words'), found(segments.segments.length, segments.more, segments.search ? 'None fits.' : 'Nothing is allocated.'));
+    put($('segment-words'), found(segments.segments.length, segments.more, segments.search ? 'No match.' : 'Nothing is allocated.'));
     rows('segment-rows', segments.segments, s => [
       [String(s.id)], [s.key || 'anonymous', s.key ? 'key' : 'quiet'], [bytes(s.size_bytes), 'number'], [bytes(s.charged_bytes), 'number spare'], [s.owner ? String(s.owner) : '', 'number spare'],
       [s.writer ? String(s.writer) : '', 'number spare'], [String(s.readers), 'number spare'], [[s.copies > 1 && s.copies + ' copies', s.pinned && 'pinned', s.sparse && 'sparse'].filter(Boolean).join(', '), 'spare'],
@@ -258,7 +258,7 @@ async function showTables() {
   /** @type {SessionPageReport} */
   const sessions = await ask('sessions?search=' + encodeURIComponent(typed('session-search')));
   if (sessions.search === typed('session-search')) {
-    put($('session-words'), found(sessions.sessions.length, sessions.more, sessions.search ? 'None fits.' : 'No program is connected.'));
+    put($('session-words'), found(sessions.sessions.length, sessions.more, sessions.search ? 'No match.' : 'No program is connected.'));
     rows('session-rows', sessions.sessions, s => [
       [String(s.id)], [s.client + (s.tenant ? ` (${s.tenant})` : '') + (s.silent_seconds ? `, silent for ${s.silent_seconds.toFixed(0)} s` : ''), 'long'], [(s.lease_ms / 1000).toFixed(1).replace('.0', '') + ' s', 'number spare'], [bytes(s.anonymous_bytes), 'number'], [String(s.segments), 'number spare'],
     ]);

@@ -55,7 +55,7 @@ public sealed class PlaceSettingsTests
         (SiloSettings? settings, SiloSettingsReader reader) = Read("rum-8.rum\n10.0.0.1");
         Assert.Null(settings);
         Assert.Empty(reader.Errors);
-        Assert.Equal("m.csv:1:1: 'rum-8.rum' is a host name without an address", reader.Unresolved);
+        Assert.Equal("m.csv:1:1: 'rum-8.rum' is a host name that does not resolve", reader.Unresolved);
         // Other names don't matter, as long as it knows its own.
         settings = Read("rum-8.rum\nrum-0.rum").Settings!;
         Assert.True(settings is { IsAlone: true, HasNames: true });
@@ -65,8 +65,8 @@ public sealed class PlaceSettingsTests
     public void ANameThatMeansTheLoopbackHereIsNoAddressForOthers()
     {
         Assert.Contains(
-            "the host in line 1 of m.csv is 127.0.1.1 on this machine (see /etc/hosts), "
-                + "where no other reaches it; say --announce",
+            "the host in line 1 of m.csv resolves to 127.0.1.1 on this machine (see /etc/hosts), "
+                + "which others cannot reach; use --announce",
             Assert.Single(Read("debian\n10.0.0.2").Reader.Errors)
         );
         Assert.Equal(
@@ -93,9 +93,9 @@ public sealed class PlaceSettingsTests
     [Theory]
     [InlineData(
         "10.0.0.9",
-        "announce: 10.0.0.9:7400 (--announce) stands in no line of m.csv; expected one of 10.0.0.5:7400"
+        "announce: 10.0.0.9:7400 (--announce) is not listed in m.csv; expected one of 10.0.0.5:7400"
     )]
-    [InlineData("0.0.0.0", "announce: 0.0.0.0 (--announce) is no address that others can reach")]
+    [InlineData("0.0.0.0", "announce: 0.0.0.0 (--announce) is not an address that others can reach")]
     public void AnnouncesWhatTheFileSays(string announce, string expected) =>
         Assert.Contains(expected, string.Join('\n', Read("10.0.0.5", ("announce", announce)).Reader.Errors));
 
@@ -103,11 +103,11 @@ public sealed class PlaceSettingsTests
     [InlineData(
         "memory",
         "4",
-        "memory: '4' (from --memory) is not right; expected a size such as 4G, 512M, "
-            + "1GiB or a number of bytes, at least 1M: 4 are bytes"
+        "memory: '4' (from --memory) is invalid; expected a size such as 4G, 512M, "
+            + "1GiB or a number of bytes, at least 1M: 4 without a unit means bytes"
     )]
-    [InlineData("memory", "100", "at least 1M: 100 are bytes")]
-    [InlineData("snapshot-every", "10m", "snapshot-every: snapshots need a directory; say which with --snapshots")]
+    [InlineData("memory", "100", "at least 1M: 100 without a unit means bytes")]
+    [InlineData("snapshot-every", "10m", "snapshot-every: snapshots need a directory; set --snapshots")]
     [InlineData("snapshot-on-stop", "true", "snapshot-on-stop: snapshots need a directory")]
     public void RefusesWhatWouldComeToNothing(string key, string text, string expected) =>
         Assert.Contains(expected, string.Join('\n', Read("rum", (key, text)).Reader.Errors));

@@ -41,7 +41,7 @@ public sealed class SavedSettingsTests
     {
         SettingSources sources = Read(Encoding.Latin1.GetBytes(Text));
         Assert.Contains(
-            "'name' has letters in an old encoding, which may be read as 'Büro'; save the file as UTF-8",
+            "'name' contains characters in a legacy encoding, which may be read as 'Büro'; save the file as UTF-8",
             Assert.Single(sources.Errors)
         );
         Assert.Equal("4G", sources.Values["memory"].Text);
@@ -53,13 +53,13 @@ public sealed class SavedSettingsTests
     public void NamesTheClosestSetting()
     {
         Assert.Contains(
-            "'memroy' is no setting of a silo; did you mean memory?",
+            "'memroy' is not a setting of a silo; did you mean memory?",
             Assert.Single(Read("{ \"memroy\": \"4G\" }"u8).Errors)
         );
         var sources = new SettingSources();
         sources.AddEnvironment(new Dictionary<string, string> { ["RUM_SILO_MEMROY"] = "4G" });
         Assert.Contains(
-            "RUM_SILO_MEMROY is no setting of a silo; did you mean RUM_SILO_MEMORY?",
+            "RUM_SILO_MEMROY is not a setting of a silo; did you mean RUM_SILO_MEMORY?",
             Assert.Single(sources.Errors)
         );
     }

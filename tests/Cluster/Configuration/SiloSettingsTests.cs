@@ -60,7 +60,7 @@ public sealed class SiloSettingsTests
     {
         Assert.Null(Read("0.0.0.0", ("machines", "m.csv"), ("self", "10.0.0.2:7500")).Settings!.DataDirectory);
         Assert.Contains(
-            "init: a cluster is born in a directory",
+            "init: a new cluster needs a data directory",
             Read("10.0.0.1", ("machines", "m.csv"), ("init", "true")).Errors
         );
     }
@@ -70,7 +70,7 @@ public sealed class SiloSettingsTests
     {
         Assert.Contains(
             "several lines of m.csv have addresses of this machine; "
-                + "say --self with one of 10.0.0.2:7400, 10.0.0.2:7500",
+                + "use --self with one of 10.0.0.2:7400, 10.0.0.2:7500",
             Read("10.0.0.2", ("machines", "m.csv")).Errors
         );
         Assert.Contains(
@@ -78,7 +78,7 @@ public sealed class SiloSettingsTests
             Read("10.9.9.9", ("machines", "m.csv")).Errors
         );
         Assert.Contains(
-            "10.0.0.3:7400 (--self) stands in no line",
+            "10.0.0.3:7400 (--self) is not listed in",
             Read("10.0.0.1", ("machines", "m.csv"), ("self", "10.0.0.3")).Errors
         );
     }
@@ -129,7 +129,7 @@ public sealed class SiloSettingsTests
     [Theory]
     [InlineData("{ \"memory\": ", ":1:")]
     [InlineData("[]", "expected a JSON object")]
-    [InlineData("{ \"memmory\": 1 }", "'memmory' is no setting of a silo")]
+    [InlineData("{ \"memmory\": 1 }", "'memmory' is not a setting of a silo")]
     [InlineData("{ \"memory\": {} }", "'memory' must be a string")]
     public void NamesWhatIsWrongInTheFile(string text, string expected)
     {

@@ -30,7 +30,7 @@ public sealed class FullDiskTests : SeatTests
         Assert.Equal(RumError.None, Ask(place, new Heartbeat(session)).Error);
         ClusterReport report = Report(place);
         Assert.Contains("no room", Assert.Single(report.Council).Trouble);
-        Assert.Contains("decides nothing now", report.Survivable);
+        Assert.Contains("cannot commit anything now", report.Survivable);
 
         int before = place.Disk.Openings;
         Pass(60 * Second);
@@ -43,7 +43,7 @@ public sealed class FullDiskTests : SeatTests
         Assert.Equal(2ul, place.Disk.Start);
         Assert.Equal(RumError.None, Ask(place, new Heartbeat(session)).Error);
         Assert.NotEqual(session, Open(place, 2));
-        Assert.Equal(1, place.Said("is silent until"));
+        Assert.Equal(1, place.Said("does not vote until"));
         Assert.Equal(1, place.Said("votes again"));
         // The lease that began with its return ends as any other.
         Pass((LeaseMs * 1_000_000L) + Second);
@@ -90,7 +90,7 @@ public sealed class FullDiskTests : SeatTests
         Pass(Second);
         ClusterReport report = Report(leader);
         Assert.Contains("no room", report.Council.Single(seat => seat.Endpoint == first.Name).Trouble);
-        Assert.Contains("the council of 3 has no silo to spare now", report.Survivable);
+        Assert.Contains("the council of 3 cannot lose another silo now", report.Survivable);
         Assert.StartsWith("only the loss of " + first.Name, report.Survivable);
         Assert.NotEmpty(first.Sent);
         Assert.All(first.Sent, static message => Assert.IsType<Unable>(message));
@@ -102,7 +102,7 @@ public sealed class FullDiskTests : SeatTests
         Pass(11 * Second);
         Assert.All(Report(leader).Council, static seat => Assert.Equal((0ul, ""), (seat.Behind, seat.Trouble)));
         Assert.Equal(2ul, first.Disk.Start);
-        Assert.Equal(1, first.Said("Until then 2 of 3 seats decide"));
+        Assert.Equal(1, first.Said("Until then 2 of 3 members vote"));
         // It votes: without one of the others it is needed.
         (leader == second ? third : second).Away = true;
         Open(leader, 3);

@@ -40,7 +40,7 @@ public sealed class SeatDrainTests : SeatTests
             Ask(first, new CommandRequest(default, new Drain(new SiloId(1), true)))
         );
         Assert.Equal(RumError.Pending, answer.Result.Error);
-        Assert.Contains("until another silo", answer.Result.Message);
+        Assert.Contains("for another silo", answer.Result.Message);
 
         second.Away = false;
         Assert.Equal(RumError.None, Decide(new Drain(new SiloId(1), true)).Error);

@@ -57,7 +57,7 @@ public sealed class SilentSessionTests : SeatTests
         Pass(Second);
         CouncilAnswer told = Ask(place, new Heartbeat(first));
         Assert.Equal(RumError.SessionExpired, told.Error);
-        Assert.Contains("its room was needed by", told.Message);
+        Assert.Contains("its capacity was needed by", told.Message);
         Assert.Equal(RumError.None, Ask(place, new Heartbeat(second)).Error);
     }
 

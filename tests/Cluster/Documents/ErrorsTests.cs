@@ -238,14 +238,14 @@ public sealed partial class ErrorsTests
                 continue;
             (int exit, _, string errors) = await RumProcess.RunAsync("status", "--silo", stranger.Address.ToString());
             Assert.Equal(3, exit);
-            Assert.Contains("speaks another version", errors);
+            Assert.Contains("uses another protocol version", errors);
         }
         Assert.Equal(
             OfStrangers.Select(e => $"{(int)e} {e}"),
             said.Select(line => string.Join(' ', line.Split(' ').Take(2)))
         );
-        Assert.Contains("another version", said[0]);
-        Assert.Contains("report it", said[1]);
+        Assert.Contains("another protocol version", said[0]);
+        Assert.Contains("report this", said[1]);
     }
 
     [Fact]
@@ -292,8 +292,8 @@ public sealed partial class ErrorsTests
         await cluster.Silo(0).KillAsync();
         worker.Say("touch");
         Assert.Equal(128 + 7, await worker.EndAsync());
-        Assert.Matches(@"is waited for since [\d.]+ s \(TimedOut\)", worker.Output);
-        Assert.Contains("touching it ends in SIGBUS", worker.Output);
+        Assert.Matches(@"is unavailable since [\d.]+ s ago \(TimedOut\)", worker.Output);
+        Assert.Contains("accessing it raises SIGBUS", worker.Output);
         Assert.Contains($"on {cluster.Address(0)}", worker.Output);
     }
 

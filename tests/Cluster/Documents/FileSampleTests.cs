@@ -32,7 +32,7 @@ public sealed class FileSampleTests
         (int exit, _, string errors) = await RumProcess.RunAsync("segment", "show", "app", "--silo", silo.Address);
         Assert.True(exit == 0, errors);
         (exit, _, errors) = await RumProcess.RunAsync("segment", "show", "apps", "--silo", silo.Address);
-        Assert.True(exit == 1 && errors.Contains("no segment and no directory 'apps'"), errors);
+        Assert.True(exit == 1 && errors.Contains("no segment or directory 'apps'"), errors);
     }
 
     private static string Block(string language) => SampleSilo.Block("docs/FILES.md", language);

@@ -39,7 +39,7 @@ public sealed class JournalTests
                 $"silo a joined as silo 1, incarnation {new Incarnation(1)}",
                 "session 1 opened by worker",
                 "segment 1 of 4 MiB allocated by session 1",
-                "segment 1 has 200 MiB now, asked for by session 1",
+                "segment 1 resized to 200 MiB by session 1",
                 "session 1 closed",
             ],
             _journal.Entries.Select(static entry => entry.Text)

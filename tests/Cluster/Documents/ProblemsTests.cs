@@ -29,14 +29,14 @@ public sealed class ProblemsTests
         );
         Assert.Equal(3, Problems.OutOfReach(cluster));
         string problem = Assert.Single(Problems.Of(cluster));
-        Assert.StartsWith("3 shards in use are out of reach", problem);
+        Assert.StartsWith("3 shards in use are unreachable", problem);
         Assert.Contains("silo2 (for 12 s)", problem);
         Assert.DoesNotContain("silo3", problem);
     }
 
     [Theory]
-    [InlineData(2, 0, 100, 60, "the other silos have 60 MiB free: 68 MiB is missing")]
-    [InlineData(1, 0, 0, 60, "no other silo has more than 100 MiB free: 28 MiB is missing")]
+    [InlineData(2, 0, 100, 60, "the other silos have 60 MiB free: 68 MiB more is needed")]
+    [InlineData(1, 0, 0, 60, "no other silo has more than 100 MiB free: 28 MiB more is needed")]
     [InlineData(2, 0, 0, 40, "pinned to silo1")]
     [InlineData(2, 1, 100, 60, "")]
     public void ADrainWithoutRoomSaysHowMuchIsMissing(

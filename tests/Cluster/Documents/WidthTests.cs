@@ -32,8 +32,8 @@ public sealed class WidthTests
             12,
             12 * Gib,
             5 * Gib + 512 * Mib,
-            "only the loss of 10.0.0.1:7400 (what is stored there is elsewhere too); "
-                + "the council is one silo; 10.0.0.2:7400 is silent already",
+            "only the loss of 10.0.0.1:7400 (its pages have other copies); "
+                + "the council is one silo; 10.0.0.2:7400 is already unresponsive",
             Silos,
             [
                 new SeatReport("1", 1, "10.0.0.1:7400", "leader", 0, 0, ""),

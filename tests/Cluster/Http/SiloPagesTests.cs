@@ -8,10 +8,10 @@ public sealed class SiloPagesTests
 {
     [Theory]
     [InlineData("http://127.0.0.1:7480", "here", "up", "")]
-    [InlineData("http://127.0.0.1:7480", "elsewhere", "up", "its own machine only")]
+    [InlineData("http://127.0.0.1:7480", "elsewhere", "up", "listen on loopback only")]
     [InlineData("http://10.0.0.1:7480", "elsewhere", "up", "")]
-    [InlineData("http://10.0.0.1:7480", "elsewhere", "left", "it left")]
-    [InlineData("", "here", "up", "no web pages")]
+    [InlineData("http://10.0.0.1:7480", "elsewhere", "left", "it has left")]
+    [InlineData("", "here", "up", "endpoints are off")]
     public void SaysWhichPagesCantBeHadFromHere(string http, string host, string state, string expected)
     {
         var silo = new SiloReport(
@@ -65,6 +65,6 @@ public sealed class SiloPagesTests
         (int exit, string output, string errors) = await RumProcess.RunAsync("stats", "--silo", $"127.0.0.1:{port}");
         Assert.Equal(1, exit);
         Assert.Empty(output);
-        Assert.Contains("ask for the token (RUM_SILO_HTTP_TOKEN)", errors);
+        Assert.Contains("require a token (RUM_SILO_HTTP_TOKEN)", errors);
     }
 }

@@ -37,7 +37,7 @@ public sealed class TelemetryTests : IDisposable
         using NativeProgram program = StartProgram(nobody);
         await program.WaitForAsync("ready");
         Assert.True(await program.EndAsync() == 0, program.Output);
-        string complaint = $"rum: RUM_OTLP: {nobody} takes nothing: connecting failed";
+        string complaint = $"rum: RUM_OTLP: export to {nobody} failed: connecting failed";
         Assert.Single(program.Lines, line => line.StartsWith(complaint, StringComparison.Ordinal));
         Assert.Equal(0, await silo.StopAsync());
     }

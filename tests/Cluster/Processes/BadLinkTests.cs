@@ -23,9 +23,9 @@ public sealed class BadLinkTests
         // Nobody took the silo out for it.
         Assert.Equal("up", await StateOfAsync(cluster, silo));
         Assert.True(await RelayedAsync(cluster) > 0, "the writes went elsewhere than through other silos");
-        await writer.SaysAsync("1 silo doesn't answer this process");
+        await writer.SaysAsync("1 silo is unreachable from this process");
         OwnNetwork.Mend();
-        await writer.SaysAsync("all silos answer this process directly again");
+        await writer.SaysAsync("all silos are directly reachable again");
         await EndAsync(writer);
     }
 
@@ -45,7 +45,7 @@ public sealed class BadLinkTests
         writer.Say("flush");
         // Of a page that it writes, or of one that it reads before it sees the word "flush".
         await Eventually.Async(
-            () => Regex.Count(writer.Output, "can't be written back since|is waited for since") > 3,
+            () => Regex.Count(writer.Output, "cannot be written back since|is unavailable since") > 3,
             "complaints for some seconds",
             () => writer.Output
         );

@@ -130,8 +130,8 @@ public sealed partial class ChaosTests
                     .Silo(silo)
                     .Errors.Split('\n')
                     .Count(static line =>
-                        line.Contains(" is silent; ", StringComparison.Ordinal)
-                        || line.Contains(" is taken for dead", StringComparison.Ordinal)
+                        line.Contains(" is unresponsive; ", StringComparison.Ordinal)
+                        || line.Contains(" is marked dead", StringComparison.Ordinal)
                     )
             );
 }

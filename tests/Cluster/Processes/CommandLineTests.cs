@@ -51,25 +51,25 @@ public sealed class CommandLineTests
     }
 
     [Theory]
-    [InlineData("rum frobnicate", "rum: there is no 'frobnicate' here\nSee: rum --help")]
-    [InlineData("rum stauts", "rum: there is no 'stauts' here; did you mean status?\nSee: rum --help")]
-    [InlineData("rum silo rnu --dev", "rum: there is no 'rnu' here; did you mean run?\nSee: rum silo --help")]
+    [InlineData("rum frobnicate", "rum: unknown command or option 'frobnicate'\nSee: rum --help")]
+    [InlineData("rum stauts", "rum: unknown command or option 'stauts'; did you mean status?\nSee: rum --help")]
+    [InlineData("rum silo rnu --dev", "rum: unknown command or option 'rnu'; did you mean run?\nSee: rum silo --help")]
     [InlineData(
         "rum silo run --dev --meory 1G",
-        "rum: there is no '--meory' here; did you mean --memory?\nSee: rum silo run --help"
+        "rum: unknown command or option '--meory'; did you mean --memory?\nSee: rum silo run --help"
     )]
     [InlineData("rum segment show", "Required argument")]
-    [InlineData("rum silo run", "machines: missing; say --machines machines.csv, or --dev")]
+    [InlineData("rum silo run", "machines: missing; use --machines machines.csv, or --dev")]
     [InlineData(
         "rum silo run --dev --memory lots",
-        "memory: 'lots' (from --memory) is not right; expected a size such as 4G"
+        "memory: 'lots' (from --memory) is invalid; expected a size such as 4G"
     )]
     [InlineData(
         "rum silo run --dev --cpu -3 --lease 1y",
-        "lease: '1y' (from --lease) is not right; expected a time such as 10s"
+        "lease: '1y' (from --lease) is invalid; expected a time such as 10s"
     )]
-    [InlineData("rum silo run --machines /nonexistent.csv", "machines: /nonexistent.csv (--machines) can't be read")]
-    [InlineData("rum silo run --config /nonexistent.json", "settings file /nonexistent.json can't be read")]
+    [InlineData("rum silo run --machines /nonexistent.csv", "machines: cannot read /nonexistent.csv (--machines)")]
+    [InlineData("rum silo run --config /nonexistent.json", "cannot read the settings file /nonexistent.json")]
     [InlineData("rum status --silo banana", "--silo: 'banana' is not an IP address")]
     [InlineData(
         "rum bench --only kernel.touch --layout split",
@@ -77,9 +77,9 @@ public sealed class CommandLineTests
     )]
     [InlineData(
         "rum cluster init --data d --copies two",
-        "Cannot parse argument 'two' for option '--copies'. It is: Copies of each page"
+        "Cannot parse argument 'two' for option '--copies'. Expected: Copies of each page"
     )]
-    [InlineData("rum demo --mib 0", "--mib: '0' is not right")]
+    [InlineData("rum demo --mib 0", "--mib: '0' is invalid")]
     public async Task UsageErrorsExitWith2AndNameWhatIsWrong(string line, string expected)
     {
         (int exit, string output, string errors) = await RumProcess.RunAsync(line.Split(' ')[1..]);
@@ -116,7 +116,7 @@ public sealed class CommandLineTests
             "--dev"
         );
         Assert.Equal(2, await rum.ExitAsync());
-        Assert.Contains("RUM_SILO_MEMMORY is no setting of a silo", rum.Errors);
+        Assert.Contains("RUM_SILO_MEMMORY is not a setting of a silo", rum.Errors);
     }
 
     [Fact]
@@ -145,10 +145,10 @@ public sealed class CommandLineTests
         Assert.True(exit == 2 && errors.Contains("64 to 16384"), $"{exit}: {errors}");
         (exit, string output, _) = await RumProcess.RunAsync("cluster", "init", "--data", data, "--shards", "200");
         Assert.Equal(0, exit);
-        Assert.Contains("is born", output);
+        Assert.Contains("Initialized cluster", output);
         (exit, _, errors) = await RumProcess.RunAsync("cluster", "init", "--data", data);
         Assert.Equal(1, exit);
-        Assert.Contains("holds a cluster already", errors);
+        Assert.Contains("already holds a cluster", errors);
 
         using RumProcess silo = RumProcess.Start(run);
         await silo.WaitForErrorAsync("joined as silo 1 under the name");
@@ -171,7 +171,7 @@ public sealed class CommandLineTests
             "--memory",
             $"{much}"
         );
-        await silo.WaitForErrorAsync("the kernel ends the silo, and its pages with it");
+        await silo.WaitForErrorAsync("the kernel ends the silo and its pages are lost");
         Assert.Equal(0, await silo.StopAsync());
     }
 
@@ -201,7 +201,7 @@ public sealed class CommandLineTests
 
         using RumProcess second = RumProcess.Start("silo", "run", "--dev", "--self", $"127.0.0.1:{port}");
         Assert.Equal(1, await second.ExitAsync());
-        Assert.Contains($"UDP address 127.0.0.1:{port} can't be used", second.Errors);
+        Assert.Contains($"cannot listen on UDP address 127.0.0.1:{port}", second.Errors);
 
         Assert.Equal(0, await silo.StopAsync());
         Assert.All(silo.Errors.Split('\n'), line => Assert.StartsWith("{\"time\":", line));

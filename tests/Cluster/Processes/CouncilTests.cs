@@ -39,7 +39,7 @@ public sealed class CouncilTests
         Assert.Equal(1, status.Sessions);
         await Eventually.Async(
             async () =>
-                (await cluster.StatusAsync()).Survivable.Contains("has no silo to spare", StringComparison.Ordinal),
+                (await cluster.StatusAsync()).Survivable.Contains("cannot lose another silo", StringComparison.Ordinal),
             "rum status says that the council could not go on without another silo",
             () => cluster.Silo((next + 1) % 3).Errors
         );
@@ -72,7 +72,7 @@ public sealed class CouncilTests
         Directory.Delete(cluster.DataOf(one), recursive: true);
         Directory.Move(copy, cluster.DataOf(one));
         cluster.Start(one);
-        await cluster.Silo(one).WaitForErrorAsync("has forgotten what it had promised");
+        await cluster.Silo(one).WaitForErrorAsync("has lost promises that it made");
 
         // Two of three are gone now: what is asked waits, and is decided once one is back.
         await cluster.Silo(other).KillAsync();
@@ -114,7 +114,7 @@ public sealed class CouncilTests
         for (int i = 0; i < 3; i++)
             await cluster.Silo(i).KillAsync();
         Assert.Contains(
-            "say --accept-loss",
+            "add --accept-loss",
             (await RumProcess.RunAsync([.. recover.Where(a => a != "--accept-loss"), id])).Errors
         );
         Assert.Contains("not to", (await RumProcess.RunAsync([.. recover, Guid.NewGuid().ToString()])).Errors);
@@ -147,9 +147,9 @@ public sealed class CouncilTests
         ClusterReport both = await cluster.StatusAsync();
         Assert.Equal((2, 2 * one), (both.Sessions, both.ChargedBytes));
         Assert.StartsWith("only the loss of", both.Survivable);
-        Assert.Contains("(nothing is stored there)", both.Survivable);
+        Assert.Contains("(it stores nothing)", both.Survivable);
         Assert.DoesNotContain($"{cluster.Address(3)} (", both.Survivable);
-        Assert.Contains("the council of 3 goes on without any one silo", both.Survivable);
+        Assert.Contains("the council of 3 keeps its quorum without any one silo", both.Survivable);
 
         int leader = await LeaderAsync(cluster);
         await dying.KillAsync();

@@ -30,20 +30,20 @@ public sealed class DefaultKeyTests
         Assert.Equal(UnixFileMode.UserRead | UnixFileMode.UserWrite, File.GetUnixFileMode(key));
         using RumProcess silo = Start(First, machines, "--data", data);
         await silo.WaitForErrorAsync("joined as silo 1 under");
-        Assert.Contains("who has no key of this cluster isn't answered", silo.Errors);
+        Assert.Contains("peers without a key of this cluster are refused", silo.Errors);
 
         using (RumProcess stranger = Start(Second, machines))
         {
             Assert.NotEqual(0, await stranger.ExitAsync());
-            Assert.Contains("the cluster has keys, and this silo has none", stranger.Errors);
+            Assert.Contains("the cluster requires a key, and this silo has none", stranger.Errors);
             Assert.Contains("--key-file FILE", stranger.Errors);
         }
         using RumProcess second = Start(Second, machines, "--key-file", key);
         await second.WaitForErrorAsync("joined as silo 2 under");
         // This user's programs on this machine need nothing; others say what they lack.
-        Assert.Contains("frames are sealed", await StatusAsync(machines, 0));
+        Assert.Contains("traffic is encrypted", await StatusAsync(machines, 0));
         File.WriteAllText(machines, $"{Second}\n");
-        Assert.Contains("answer nobody without a key", await StatusAsync(machines, 3));
+        Assert.Contains("require a key", await StatusAsync(machines, 3));
     }
 
     [Fact]
@@ -69,8 +69,11 @@ public sealed class DefaultKeyTests
         using RumProcess second = Start(Second, machines);
         await silo.WaitForErrorAsync("joined as silo");
         await second.WaitForErrorAsync("joined as silo");
-        Assert.Contains($"no keys: whoever reaches UDP {First}:7400 can read, change and free all memory", silo.Errors);
-        Assert.Contains("no security: the silos serve whoever reaches them", await StatusAsync(machines, 0));
+        Assert.Contains(
+            $"no keys: any host that reaches UDP {First}:7400 can read, change and free all memory",
+            silo.Errors
+        );
+        Assert.Contains("no security: the silos accept clients without a key", await StatusAsync(machines, 0));
     }
 
     [Fact]
@@ -85,7 +88,7 @@ public sealed class DefaultKeyTests
         using (RumProcess silo = RumProcess.Start("silo", "run", "--dev", "--self", address, "--memory", "256M"))
         {
             await silo.WaitForErrorAsync("joined as silo 1 under");
-            Assert.Contains("who has no key of this cluster isn't answered", silo.Errors);
+            Assert.Contains("peers without a key of this cluster are refused", silo.Errors);
             using (NativeProgram own = NativeProgram.Start(program, environment, "leave", "orders", address))
                 Assert.True(await own.ExitAsync() == 0, own.Output);
             // Another user has no such file.
@@ -93,7 +96,7 @@ public sealed class DefaultKeyTests
             environment["RUM_START_TIMEOUT"] = "2";
             using NativeProgram stranger = NativeProgram.Start(program, environment, "open", "orders");
             Assert.True(await stranger.ExitAsync() != 0, stranger.Output);
-            Assert.Contains("answer nobody without a key", stranger.Output);
+            Assert.Contains("require a key", stranger.Output);
         }
     }
 
@@ -141,7 +144,7 @@ public sealed class DefaultKeyTests
         );
         await silo.SaysAsync("joined as silo 1 under");
         Assert.Contains("is open to other users", silo.Said);
-        Assert.DoesNotContain("frames are sealed", silo.Said);
+        Assert.DoesNotContain("traffic is encrypted", silo.Said);
     }
 
     private static async Task<bool> EnterAsync(string test)

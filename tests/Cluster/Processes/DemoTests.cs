@@ -45,7 +45,7 @@ public sealed class DemoTests
         (int exit, string output, TemporaryDirectory directory) = await RunAsync(0);
         using TemporaryDirectory end = directory;
         Assert.True(exit == 0, output);
-        Assert.Contains("Every byte is right", output);
+        Assert.Contains("Every byte is correct", output);
         using JsonDocument summary = JsonDocument.Parse(File.ReadAllText(directory.File("summary.json")));
         JsonElement root = summary.RootElement;
         Assert.Equal(1, root.GetProperty("schema_version").GetInt32());

@@ -30,7 +30,7 @@ public sealed class FullDiskTests
         );
         await worker.WaitForAsync("ready");
         string ballast = Fill(cluster);
-        CouncilAnswer refused = await DecideUntilAsync(cluster, "it is the only seat", static answer =>
+        CouncilAnswer refused = await DecideUntilAsync(cluster, "this is its only member", static answer =>
             answer.Error == RumError.Unavailable
         );
         Assert.Contains("No space left on device", refused.Message);
@@ -50,7 +50,7 @@ public sealed class FullDiskTests
         Assert.Contains(cluster.Data, seat!.Trouble);
         Assert.Equal("ready\n", (await cluster.GetAsync(0, "/health/ready")).Text);
         Assert.Contains("No space left on device", (await cluster.GetAsync(0, "/health")).Text);
-        Assert.Contains("doesn't vote", (await RumProcess.RunAsync("status", "--machines", cluster.Machines)).Output);
+        Assert.Contains("not voting", (await RumProcess.RunAsync("status", "--machines", cluster.Machines)).Output);
 
         File.Delete(ballast);
         await cluster.Silo(0).WaitForErrorAsync("votes again");
@@ -59,7 +59,7 @@ public sealed class FullDiskTests
         worker.Say("touch");
         await worker.WaitForAsync($"touched {++rounds}");
         Assert.True(await worker.EndAsync() == 0, worker.Output);
-        Assert.Equal(1, cluster.Silo(0).Errors.Split("is silent until").Length - 1);
+        Assert.Equal(1, cluster.Silo(0).Errors.Split("does not vote until").Length - 1);
         Assert.Equal(0, await cluster.Silo(0).StopAsync());
     }
 
@@ -70,7 +70,7 @@ public sealed class FullDiskTests
         await cluster.StartAllAsync();
         await VotesAsync(cluster, 3);
         string ballast = Fill(cluster);
-        await DecideUntilAsync(cluster, "Until then 2 of 3 seats decide", static answer =>
+        await DecideUntilAsync(cluster, "Until then 2 of 3 members vote", static answer =>
             answer.Error == RumError.None
         );
 
@@ -79,7 +79,7 @@ public sealed class FullDiskTests
             seat.Endpoint == cluster.Address(0).ToString()
         );
         Assert.Contains("No space left on device", full.Trouble);
-        Assert.Contains("the council of 3 has no silo to spare now", (await cluster.StatusAsync()).Survivable);
+        Assert.Contains("the council of 3 cannot lose another silo now", (await cluster.StatusAsync()).Survivable);
 
         File.Delete(ballast);
         await VotesAsync(cluster, 3);

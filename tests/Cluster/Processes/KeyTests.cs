@@ -176,7 +176,7 @@ public sealed class KeyTests
             small = NativeProgram.CompileOwn("leftovers", directory);
         (int exit, string said) = await RumAsync(cluster, root, "cluster", "security", "require");
         Assert.True(
-            exit != 0 && said.Contains("say rum cluster security accept first", StringComparison.Ordinal),
+            exit != 0 && said.Contains("run rum cluster security accept first", StringComparison.Ordinal),
             said
         );
         (exit, said) = await RumAsync(cluster, root, "cluster", "security", "accept");
@@ -192,13 +192,13 @@ public sealed class KeyTests
         using (NativeProgram keyless = Start(cluster, small, "", "2", "fill", "4"))
         {
             Assert.True(await keyless.ExitAsync() != 0, keyless.Output);
-            Assert.Contains("answer nobody without a key", keyless.Output, StringComparison.Ordinal);
+            Assert.Contains("require a key", keyless.Output, StringComparison.Ordinal);
         }
 
         await MakeAsync(directory.File("other.key"), "web", young);
         File.AppendAllLines(root, File.ReadLines(directory.File("other.key")));
         for (int silo = 0; silo < 3; silo++)
-            await cluster.Silo(silo).WaitForErrorAsync("was read again: all root keys in it are taken");
+            await cluster.Silo(silo).WaitForErrorAsync("was read again: all root keys in it are accepted");
         using (NativeProgram next = Start(cluster, small, young, "", "fill", "4"))
             Assert.True(await next.ExitAsync() == 0, next.Output);
         writer.Say("stop");

@@ -27,7 +27,7 @@ public sealed class OperationsTests
         Assert.StartsWith("no single loss", (await cluster.StatusAsync()).Survivable);
 
         await cluster.Silo(1).KillAsync();
-        await cluster.Silo(0).WaitForErrorAsync($"silo {cluster.Address(1)} is silent");
+        await cluster.Silo(0).WaitForErrorAsync($"silo {cluster.Address(1)} is unresponsive");
         // A busy machine may have made it seem silent once before.
         SiloReport silent = await OtherAsync(cluster);
         await Eventually.Async(
@@ -43,8 +43,8 @@ public sealed class OperationsTests
         Assert.True(health.Ready);
         Assert.Equal(cluster.Address(1).ToString(), Assert.Single(health.Silent).Name);
         (_, string table, _) = await RumProcess.RunAsync("status", "--machines", cluster.Machines);
-        Assert.Matches(@"silent since \d+ s", table);
-        Assert.Contains("is silent already", table);
+        Assert.Matches(@"silent for \d+ s", table);
+        Assert.Contains("is already unresponsive", table);
 
         cluster.Start(1);
         await cluster.ReadyAsync(1);
@@ -107,7 +107,7 @@ public sealed class OperationsTests
             Assert.Equal(0, await cluster.Silo(1).StopAsync());
         }
         Assert.Matches(
-            @"this silo stores \d+ pages \(.*MiB\) of 1 segments; those that have no other copy end with it",
+            @"this silo stores \d+ pages \(.*MiB\) of 1 segments; pages without another copy are lost when it exits",
             cluster.Silo(1).Errors
         );
         SiloReport left = await OtherAsync(cluster);
@@ -125,11 +125,11 @@ public sealed class OperationsTests
         cluster.Start(2, "--name", "twin");
         await cluster.ReadyAsync(2);
         Assert.Equal(1, await cluster.Silo(1).ExitAsync());
-        Assert.Contains("another process has taken the place of silo twin", cluster.Silo(1).Errors);
+        Assert.Contains("another process has replaced silo twin", cluster.Silo(1).Errors);
     }
 
     [Theory]
-    [InlineData("/proc/rum", "/proc/rum can't be made")]
+    [InlineData("/proc/rum", "cannot create /proc/rum")]
     [InlineData("/dev/null", "/dev/null")]
     public async Task ADataDirectoryThatCantBeUsedIsNamed(string data, string expected)
     {
@@ -169,7 +169,7 @@ public sealed class OperationsTests
             directory.Path
         );
         Assert.Equal(1, exit);
-        Assert.Matches("rum: .*/log can.t be written: No space left on device", errors);
+        Assert.Matches("rum: cannot write .*/log: No space left on device", errors);
     }
 
     private static async Task<SiloReport> OtherAsync(TestCluster cluster) =>

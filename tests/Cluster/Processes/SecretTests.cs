@@ -83,7 +83,7 @@ public sealed class SecretTests
                     machines
                 );
                 await rum.ExitAsync();
-                return rum.Output.Contains("who has no key isn't answered", StringComparison.Ordinal);
+                return rum.Output.Contains("clients without a key are refused", StringComparison.Ordinal);
             },
             "rum status says that frames are sealed"
         );
@@ -143,7 +143,7 @@ public sealed class SecretTests
     {
         // Without a machines file it goes no further.
         (_, _, string errors) = await RumProcess.RunAsync("silo", "run", flag, value);
-        Assert.Equal(better is not null, errors.Contains($"can read {flag}; give it by {better}"));
+        Assert.Equal(better is not null, errors.Contains($"can read {flag}; use {better}"));
         Assert.DoesNotContain(Token, errors);
     }
 

@@ -23,10 +23,10 @@ public sealed class SignTests
 
         using (cluster.Silo(1).Stall())
         {
-            await SaidAsync(cluster, $"silo {name} is silent", 1);
+            await SaidAsync(cluster, $"silo {name} is unresponsive", 1);
             Assert.Equal("silent", (await cluster.StatusAsync()).Silos.Single(s => s.Name == name).State);
         }
-        await SaidAsync(cluster, $"silo {name} is heard again", 1);
+        await SaidAsync(cluster, $"silo {name} is responding again", 1);
 
         using (NativeProgram tracer = NativeProgram.Start(hang, [], $"{cluster.Silo(1).Id}", "rum-pages"))
         {
@@ -38,7 +38,7 @@ public sealed class SignTests
             if (tracer.Output.Contains("not permitted"))
                 Assert.Skip("threads of other processes can't be stopped here: " + tracer.Output);
             Assert.Contains("1 does not", tracer.Output);
-            await SaidAsync(cluster, $"silo {name} is silent", 2);
+            await SaidAsync(cluster, $"silo {name} is unresponsive", 2);
             // It is missed although its page thread is heard.
             long heard = await SignsHeardAsync(cluster);
             await Eventually.Async(
@@ -48,7 +48,7 @@ public sealed class SignTests
             );
             Assert.Equal(0, await tracer.EndAsync());
         }
-        await SaidAsync(cluster, $"silo {name} is heard again", 2);
+        await SaidAsync(cluster, $"silo {name} is responding again", 2);
     }
 
     [Fact]
@@ -78,7 +78,7 @@ public sealed class SignTests
         ClusterReport status = await cluster.StatusAsync();
         Assert.All(status.Silos, silo => Assert.Equal("up", silo.State));
         for (int i = 0; i < 3; i++)
-            Assert.DoesNotContain("is silent", cluster.Silo(i).Errors);
+            Assert.DoesNotContain("is unresponsive", cluster.Silo(i).Errors);
     }
 
     private static async Task<long> SignsHeardAsync(TestCluster cluster) =>

@@ -27,6 +27,6 @@ public sealed class SiloWaitTests
             cluster.Machines
         );
         Assert.Equal(1, exit);
-        Assert.Contains("the council has no majority without it", errors);
+        Assert.Contains("the council loses its quorum without it", errors);
     }
 }

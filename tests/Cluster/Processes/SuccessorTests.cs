@@ -88,7 +88,7 @@ public sealed class SuccessorTests
         using (NativeProgram hasty = NativeProgram.Start(program, Waiting("2s"), "open", Name))
         {
             Assert.True(await hasty.ExitAsync() == 2, hasty.Output);
-            Assert.Contains($"the silo {silo} holds some of it and doesn't answer", hasty.Output);
+            Assert.Contains($"silo {silo} holds part of it and does not answer", hasty.Output);
         }
         using NativeProgram patient = NativeProgram.Start(program, Waiting("600s"), "open", Name);
         await patient.WaitForAsync("opens");

@@ -164,7 +164,7 @@ public sealed class CouncilStoreTests : IDisposable
     }
 
     [Theory]
-    [InlineData(0, "foreign")]
+    [InlineData(0, "not a RUM file")]
     [InlineData(20, "damaged header")]
     [InlineData(70, "damaged (its checksum")]
     public void RefusesAForeignOrDamagedCheckpoint(int at, string expected)
@@ -188,7 +188,7 @@ public sealed class CouncilStoreTests : IDisposable
         using var seat = new TemporaryDirectory();
         CouncilStore.Enroll(seat.Path, id, 1);
         File.Copy(seat.File("log"), Log, overwrite: true);
-        Assert.Contains("seat", Assert.Throws<CouncilStoreException>(Open).Message);
+        Assert.Contains("voter", Assert.Throws<CouncilStoreException>(Open).Message);
     }
 
     [Fact]
@@ -210,7 +210,7 @@ public sealed class CouncilStoreTests : IDisposable
         File.Delete(Checkpoint);
         Assert.Contains("checkpoint is missing", Assert.Throws<CouncilStoreException>(Open).Message);
         Assert.Contains(
-            "born once",
+            "already holds a cluster",
             Assert.Throws<CouncilStoreException>(() => CouncilStore.Create(_directory.Path)).Message
         );
     }
@@ -227,7 +227,7 @@ public sealed class CouncilStoreTests : IDisposable
         File.WriteAllBytes(Log, oldLog);
         using (CouncilStore store = Open())
         {
-            Assert.Contains("was cut short", Assert.Single(_notices));
+            Assert.Contains("was interrupted", Assert.Single(_notices));
             Assert.Equal((2u, 2ul), (store.Generation, store.Start));
             Assert.Contains(new PromiseRecord(new Ballot(5, 6)), store.Found.Records);
         }
@@ -251,7 +251,7 @@ public sealed class CouncilStoreTests : IDisposable
     {
         CouncilStore.Create(_directory.Path);
         using CouncilStore first = Open();
-        Assert.Contains("can't be locked", Assert.Throws<CouncilStoreException>(Open).Message);
+        Assert.Contains("cannot lock", Assert.Throws<CouncilStoreException>(Open).Message);
     }
 
     [Fact]
@@ -259,7 +259,7 @@ public sealed class CouncilStoreTests : IDisposable
     {
         CouncilStore.Create(_directory.Path);
         Assert.Contains(
-            "born once",
+            "already holds a cluster",
             Assert.Throws<CouncilStoreException>(() => CouncilStore.Create(_directory.Path)).Message
         );
     }

@@ -26,13 +26,13 @@ public abstract class ApplicationConformance(string program, NativePrograms prog
         Assert.Equal(2, await wrong.ExitAsync());
         string[] errors =
         [
-            $"{file}: 'stanby' is no setting of {program}; did you mean standby? See: {program} --help",
-            $"environment variable {Prefix}NAEM is no setting of {program}; did you mean {Prefix}NAME? "
+            $"{file}: 'stanby' is not a setting of {program}; did you mean standby? See: {program} --help",
+            $"environment variable {Prefix}NAEM is not a setting of {program}; did you mean {Prefix}NAME? "
                 + $"See: {program} --help",
-            $"copies: '9' (from {file}) is not right; expected a number from 1 to 5",
-            $"lease: 'variable' (from {Prefix}LEASE) is not right; "
+            $"copies: '9' (from {file}) is invalid; expected a number from 1 to 5",
+            $"lease: 'variable' (from {Prefix}LEASE) is invalid; "
                 + "expected a time such as 10s, 500ms or 2m, from 1s to 1h",
-            "log-level: 'option' (from --log-level) is not right; expected one of info, error, warn, debug",
+            "log-level: 'option' (from --log-level) is invalid; expected one of info, error, warn, debug",
         ];
         Assert.Equal(errors.Select(error => $"{program}: {error}"), wrong.Log);
     }

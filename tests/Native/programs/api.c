@@ -118,7 +118,7 @@ static void refuses_wrong_pointers(void)
     CHECK(rum_usable_size(&here) == 0 && rum_usable_size(p + 1) == 0, "size of a wrong pointer");
     CHECK(rum_free(p) == 0 && rum_free(big) == 0, "rum_free");
     CHECK_ERROR(rum_free(p), "BadPointer");
-    CHECK(strstr(rum_last_error(), "freed already") != NULL, "words: %s", rum_last_error());
+    CHECK(strstr(rum_last_error(), "already freed") != NULL, "words: %s", rum_last_error());
     CHECK_ERROR(rum_free(big), "BadPointer");
     CHECK_ERROR(rum_pin(&here, 1), "BadPointer");
     CHECK_ERROR(rum_flush(&here, 1), "BadPointer");

@@ -108,7 +108,7 @@ public sealed class ClusteringTests
             await other
                 .Cluster.Silo(0)
                 .WaitForErrorAsync(
-                    "Orleans can't start: the membership table has silos of another cluster of RUM in it"
+                    "Orleans failed to start: the membership table contains silos of another RUM cluster"
                 );
         }
         await TableGoesAwayAsync(born, first, () => Server.StartAsync(redis, arguments, "Ready to accept connections"));

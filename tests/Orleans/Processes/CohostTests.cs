@@ -141,7 +141,7 @@ public sealed class CohostTests(ThreeSilos shared)
                 "Orleans takes the stalled silo for dead"
             );
         }
-        await silos.Cluster.Silo(1).WaitForErrorAsync("Its host stops and rejoins; pages are served on");
+        await silos.Cluster.Silo(1).WaitForErrorAsync("Its host will restart and rejoin; pages are still served");
         await Eventually.Async(async () => await silos.ActiveAsync(0) == 4, "all silos are in Orleans' cluster again");
         await silos.Cluster.ReadyAsync(1);
         worker.Say("touch");

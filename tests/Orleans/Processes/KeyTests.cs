@@ -47,11 +47,11 @@ public sealed class KeyTests : IDisposable
             gateway = OrleansSettings.GatewayOf(silo);
         Assert.Equal(2, await CountSilosAsync(await silos.ConnectAsync(With("operator"))));
         await Assert.ThrowsAnyAsync<OrleansException>(() => silos.ConnectAsync(NoRetry));
-        await silos.Cluster.Silo(0).WaitForErrorAsync("it shows no key");
+        await silos.Cluster.Silo(0).WaitForErrorAsync("it presented no key");
         Exception barred = await Assert.ThrowsAnyAsync<OrleansException>(() =>
             silos.ConnectAsync(With("web") + NoRetry)
         );
-        Assert.Contains("take an operator's key", barred.ToString());
+        Assert.Contains("require an operator key", barred.ToString());
 
         foreach (
             (string key, bool atSilo, bool atGateway) in new[]
@@ -115,7 +115,7 @@ public sealed class KeyTests : IDisposable
 
         await CommandAsync(silos, "cluster", "security", "require");
         for (int silo = 0; silo < 2; silo++)
-            await silos.Cluster.Silo(silo).WaitForErrorAsync("frames are sealed by");
+            await silos.Cluster.Silo(silo).WaitForErrorAsync("traffic is encrypted with keys from");
         Assert.Equal(0, await CountSilosAsync(plain));
         await Eventually.Async(async () => await CountSilosAsync(keyed) == 2, "the silos are linked again");
 
@@ -139,7 +139,7 @@ public sealed class KeyTests : IDisposable
         int port = Ports.Free();
         using var silo = RumProcess.Start("silo", "run", "--dev", "--plane", "orleans", "--self", $"127.0.0.1:{port}");
         await silo.ReadyAsync(port);
-        Assert.Contains("frames are sealed by", silo.Errors);
+        Assert.Contains("traffic is encrypted with keys from", silo.Errors);
         await silo.WaitForErrorAsync("password in ");
         string file = silo.Errors.Split("password in ")[1].Split('\n')[0];
         Assert.Equal(UnixFileMode.UserRead | UnixFileMode.UserWrite, File.GetUnixFileMode(file));

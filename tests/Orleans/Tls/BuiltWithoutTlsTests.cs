@@ -21,7 +21,7 @@ public sealed class BuiltWithoutTlsTests
             directory.File("silo.p12")
         );
         Assert.Equal(2, exit);
-        Assert.Contains("TLS for Orleans is not in this build", errors);
+        Assert.Contains("this build has no TLS for Orleans", errors);
     }
 
     [Fact]

@@ -52,7 +52,7 @@ public sealed class TlsTests
             authority.Issue("server.p12", ForServers)
         );
         Assert.Equal(2, exit);
-        Assert.Contains("is for servers only", errors);
+        Assert.Contains("is a server certificate only", errors);
         await using var silos = new OrleansProcesses(
             2,
             "--tls-certificate",

@@ -132,7 +132,7 @@ public sealed class ConnectionTests
     {
         using var pair = new SharedMemoryPair(new SharedMemoryOptions { ConnectionsMax = 1 });
         IOException refused = Assert.Throws<IOException>(() => pair.Join());
-        Assert.Contains("as many clients as it may", refused.Message);
+        Assert.Contains("its client limit", refused.Message);
         Assert.Equal(1, pair.Silo.ConnectionCounters.Refused);
     }
 

@@ -44,11 +44,11 @@ public sealed class MachinesFileTests
     [InlineData("10.0.0.1:,", "m:1:10: '' is not a port")]
     [InlineData("[fd00::1:7400,", "m:1:14: ']' is missing")]
     [InlineData("[fd00::1]7400,", "m:1:10: expected ':port'")]
-    [InlineData("10.0.0.1, aa:bb:cc:dd:eg:ff", "m:1:24: 'g' is out of place; expected a MAC")]
+    [InlineData("10.0.0.1, aa:bb:cc:dd:eg:ff", "m:1:24: unexpected 'g'; expected a MAC")]
     [InlineData("10.0.0.1,aa:bb", "m:1:10: 'aa:bb' has 4 digits, not 12; expected a MAC")]
     [InlineData("10.0.0.1,aa:bb:cc:dd:ee:ff,x", "m:1:27: unexpected ','")]
     [InlineData(",aa:bb:cc:dd:ee:ff", "m:1:1: an IP address is missing")]
-    [InlineData("10.0.0.1\n10.0.0.1:7400", "m:2:1: 10.0.0.1:7400 stands already in line 1; expected each silo once")]
+    [InlineData("10.0.0.1\n10.0.0.1:7400", "m:2:1: 10.0.0.1:7400 is already listed in line 1; expected each silo once")]
     public void SaysWhereAndWhat(string text, string expected)
     {
         Assert.False(MachinesFile.TryParse("m", text, out _, out string error));

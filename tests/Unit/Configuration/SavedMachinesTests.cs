@@ -73,12 +73,12 @@ public sealed class SavedMachinesTests
     [Theory]
     [InlineData(
         "Machines of hall 2\n10.0.0.1",
-        "m:1:1: 'Machines of hall 2' names no silo; expected ip[:port],mac, and '#' before"
+        "m:1:1: 'Machines of hall 2' is not a silo; expected ip[:port],mac, or '#' before"
     )]
     [InlineData(
         "10.0.0.1;1122334455",
         "m:1:10: '1122334455' has 10 digits, not 12; expected a MAC address such as aa:bb:cc:dd:ee:ff, "
-            + "with colons, so that no spreadsheet"
+            + "with colons, so that a spreadsheet"
     )]
     [InlineData(
         "10.0.0.1;aa:bb:cc:dd:ee:01;rack 1",

@@ -29,7 +29,7 @@ public sealed class LibraryTests
     public void What_is_missing_is_said_with_the_place_that_was_named_or_how_to_get_it()
     {
         Assert.Equal(0, DpdkLibrary.Open(["/nowhere/librum_dpdk.so"], out string named));
-        Assert.Contains("/nowhere/librum_dpdk.so, which RUM_DPDK_LIBRARY names, isn't there", named);
+        Assert.Contains("/nowhere/librum_dpdk.so, which RUM_DPDK_LIBRARY names, does not exist", named);
         Assert.Equal(0, DpdkLibrary.Open(["/nowhere/librum_dpdk.so", "librum_nowhere.so"], out string missing));
         Assert.Contains("apt-get install libdpdk-dev dpdk && make", missing);
     }

@@ -27,7 +27,7 @@ public sealed class NewsTests
         Assert.InRange(lines, 10, 17);
         Assert.Equal(2, others);
         Assert.Contains("on b", Assert.Single(news.Over(600 * Second)));
-        Assert.Contains("on a is waited for any more, after 600 s", Assert.Single(news.Over(610 * Second)));
+        Assert.Contains("on a are available again, after 600 s", Assert.Single(news.Over(610 * Second)));
         Assert.Empty(news.Over(611 * Second));
         Assert.True(news.IsDue("a", Second, 700 * Second));
     }
@@ -66,8 +66,8 @@ public sealed class NewsTests
     public void Only_names_like_ours_are_taken_for_ours() =>
         Assert.Equal(
             [
-                "rum: the environment variable RUM_CAHCE is not read; did you mean RUM_CACHE?",
-                "rum: the environment variable RUM_MACHINE is not read; did you mean RUM_MACHINES?",
+                "rum: the environment variable RUM_CAHCE is unknown; did you mean RUM_CACHE?",
+                "rum: the environment variable RUM_MACHINE is unknown; did you mean RUM_MACHINES?",
             ],
             Variables.Misspelt([
                 "PATH",

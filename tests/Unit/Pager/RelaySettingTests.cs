@@ -18,9 +18,9 @@ public sealed class RelaySettingTests
     [Theory]
     [InlineData(0, 0, null)]
     [InlineData(2, 2, null)]
-    [InlineData(0, 1, "1 silo doesn't answer this process")]
-    [InlineData(1, 2, "2 silos don't answer this process")]
-    [InlineData(2, 0, "all silos answer this process directly again")]
+    [InlineData(0, 1, "1 silo is unreachable from this process")]
+    [InlineData(1, 2, "2 silos are unreachable from this process")]
+    [InlineData(2, 0, "all silos are directly reachable again")]
     public void What_changes_is_said_once(long before, long now, string? news)
     {
         string? said = RumRuntime.RelayNews(before, now);

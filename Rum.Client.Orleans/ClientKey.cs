@@ -14,7 +14,7 @@ internal sealed class ClientKey(
     IOptions<ClusterOptions> cluster
 ) : IConfigureOptions<ClientConnectionOptions>
 {
-    private ClusterKeys? _keys;
+    private KeyFileWatch? _file;
 
     /// <summary>
     /// Whether the gateways are those of <c>rum silo run</c> and the key a tenant's, which they refuse.
@@ -22,10 +22,18 @@ internal sealed class ClientKey(
     public bool IsBarred => Keys is { Tenant.Length: > 0 } && cluster.Value.ClusterId == SiloIds.Name;
 
     // Looked for until there is one: a silo that leaves its key on this machine may start after its client.
-    private ClusterKeys? Keys =>
-        _keys ??= FileOf(client.Value, SiloIds.SilosOfGateways(gateways.Value.Gateways)) is { } file
-            ? ClusterKeys.Read(file)
-            : null;
+    // Each new connection uses what the file holds by then.
+    private ClusterKeys? Keys
+    {
+        get
+        {
+            _file ??= FileOf(client.Value, SiloIds.SilosOfGateways(gateways.Value.Gateways)) is { } path
+                ? new KeyFileWatch(path, SealRule.Require)
+                : null;
+            _file?.TryReload(out _);
+            return _file?.Policy.Keys;
+        }
+    }
 
     /// <summary>The key file that librum.so will use with these silos, null for none.</summary>
     public static string? FileOf(RumClientOptions options, IEnumerable<IPEndPoint> silos) =>

@@ -19,11 +19,8 @@ public sealed partial class SiloNode
     // In the data directory of a silo whose cluster wants keys: it isn't started without one by mistake.
     private const string SecuredFileName = "secured";
 
-    private const long KeysLookedAtEachMs = 5000;
-
-    private (DateTime, bool) _keyState;
+    private KeyFileWatch? _keyFile;
     private bool _saidSecured;
-    private long _keysLookedAtMs;
 
     /// <summary>Its keys and what it does with peers that have none, as of now; null: it has no keys.</summary>
     public SealPolicy? Security { get; private set; }
@@ -96,10 +93,10 @@ public sealed partial class SiloNode
     {
         try
         {
-            if (_settings.KeyFile is not null)
-                _keyState = ClusterKeys.StateOf(_settings.KeyFile);
-            ProcessKeys.Use(_settings.KeyFile is { } file ? ClusterKeys.Read(file) : null, _settings.Security);
-            Security = ProcessKeys.Policy;
+            _keyFile = _settings.KeyFile is { } file ? new KeyFileWatch(file, _settings.Security) : null;
+            Security = _keyFile?.Policy;
+            Security?.Tenants = TenantDirectory.Unknown;
+            ProcessKeys.UsePolicy(Security);
             SayRule(_settings.Security);
             if (_settings.KeyFile is null)
                 return;
@@ -177,26 +174,12 @@ public sealed partial class SiloNode
     /// </summary>
     private void RenewKeys()
     {
-        if (
-            _settings.KeyFile is not { } file
-            || Security is not { } policy
-            || Environment.TickCount64 - _keysLookedAtMs < KeysLookedAtEachMs
-        )
+        if (_keyFile is null)
             return;
-        _keysLookedAtMs = Environment.TickCount64;
-        try
-        {
-            (DateTime, bool) state = ClusterKeys.StateOf(file);
-            if (state == _keyState)
-                return;
-            _keyState = state;
-            policy.Keys = ClusterKeys.Read(file);
-            LogRenewed(file);
-        }
-        catch (Exception e) when (e is KeyFileException or IOException or UnauthorizedAccessException)
-        {
-            LogNotRenewed(e.Message);
-        }
+        if (_keyFile.TryReload(out string? error))
+            LogRenewed(_settings.KeyFile!);
+        else if (error is not null)
+            LogNotRenewed(error);
     }
 
     /// <summary>

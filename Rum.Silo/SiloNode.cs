@@ -116,6 +116,7 @@ public sealed partial class SiloNode : IAsyncDisposable
                 RenewKeys();
             },
             Secured = Obey,
+            Keys = Security is null ? null : new KeyFeed(Security, () => _membership?.News()),
             Viewed = view =>
             {
                 Belong(view);

@@ -8,7 +8,7 @@ namespace Rum.Cli.Commands;
 internal static class KeyCommands
 {
     public static Command Build() =>
-        new("key", "Make the keys without which nobody can use the silos")
+        new("key", "Generate the keys that silos, programs and operators authenticate with")
         {
             BuildInit(),
             BuildTenant(),
@@ -36,15 +36,15 @@ internal static class KeyCommands
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
-            throw new CommandFailedException(ExitCode.Failed, $"{data} can't be made: {e.Message}");
+            throw new CommandFailedException(ExitCode.Failed, $"cannot create {data}: {e.Message}");
         }
         Create(path);
     }
 
     /// <summary>What to do with a root key that was just drawn.</summary>
     public static string NextSteps(string path) =>
-        $"{path} is the cluster's root key: copy it to the machines of all silos, "
-        + $"to be read by them alone, and keep one more copy.\nSilos take it by --key-file {path}; "
+        $"{path} is the cluster's root key. Copy it to every silo's host, readable only by the silo's user, "
+        + $"and keep a backup.\nSilos load it with --key-file {path}; "
         + $"rum key tenant NAME --key-file {path} prints a key for programs.";
 
     private static ExampleCommand BuildInit()
@@ -52,7 +52,7 @@ internal static class KeyCommands
         var file = new Argument<string>("file") { Description = "The new file; only its owner may read it" };
         var command = new ExampleCommand(
             "init",
-            "Draw a cluster's root key, for its silos",
+            "Generate a cluster's root key, for its silos",
             "rum key init /etc/rum/cluster.key"
         )
         {
@@ -69,20 +69,34 @@ internal static class KeyCommands
 
     private static ExampleCommand BuildTenant()
     {
-        var name = new Argument<string>("name") { Description = "Whose programs: letters, digits, '-', '_' and '.'" };
+        var name = new Argument<string>("name")
+        {
+            Description = "The tenant's name: letters, digits, '-', '_' and '.'",
+        };
+        var generation = new Option<uint>("--generation")
+        {
+            Description = "The key generation: 0 until the tenant's key is revoked (rum tenant list shows it)",
+            HelpName = "n",
+        };
         Option<string?> root = RootFile();
         var command = new ExampleCommand(
             "tenant",
-            $"Print the key of a tenant's programs, which {ProcessKeys.Variable} names there",
+            $"Print a tenant's key. Its programs load the file that {ProcessKeys.Variable} names",
             "rum key tenant web --key-file /etc/rum/cluster.key > web.key"
         )
         {
             name,
+            generation,
             root,
         };
         command.SetAction(parsed =>
         {
-            Console.Write(Try(() => ReadRoot(parsed.GetValue(root)).OfTenantNamed(parsed.GetRequiredValue(name))));
+            Console.Write(
+                Try(() =>
+                    ReadRoot(parsed.GetValue(root))
+                        .OfTenantNamed(parsed.GetRequiredValue(name), parsed.GetValue(generation))
+                )
+            );
         });
         return command;
     }
@@ -92,7 +106,7 @@ internal static class KeyCommands
         Option<string?> root = RootFile();
         var command = new ExampleCommand(
             "operator",
-            $"Print the key of operators, who do everything but run silos; {ProcessKeys.Variable} names it for rum",
+            $"Print the operator key, which permits everything but running a silo; rum loads {ProcessKeys.Variable}",
             "rum key operator --key-file /etc/rum/cluster.key > operator.key"
         )
         {
@@ -114,10 +128,7 @@ internal static class KeyCommands
         string path = named ?? Environment.GetEnvironmentVariable(ProcessKeys.Variable) ?? "";
         return path.Length > 0
             ? ClusterKeys.Read(path)
-            : throw new CommandFailedException(
-                ExitCode.Usage,
-                "whose cluster? Say where its root key is: --key-file FILE"
-            );
+            : throw new CommandFailedException(ExitCode.Usage, "specify the cluster's root key with --key-file FILE");
     }
 
     private static string Try(Func<string> make)

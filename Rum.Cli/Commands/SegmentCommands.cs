@@ -117,7 +117,7 @@ internal static class SegmentCommands
                         ExitCode.Failed,
                         $"{info.Id} is being restored by {info.Owner}; it is freed if that restore is cancelled"
                     );
-                await council.DecideAsync(new Free(default, default, info.Key));
+                await council.DecideAsync(new Free(default, info.Id, default));
                 string name = $"segment {info.Id.Value}";
                 if (parsed.GetValue(options.Json))
                     Report.Json(new DoneReport("delete", name), ReportJson.Default.DoneReport);

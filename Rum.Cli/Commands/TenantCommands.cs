@@ -10,34 +10,40 @@ using Command = System.CommandLine.Command;
 namespace Rum.Cli.Commands;
 
 /// <summary><c>rum tenant</c>.</summary>
-internal static class TenantCommands
+internal static partial class TenantCommands
 {
     private const string NoLimit = "none";
 
-    public static Command Build() => new("tenant", "Say how much each tenant may have") { BuildQuota() };
+    public static Command Build() =>
+        new("tenant", "List tenants, set their quotas and revoke their keys")
+        {
+            BuildList(),
+            BuildQuota(),
+            BuildRevoke(),
+            BuildBind(),
+        };
 
     private static ExampleCommand BuildQuota()
     {
-        var name = new Argument<string>("name") { Description = "The tenant, as in its key" };
+        Argument<string> name = TenantName();
         var memory = new Option<string?>("--memory")
         {
-            Description =
-                "Memory that it allocates and its directories of files, each copy counted: 10G, or none for no limit",
+            Description = "The most memory for its segments and files, counting each copy: 10G, or none for no limit",
             HelpName = "size",
         };
         var sessions = new Option<string?>("--sessions")
         {
-            Description = "Programs at the same time, or none",
+            Description = "The most programs that run at the same time, or none",
             HelpName = "n",
         };
         var segments = new Option<string?>("--segments")
         {
-            Description = "Segments, named and anonymous, or none",
+            Description = "The most segments, named and anonymous, or none",
             HelpName = "n",
         };
         var command = new ExampleCommand(
             "quota",
-            "What a tenant may have at most; rum status shows it beside what it has. What isn't said has no limit",
+            "Set a tenant's quota; an option that is omitted has no limit. rum status shows the usage",
             "rum tenant quota web --memory 10G --sessions 100",
             "rum tenant quota web --memory none"
         )
@@ -55,7 +61,7 @@ internal static class TenantCommands
                 if ((parsed.GetValue(memory) ?? parsed.GetValue(sessions) ?? parsed.GetValue(segments)) is null)
                     throw new CommandFailedException(
                         ExitCode.Usage,
-                        $"how much may {tenant} have? Say --memory, --sessions or --segments"
+                        $"specify the quota of {tenant} with --memory, --sessions or --segments"
                     );
                 var limits = new Quota(
                     Size(parsed.GetValue(memory)),
@@ -69,7 +75,7 @@ internal static class TenantCommands
                 if (parsed.GetValue(options.Json))
                     Report.Json(new DoneReport("quota", what), ReportJson.Default.DoneReport);
                 else
-                    Console.WriteLine($"Tenant {tenant} {what} from now on; what it has already stays.");
+                    Console.WriteLine($"Tenant {tenant} {what} from now on; its existing memory is kept.");
             }
         );
         return command;
@@ -93,7 +99,7 @@ internal static class TenantCommands
         : ByteSize.TryParse(text, out long bytes) ? bytes
         : throw new CommandFailedException(
             ExitCode.Usage,
-            $"--memory: '{text}' is not right; expected {ByteSize.Expected}, or {NoLimit}"
+            $"--memory: '{text}' is not valid; expected {ByteSize.Expected}, or {NoLimit}"
         );
 
     private static long Number(string option, string? text) =>
@@ -101,6 +107,6 @@ internal static class TenantCommands
         : long.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out long number) ? number
         : throw new CommandFailedException(
             ExitCode.Usage,
-            $"{option}: '{text}' is not right; expected a number, or {NoLimit}"
+            $"{option}: '{text}' is not valid; expected a number, or {NoLimit}"
         );
 }

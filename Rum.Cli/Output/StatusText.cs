@@ -77,6 +77,7 @@ internal static class StatusText
             ("council", Council(cluster)),
             ("survives", cluster.Survivable),
             .. Security(cluster),
+            .. Keys(cluster),
             .. cluster.Tenants.Select(static tenant => ("tenant", Tenant(tenant))),
             ("snapshot", Snapshots(cluster)),
         ];
@@ -181,6 +182,22 @@ internal static class StatusText
             said.Contains("none") ? "none: clients need no key"
             : said.Contains("accept") ? "none yet: clients without a key are still accepted"
             : "traffic is encrypted; clients without a key are refused"
+        );
+    }
+
+    // Only while a root key is being rotated.
+    private static IEnumerable<(string, string)> Keys(ClusterReport cluster)
+    {
+        if (cluster.RootKeys < 2)
+            yield break;
+        yield return (
+            "keys",
+            $"{cluster.RootKeys} root keys are accepted; "
+                + (
+                    cluster.OldKeyUsers.Count > 0
+                        ? $"still using an old key: {string.Join(", ", cluster.OldKeyUsers)}"
+                        : "no old key was used in the last 30 s"
+                )
         );
     }
 

@@ -14,6 +14,8 @@ internal enum CheckpointSections
     TenantNumbers = 2,
     Quotas = 4,
     Security = 8,
+
+    /// <summary>The feature level, and the tables that level 1 added.</summary>
     Level = 16,
     All = Restore | TenantNumbers | Quotas | Security | Level,
 }

@@ -13,7 +13,9 @@ public abstract record Command
     /// </summary>
     public virtual SessionId Speaker => default;
 
-    /// <summary>The <see cref="FeatureLevel"/> below which the leader refuses this command without logging it.</summary>
+    /// <summary>
+    /// The <see cref="FeatureLevel"/> below which the leader refuses this command without logging it.
+    /// </summary>
     internal virtual int RequiredLevel => FeatureLevel.Released;
 }
 

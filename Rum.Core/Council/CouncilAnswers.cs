@@ -49,6 +49,9 @@ public sealed record SiloHeartbeatAnswer(RumError Error, string Message, ulong D
 
     /// <summary>What silos do with who has no key.</summary>
     public SecurityRule Security { get; init; }
+
+    /// <summary>What 0.1 silos cannot decode; null if the silo or the leader runs 0.1.</summary>
+    internal SiloNews? News { get; init; }
 }
 
 /// <summary>Answers <see cref="Describe"/>.</summary>

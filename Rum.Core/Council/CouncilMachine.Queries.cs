@@ -41,6 +41,9 @@ public sealed partial class CouncilMachine
     /// <inheritdoc cref="ClusterPolicy.Level"/>
     internal int Level => _policy.Level;
 
+    /// <summary>The tenants that the last log entry has bound or changed.</summary>
+    internal IEnumerable<TenantEntry> ChangedTenants => _tenants.ChangedIn == Decree ? _tenantLifecycle.Changed() : [];
+
     /// <inheritdoc cref="SeatTable.Council"/>
     public IReadOnlyList<ulong> Council => _seats.Council;
 
@@ -106,6 +109,7 @@ public sealed partial class CouncilMachine
                         SnapshotsDecree = SnapshotsDecree,
                         Charged = sender.Charged,
                         Security = _policy.Security,
+                        News = beat.Facts is null ? null : new SiloNews(_tenants.ChangedIn),
                     }
                     : _decrees.Answer(RumError.StaleView, SiloTable.Replaced(beat.Silo));
             case DoubtSilo doubt:
@@ -120,6 +124,15 @@ public sealed partial class CouncilMachine
                 return _segmentQueries.Show(show);
             case ListSessions list:
                 return _sessions.List(list);
+            case ListTenants:
+                return new TenantsAnswer(
+                    RumError.None,
+                    "",
+                    Decree,
+                    ViewDecree,
+                    _tenants.ChangedIn,
+                    _tenantLifecycle.List()
+                );
             case ListSnapshots:
                 return new SnapshotsAnswer(RumError.None, "", Decree, ViewDecree, [.. _snapshots.All]);
             case GetSnapshotDuty duty:

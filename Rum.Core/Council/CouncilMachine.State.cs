@@ -57,13 +57,16 @@ public sealed partial class CouncilMachine
         _sessions.Write(ref to);
         to.U32(_restores.Count);
         _snapshots.Write(ref to);
+        if (Level != FeatureLevel.Released)
+        {
+            to.U8((byte)Level);
+            _tenants.Write(ref to);
+        }
         _restores.Write(ref to);
         if (_quotas.HasQuotas)
             _quotas.Write(ref to);
         if (_policy.Security != SecurityRule.AsStarted)
             to.U8((byte)_policy.Security);
-        if (Level != FeatureLevel.Released)
-            to.U8((byte)Level);
     }
 
     internal static CouncilMachine? ReadState(ref SpanReader from, CheckpointSections sections)
@@ -76,10 +79,10 @@ public sealed partial class CouncilMachine
         var machine = new CouncilMachine(id, generation, (int)ringShards);
         return
             machine.ReadTables(ref from)
+            && (!sections.HasFlag(CheckpointSections.Level) || machine.ReadLevelSection(ref from))
             && (!sections.HasFlag(CheckpointSections.Restore) || machine._restores.Read(ref from))
             && (!sections.HasFlag(CheckpointSections.Quotas) || machine._quotas.Read(ref from))
             && (!sections.HasFlag(CheckpointSections.Security) || machine._policy.ReadSecurity(ref from))
-            && (!sections.HasFlag(CheckpointSections.Level) || machine._policy.ReadLevel(ref from))
             && machine.Rebuild()
             ? machine
             : null;
@@ -96,6 +99,9 @@ public sealed partial class CouncilMachine
         for (int i = 0; i < _shards.Count && i < later.Shards.Count; i++)
             _shards.Adopt(i, later.Shards[i]);
     }
+
+    /// <summary>Tenant numbers, key generations and quotas for a snapshot; empty if there are none.</summary>
+    internal byte[] ExportTenants() => Codec.TenantCodec.Export(_tenantLifecycle.List());
 
     internal void MembersChanged() => _shards.MembersChanged();
 
@@ -119,6 +125,8 @@ public sealed partial class CouncilMachine
         _restores.ReadCount(ref from);
         return _snapshots.Read(ref from);
     }
+
+    private bool ReadLevelSection(ref SpanReader from) => _policy.ReadLevel(ref from) && _tenants.Read(ref from);
 
     // Computes what wasn't written; false when the tables contradict each other.
     private bool Rebuild()

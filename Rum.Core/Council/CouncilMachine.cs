@@ -35,6 +35,7 @@ public sealed partial class CouncilMachine
 
     private readonly DecreeCounter _decrees;
     private readonly ClusterPolicy _policy;
+    private readonly TenantTable _tenants;
     private readonly SiloTable _silos;
     private readonly SegmentTable _segments;
     private readonly SessionTable _sessions;
@@ -50,6 +51,7 @@ public sealed partial class CouncilMachine
     private readonly SegmentLifecycle _segmentLifecycle;
     private readonly SessionLifecycle _sessionLifecycle;
     private readonly RestoreLifecycle _restoreLifecycle;
+    private readonly TenantLifecycle _tenantLifecycle;
     private readonly HolderQueries _holders;
     private readonly SegmentQueries _segmentQueries;
     private readonly StatusQuery _status;
@@ -65,6 +67,7 @@ public sealed partial class CouncilMachine
         // Each part knows only parts before it.
         _decrees = new DecreeCounter();
         _policy = new ClusterPolicy(_decrees);
+        _tenants = new TenantTable(_decrees);
         _silos = new SiloTable();
         _segments = new SegmentTable(_decrees);
         _sessions = new SessionTable(_decrees, _segments);
@@ -73,9 +76,9 @@ public sealed partial class CouncilMachine
         _shards = new ShardTable(_decrees, _silos, _segments, _drops, ringShards);
         _ledger = new Ledger(_silos, _drops, _shards);
         _placement = new SegmentPlacement(_policy, _silos, _segments, _shards, _ledger);
-        _quotas = new TenantQuotas(_decrees, _segments, _sessions, _placement);
+        _quotas = new TenantQuotas(_decrees, _tenants, _segments, _sessions, _placement);
         _snapshots = new SnapshotTable(_decrees, _silos, _segments, _shards);
-        _restores = new RestoreState(_decrees, _segments, _sessions);
+        _restores = new RestoreState(_decrees, _policy, _tenants, _segments, _sessions);
         _siloLifecycle = new SiloLifecycle(_decrees, _silos, _seats, _drops, _shards, _snapshots);
         _segmentLifecycle = new SegmentLifecycle(
             _decrees,
@@ -88,7 +91,15 @@ public sealed partial class CouncilMachine
             _restores,
             _siloLifecycle
         );
-        _sessionLifecycle = new SessionLifecycle(_decrees, _segments, _sessions, _quotas, _restores, _segmentLifecycle);
+        _sessionLifecycle = new SessionLifecycle(
+            _decrees,
+            _tenants,
+            _segments,
+            _sessions,
+            _quotas,
+            _restores,
+            _segmentLifecycle
+        );
         _restoreLifecycle = new RestoreLifecycle(
             _decrees,
             _segments,
@@ -97,6 +108,15 @@ public sealed partial class CouncilMachine
             _placement,
             _restores,
             _segmentLifecycle,
+            _sessionLifecycle
+        );
+        _tenantLifecycle = new TenantLifecycle(
+            _decrees,
+            _policy,
+            _tenants,
+            _segments,
+            _sessions,
+            _quotas,
             _sessionLifecycle
         );
         _holders = new HolderQueries(_decrees, _silos, _segments, _sessions, _shards, _ledger, _placement, _quotas);
@@ -148,7 +168,8 @@ public sealed partial class CouncilMachine
         {
             return _decrees.Refuse(
                 RumError.Incompatible,
-                $"{command.GetType().Name} needs RUM {FeatureLevel.FirstVersionOf(command.RequiredLevel)} on every silo."
+                $"{command.GetType().Name} needs RUM {FeatureLevel.FirstVersionOf(command.RequiredLevel)} "
+                    + "on every silo."
             );
         }
         if (speaker.Value != 0)
@@ -219,6 +240,13 @@ public sealed partial class CouncilMachine
         return result;
     }
 
+    private Result Raise(RaiseLevel raise)
+    {
+        if (_policy.TryRaise(raise.Level))
+            _tenantLifecycle.BindReleased();
+        return _decrees.Done();
+    }
+
     private Result Execute(Command command) =>
         command switch
         {
@@ -232,8 +260,12 @@ public sealed partial class CouncilMachine
             Dropped it => _siloLifecycle.Execute(it),
             Configure it => _policy.Execute(it),
             Secure it => _policy.Execute(it),
-            RaiseLevel it => _policy.Execute(it),
-            SetQuota it => _quotas.Execute(it),
+            RaiseLevel it => Raise(it),
+            SetQuota it => _tenantLifecycle.Execute(it),
+            AdmitTenant it => _tenantLifecycle.Execute(it),
+            BindTenant it => _tenantLifecycle.Execute(it),
+            RevokeTenantKeys it => _tenantLifecycle.Execute(it),
+            ImportTenants it => _tenantLifecycle.Execute(it),
             OfferSeat it => _seats.Execute(it),
             ChangeCouncil it => _seats.Execute(it),
             LimitCouncil it => _seats.Execute(it),

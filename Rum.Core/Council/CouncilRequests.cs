@@ -6,7 +6,9 @@ namespace Rum.Core.Council;
 /// <summary>A request to the council.</summary>
 public abstract record CouncilRequest
 {
-    /// <summary>What to ask instead when a 0.1 silo cannot decode this request; null if there is no such form.</summary>
+    /// <summary>
+    /// What to ask instead when a 0.1 silo cannot decode this request; null if there is no such form.
+    /// </summary>
     internal virtual CouncilRequest? ReleasedForm => null;
 }
 
@@ -88,7 +90,9 @@ public readonly record struct LeaseMark(SessionId Session, ulong Counter)
 /// </summary>
 public sealed record SiloHeartbeat(SiloId Silo, Incarnation Incarnation, ulong ViewDecree) : CouncilRequest
 {
-    /// <summary>What the silo reports about itself; null from a 0.1 silo. The leader notes it before the join too.</summary>
+    /// <summary>
+    /// What the silo reports about itself; null from a 0.1 silo. The leader notes it before the join too.
+    /// </summary>
     internal SiloFacts? Facts { get; init; }
 
     internal override CouncilRequest? ReleasedForm => Facts is null ? null : this with { Facts = null };
@@ -113,7 +117,10 @@ public sealed record Describe : CouncilRequest
 /// <summary>Segments in the order of their ids, behind one of them. Answered by <see cref="SegmentsAnswer"/>.</summary>
 public sealed record ListSegments(SegmentId After, int Max) : CouncilRequest;
 
-/// <summary>One segment, by key or, key zero, by id. Answered by <see cref="SegmentAnswer"/>.</summary>
+/// <summary>
+/// One segment, by key or, key zero, by id. A key is looked up as the tenant in <paramref name="Segment"/> sees it, if
+/// there is one. Answered by <see cref="SegmentAnswer"/>.
+/// </summary>
 public sealed record ShowSegment(UInt128 Key, SegmentId Segment) : CouncilRequest;
 
 /// <summary>Sessions in the order of their ids, behind one of them. Answered by <see cref="SessionsAnswer"/>.</summary>

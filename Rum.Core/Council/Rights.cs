@@ -57,6 +57,7 @@ public static class Rights
                     or Resume
                     or CaughtUp
                     or OfferSeat
+                    or AdmitTenant
                     or CutSnapshot
                     or SavedSnapshot
                     or FailSnapshot,

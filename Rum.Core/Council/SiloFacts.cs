@@ -1,6 +1,8 @@
 namespace Rum.Core.Council;
 
-/// <summary>What a silo reports about itself with each heartbeat. The leader keeps it in memory, not in the log.</summary>
+/// <summary>
+/// What a silo reports about itself with each heartbeat. The leader keeps it in memory, not in the log.
+/// </summary>
 /// <param name="Version">Its product version.</param>
 /// <param name="Level">The highest <see cref="FeatureLevel"/> that it supports.</param>
 internal sealed record SiloFacts(string Version, int Level)
@@ -8,12 +10,28 @@ internal sealed record SiloFacts(string Version, int Level)
     /// <summary>The longest version, in characters.</summary>
     public const int VersionMax = 64;
 
+    /// <summary>The most entries of <see cref="OldKeyUsers"/>.</summary>
+    public const int OldKeyUsersMax = 32;
+
+    /// <summary>The <see cref="TenantsAnswer.ChangedIn"/> of the tenant directory that it enforces.</summary>
+    public ulong TenantsDecree { get; init; }
+
+    /// <summary>How many root keys it accepts.</summary>
+    public int RootKeys { get; init; }
+
+    /// <summary>Who has recently used a key from any but its newest root key, such as "tenant web".</summary>
+    public IReadOnlyList<string> OldKeyUsers { get; init; } = [];
+
     /// <summary>A silo of this build.</summary>
     public static SiloFacts OfThisBuild { get; } = new(FeatureLevel.ProductVersion, FeatureLevel.Supported);
 
     /// <summary>A silo whose heartbeats report nothing.</summary>
     public static SiloFacts OfRelease { get; } = new(FeatureLevel.ReleasedVersion, FeatureLevel.Released);
 }
+
+/// <summary>The part of the answer to a silo's heartbeat that 0.1 silos cannot decode.</summary>
+/// <param name="TenantsDecree">See <see cref="TenantsAnswer.ChangedIn"/>.</param>
+internal sealed record SiloNews(ulong TenantsDecree);
 
 /// <summary>The part of the cluster's status that 0.1 clients cannot decode.</summary>
 /// <param name="Level">The cluster's <see cref="FeatureLevel"/>.</param>

@@ -26,8 +26,8 @@ public readonly record struct KeyOwner(uint Value)
     public bool IsTenant => Value is > 0 and <= TenantMax;
 
     /// <summary>
-    /// The tenant of a name. By hash, so that nobody must keep a list: of a hundred names two have the same number once
-    /// in 1,700 clusters, and then the council refuses the later one while the other is there.
+    /// The hash of a name: the number that 0.1 gave its tenant, and that the council gives it unless another name has
+    /// that number already.
     /// </summary>
     public static KeyOwner OfTenant(ReadOnlySpan<byte> name)
     {
@@ -38,6 +38,9 @@ public readonly record struct KeyOwner(uint Value)
         hash ^= hash >> 32;
         return new KeyOwner(1 + (uint)(hash % TenantMax));
     }
+
+    /// <summary>The next tenant number; the first follows the last.</summary>
+    internal KeyOwner Next => new(1 + (Value % TenantMax));
 
     /// <summary>Whose session or segment that is; silos' where it is nobody's.</summary>
     public static KeyOwner Of(ulong number) => new((uint)(number >> Shift));

@@ -169,7 +169,12 @@ public sealed unsafe class ClusterKeys
 
     /// <summary>The key file of a tenant's programs.</summary>
     /// <exception cref="KeyFileException">These are no root keys, or the name is none.</exception>
-    public string OfTenantNamed(string name)
+    public string OfTenantNamed(string name) => OfTenantNamed(name, 0);
+
+    /// <summary>
+    /// The key file of one generation. Only the secret depends on the generation, so 0.1 clients can use the file.
+    /// </summary>
+    internal string OfTenantNamed(string name, uint generation)
     {
         if (!IsRoot)
             throw new KeyFileException($"only a root key gives keys to others, and this is the key of {Owner}");
@@ -181,9 +186,9 @@ public sealed unsafe class ClusterKeys
         Span<byte> card = stackalloc byte[CardBytes],
             secret = stackalloc byte[SecretBytes];
         WriteCard(card, _roots[^1], OfTenant, bytes);
-        Invariant.Check(TryFind(card, secret));
+        Invariant.Check(TryFind(card, secret, generation));
         string text =
-            $"# A key of a RUM cluster, for the programs of tenant {name}: RUM_KEY_FILE names this file.\n"
+            $"# The RUM key of tenant {name}, generation {generation}. Set RUM_KEY_FILE to this file.\n"
             + $"tenant {name} {_roots[^1]:x16} {Convert.ToHexStringLower(secret)}\n";
         secret.Clear();
         return text;
@@ -207,7 +212,7 @@ public sealed unsafe class ClusterKeys
     }
 
     /// <summary>The key that a card names. False: it follows from none of these roots.</summary>
-    internal bool TryFind(ReadOnlySpan<byte> card, Span<byte> secret)
+    internal bool TryFind(ReadOnlySpan<byte> card, Span<byte> secret, uint generation = 0)
     {
         int root = _roots.IndexOf(RootIn(card));
         ReadOnlySpan<byte> name = card.Slice(10, Math.Min(card[9], (byte)NameMax));
@@ -221,7 +226,7 @@ public sealed unsafe class ClusterKeys
                 OfOperators => "rum operators"u8,
                 _ => "rum tenant "u8,
             },
-            name,
+            generation == 0 ? name : [.. name, .. Encoding.ASCII.GetBytes($"#{generation}")],
             secret
         );
         return true;
@@ -229,6 +234,14 @@ public sealed unsafe class ClusterKeys
 
     /// <summary>Whether these are root keys, and that one isn't among them any more.</summary>
     public bool HasRetired(ulong root) => IsRoot && !_roots.Contains(root);
+
+    /// <summary>Whether a key file that was read again has the same contents.</summary>
+    internal bool IsSameAs(ClusterKeys other) =>
+        _roots.SequenceEqual(other._roots) && Card.SequenceEqual(other.Card) && Secret.SequenceEqual(other.Secret);
+
+    /// <summary>The tenant that a card names, not yet authenticated; null for any other card.</summary>
+    internal static string? TenantIn(ReadOnlySpan<byte> card) =>
+        card[8] == OfTenant && card[9] <= NameMax ? NameIn(card) : null;
 
     /// <summary>The id of the root key that a card names.</summary>
     internal static ulong RootIn(ReadOnlySpan<byte> card) => BinaryPrimitives.ReadUInt64LittleEndian(card);

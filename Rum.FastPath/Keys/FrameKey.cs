@@ -1,5 +1,6 @@
 using System.Buffers.Binary;
 using Rum.Core;
+using Rum.Core.Council;
 using Rum.FastPath.Frames;
 
 namespace Rum.FastPath.Keys;
@@ -49,6 +50,12 @@ internal sealed unsafe class FrameKey : IDisposable
 
     /// <summary>The id of the root key that the handshake went back to.</summary>
     public required ulong Root { get; init; }
+
+    /// <summary>The tenant that the other side has proved to be, or null.</summary>
+    public TenantEntry? Tenant { get; init; }
+
+    /// <summary>The keys with which this side began the handshake; null if the other side began.</summary>
+    public ClusterKeys? MadeWith { get; init; }
 
     public long BornNs { get; }
 

@@ -131,6 +131,9 @@ internal sealed unsafe class FrameSealer(
         return driver.Send(burst);
     }
 
+    // The key file has been reloaded. The old frame key serves until the handshake with the new key is done.
+    private bool IsOutdated(FrameKey key) => key.MadeWith is { } keys && keys != policy.Keys;
+
     /// <summary>False: the frame waits for a key, or is lost.</summary>
     private bool TryChooseKey(in TxFrame frame, long nowNs, out FrameKey? key)
     {
@@ -143,7 +146,7 @@ internal sealed unsafe class FrameSealer(
         // The side that only answers leaves new keys to the other.
         bool isRequest = (((FrameHeader*)frame.Header)->Type & FrameType.Answer) == 0;
         SealRule rule = policy.Rule;
-        if (isRequest && rule != SealRule.None && (key is null || key.NeedsRenewal(nowNs)))
+        if (isRequest && rule != SealRule.None && (key is null || key.NeedsRenewal(nowNs) || IsOutdated(key)))
             initiator.Initiate(frame.Peer, nowNs);
         if (key is not null || rule != SealRule.Require)
             return true;

@@ -22,12 +22,24 @@ internal static unsafe class HandshakeFrames
         return new Noise(secret, prologue);
     }
 
+    /// <summary>What a refusal repeats of an initiation: only a host that has seen it can claim to refuse it.</summary>
+    public static ulong EchoOf(ReadOnlySpan<byte> initiation) =>
+        System.Runtime.InteropServices.MemoryMarshal.Read<ulong>(initiation[ClusterKeys.CardBytes..]) | 1;
+
     /// <summary>Sends one frame about a key's number. What the driver doesn't take is lost.</summary>
-    public static void Send(IDriver driver, PeerAddress to, FrameType type, uint number, ReadOnlySpan<byte> payload)
+    public static void Send(
+        IDriver driver,
+        PeerAddress to,
+        FrameType type,
+        uint number,
+        ReadOnlySpan<byte> payload,
+        ulong refused = 0
+    )
     {
         FrameHeader header;
         FrameCodec.Start(&header, type);
         header.Slot = number;
+        header.Token = refused;
         header.Length = (ushort)payload.Length;
         header.MessageLength = (uint)payload.Length;
         fixed (byte* start = payload)

@@ -29,9 +29,10 @@ internal sealed class HandshakeInitiator(IDriver driver, SealPolicy policy, KeyT
     /// <summary>Begins a handshake, or repeats its initiation when it is time to.</summary>
     public void Initiate(PeerAddress peer, long nowNs)
     {
-        if (_byPeer.TryGetValue(peer, out Attempt? attempt) && nowNs < attempt.RetryNs)
+        bool current = _byPeer.TryGetValue(peer, out Attempt? attempt) && attempt.Keys == policy.Keys;
+        if (current && nowNs < attempt!.RetryNs)
             return;
-        int tries = attempt?.Tries ?? 0;
+        int tries = current ? attempt!.Tries : 0;
         if (attempt is null || tries % TriesMax == 0)
         {
             if (attempt is not null)
@@ -56,6 +57,7 @@ internal sealed class HandshakeInitiator(IDriver driver, SealPolicy policy, KeyT
             ? new FrameKey(attempt.Noise, number, MemoryMarshal.Read<uint>(theirs), initiated: true, default, nowNs)
             {
                 Root = ClusterKeys.RootIn(attempt.Initiation),
+                MadeWith = attempt.Keys,
                 Proven = true,
             }
             : null;
@@ -67,6 +69,18 @@ internal sealed class HandshakeInitiator(IDriver driver, SealPolicy policy, KeyT
         (peer.Key, peer.ReceivedNs) = (key, nowNs);
         Completed++;
         return SealFault.None;
+    }
+
+    /// <summary>
+    /// A peer says that it does not accept the key of an initiation. The attempt goes on: it is no proof.
+    /// </summary>
+    public void TakeRefusal(ulong echo)
+    {
+        foreach (Attempt attempt in _byPeer.Values)
+        {
+            if (attempt.Keys == policy.Keys && HandshakeFrames.EchoOf(attempt.Initiation) == echo)
+                policy.NoteRefusal();
+        }
     }
 
     /// <summary>Gives up on peers to which nothing was sent for long.</summary>
@@ -85,7 +99,7 @@ internal sealed class HandshakeInitiator(IDriver driver, SealPolicy policy, KeyT
         do number = random.NextKeyNumber();
         while (table.FindKey(number) is not null || _byNumber.ContainsKey(number));
         ClusterKeys keys = policy.Keys;
-        var attempt = new Attempt(peer, number, HandshakeFrames.Start(keys.Secret, keys.Card));
+        var attempt = new Attempt(peer, number, keys, HandshakeFrames.Start(keys.Secret, keys.Card));
         keys.Card.CopyTo(attempt.Initiation);
         Span<byte> ephemeral = stackalloc byte[Noise.KeySize];
         random.Fill(ephemeral);
@@ -105,7 +119,7 @@ internal sealed class HandshakeInitiator(IDriver driver, SealPolicy policy, KeyT
         attempt.Noise.Dispose();
     }
 
-    private sealed record Attempt(PeerAddress Peer, uint Number, Noise Noise)
+    private sealed record Attempt(PeerAddress Peer, uint Number, ClusterKeys Keys, Noise Noise)
     {
         public byte[] Initiation { get; } = new byte[HandshakeFrames.InitiationBytes];
 

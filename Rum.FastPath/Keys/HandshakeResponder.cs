@@ -1,5 +1,6 @@
 using System.Runtime.InteropServices;
 using Rum.Core;
+using Rum.Core.Council;
 using Rum.FastPath.Drivers;
 using Rum.FastPath.Frames;
 
@@ -32,7 +33,10 @@ internal sealed class HandshakeResponder(IDriver driver, SealPolicy policy, KeyT
     /// <summary>Whether <see cref="SendResponses"/> has something to do.</summary>
     public bool HasResponses => _queued > 0 && worker.HasResults;
 
-    /// <summary>Takes an initiation, of the right length.</summary>
+    /// <summary>
+    /// Takes an initiation, of the right length. That of a tenant without a number is dropped: the silo asks the
+    /// council for one, and the initiator tries again.
+    /// </summary>
     public SealFault Accept(PeerAddress from, ReadOnlySpan<byte> initiation, long nowNs)
     {
         ReadOnlySpan<byte> card = initiation[..ClusterKeys.CardBytes],
@@ -45,9 +49,20 @@ internal sealed class HandshakeResponder(IDriver driver, SealPolicy policy, KeyT
                 ? SealFault.None
                 : SealFault.Replayed;
         }
-        if (Authenticate(card, message, out uint theirs) is not { } noise)
+        TenantDirectory tenants = policy.Tenants;
+        string? name = ClusterKeys.TenantIn(card);
+        if (name is not null && tenants == TenantDirectory.Unknown)
+            return SealFault.None;
+        TenantEntry? tenant = name is null ? null : tenants.Find(name);
+        if (Authenticate(card, tenant?.Generation ?? 0, message, out uint theirs) is not { } noise)
             return SealFault.WrongKey;
-        KeyOwner owner = ClusterKeys.OwnerIn(card);
+        if (name is not null && tenant is null)
+        {
+            noise.Dispose();
+            policy.TenantArrived?.Invoke(name);
+            return SealFault.None;
+        }
+        KeyOwner owner = tenant?.Number ?? ClusterKeys.OwnerIn(card);
         int queued = _queuedByOwner.GetValueOrDefault(owner);
         if (_queued == QueuedMax || queued == QueuedPerOwnerMax)
         {
@@ -64,6 +79,7 @@ internal sealed class HandshakeResponder(IDriver driver, SealPolicy policy, KeyT
                 Peer = from,
                 Owner = owner,
                 Root = ClusterKeys.RootIn(card),
+                Tenant = tenant,
                 Theirs = theirs,
             }
         );
@@ -78,7 +94,10 @@ internal sealed class HandshakeResponder(IDriver driver, SealPolicy policy, KeyT
             _queued--;
             if (--_queuedByOwner[handshake.Owner] == 0)
                 _queuedByOwner.Remove(handshake.Owner);
-            if (handshake.Key is null || !table.TryAdd(handshake.Key))
+            // The key may have been revoked while the handshake was being computed.
+            if (handshake.Key is { } key && !policy.Accepts(key))
+                handshake.Dispose();
+            if (handshake.Key is not { IsErased: false } || !table.TryAdd(handshake.Key))
                 continue;
             MakeRoom();
             _halfOpen.Enqueue(_halfOpenById[handshake.Id] = handshake);
@@ -88,11 +107,11 @@ internal sealed class HandshakeResponder(IDriver driver, SealPolicy policy, KeyT
 
     public void Dispose() => worker.Dispose();
 
-    private Noise? Authenticate(ReadOnlySpan<byte> card, ReadOnlySpan<byte> message, out uint theirs)
+    private Noise? Authenticate(ReadOnlySpan<byte> card, uint generation, ReadOnlySpan<byte> message, out uint theirs)
     {
         theirs = 0;
         Span<byte> secret = stackalloc byte[Noise.KeySize];
-        if (!policy.Keys.TryFind(card, secret))
+        if (!policy.Keys.TryFind(card, secret, generation))
             return null;
         Noise noise = HandshakeFrames.Start(secret, card);
         secret.Clear();

@@ -1,4 +1,5 @@
 using Rum.Core;
+using Rum.Core.Council;
 using Rum.FastPath.Drivers;
 
 namespace Rum.FastPath.Keys;
@@ -17,6 +18,8 @@ internal sealed class IncomingHandshake(Noise noise, long bornNs) : IDisposable
 
     public required ulong Root { get; init; }
 
+    public required TenantEntry? Tenant { get; init; }
+
     /// <summary>The initiator's number for the key.</summary>
     public required uint Theirs { get; init; }
 
@@ -32,7 +35,7 @@ internal sealed class IncomingHandshake(Noise noise, long bornNs) : IDisposable
         random.Fill(ephemeral);
         uint number = random.NextKeyNumber();
         if (noise.WriteSecond(ephemeral, BitConverter.GetBytes(number), Response))
-            Key = new FrameKey(noise, number, Theirs, initiated: false, Owner, bornNs) { Root = Root };
+            Key = new FrameKey(noise, number, Theirs, initiated: false, Owner, bornNs) { Root = Root, Tenant = Tenant };
         ephemeral.Clear();
         noise.Dispose();
     }

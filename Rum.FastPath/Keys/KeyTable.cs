@@ -1,4 +1,5 @@
 using Rum.FastPath.Drivers;
+using Rum.FastPath.Drivers.SharedMemory;
 
 namespace Rum.FastPath.Keys;
 
@@ -47,24 +48,43 @@ internal sealed class KeyTable : IDisposable
         FindPeer(address) ?? (_last = _peers[address] = new SealedPeer(address));
 
     /// <summary>
-    /// Erases expired and retired keys, and forgets peers with neither a key nor a private connection.
+    /// Erases expired, retired and revoked keys, and forgets peers with neither a key nor a private connection.
     /// </summary>
-    public void Sweep(IDriver driver, ClusterKeys keys, long nowNs)
+    public void Sweep(IDriver driver, SealPolicy policy, long nowNs)
     {
         foreach (FrameKey key in _keys.Values)
-            if (key.IsExpired(nowNs) || keys.HasRetired(key.Root))
+            if (key.IsExpired(nowNs) || !policy.Accepts(key))
                 Remove(key);
         foreach (SealedPeer peer in _peers.Values)
         {
             if (peer.Key is { IsErased: true })
                 peer.Key = null;
-            if (
-                peer.Key is null
-                && (peer.Proof is null || keys.HasRetired(peer.Proof.Root) || !driver.Serves(peer.Address))
-            )
+            // The client connects again and proves the key that it has now.
+            if (peer.Proof is not null && !policy.Accepts(peer.Proof))
+            {
+                (driver as SharedMemoryServerDriver)?.HangUp(peer.Address);
+                peer.Proof = null;
+                peer.IsPlain = false;
+            }
+            if (peer.Key is null && (peer.Proof is null || !driver.Serves(peer.Address)))
                 _peers.Remove(peer.Address);
         }
         _last = null;
+    }
+
+    /// <summary>Notes the peers whose latest handshake used a root key other than the newest.</summary>
+    public void NoteOldKeys(ulong newestRoot, OldKeyUsers users, long nowNs)
+    {
+        foreach (SealedPeer peer in _peers.Values)
+        {
+            if (peer.Key is not { Initiated: false } key || key.Root == newestRoot)
+                continue;
+            string user =
+                key.Tenant is not null ? $"tenant {key.Tenant.Name}"
+                : key.Owner.IsSilos ? "holders of the root key file"
+                : "operators";
+            users.Note(user, (nowNs - peer.ReceivedNs) / 1_000_000);
+        }
     }
 
     public void Dispose()

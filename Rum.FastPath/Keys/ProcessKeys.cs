@@ -31,12 +31,26 @@ public static class ProcessKeys
     /// <summary>The tenant whose key this process has, empty where it has none's.</summary>
     public static string Tenant => _choice?.Policy?.Keys.Tenant ?? "";
 
-    /// <summary>What to say beside that no silo answers: they are silent to who has no key, or a wrong one.</summary>
+    /// <summary>What to add to a message that no silo answers: the cause may be a missing or wrong key.</summary>
     public static string Hint =>
         _choice is { Policy.Keys: { } keys }
-            ? $"This process speaks by the key of {keys.Owner}, which silos without keys, "
-                + "and those of other clusters, don't answer"
-            : $"Silos that have keys are silent to who has none; {Variable} names the file with one";
+            ? $"This process uses the key of {keys.Owner}, which silos that run without keys do not answer"
+            : $"Silos that require keys do not answer a client without one; set {Variable} to a key file";
+
+    /// <summary>The message for a key that a silo has just refused; null if none has.</summary>
+    internal static string? Refusal =>
+        _choice is { Policy: { IsRefused: true, Keys: var keys } } choice
+            ? $"the silos refuse the key of {keys.Owner}{(choice.Watch is { } watch ? $" in {watch.File}" : "")}: "
+                + "it was revoked, its root key was retired, or it belongs to another cluster. "
+                + (
+                    keys.Tenant.Length > 0
+                        ? $"Get a new one with: rum key tenant {keys.Tenant} --generation N (rum tenant list shows N)."
+                        : "Get the cluster's current key."
+                )
+            : null;
+
+    /// <summary>The key file that is in use, if the keys came from one.</summary>
+    internal static KeyFileWatch? Watch => _choice?.Watch;
 
     /// <summary>Uses these keys for what is opened from now on; null: none.</summary>
     public static void Use(ClusterKeys? keys, SealRule rule = SealRule.Require) =>
@@ -44,7 +58,14 @@ public static class ProcessKeys
 
     /// <summary>Reads a key file and uses it; null or empty: no keys.</summary>
     /// <exception cref="KeyFileException">It can't be used.</exception>
-    public static void Use(string? path) => Use(string.IsNullOrEmpty(path) ? null : ClusterKeys.Read(path));
+    public static void Use(string? path)
+    {
+        KeyFileWatch? watch = string.IsNullOrEmpty(path) ? null : new KeyFileWatch(path, SealRule.Require);
+        _choice = new Choice(watch?.Policy, watch);
+    }
+
+    /// <summary>Uses a policy whose owner reloads its keys.</summary>
+    internal static void UsePolicy(SealPolicy? policy) => _choice = new Choice(policy);
 
     /// <summary>
     /// Uses the key file that was named, else the one that a silo at one of these addresses has left for this user
@@ -110,5 +131,5 @@ public static class ProcessKeys
         }
     }
 
-    private sealed record Choice(SealPolicy? Policy);
+    private sealed record Choice(SealPolicy? Policy, KeyFileWatch? Watch = null);
 }

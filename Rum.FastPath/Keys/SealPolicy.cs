@@ -8,6 +8,8 @@ public sealed class SealPolicy(ClusterKeys keys, SealRule rule)
 {
     private volatile ClusterKeys _keys = keys;
     private volatile SealRule _rule = rule;
+    private volatile TenantDirectory _tenants = TenantDirectory.ByHash;
+    private long _refusedAtMs;
 
     /// <summary>Raised by the thread that has set keys or rule.</summary>
     public event Action? Changed;
@@ -19,6 +21,7 @@ public sealed class SealPolicy(ClusterKeys keys, SealRule rule)
         set
         {
             _keys = value;
+            Volatile.Write(ref _refusedAtMs, 0);
             Changed?.Invoke();
         }
     }
@@ -33,4 +36,28 @@ public sealed class SealPolicy(ClusterKeys keys, SealRule rule)
             Changed?.Invoke();
         }
     }
+
+    /// <summary>
+    /// Of a silo: whose handshakes it accepts. Frame keys that the directory no longer confirms are erased.
+    /// </summary>
+    internal TenantDirectory Tenants
+    {
+        get => _tenants;
+        set => _tenants = value;
+    }
+
+    /// <summary>Of a silo: called by a driver's thread when a tenant without a number has proved its key.</summary>
+    internal Action<string>? TenantArrived { get; set; }
+
+    /// <summary>Of a silo: who has not moved to the newest root key yet.</summary>
+    internal OldKeyUsers OldKeyUsers { get; } = new();
+
+    /// <summary>Whether a silo has refused the current key in the last few seconds.</summary>
+    internal bool IsRefused => Volatile.Read(ref _refusedAtMs) is > 0 and var at && Environment.TickCount64 - at < 5000;
+
+    /// <summary>Whether the root key and the tenant key behind a frame key are still valid.</summary>
+    internal bool Accepts(FrameKey key) =>
+        !Keys.HasRetired(key.Root) && (key.Tenant is null || Tenants.Confirms(key.Tenant));
+
+    internal void NoteRefusal() => Volatile.Write(ref _refusedAtMs, Environment.TickCount64);
 }

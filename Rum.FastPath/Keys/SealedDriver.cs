@@ -12,7 +12,8 @@ namespace Rum.FastPath.Keys;
 /// </summary>
 public sealed unsafe class SealedDriver : IDriver
 {
-    private const long SweepNs = 10_000_000_000;
+    private const long SweepNs = 10_000_000_000,
+        CensusNs = 1_000_000_000;
     private const int BurstMax = 64,
         NoticesPerBurst = 4;
 
@@ -29,8 +30,9 @@ public sealed unsafe class SealedDriver : IDriver
     private RxFrame[]? _discarded;
     private DriverCounters _received;
     private SealFaultCounts _refused;
-    private ClusterKeys? _sweptBy;
-    private long _sweepNs;
+    private (ClusterKeys?, TenantDirectory?) _sweptBy;
+    private long _sweepNs,
+        _censusNs;
     private int _noticesLeft;
     private bool _disposed;
 
@@ -174,14 +176,8 @@ public sealed unsafe class SealedDriver : IDriver
     /// <summary>Moves the frames that are for the user to the front; returns how many.</summary>
     private int Admit(Span<RxFrame> frames, long nowNs)
     {
-        if (nowNs >= _sweepNs || _sweptBy != _policy.Keys)
-        {
-            (_sweepNs, _sweptBy) = (nowNs + SweepNs, _policy.Keys);
-            _table.Sweep(Inner, _sweptBy, nowNs);
-            _initiator.Sweep(nowNs);
-            _sendAhead?.Erase();
-            _receiveAhead?.Erase();
-        }
+        if (nowNs >= _sweepNs || _sweptBy != (_policy.Keys, _policy.Tenants))
+            Sweep(nowNs);
         int kept = 0;
         _noticesLeft = NoticesPerBurst;
         for (int i = 0; i < frames.Length; i++)
@@ -198,7 +194,26 @@ public sealed unsafe class SealedDriver : IDriver
         if (kept == 0)
             Inner.Release();
         _gate?.Adjust(nowNs);
+        if (nowNs >= _censusNs)
+            NoteOldKeys(nowNs);
         return kept;
+    }
+
+    private void Sweep(long nowNs)
+    {
+        (_sweepNs, _sweptBy) = (nowNs + SweepNs, (_policy.Keys, _policy.Tenants));
+        _table.Sweep(Inner, _policy, nowNs);
+        _initiator.Sweep(nowNs);
+        _sendAhead?.Erase();
+        _receiveAhead?.Erase();
+    }
+
+    // Private connections do not count: they prove a key once, and prove the new one when the old one is retired.
+    private void NoteOldKeys(long nowNs)
+    {
+        _censusNs = nowNs + CensusNs;
+        if (_options is { Answers: true, Private: false } && _policy.Keys.RootIds is [_, .., var newest])
+            _table.NoteOldKeys(newest, _policy.OldKeyUsers, nowNs);
     }
 
     private bool Admit(ref RxFrame frame, long nowNs)
@@ -241,7 +256,10 @@ public sealed unsafe class SealedDriver : IDriver
             SendNotice(frame.Peer, 0);
         if (_responder is null || frame.PayloadLength != HandshakeFrames.InitiationBytes)
             return false;
-        SealFault fault = _responder.Accept(frame.Peer, new(frame.Payload, frame.PayloadLength), nowNs);
+        var initiation = new ReadOnlySpan<byte>(frame.Payload, frame.PayloadLength);
+        SealFault fault = _responder.Accept(frame.Peer, initiation, nowNs);
+        if (fault == SealFault.WrongKey)
+            SendNotice(frame.Peer, 0, HandshakeFrames.EchoOf(initiation));
         if (fault != SealFault.None)
             _refused[(int)fault]++;
         return fault == SealFault.None;
@@ -252,7 +270,10 @@ public sealed unsafe class SealedDriver : IDriver
         uint number = ((FrameHeader*)frame.Header)->Slot;
         if (frame.PayloadLength == 0)
         {
-            TakeNotice(frame.Peer, number, nowNs);
+            if (((FrameHeader*)frame.Header)->Token is not 0 and var refused)
+                _initiator.TakeRefusal(refused);
+            else
+                TakeNotice(frame.Peer, number, nowNs);
             return false;
         }
         SealFault fault = _initiator.Complete(
@@ -271,10 +292,10 @@ public sealed unsafe class SealedDriver : IDriver
     /// <summary>
     /// Says in a bare header that a key is unknown here, as all are after a restart; 0: one is needed.
     /// </summary>
-    private void SendNotice(PeerAddress to, uint number)
+    private void SendNotice(PeerAddress to, uint number, ulong refused = 0)
     {
         if (_options.Answers && _noticesLeft-- > 0)
-            HandshakeFrames.Send(Inner, to, FrameType.KeysAnswer, number, []);
+            HandshakeFrames.Send(Inner, to, FrameType.KeysAnswer, number, [], refused);
     }
 
     /// <summary>Anybody could have sent the notice: the key stays in use until there is another one.</summary>

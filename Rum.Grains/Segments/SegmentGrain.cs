@@ -199,7 +199,8 @@ internal sealed class SegmentGrain(GrainCouncil council, GrainRing ring, LocalGr
         CouncilAnswer answer = await council.AskAsync(new ShowSegment(_key.Value, _segment));
         if (answer is SegmentAnswer { Details: { } details })
             Stay(details.FirstShard);
-        else if (answer.Error == RumError.NotFound)
+        // InvalidArgument: several tenants use the key, so it has no single home.
+        else if (answer.Error is RumError.NotFound or RumError.InvalidArgument)
             DeactivateOnIdle();
         else
             LeaveSoon();

@@ -166,6 +166,8 @@ internal sealed partial class CouncilSession
                 $"the silo at {silos} uses another protocol version than this program; upgrade both to "
                     + $"compatible versions."
             );
+        if (ProcessKeys.Refusal is { } refusal)
+            return new(RumError.Forbidden, refusal);
         if (_client.WantsKey)
             return new(
                 RumError.Forbidden,

@@ -20,7 +20,7 @@ internal sealed partial class CouncilSession
         _course.Begin(_leaseMs, MonotonicClock.NowNs);
         while (!_stopping && !_ended)
         {
-            long wait = _course.WaitNs(MonotonicClock.NowNs);
+            long wait = Math.Min(_course.WaitNs(MonotonicClock.NowNs), KeyWaitNs);
             if (wait > 0)
                 _wake.WaitOne((int)Math.Min((wait + 999_999) / 1_000_000, int.MaxValue));
             Upkeep();
@@ -30,11 +30,13 @@ internal sealed partial class CouncilSession
     /// <summary>What is due.</summary>
     private void Upkeep()
     {
-        if (_course.TryBeat(MonotonicClock.NowNs))
+        if (CheckKey() | _course.TryBeat(MonotonicClock.NowNs))
         {
             long asked = MonotonicClock.NowNs;
-            if (TryAsk(new Heartbeat(Session), _course.CallTimeout) is { Error: RumError.None })
+            CouncilAnswer? answer = TryAsk(new Heartbeat(Session), _course.CallTimeout);
+            if (answer is { Error: RumError.None })
                 Volatile.Write(ref _renewedNs, asked);
+            JudgeRefusal(answered: answer is not null);
             if (_routesBroken())
                 _viewChanged(_view);
         }

@@ -88,6 +88,9 @@ public sealed partial class Membership
     /// <summary>Told at each answer of the council what silos do with who has no key.</summary>
     public Action<SecurityRule>? Secured { get; init; }
 
+    /// <summary>Null for a silo without keys.</summary>
+    internal KeyFeed? Keys { get; init; }
+
     /// <summary>Told that something about snapshots has changed at the council.</summary>
     public Action? SnapshotsChanged { get; init; }
 
@@ -118,7 +121,7 @@ public sealed partial class Membership
         while (!stop.IsCancellationRequested)
         {
             TimeSpan pause =
-                _council.LeadsHere ? IdleWithLocalLeader
+                _council.LeadsHere && Keys is not { IsRotating: true } ? IdleWithLocalLeader
                 : NowMs - _lastNewsMs < BusyFor.TotalMilliseconds ? Busy
                 : Idle;
             if (_server.IsLearning || _audit.UnderWay)
@@ -247,7 +250,11 @@ public sealed partial class Membership
         && members.Any(member => member.Incarnation == _self.Incarnation && member.State == MemberState.Left)
         && !members.Any(member => member.Endpoint == _self.Endpoint && member.State != MemberState.Left);
 
-    private SiloHeartbeat Heartbeat() => new(_id, _self.Incarnation, _viewDecree) { Facts = SiloFacts.OfThisBuild };
+    private SiloHeartbeat Heartbeat() =>
+        new(_id, _self.Incarnation, _viewDecree)
+        {
+            Facts = Keys?.AddTo(SiloFacts.OfThisBuild) ?? SiloFacts.OfThisBuild,
+        };
 
     private async Task BeatAsync(CancellationToken stop)
     {
@@ -262,6 +269,9 @@ public sealed partial class Membership
         if (answer is not SiloHeartbeatAnswer beat)
             throw new CouncilRefusedException(answer.Error, answer.Message);
         Secured?.Invoke(beat.Security);
+        // The next heartbeat confirms the change to an operator who waits for it.
+        if (Keys is not null && await Keys.FollowAsync(_council, beat.News, stop))
+            NewsSoon();
         if (beat.Decree > _chargesAsOf || beat.LastDrop > _dropped)
             _lastNewsMs = NowMs;
         if (beat.ViewDecree > _viewDecree)

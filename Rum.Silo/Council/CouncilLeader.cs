@@ -269,6 +269,11 @@ public sealed partial class CouncilLeader : ICouncil, IDisposable
         }
         if (machine.ViewDecree == decree && _leadership is { Leads: true })
             _leadership.LearnView();
+        if (_leadership is { Leads: true } && proposals.Count > 0)
+        {
+            foreach (TenantEntry tenant in machine.ChangedTenants)
+                _seat.Log.LogTenant(tenant.Name, tenant.Number.Value, tenant.Generation);
+        }
         _seat.Adopt(machine);
         _seat.Counters.Decrees++;
         _seat.Counters.Commands += proposals.Count;

@@ -107,6 +107,9 @@ internal static partial class CouncilLog
     )]
     public static partial void LogLevelRaised(this ILogger log, int level, string version);
 
+    [LoggerMessage(131, LogLevel.Information, "tenant {Name} is bound to number {Number}, key generation {Generation}")]
+    public static partial void LogTenant(this ILogger log, string name, uint number, uint generation);
+
     [LoggerMessage(106, LogLevel.Critical, "the council member has failed and no longer processes commands")]
     public static partial void LogFailed(this ILogger log, Exception defect);
 }

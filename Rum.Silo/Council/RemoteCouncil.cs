@@ -105,6 +105,7 @@ public sealed class RemoteCouncil : ICouncil, IDisposable
         byte[] buffer = new byte[RequestCodec.BytesMax];
         int length = RequestCodec.Encode(buffer, request);
         Invariant.Check(length >= 0);
+        ProcessKeys.Watch?.TryReload(out _);
         _client.Follow(_silos);
         ControlReply reply = _client.Call(default, buffer.AsSpan(0, length), _patience, cancellation);
         _address = UdpPeer.ToEndPoint(_client.Current);
@@ -132,6 +133,8 @@ public sealed class RemoteCouncil : ICouncil, IDisposable
                 SilosAnswer = true,
             };
         }
+        if (ProcessKeys.Refusal is { } refusal)
+            return new(refusal) { SilosAnswer = true };
         if (_client.WantsKey)
             return new($"the silos at {Address} require a key. Set {ProcessKeys.Variable} to a key file")
             {

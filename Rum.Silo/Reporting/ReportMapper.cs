@@ -60,6 +60,14 @@ public static class ReportMapper
                     Report(tenant.Used)
                 )),
             ],
+            RootKeys = ReportsOf(status).Select(static facts => facts.RootKeys).DefaultIfEmpty().Max(),
+            OldKeyUsers =
+            [
+                .. ReportsOf(status)
+                    .SelectMany(static facts => facts.OldKeyUsers)
+                    .Distinct()
+                    .Order(StringComparer.Ordinal),
+            ],
         };
 
     /// <summary>A quota, or what of it is used.</summary>
@@ -185,6 +193,12 @@ public static class ReportMapper
     /// <summary>A session.</summary>
     public static SessionReport Report(SessionInfo session) =>
         new(session.Id.Value, session.Tenant, session.ClientName, session.LeaseMs, session.Anonymous, session.Segments);
+
+    private static IEnumerable<SiloFacts> ReportsOf(ClusterStatus status) =>
+        status
+            .Members.Where(static silo => silo.Member.State != MemberState.Left && silo.SilentMs == 0)
+            .Select(silo => status.Details?.Silos.GetValueOrDefault(silo.Member.Id))
+            .OfType<SiloFacts>();
 
     private static long Counter(LocalReport local, string name) =>
         local.Counters.TryGetValue(name, out long value) ? value : 0;

@@ -29,6 +29,12 @@ public sealed record ClusterReport(
 {
     /// <summary>Tenants that have a quota.</summary>
     public IReadOnlyList<TenantReport> Tenants { get; init; } = [];
+
+    /// <summary>The most root keys that any silo accepts: more than one during a rotation, 0 if not known.</summary>
+    public int RootKeys { get; init; }
+
+    /// <summary>Who has used a key from an older root key in the last 30 seconds, such as "tenant web".</summary>
+    public IReadOnlyList<string> OldKeyUsers { get; init; } = [];
 }
 
 /// <summary>A tenant with a quota: what it may have at most, and what it has.</summary>

@@ -27,6 +27,8 @@ public static partial class AnswerCodec
         Snapshots = 20,
         SnapshotDuty = 21,
         StatusWithDetails = 22,
+        SiloHeartbeatWithNews = 23,
+        Tenants = 24,
     }
 
     /// <summary>Writes an answer and returns its length; -1 when it doesn't fit.</summary>
@@ -62,7 +64,13 @@ public static partial class AnswerCodec
                     WriteDrop(ref to, drop);
                 to.Bool(it.More);
                 break;
+            case TenantsAnswer it:
+                to.U64(it.ChangedIn);
+                TenantCodec.Write(ref to, it.Tenants);
+                break;
             case SiloHeartbeatAnswer it:
+                if (it.News is not null)
+                    DetailsCodec.Write(ref to, it.News);
                 to.U64(it.LastDrop);
                 to.U64(it.SnapshotsDecree);
                 to.I64(it.Charged);
@@ -128,7 +136,8 @@ public static partial class AnswerCodec
             CommandAnswer => Kind.Command,
             ViewAnswer => Kind.View,
             DropsAnswer => Kind.Drops,
-            SiloHeartbeatAnswer => Kind.SiloHeartbeat,
+            SiloHeartbeatAnswer it => it.News is null ? Kind.SiloHeartbeat : Kind.SiloHeartbeatWithNews,
+            TenantsAnswer => Kind.Tenants,
             StatusAnswer it => it.Status.Details is null ? Kind.Status : Kind.StatusWithDetails,
             SegmentsAnswer => Kind.Segments,
             SegmentAnswer => Kind.Segment,
@@ -176,9 +185,14 @@ public static partial class AnswerCodec
                 for (int i = 0; i < drops.Length; i++)
                     drops[i] = ReadDrop(ref from);
                 return new DropsAnswer(error, message, decree, view, drops, from.Bool());
+            case Kind.Tenants:
+                return new TenantsAnswer(error, message, decree, view, from.U64(), TenantCodec.Read(ref from));
             case Kind.SiloHeartbeat:
+            case Kind.SiloHeartbeatWithNews:
+                SiloNews? news = kind == Kind.SiloHeartbeat ? null : DetailsCodec.ReadNews(ref from);
                 return new SiloHeartbeatAnswer(error, message, decree, view, from.U64())
                 {
+                    News = news,
                     SnapshotsDecree = from.U64(),
                     Charged = from.I64(),
                     Security = from.Remaining > 0 ? ReadSecurity(ref from) : default,

@@ -26,6 +26,10 @@ public static partial class CommandCodec
             Kind.Configure => new Configure(CopiesCodec.Read(ref from, out bool racks), racks),
             Kind.Secure => new Secure((SecurityRule)from.UpTo((byte)SecurityRule.Require)),
             Kind.RaiseLevel => new RaiseLevel(from.UpTo(FeatureLevel.Supported)),
+            Kind.AdmitTenant => new AdmitTenant(from.String()),
+            Kind.BindTenant => new BindTenant(from.String(), new KeyOwner(from.U32())),
+            Kind.RevokeTenantKeys => new RevokeTenantKeys(from.String(), from.U32()),
+            Kind.ImportTenants => new ImportTenants(from.Bytes().ToArray()),
             Kind.SetQuota => new SetQuota(from.String(), QuotaCodec.Read(ref from)),
             Kind.OpenSession => new OpenSession(from.U128(), from.String(), from.String(), (int)from.U32()),
             Kind.OpenOwnedSession => new OpenSession(from.U128(), from.String(), from.String(), (int)from.U32())

@@ -33,6 +33,10 @@ public static partial class CommandCodec
         SetQuota = 20,
         Secure = 21,
         RaiseLevel = 22,
+        AdmitTenant = 23,
+        BindTenant = 24,
+        RevokeTenantKeys = 25,
+        ImportTenants = 26,
         OfferSeat = 40,
         ChangeCouncil = 41,
         LimitCouncil = 42,
@@ -151,6 +155,9 @@ public static partial class CommandCodec
             case LimitCouncil it:
                 to.U8((byte)Kind.LimitCouncil);
                 to.U8((byte)it.Seats);
+                break;
+            case TenantCommand it:
+                WriteTenantCommand(ref to, it);
                 break;
             case SnapshotCommand it:
                 WriteSnapshotCommand(ref to, it);

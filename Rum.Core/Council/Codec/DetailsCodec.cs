@@ -9,15 +9,27 @@ internal static class DetailsCodec
     {
         to.String(facts.Version);
         to.U8((byte)facts.Level);
+        to.U64(facts.TenantsDecree);
+        to.U8((byte)facts.RootKeys);
+        to.U8((byte)facts.OldKeyUsers.Count);
+        foreach (string user in facts.OldKeyUsers)
+            to.String(user);
     }
 
     public static SiloFacts ReadFacts(ref SpanReader from)
     {
-        var facts = new SiloFacts(from.String(), from.U8());
+        var facts = new SiloFacts(from.String(), from.U8()) { TenantsDecree = from.U64(), RootKeys = from.U8() };
+        string[] users = new string[from.UpTo(SiloFacts.OldKeyUsersMax)];
+        for (int i = 0; i < users.Length; i++)
+            users[i] = from.String();
         if (facts.Version.Length > SiloFacts.VersionMax)
             from.Fail();
-        return facts;
+        return facts with { OldKeyUsers = users };
     }
+
+    public static void Write(ref SpanWriter to, SiloNews news) => to.U64(news.TenantsDecree);
+
+    public static SiloNews ReadNews(ref SpanReader from) => new(from.U64());
 
     public static void Write(ref SpanWriter to, ClusterDetails details)
     {

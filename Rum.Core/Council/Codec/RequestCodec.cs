@@ -33,6 +33,7 @@ public static class RequestCodec
         GetSnapshotDuty = 21,
         SiloHeartbeatWithFacts = 22,
         DescribeWithDetails = 23,
+        ListTenants = 24,
     }
 
     /// <summary>Writes a request and returns its length; -1 when it doesn't fit.</summary>
@@ -109,6 +110,9 @@ public static class RequestCodec
                 break;
             case GetServedView:
                 to.U8((byte)Kind.GetServedView);
+                break;
+            case ListTenants:
+                to.U8((byte)Kind.ListTenants);
                 break;
             case ListSilent:
                 to.U8((byte)Kind.ListSilent);
@@ -211,6 +215,9 @@ public static class RequestCodec
                 break;
             case Kind.GetServedView:
                 request = new GetServedView();
+                break;
+            case Kind.ListTenants:
+                request = new ListTenants();
                 break;
             case Kind.ListSilent:
                 request = new ListSilent();

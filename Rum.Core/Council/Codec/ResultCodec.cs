@@ -11,6 +11,7 @@ public static class ResultCodec
         Session = 2,
         Join = 3,
         Segment = 4,
+        TenantsImported = 5,
     }
 
     /// <summary>Writes a result.</summary>
@@ -23,6 +24,7 @@ public static class ResultCodec
                     SessionResult => Kind.Session,
                     JoinResult => Kind.Join,
                     SegmentResult => Kind.Segment,
+                    TenantsImported => Kind.TenantsImported,
                     _ => Kind.Plain,
                 }
             )
@@ -38,6 +40,9 @@ public static class ResultCodec
                 break;
             case JoinResult it:
                 to.U16(it.Silo.Value);
+                break;
+            case TenantsImported it:
+                TenantCodec.WriteNumbers(ref to, it.Numbers);
                 break;
             case SegmentResult it:
                 to.U64(it.Segment.Value);
@@ -73,6 +78,7 @@ public static class ResultCodec
                 new ShardId(from.U16()),
                 (SegmentFlags)from.U16()
             ),
+            Kind.TenantsImported => new TenantsImported(error, message, decree, TenantCodec.ReadNumbers(ref from)),
             _ => null,
         };
         if (result is null)

@@ -18,10 +18,13 @@ internal sealed class ClusterPolicy(DecreeCounter decrees)
     /// <summary>The cluster's <see cref="FeatureLevel"/>.</summary>
     public int Level { get; private set; }
 
-    public Result Execute(RaiseLevel raise)
+    /// <summary>False if the level is that high already.</summary>
+    public bool TryRaise(int level)
     {
-        Level = Math.Max(Level, raise.Level);
-        return decrees.Done();
+        if (level <= Level)
+            return false;
+        Level = level;
+        return true;
     }
 
     public Result Execute(Configure configure)

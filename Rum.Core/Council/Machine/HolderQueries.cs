@@ -23,14 +23,16 @@ internal sealed class HolderQueries(
     {
         if (command is BeginRestore { GiveUp: false })
             return [.. sessions.Ids];
+        KeyOwner asker = KeyOwner.Of(command.Speaker.Value);
         SegmentRecord? segment = command switch
         {
-            Open { Mode: not OpenMode.Read } open => segments.ByKey.GetValueOrDefault(open.Key),
-            Free { Segment.Value: 0 } free => segments.ByKey.GetValueOrDefault(free.Key),
+            Open { Mode: not OpenMode.Read } open => segments.Names.Find(open.Key, asker),
+            Free { Segment.Value: 0 } free => segments.Names.Find(free.Key, asker),
             Free free => segments.GetValueOrDefault(free.Segment.Value),
             _ => null,
         };
-        if (segment is not { IsNamed: true })
+        // A command that will be refused as Forbidden must not end, or learn about, another tenant's sessions.
+        if (segment is not { IsNamed: true } || !asker.MayUse(segment.Id))
             return [];
         IEnumerable<SessionId> readers =
             command is Free ? segment.Readers.Select(static reader => new SessionId(reader)) : [];

@@ -43,19 +43,19 @@ internal sealed class RestoreLifecycle(
         Allocate segment = restore.Segment;
         if (!restores.IsRunBy(segment.Session) || segment.Key == UInt128.Zero)
             return decrees.Refuse(RumError.InvalidArgument, RestoreState.NoRestore(segment.Session));
-        if (restores.IsBeingRestored(segment.Key))
-            return decrees.Refuse(restores.Missing(segment.Key));
-        if (
-            (
-                placement.CheckAllocate(segment)
-                ?? (restores.Replaces ? null : segmentLifecycle.CheckKey(segment.Key, default))
-            ) is
-            { } wrong
-        )
+        var name = SegmentName.Of(segment.Key, restore.Owner, segment.Flags);
+        if (restores.IsBeingRestored(name))
+            return decrees.Refuse(restores.Missing(name.Key, name.Tenant));
+        if (placement.CheckRestore(segment) is { } wrong)
             return decrees.Refuse(wrong);
+        if (
+            !restores.Replaces
+            && segments.Names.CollidingWith(segment.Key, restore.Owner, segment.Flags).FirstOrDefault() is { } existing
+        )
+            return decrees.Refuse(SegmentLifecycle.Exists(existing));
         Result made = segmentLifecycle.Create(segment, segment.Session, restore.Owner);
         if (made.Error == RumError.None)
-            restores.Add(segment.Key);
+            restores.Add(name);
         return made;
     }
 
@@ -73,7 +73,9 @@ internal sealed class RestoreLifecycle(
             return decrees.Refuse(loss);
         SegmentRecord[] replaced =
         [
-            .. restores.Keys.Where(segments.ByKey.ContainsKey).Select(key => segments.ByKey[key]),
+            .. made.OrderBy(static segment => segment.Name)
+                .SelectMany(it => segments.Names.CollidingWith(it.Key, KeyOwner.Of(it.Id.Value), it.Flags))
+                .Distinct(),
         ];
         if (replaced.Length > 0)
             FenceOffSessions(except: commit.Session);

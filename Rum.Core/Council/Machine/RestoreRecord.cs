@@ -18,7 +18,7 @@ internal sealed class RestoreRecord
     public byte Percent;
 
     /// <summary>Invariant: while it is under way, those of the named segments that its session owns.</summary>
-    public SortedSet<UInt128> Keys = [];
+    public SortedSet<SegmentName> Keys = [];
 
     public bool UnderWay => Session.Value != 0;
 }

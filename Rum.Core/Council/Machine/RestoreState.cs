@@ -4,7 +4,13 @@ using Rum.Core.Wire;
 namespace Rum.Core.Council.Machine;
 
 /// <summary>The restore that is under way or ended early, and how many there were.</summary>
-internal sealed class RestoreState(DecreeCounter decrees, SegmentTable segments, SessionTable sessions)
+internal sealed class RestoreState(
+    DecreeCounter decrees,
+    ClusterPolicy policy,
+    TenantTable tenants,
+    SegmentTable segments,
+    SessionTable sessions
+)
 {
     private RestoreRecord? _restore;
 
@@ -16,9 +22,6 @@ internal sealed class RestoreState(DecreeCounter decrees, SegmentTable segments,
 
     /// <summary>Whether its segments take the places of those that have their keys.</summary>
     public bool Replaces => _restore is { Replaces: true };
-
-    /// <summary>The keys of its segments.</summary>
-    public IEnumerable<UInt128> Keys => _restore?.Keys ?? [];
 
     /// <summary>What the restore under way is called in messages; null: there is none.</summary>
     public string? UnderWay => _restore is { UnderWay: true } ? NameOf(_restore) : null;
@@ -52,7 +55,7 @@ internal sealed class RestoreState(DecreeCounter decrees, SegmentTable segments,
         return decrees.Done();
     }
 
-    public void Add(UInt128 key) => _restore!.Keys.Add(key);
+    public void Add(SegmentName name) => _restore!.Keys.Add(name);
 
     public void Complete() => _restore = null;
 
@@ -69,32 +72,37 @@ internal sealed class RestoreState(DecreeCounter decrees, SegmentTable segments,
         if (_restore is not { } restore || restore.Session != ended)
             return;
         restore.Session = default;
-        restore.Keys.RemoveWhere(segments.ByKey.ContainsKey);
+        restore.Keys.RemoveWhere(name => segments.Names.Get(name) is not null);
         if (restore.Keys.Count == 0)
             _restore = null;
     }
 
     /// <summary>A named segment has the key now, however the restore of another one ended.</summary>
-    public void Forget(UInt128 key)
+    public void Forget(SegmentName name)
     {
-        if (_restore is { UnderWay: false } ended && ended.Keys.Remove(key) && ended.Keys.Count == 0)
+        if (_restore is { UnderWay: false } ended && ended.Keys.Remove(name) && ended.Keys.Count == 0)
             _restore = null;
     }
 
     /// <summary>Why no segment is found by a key.</summary>
-    public Refusal Missing(UInt128 key)
+    public Refusal Missing(UInt128 key, KeyOwner asker)
     {
-        if (IsBeingRestored(key))
+        if (segments.Names.IsAmbiguous(key, asker))
+            return Ambiguous(key);
+        if (IsBeingRestored(key, asker))
             return new Refusal(
                 RumError.SegmentBusy,
                 $"the segment with key {new SegmentKey(key)} is being restored: "
                     + $"{NameOf(_restore!)}, {_restore!.Percent}% done. It can be opened when all of that is whole."
             );
-        string why = _restore?.Keys.Contains(key) == true ? $": {NameOf(_restore)}, ended early. Run it again." : ".";
+        string why = Includes(key, asker) ? $": {NameOf(_restore!)}, ended early. Run it again." : ".";
         return new Refusal(RumError.NotFound, $"no segment has the key {new SegmentKey(key)}{why}");
     }
 
-    public bool IsBeingRestored(UInt128 key) => _restore is { UnderWay: true } && _restore.Keys.Contains(key);
+    /// <summary>Whether a client will find a segment by this key when the restore is complete.</summary>
+    public bool IsBeingRestored(UInt128 key, KeyOwner asker) => _restore is { UnderWay: true } && Includes(key, asker);
+
+    public bool IsBeingRestored(SegmentName name) => _restore is { UnderWay: true } && _restore.Keys.Contains(name);
 
     public static string NoRestore(SessionId session) => $"{session} restores nothing, or something without a key.";
 
@@ -110,7 +118,7 @@ internal sealed class RestoreState(DecreeCounter decrees, SegmentTable segments,
                 segment.Owner != _restore?.Session
                 || segment.Writer != segment.Owner
                 || segment.Readers.Count > 0
-                || !IsBeingRestored(segment.Key)
+                || !IsBeingRestored(segment.Name)
             )
                 return false;
             count++;
@@ -130,8 +138,12 @@ internal sealed class RestoreState(DecreeCounter decrees, SegmentTable segments,
         to.Bool(restore.Replaces);
         to.U8(restore.Percent);
         to.U32((uint)restore.Keys.Count);
-        foreach (UInt128 key in restore.Keys)
-            to.U128(key);
+        foreach (SegmentName name in restore.Keys)
+        {
+            to.U128(name.Key);
+            if (policy.Level != FeatureLevel.Released)
+                to.U32(name.Tenant.Value);
+        }
     }
 
     public bool Read(ref SpanReader from)
@@ -146,10 +158,35 @@ internal sealed class RestoreState(DecreeCounter decrees, SegmentTable segments,
         };
         int keys = from.Count(16);
         for (int i = 0; i < keys; i++)
-            _restore.Keys.Add(from.U128());
+            _restore.Keys.Add(
+                new SegmentName(from.U128(), policy.Level == FeatureLevel.Released ? default : new KeyOwner(from.U32()))
+            );
         return !from.Failed
             && CouncilLimits.IsTime(_restore.TimeMs)
             && (!_restore.UnderWay || sessions.IsOpen(_restore.Session));
+    }
+
+    private bool Includes(UInt128 key, KeyOwner asker) =>
+        _restore is { Keys: var names }
+        && (
+            asker.IsTenant
+                ? names.Contains(new SegmentName(key, asker)) || names.Contains(new SegmentName(key, default))
+                : names.GetViewBetween(new SegmentName(key, default), new SegmentName(key, KeyOwner.Operators)).Count
+                    > 0
+        );
+
+    private Refusal Ambiguous(UInt128 key)
+    {
+        IEnumerable<string> found =
+            from tenant in tenants.Values
+            let segment = segments.Names.Get(new SegmentName(key, tenant.Number))
+            where segment is not null
+            select $"{segment.Id} of tenant {tenant.Name}";
+        return new Refusal(
+            RumError.InvalidArgument,
+            $"several tenants have a segment with key {new SegmentKey(key)} ({string.Join(", ", found.Take(8))}). "
+                + "Use that tenant's key, or give rum segment the segment's number."
+        );
     }
 
     private static string NameOf(RestoreRecord restore) =>

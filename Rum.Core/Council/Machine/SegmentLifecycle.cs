@@ -33,10 +33,11 @@ internal sealed class SegmentLifecycle(
 
     public Result Execute(Open open)
     {
-        if (!segments.ByKey.TryGetValue(open.Key, out SegmentRecord? segment))
-            return decrees.Refuse(restores.Missing(open.Key));
         SessionId session = open.Session;
-        if (!KeyOwner.Of(session.Value).MayUse(segment.Id))
+        KeyOwner asker = KeyOwner.Of(session.Value);
+        if (segments.Names.Find(open.Key, asker) is not { } segment)
+            return decrees.Refuse(restores.Missing(open.Key, asker));
+        if (!asker.MayUse(segment.Id))
             return decrees.Refuse(OfAnother(open.Key));
         bool write =
             open.Mode == OpenMode.Write
@@ -66,7 +67,7 @@ internal sealed class SegmentLifecycle(
                 $"{close.Segment} is anonymous: it has no one to stay for. Free it."
             );
         if (!segment.IsNamed)
-            return decrees.Refuse(restores.Missing(segment.Key));
+            return decrees.Refuse(restores.Missing(segment.Key, segment.Name.Tenant));
         SegmentTable.Release(segment, close.Session);
         sessions[close.Session.Value].Segments.Remove(segment.Id.Value);
         return decrees.Done();
@@ -143,6 +144,7 @@ internal sealed class SegmentLifecycle(
 
     public Result Execute(Free free)
     {
+        KeyOwner asker = KeyOwner.Of(free.Session.Value);
         SegmentRecord? segment;
         if (free.Segment.Value != 0)
         {
@@ -154,13 +156,13 @@ internal sealed class SegmentLifecycle(
                 return decrees.Refuse(RumError.NotFound, $"{free.Segment} does not exist or is not this session's.");
             }
         }
-        else if (free.Key == UInt128.Zero || !segments.ByKey.TryGetValue(free.Key, out segment))
+        else if (free.Key == UInt128.Zero || (segment = segments.Names.Find(free.Key, asker)) is null)
         {
-            return decrees.Refuse(restores.Missing(free.Key));
+            return decrees.Refuse(restores.Missing(free.Key, asker));
         }
         if (!segment.IsAnonymous && !segment.IsNamed)
-            return decrees.Refuse(restores.Missing(segment.Key));
-        if (!KeyOwner.Of(free.Session.Value).MayUse(segment.Id))
+            return decrees.Refuse(restores.Missing(segment.Key, segment.Name.Tenant));
+        if (!asker.MayUse(segment.Id))
             return decrees.Refuse(OfAnother(segment.Key));
         if (segment.Writer.Value != 0 && segment.Writer != free.Session)
             return decrees.Refuse(RumError.SegmentBusy, Busy(segment));
@@ -190,7 +192,7 @@ internal sealed class SegmentLifecycle(
         segments.Add(segment);
         quotas.Book(segment);
         if (segment.IsNamed)
-            restores.Forget(segment.Key);
+            restores.Forget(segment.Name);
         sessions[allocate.Session.Value].Segments.Add(segment.Id.Value);
         return Opened(segment, segment.Token);
     }
@@ -206,18 +208,21 @@ internal sealed class SegmentLifecycle(
         siloLifecycle.LeaveWhenDrained();
     }
 
+    public static Refusal Exists(SegmentRecord existing) =>
+        new(
+            RumError.AlreadyExists,
+            $"a segment with key {new SegmentKey(existing.Key)} exists ({ByteText.Format(existing.Size)}); "
+                + "open it, or free it first."
+        );
+
     /// <summary>Whether a new segment may have a key.</summary>
-    public Refusal? CheckKey(UInt128 key, KeyOwner asker)
+    private Refusal? CheckKey(UInt128 key, KeyOwner asker)
     {
-        if (segments.ByKey.TryGetValue(key, out SegmentRecord? existing))
-            return !asker.MayUse(existing.Id)
-                ? OfAnother(key)
-                : new Refusal(
-                    RumError.AlreadyExists,
-                    $"a segment with key {new SegmentKey(key)} exists ({ByteText.Format(existing.Size)}); "
-                        + "open it, or free it first."
-                );
-        return restores.IsBeingRestored(key) ? restores.Missing(key) : null;
+        if (segments.Names.Find(key, asker) is { } existing)
+            return asker.MayUse(existing.Id) ? Exists(existing) : OfAnother(key);
+        return restores.IsBeingRestored(key, asker) || segments.Names.IsAmbiguous(key, asker)
+            ? restores.Missing(key, asker)
+            : null;
     }
 
     private Refusal? CheckWriter(SessionId session, SegmentId id, out SegmentRecord segment)
@@ -250,8 +255,8 @@ internal sealed class SegmentLifecycle(
     private static Refusal OfAnother(UInt128 key) =>
         new(
             RumError.Forbidden,
-            $"the segment with key {new SegmentKey(key)} is another tenant's: "
-                + "names are the whole cluster's. Use another name."
+            $"the segment with key {new SegmentKey(key)} is another tenant's. "
+                + "Segments that were created before the upgrade to RUM 0.2 share one namespace; use another name."
         );
 
     private string Busy(SegmentRecord segment) =>

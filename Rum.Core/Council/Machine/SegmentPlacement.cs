@@ -94,6 +94,17 @@ internal sealed class SegmentPlacement(
         return null;
     }
 
+    /// <summary>A restore may also say that the segment was in its tenant's namespace.</summary>
+    public Refusal? CheckRestore(Allocate restored) =>
+        CheckAllocate(
+            policy.Level == FeatureLevel.Released
+                ? restored
+                : restored with
+                {
+                    Flags = restored.Flags & ~SegmentName.PerTenant,
+                }
+        );
+
     public SegmentRecord NewSegment(Allocate allocate, SessionId owner, KeyOwner tenant)
     {
         bool pinned = allocate.Silos.Count > 0;
@@ -103,6 +114,7 @@ internal sealed class SegmentPlacement(
             : allocate.Copies;
         SegmentFlags flags =
             (allocate.Flags & SegmentFlags.Sparse)
+            | NamespaceOf(allocate, owner, tenant)
             | (
                 pinned ? SegmentFlags.Pinned
                 : policy.AcrossRacks(allocate) ? SegmentFlags.Racks
@@ -152,6 +164,12 @@ internal sealed class SegmentPlacement(
             ? Spread(segment, first, allocate.Size, ranges, spare)
             : new Refusal(RumError.OutOfMemory, "");
     }
+
+    // A named segment that a session owns is being restored, and returns to the namespace that it had.
+    private SegmentFlags NamespaceOf(Allocate allocate, SessionId owner, KeyOwner tenant) =>
+        policy.Level == FeatureLevel.Released || !tenant.IsTenant || allocate.Key == UInt128.Zero ? SegmentFlags.None
+        : owner.Value == 0 ? SegmentName.PerTenant
+        : allocate.Flags & SegmentName.PerTenant;
 
     private Refusal? Spread(
         SegmentRecord segment,

@@ -24,16 +24,16 @@ internal sealed class SegmentQueries(
 
     public SegmentAnswer Show(ShowSegment show)
     {
-        SegmentRecord? segment;
-        if (
+        KeyOwner asker = KeyOwner.Of(show.Segment.Value);
+        SegmentRecord? segment =
             show.Key != UInt128.Zero
-                ? !segments.ByKey.TryGetValue(show.Key, out segment)
-                : !segments.TryGetValue(show.Segment.Value, out segment)
-        )
+                ? segments.Names.Find(show.Key, asker)
+                : segments.GetValueOrDefault(show.Segment.Value);
+        if (segment is null)
         {
             Refusal why =
                 show.Key != UInt128.Zero
-                    ? restores.Missing(show.Key)
+                    ? restores.Missing(show.Key, asker)
                     : new Refusal(RumError.NotFound, $"{show.Segment} does not exist.");
             return new SegmentAnswer(
                 why.Error,

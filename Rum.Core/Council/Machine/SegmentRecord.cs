@@ -40,5 +40,7 @@ internal sealed class SegmentRecord
     /// <summary>Whether it is found by its key: named, and not being restored.</summary>
     public bool IsNamed => !IsAnonymous && Owner.Value == 0;
 
+    public SegmentName Name => SegmentName.Of(Key, KeyOwner.Of(Id.Value), Flags);
+
     public long ChargeOf(long extent, long size) => Sparse ? 0 : SegmentLayout.ChargeOf(extent, size);
 }

@@ -9,7 +9,6 @@ namespace Rum.Core.Council.Machine;
 internal sealed class SegmentTable(DecreeCounter decrees)
 {
     private readonly NumberedTable<SegmentRecord> _segments = new();
-    private readonly Dictionary<UInt128, SegmentRecord> _byKey = [];
     private ulong _nextToken = 1;
 
     /// <summary>The count in the next segment's number.</summary>
@@ -23,7 +22,7 @@ internal sealed class SegmentTable(DecreeCounter decrees)
     public IEnumerable<SegmentRecord> Values => _segments.Values;
 
     /// <summary>Named segments, without those that are being restored.</summary>
-    public IReadOnlyDictionary<UInt128, SegmentRecord> ByKey => _byKey;
+    public SegmentNames Names { get; } = new();
 
     public SegmentRecord this[ulong number] => _segments[number];
 
@@ -48,7 +47,8 @@ internal sealed class SegmentTable(DecreeCounter decrees)
     /// <summary>From now on the segment is found by its key.</summary>
     public void Publish(SegmentRecord segment)
     {
-        _byKey.Add(segment.Key, segment);
+        bool added = Names.TryAdd(segment);
+        Invariant.Check(added);
         MarkChanged(segment);
     }
 
@@ -57,7 +57,7 @@ internal sealed class SegmentTable(DecreeCounter decrees)
         _segments.Remove(segment.Id.Value);
         MarkChanged(segment);
         if (segment.IsNamed)
-            _byKey.Remove(segment.Key);
+            Names.Remove(segment);
     }
 
     /// <summary>Makes a session the writer, with a token above all before it.</summary>
@@ -113,9 +113,9 @@ internal sealed class SegmentTable(DecreeCounter decrees)
         foreach (SegmentRecord segment in _segments.Values)
         {
             Invariant.Check(KeyOwner.Counted(segment.Id.Value) < NextNumber && segment.Token < _nextToken);
-            Invariant.Check(segment.IsNamed ? _byKey[segment.Key] == segment : segment.Owner == segment.Writer);
+            Invariant.Check(segment.IsNamed ? Names.Get(segment.Name) == segment : segment.Owner == segment.Writer);
         }
-        Invariant.Check(_byKey.Count == _segments.Values.Count(static segment => segment.IsNamed));
+        Invariant.Check(Names.Count == _segments.Values.Count(static segment => segment.IsNamed));
     }
 
     public void WriteCounters(ref SpanWriter to)
@@ -161,7 +161,7 @@ internal sealed class SegmentTable(DecreeCounter decrees)
                 return false;
             if (!_segments.TryAdd(segment.Id.Value, segment))
                 return false;
-            if (segment.IsNamed && !_byKey.TryAdd(segment.Key, segment))
+            if (segment.IsNamed && !Names.TryAdd(segment))
                 return false;
         }
         return !from.Failed;

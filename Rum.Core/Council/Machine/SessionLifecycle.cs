@@ -3,6 +3,7 @@ namespace Rum.Core.Council.Machine;
 /// <summary>Sessions are opened by nonce and ended once; what they own ends with them.</summary>
 internal sealed class SessionLifecycle(
     DecreeCounter decrees,
+    TenantTable tenants,
     SegmentTable segments,
     SessionTable sessions,
     TenantQuotas quotas,
@@ -28,12 +29,12 @@ internal sealed class SessionLifecycle(
         }
         if (sessions.FindByNonce(open.Nonce) is not { } session)
         {
-            if (open.Owner.IsTenant && sessions.FindNamesake(open) is { } other)
+            if (open.Owner.IsTenant && NamesakeOf(open) is { } other)
             {
                 return new SessionResult(
                     RumError.Forbidden,
-                    $"silos can't tell tenant {open.Tenant} from tenant {other.Tenant}, which is here already: "
-                        + "make a key with another name (rum key tenant).",
+                    $"tenants {open.Tenant} and {other} share one number until every silo runs RUM 0.2, and {other} "
+                        + "is using it. Finish the upgrade, or make a key with another name (rum key tenant).",
                     decrees.Current,
                     default,
                     0
@@ -63,6 +64,15 @@ internal sealed class SessionLifecycle(
         }
         restores.EndEarly(id);
         return decrees.Done();
+    }
+
+    // From level 1 on silos tell tenants apart; only one that has not fetched the directory yet can confuse two.
+    private string? NamesakeOf(OpenSession open)
+    {
+        if (tenants.Find(open.Owner) is not { } bound)
+            return sessions.FindNamesake(open)?.Tenant;
+        bool byHash = KeyOwner.OfTenant(System.Text.Encoding.UTF8.GetBytes(open.Tenant)) == open.Owner;
+        return byHash && bound.Name != open.Tenant ? bound.Name : null;
     }
 
     public void EndAll(SessionId except = default)

@@ -6,6 +6,7 @@ namespace Rum.Core.Council.Machine;
 /// <summary>What tenants have, and may have. Who belongs to nobody has no quota.</summary>
 internal sealed class TenantQuotas(
     DecreeCounter decrees,
+    TenantTable bindings,
     SegmentTable segments,
     SessionTable sessions,
     SegmentPlacement placement
@@ -27,21 +28,21 @@ internal sealed class TenantQuotas(
     public static KeyOwner PayerOf(Command command) =>
         command is OpenSession open ? open.Owner : KeyOwner.Of(command.Speaker.Value);
 
-    public Result Execute(SetQuota set)
+    /// <summary>Whether a number has sessions, segments or a quota.</summary>
+    public bool IsInUse(KeyOwner owner) => _tenants.ContainsKey(owner.Value);
+
+    public Quota LimitsOf(KeyOwner owner) => _tenants.GetValueOrDefault(owner.Value)?.Limits ?? Quota.Unlimited;
+
+    public Result Set(string name, KeyOwner owner, Quota limits)
     {
-        if (set.Tenant.Length is 0 or > KeyOwner.NameMax || !set.Limits.IsSound)
-            return decrees.Refuse(
-                RumError.InvalidArgument,
-                "a quota names its tenant, and what that may have at most."
-            );
-        KeyOwner owner = KeyOwner.OfTenant(Encoding.UTF8.GetBytes(set.Tenant));
         TenantRecord tenant = TenantOf(owner);
-        if (tenant.Name.Length > 0 && tenant.Name != set.Tenant && set.Limits != Quota.Unlimited)
+        if (tenant.Name.Length > 0 && tenant.Name != name && limits != Quota.Unlimited)
             return decrees.Refuse(
                 RumError.InvalidArgument,
-                $"silos can't tell tenant {set.Tenant} from tenant {tenant.Name}, which has a quota already."
+                $"tenants {name} and {tenant.Name} share one number until every silo runs RUM 0.2, "
+                    + $"and {tenant.Name} already has a quota."
             );
-        (tenant.Name, tenant.Limits) = set.Limits == Quota.Unlimited ? ("", set.Limits) : (set.Tenant, set.Limits);
+        (tenant.Name, tenant.Limits) = (limits == Quota.Unlimited ? "" : name, limits);
         ForgetIfIdle(owner);
         return decrees.Done();
     }
@@ -168,7 +169,9 @@ internal sealed class TenantQuotas(
             Quota limits = Codec.QuotaCodec.Read(ref from);
             if (from.Failed || name.Length == 0)
                 return false;
-            TenantRecord tenant = TenantOf(KeyOwner.OfTenant(Encoding.UTF8.GetBytes(name)));
+            TenantRecord tenant = TenantOf(
+                bindings.Find(name)?.Number ?? KeyOwner.OfTenant(Encoding.UTF8.GetBytes(name))
+            );
             if (tenant.Name.Length > 0)
                 return false;
             (tenant.Name, tenant.Limits) = (name, limits);

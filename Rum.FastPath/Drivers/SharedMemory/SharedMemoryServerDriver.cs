@@ -91,6 +91,13 @@ public sealed unsafe partial class SharedMemoryServerDriver : IDriver
         _memory.Dispose();
     }
 
+    /// <summary>Closes a client's connection at the next look at the sockets.</summary>
+    internal void HangUp(PeerAddress peer)
+    {
+        if (Find(peer) is { } connection)
+            connection.Broken = true;
+    }
+
     private void Watch(int descriptor, ulong data)
     {
         var wanted = new epoll_event { events = Polling.EPOLLIN | Polling.EPOLLRDHUP, data = data };

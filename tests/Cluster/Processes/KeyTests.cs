@@ -4,7 +4,7 @@ using Rum.Cluster.Tests.Programs;
 namespace Rum.Cluster.Tests.Processes;
 
 /// <summary>A cluster with keys serves who has one, as any cluster does, and nobody else.</summary>
-public sealed class KeyTests
+public sealed partial class KeyTests
 {
     private const int NoSilo = 3;
 
@@ -78,13 +78,16 @@ public sealed class KeyTests
         using (NativeProgram other = Start(cluster, program, shop, "", "open", "orders"))
         {
             Assert.True(await other.ExitAsync() != 0, other.Output);
-            Assert.Contains("another tenant's", other.Output, StringComparison.Ordinal);
+            Assert.Contains("no segment has the key", other.Output, StringComparison.Ordinal);
         }
         string[][] commands =
         [
             ["silo", "drain", silo, "--no-wait"],
             ["segment", "delete", "orders"],
             ["session", "list"],
+            ["tenant", "list"],
+            ["tenant", "revoke", "web"],
+            ["tenant", "bind", "shop", "1485978"],
             ["snapshot", "create", "mine"],
             ["cluster", "council", "3"],
             ["tenant", "quota", "shop", "--memory", "none"],

@@ -83,11 +83,11 @@ public sealed class CouncilPartsTests
         SegmentRecord segment = Segment();
         segment.Owner = new SessionId(1);
         _segments.Add(segment);
-        Assert.Empty(_segments.ByKey);
+        Assert.Equal(0, _segments.Names.Count);
         _decrees.Advance(5);
         segment.Owner = default;
         _segments.Publish(segment);
-        Assert.Same(segment, _segments.ByKey[segment.Key]);
+        Assert.Same(segment, _segments.Names.Find(segment.Key, default));
         Assert.Equal(5UL, _segments.NamedDecree);
     }
 
@@ -106,7 +106,13 @@ public sealed class CouncilPartsTests
     [Fact]
     public void A_view_is_built_anew_after_a_change_within_the_same_decree()
     {
-        var restores = new RestoreState(_decrees, _segments, new SessionTable(_decrees, _segments));
+        var restores = new RestoreState(
+            _decrees,
+            new ClusterPolicy(_decrees),
+            new TenantTable(_decrees),
+            _segments,
+            new SessionTable(_decrees, _segments)
+        );
         var views = new ViewCache(_decrees, _silos, new SeatTable(_decrees, _silos), _shards, restores);
         Assert.Same(views.Get(Guid.Empty, 1), views.Get(Guid.Empty, 1));
         restores.RaiseCount();

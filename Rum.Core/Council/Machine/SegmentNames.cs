@@ -1,0 +1,75 @@
+namespace Rum.Core.Council.Machine;
+
+/// <summary>
+/// Finds named segments by <see cref="SegmentName"/>. Segments that are being restored are not in it.
+/// </summary>
+internal sealed class SegmentNames
+{
+    private readonly Dictionary<UInt128, SegmentRecord> _shared = [];
+    private readonly Dictionary<SegmentName, SegmentRecord> _perTenant = [];
+
+    // How many tenants use a key, and the XOR of their numbers, which is the number itself while there is only one.
+    private readonly Dictionary<UInt128, (int Count, uint Numbers)> _users = [];
+
+    public int Count => _shared.Count + _perTenant.Count;
+
+    /// <summary>The segment with exactly this name.</summary>
+    public SegmentRecord? Get(SegmentName name) =>
+        name.Tenant.IsTenant ? _perTenant.GetValueOrDefault(name) : _shared.GetValueOrDefault(name.Key);
+
+    /// <summary>
+    /// What a key means to a client. A tenant looks in its own namespace and then in the shared one. Any other client
+    /// looks in the shared one, and then finds a tenant's segment if only one tenant uses the key.
+    /// </summary>
+    public SegmentRecord? Find(UInt128 key, KeyOwner asker)
+    {
+        if (asker.IsTenant)
+            return Get(new SegmentName(key, asker)) ?? _shared.GetValueOrDefault(key);
+        return _shared.GetValueOrDefault(key)
+            ?? (_users.GetValueOrDefault(key) is (1, var only) ? Get(new SegmentName(key, new KeyOwner(only))) : null);
+    }
+
+    /// <summary>Whether <see cref="Find"/> finds nothing because several tenants use the key.</summary>
+    public bool IsAmbiguous(UInt128 key, KeyOwner asker) =>
+        !asker.IsTenant && _users.GetValueOrDefault(key).Count > 1 && !_shared.ContainsKey(key);
+
+    /// <summary>The segments whose place a restored segment takes.</summary>
+    public IEnumerable<SegmentRecord> CollidingWith(UInt128 key, KeyOwner owner, SegmentFlags flags)
+    {
+        if (
+            _shared.TryGetValue(key, out SegmentRecord? shared)
+            && SegmentName.Collide(owner, flags, KeyOwner.Of(shared.Id.Value), shared.Flags)
+        )
+            yield return shared;
+        if (_perTenant.TryGetValue(new SegmentName(key, owner), out SegmentRecord? own))
+            yield return own;
+    }
+
+    public bool TryAdd(SegmentRecord segment)
+    {
+        SegmentName name = segment.Name;
+        if (!name.Tenant.IsTenant)
+            return _shared.TryAdd(name.Key, segment);
+        if (!_perTenant.TryAdd(name, segment))
+            return false;
+        CountUser(name, 1);
+        return true;
+    }
+
+    public void Remove(SegmentRecord segment)
+    {
+        if (!segment.Name.Tenant.IsTenant)
+            _shared.Remove(segment.Key);
+        else if (_perTenant.Remove(segment.Name))
+            CountUser(segment.Name, -1);
+    }
+
+    private void CountUser(SegmentName name, int change)
+    {
+        (int count, uint numbers) = _users.GetValueOrDefault(name.Key);
+        if (count + change == 0)
+            _users.Remove(name.Key);
+        else
+            _users[name.Key] = (count + change, numbers ^ name.Tenant.Value);
+    }
+}

@@ -120,8 +120,8 @@ internal sealed class OperationTable
     }
 
     private void Bucket(string method, string word, string action, Need need, Func<S3Request, Task> run) =>
-        _all.Add((method, false, word), new Operation(action, need, run));
+        _all.Add((method, false, word), new Operation(action, need, run, word));
 
     private void Object(string method, string word, string action, Need need, Func<S3Request, Task> run) =>
-        _all.Add((method, true, word), new Operation(action, need, run));
+        _all.Add((method, true, word), new Operation(action, need, run, word));
 }

@@ -161,6 +161,8 @@ internal sealed class S3Server : IAsyncDisposable
             return;
         }
         Operation operation = _operations.Find(request);
+        if (SignatureV2.IsInQuery(request) && operation.Subresource is { Length: > 0 } word && !SignatureV2.Covers(word))
+            throw S3Error.AccessDenied($"Signature version 2 does not sign ?{word}. Use signature version 4.");
         _access.Check(
             request,
             request.Bucket,

@@ -109,6 +109,18 @@ internal sealed class FormOperations(
             );
     }
 
+    // A form's signature covers its fields and no header, so the bucket policy's conditions must judge the fields.
+    private static void ReplaceHeaders(IHeaderDictionary headers, Dictionary<string, string> fields)
+    {
+        foreach (string name in headers.Keys.Where(IsAmz).ToArray())
+            headers.Remove(name);
+        foreach (string name in fields.Keys.Where(IsAmz))
+            headers[name] = fields[name];
+        headers["x-amz-acl"] = fields.GetValueOrDefault("acl");
+
+        static bool IsAmz(string name) => name.StartsWith("x-amz-", StringComparison.OrdinalIgnoreCase);
+    }
+
     private async Task PutAsync(
         S3Request request,
         Dictionary<string, string> fields,
@@ -142,6 +154,7 @@ internal sealed class FormOperations(
             fields["bucket"] = request.Bucket;
             (min, max) = PostPolicy.Check(policy, fields, time.GetUtcNow());
         }
+        ReplaceHeaders(request.Http.Request.Headers, fields);
         access.Check(request, request.Bucket, key, null, Need.Write, "s3:PutObject");
 
         // The fields are what other uploads have as headers.

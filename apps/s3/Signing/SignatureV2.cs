@@ -18,6 +18,7 @@ internal sealed class SignatureV2(Func<string, AccessKey?> keys, TimeProvider ti
     // What is signed of the query.
     private static readonly string[] Words =
     [
+        "accelerate",
         "acl",
         "cors",
         "delete",
@@ -25,8 +26,10 @@ internal sealed class SignatureV2(Func<string, AccessKey?> keys, TimeProvider ti
         "location",
         "logging",
         "notification",
+        "object-lock",
         "partNumber",
         "policy",
+        "replication",
         "requestPayment",
         "response-cache-control",
         "response-content-disposition",
@@ -34,6 +37,7 @@ internal sealed class SignatureV2(Func<string, AccessKey?> keys, TimeProvider ti
         "response-content-language",
         "response-content-type",
         "response-expires",
+        "restore",
         "tagging",
         "torrent",
         "uploadId",
@@ -51,6 +55,9 @@ internal sealed class SignatureV2(Func<string, AccessKey?> keys, TimeProvider ti
     /// <summary>Whether it has one in its query.</summary>
     public static bool IsInQuery(S3Request request) =>
         request.Query.Has("AWSAccessKeyId") && request.Query.Has("Signature");
+
+    /// <summary>Whether this version signs a query parameter. Anyone who has the URL can add the others.</summary>
+    public static bool Covers(string parameter) => Words.Contains(parameter);
 
     /// <summary>Who signed the request's header.</summary>
     public Caller CheckHeader(S3Request request)

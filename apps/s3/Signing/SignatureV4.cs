@@ -19,6 +19,9 @@ internal sealed class SignatureV4(Func<string, AccessKey?> keys, TimeProvider ti
 
     private static readonly TimeSpan SkewMax = TimeSpan.FromMinutes(15);
 
+    // The first two are part of the signed text anyway; CloudFront adds the third on the way, and it has no effect.
+    private static readonly string[] MayBeUnsigned = ["x-amz-content-sha256", "x-amz-date", "x-amz-cf-id"];
+
     /// <summary>Whether a request has such a signature in its header.</summary>
     public static bool IsInHeader(S3Request request) =>
         request.Header("Authorization")?.StartsWith(Algorithm, StringComparison.Ordinal) == true;
@@ -191,6 +194,7 @@ internal sealed class SignatureV4(Func<string, AccessKey?> keys, TimeProvider ti
             )
         )
             throw Wrong();
+        RefuseUnsignedHeaders(request, signedHeaders.Split(';'));
         return new Caller(
             key,
             new SignatureChain(
@@ -200,6 +204,22 @@ internal sealed class SignatureV4(Func<string, AccessKey?> keys, TimeProvider ti
                 signature
             )
         );
+    }
+
+    // Otherwise the holder of a presigned URL could add headers that act with the signer's rights.
+    private static void RefuseUnsignedHeaders(S3Request request, string[] signed)
+    {
+        foreach (string name in request.Http.Request.Headers.Keys)
+        {
+            if (
+                name.StartsWith("x-amz-", StringComparison.OrdinalIgnoreCase)
+                && !signed.Contains(name, StringComparer.OrdinalIgnoreCase)
+                && !MayBeUnsigned.Contains(name, StringComparer.OrdinalIgnoreCase)
+            )
+                throw S3Error.AccessDenied(
+                    $"The header {name} is not signed. Every x-amz- header must be among the signed headers."
+                );
+        }
     }
 
     private static string Canonical(S3Request request, string signedHeaders, string payload)

@@ -163,13 +163,13 @@ internal static class GoodRequests
             .With(
                 "x-amz-content-sha256",
                 signsChunks ? "STREAMING-AWS4-HMAC-SHA256-PAYLOAD" : "STREAMING-UNSIGNED-PAYLOAD-TRAILER"
-            )
-            .Signed();
+            );
         if (!signsChunks)
-            return request.With("x-amz-trailer", "x-amz-checksum-sha256") with
+            return request.With("x-amz-trailer", "x-amz-checksum-sha256").Signed() with
             {
                 Body = $"c\r\n{Content[..12]}\r\n8\r\n{Content[12..]}\r\n0\r\nx-amz-checksum-sha256:{Sha256}\r\n\r\n",
             };
+        request = request.Signed();
         string signature = request.Headers["authorization"][^64..],
             body = "";
         foreach (string chunk in (string[])[Content[..12], Content[12..], ""])

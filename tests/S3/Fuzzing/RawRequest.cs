@@ -4,6 +4,7 @@ using System.Net;
 using System.Net.Sockets;
 using System.Security.Cryptography;
 using System.Text;
+using System.Text.RegularExpressions;
 using Rum.S3.Http;
 
 namespace Rum.Tests;
@@ -36,6 +37,26 @@ internal sealed record RawRequest(string Method, string Path, string Query = "",
                 .Select(static pair => $"{pair.Name}={pair.Value}")
         );
 
+    private IEnumerable<KeyValuePair<string, string>> AmzHeaders =>
+        Headers.Where(static header => header.Key.StartsWith("x-amz-", StringComparison.Ordinal));
+
+    private string SignedHeaders => string.Join(';', ["host", .. AmzHeaders.Select(static header => header.Key)]);
+
+    private string Signature
+    {
+        get
+        {
+            string payload = Headers.GetValueOrDefault("x-amz-content-sha256", "UNSIGNED-PAYLOAD"),
+                headers = string.Concat(
+                    AmzHeaders.Select(static header =>
+                        $"{header.Key}:{Regex.Replace(header.Value.Trim(' '), " +", " ")}\n"
+                    )
+                ),
+                canonical = $"{Method}\n{EncodedPath}\n{EncodedQuery}\nhost:a\n{headers}\n{SignedHeaders}\n{payload}";
+            return Sign($"{Algorithm}\n{Date}\n{Scope}\n{Hash(canonical)}");
+        }
+    }
+
     public static string Hash(string text) => Convert.ToHexStringLower(SHA256.HashData(Encoding.Latin1.GetBytes(text)));
 
     /// <summary>Version 4's signature of a text, by the owner's key.</summary>
@@ -49,17 +70,24 @@ internal sealed record RawRequest(string Method, string Path, string Query = "",
 
     public RawRequest With(string name, string value) => this with { Headers = Headers.SetItem(name, value) };
 
-    /// <summary>With the owner's signature, which covers no header that a test may have damaged.</summary>
-    public RawRequest Signed()
-    {
-        string payload = Headers.GetValueOrDefault("x-amz-content-sha256", "UNSIGNED-PAYLOAD"),
-            canonical = $"{Method}\n{EncodedPath}\n{EncodedQuery}\nhost:a\n\nhost\n{payload}",
-            signature = Sign($"{Algorithm}\n{Date}\n{Scope}\n{Hash(canonical)}");
-        return With("x-amz-date", Date)
+    /// <summary>With a signature in its header, which covers the host and the x-amz- headers that it has now.</summary>
+    public RawRequest Signed(string key = S3Process.Key) =>
+        With("x-amz-date", Date)
             .With(
                 "authorization",
-                $"{Algorithm} Credential={S3Process.Key}/{Scope}, SignedHeaders=host, Signature={signature}"
+                $"{Algorithm} Credential={key}/{Scope}, SignedHeaders={SignedHeaders}, Signature={Signature}"
             );
+
+    /// <summary>As a presigned URL of the owner.</summary>
+    public RawRequest Presigned()
+    {
+        RawRequest link = this with
+        {
+            Query =
+                $"{Query}&X-Amz-Algorithm={Algorithm}&X-Amz-Credential={S3Process.Key}/{Scope}&X-Amz-Date={Date}"
+                + $"&X-Amz-Expires=3600&X-Amz-SignedHeaders={SignedHeaders}",
+        };
+        return link with { Query = $"{link.Query}&X-Amz-Signature={link.Signature}" };
     }
 
     /// <summary>With damage in one of its parts. The bucket stays.</summary>

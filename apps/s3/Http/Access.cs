@@ -29,6 +29,19 @@ internal enum Need
 /// </summary>
 internal sealed class Access(ObjectStore store)
 {
+    private const string DeleteVersion = "s3:DeleteObjectVersion";
+
+    // S3 has separate actions for requests that name a version.
+    private static readonly Dictionary<string, string> VersionActions = new()
+    {
+        ["s3:GetObject"] = "s3:GetObjectVersion",
+        ["s3:DeleteObject"] = DeleteVersion,
+        ["s3:GetObjectAttributes"] = "s3:GetObjectVersionAttributes",
+        ["s3:GetObjectTagging"] = "s3:GetObjectVersionTagging",
+        ["s3:PutObjectTagging"] = "s3:PutObjectVersionTagging",
+        ["s3:DeleteObjectTagging"] = "s3:DeleteObjectVersionTagging",
+    };
+
     /// <summary>Refuses what isn't allowed.</summary>
     /// <param name="request">Who asks, and how.</param>
     /// <param name="bucket">The bucket.</param>
@@ -48,6 +61,28 @@ internal sealed class Access(ObjectStore store)
             throw S3Error.AccessDenied(denied ?? "Only an owner's key may do this.");
     }
 
+    // Only the exact action can allow a request, but each action that the request implies can deny it.
+    private static bool? Judge(
+        BucketPolicy policy,
+        S3Request request,
+        string action,
+        string exact,
+        string resource,
+        string? version
+    )
+    {
+        bool uploads = action == "s3:PutObject";
+        if (
+            (exact != action && Denies(action))
+            || (uploads && Acl.FromHeader(request) is not null && Denies("s3:PutObjectAcl"))
+            || (uploads && request.Header("x-amz-tagging") is not null && Denies("s3:PutObjectTagging"))
+        )
+            return false;
+        return policy.Allows(request, exact, resource, version);
+
+        bool Denies(string implied) => policy.Allows(request, implied, resource, version) == false;
+    }
+
     private static string? Refusal(
         Tables tables,
         S3Request request,
@@ -64,13 +99,17 @@ internal sealed class Access(ObjectStore store)
         if (tables.TryBucket(name) is not { } bucket)
             return caller is null ? Denied : throw S3Error.NoSuchBucket(name);
         string resource = key.Length == 0 ? name : $"{name}/{System.Text.Encoding.UTF8.GetString(key)}";
+        string exact = version is null ? action : VersionActions.GetValueOrDefault(action, action);
         bool? policy = tables.Setting(bucket, SettingOperations.Policy) is { } text
-            ? BucketPolicy.Parse(text).Allows(request, action, resource)
+            ? Judge(BucketPolicy.Parse(text), request, action, exact, resource, version)
             : null;
         if (policy is { } said)
             return said ? null : Denied;
         if (caller?.For(name) >= (need == Need.Write ? BucketRight.Write : BucketRight.Read))
             return null;
+        // As in S3, no ACL lets anyone destroy history.
+        if (exact == DeleteVersion)
+            return Denied;
         string? acl =
             need == Need.Read
                 ? (version is null ? tables.Newest(bucket, key) : tables.Version(bucket, key, version))?.Acl

@@ -91,7 +91,7 @@ internal sealed class BucketPolicy
     /// <summary>
     /// Whether a request may do something: true, false, or null where it isn't said. Who has no key has no name.
     /// </summary>
-    public bool? Allows(S3Request request, string action, string resource)
+    public bool? Allows(S3Request request, string action, string resource, string? version = null)
     {
         string? key = request.Caller?.Key.Id;
         bool? allows = null;
@@ -104,7 +104,7 @@ internal sealed class BucketPolicy
                 )
                 && one.Actions.Has(pattern => Matches(pattern, action, ignoreCase: true))
                 && one.Resources.Has(pattern => Matches(pattern, "arn:aws:s3:::" + resource))
-                && one.Conditions.All(condition => condition.Holds(request));
+                && one.Conditions.All(condition => condition.Holds(request, version));
             if (!isMeant)
                 continue;
             if (!one.Allows)

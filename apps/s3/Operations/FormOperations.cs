@@ -117,6 +117,7 @@ internal sealed class FormOperations(
         foreach (string name in fields.Keys.Where(IsAmz))
             headers[name] = fields[name];
         headers["x-amz-acl"] = fields.GetValueOrDefault("acl");
+        headers["x-amz-tagging"] = fields.GetValueOrDefault("tagging");
 
         static bool IsAmz(string name) => name.StartsWith("x-amz-", StringComparison.OrdinalIgnoreCase);
     }

@@ -30,7 +30,7 @@ internal sealed partial class ObjectOperations
         ];
         if (wanted.Count is 0 or > DeletedMax)
             throw S3Error.MalformedXml($"There must be 1 to {DeletedMax} objects.");
-        Dictionary<string, S3Error> denied = Denied(request, wanted.Select(static one => one.Key));
+        Dictionary<(string, string?), S3Error> denied = Denied(request, wanted);
         List<(string Key, string? Version, StoredObject? Deleted, S3Error? Error)> all = await store.CommitAsync(
             change =>
             {
@@ -38,7 +38,7 @@ internal sealed partial class ObjectOperations
                 var done = new List<(string, string?, StoredObject?, S3Error?)>();
                 foreach ((string key, string? version) in wanted)
                 {
-                    if (denied.TryGetValue(key, out S3Error? refusal))
+                    if (denied.TryGetValue((key, version), out S3Error? refusal))
                     {
                         done.Add((key, version, null, refusal));
                         continue;
@@ -78,20 +78,20 @@ internal sealed partial class ObjectOperations
         await xml.SendAsync(request.Http.Response);
     }
 
-    private Dictionary<string, S3Error> Denied(S3Request request, IEnumerable<string> keys)
+    private Dictionary<(string, string?), S3Error> Denied(S3Request request, List<(string, string?)> objects)
     {
-        var denied = new Dictionary<string, S3Error>();
+        var denied = new Dictionary<(string, string?), S3Error>();
         if (request.Caller is { Key.IsOwner: true })
             return denied;
-        foreach (string key in keys)
+        foreach ((string key, string? version) in objects)
         {
             try
             {
-                access.Check(request, request.Bucket, Encoding.UTF8.GetBytes(key), null, Need.Write, "s3:DeleteObject");
+                access.Check(request, request.Bucket, Encoding.UTF8.GetBytes(key), version, Need.Write, "s3:DeleteObject");
             }
             catch (S3Error e) when (e.Code == "AccessDenied")
             {
-                denied[key] = e;
+                denied[(key, version)] = e;
             }
         }
         return denied;

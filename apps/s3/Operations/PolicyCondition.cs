@@ -50,11 +50,12 @@ internal sealed class PolicyCondition
         ["s3:prefix"] = static request => request.Query["prefix"],
         ["s3:delimiter"] = static request => request.Query["delimiter"],
         ["s3:max-keys"] = static request => request.Query["max-keys"],
-        ["s3:VersionId"] = static request => request.Query["versionId"],
     };
 
     private readonly Func<string, string, bool> _holds;
-    private readonly Func<S3Request, string?> _find;
+
+    // Null for s3:VersionId: a copy's source and each object of DeleteObjects have their own version.
+    private readonly Func<S3Request, string?>? _find;
     private readonly string[] _values;
     private readonly bool _isNegated,
         _isOptional;
@@ -67,12 +68,13 @@ internal sealed class PolicyCondition
         plain = plain.Replace(Not, "", StringComparison.Ordinal);
         _holds = Operators.GetValueOrDefault(plain)
             ?? throw S3Error.NotImplemented($"The condition {name} in a policy");
-        _find = Keys.GetValueOrDefault(key)
-            ?? (
-                key.StartsWith(HeaderPrefix, StringComparison.OrdinalIgnoreCase)
-                    ? request => request.Header(key["s3:".Length..])
-                    : throw S3Error.NotImplemented($"{key} in a policy's condition")
-            );
+        if (!key.Equals("s3:VersionId", StringComparison.OrdinalIgnoreCase))
+            _find = Keys.GetValueOrDefault(key)
+                ?? (
+                    key.StartsWith(HeaderPrefix, StringComparison.OrdinalIgnoreCase)
+                        ? request => request.Header(key["s3:".Length..])
+                        : throw S3Error.NotImplemented($"{key} in a policy's condition")
+                );
         _values = values;
         NamesCallers =
             !_isNegated
@@ -114,9 +116,9 @@ internal sealed class PolicyCondition
     /// <summary>
     /// Whether it holds for a request. Of several values one must fit; of a negated condition's none may.
     /// </summary>
-    public bool Holds(S3Request request)
+    public bool Holds(S3Request request, string? version)
     {
-        if (_find(request) is not { } found)
+        if ((_find is null ? version : _find(request)) is not { } found)
             return _isNegated || _isOptional;
         try
         {

@@ -83,9 +83,15 @@ internal sealed class OperationTable
         Object("POST", "uploadId", "s3:PutObject", Need.Write, parts.CompleteAsync);
         Object("DELETE", "uploadId", "s3:AbortMultipartUpload", Need.Write, parts.AbortAsync);
         Object("GET", "uploadId", "s3:ListMultipartUploadParts", Need.Write, parts.ListAsync);
-        _words =
+        string[] words =
         [
             .. _all.Keys.Select(static key => key.Word),
+            "abac",
+            "annotation",
+            "metadataConfiguration",
+            "metadataTable",
+            "renameObject",
+            "session",
             "legal-hold",
             "retention",
             "torrent",
@@ -95,6 +101,7 @@ internal sealed class OperationTable
             "inventory",
             "metrics",
         ];
+        _words = new HashSet<string>(words, StringComparer.OrdinalIgnoreCase);
         Buckets = new Operation("s3:ListAllMyBuckets", Need.List, lists.BucketsAsync);
     }
 
@@ -105,19 +112,36 @@ internal sealed class OperationTable
     public Operation Find(S3Request request)
     {
         bool hasKey = request.Key.Length > 0;
-        // A word that stands in the query of a plain operation, such as x-id, says nothing.
-        string word = request
-            .Query.All.Select(static one => one.Name)
-            .FirstOrDefault(name => name.Length > 0 && _words.Contains(name))
-            ?? "";
+        string[] words =
+        [
+            .. request.Query.All.Where(one => IsSubresource(request, one)).Select(static one => one.Name).Distinct(),
+        ];
+        string word = string.Join('&', words);
         if (_all.TryGetValue((request.Method, hasKey, word), out Operation? operation))
+        {
+            Unsupported.Refuse(request, word);
             return operation;
+        }
         if (word.Length == 0 && request.Method is not ("POST" or "GET" or "PUT" or "DELETE" or "HEAD"))
             throw new S3Error(405, "MethodNotAllowed", $"{request.Method} isn't a method of S3.");
         throw S3Error.NotImplemented(
             $"{request.Method} {(hasKey ? "of an object" : "of a bucket")}{(word.Length > 0 ? $" with ?{word}" : "")}"
         );
     }
+
+    // S3 selects new operations by a parameter without a value, and a write must never take one for the plain
+    // operation. A read may have such a parameter to bypass a cache.
+    private bool IsSubresource(S3Request request, (string Name, string Value) parameter) =>
+        parameter.Name.Length > 0
+        && (
+            _words.Contains(parameter.Name)
+            || (request.Writes && parameter.Value.Length == 0 && !IsOption(parameter.Name))
+        );
+
+    private static bool IsOption(string name) =>
+        name is "versionId"
+        || name.StartsWith("x-", StringComparison.OrdinalIgnoreCase)
+        || name.StartsWith("content-", StringComparison.OrdinalIgnoreCase);
 
     private void Bucket(string method, string word, string action, Need need, Func<S3Request, Task> run) =>
         _all.Add((method, false, word), new Operation(action, need, run, word));

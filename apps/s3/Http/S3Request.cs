@@ -12,6 +12,18 @@ internal sealed class S3Request
     /// <summary>The longest name of an object, in bytes.</summary>
     public const int KeyBytesMax = 1024;
 
+    private static readonly string[] OfSignature =
+    [
+        "algorithm",
+        "content-sha256",
+        "credential",
+        "date",
+        "expires",
+        "security-token",
+        "signature",
+        "signedheaders",
+    ];
+
     /// <summary>Reads the target as it came. Buckets may be in front of one of these domains.</summary>
     public S3Request(HttpContext http, IReadOnlyList<string> domains)
     {
@@ -61,6 +73,9 @@ internal sealed class S3Request
     /// <summary>GET, PUT ...</summary>
     public string Method => Http.Request.Method;
 
+    /// <summary>Whether the method can change something.</summary>
+    public bool Writes => Method is not ("GET" or "HEAD");
+
     /// <summary>The whole path, decoded.</summary>
     public byte[] Path { get; }
 
@@ -85,6 +100,23 @@ internal sealed class S3Request
     /// <summary>A header's value; null: there is none.</summary>
     public string? Header(string name) =>
         Http.Request.Headers.TryGetValue(name, out var values) ? values.ToString() : null;
+
+    /// <summary>
+    /// Makes the query's x-amz- parameters headers: SDKs move them there when they presign a URL. The signature's own
+    /// parameters stay, and so do checksums, which the SDKs compute before the body is known.
+    /// </summary>
+    public void TakeHeadersFromQuery()
+    {
+        foreach ((string name, string value) in Query.All)
+        {
+            if (
+                name.StartsWith("x-amz-", StringComparison.OrdinalIgnoreCase)
+                && !name.Contains("checksum", StringComparison.OrdinalIgnoreCase)
+                && !OfSignature.Contains(name["x-amz-".Length..], StringComparer.OrdinalIgnoreCase)
+            )
+                Http.Request.Headers.TryAdd(name, Encoding.Latin1.GetString(Encoding.UTF8.GetBytes(value)));
+        }
+    }
 
     private static string? BucketOfHost(string host, IReadOnlyList<string> domains)
     {

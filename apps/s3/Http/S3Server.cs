@@ -137,6 +137,10 @@ internal sealed class S3Server : IAsyncDisposable
             if (isQuestion)
                 return;
         }
+        // Version 4 signs such parameters with the query, version 2 with the headers.
+        bool isV4 = SignatureV4.IsInHeader(request) || SignatureV4.IsInQuery(request);
+        if (!isV4)
+            request.TakeHeadersFromQuery();
         request.Caller =
             SignatureV4.IsInHeader(request) ? _signatures.CheckHeader(request)
             : SignatureV4.IsInQuery(request) ? _signatures.CheckQuery(request)
@@ -146,6 +150,8 @@ internal sealed class S3Server : IAsyncDisposable
             : throw S3Error.InvalidRequest(
                 "The authorization mechanism you have provided is not supported. Please use AWS4-HMAC-SHA256."
             );
+        if (isV4)
+            request.TakeHeadersFromQuery();
         if (request.Bucket.Length == 0)
         {
             if (request.Method != "GET")
@@ -161,7 +167,11 @@ internal sealed class S3Server : IAsyncDisposable
             return;
         }
         Operation operation = _operations.Find(request);
-        if (SignatureV2.IsInQuery(request) && operation.Subresource is { Length: > 0 } word && !SignatureV2.Covers(word))
+        if (
+            SignatureV2.IsInQuery(request)
+            && operation.Subresource is { Length: > 0 } word
+            && !SignatureV2.Covers(word)
+        )
             throw S3Error.AccessDenied($"Signature version 2 does not sign ?{word}. Use signature version 4.");
         _access.Check(
             request,

@@ -30,6 +30,15 @@ internal sealed partial class ObjectOperations
         ];
         if (wanted.Count is 0 or > DeletedMax)
             throw S3Error.MalformedXml($"There must be 1 to {DeletedMax} objects.");
+        // ETag, LastModifiedTime and Size make a deletion conditional.
+        if (
+            document
+                .Elements("Object")
+                .Elements()
+                .FirstOrDefault(static one => one.Name.LocalName is not ("Key" or "VersionId")) is
+            { } condition
+        )
+            throw S3Error.NotImplemented($"{condition.Name} in DeleteObjects");
         Dictionary<(string, string?), S3Error> denied = Denied(request, wanted);
         List<(string Key, string? Version, StoredObject? Deleted, S3Error? Error)> all = await store.CommitAsync(
             change =>
@@ -87,7 +96,14 @@ internal sealed partial class ObjectOperations
         {
             try
             {
-                access.Check(request, request.Bucket, Encoding.UTF8.GetBytes(key), version, Need.Write, "s3:DeleteObject");
+                access.Check(
+                    request,
+                    request.Bucket,
+                    Encoding.UTF8.GetBytes(key),
+                    version,
+                    Need.Write,
+                    "s3:DeleteObject"
+                );
             }
             catch (S3Error e) when (e.Code == "AccessDenied")
             {

@@ -35,6 +35,12 @@ internal static partial class S3Log
     )]
     public static partial void NotExpired(ILogger logger, string cause);
 
+    [LoggerMessage(
+        Level = LogLevel.Warning,
+        Message = "the lifecycle configuration of bucket {Bucket} is not applied; replace it: {Cause}"
+    )]
+    public static partial void LifecycleSkipped(ILogger logger, string bucket, string cause);
+
     [LoggerMessage(Level = LogLevel.Error, Message = "a request failed")]
     public static partial void Failed(ILogger logger, Exception cause);
 }

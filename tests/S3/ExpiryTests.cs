@@ -60,6 +60,52 @@ public sealed class ExpiryTests
     }
 
     [Fact]
+    public async Task Kept_versions_and_objects_outside_the_prefix_stay()
+    {
+        using var cluster = new TestCluster(1);
+        await cluster.StartAllAsync();
+        await using RumClient client = await RumClient.ConnectAsync(
+            new RumClientOptions { Machines = cluster.Machines, CacheBytes = RumClientOptions.MinCacheBytes }
+        );
+        await using RumDirectory directory = await client.OpenDirectoryAsync("s3/s3");
+        await using Pulse pulse = await Pulse.StartAsync(directory, TimeSpan.FromSeconds(10), static _ => { });
+        await using ObjectStore store = await ObjectStore.OpenAsync(directory, pulse, null, NullLogger.Instance);
+        const string keepThree =
+            "<NoncurrentVersionExpiration><NoncurrentDays>1</NoncurrentDays>"
+            + "<NewerNoncurrentVersions>3</NewerNoncurrentVersions></NoncurrentVersionExpiration>";
+        // The versions of one object span more than one batch.
+        (string Bucket, string Rule, int Versions, int Left)[] cases =
+        [
+            ("a-refused", "<Expiration><Days>1</Days><Unknown/></Expiration>", 1, 1),
+            ("few", keepThree, 3, 3),
+            ("many", keepThree, 1100, 4),
+            ("marker", "<Expiration><ExpiredObjectDeleteMarker>true</ExpiredObjectDeleteMarker></Expiration>", 0, 0),
+            ("marked", "<Expiration><ExpiredObjectDeleteMarker>true</ExpiredObjectDeleteMarker></Expiration>", 1, 2),
+            ("space", "<Filter><Prefix> </Prefix></Filter><Expiration><Days>1</Days></Expiration>", 1, 1),
+        ];
+        await store.CommitAsync(change =>
+        {
+            foreach ((string name, string rule, int versions, _) in cases)
+            {
+                change.Set(change.CreateBucket(name, "me", Begun), Versioning.Enabled);
+                Bucket bucket = change.Bucket(name);
+                byte[] sent = Encoding.UTF8.GetBytes($"<L><Rule><Status>Enabled</Status>{rule}</Rule></L>");
+                string stored = Rum.S3.Http.BodyOf.Xml(sent, "L").ToString(SaveOptions.DisableFormatting);
+                change.Set(bucket, SettingOperations.Lifecycle, stored);
+                for (int i = 0; i < versions; i++)
+                    change.Put(bucket, new StoredObject { Key = [(byte)'k'], Created = Begun });
+                if (name.StartsWith("marke", StringComparison.Ordinal))
+                    change.Delete(bucket, [(byte)'k'], Begun);
+            }
+            return true;
+        });
+        await using var expiry = new Expiry(store, new StoppedTime { Now = Begun.AddDays(5) }, NullLogger.Instance);
+        await expiry.PassAsync();
+        foreach ((string name, _, _, int left) in cases)
+            Assert.Equal((name, left), (name, store.Metadata.Read(all => all.From(all.Bucket(name), []).Count())));
+    }
+
+    [Fact]
     public void Rules_that_arent_built_are_refused() =>
         Assert.Equal(
             "NotImplemented",

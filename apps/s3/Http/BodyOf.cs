@@ -20,7 +20,8 @@ internal static class BodyOf
         DtdProcessing = DtdProcessing.Prohibit,
         XmlResolver = null,
         IgnoreComments = true,
-        IgnoreWhitespace = true,
+        // A key or a prefix may consist of spaces, and the empty prefix means every object.
+        IgnoreWhitespace = false,
     };
 
     /// <summary>The bytes, unwrapped and with their signatures checked while they are read.</summary>

@@ -38,10 +38,24 @@ internal sealed class Expiry(ObjectStore store, TimeProvider time, ILogger logge
         {
             if (document is null)
                 continue;
-            foreach (LifecycleRule rule in LifecycleRule.Parse(XElement.Parse(document)))
+            foreach (LifecycleRule rule in RulesOf(bucket, document))
                 deleted += await ApplyAsync(bucket, rule);
         }
         return deleted;
+    }
+
+    // An earlier release may have stored rules that are refused today. They must not stop the other buckets' rules.
+    private IReadOnlyList<LifecycleRule> RulesOf(Bucket bucket, string document)
+    {
+        try
+        {
+            return LifecycleRule.Parse(XElement.Parse(document, LoadOptions.PreserveWhitespace));
+        }
+        catch (S3Error e)
+        {
+            S3Log.LifecycleSkipped(logger, bucket.Name, e.Message);
+            return [];
+        }
     }
 
     private async Task RunAsync()
@@ -87,7 +101,7 @@ internal sealed class Expiry(ObjectStore store, TimeProvider time, ILogger logge
                             // It may have been replaced meanwhile.
                             if (isNewest && change.Newest(found, one.Key)?.Version != one.Version)
                                 continue;
-                            if (!isNewest && change.Version(found, one.Key, one.VersionName)?.Version != one.Version)
+                            if (!isNewest && !IsRemovable(change, found, rule, one))
                                 continue;
                             if (isNewest)
                                 change.Delete(found, one.Key, now);
@@ -104,6 +118,23 @@ internal sealed class Expiry(ObjectStore store, TimeProvider time, ILogger logge
                 break;
         }
         return rule.UploadDays is { } days ? deleted + await AbortAsync(bucket, prefix, now, days) : deleted;
+    }
+
+    // Decided inside the transaction: a client may have deleted newer versions, to make this one current again.
+    private static bool IsRemovable(Tables tables, Bucket bucket, LifecycleRule rule, StoredObject version)
+    {
+        if (tables.Version(bucket, version.Key, version.VersionName)?.Version != version.Version)
+            return false;
+        IEnumerable<StoredObject> all = tables
+            .From(bucket, version.Key)
+            .TakeWhile(one => one.Key.AsSpan().SequenceEqual(version.Key));
+        if (all.First().Version == version.Version)
+            return version.IsDeleteMarker && rule.DeletesLoneMarkers && !all.Skip(1).Any();
+        return all.Skip(1)
+                .TakeWhile(one => one.Version != version.Version)
+                .Where(static one => !one.IsDeleteMarker)
+                .Take(rule.OldVersionsKept)
+                .Count() == rule.OldVersionsKept;
     }
 
     private Task<int> AbortAsync(Bucket bucket, byte[] prefix, DateTimeOffset now, int days) =>
@@ -142,6 +173,8 @@ internal sealed class Expiry(ObjectStore store, TimeProvider time, ILogger logge
                 : rule.OldVersionDays is { } old && now >= DayAfter(newer!.Created, old);
             if (isDue)
                 due.Add((one, isNewest));
+            else if (isNewest && one.IsDeleteMarker && rule.DeletesLoneMarkers)
+                due.Add((one, false));
             newer = one;
             if (++seen == AtOnce)
                 return (due, one);

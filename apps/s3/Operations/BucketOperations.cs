@@ -16,7 +16,7 @@ internal sealed class BucketOperations(ObjectStore store, string region, TimePro
     {
         CheckName(request.Bucket);
         string? acl = Acl.FromHeader(request);
-        if (request.Header("x-amz-bucket-object-lock-enabled") == "true")
+        if ("true".Equals(request.Header("x-amz-bucket-object-lock-enabled"), StringComparison.OrdinalIgnoreCase))
             throw S3Error.NotImplemented("Object lock");
         // Says where, which is here.
         if (request.Http.Request.ContentLength > 0)

@@ -156,6 +156,7 @@ internal sealed class FormOperations(
             (min, max) = PostPolicy.Check(policy, fields, time.GetUtcNow());
         }
         ReplaceHeaders(request.Http.Request.Headers, fields);
+        Unsupported.RefuseHeaders(request);
         access.Check(request, request.Bucket, key, null, Need.Write, "s3:PutObject");
 
         // The fields are what other uploads have as headers.

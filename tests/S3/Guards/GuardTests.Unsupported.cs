@@ -46,8 +46,27 @@ public sealed partial class GuardTests
         Assert.Equal((200, TestBucket.Content), _bucket.Ask(new("GET", copy)));
     }
 
+    [Fact]
+    public void Encryption_is_refused_in_forms_presigned_urls_and_multipart_uploads()
+    {
+        const string name = "x-amz-server-side-encryption";
+        _bucket.SetPolicy("Allow", "s3:PutObject");
+        Assert.Equal(501, _bucket.Ask(_bucket.Form(name, "AES256")).Status);
+        Assert.Equal(501, _bucket.Ask(new RawRequest("PUT", _bucket.Object, $"{name}=AES256").Presigned()).Status);
+        Assert.Equal(501, _bucket.Ask(new RawRequest("POST", _bucket.Object, "uploads").With(name, "AES256")).Status);
+        Assert.Equal(TestBucket.Content, _bucket.Read());
+    }
+
     [Theory]
     [InlineData("PUT", "x-amz-write-offset-bytes", "8")]
+    [InlineData("PUT", "x-amz-server-side-encryption", "aws:kms")]
+    [InlineData("PUT", "x-amz-server-side-encryption-customer-algorithm", "AES256")]
+    [InlineData("GET", "x-amz-server-side-encryption-customer-algorithm", "AES256")]
+    [InlineData("PUT", "x-amz-copy-source-server-side-encryption-customer-key", "key")]
+    [InlineData("PUT", "x-amz-object-lock-mode", "COMPLIANCE")]
+    [InlineData("PUT", "x-amz-object-lock-legal-hold", "ON")]
+    [InlineData("PUT", "x-amz-feature-of-next-year", "on")]
+    [InlineData("DELETE", "x-amz-if-match-size", "1")]
     [InlineData("PUT", "content-range", "bytes 8-10/11")]
     public void An_unsupported_header_is_refused(string method, string name, string value)
     {

@@ -15,6 +15,9 @@ SQLITE_EXTENSION_INIT1
 
 enum { SECTOR = 4096, GATHERED_MAX = 1 << 20, NAME_MAX_BYTES = 511, REGIONS_MAX = 512 };
 
+/* sqlite.org/fileformat2.html: a WAL frame's header, its field that marks a commit, and a zeroed journal header. */
+enum { FRAME_HEADER = 24, COMMIT_AT = 4, JOURNAL_HEADER = 28 };
+
 /* docs/ERRORS.md */
 enum { ALREADY_INITIALIZED = 3, OUT_OF_MEMORY = 6, NOT_FOUND = 7 };
 
@@ -26,7 +29,11 @@ struct open_file {
     rum_dir *dir;
     rum_file *file;
     int deletes; /* with its end */
-    int64_t flushed;
+    int kind; /* SQLITE_OPEN_WAL, SQLITE_OPEN_MAIN_JOURNAL or 0 */
+    int commits; /* the last write was the header of a commit frame */
+    int unsynced;
+    int64_t flushed, last_read;
+    struct open_file *database, *journal; /* a rollback journal and its database point to each other */
     /* Writes that follow each other go to the silos as one: a transaction's part of the log is. */
     char *gathered;
     int64_t from;
@@ -65,6 +72,7 @@ static int send_gathered(struct open_file *file)
 static int file_read(sqlite3_file *base, void *to, int bytes, sqlite3_int64 offset)
 {
     struct open_file *file = (struct open_file *)base;
+    file->last_read = offset;
     if (file->bytes > 0 && offset < file->from + file->bytes && offset + bytes > file->from) {
         int code = send_gathered(file);
         if (code != SQLITE_OK) return code;
@@ -76,9 +84,9 @@ static int file_read(sqlite3_file *base, void *to, int bytes, sqlite3_int64 offs
     return SQLITE_IOERR_SHORT_READ;
 }
 
-static int file_write(sqlite3_file *base, const void *from, int bytes, sqlite3_int64 offset)
+static int gather(struct open_file *file, const void *from, int bytes, int64_t offset)
 {
-    struct open_file *file = (struct open_file *)base;
+    file->unsynced = 1;
     if (file->bytes > 0 && (offset != file->from + file->bytes || file->bytes + bytes > GATHERED_MAX)) {
         int code = send_gathered(file);
         if (code != SQLITE_OK) return code;
@@ -91,26 +99,61 @@ static int file_write(sqlite3_file *base, const void *from, int bytes, sqlite3_i
     return SQLITE_OK;
 }
 
-static int file_truncate(sqlite3_file *base, sqlite3_int64 length)
-{
-    struct open_file *file = (struct open_file *)base;
-    int code = send_gathered(file);
-    if (code != SQLITE_OK) return code;
-    if (rum_file_set_length(file->file, (uint64_t)length) != 0) return failed(file, SQLITE_IOERR_TRUNCATE);
-    file->flushed = length;
-    return SQLITE_OK;
-}
-
 /* Bytes are on the silos when they are written; the length needs to be said where it is another. */
 static int file_sync(sqlite3_file *base, int flags)
 {
     (void)flags;
     struct open_file *file = (struct open_file *)base;
+    if (!file->unsynced) return SQLITE_OK;
     int code = send_gathered(file);
     if (code != SQLITE_OK) return code;
     int64_t length = rum_file_length(file->file);
-    if (length == file->flushed) return SQLITE_OK;
-    if (length < 0 || rum_file_flush(file->file) != 0) return failed(file, SQLITE_IOERR_FSYNC);
+    if (length < 0 || (length != file->flushed && rum_file_flush(file->file) != 0))
+        return failed(file, SQLITE_IOERR_FSYNC);
+    file->flushed = length;
+    file->unsynced = 0;
+    return SQLITE_OK;
+}
+
+/* A journal must be stored before its database changes. */
+static int sync_journal(const struct open_file *file)
+{
+    return file->journal == NULL ? SQLITE_OK : file_sync(&file->journal->base, 0);
+}
+
+/*
+ * Whether a write commits a transaction: the page of a WAL commit frame, that frame's header when SQLite has read it
+ * to correct its checksum, or the zeroed header of a journal that is kept.
+ */
+static int is_commit(struct open_file *file, const unsigned char *from, int bytes, int64_t offset)
+{
+    if (file->kind == SQLITE_OPEN_MAIN_JOURNAL) return offset == 0 && bytes == JOURNAL_HEADER;
+    if (file->kind != SQLITE_OPEN_WAL) return 0;
+    int follows_header = file->commits;
+    file->commits = bytes == FRAME_HEADER && memcmp(from + COMMIT_AT, "\0\0\0", 4) != 0;
+    if (bytes != FRAME_HEADER) return follows_header;
+    return file->commits && offset == file->last_read;
+}
+
+/*
+ * SQLite relies on every write outliving its process, whatever PRAGMA synchronous is. Gathered writes do not, so they
+ * are stored wherever SQLite would sync with synchronous=FULL.
+ */
+static int file_write(sqlite3_file *base, const void *from, int bytes, sqlite3_int64 offset)
+{
+    struct open_file *file = (struct open_file *)base;
+    int code = sync_journal(file), commits = is_commit(file, from, bytes, offset);
+    if (code == SQLITE_OK) code = gather(file, from, bytes, offset);
+    return code == SQLITE_OK && commits ? file_sync(base, 0) : code;
+}
+
+static int file_truncate(sqlite3_file *base, sqlite3_int64 length)
+{
+    struct open_file *file = (struct open_file *)base;
+    int code = sync_journal(file);
+    if (code == SQLITE_OK) code = send_gathered(file);
+    if (code != SQLITE_OK) return code;
+    if (rum_file_set_length(file->file, (uint64_t)length) != 0) return failed(file, SQLITE_IOERR_TRUNCATE);
     file->flushed = length;
     return SQLITE_OK;
 }
@@ -156,6 +199,8 @@ static int file_close(sqlite3_file *base)
     if (rum_dir_close(file->dir) != 0 && code == SQLITE_OK) code = failed(file, SQLITE_IOERR_CLOSE);
     free(file->gathered);
     pthread_mutex_lock(&gate);
+    if (file->database != NULL) file->database->journal = NULL;
+    if (file->journal != NULL) file->journal->database = NULL;
     struct open_file **place = &all;
     while (*place != file) place = &(*place)->next;
     *place = file->next;
@@ -176,7 +221,9 @@ static void shm_barrier(sqlite3_file *base) { (void)base, __sync_synchronize(); 
 
 static int file_control(sqlite3_file *base, int operation, void *argument)
 {
-    return (void)base, (void)operation, (void)argument, SQLITE_NOTFOUND;
+    (void)argument;
+    /* Sent to a database before its journal is removed, also with synchronous=OFF. */
+    return operation == SQLITE_FCNTL_SYNC ? file_sync(base, 0) : SQLITE_NOTFOUND;
 }
 
 static int sector_size(sqlite3_file *base) { return (void)base, SECTOR; }
@@ -221,6 +268,18 @@ static rum_dir *directory_of(const char *name, const char **file)
     return dir;
 }
 
+static void link_to_database(struct open_file *journal)
+{
+    size_t length = strlen(journal->name) - strlen("-journal");
+    pthread_mutex_lock(&gate);
+    for (struct open_file *one = all; one != NULL; one = one->next) {
+        if (strlen(one->name) != length || strncmp(one->name, journal->name, length) != 0) continue;
+        one->journal = journal;
+        journal->database = one;
+    }
+    pthread_mutex_unlock(&gate);
+}
+
 static int vfs_open(sqlite3_vfs *vfs, const char *name, sqlite3_file *base, int flags, int *opened)
 {
     (void)vfs;
@@ -258,6 +317,8 @@ static int vfs_open(sqlite3_vfs *vfs, const char *name, sqlite3_file *base, int 
         rum_dir_close(dir);
         return code;
     }
+    file->kind = flags & (SQLITE_OPEN_WAL | SQLITE_OPEN_MAIN_JOURNAL);
+    if (file->kind == SQLITE_OPEN_MAIN_JOURNAL) link_to_database(file);
     /* What has methods is closed by SQLite. */
     file->base.pMethods = &Methods;
     if (opened != NULL) *opened = flags;

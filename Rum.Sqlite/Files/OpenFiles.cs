@@ -34,6 +34,7 @@ internal sealed class OpenFiles(IStoredFiles stored)
                 if (found is null)
                     return null;
                 _open[name] = file = new SharedFile(name, found);
+                DatabaseOf(name)?.Journal = file;
             }
             else if (exclusively)
             {
@@ -53,6 +54,7 @@ internal sealed class OpenFiles(IStoredFiles stored)
             if (--file.Opens > 0)
                 return;
             _open.Remove(file.Name);
+            DatabaseOf(file.Name)?.Journal = null;
             try
             {
                 file.Dispose();
@@ -67,4 +69,9 @@ internal sealed class OpenFiles(IStoredFiles stored)
 
     /// <summary>False: there was none.</summary>
     public bool Delete(string name) => stored.Delete(name);
+
+    private SharedFile? DatabaseOf(string journal) =>
+        journal.EndsWith(CommitWrites.JournalSuffix, StringComparison.Ordinal)
+            ? _open.GetValueOrDefault(journal[..^CommitWrites.JournalSuffix.Length])
+            : null;
 }

@@ -17,6 +17,9 @@ internal sealed class SharedFile(string name, IStoredFile stored) : IDisposable
     /// <summary>How many connections have it open; whoever has the table of files counts.</summary>
     public int Opens { get; set; }
 
+    /// <summary>Its rollback journal while that is open. The journal is stored before this file changes.</summary>
+    public SharedFile? Journal { get; set; }
+
     /// <summary>Locks of the whole file.</summary>
     public FileLocks Locks { get; } = new();
 
@@ -47,6 +50,7 @@ internal sealed class SharedFile(string name, IStoredFile stored) : IDisposable
     /// <summary>Writes; it is safe after <see cref="Sync"/>.</summary>
     public void Write(long offset, ReadOnlySpan<byte> from)
     {
+        Journal?.Sync();
         lock (_gate)
         {
             if (_gathered.TryAdd(offset, from))
@@ -74,6 +78,7 @@ internal sealed class SharedFile(string name, IStoredFile stored) : IDisposable
     /// <summary>Cuts it, or makes it longer.</summary>
     public void SetLength(long length)
     {
+        Journal?.Sync();
         lock (_gate)
         {
             _gathered.Send(stored);

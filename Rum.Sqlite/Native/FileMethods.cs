@@ -25,7 +25,7 @@ internal static unsafe class FileMethods
             Read = &Read,
             Write = &Write,
             Truncate = &Truncate,
-            Sync = &Sync,
+            Sync = &SyncFile,
             FileSize = &FileSize,
             Lock = &Lock,
             Unlock = &Unlock,
@@ -79,6 +79,7 @@ internal static unsafe class FileMethods
         try
         {
             var all = new Span<byte>(to, bytes);
+            handle.Commits.LastRead = offset;
             int read = handle.File.Read(offset, all);
             if (read == bytes)
                 return Ok;
@@ -97,7 +98,11 @@ internal static unsafe class FileMethods
         FileHandle handle = HandleOf(file);
         try
         {
-            handle.File.Write(offset, new ReadOnlySpan<byte>(from, bytes));
+            var all = new ReadOnlySpan<byte>(from, bytes);
+            bool commits = handle.Commits.IsCommit(offset, all);
+            handle.File.Write(offset, all);
+            if (commits)
+                handle.File.Sync();
             return Ok;
         }
         catch (Exception e)
@@ -122,9 +127,10 @@ internal static unsafe class FileMethods
     }
 
     [UnmanagedCallersOnly]
-    private static int Sync(OpenFile* file, int flags)
+    private static int SyncFile(OpenFile* file, int flags) => Sync(HandleOf(file));
+
+    private static int Sync(FileHandle handle)
     {
-        FileHandle handle = HandleOf(file);
         try
         {
             handle.File.Sync();
@@ -174,7 +180,8 @@ internal static unsafe class FileMethods
     }
 
     [UnmanagedCallersOnly]
-    private static int FileControl(OpenFile* file, int operation, void* argument) => NotFound;
+    private static int FileControl(OpenFile* file, int operation, void* argument) =>
+        operation == ControlSync ? Sync(HandleOf(file)) : NotFound;
 
     [UnmanagedCallersOnly]
     private static int SectorSize(OpenFile* file) => SectorBytes;

@@ -35,6 +35,9 @@ internal static unsafe partial class Sqlite3
         LockShared = 4,
         LockExclusive = 8;
 
+    /// <summary>Sent to a database before its journal is removed, also with synchronous=OFF.</summary>
+    public const int ControlSync = 21;
+
     /// <summary>A write of a part of a sector leaves its other bytes alone, also when the power fails.</summary>
     public const int PowersafeOverwrite = 0x1000;
 

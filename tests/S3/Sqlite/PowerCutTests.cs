@@ -13,14 +13,19 @@ public sealed class PowerCutTests
     private static int s_names;
 
     [Theory]
-    [InlineData("wal")]
-    [InlineData("delete")]
-    [InlineData("truncate")]
-    public void A_cut_anywhere_leaves_the_last_commit(string journal)
+    [InlineData("wal", "synchronous=FULL")]
+    [InlineData("delete", "synchronous=FULL")]
+    [InlineData("truncate", "synchronous=FULL")]
+    [InlineData("wal", "synchronous=NORMAL")]
+    [InlineData("wal", "synchronous=OFF; PRAGMA cache_size=1")]
+    [InlineData("delete", "synchronous=OFF; PRAGMA cache_size=1")]
+    [InlineData("truncate", "synchronous=OFF")]
+    [InlineData("delete", "synchronous=OFF; PRAGMA locking_mode=EXCLUSIVE")]
+    public void A_cut_anywhere_leaves_the_last_commit(string journal, string settings)
     {
-        Run run = Work(journal, seed: 7, transactions: Soak.Or(25, 300));
+        Run run = Work(journal, seed: 7, transactions: Soak.Or(25, 300), settings);
         var random = new Random(11);
-        Assert.True(run.Files.Count > 50);
+        Assert.True(run.Files.Count > 30);
         for (int cut = 0; cut <= run.Files.Count; cut++)
             Assert.True(Holds(run, cut, run.Files.CutAt(cut, random), out string found), $"cut at {cut}: {found}");
     }
@@ -35,14 +40,14 @@ public sealed class PowerCutTests
         Assert.True(found > 10, $"{found} of {run.Files.Count} cuts");
     }
 
-    private static Run Work(string journal, int seed, int transactions)
+    private static Run Work(string journal, int seed, int transactions, string settings = "synchronous=FULL")
     {
         var files = new RecordedFiles();
         var run = new Run(files, [""], [0]);
         var random = new Random(seed);
         using RumSqlite vfs = Register(files, out string name);
         using SqliteConnection connection = Open(name);
-        Do(connection, $"PRAGMA journal_mode={journal}; PRAGMA synchronous=FULL; PRAGMA wal_autocheckpoint=20");
+        Do(connection, $"PRAGMA journal_mode={journal}; PRAGMA {settings}; PRAGMA wal_autocheckpoint=20");
         for (int i = 0; i < transactions; i++)
         {
             Do(connection, "BEGIN IMMEDIATE");

@@ -12,9 +12,10 @@ public sealed partial class RumDictionary<TKey, TValue>
     private long Find(in TKey key, ulong hash, out TValue value, out long free)
     {
         long at = HomeOf(hash, _header.CapacityLog2);
+        Span<Slot> buffer = stackalloc Slot[Math.Max(1, WindowBytes / SlotBytes)];
         while (true)
         {
-            Span<Slot> window = Window(at);
+            Span<Slot> window = Window(at, buffer);
             for (int i = 0; i < window.Length; i++)
             {
                 ref Slot slot = ref window[i];
@@ -149,9 +150,9 @@ public sealed partial class RumDictionary<TKey, TValue>
         }
     }
 
-    private Span<Slot> Window(long at)
+    private Span<Slot> Window(long at, Span<Slot> buffer)
     {
-        Span<Slot> window = _window.AsSpan(0, (int)Math.Min(_window.Length, SlotsOf(_header.CapacityLog2) - at));
+        Span<Slot> window = buffer[..(int)Math.Min(buffer.Length, SlotsOf(_header.CapacityLog2) - at)];
         if (window.Length == 0)
             throw new InvalidDataException($"{_segment.Id}: a probe ran past the end of the table, which is corrupt.");
         ReadSlots(at, window);

@@ -6,8 +6,8 @@ namespace Rum;
 
 /// <summary>
 /// A hash table in a segment: it outlives the program if its segment is named. Keys and values are unmanaged types,
-/// stored as their bytes; keys are compared by their bytes, so that a key type with padding must keep it zero. Not for
-/// several threads at once, and one writer at a time.
+/// stored as their bytes; keys are compared by their bytes, so that a key type with padding must keep it zero. Any
+/// number of threads may read at the same time while none writes; a writer needs exclusive access.
 /// Each call blocks its thread while a page is absent, and lets the garbage collector run on.
 /// </summary>
 /// <remarks>
@@ -23,7 +23,6 @@ public sealed partial class RumDictionary<TKey, TValue> : IAsyncDisposable
     private const int MinCapacityLog2 = 6;
 
     private readonly RumSegment _segment;
-    private readonly Slot[] _window;
     private readonly bool _ownsSegment;
     private Header _header;
 
@@ -32,7 +31,6 @@ public sealed partial class RumDictionary<TKey, TValue> : IAsyncDisposable
         _segment = segment;
         _ownsSegment = ownsSegment;
         _header = header;
-        _window = new Slot[Math.Max(1, WindowBytes / SlotBytes)];
     }
 
     /// <summary>Entries.</summary>

@@ -39,6 +39,27 @@ public sealed class CollectionTests(Silo silo)
     }
 
     [Fact]
+    public async Task Threads_can_read_a_dictionary_at_the_same_time()
+    {
+        const int entries = 5_000;
+        await using RumClient client = await silo.ConnectAsync();
+        await using RumDictionary<long, long> table = await RumDictionary<long, long>.CreateAsync(client, entries);
+        for (long key = 0; key < entries; key++)
+            table[key] = key * 7;
+        int[] wrong = await Task.WhenAll(
+            Enumerable
+                .Range(0, 4)
+                .Select(thread => Task.Factory.StartNew(() => CountWrong(thread), TaskCreationOptions.LongRunning))
+        );
+        Assert.Equal([0, 0, 0, 0], wrong);
+
+        int CountWrong(int thread) =>
+            Enumerable
+                .Range(thread * 1_000, 400_000)
+                .Count(i => !table.TryGetValue(i % entries, out long value) || value != i % entries * 7L);
+    }
+
+    [Fact]
     public async Task A_named_dictionary_is_found_again_and_its_types_are_checked()
     {
         const string name = "client tests: dictionary";

@@ -10,6 +10,7 @@
 #include <unistd.h>
 
 #include "helper.h"
+#include "pages.h"
 #include "remote.h"
 
 /* An area has whole granules for itself, so a bit for each says whose it is, without a lock. */
@@ -26,6 +27,15 @@ static struct area {
     void *allocated;
 } *areas;
 static size_t count, room;
+
+/*
+ * Areas that were unmapped whole. They stay out of the heap until the next area is mapped, because until then the
+ * program may map their addresses again with MAP_FIXED. The limits bound the capacity that they hold at the silos.
+ */
+enum { KEPT_MAX = 64, KEPT_BYTES_MAX = 64 << 20 };
+static uintptr_t kept[KEPT_MAX];
+static size_t kept_count, kept_bytes;
+
 static pthread_mutex_t lock = PTHREAD_MUTEX_INITIALIZER;
 
 /* The first area that ends after an address. */
@@ -77,8 +87,36 @@ int areas_hold(const void *pointer)
         && (atomic_load_explicit(&granules[granule / 8], memory_order_relaxed) >> granule % 8 & 1);
 }
 
+/* With the lock. Returns what is to be freed, or NULL: the area is in use again, or a local mapping has been in it. */
+static void *remove_unused(uintptr_t start)
+{
+    size_t index = find(start);
+    if (index == count || areas[index].start != start || areas[index].left > 0) return NULL;
+    struct area area = areas[index];
+    if (pages_count((char *)start, area.end - start, PAGE_LOCAL) > 0) return NULL;
+    pages_set((char *)start, area.end - start, 0);
+    mark(start, area.end, 0);
+    memmove(&areas[index], &areas[index + 1], (--count - index) * sizeof *areas);
+    return area.allocated;
+}
+
+static void release_kept(void)
+{
+    pthread_mutex_lock(&lock);
+    kept_bytes = 0;
+    while (kept_count > 0) {
+        void *allocated = remove_unused(kept[--kept_count]);
+        pthread_mutex_unlock(&lock);
+        helper_free(allocated);
+        pthread_mutex_lock(&lock);
+    }
+    pthread_mutex_unlock(&lock);
+}
+
 void *areas_map(size_t length)
 {
+    if (!pages_prepare()) return NULL;
+    release_kept();
     void *allocated = helper_alloc(length + 2 * GRANULE);
     if (allocated == NULL) return NULL;
     uintptr_t start = ((uintptr_t)allocated + GRANULE - 1) & -(uintptr_t)GRANULE;
@@ -91,27 +129,77 @@ void *areas_map(size_t length)
     return NULL;
 }
 
-void areas_unmap(void *start, size_t length)
+int areas_claim(char *start, size_t length)
+{
+    uintptr_t at = (uintptr_t)start;
+    pthread_mutex_lock(&lock);
+    size_t index = find(at);
+    int holds = index < count && areas[index].start <= at && at + length <= areas[index].end;
+    for (size_t done = 0, run; holds && done < length; done += run) {
+        int flags;
+        run = pages_run(start + done, length - done, PAGE_UNMAPPED | PAGE_LOCAL, &flags);
+        if (!(flags & PAGE_UNMAPPED)) continue;
+        areas[index].left += run;
+        pages_set(start + done, run, flags & PAGE_LOCAL);
+    }
+    pthread_mutex_unlock(&lock);
+    return holds;
+}
+
+void areas_reserve(char *start, size_t length)
+{
+    kernel_mmap(start, length, PROT_NONE, MAP_PRIVATE | MAP_ANONYMOUS | MAP_NORESERVE | MAP_FIXED, -1, 0);
+}
+
+/* Drops what is mapped in a range, and returns how many bytes that were. Without in_area remote pages stay. */
+static size_t drop(char *start, size_t length, int in_area)
+{
+    size_t dropped = 0;
+    for (size_t done = 0, run; done < length; done += run) {
+        int flags;
+        char *at = start + done;
+        run = pages_run(at, length - done, PAGE_UNMAPPED | PAGE_LOCAL, &flags);
+        if (flags == PAGE_LOCAL) areas_reserve(at, run);
+        if (!in_area || (flags & PAGE_UNMAPPED)) continue;
+        if (flags == 0) {
+            /* The next owner must not inherit its protection. */
+            mprotect(at, run, PROT_READ | PROT_WRITE);
+            helper_discard(at, run);
+        }
+        pages_set(at, run, flags | PAGE_UNMAPPED);
+        dropped += run;
+    }
+    return dropped;
+}
+
+/* After the pages were dropped: another thread may give the area to the heap as soon as nothing is left of it. */
+static void subtract(uintptr_t start, size_t bytes)
+{
+    void *allocated = NULL;
+    pthread_mutex_lock(&lock);
+    struct area *area = &areas[find(start)];
+    size_t length = area->end - area->start;
+    area->left -= bytes;
+    if (area->left == 0 && kept_count < KEPT_MAX && kept_bytes + length <= KEPT_BYTES_MAX) {
+        kept[kept_count++] = start;
+        kept_bytes += length;
+    } else allocated = remove_unused(start);
+    pthread_mutex_unlock(&lock);
+    helper_free(allocated);
+}
+
+void areas_unmap(char *start, size_t length)
 {
     uintptr_t at = (uintptr_t)start, end = at + length;
     while (at < end) {
         pthread_mutex_lock(&lock);
         size_t index = find(at);
-        struct area *area = index < count && areas[index].start < end ? &areas[index] : NULL;
-        if (area == NULL) {
-            pthread_mutex_unlock(&lock);
-            return;
-        }
-        uintptr_t from = at > area->start ? at : area->start, to = end < area->end ? end : area->end,
-                  first = area->start, last = area->end;
-        void *allocated = area->allocated;
-        area->left -= to - from < area->left ? to - from : area->left;
-        int over = area->left == 0;
-        if (over) mark(first, last, 0);
-        if (over) memmove(area, area + 1, (--count - index) * sizeof *areas);
+        struct area area = index < count ? areas[index] : (struct area){end, end, 0, NULL};
         pthread_mutex_unlock(&lock);
-        if (over) helper_free(allocated);
-        else helper_discard((void *)from, to - from);
+        int in_area = area.start <= at;
+        uintptr_t border = in_area ? area.end : area.start, to = border < end ? border : end;
+        size_t dropped = drop((char *)at, to - at, in_area);
+        if (dropped > 0) subtract(area.start, dropped);
         at = to;
     }
 }

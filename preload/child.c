@@ -21,6 +21,7 @@
 
 #include "faults.h"
 #include "next.h"
+#include "pages.h"
 #include "remote.h"
 #include "room.h"
 
@@ -128,29 +129,40 @@ static int receive_file(int from, pid_t *sender)
     return file;
 }
 
-/* All of it as one mapping, whose missing pages the parent brings. */
+/*
+ * Maps the remote pages of a range, and with a file registers them there. The child has inherited the local ones
+ * from the kernel. 0: it failed.
+ */
+static int map_remote(uintptr_t start, uint64_t bytes, int protection, int file)
+{
+    for (uint64_t done = 0, run; done < bytes; done += run) {
+        int local;
+        char *at = (char *)start + done;
+        run = pages_run(at, bytes - done, PAGE_LOCAL, &local);
+        struct uffdio_register all = {.range = {(uintptr_t)at, run}, .mode = UFFDIO_REGISTER_MODE_MISSING};
+        if (local) continue;
+        if (mmap(at, run, protection, MAP_PRIVATE | MAP_ANONYMOUS | MAP_NORESERVE | MAP_FIXED, -1, 0) != at
+            || (file >= 0 && ioctl(file, UFFDIO_REGISTER, &all) != 0))
+            return 0;
+    }
+    return 1;
+}
+
+/* All of it, with missing pages that the parent brings. */
 static int map_all(uintptr_t start, uint64_t bytes)
 {
     struct uffdio_api api = {.api = UFFD_API};
-    struct uffdio_register all = {.range = {start, bytes}, .mode = UFFDIO_REGISTER_MODE_MISSING};
-    if (mmap((void *)start, bytes, PROT_READ | PROT_WRITE,
-             MAP_PRIVATE | MAP_ANONYMOUS | MAP_NORESERVE | MAP_FIXED_NOREPLACE, -1, 0)
-        != (void *)start)
-        return -1;
     int of_kernel, file = faults_open(&of_kernel);
-    if (file >= 0 && ioctl(file, UFFDIO_API, &api) == 0 && ioctl(file, UFFDIO_REGISTER, &all) == 0) return file;
+    if (file >= 0 && ioctl(file, UFFDIO_API, &api) == 0 && map_remote(start, bytes, PROT_READ | PROT_WRITE, file))
+        return file;
     if (file >= 0) close(file);
-    munmap((void *)start, bytes);
     return -1;
 }
 
 /* The addresses stay taken: what the kernel put there would be mistaken for the parent's. */
 static void miss(struct remote_space heap)
 {
-    if (mmap((void *)heap.start, heap.bytes, PROT_NONE,
-             MAP_PRIVATE | MAP_ANONYMOUS | MAP_NORESERVE | MAP_FIXED_NOREPLACE, -1, 0)
-        != (void *)heap.start)
-        return;
+    if (!map_remote(heap.start, heap.bytes, PROT_NONE, -1)) return;
     missing.start = heap.start;
     missing.bytes = heap.bytes;
     inherited = &missing;
@@ -184,9 +196,11 @@ static void in_child(void)
 static int copy(int file, const struct remote_live *live, char *piece)
 {
     for (uint64_t done = 0; done < live->bytes;) {
+        int local;
         uint64_t bytes = live->bytes - done < PIECE ? live->bytes - done : PIECE;
-        memcpy(piece, (const char *)live->start + done, bytes);
-        for (uint64_t at = 0; at < bytes;) {
+        bytes = pages_run((const char *)live->start + done, bytes, PAGE_LOCAL, &local);
+        if (!local) memcpy(piece, (const char *)live->start + done, bytes);
+        for (uint64_t at = 0; at < bytes && !local;) {
             struct uffdio_copy pages = {
                 .dst = live->start + done + at, .src = (uintptr_t)piece + at, .len = bytes - at};
             if (ioctl(file, UFFDIO_COPY, &pages) == 0) break;
@@ -206,6 +220,7 @@ static int copy(int file, const struct remote_live *live, char *piece)
 static int wants_it(int file, const struct remote_live *first, char *piece)
 {
     struct pollfd fault = {.fd = file, .events = POLLIN};
+    if (pages_count((const char *)first->start, PAGE, PAGE_LOCAL) > 0) return 1;
     memcpy(piece, (const char *)first->start, PAGE);
     for (int i = 0; i < LOOKS; i++) {
         struct uffdio_copy page = {.dst = first->start, .src = (uintptr_t)piece, .len = PAGE};

@@ -15,6 +15,7 @@
 #include "child.h"
 #include "family.h"
 #include "next.h"
+#include "pages.h"
 #include "remote.h"
 #include "settings.h"
 
@@ -32,6 +33,22 @@ static int is_ours(const void *pointer) { return is_remote(pointer) && !areas_ho
 
 static int is_parents(const void *pointer) { return is_inherited(pointer) && !areas_hold(pointer); }
 
+/* The bytes of a block that the program has mapped something over, else 0. The heap must not get such a block back. */
+static size_t overlaid_size(void *pointer)
+{
+    if (__builtin_expect(!pages_any_local(), 1)) return 0;
+    size_t size = remote_usable_size(pointer), skipped = -(uintptr_t)pointer % PAGE;
+    if (size < skipped + PAGE) return 0;
+    return pages_count((char *)pointer + skipped, (size - skipped) & -(size_t)PAGE, PAGE_LOCAL) > 0 ? size : 0;
+}
+
+static void release(void *pointer)
+{
+    size_t size = overlaid_size(pointer), skipped = -(uintptr_t)pointer % PAGE;
+    if (size == 0) remote_free(pointer);
+    else areas_unmap((char *)pointer + skipped, (size - skipped) & -(size_t)PAGE);
+}
+
 static void *allocate(size_t size, int big)
 {
     void *pointer = big ? remote_alloc(size, 0, 0) : NULL;
@@ -46,7 +63,7 @@ int family_serves(void) { return malloc == own_malloc; }
 
 EXPORT void free(void *pointer)
 {
-    if (is_ours(pointer)) remote_free(pointer);
+    if (is_ours(pointer)) release(pointer);
     else if (!is_parents(pointer)) next()->free(pointer);
 }
 
@@ -86,7 +103,7 @@ EXPORT void *realloc(void *pointer, size_t size)
         free(pointer);
         return NULL;
     }
-    void *moved = big && is_ours(pointer) ? remote_realloc(pointer, size) : NULL;
+    void *moved = big && is_ours(pointer) && overlaid_size(pointer) == 0 ? remote_realloc(pointer, size) : NULL;
     return moved != NULL ? moved : move(pointer, size, big);
 }
 

@@ -268,6 +268,22 @@ struct remote_live *remote_live(size_t *count)
     return live;
 }
 
+int remote_is_allocated(const void *start, size_t length)
+{
+    size_t count;
+    int found = 0;
+    struct remote_live *live = remote_live(&count);
+    for (size_t i = 0; i < count && !found; i++)
+        found = (uintptr_t)start >= live[i].start && (uintptr_t)start + length <= live[i].start + live[i].bytes;
+    next()->free(live);
+    return found;
+}
+
+void *kernel_mmap(void *address, size_t length, int protection, int flags, int file, off_t offset)
+{
+    return (void *)syscall(SYS_mmap, address, length, protection, flags, file, offset);
+}
+
 void remote_forget(void)
 {
     if (atomic_load(&state) == NOT_YET) return;

@@ -7,6 +7,7 @@
 
 #include <stddef.h>
 #include <stdint.h>
+#include <sys/types.h>
 
 /* Where it lies; bytes 0 until there is some. */
 extern struct remote_space {
@@ -33,6 +34,12 @@ struct remote_live *remote_live(size_t *count);
 
 /* In a child made by fork: it has none, and can't have any. One whose parent had none may begin. */
 void remote_forget(void);
+
+/* Whether a range lies in memory that is allocated now. */
+int remote_is_allocated(const void *start, size_t length);
+
+/* mmap without this library in front of it. */
+void *kernel_mmap(void *address, size_t length, int protection, int flags, int file, off_t offset);
 
 /* Looks for the silos now. */
 void remote_begin(void);

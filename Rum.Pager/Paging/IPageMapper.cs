@@ -122,4 +122,7 @@ public enum MapOutcome
 
     /// <summary>The page is held by the kernel (direct I/O, a fork in progress): leave it.</summary>
     Busy,
+
+    /// <summary>The program has put a mapping of its own at the address, so no page can be installed there.</summary>
+    Replaced,
 }

@@ -28,6 +28,8 @@ internal sealed unsafe partial class LinuxPageMapper
             Protect(from, false);
         if (copied == -Eexist)
             return MapOutcome.Exists;
+        if (copied == -Enoent && !leaves)
+            return MapOutcome.Replaced;
         // The right to read it was taken away just now.
         if (copied == -Efault)
             return MapOutcome.Busy;

@@ -263,6 +263,11 @@ internal sealed unsafe partial class LinuxPageMapper : IPageMapper, IDisposable
             {
                 most = Layout.PageSize;
             }
+            else if (n == -Enoent)
+            {
+                Arrived(page, done);
+                return MapOutcome.Replaced;
+            }
             else if (n != -Eagain)
             {
                 Require((int)n, "UFFDIO_COPY");

@@ -40,6 +40,24 @@ internal sealed unsafe class PageInstaller(IPageMapper mapper, CacheMemory cache
             Fill(region, page + i, slot + i);
     }
 
+    /// <summary>
+    /// <see cref="MoveRun"/> for pages that nobody has asked for, which may lie under a mapping of the program's own.
+    /// Returns how many at the front were mapped.
+    /// </summary>
+    internal int MoveZeros(Region region, long page, int slot, int count)
+    {
+        MapOutcome outcome = mapper.MoveIn(region.AddressOf(page), slot, count, out int done);
+        for (int i = 0; i < done; i++)
+            cache.GiveHole(slot + i);
+        // The run stops behind the first obstacle: the pages after it have not been tried.
+        int mapped = done < count && outcome != MapOutcome.Replaced ? done + 1 : done;
+        if (mapped > done)
+            Fill(region, page + done, slot + done);
+        for (int i = mapped; i < count; i++)
+            cache.Give(slot + i);
+        return mapped;
+    }
+
     /// <summary>Maps one slot that is ours at a missing page; the slot is a hole afterwards.</summary>
     internal void Fill(Region region, long page, int slot)
     {
@@ -61,6 +79,7 @@ internal sealed unsafe class PageInstaller(IPageMapper mapper, CacheMemory cache
     internal MapOutcome CopyBack(Region region, nint address, byte* image)
     {
         MapOutcome outcome = mapper.CopyIn(address, image, 1, out _);
+        Invariant.Check(outcome != MapOutcome.Replaced);
         if (outcome != MapOutcome.Exists || !region.Poisoned)
             return outcome;
         mapper.Drop(address, 1);
@@ -73,7 +92,7 @@ internal sealed unsafe class PageInstaller(IPageMapper mapper, CacheMemory cache
     /// </summary>
     private void FillOtherwise(nint address, int slot, MapOutcome outcome)
     {
-        Invariant.Check(outcome != MapOutcome.Missing);
+        Invariant.Check(outcome is not (MapOutcome.Missing or MapOutcome.Replaced));
         if (
             outcome == MapOutcome.Exists
             || mapper.CopyIn(address, cache.AddressOf(slot), 1, out _) == MapOutcome.Exists

@@ -51,8 +51,8 @@ internal sealed unsafe class ZeroPages(
         if (slot < 0)
             return false;
         new Span<byte>(cache.AddressOf(slot), got << Layout.PageShift).Clear();
-        installer.MoveRun(region, page, slot, got);
-        for (int i = 0; i < got; i++)
+        int mapped = installer.MoveZeros(region, page, slot, got);
+        for (int i = 0; i < mapped; i++)
             InstallZero(region, page + i);
         return true;
     }

@@ -176,6 +176,78 @@ static void gives_children_a_copy(void)
     free(p);
 }
 
+enum { MIB = 1 << 20, RW = PROT_READ | PROT_WRITE, ANONYMOUS = MAP_PRIVATE | MAP_ANONYMOUS };
+
+/* Uses more memory than the cache holds, so that the pager evicts and the heap hands out what it has got back. */
+static void churn(void)
+{
+    char *block = malloc(SIZE), *area = mmap(NULL, SIZE, RW, ANONYMOUS, -1, 0);
+    fill(block, SIZE, 8);
+    fill(area, SIZE, 8);
+    free(block);
+    CHECK(munmap(area, SIZE) == 0, "munmap");
+}
+
+static void leaves_a_file_alone_that_was_mapped_over_remote_memory(void)
+{
+    static char content[MIB];
+    int file = fileno(tmpfile());
+    fill(content, MIB, 3);
+    CHECK(write(file, content, MIB) == MIB, "write");
+    for (int from_malloc = 0; from_malloc <= 1; from_malloc++) {
+        char *p = from_malloc ? aligned_alloc(PAGE, 3 * MIB) : mmap(NULL, 3 * MIB, RW, ANONYMOUS, -1, 0);
+        char *middle = p + MIB + 5 * PAGE;
+        CHECK(mmap(middle, MIB, RW, MAP_SHARED | MAP_FIXED, file, 0) == middle, "MAP_FIXED");
+        /* The pager fills runs of pages ahead of these stores, up and down, and must stop at the file. */
+        if (from_malloc) churn();
+        for (char *at = p; at < middle; at += PAGE) *at = 1;
+        for (char *at = p + 3 * MIB - PAGE; at >= middle + MIB; at -= PAGE) *at = 1;
+        churn();
+        verify(middle, MIB, 3);
+        CHECK(middle[-PAGE] == 1 && middle[MIB] == 1, "its neighbours");
+        CHECK(mmap(p, PAGE, RW, MAP_SHARED | MAP_FIXED, -1, 0) == MAP_FAILED && p[0] == 1, "a bad descriptor");
+        if (from_malloc) free(p);
+        else CHECK(munmap(p, 3 * MIB) == 0, "munmap");
+        churn();
+        CHECK(pread(file, content, MIB, 0) == MIB, "pread");
+        verify(content, MIB, 3);
+    }
+}
+
+static void obeys_map_fixed(void)
+{
+    char *p = mmap(NULL, SIZE, RW, ANONYMOUS, -1, 0);
+    fill(p, SIZE, 1);
+    CHECK(munmap(p, SIZE) == 0 && mmap(p, SIZE, RW, ANONYMOUS | MAP_FIXED, -1, 0) == p && p[9] == 0, "again");
+    fill(p, SIZE, 2);
+    churn();
+    verify(p, SIZE, 2);
+
+    CHECK(mprotect(p, MIB, PROT_NONE) == 0 && mmap(p, MIB, RW, ANONYMOUS | MAP_FIXED, -1, 0) == p, "commit");
+    fill(p, MIB, 3);
+    /* Unmapping a part twice does not give away the rest. */
+    for (int i = 0; i < 2; i++) CHECK(munmap(p + SIZE / 2, SIZE / 2) == 0, "munmap");
+    char *local = (char *)mmap(NULL, MIB, RW, MAP_SHARED | MAP_ANONYMOUS, -1, 0), *shared = p + MIB;
+    CHECK(mremap(local, MIB, MIB, MREMAP_MAYMOVE | MREMAP_FIXED, shared) == shared, "mremap");
+    CHECK(mmap(p + 2 * MIB, PAGE, PROT_NONE, ANONYMOUS | MAP_FIXED, -1, 0) == p + 2 * MIB, "a guard page");
+    churn();
+    fflush(stdout);
+    int status;
+    pid_t child = fork();
+    if (child == 0) {
+        verify(p, MIB, 3);
+        shared[0] = 42;
+        _exit(0);
+    }
+    CHECK(waitpid(child, &status, 0) == child && status == 0 && shared[0] == 42, "the child: %d", status);
+    CHECK(madvise(p, 2 * MIB, MADV_DONTNEED) == 0 && p[9] == 0 && shared[0] == 42, "madvise");
+
+    /* Addresses that the heap has taken back are refused, not shared with the next allocation. */
+    char *gone = mmap(NULL, 65 * MIB, RW, ANONYMOUS, -1, 0);
+    CHECK(munmap(gone, 65 * MIB) == 0, "munmap");
+    CHECK(mmap(gone, MIB, RW, ANONYMOUS | MAP_FIXED, -1, 0) == MAP_FAILED && errno == ENOMEM, "free addresses");
+}
+
 /* The library can't hand anything on where no file may be opened. */
 static void ends_a_child_that_touches_what_it_lacks(void)
 {
@@ -260,6 +332,8 @@ static const struct test tests[] = {
     {"frees_at_a_threads_end", frees_at_a_threads_end},
     {"aligns_clears_and_measures", aligns_clears_and_measures},
     {"keeps_what_calls_on_mappings_promise", keeps_what_calls_on_mappings_promise},
+    {"leaves_a_file_alone_that_was_mapped_over_remote_memory", leaves_a_file_alone_that_was_mapped_over_remote_memory},
+    {"obeys_map_fixed", obeys_map_fixed},
     {"gives_children_a_copy", gives_children_a_copy},
     {"ends_a_child_that_touches_what_it_lacks", ends_a_child_that_touches_what_it_lacks},
     {"outlives_a_child_that_has_no_room", outlives_a_child_that_has_no_room},

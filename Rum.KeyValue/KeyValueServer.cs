@@ -1,6 +1,7 @@
 using Garnet.server;
 using Microsoft.Extensions.Logging;
 using Rum.Core;
+using Rum.KeyValue.Access;
 using Rum.KeyValue.Commands;
 using Rum.KeyValue.Devices;
 using Rum.KeyValue.Engine;
@@ -52,6 +53,9 @@ internal sealed class KeyValueServer : IAsyncDisposable
         using (devices.Creating(0))
             _engine = new GarnetEngine(engine, devices, loggers, _listeners, _context.Gate);
         _context.Engine = _engine;
+        _context.Users = new UserList(_engine.Databases.accessControlList, options.AclFile);
+        if (_context.Users.HasFile)
+            _context.Users.Load(options.Password);
         EngineOptions.ShrinkForMore(engine, options.Memory, plan.Pages);
         var upkeep = new UpkeepPlan(options.Checkpoint, MemoryPlan.AppendedMax(options.Memory), () =>
             _context.Silos is { Room.IsFull: true }

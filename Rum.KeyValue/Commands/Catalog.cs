@@ -39,6 +39,7 @@ internal static class Catalog
                     .. ScanCommands.All,
                     .. SortCommand.All,
                     .. ConfigCommand.All,
+                    .. AclCommand.All,
                     .. ServerCommands.All,
                     .. BlockingCommands.All,
                     .. DeleteCommands.All,

@@ -2,6 +2,7 @@ using System.Globalization;
 using System.Text;
 using Garnet.common;
 using Garnet.server;
+using Rum.KeyValue.Access;
 using Rum.KeyValue.Engine;
 using Rum.KeyValue.Protocol;
 using Rum.KeyValue.Sessions;
@@ -131,21 +132,12 @@ internal static class ScanCommands
     private static KeyVisitor Gather(List<byte[]> found, byte[]? pattern = null, byte[]? type = null) =>
         (key, collection) =>
         {
-            bool fits = (pattern is null || Matches(pattern, key)) && (type is null || type.Is(TypeOf(collection)));
+            bool fits =
+                (pattern is null || KeyRules.Matches(pattern, key)) && (type is null || type.Is(TypeOf(collection)));
             if (fits)
                 found.Add(key.ToArray());
             return fits;
         };
-
-    private static unsafe bool Matches(ReadOnlySpan<byte> pattern, ReadOnlySpan<byte> key)
-    {
-        // Redis has this one fit the empty key, too.
-        if (pattern is [(byte)'*'])
-            return true;
-        fixed (byte* wanted = pattern)
-        fixed (byte* name = key)
-            return GlobUtils.Match(wanted, pattern.Length, name, key.Length);
-    }
 
     private static string TypeOf(IHeapObject? collection) =>
         collection switch

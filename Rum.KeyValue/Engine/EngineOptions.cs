@@ -81,7 +81,7 @@ internal static class EngineOptions
             ClusterTimeout = ClusterTimeoutSeconds,
             GossipDelay = 1,
             MaxDatabases = options.ClusterAddress is null ? DatabasesMax : 1,
-            AuthSettings = new Users(options.AclFile, options.Password),
+            AuthSettings = new Users(options.Password),
             TlsOptions = options.Certificate is null ? null : new ServerTls(options.Certificate),
             MetricsSamplingFrequency = 1,
         };

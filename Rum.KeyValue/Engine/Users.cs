@@ -8,7 +8,8 @@ using Microsoft.Extensions.Logging;
 namespace Rum.KeyValue.Engine;
 
 /// <summary>Who may do what: clients by the engine's list of users, this server itself everything.</summary>
-internal sealed class Users(string aclFile, string password) : AclAuthenticationSettings(aclFile, password)
+/// <remarks>The engine gets no ACL file: <see cref="Access.UserList"/> reads it.</remarks>
+internal sealed class Users(string password) : AclAuthenticationSettings(null, password)
 {
     [ThreadStatic]
     private static RespAclCategories[]? s_ownRights;

@@ -96,14 +96,19 @@ internal sealed class ScriptHost
         SessionState.SetUser(engine.Engine, SessionState.UserOf(client.Engine.Engine));
     }
 
-    private ReadOnlySpan<byte> Call(ref CustomProcedureInput input)
+    private CommandFrame FrameOf(scoped ref CustomProcedureInput input)
     {
         int count = input.parseState.Count;
         _command.Clear();
         _command.Begin(count);
         for (int i = 0; i < count; i++)
             _command.Add(input.parseState.GetArgSliceByRef(i).ReadOnlySpan);
-        var command = new CommandFrame(_command.Written, count);
+        return new CommandFrame(_command.Written, count);
+    }
+
+    private ReadOnlySpan<byte> Call(ref CustomProcedureInput input)
+    {
+        CommandFrame command = FrameOf(ref input);
         CommandEntry? entry = _server.Table.Find(command[0]);
         _reply.Clear();
         if (RefusalOf(entry, command) is { } refusal)
@@ -144,6 +149,13 @@ internal sealed class ScriptHost
         );
         RespCommandsInfo? info = all.GetValueOrDefault(name);
         info = info?.SubCommands?.FirstOrDefault(one => one.Name == withNext) ?? info;
-        return info is not null && SessionState.MayRun(_caller!.Engine.Engine, info.Command) ? ":1\r\n"u8 : ":0\r\n"u8;
+        CommandFrame command = FrameOf(ref input);
+        bool isRefused =
+            _server.Table.Find(command[0]) is { } entry
+            && entry.Accepts(command.Count)
+            && _caller!.RefusalOf(entry, command) is not null;
+        return info is not null && !isRefused && SessionState.MayRun(_caller!.Engine.Engine, info.Command)
+            ? ":1\r\n"u8
+            : ":0\r\n"u8;
     }
 }

@@ -72,8 +72,10 @@ internal sealed partial class ClientSession
         }
     }
 
+    // The user or its patterns may have changed since a command was queued; RunOwn then refuses it.
     private bool IsEngines(Transaction transaction, int at) =>
-        transaction.Entry(at).Before is not null || !NeedsOwn(transaction.Entry(at), transaction.Command(at));
+        (transaction.Entry(at).Before is not null || !NeedsOwn(transaction.Entry(at), transaction.Command(at)))
+        && RefusalOf(transaction.Entry(at), transaction.Command(at)) is null;
 
     // Runs the engine's own commands from a place on, maybe none, as one transaction: its last reply is left, and the
     // place of the next command that isn't the engine's.

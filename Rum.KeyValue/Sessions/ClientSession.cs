@@ -79,6 +79,7 @@ internal sealed unsafe partial class ClientSession : IMessageConsumer
                     && !(deniesWrites && entry.NeedsRoom)
                     && !entry.NeedsOwn(command, hasCold)
                     && entry.Check?.Invoke(command) is null
+                    && RefusalOf(entry, command) is null
                 )
                 {
                     Note(entry);
@@ -152,6 +153,11 @@ internal sealed unsafe partial class ClientSession : IMessageConsumer
     /// <summary>Carries a command out here.</summary>
     public void RunOwn(CommandEntry entry, CommandFrame command, ReplyWriter reply)
     {
+        if (RefusalOf(entry, command) is { } refusal)
+        {
+            reply.Error(refusal);
+            return;
+        }
         int before = reply.Written.Length;
         if (entry.Waits || Server.CommitsEach)
             ServingThread.MayBlock();
@@ -248,6 +254,11 @@ internal sealed unsafe partial class ClientSession : IMessageConsumer
         {
             _transaction?.Spoil();
             _reply.Error(entry?.FaultOf(command) ?? Unknown(command));
+        }
+        else if (RefusalOf(entry, command) is { } refusal)
+        {
+            _transaction?.Spoil();
+            _reply.Error(refusal);
         }
         else if (entry.NeedsRoom && Server.DeniesWrites)
         {

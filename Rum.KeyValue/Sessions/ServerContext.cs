@@ -1,10 +1,10 @@
 using System.Text;
 using Microsoft.Extensions.Logging;
+using Rum.KeyValue.Access;
 using Rum.KeyValue.Commands;
 using Rum.KeyValue.Devices;
 using Rum.KeyValue.Engine;
 using Rum.KeyValue.Events;
-using Rum.KeyValue.Protocol;
 using Rum.KeyValue.Scripts;
 
 namespace Rum.KeyValue.Sessions;
@@ -43,6 +43,9 @@ internal sealed class ServerContext(CommandTable table, SiloStore? silos, string
         }
     } = null!;
 
+    /// <summary>The users; set before the first connection.</summary>
+    public UserList Users { get; set; } = null!;
+
     /// <summary>Runs scripts.</summary>
     public ScriptHost Scripts { get; private set; } = null!;
 
@@ -67,20 +70,12 @@ internal sealed class ServerContext(CommandTable table, SiloStore? silos, string
     /// <summary>Changes the password for who comes from now on.</summary>
     public void SetPassword(string password)
     {
-        EngineSession session = Engine.Borrow(0);
-        CommandWriter question = session
-            .Question(password.Length > 0 ? 5 : 4)
-            .Add("ACL"u8)
-            .Add("SETUSER"u8)
-            .Add("default"u8);
-        if (password.Length > 0)
-            question.Add("resetpass"u8).Add(Encoding.UTF8.GetBytes(">" + password));
-        else
-            question.Add("nopass"u8);
-        Reply changed = session.Ask(question);
-        string error = changed.IsOk ? "" : changed.ToString();
+        string[] rules = password.Length > 0 ? ["resetpass", $">{password}"] : ["nopass"];
+        Users.Set(UserList.Default, rules.Select(Encoding.UTF8.GetBytes));
         // What the servers of a cluster say to each other.
         if (Engine.IsCluster)
+        {
+            EngineSession session = Engine.Borrow(0);
             session.Ask(
                 session
                     .Question(4)
@@ -89,9 +84,8 @@ internal sealed class ServerContext(CommandTable table, SiloStore? silos, string
                     .Add("cluster-password"u8)
                     .Add(Encoding.UTF8.GetBytes(password))
             );
-        Engine.Return(session, 0);
-        if (error.Length > 0)
-            throw new InvalidOperationException(error);
+            Engine.Return(session, 0);
+        }
         Password = password;
     }
 

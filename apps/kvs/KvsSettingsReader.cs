@@ -1,6 +1,7 @@
 using System.Net;
 using Rum.Core.Configuration;
 using Rum.KeyValue;
+using Rum.KeyValue.Access;
 using Rum.Servers;
 using Rum.Silo.Configuration;
 
@@ -30,6 +31,7 @@ internal sealed class KvsSettingsReader(IReadOnlyDictionary<string, SettingValue
             Password = Text("password") ?? "",
             Acl = File("acl") ?? "",
         };
+        CheckAcl(settings.Acl);
         IPAddress address = settings.Server.Address.Address;
         if (!IPAddress.IsLoopback(address) && settings.Password.Length == 0 && settings.Acl.Length == 0)
             Add(
@@ -37,6 +39,19 @@ internal sealed class KvsSettingsReader(IReadOnlyDictionary<string, SettingValue
                     + "read and delete all; say who may come in with RUM_KVS_PASSWORD or --acl"
             );
         return settings;
+    }
+
+    private void CheckAcl(string file)
+    {
+        try
+        {
+            if (System.IO.File.Exists(file))
+                UserList.Read(file);
+        }
+        catch (FormatException e)
+        {
+            Add($"acl: {e.Message}");
+        }
     }
 
     private IPEndPoint Announced(IPEndPoint address)

@@ -30,7 +30,7 @@ internal static class BlockingCommands
             (session, command, reply) =>
             {
                 if (!session.Server.Gate.IsAlone)
-                    Array(session.Engine.Ask(command, waits: true), reply);
+                    Array(session.AskBlocking(command), reply);
                 else if (session.MayRun(command[0], reply))
                     atOnce(session, command, reply);
             },

@@ -31,4 +31,13 @@ internal static class SessionState
 
     [UnsafeAccessor(UnsafeAccessorKind.Method, Name = "CheckACLPermissions")]
     public static extern bool MayRun([UnsafeAccessorType(Session)] object session, RespCommand command);
+
+    /// <summary>Ends the session's wait in BLPOP and the like, if any, without an element. Any thread.</summary>
+    public static void CancelWait(StoreWrapper store, object session) => Forget(BrokerOf(store), session);
+
+    [UnsafeAccessor(UnsafeAccessorKind.Field, Name = "itemBroker")]
+    private static extern ref CollectionItemBroker BrokerOf(StoreWrapper store);
+
+    [UnsafeAccessor(UnsafeAccessorKind.Method, Name = "HandleSessionDisposed")]
+    private static extern void Forget(CollectionItemBroker broker, [UnsafeAccessorType(Session)] object session);
 }

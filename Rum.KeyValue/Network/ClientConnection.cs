@@ -64,6 +64,9 @@ internal sealed unsafe class ClientConnection : INetworkHandler, INetworkSender
     /// <summary>Its number among all that there ever were.</summary>
     public ulong Id { get; set; }
 
+    /// <summary>Its socket, to be watched and not to be used.</summary>
+    public Socket Socket => _socket;
+
     /// <summary>Its descriptor.</summary>
     public int Descriptor { get; }
 

@@ -26,6 +26,7 @@ internal sealed unsafe partial class ClientSession : IMessageConsumer
     public ClientSession(INetworkSender network, Func<INetworkSender, IMessageConsumer> open, ServerContext server)
     {
         _open = open;
+        _socket = SocketOf(network);
         _sender = new ReplySender(network);
         Server = server;
         Engine = new EngineSession(_sender, open(_sender), server.Gate);

@@ -5,6 +5,7 @@ using Rum.KeyValue.Commands;
 using Rum.KeyValue.Devices;
 using Rum.KeyValue.Engine;
 using Rum.KeyValue.Events;
+using Rum.KeyValue.Network;
 using Rum.KeyValue.Scripts;
 
 namespace Rum.KeyValue.Sessions;
@@ -45,6 +46,9 @@ internal sealed class ServerContext(CommandTable table, SiloStore? silos, string
 
     /// <summary>The users; set before the first connection.</summary>
     public UserList Users { get; set; } = null!;
+
+    /// <summary>Notices clients that disconnect while they wait.</summary>
+    public HangUpWatch HangUps { get; } = new();
 
     /// <summary>Runs scripts.</summary>
     public ScriptHost Scripts { get; private set; } = null!;
@@ -92,6 +96,7 @@ internal sealed class ServerContext(CommandTable table, SiloStore? silos, string
     /// <inheritdoc/>
     public void Dispose()
     {
+        HangUps.Dispose();
         Events.Dispose();
         Limit.Dispose();
         Gate.Dispose();

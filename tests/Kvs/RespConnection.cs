@@ -1,5 +1,7 @@
 using System.Net;
+using System.Net.Security;
 using System.Net.Sockets;
+using System.Security.Cryptography.X509Certificates;
 using System.Text;
 
 namespace Rum.Tests;
@@ -8,14 +10,20 @@ namespace Rum.Tests;
 internal sealed class RespConnection : IDisposable
 {
     private readonly TcpClient _client = new() { NoDelay = true };
-    private readonly NetworkStream _stream;
+    private readonly Stream _stream;
     private readonly BufferedStream _input;
 
-    public RespConnection(int port)
+    public RespConnection(int port, X509Certificate2? trusted = null)
     {
         _client.Connect(IPAddress.Loopback, port);
         _stream = _client.GetStream();
         _stream.ReadTimeout = (int)Eventually.Patience.TotalMilliseconds;
+        if (trusted is not null)
+        {
+            var tls = new SslStream(_stream, false, (_, shown, _, _) => trusted.Equals(shown));
+            tls.AuthenticateAsClient("localhost");
+            _stream = tls;
+        }
         _input = new BufferedStream(_stream, 1 << 16);
     }
 
@@ -63,7 +71,11 @@ internal sealed class RespConnection : IDisposable
         }
     }
 
-    public void Dispose() => _client.Dispose();
+    public void Dispose()
+    {
+        _stream.Dispose();
+        _client.Dispose();
+    }
 
     private void Read(StringBuilder to)
     {

@@ -1,0 +1,46 @@
+using System.Net.Sockets;
+using System.Reflection;
+using Garnet.networking;
+using Rum.KeyValue.Engine;
+using Rum.KeyValue.Network;
+using Rum.KeyValue.Protocol;
+
+namespace Rum.KeyValue.Sessions;
+
+/// <summary>Commands that wait for an element, which must not be handed to a client that has gone.</summary>
+internal sealed partial class ClientSession
+{
+    private readonly Socket? _socket;
+    private Action? _cancelWait;
+    private volatile bool _hungUp;
+
+    /// <summary>Runs such a command. If the client disconnects, it takes nothing and the session ends.</summary>
+    public Reply AskBlocking(CommandFrame command)
+    {
+        Reply answer;
+        using (Server.HangUps.Watch(_socket!, _cancelWait ??= CancelWait))
+            answer = Engine.Ask(command, waits: true);
+        if (_hungUp && answer.IsNull)
+            Close();
+        return answer;
+    }
+
+    // With TLS the connection is the engine's, which keeps its socket to itself.
+    private static Socket? SocketOf(INetworkSender network)
+    {
+        if (network is ClientConnection connection)
+            return connection.Socket;
+        for (Type? type = network.GetType(); type is not null; type = type.BaseType)
+        {
+            if (type.GetField("socket", Internals.Members | BindingFlags.DeclaredOnly) is { } field)
+                return (Socket?)field.GetValue(network);
+        }
+        return null;
+    }
+
+    private void CancelWait()
+    {
+        _hungUp = true;
+        SessionState.CancelWait(Server.Engine.Databases, Engine.Engine);
+    }
+}

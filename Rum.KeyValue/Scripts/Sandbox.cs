@@ -47,7 +47,7 @@ internal static class Sandbox
             (ReadOnlyMemory<byte>)
                 runner.GetMethod("PrepareLoaderBlockBytes", Members)!.Invoke(null, [new HashSet<string>(), null])!;
         string escaped = string.Concat(engines.ToArray().Select(static one => $"\\{one}"));
-        ReadOnlyMemory<byte> ours = Compile($"{Before}\nload('{escaped}', nil, 'b')()");
+        ReadOnlyMemory<byte> ours = Compile($"{Before}\nload('{escaped}', nil, 'b')()\n{ReplyDepth.Check}");
         FieldInfo kept = runner.GetField("CachedLoaderBlock", Members)!;
         object functions = runner.GetField("DefaultAllowedFunctions", Members)!.GetValue(null)!;
         kept.SetValue(null, Activator.CreateInstance(kept.FieldType, functions, ours));

@@ -39,6 +39,30 @@ public sealed class ScriptTests(SharedServer server, SharedSilo silo) : IClassFi
         Assert.Equal($":{ways.Length * rounds}\n", client.Ask("INCRBY", "count", "0"));
     }
 
+    [Theory]
+    [InlineData("local parent = {} parent[1] = {parent} return parent")]
+    [InlineData("local t = {} t[1] = t t[2] = t return t")]
+    [InlineData("local t = {map = {}} t.map.a = t return t")]
+    [InlineData("local t = {set = {}} t.set[t] = true return t")]
+    [InlineData("local t = {} for i = 1, 200000 do t = {t} end return t")]
+    [InlineData(@"cmsgpack.unpack(string.rep('\145', 900000))")]
+    [InlineData("local t = {} t[1] = t return cjson.encode(t)")]
+    public void Endless_nesting_is_an_error_and_the_server_goes_on(string script)
+    {
+        using var client = new RespConnection(server.Port);
+        Assert.StartsWith("-ERR", client.Ask("EVAL", script, "0"));
+        Assert.Equal(":7\n", client.Ask("EVAL", "return 7", "0"));
+    }
+
+    [Theory]
+    [InlineData("local t = {7} t.parent = t return t")]
+    [InlineData("local t = {7} for i = 1, 900 do t = {t} end return t")]
+    public void Nesting_within_the_limit_is_returned(string script)
+    {
+        using var client = new RespConnection(server.Port);
+        Assert.EndsWith(":7\n", client.Ask("EVAL", script, "0"));
+    }
+
     [Fact]
     public void A_client_that_waits_holds_no_script_up()
     {

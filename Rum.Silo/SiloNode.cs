@@ -242,6 +242,7 @@ public sealed partial class SiloNode : IAsyncDisposable
 
     private async Task EndAsync(CancellationTokenSource end)
     {
+        _membership.NoteStopping();
         try
         {
             if (_settings.SnapshotOnStop && _membership.Map is not null)

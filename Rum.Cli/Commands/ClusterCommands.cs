@@ -84,7 +84,13 @@ internal static class ClusterCommands
                 parsed.GetValue(json)
             )
         );
-        return new Command("cluster", "Initialize and configure a cluster") { init, BuildCouncil(), BuildSecurity() };
+        return new Command("cluster", "Initialize and configure a cluster")
+        {
+            init,
+            BuildCouncil(),
+            BuildSecurity(),
+            SiloMemberCommands.BuildAllowStop(),
+        };
     }
 
     private static ExampleCommand BuildCouncil()

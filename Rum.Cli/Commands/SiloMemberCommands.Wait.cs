@@ -17,7 +17,7 @@ internal static partial class SiloMemberCommands
         var command = new ExampleCommand(
             "wait",
             "Wait until a silo can be restarted without data loss: its pages have other copies, and "
-                + "the council keeps its quorum",
+                + "the council keeps its quorum. Other silos then wait for it; stop it within a minute",
             "rum silo wait 10.0.0.2:7400",
             "rum silo wait rack2-a --for 10m && systemctl restart rum"
         );
@@ -54,6 +54,42 @@ internal static partial class SiloMemberCommands
         return command;
     }
 
+    public static ExampleCommand BuildAllowStop()
+    {
+        var command = new ExampleCommand(
+            "allow-stop",
+            "Let all silos stop at once, to shut the cluster down: rum silo wait returns at once for five minutes. "
+                + "Only what a snapshot holds survives",
+            "rum cluster allow-stop && kubectl delete -k k8s/base"
+        );
+        ClusterOptions options = new ClusterOptions().AddTo(command);
+        command.SetAction(
+            async (parsed, cancellation) =>
+            {
+                using CommandCouncil council = options.OpenCouncil(parsed, cancellation);
+                await council.DecideAsync(new PermitAllStops());
+                PrintOutcome(
+                    "allow-stop",
+                    "every silo may stop in the next five minutes",
+                    parsed.GetValue(options.Json)
+                );
+            }
+        );
+        return command;
+    }
+
+    // Returns why the silo must not stop now; empty if it may.
+    private static async Task<string> AskPermitAsync(CommandCouncil council, string name)
+    {
+        ClusterStatus status = (await council.AskAsync<StatusAnswer>(new Describe())).Status;
+        MemberStatus silo = Find(status, name);
+        // Until every silo is upgraded there are no permits, and the operator must stop one silo at a time.
+        if (status.Details is not { Level: > FeatureLevel.Released })
+            return ReportMapper.CostOfEnd(status, silo);
+        var permit = new CommandRequest(default, new PermitStop(silo.Member.Id, silo.Member.Incarnation));
+        return (await council.AskAsync<CommandAnswer>(permit)).Result.Message;
+    }
+
     private static async Task WaitUntilSpareAsync(
         CommandCouncil council,
         string name,
@@ -69,8 +105,7 @@ internal static partial class SiloMemberCommands
             string cost;
             try
             {
-                ClusterStatus status = (await council.AskAsync<StatusAnswer>(new Describe())).Status;
-                cost = ReportMapper.CostOfEnd(status, Find(status, name));
+                cost = await AskPermitAsync(council, name);
                 answered = true;
             }
             catch (CommandFailedException e) when (answered && e.ExitCode == ExitCode.NoSilo)

@@ -63,6 +63,9 @@ public sealed record SeatStatus(CouncilSeat Seat, bool Leads, long SilentMs, ulo
 {
     /// <summary>Why it can't write and so doesn't vote, empty while it can.</summary>
     public string Trouble { get; init; } = "";
+
+    /// <summary>Whether it can write, and has answered the leader in the last three seconds.</summary>
+    internal bool IsVoting => SilentMs < 3000 && Trouble.Length == 0;
 }
 
 /// <summary>A silo and its line in the ledger.</summary>

@@ -44,6 +44,9 @@ public sealed partial class CouncilMachine
     /// <summary>The tenants that the last log entry has bound or changed.</summary>
     internal IEnumerable<TenantEntry> ChangedTenants => _tenants.ChangedIn == Decree ? _tenantLifecycle.Changed() : [];
 
+    /// <summary>The permits of silos that are still members.</summary>
+    internal IEnumerable<StopPermit> StopPermits => _stops.Current;
+
     /// <inheritdoc cref="SeatTable.Council"/>
     public IReadOnlyList<ulong> Council => _seats.Council;
 
@@ -168,6 +171,9 @@ public sealed partial class CouncilMachine
 
     /// <inheritdoc cref="HolderQueries.Objection"/>
     public Result? Objection(Command command) => _holders.Objection(command);
+
+    /// <summary>Why a silo must not stop now, given what the leader knows; null if it may.</summary>
+    internal Result? Objection(PermitStop ask, Absences absent) => _stops.Objection(ask, absent);
 
     /// <inheritdoc cref="HolderQueries.EndsForRoom"/>
     public int EndsForRoom(Command command, IReadOnlyList<SessionId> sessions) =>

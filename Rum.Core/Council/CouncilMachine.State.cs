@@ -61,6 +61,7 @@ public sealed partial class CouncilMachine
         {
             to.U8((byte)Level);
             _tenants.Write(ref to);
+            _stops.Write(ref to);
         }
         _restores.Write(ref to);
         if (_quotas.HasQuotas)
@@ -126,7 +127,8 @@ public sealed partial class CouncilMachine
         return _snapshots.Read(ref from);
     }
 
-    private bool ReadLevelSection(ref SpanReader from) => _policy.ReadLevel(ref from) && _tenants.Read(ref from);
+    private bool ReadLevelSection(ref SpanReader from) =>
+        _policy.ReadLevel(ref from) && _tenants.Read(ref from) && _stops.Read(ref from);
 
     // Computes what wasn't written; false when the tables contradict each other.
     private bool Rebuild()

@@ -52,6 +52,7 @@ public sealed partial class CouncilMachine
     private readonly SessionLifecycle _sessionLifecycle;
     private readonly RestoreLifecycle _restoreLifecycle;
     private readonly TenantLifecycle _tenantLifecycle;
+    private readonly StopPermits _stops;
     private readonly HolderQueries _holders;
     private readonly SegmentQueries _segmentQueries;
     private readonly StatusQuery _status;
@@ -119,6 +120,7 @@ public sealed partial class CouncilMachine
             _quotas,
             _sessionLifecycle
         );
+        _stops = new StopPermits(_decrees, _silos, _seats, _shards);
         _holders = new HolderQueries(_decrees, _silos, _segments, _sessions, _shards, _ledger, _placement, _quotas);
         _segmentQueries = new SegmentQueries(_decrees, _segments, _shards, _restores);
         _status = new StatusQuery(
@@ -266,6 +268,9 @@ public sealed partial class CouncilMachine
             BindTenant it => _tenantLifecycle.Execute(it),
             RevokeTenantKeys it => _tenantLifecycle.Execute(it),
             ImportTenants it => _tenantLifecycle.Execute(it),
+            PermitStop it => _stops.Execute(it),
+            PermitAllStops => _stops.PermitAll(),
+            ExpireStop it => _stops.Execute(it),
             OfferSeat it => _seats.Execute(it),
             ChangeCouncil it => _seats.Execute(it),
             LimitCouncil it => _seats.Execute(it),

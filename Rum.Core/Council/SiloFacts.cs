@@ -16,6 +16,9 @@ internal sealed record SiloFacts(string Version, int Level)
     /// <summary>The <see cref="TenantsAnswer.ChangedIn"/> of the tenant directory that it enforces.</summary>
     public ulong TenantsDecree { get; init; }
 
+    /// <summary>Whether it has been told to stop. It counts as the holder of a <see cref="StopPermit"/> then.</summary>
+    public bool Stopping { get; init; }
+
     /// <summary>How many root keys it accepts.</summary>
     public int RootKeys { get; init; }
 

@@ -50,6 +50,7 @@ public sealed partial class Membership
     private ulong _offered;
     private ulong _snapshotsDecree;
     private volatile bool _urgent,
+        _stopping,
         _gathering;
     private bool _joinSaid;
     private long _lastNewsMs;
@@ -90,6 +91,13 @@ public sealed partial class Membership
 
     /// <summary>Null for a silo without keys.</summary>
     internal KeyFeed? Keys { get; init; }
+
+    /// <summary>What this silo reports about itself now. Any thread.</summary>
+    internal SiloFacts Facts =>
+        (Keys?.AddTo(SiloFacts.OfThisBuild) ?? SiloFacts.OfThisBuild) with
+        {
+            Stopping = _stopping,
+        };
 
     /// <summary>Told that something about snapshots has changed at the council.</summary>
     public Action? SnapshotsChanged { get; init; }
@@ -191,6 +199,13 @@ public sealed partial class Membership
             _news.Set();
     }
 
+    /// <summary>Tells the leader that this silo has begun to stop, so that no other silo relies on it.</summary>
+    internal void NoteStopping()
+    {
+        _stopping = true;
+        News();
+    }
+
     /// <summary>Gives the place up, as far as the council can be told in time.</summary>
     public async Task LeaveAsync(CancellationToken patience)
     {
@@ -250,11 +265,7 @@ public sealed partial class Membership
         && members.Any(member => member.Incarnation == _self.Incarnation && member.State == MemberState.Left)
         && !members.Any(member => member.Endpoint == _self.Endpoint && member.State != MemberState.Left);
 
-    private SiloHeartbeat Heartbeat() =>
-        new(_id, _self.Incarnation, _viewDecree)
-        {
-            Facts = Keys?.AddTo(SiloFacts.OfThisBuild) ?? SiloFacts.OfThisBuild,
-        };
+    private SiloHeartbeat Heartbeat() => new(_id, _self.Incarnation, _viewDecree) { Facts = Facts };
 
     private async Task BeatAsync(CancellationToken stop)
     {

@@ -110,6 +110,12 @@ internal static partial class CouncilLog
     [LoggerMessage(131, LogLevel.Information, "tenant {Name} is bound to number {Number}, key generation {Generation}")]
     public static partial void LogTenant(this ILogger log, string name, uint number, uint generation);
 
+    [LoggerMessage(132, LogLevel.Information, "silo {Name} has a permit to stop")]
+    public static partial void LogStopPermitted(this ILogger log, string name);
+
+    [LoggerMessage(133, LogLevel.Information, "silo {Name} did not stop; its permit has expired")]
+    public static partial void LogStopExpired(this ILogger log, string name);
+
     [LoggerMessage(106, LogLevel.Critical, "the council member has failed and no longer processes commands")]
     public static partial void LogFailed(this ILogger log, Exception defect);
 }

@@ -84,6 +84,21 @@ internal sealed partial class Leadership
         long SilentMs(Member member) => (_silos.SilentNs(member, observed) + 999_999) / 1_000_000;
     }
 
+    private Absences FindAbsences()
+    {
+        long now = seat.NowNs,
+            observed = signs.ObservedNs;
+        Member[] members = [.. seat.Machine.View.Members.Where(static it => it.State != MemberState.Left)];
+        return new Absences(
+            members.Where(it => _silos.SilentNs(it, observed) > 0).Select(static it => it.Id).ToHashSet(),
+            members.Where(it => _versions.IsStopping(it.Incarnation)).Select(static it => it.Id).ToHashSet(),
+            seat.Machine.CouncilSeats()
+                .Where(it => !Describe(it, now).IsVoting)
+                .Select(static it => it.Seat)
+                .ToHashSet()
+        );
+    }
+
     private SeatStatus Describe(CouncilSeat one, long now)
     {
         if (one.Seat == seat.Core.Seat)

@@ -21,6 +21,7 @@ internal sealed partial class Leadership(SeatState seat, SiloSigns signs, SeatPo
     private readonly SiloWatch _silos = new(seat, signs);
     private readonly SeatPlan _plan = new(seat, post);
     private readonly SiloVersions _versions = new(seat);
+    private StopPermitWatch? _permits;
     private readonly List<Asked> _commands = [];
     private readonly List<(Asked Asked, ulong Confirm)> _reads = [];
     private readonly List<Asked> _judges = [];
@@ -44,6 +45,8 @@ internal sealed partial class Leadership(SeatState seat, SiloSigns signs, SeatPo
     /// <summary>Sessions with a lease.</summary>
     public int Sessions => _sessions.Count;
 
+    private StopPermitWatch Permits => _permits ??= new StopPermitWatch(seat, _versions);
+
     /// <summary>When there is something to do though nobody asks.</summary>
     public long DueNs
     {
@@ -55,7 +58,7 @@ internal sealed partial class Leadership(SeatState seat, SiloSigns signs, SeatPo
             // disk's. Waited for by the clock it would be one turn after the other.
             if (!seat.Core.CanPropose)
                 return _silos.DueNs;
-            long due = Math.Min(_sessions.DueNs, _silos.DueNs);
+            long due = Math.Min(Math.Min(_sessions.DueNs, _silos.DueNs), Permits.DueNs);
             return !post.HasOthers || seat.Machine.CouncilSeats().Count < 2 ? due : Math.Min(due, _plan.DueNs);
         }
     }
@@ -174,6 +177,10 @@ internal sealed partial class Leadership(SeatState seat, SiloSigns signs, SeatPo
     {
         _sessions.Learn(command, result, cameOrWent);
         seat.Journal.Decided(decree, command, result, viewChanged, cameOrWent);
+        if (command is PermitStop permit && result.Error == RumError.None)
+            seat.Log.LogStopPermitted(seat.NameOf(permit.Silo));
+        if (command is ExpireStop expired)
+            seat.Log.LogStopExpired(seat.NameOf(expired.Silo));
         if (command is RaiseLevel raised)
             seat.Log.LogLevelRaised(raised.Level, FeatureLevel.FirstVersionOf(raised.Level));
         if (viewChanged)
@@ -232,6 +239,7 @@ internal sealed partial class Leadership(SeatState seat, SiloSigns signs, SeatPo
             .Concat(_proposals.Select(static proposal => proposal.Command));
         if (_plan.Next(now, coming) is { } change)
             _proposals.Add(new Proposal(default, change));
+        Permits.ProposeExpiry(now, _proposals);
         _versions.ProposeLevel(_proposals);
         if (_proposals.Count == 0)
             return;
@@ -260,10 +268,20 @@ internal sealed partial class Leadership(SeatState seat, SiloSigns signs, SeatPo
 
     private void RefuseObjected()
     {
+        bool permitsOne = false;
         for (int i = 0; i < _commands.Count; i++)
         {
             Command command = ((CommandRequest)_commands[i].Request).Command;
-            if ((_versions.Objection(command) ?? seat.Machine.Objection(command)) is not { } refused)
+            Result? refused = _versions.Objection(command) ?? seat.Machine.Objection(command);
+            if (refused is null && command is PermitStop stop)
+            {
+                // One in each log entry: the next is judged with this one's permit in the state.
+                refused = permitsOne
+                    ? new Result(RumError.Pending, "another silo's permit is being committed", seat.Machine.Decree)
+                    : seat.Machine.Objection(stop, FindAbsences());
+                permitsOne |= refused is null;
+            }
+            if (refused is null)
                 continue;
             _commands[i].Answer(AnswerWith(refused));
             _commands.RemoveAt(i--);

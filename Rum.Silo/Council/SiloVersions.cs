@@ -39,6 +39,8 @@ internal sealed class SiloVersions(SeatState seat)
             .Machine.View.Members.Where(member => _facts.ContainsKey(member.Incarnation))
             .ToDictionary(static member => member.Id, member => _facts[member.Incarnation]);
 
+    public bool IsStopping(Incarnation silo) => _facts.GetValueOrDefault(silo) is { Stopping: true };
+
     /// <summary>Why a command must not be logged at the current level; null if it may be.</summary>
     public Result? Objection(Command command)
     {

@@ -30,6 +30,9 @@ public static partial class CommandCodec
             Kind.BindTenant => new BindTenant(from.String(), new KeyOwner(from.U32())),
             Kind.RevokeTenantKeys => new RevokeTenantKeys(from.String(), from.U32()),
             Kind.ImportTenants => new ImportTenants(from.Bytes().ToArray()),
+            Kind.PermitStop => new PermitStop(new SiloId(from.U16()), new Incarnation(from.U64())),
+            Kind.PermitAllStops => new PermitAllStops(),
+            Kind.ExpireStop => new ExpireStop(new SiloId(from.U16()), from.U64()),
             Kind.SetQuota => new SetQuota(from.String(), QuotaCodec.Read(ref from)),
             Kind.OpenSession => new OpenSession(from.U128(), from.String(), from.String(), (int)from.U32()),
             Kind.OpenOwnedSession => new OpenSession(from.U128(), from.String(), from.String(), (int)from.U32())

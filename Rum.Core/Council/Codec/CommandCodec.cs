@@ -37,6 +37,9 @@ public static partial class CommandCodec
         BindTenant = 24,
         RevokeTenantKeys = 25,
         ImportTenants = 26,
+        PermitStop = 27,
+        PermitAllStops = 28,
+        ExpireStop = 29,
         OfferSeat = 40,
         ChangeCouncil = 41,
         LimitCouncil = 42,
@@ -156,8 +159,8 @@ public static partial class CommandCodec
                 to.U8((byte)Kind.LimitCouncil);
                 to.U8((byte)it.Seats);
                 break;
-            case TenantCommand it:
-                WriteTenantCommand(ref to, it);
+            case TenantCommand or StopCommand:
+                WriteLevelOneCommand(ref to, command);
                 break;
             case SnapshotCommand it:
                 WriteSnapshotCommand(ref to, it);

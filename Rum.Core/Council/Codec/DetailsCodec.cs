@@ -9,6 +9,7 @@ internal static class DetailsCodec
     {
         to.String(facts.Version);
         to.U8((byte)facts.Level);
+        to.Bool(facts.Stopping);
         to.U64(facts.TenantsDecree);
         to.U8((byte)facts.RootKeys);
         to.U8((byte)facts.OldKeyUsers.Count);
@@ -18,7 +19,12 @@ internal static class DetailsCodec
 
     public static SiloFacts ReadFacts(ref SpanReader from)
     {
-        var facts = new SiloFacts(from.String(), from.U8()) { TenantsDecree = from.U64(), RootKeys = from.U8() };
+        var facts = new SiloFacts(from.String(), from.U8())
+        {
+            Stopping = from.Bool(),
+            TenantsDecree = from.U64(),
+            RootKeys = from.U8(),
+        };
         string[] users = new string[from.UpTo(SiloFacts.OldKeyUsersMax)];
         for (int i = 0; i < users.Length; i++)
             users[i] = from.String();

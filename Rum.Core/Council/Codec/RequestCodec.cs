@@ -164,7 +164,9 @@ public static class RequestCodec
             case Kind.Command:
             case Kind.CarriedCommand:
                 RequestId id = CommandCodec.ReadId(ref from);
-                request = CommandCodec.Read(ref from) is { } command and not (Expire or ChangeCouncil or RaiseLevel)
+                request = CommandCodec.Read(ref from)
+                    is { } command
+                        and not (Expire or ChangeCouncil or RaiseLevel or ExpireStop)
                     ? new CommandRequest(id, command) { Carried = kind == Kind.CarriedCommand }
                     : null;
                 break;

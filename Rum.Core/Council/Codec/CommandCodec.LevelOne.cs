@@ -2,10 +2,10 @@ using Rum.Core.Wire;
 
 namespace Rum.Core.Council.Codec;
 
-/// <content>Writing the commands about tenants.</content>
+/// <content>Writing the commands about tenants and silos that feature level 1 added.</content>
 public static partial class CommandCodec
 {
-    private static void WriteTenantCommand(ref SpanWriter to, TenantCommand command)
+    private static void WriteLevelOneCommand(ref SpanWriter to, Command command)
     {
         switch (command)
         {
@@ -22,6 +22,19 @@ public static partial class CommandCodec
                 to.U8((byte)Kind.RevokeTenantKeys);
                 to.String(it.Name);
                 to.U32(it.Generation);
+                break;
+            case PermitStop it:
+                to.U8((byte)Kind.PermitStop);
+                to.U16(it.Silo.Value);
+                to.U64(it.Incarnation.Value);
+                break;
+            case PermitAllStops:
+                to.U8((byte)Kind.PermitAllStops);
+                break;
+            case ExpireStop it:
+                to.U8((byte)Kind.ExpireStop);
+                to.U16(it.Silo.Value);
+                to.U64(it.GrantedIn);
                 break;
             case ImportTenants it:
                 to.U8((byte)Kind.ImportTenants);

@@ -98,7 +98,7 @@ public sealed partial class SiloNode
         CouncilStore.Enroll(directory, view.ClusterId, view.Generation);
         CouncilLeader seat = TakeSeat(CouncilStore.Open(directory, message => LogStore(message)));
         seat.OwnSilo = _self;
-        seat.News = NotifyMembership;
+        (seat.News, seat.OwnFacts) = (NotifyMembership, () => _membership.Facts);
         _council.Here = seat;
         _control.Seat(seat);
         LogSeat(directory, seat.Seat.ToString("x16"));

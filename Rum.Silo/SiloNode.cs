@@ -127,7 +127,7 @@ public sealed partial class SiloNode : IAsyncDisposable
             Beside = carrier is null ? null : () => carrier.Trouble,
         };
         if (seat is not null)
-            seat.News = NotifyMembership;
+            (seat.News, seat.OwnFacts) = (NotifyMembership, () => _membership.Facts);
         _snapshots = new SnapshotKeeper(
             new SnapshotOptions(settings.SnapshotDirectory, settings.SnapshotEvery, settings.SnapshotKeep),
             _council,

@@ -56,7 +56,7 @@ internal static class StatusText
             (
                 "room",
                 $"{ByteSize.Format(cluster.ChargedBytes)} of {ByteSize.Format(cluster.CapacityBytes)} "
-                    + $"allocated{SiloUse.Words(cluster)}"
+                    + $"allocated{SiloUse.Words(cluster)}{Sparse(cluster)}"
             ),
             ("shards", Shards(cluster)),
             (
@@ -183,6 +183,15 @@ internal static class StatusText
             : said.Contains("accept") ? "none yet: clients without a key are still accepted"
             : "traffic is encrypted; clients without a key are refused"
         );
+    }
+
+    private static string Sparse(ClusterReport cluster)
+    {
+        long sparse = cluster.Silos.Sum(static silo => silo.SparseBytes),
+            free = Math.Max(0, cluster.CapacityBytes - cluster.ChargedBytes - sparse);
+        return sparse == 0
+            ? ""
+            : $"; files and sparse segments take {ByteSize.Format(sparse)}, which leaves {ByteSize.Format(free)} free";
     }
 
     // Only while a root key is being rotated.

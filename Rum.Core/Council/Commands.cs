@@ -35,6 +35,20 @@ public sealed record Leave(SiloId Silo, Incarnation Incarnation) : Command;
 public sealed record Dropped(SiloId Silo, Incarnation Incarnation, ulong UpTo) : Command;
 
 /// <summary>
+/// A silo sets how much of its capacity is reserved for pages of sparse segments, which allocations then cannot take.
+/// It gets <paramref name="Wanted"/> bytes as far as they are not allocated, and at least the <paramref name="Used"/>
+/// bytes that it stores. A command whose <paramref name="Sequence"/> is not above the last one changes nothing.
+/// </summary>
+internal sealed record ReserveSparse(SiloId Silo, Incarnation Incarnation, ulong Sequence, long Used, long Wanted)
+    : Command
+{
+    /// <summary>The most unused bytes that a silo asks for while allocations compete for its capacity.</summary>
+    public const long StepBytes = 1 << 20;
+
+    internal override int RequiredLevel => FeatureLevel.V02;
+}
+
+/// <summary>
 /// The failure detector (or an operator) takes an incarnation of a silo for dead: it is no replica any more of shards
 /// that another replica holds in sync, and gets no new ones. Shards that nobody else holds stay with it: they are out
 /// of reach, not yet lost. Only if that is its incarnation.

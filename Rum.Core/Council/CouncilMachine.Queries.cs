@@ -47,6 +47,12 @@ public sealed partial class CouncilMachine
     /// <summary>The permits of silos that are still members.</summary>
     internal IEnumerable<StopPermit> StopPermits => _stops.Current;
 
+    /// <summary>
+    /// Silos whose reservation for sparse pages is in the way of an allocation, and that have not answered.
+    /// </summary>
+    internal IEnumerable<Member> ContendedSilos =>
+        _silos.Values.Where(static it => it.ReservationIsContended).Select(static it => it.Member);
+
     /// <inheritdoc cref="SeatTable.Council"/>
     public IReadOnlyList<ulong> Council => _seats.Council;
 
@@ -112,7 +118,7 @@ public sealed partial class CouncilMachine
                         SnapshotsDecree = SnapshotsDecree,
                         Charged = sender.Charged,
                         Security = _policy.Security,
-                        News = beat.Facts is null ? null : new SiloNews(_tenants.ChangedIn),
+                        News = beat.Facts is null ? null : NewsFor(sender),
                     }
                     : _decrees.Answer(RumError.StaleView, SiloTable.Replaced(beat.Silo));
             case DoubtSilo doubt:
@@ -184,4 +190,12 @@ public sealed partial class CouncilMachine
 
     /// <inheritdoc cref="HolderQueries.AnonymousOf"/>
     public long AnonymousOf(SessionId session) => _holders.AnonymousOf(session);
+
+    private SiloNews NewsFor(SiloRecord silo) =>
+        new(
+            _tenants.ChangedIn,
+            Level == FeatureLevel.Released
+                ? null
+                : new SparseReservation(silo.Reserved, silo.ReservedBy, silo.ReservationIsContended)
+        );
 }

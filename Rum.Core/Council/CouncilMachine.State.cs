@@ -62,6 +62,7 @@ public sealed partial class CouncilMachine
             to.U8((byte)Level);
             _tenants.Write(ref to);
             _stops.Write(ref to);
+            _silos.WriteReservations(ref to);
         }
         _restores.Write(ref to);
         if (_quotas.HasQuotas)
@@ -128,7 +129,10 @@ public sealed partial class CouncilMachine
     }
 
     private bool ReadLevelSection(ref SpanReader from) =>
-        _policy.ReadLevel(ref from) && _tenants.Read(ref from) && _stops.Read(ref from);
+        _policy.ReadLevel(ref from)
+        && _tenants.Read(ref from)
+        && _stops.Read(ref from)
+        && _silos.ReadReservations(ref from);
 
     // Computes what wasn't written; false when the tables contradict each other.
     private bool Rebuild()

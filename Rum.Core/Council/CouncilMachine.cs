@@ -259,6 +259,7 @@ public sealed partial class CouncilMachine
             Resume it => _siloLifecycle.Execute(it),
             Drain it => _siloLifecycle.Execute(it),
             CaughtUp it => _siloLifecycle.Execute(it),
+            ReserveSparse it => _siloLifecycle.Execute(it),
             Dropped it => _siloLifecycle.Execute(it),
             Configure it => _policy.Execute(it),
             Secure it => _policy.Execute(it),

@@ -58,6 +58,7 @@ public static class Rights
                     or CaughtUp
                     or OfferSeat
                     or AdmitTenant
+                    or ReserveSparse
                     or CutSnapshot
                     or SavedSnapshot
                     or FailSnapshot,

@@ -19,6 +19,9 @@ internal sealed record SiloFacts(string Version, int Level)
     /// <summary>Whether it has been told to stop. It counts as the holder of a <see cref="StopPermit"/> then.</summary>
     public bool Stopping { get; init; }
 
+    /// <summary>Bytes that its pages of files and sparse segments take.</summary>
+    public long SparseBytes { get; init; }
+
     /// <summary>How many root keys it accepts.</summary>
     public int RootKeys { get; init; }
 
@@ -34,7 +37,14 @@ internal sealed record SiloFacts(string Version, int Level)
 
 /// <summary>The part of the answer to a silo's heartbeat that 0.1 silos cannot decode.</summary>
 /// <param name="TenantsDecree">See <see cref="TenantsAnswer.ChangedIn"/>.</param>
-internal sealed record SiloNews(ulong TenantsDecree);
+/// <param name="Reservation">The silo's reservation for sparse pages; null below feature level 1.</param>
+internal sealed record SiloNews(ulong TenantsDecree, SparseReservation? Reservation);
+
+/// <summary>What the council has reserved for a silo's sparse pages.</summary>
+/// <param name="Bytes">How much.</param>
+/// <param name="Sequence">Of the <see cref="ReserveSparse"/> that set it.</param>
+/// <param name="IsContended">Whether the silo should give back what it does not use.</param>
+internal sealed record SparseReservation(long Bytes, ulong Sequence, bool IsContended);
 
 /// <summary>The part of the cluster's status that 0.1 clients cannot decode.</summary>
 /// <param name="Level">The cluster's <see cref="FeatureLevel"/>.</param>

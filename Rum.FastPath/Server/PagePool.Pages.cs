@@ -241,7 +241,11 @@ public sealed unsafe partial class PagePool
             needsSlot
             && owner->Sparse
             && (entry == null || entry->Slot == 0)
-            && (_pages.SparsePagesTaken >= SparsePagesMax || (_slots.OnlyReserveLeft && !_cut.GiveUp()))
+            && (
+                _pages.SparsePagesTaken >= SparsePagesMax
+                || !Reservation.Admits(_pages.SparsePagesTaken)
+                || (_slots.OnlyReserveLeft && !_cut.GiveUp())
+            )
         )
             return PageStatus.OutOfMemory;
         if (entry == null && (entry = _pages.EntryForWrite(owner, extent, number)) == null)

@@ -85,6 +85,17 @@ public sealed unsafe partial class PagePool : IDisposable
     /// </summary>
     public long SparsePagesMax { get; set; }
 
+    /// <summary>A second limit, which the silo can have raised up to <see cref="SparsePagesMax"/>.</summary>
+    internal SparseLimit Reservation { get; } = new();
+
+    /// <summary>What sparse segments take, their page tables included.</summary>
+    internal long SparsePagesTaken => _pages.SparsePagesTaken;
+
+    /// <summary>
+    /// Whether a sparse page that finds no capacity now will find some when the reservation has grown.
+    /// </summary>
+    internal bool AwaitsReservation => SparsePagesTaken < SparsePagesMax && Reservation.IsReached(SparsePagesTaken);
+
     /// <summary>Whether a learner takes over no tokens: a defect for tests.</summary>
     internal bool ForgetsTokens => _forgetsTokens;
 

@@ -49,6 +49,20 @@ public sealed unsafe partial class PageServer
     /// <summary>Sets how many pages sparse segments may hold (see <see cref="PagePool.SparsePagesMax"/>).</summary>
     public Task SetSparsePagesMaxAsync(long pages) => RunAsync(pool => pool.SparsePagesMax = pages);
 
+    /// <summary>Sparse pages stored, and whether writes need a larger reservation. Any thread.</summary>
+    internal (long Pages, bool WantsMore) SparseUse => (_pool.SparsePagesTaken, _pool.Reservation.WantsMore);
+
+    /// <summary>Sets how many sparse pages the council has reserved.</summary>
+    internal Task SetSparseReservationAsync(long pages) =>
+        RunAsync(pool =>
+        {
+            pool.Reservation.Set(pages, pool.SparsePagesTaken);
+            return true;
+        });
+
+    /// <summary>Sets <see cref="Pool.SparseLimit.RunsLow"/>, before the first reservation.</summary>
+    internal void WhenSparseRunsLow(Action action) => _pool.Reservation.RunsLow = action;
+
     /// <summary>The control plane runs: the next sign of life says so. Any thread.</summary>
     public void CountProgress() => _signs.CountProgress();
 

@@ -43,6 +43,9 @@ internal sealed unsafe class WriteHandler(
             out PageVersion current,
             header->Confirmed
         );
+        // The client tries again shortly.
+        if (status == PageStatus.OutOfMemory && pool.AwaitsReservation)
+            status = PageStatus.NotReady;
         if (status != PageStatus.Ok || admitted.Entry == null)
         {
             if (!AsksForAnswer(header))

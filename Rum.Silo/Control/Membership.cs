@@ -41,6 +41,7 @@ public sealed partial class Membership
     private readonly TaskCompletionSource _serving = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private readonly HashSet<(ShardId Shard, uint Epoch)> _caughtUp = [];
     private readonly LeftoverAudit _audit;
+    private readonly SparseBudget _sparse;
     private SiloId _id;
     private ShardMap? _map;
     private ulong _viewDecree;
@@ -65,6 +66,8 @@ public sealed partial class Membership
         _council = council;
         _server = server;
         _log = log;
+        _sparse = new SparseBudget(self, council, server, _time);
+        server.WhenSparseRunsLow(News);
         _audit = new LeftoverAudit(council, server, log, _time);
     }
 
@@ -97,6 +100,7 @@ public sealed partial class Membership
         (Keys?.AddTo(SiloFacts.OfThisBuild) ?? SiloFacts.OfThisBuild) with
         {
             Stopping = _stopping,
+            SparseBytes = _server.SparseUse.Pages << Layout.PageShift,
         };
 
     /// <summary>Told that something about snapshots has changed at the council.</summary>
@@ -285,6 +289,10 @@ public sealed partial class Membership
             NewsSoon();
         if (beat.Decree > _chargesAsOf || beat.LastDrop > _dropped)
             _lastNewsMs = NowMs;
+        _chargesAsOf = Math.Max(_chargesAsOf, beat.Decree);
+        // Before the first view, with which pages begin to arrive.
+        if (await _sparse.FollowAsync(_id, beat, stop))
+            News();
         if (beat.ViewDecree > _viewDecree)
             await FetchViewAsync(stop);
         if (beat.SnapshotsDecree > _snapshotsDecree)
@@ -302,12 +310,6 @@ public sealed partial class Membership
                 continue;
             await DecideAsync(new CaughtUp(_id, _self.Incarnation, shard, epoch), stop);
             _caughtUp.Add((shard, epoch));
-        }
-        if (beat.Decree > _chargesAsOf)
-        {
-            // What is charged here is kept free for its owners; sparse segments share the rest.
-            await _server.SetSparsePagesMaxAsync(Math.Max(0, _self.Capacity - beat.Charged) >> Layout.PageShift);
-            _chargesAsOf = beat.Decree;
         }
         await _audit.StepAsync(stop);
     }

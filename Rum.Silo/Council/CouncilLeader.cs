@@ -141,6 +141,13 @@ public sealed partial class CouncilLeader : ICouncil, IDisposable
     /// </summary>
     public Action<CouncilNews>? News { get; set; }
 
+    /// <inheritdoc cref="SeatState.OwnFacts"/>
+    internal Func<SiloFacts>? OwnFacts
+    {
+        get => _seat.OwnFacts;
+        set => _seat.OwnFacts = value;
+    }
+
     /// <summary>What frames of this cluster carry, as far as this seat has applied its decrees. Any thread.</summary>
     public uint FrameGeneration => _seat.FrameGeneration;
 

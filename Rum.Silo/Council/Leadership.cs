@@ -21,6 +21,7 @@ internal sealed partial class Leadership(SeatState seat, SiloSigns signs, SeatPo
     private readonly SiloWatch _silos = new(seat, signs);
     private readonly SeatPlan _plan = new(seat, post);
     private readonly SiloVersions _versions = new(seat);
+    private readonly SparseContention _contention = new(seat);
     private StopPermitWatch? _permits;
     private readonly List<Asked> _commands = [];
     private readonly List<(Asked Asked, ulong Confirm)> _reads = [];
@@ -181,6 +182,8 @@ internal sealed partial class Leadership(SeatState seat, SiloSigns signs, SeatPo
             seat.Log.LogStopPermitted(seat.NameOf(permit.Silo));
         if (command is ExpireStop expired)
             seat.Log.LogStopExpired(seat.NameOf(expired.Silo));
+        if (command is ReserveSparse reserve)
+            _contention.Learn(reserve);
         if (command is RaiseLevel raised)
             seat.Log.LogLevelRaised(raised.Level, FeatureLevel.FirstVersionOf(raised.Level));
         if (viewChanged)
@@ -195,7 +198,13 @@ internal sealed partial class Leadership(SeatState seat, SiloSigns signs, SeatPo
     }
 
     /// <summary>What is said of a result beyond what was decided.</summary>
-    public Result Explain(Command command, Result result) => _sessions.Explain(command, result);
+    public Result Explain(Command command, Result result) =>
+        _sessions.Explain(
+            command,
+            result.Error == RumError.OutOfMemory
+                ? _contention.Explain(result, silo => _silos.SilentNs(silo, signs.ObservedNs) == 0)
+                : result
+        );
 
     /// <summary>
     /// What is true enough when others have another leader already. That a session is over isn't: they may have opened

@@ -63,6 +63,9 @@ internal sealed class SeatState(Guid clusterId, uint generation, ILogger log, Fu
         set => Volatile.Write(ref _ownSilo, value.Value);
     }
 
+    /// <summary>The current report of this process's silo, whose heartbeats are rare while it leads.</summary>
+    public Func<SiloFacts>? OwnFacts { get; set; }
+
     /// <summary>What frames of the cluster carry. Any thread.</summary>
     public uint FrameGeneration => Volatile.Read(ref _frameGeneration);
 

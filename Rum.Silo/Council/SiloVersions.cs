@@ -37,7 +37,10 @@ internal sealed class SiloVersions(SeatState seat)
     public Dictionary<SiloId, SiloFacts> OfMembers() =>
         seat
             .Machine.View.Members.Where(member => _facts.ContainsKey(member.Incarnation))
-            .ToDictionary(static member => member.Id, member => _facts[member.Incarnation]);
+            .ToDictionary(
+                static member => member.Id,
+                member => (member.Id == seat.OwnSilo ? seat.OwnFacts?.Invoke() : null) ?? _facts[member.Incarnation]
+            );
 
     public bool IsStopping(Incarnation silo) => _facts.GetValueOrDefault(silo) is { Stopping: true };
 

@@ -46,7 +46,7 @@ public static class Problems
         )
             return "";
         SiloReport[] others = [.. cluster.Silos.Where(static one => one.State == "up" && one.CapacityBytes > 0)];
-        long size = silo.ChargedBytes - silo.ToDropBytes,
+        long size = silo.ChargedBytes - silo.ToDropBytes + silo.SparseBytes,
             shard = size / silo.ShardsInUse,
             free = others.Sum(Free),
             most = others.Select(Free).DefaultIfEmpty().Max();
@@ -128,5 +128,5 @@ public static class Problems
 
     private static string Shards(int count) => count == 1 ? "1 shard in use is" : $"{count} shards in use are";
 
-    private static long Free(SiloReport silo) => Math.Max(0, silo.CapacityBytes - silo.ChargedBytes);
+    private static long Free(SiloReport silo) => Math.Max(0, silo.CapacityBytes - silo.ChargedBytes - silo.SparseBytes);
 }

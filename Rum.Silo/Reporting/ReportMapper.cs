@@ -230,6 +230,7 @@ public static class ReportMapper
         )
         {
             Version = facts?.Version,
+            SparseBytes = silo.State == MemberState.Left ? 0 : facts?.SparseBytes ?? 0,
         };
     }
 

@@ -106,6 +106,9 @@ public sealed record SiloReport(
 
     /// <summary>Its product version; null while that is not known.</summary>
     public string? Version { get; init; }
+
+    /// <summary>Bytes that its pages of files and sparse segments take; allocations cannot have them.</summary>
+    public long SparseBytes { get; init; }
 }
 
 /// <summary>What /health says: this silo, and which others the council doesn't hear.</summary>

@@ -36,6 +36,14 @@ public static partial class CommandCodec
                 to.U16(it.Silo.Value);
                 to.U64(it.GrantedIn);
                 break;
+            case ReserveSparse it:
+                to.U8((byte)Kind.ReserveSparse);
+                to.U16(it.Silo.Value);
+                to.U64(it.Incarnation.Value);
+                to.U64(it.Sequence);
+                to.I64(it.Used);
+                to.I64(it.Wanted);
+                break;
             case ImportTenants it:
                 to.U8((byte)Kind.ImportTenants);
                 to.Bytes(it.State);

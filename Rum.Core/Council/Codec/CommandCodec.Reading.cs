@@ -33,6 +33,13 @@ public static partial class CommandCodec
             Kind.PermitStop => new PermitStop(new SiloId(from.U16()), new Incarnation(from.U64())),
             Kind.PermitAllStops => new PermitAllStops(),
             Kind.ExpireStop => new ExpireStop(new SiloId(from.U16()), from.U64()),
+            Kind.ReserveSparse => new ReserveSparse(
+                new SiloId(from.U16()),
+                new Incarnation(from.U64()),
+                from.U64(),
+                from.I64(),
+                from.I64()
+            ),
             Kind.SetQuota => new SetQuota(from.String(), QuotaCodec.Read(ref from)),
             Kind.OpenSession => new OpenSession(from.U128(), from.String(), from.String(), (int)from.U32()),
             Kind.OpenOwnedSession => new OpenSession(from.U128(), from.String(), from.String(), (int)from.U32())

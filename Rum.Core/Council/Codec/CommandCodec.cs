@@ -40,6 +40,7 @@ public static partial class CommandCodec
         PermitStop = 27,
         PermitAllStops = 28,
         ExpireStop = 29,
+        ReserveSparse = 30,
         OfferSeat = 40,
         ChangeCouncil = 41,
         LimitCouncil = 42,
@@ -159,7 +160,7 @@ public static partial class CommandCodec
                 to.U8((byte)Kind.LimitCouncil);
                 to.U8((byte)it.Seats);
                 break;
-            case TenantCommand or StopCommand:
+            case TenantCommand or StopCommand or ReserveSparse:
                 WriteLevelOneCommand(ref to, command);
                 break;
             case SnapshotCommand it:

@@ -10,6 +10,7 @@ internal static class DetailsCodec
         to.String(facts.Version);
         to.U8((byte)facts.Level);
         to.Bool(facts.Stopping);
+        to.I64(facts.SparseBytes);
         to.U64(facts.TenantsDecree);
         to.U8((byte)facts.RootKeys);
         to.U8((byte)facts.OldKeyUsers.Count);
@@ -22,6 +23,7 @@ internal static class DetailsCodec
         var facts = new SiloFacts(from.String(), from.U8())
         {
             Stopping = from.Bool(),
+            SparseBytes = from.I64(),
             TenantsDecree = from.U64(),
             RootKeys = from.U8(),
         };
@@ -33,9 +35,19 @@ internal static class DetailsCodec
         return facts with { OldKeyUsers = users };
     }
 
-    public static void Write(ref SpanWriter to, SiloNews news) => to.U64(news.TenantsDecree);
+    public static void Write(ref SpanWriter to, SiloNews news)
+    {
+        to.U64(news.TenantsDecree);
+        to.Bool(news.Reservation is not null);
+        if (news.Reservation is not { } reservation)
+            return;
+        to.I64(reservation.Bytes);
+        to.U64(reservation.Sequence);
+        to.Bool(reservation.IsContended);
+    }
 
-    public static SiloNews ReadNews(ref SpanReader from) => new(from.U64());
+    public static SiloNews ReadNews(ref SpanReader from) =>
+        new(from.U64(), from.Bool() ? new SparseReservation(from.I64(), from.U64(), from.Bool()) : null);
 
     public static void Write(ref SpanWriter to, ClusterDetails details)
     {

@@ -44,14 +44,21 @@ internal sealed class Ledger(SiloTable silos, DropQueues drops, ShardTable shard
             }
         }
         bool fits = true,
-            fitsLater = true;
+            fitsLater = true,
+            fitsWithoutSparse = true;
         foreach ((ushort silo, long bytes) in _need)
         {
             fits &= bytes <= silos[silo].Free;
-            fitsLater &= bytes <= silos[silo].Free + silos[silo].ToDrop + (spare?.GetValueOrDefault(silo) ?? 0);
+            long coming = silos[silo].ToDrop + (spare?.GetValueOrDefault(silo) ?? 0);
+            fitsLater &= bytes <= Math.Max(0, silos[silo].Unallocated - silos[silo].Reserved + coming);
+            fitsWithoutSparse &= bytes <= silos[silo].Unallocated + coming;
         }
         if (fits)
             return null;
+        // Part of what is reserved for sparse pages may be unused; only the silo knows.
+        foreach ((ushort silo, long bytes) in _need)
+            silos[silo].ReservationIsContended |=
+                fitsWithoutSparse && silos[silo].Reserved > 0 && bytes > silos[silo].Free;
         string why = NoRoom(total);
         return fitsLater
             ? new Refusal(RumError.Pending, why + " Freed memory is being dropped there; ask again.")
@@ -215,6 +222,8 @@ internal sealed class Ledger(SiloTable silos, DropQueues drops, ShardTable shard
                     $"silo {silo.Member.Name} has {ByteText.Format(silo.Free)} free of "
                         + $"{ByteText.Format(silo.Member.Capacity)}"
                 );
+            if (silo.Reserved > 0)
+                text.Append($" ({ByteText.Format(silo.Reserved)} hold files and sparse segments)");
             if (silo.ToDrop > 0)
                 text.Append($" ({ByteText.Format(silo.ToDrop)} being freed)");
         }

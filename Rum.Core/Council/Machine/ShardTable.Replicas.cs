@@ -71,6 +71,7 @@ internal sealed partial class ShardTable
             if (Array.Exists(shard.Replicas, replica => replica.Incarnation == silo.Member.Incarnation))
                 continue;
             complete = false;
+            silo.ReservationIsContended |= shard.Bytes > silo.Free && shard.Bytes <= silo.Unallocated;
             // What it dropped of an earlier time as a replica must be gone before: old pages under a new epoch would be
             // taken for learned ones.
             if (!silo.Takes || shard.Bytes > silo.Free || drops.IsDroppingShard(silo.Member.Id, index))

@@ -164,6 +164,21 @@ internal sealed class SiloLifecycle(
         return decrees.Done();
     }
 
+    public Result Execute(ReserveSparse reserve)
+    {
+        if (silos.FindIncarnation(reserve.Silo, reserve.Incarnation) is not { } silo)
+            return decrees.Refuse(RumError.StaleView, SiloTable.Replaced(reserve.Silo));
+        if (reserve.Sequence <= silo.ReservedBy)
+            return decrees.Done();
+        long before = silo.Reserved,
+            bytes = Math.Max(reserve.Used, Math.Min(reserve.Wanted, silo.Unallocated));
+        (silo.Reserved, silo.ReservedBy) = (Math.Clamp(bytes, 0, silo.Member.Capacity), reserve.Sequence);
+        silo.ReservationIsContended = false;
+        if (silo.Reserved < before)
+            shards.SettleAll();
+        return decrees.Done();
+    }
+
     /// <summary>An emptied silo has left: this decree is what makes it safe to stop.</summary>
     public void LeaveWhenDrained()
     {
@@ -200,6 +215,7 @@ internal sealed class SiloLifecycle(
         shards.WithdrawEnded(silo);
         snapshots.FailUnsavedBy(silo);
         silo.Charged = 0;
+        silo.EndReservation();
         drops.Forget(silo);
         decrees.ViewChanged();
     }

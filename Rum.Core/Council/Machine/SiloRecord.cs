@@ -25,6 +25,21 @@ internal sealed class SiloRecord(Member member)
     /// <summary>Invariant: the sum over <see cref="Drops"/>.</summary>
     public long ToDrop;
 
+    /// <summary>
+    /// Bytes for sparse pages; the silo never stores more. With <see cref="Charged"/> at most its capacity, unless it
+    /// was overcommitted before feature level 1.
+    /// </summary>
+    public long Reserved;
+
+    /// <summary>The sequence of the <see cref="ReserveSparse"/> that set <see cref="Reserved"/>.</summary>
+    public ulong ReservedBy;
+
+    /// <summary>
+    /// Whether <see cref="Reserved"/> has been in the way since it was set. Only a hint for the silo: it is not part of
+    /// the state, and no command depends on it.
+    /// </summary>
+    public bool ReservationIsContended;
+
     /// <summary>In the order of their sequences.</summary>
     public List<Drop> Drops = [];
 
@@ -34,7 +49,13 @@ internal sealed class SiloRecord(Member member)
     /// <summary>Whether shards may be given to it.</summary>
     public bool Takes => Member.State == MemberState.Up;
 
-    public long Free => Up ? Member.Capacity - Charged : 0;
+    public long Free => Math.Max(0, Unallocated - Reserved);
+
+    /// <summary>What would be free without sparse pages.</summary>
+    public long Unallocated => Up ? Member.Capacity - Charged : 0;
+
+    /// <summary>The incarnation has ended, and its sparse pages with it.</summary>
+    public void EndReservation() => (Reserved, ReservedBy, ReservationIsContended) = (0, 0, false);
 
     /// <summary>Remembers the present incarnation as a former one, before another takes its place.</summary>
     public void RetireIncarnation()

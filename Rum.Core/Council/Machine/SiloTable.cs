@@ -63,7 +63,10 @@ internal sealed class SiloTable
             silo.RetireIncarnation();
         // What another incarnation had to drop went with it.
         if (silo.Member.Incarnation != member.Incarnation || member.State == MemberState.Left)
+        {
             silo.Drops.Clear();
+            silo.EndReservation();
+        }
         silo.Member = member;
     }
 
@@ -96,6 +99,22 @@ internal sealed class SiloTable
                 return false;
         }
         return !from.Failed;
+    }
+
+    public void WriteReservations(ref SpanWriter to)
+    {
+        foreach (SiloRecord silo in _silos.Values)
+        {
+            to.Var((ulong)silo.Reserved);
+            to.Var(silo.ReservedBy);
+        }
+    }
+
+    public bool ReadReservations(ref SpanReader from)
+    {
+        foreach (SiloRecord silo in _silos.Values)
+            (silo.Reserved, silo.ReservedBy) = ((long)from.Var(), from.Var());
+        return !from.Failed && _silos.Values.All(static it => it.Reserved >= 0 && it.Reserved <= it.Member.Capacity);
     }
 
     private static void WriteSilo(ref SpanWriter to, SiloRecord silo)

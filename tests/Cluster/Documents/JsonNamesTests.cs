@@ -28,7 +28,7 @@ public sealed class JsonNamesTests
         SessionReport: id tenant client lease_ms anonymous_bytes segments silent_seconds
         ShardsReport: ring served unassigned lost learning incomplete
         SilentSiloReport: id name silent_seconds
-        SiloReport: id name state incarnation endpoint http shared_memory host_id mac label council capacity_bytes charged_bytes to_drop_bytes shards shards_in_use silent_seconds shards_learning shards_alone used_bytes security version
+        SiloReport: id name state incarnation endpoint http shared_memory host_id mac label council capacity_bytes charged_bytes to_drop_bytes shards shards_in_use silent_seconds shards_learning shards_alone used_bytes security version sparse_bytes
         SnapshotPartReport: silo name shards saved pages bytes
         SnapshotReport: id name time_ms state reason segments segment_bytes stored_bytes lost_shards parts held_ms
         StatsReport: silo counters

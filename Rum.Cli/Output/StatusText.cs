@@ -76,6 +76,7 @@ internal static class StatusText
             ),
             ("council", Council(cluster)),
             ("survives", cluster.Survivable),
+            .. cluster.Warnings.Select(static warning => ("warning", warning)),
             .. Security(cluster),
             .. Keys(cluster),
             .. cluster.Tenants.Select(static tenant => ("tenant", Tenant(tenant))),

@@ -70,6 +70,14 @@ public sealed record Member(
 {
     /// <summary>Whether it is in the cluster now.</summary>
     public MemberState State { get; init; }
+
+    /// <summary>Its IP address.</summary>
+    internal string Address => Endpoint[..Math.Max(0, Endpoint.LastIndexOf(':'))];
+
+    /// <summary>
+    /// Equal for silos that fail with one machine. The boot id is the kernel's, so containers on one host share it.
+    /// </summary>
+    internal string Machine => HostId.Length > 0 ? HostId : Address;
 }
 
 /// <summary>Whether a silo takes part.</summary>

@@ -181,6 +181,9 @@ public sealed partial class CouncilMachine
     /// <summary>Why a silo must not stop now, given what the leader knows; null if it may.</summary>
     internal Result? Objection(PermitStop ask, Absences absent) => _stops.Objection(ask, absent);
 
+    /// <inheritdoc cref="LossQuery.Assess"/>
+    internal LossRisks AssessLosses(Absences absent) => LossQuery.Assess(_silos, _shards, absent);
+
     /// <inheritdoc cref="HolderQueries.EndsForRoom"/>
     public int EndsForRoom(Command command, IReadOnlyList<SessionId> sessions) =>
         _holders.EndsForRoom(command, sessions);

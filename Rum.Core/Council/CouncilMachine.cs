@@ -74,7 +74,7 @@ public sealed partial class CouncilMachine
         _sessions = new SessionTable(_decrees, _segments);
         _seats = new SeatTable(_decrees, _silos);
         _drops = new DropQueues(_decrees, _silos);
-        _shards = new ShardTable(_decrees, _silos, _segments, _drops, ringShards);
+        _shards = new ShardTable(_decrees, _policy, _silos, _segments, _drops, ringShards);
         _ledger = new Ledger(_silos, _drops, _shards);
         _placement = new SegmentPlacement(_policy, _silos, _segments, _shards, _ledger);
         _quotas = new TenantQuotas(_decrees, _tenants, _segments, _sessions, _placement);
@@ -244,8 +244,11 @@ public sealed partial class CouncilMachine
 
     private Result Raise(RaiseLevel raise)
     {
-        if (_policy.TryRaise(raise.Level))
-            _tenantLifecycle.BindReleased();
+        if (!_policy.TryRaise(raise.Level))
+            return _decrees.Done();
+        _tenantLifecycle.BindReleased();
+        // From now on copies go to different machines.
+        _shards.MembersChanged();
         return _decrees.Done();
     }
 

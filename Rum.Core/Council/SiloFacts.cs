@@ -52,4 +52,13 @@ internal sealed record ClusterDetails(int Level)
 {
     /// <summary>What the silos have reported to this leader.</summary>
     public IReadOnlyDictionary<SiloId, SiloFacts> Silos { get; init; } = new Dictionary<SiloId, SiloFacts>();
+
+    /// <summary>Which losses would lose pages now.</summary>
+    public LossRisks Risks { get; init; } = new([], [], 0);
 }
+
+/// <summary>Which losses would lose pages.</summary>
+/// <param name="Silos">Silos that hold the only dependable copy of a shard in use.</param>
+/// <param name="Machines">One silo of each machine that holds all of several copies of a shard in use.</param>
+/// <param name="ColocatedShards">How many such shards there are.</param>
+internal sealed record LossRisks(IReadOnlyList<SiloId> Silos, IReadOnlyList<SiloId> Machines, int ColocatedShards);

@@ -78,7 +78,10 @@ public static class ShardAssignment
         int shards,
         int copies,
         IReadOnlyDictionary<SiloId, string>? racks = null
-    )
+    ) => Assign(ring, shards, copies, new FailureDomains(ring.Nodes, racks is null ? [] : [silo => racks[silo]]));
+
+    /// <summary>The same, with each further copy as far from those before as the domains allow.</summary>
+    internal static SiloSet[] Assign(HashRing ring, int shards, int copies, FailureDomains domains)
     {
         SiloId[] leads = Assign(ring, shards);
         var result = new SiloSet[shards];
@@ -91,58 +94,49 @@ public static class ShardAssignment
             limit[i] = (int)Math.Ceiling(nodes[i].Capacity / total * shards * MaxLoadPercent / 100);
         var loads = new int[copies, nodes.Count];
         Span<SiloId> chosen = stackalloc SiloId[SiloSet.Max];
+        Span<int> chosenNodes = stackalloc int[SiloSet.Max];
+        Dictionary<SiloId, int> nodeOf = nodes.Index().ToDictionary(static it => it.Item.Silo, static it => it.Index);
         for (int shard = 0; shard < shards; shard++)
         {
-            chosen[0] = leads[shard];
+            (chosen[0], chosenNodes[0]) = (leads[shard], nodeOf[leads[shard]]);
             int count = 1;
-            while (count < Math.Min(copies, nodes.Count))
+            for (; count < Math.Min(copies, nodes.Count); count++)
             {
-                int next = ChooseNext(ring, shard, count, chosen[..count], limit, loads, racks);
+                int next = ChooseNext(ring, shard, chosenNodes[..count], limit, loads, domains);
                 loads[count, next]++;
-                chosen[count++] = nodes[next].Silo;
+                (chosen[count], chosenNodes[count]) = (nodes[next].Silo, next);
             }
             result[shard] = SiloSet.Of(chosen[..count]);
         }
         return result;
     }
 
+    // The first node clockwise with the best score. Another failure domain is worth more than an even load.
     private static int ChooseNext(
         HashRing ring,
         int shard,
-        int place,
-        ReadOnlySpan<SiloId> before,
+        ReadOnlySpan<int> before,
         int[] limit,
         int[,] loads,
-        IReadOnlyDictionary<SiloId, string>? racks
+        FailureDomains domains
     )
     {
-        // Another rack is worth more than an even load.
-        int otherRackFull = -1,
-            sameRack = -1,
-            sameRackFull = -1;
+        int place = before.Length,
+            ideal = (domains.Best(before) << 1) | 1;
+        (int Node, int Score) best = (-1, -1);
         int point = ring.Find(StableHash.Mix(ShardSalt + (ulong)place, (ulong)shard));
-        for (int step = 0; step < ring.PointCount; step++)
+        for (int step = 0; step < ring.PointCount && best.Score < ideal; step++)
         {
             int owner = ring.OwnerAt(point);
             if (++point == ring.PointCount)
                 point = 0;
-            SiloId silo = ring.Nodes[owner].Silo;
-            if (before.Contains(silo))
+            if (before.Contains(owner))
                 continue;
-            bool otherRack = true;
-            if (racks is not null)
-                foreach (SiloId earlier in before)
-                    otherRack &= racks[earlier] != racks[silo];
-            bool full = loads[place, owner] >= limit[owner];
-            if (otherRack && !full)
-                return owner;
-            ref int found = ref otherRack ? ref otherRackFull : ref full ? ref sameRackFull : ref sameRack;
-            if (found < 0)
-                found = owner;
+            int score = (domains.Score(owner, before) << 1) | (loads[place, owner] < limit[owner] ? 1 : 0);
+            if (score > best.Score)
+                best = (owner, score);
         }
-        return otherRackFull >= 0 ? otherRackFull
-            : sameRack >= 0 ? sameRack
-            : sameRackFull;
+        return best.Node;
     }
 
     // A silo may be this far ahead of its share even where that is more than the percentage: else the bound would bind

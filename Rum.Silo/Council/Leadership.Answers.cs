@@ -76,7 +76,11 @@ internal sealed partial class Leadership
                 ],
                 Council = [.. seat.Machine.CouncilSeats().Select(one => Describe(one, now))],
                 Details = request.WithDetails
-                    ? new ClusterDetails(seat.Machine.Level) { Silos = _versions.OfMembers() }
+                    ? new ClusterDetails(seat.Machine.Level)
+                    {
+                        Silos = _versions.OfMembers(),
+                        Risks = seat.Machine.AssessLosses(FindAbsences()),
+                    }
                     : null,
             },
         };

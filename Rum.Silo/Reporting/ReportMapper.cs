@@ -9,9 +9,6 @@ namespace Rum.Silo.Reporting;
 /// <summary>From the council's answers to reports.</summary>
 public static class ReportMapper
 {
-    // A seat that didn't answer the leader for so long is no support.
-    private const long SeatAwayMs = 3000;
-
     /// <summary>How settings and reports call it.</summary>
     public static string NameOf(SealRule security) =>
         security switch
@@ -40,7 +37,7 @@ public static class ReportMapper
             status.Segments,
             status.Members.Where(m => m.Member.State != MemberState.Left).Sum(m => m.Member.Capacity),
             status.Members.Sum(m => m.Charged),
-            Survivable(status),
+            new Survival(status).Describe(),
             [
                 .. status.Members.Select(member =>
                     Report(member, status.Details?.Silos.GetValueOrDefault(member.Member.Id))
@@ -60,6 +57,7 @@ public static class ReportMapper
                     Report(tenant.Used)
                 )),
             ],
+            Warnings = [.. new Survival(status).Warnings()],
             RootKeys = ReportsOf(status).Select(static facts => facts.RootKeys).DefaultIfEmpty().Max(),
             OldKeyUsers =
             [
@@ -254,18 +252,7 @@ public static class ReportMapper
         );
 
     /// <summary>What the end of a silo would cost now, for a person; empty: nothing but time.</summary>
-    public static string CostOfEnd(ClusterStatus status, MemberStatus silo) =>
-        silo.Alone > 0 ? $"{silo.Alone} shards in use have their only copy there"
-        : !CouncilSurvives(status, silo.Member.Id) ? "the council loses its quorum without it"
-        : "";
-
-    /// <summary>Whether the council goes on without a silo: a quorum of the others answers the leader.</summary>
-    private static bool CouncilSurvives(ClusterStatus status, SiloId without)
-    {
-        SeatStatus[] seats = [.. status.Council.Where(s => s.Seat.Seated)];
-        int left = seats.Count(s => s.Seat.Silo != without && s.SilentMs < SeatAwayMs && s.Trouble.Length == 0);
-        return left >= (seats.Length / 2) + 1;
-    }
+    public static string CostOfEnd(ClusterStatus status, MemberStatus silo) => new Survival(status).CostOfEnd(silo);
 
     private static string StateOf(Member silo, double silent) =>
         silo.State switch
@@ -276,49 +263,4 @@ public static class ReportMapper
             MemberState.Draining => "draining",
             _ => "up",
         };
-
-    // A silo can go without loss if no shard in use has its only copy there, and if the council goes on without it.
-    private static string Survivable(ClusterStatus status)
-    {
-        string[] silent =
-        [
-            .. status
-                .Members.Where(m => m.Member.State == MemberState.Silent || SilentSeconds(m) > 0)
-                .Select(m => m.Member.Name),
-        ];
-        string already =
-            silent.Length == 0
-                ? ""
-                : $"; {string.Join(", ", silent)} {(silent.Length == 1 ? "is" : "are")} already unresponsive";
-        int seated = status.Council.Count(s => s.Seat.Seated);
-        string council =
-            seated <= 1
-                ? "the council is one silo"
-                    + (
-                        status.Council.Any(s => s.Seat.Seated && s.Trouble.Length > 0)
-                            ? " and cannot commit anything now"
-                            : ""
-                    )
-            : status.Members.All(m => CouncilSurvives(status, m.Member.Id))
-                ? $"the council of {seated} keeps its quorum without any one silo"
-            : $"the council of {seated} cannot lose another silo now";
-        List<MemberStatus> up =
-        [
-            .. status.Members.Where(m =>
-                m.Member.State is MemberState.Up or MemberState.Draining && SilentSeconds(m) == 0
-            ),
-        ];
-        List<MemberStatus> spare = [.. up.Where(m => CostOfEnd(status, m).Length == 0)];
-        string stored = spare.Exists(m => m.ShardsInUse > 0)
-            ? " (its pages have other copies)"
-            : " (it stores nothing)";
-        return (
-                spare.Count == 0
-                    ? "no single loss: every silo holds the only copy of some pages, or is needed for the quorum"
-                : spare.Count > 1 && spare.Count == up.Count ? "the loss of any one silo" + stored
-                : "only the loss of " + string.Join(" or ", spare.Select(m => m.Member.Name)) + stored
-            )
-            + $"; {council}"
-            + already;
-    }
 }

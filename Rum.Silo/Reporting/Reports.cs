@@ -35,6 +35,9 @@ public sealed record ClusterReport(
 
     /// <summary>Who has used a key from an older root key in the last 30 seconds, such as "tenant web".</summary>
     public IReadOnlyList<string> OldKeyUsers { get; init; } = [];
+
+    /// <summary>What makes the cluster less safe than it seems, though nothing has failed.</summary>
+    public IReadOnlyList<string> Warnings { get; init; } = [];
 }
 
 /// <summary>A tenant with a quota: what it may have at most, and what it has.</summary>

@@ -58,6 +58,9 @@ internal static class DetailsCodec
             to.U16(silo.Value);
             Write(ref to, facts);
         }
+        WriteSilos(ref to, details.Risks.Silos);
+        WriteSilos(ref to, details.Risks.Machines);
+        to.U32((uint)details.Risks.ColocatedShards);
     }
 
     public static ClusterDetails ReadDetails(ref SpanReader from)
@@ -66,6 +69,25 @@ internal static class DetailsCodec
         var silos = new Dictionary<SiloId, SiloFacts>();
         for (int left = from.Count(5); left > 0; left--)
             silos[new SiloId(from.U16())] = ReadFacts(ref from);
-        return new ClusterDetails(level) { Silos = silos };
+        return new ClusterDetails(level)
+        {
+            Silos = silos,
+            Risks = new LossRisks(ReadSilos(ref from), ReadSilos(ref from), (int)from.U32()),
+        };
+    }
+
+    private static void WriteSilos(ref SpanWriter to, IReadOnlyList<SiloId> silos)
+    {
+        to.U32((uint)silos.Count);
+        foreach (SiloId silo in silos)
+            to.U16(silo.Value);
+    }
+
+    private static SiloId[] ReadSilos(ref SpanReader from)
+    {
+        var silos = new SiloId[from.Count(2)];
+        for (int i = 0; i < silos.Length; i++)
+            silos[i] = new SiloId(from.U16());
+        return silos;
     }
 }

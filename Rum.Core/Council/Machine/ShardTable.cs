@@ -5,6 +5,7 @@ namespace Rum.Core.Council.Machine;
 /// <summary>Where shards live. An empty shard follows the ring at once; one that holds extents by learning.</summary>
 internal sealed partial class ShardTable(
     DecreeCounter decrees,
+    ClusterPolicy policy,
     SiloTable silos,
     SegmentTable segments,
     DropQueues drops,
@@ -61,11 +62,10 @@ internal sealed partial class ShardTable(
             takers.Select(static silo => new RingNode(silo.Member.Id, silo.Member.Capacity))
         );
         _ring = ring;
-        var racks = takers.ToDictionary(static silo => silo.Member.Id, static silo => silo.Member.Label);
         _targets.Clear();
         foreach (ShardBlock block in _blocks)
             _targets.Add(
-                block.Pinned ? [] : ShardAssignment.Assign(ring, RingShards, block.Copies, block.Racks ? racks : null)
+                block.Pinned ? [] : ShardAssignment.Assign(ring, RingShards, block.Copies, DomainsOf(block, ring))
             );
     }
 
@@ -183,6 +183,20 @@ internal sealed partial class ShardTable(
         shard.Epoch++;
         _shards[index] = shard;
         decrees.ViewChanged();
+    }
+
+    // Where there is only one machine, different addresses (NICs or network namespaces) are the next best thing.
+    private FailureDomains DomainsOf(ShardBlock block, HashRing ring)
+    {
+        var levels = new List<Func<SiloId, string>>();
+        if (block.Racks)
+            levels.Add(silo => silos[silo.Value].Member.Label);
+        if (block.Copies > 1 && policy.Level != FeatureLevel.Released)
+        {
+            bool oneMachine = ring.Nodes.DistinctBy(node => silos[node.Silo.Value].Member.Machine).Count() < 2;
+            levels.Add(silo => oneMachine ? silos[silo.Value].Member.Address : silos[silo.Value].Member.Machine);
+        }
+        return new FailureDomains(ring.Nodes, levels);
     }
 
     private bool IsAt(in ShardRecord shard, SiloSet target)

@@ -149,7 +149,7 @@ public sealed class CouncilTests
         Assert.StartsWith("only the loss of", both.Survivable);
         Assert.Contains("(it stores nothing)", both.Survivable);
         Assert.DoesNotContain($"{cluster.Address(3)} (", both.Survivable);
-        Assert.Contains("the council of 3 keeps its quorum without any one silo", both.Survivable);
+        Assert.Contains("the council of 3 goes on without any one silo", both.Survivable);
 
         int leader = await LeaderAsync(cluster);
         await dying.KillAsync();

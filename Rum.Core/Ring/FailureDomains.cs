@@ -1,0 +1,64 @@
+namespace Rum.Core.Ring;
+
+/// <summary>
+/// Which nodes of a ring fail together, at several levels such as rack and machine. Scores how well a further copy on
+/// a node is separated from the copies before it; a higher level outweighs all lower ones.
+/// </summary>
+internal sealed class FailureDomains
+{
+    // For each level, from the most important: each node's domain, and how many domains there are.
+    private readonly List<(int[] OfNode, int Count)> _levels = [];
+
+    /// <param name="nodes">The ring's nodes.</param>
+    /// <param name="levels">From the most important; each names a silo's domain.</param>
+    public FailureDomains(IReadOnlyList<RingNode> nodes, IEnumerable<Func<SiloId, string>> levels)
+    {
+        foreach (Func<SiloId, string> domainOf in levels)
+        {
+            var numbers = new Dictionary<string, int>();
+            int[] ofNode = new int[nodes.Count];
+            for (int i = 0; i < ofNode.Length; i++)
+            {
+                string domain = domainOf(nodes[i].Silo);
+                numbers.TryAdd(domain, numbers.Count);
+                ofNode[i] = numbers[domain];
+            }
+            // A level at which all nodes are alike, or all differ, decides nothing.
+            if (numbers.Count > 1 && numbers.Count < nodes.Count)
+                _levels.Add((ofNode, numbers.Count));
+        }
+    }
+
+    /// <summary>One bit for each level at which the node differs from all nodes before.</summary>
+    public int Score(int node, ReadOnlySpan<int> before)
+    {
+        int score = 0;
+        foreach ((int[] ofNode, _) in _levels)
+            score = (score << 1) | (IsNew(ofNode, node, before) ? 1 : 0);
+        return score;
+    }
+
+    /// <summary>No node scores higher than this.</summary>
+    public int Best(ReadOnlySpan<int> before)
+    {
+        int score = 0;
+        foreach ((int[] ofNode, int count) in _levels)
+        {
+            int used = 0;
+            for (int i = 0; i < before.Length; i++)
+                used += IsNew(ofNode, before[i], before[..i]) ? 1 : 0;
+            score = (score << 1) | (used < count ? 1 : 0);
+        }
+        return score;
+    }
+
+    private static bool IsNew(int[] ofNode, int node, ReadOnlySpan<int> before)
+    {
+        foreach (int earlier in before)
+        {
+            if (ofNode[earlier] == ofNode[node])
+                return false;
+        }
+        return true;
+    }
+}

@@ -1,0 +1,139 @@
+using Rum.Core;
+using Rum.Core.Council;
+
+namespace Rum.Silo.Reporting;
+
+/// <summary>Which losses a cluster survives with all its pages and its quorum. In doubt it claims nothing.</summary>
+internal sealed class Survival
+{
+    private const int NamesMax = 8;
+
+    private readonly ClusterStatus _status;
+    private readonly MemberStatus[] _up;
+    private readonly HashSet<SiloId> _voting;
+    private readonly HashSet<SiloId> _critical;
+    private readonly int _voters;
+
+    public Survival(ClusterStatus status)
+    {
+        _status = status;
+        _up = [.. status.Members.Where(static it => it.Member.State != MemberState.Left && !IsUnresponsive(it))];
+        _voters = status.Council.Count(static seat => seat.Seat.Seated);
+        // A voter whose silo has just left or is stopping has answered recently, but will not answer again.
+        _voting =
+        [
+            .. status.Council.Where(static it => it.Seat.Seated && it.IsVoting).Select(static it => it.Seat.Silo),
+        ];
+        _voting.IntersectWith(
+            _up.Select(static it => it.Member.Id)
+                .Where(silo => status.Details?.Silos.GetValueOrDefault(silo) is not { Stopping: true })
+        );
+        _critical = [.. status.Details?.Risks.Silos ?? []];
+    }
+
+    /// <summary>What losing a silo would cost now; empty if nothing but time.</summary>
+    public string CostOfEnd(MemberStatus silo) =>
+        silo.Alone > 0 ? $"{silo.Alone} shards in use have their only copy there"
+        : MayLosePages(silo) ? "the other copies of its pages are on silos that are unresponsive or stopping"
+        : !KeepsQuorum([silo]) ? "the council loses its quorum without it"
+        : "";
+
+    /// <summary>The claim of <c>rum status</c>.</summary>
+    public string Describe()
+    {
+        MemberStatus[] spare = [.. _up.Where(silo => CostOfEnd(silo).Length == 0)];
+        string stored = spare.Any(static it => it.ShardsInUse > 0)
+            ? "its pages have other copies"
+            : "it stores nothing";
+        string silos =
+            spare.Length > 1 && spare.Length == _up.Length
+                ? "the loss of any one silo"
+                : $"only the loss of {string.Join(" or ", spare.Select(static it => it.Member.Name))}";
+        string[] silent = [.. _status.Members.Where(IsUnresponsive).Select(static it => it.Member.Name)];
+        return (
+                spare.Length == 0
+                    ? "no single loss: every silo holds the only copy of some pages, or is needed for the quorum"
+                    : $"{silos} ({stored}){Machines(spare)}"
+            )
+            + $"; {Council()}"
+            + (
+                silent.Length == 0
+                    ? ""
+                    : $"; {string.Join(", ", silent)} {(silent.Length == 1 ? "is" : "are")} already unresponsive"
+            );
+    }
+
+    /// <summary>What makes copies worth less than they seem.</summary>
+    public IEnumerable<string> Warnings()
+    {
+        int colocated = _status.Details?.Risks.ColocatedShards ?? 0;
+        Member[] storing = [.. _up.Select(static it => it.Member).Where(static it => it.Capacity > 0)];
+        if (storing.Length > 1 && storing.All(it => it.Machine == storing[0].Machine))
+        {
+            if (colocated > 0 || _status.Copies > 1)
+                yield return "all silos that store pages run on the same machine, so copies do not protect against "
+                    + "its loss. Start a silo on another machine; copies move there by themselves.";
+        }
+        else if (colocated > 0)
+        {
+            yield return $"{colocated} shards in use have all their copies on the same machine. They move apart when "
+                + "every silo runs RUM 0.2 and another machine has capacity, unless they are pinned to silos.";
+        }
+    }
+
+    private static bool IsUnresponsive(MemberStatus silo) =>
+        silo.Member.State == MemberState.Silent || (silo.Member.State != MemberState.Left && silo.SilentMs > 0);
+
+    // A 0.1 leader counts copies on silos that it misses but has not marked dead yet.
+    private bool MayLosePages(MemberStatus silo) =>
+        _status.Details is not null
+            ? _critical.Contains(silo.Member.Id)
+            : silo.ShardsInUse > 0
+                && _status.Members.Any(it => IsUnresponsive(it) && it.Member.State != MemberState.Silent && it != silo);
+
+    private bool KeepsQuorum(IEnumerable<MemberStatus> lost) =>
+        _voting.Count - lost.Count(silo => _voting.Contains(silo.Member.Id)) > _voters / 2;
+
+    // About the machines of the silos that can be spared.
+    private string Machines(MemberStatus[] spare)
+    {
+        ILookup<string, MemberStatus> machines = _up.ToLookup(static it => it.Member.Machine);
+        if (machines.Count == 1)
+            return ", but not of the one machine that runs all silos";
+        string[] needed =
+        [
+            .. spare
+                .Select(static it => it.Member.Machine)
+                .Distinct()
+                .Where(machine => !CanBeSpared([.. machines[machine]]))
+                .Select(machine => string.Join(" and ", machines[machine].Select(static it => it.Member.Name))),
+        ];
+        if (needed.Length == 0)
+            return spare.Length == _up.Length ? ", and of any one machine" : ", and of its machine";
+        return $", but not of the machine of {string.Join(", or of ", needed.Take(NamesMax))}"
+            + (needed.Length > NamesMax ? $", or of {needed.Length - NamesMax} more machines" : "");
+    }
+
+    // A 0.1 leader does not report which silos share shards.
+    private bool CanBeSpared(MemberStatus[] machine) =>
+        machine.All(silo => CostOfEnd(silo).Length == 0)
+        && KeepsQuorum(machine)
+        && (
+            _status.Details is { Risks.Machines: var critical }
+                ? !machine.Any(silo => critical.Contains(silo.Member.Id))
+                : machine.Count(static silo => silo.ShardsInUse > 0) < 2
+        );
+
+    // Scripts match "council of N goes on".
+    private string Council()
+    {
+        if (_voters > 1)
+        {
+            return _voting.Count - 1 > _voters / 2
+                ? $"the council of {_voters} goes on without any one silo"
+                : $"the council of {_voters} cannot lose another silo now";
+        }
+        bool stuck = _status.Council.Any(static seat => seat.Seat.Seated && seat.Trouble.Length > 0);
+        return "the council is one silo" + (stuck ? " and cannot commit anything now" : "");
+    }
+}

@@ -27,14 +27,22 @@ public sealed class CouncilCodecTests
                 Assert.Equal(audit.Segments, Assert.IsType<Audit>(back).Segments);
             else if (request is AuditExtents extents)
                 Assert.Equal(extents.Extents, Assert.IsType<AuditExtents>(back).Extents);
+            else if (request is CommandRequest { Command: ImportTenants import })
+                Assert.Equal(import.State, Assert.IsType<ImportTenants>(((CommandRequest)back).Command).State);
+            else if (request is SiloHeartbeat { Facts: { } facts } beat)
+            {
+                SiloFacts read = Assert.IsType<SiloHeartbeat>(back).Facts!;
+                Assert.Equal(facts.OldKeyUsers, read.OldKeyUsers);
+                Assert.Equal(beat with { Facts = facts with { OldKeyUsers = read.OldKeyUsers } }, back);
+            }
             else
                 Assert.Equal(request, back);
             Assert.False(RequestCodec.TryDecode(buffer.AsSpan(0, length - 1), out _));
             Assert.False(RequestCodec.TryDecode(buffer.AsSpan(0, length + 1), out _));
             Assert.Equal(-1, RequestCodec.Encode(buffer.AsSpan(0, length - 1), request));
         }
-        // 28 commands that travel, 13 queries.
-        Assert.Equal(41, seen.Count);
+        // 35 commands that travel, 14 queries.
+        Assert.Equal(49, seen.Count);
     }
 
     [Fact]
@@ -90,17 +98,21 @@ public sealed class CouncilCodecTests
     }
 
     [Fact]
-    public void Expiry_is_in_the_log_but_not_on_the_wire()
+    public void The_leaders_own_commands_are_in_the_log_but_not_on_the_wire()
     {
         byte[] buffer = new byte[64];
-        int length = RequestCodec.Encode(buffer, new CommandRequest(default, new Expire(new SessionId(1), 2)));
-        Assert.False(RequestCodec.TryDecode(buffer.AsSpan(0, length), out _));
-        var proposal = new Proposal(new RequestId(new SessionId(1), 2, 3), new Expire(new SessionId(1), 2));
-        var writer = new SpanWriter(buffer);
-        CommandCodec.Write(ref writer, proposal);
-        var reader = new SpanReader(buffer.AsSpan(0, writer.Length));
-        Assert.Equal(proposal, CommandCodec.ReadProposal(ref reader));
-        Assert.Equal(0, reader.Remaining);
+        Command[] own = [new Expire(new SessionId(1), 2), new RaiseLevel(1), new ExpireStop(new SiloId(3), 4)];
+        foreach (Command command in own)
+        {
+            int length = RequestCodec.Encode(buffer, new CommandRequest(default, command));
+            Assert.False(RequestCodec.TryDecode(buffer.AsSpan(0, length), out _));
+            var proposal = new Proposal(new RequestId(new SessionId(1), 2, 3), command);
+            var writer = new SpanWriter(buffer);
+            CommandCodec.Write(ref writer, proposal);
+            var reader = new SpanReader(buffer.AsSpan(0, writer.Length));
+            Assert.Equal(proposal, CommandCodec.ReadProposal(ref reader));
+            Assert.Equal(0, reader.Remaining);
+        }
     }
 
     [Fact]
@@ -118,8 +130,12 @@ public sealed class CouncilCodecTests
             Assert.Equal(answer.GetType(), back.GetType());
             Assert.Equal(length, AnswerCodec.Encode(second, back));
             Assert.True(first.AsSpan(0, length).SequenceEqual(second.AsSpan(0, length)));
-            if (answer is CommandAnswer command)
-                Assert.Equal(command, back);
+            if (answer is CommandAnswer { Result: TenantsImported imported })
+                Assert.Equal(imported.Numbers, ((TenantsImported)((CommandAnswer)back).Result).Numbers);
+            else if (answer is CommandAnswer or SiloHeartbeatAnswer)
+                Assert.Equal(answer, back);
+            if (answer is TenantsAnswer tenants)
+                Assert.Equal(tenants.Tenants, ((TenantsAnswer)back).Tenants);
             if (answer is ViewAnswer { View: { } view })
             {
                 ClusterView other = ((ViewAnswer)back).View!;
@@ -168,7 +184,7 @@ public sealed class CouncilCodecTests
             random.NextBytes(input);
             // Else hardly any input gets past its kind.
             if (input.Length > 0)
-                input[0] %= 23;
+                input[0] %= 25;
             RequestCodec.TryDecode(input, out _);
             AnswerCodec.TryDecode(input, out _);
         }

@@ -5,18 +5,18 @@ using Result = Rum.Core.Council.Result;
 namespace Rum.Tests.Unit.Core;
 
 /// <summary>Draws every kind of message from a seed, edges included.</summary>
-internal sealed class RandomCouncil(int seed)
+internal sealed partial class RandomCouncil(int seed)
 {
     private readonly Random _random = new(seed);
 
     public CouncilRequest Request() =>
-        _random.Next(27) switch
+        _random.Next(34) switch
         {
             0 => new GetView(U64(), Session()) { Changes = Bool() },
             1 => new GetDrops(Silo(), Life(), U64()),
             2 => new Heartbeat(Session()),
-            3 => new SiloHeartbeat(Silo(), Life(), U64()),
-            4 => new Describe(),
+            3 => new SiloHeartbeat(Silo(), Life(), U64()) { Facts = Bool() ? Facts() : null },
+            4 => new Describe { WithDetails = Bool() },
             5 => new ListSegments(Segment(), (int)U64()),
             6 => new ShowSegment(U128(), Segment()),
             7 => new ListSessions(Session(), (int)U64()),
@@ -29,6 +29,8 @@ internal sealed class RandomCouncil(int seed)
             10 => new ListSnapshots(),
             11 => new GetSnapshotDuty(U64(), Silo(), Segment()),
             12 => new DoubtSilo(Silo(), Life()),
+            13 => new ListTenants(),
+            < 20 => new CommandRequest(default, LevelOneCommand()),
             _ => new CommandRequest(new RequestId(Session(), (uint)U64(), (uint)U64()), Command()),
         };
 
@@ -76,8 +78,9 @@ internal sealed class RandomCouncil(int seed)
         string message = Text();
         ulong decree = U64(),
             view = U64();
-        return _random.Next(11) switch
+        return _random.Next(12) switch
         {
+            11 => new TenantsAnswer(error, message, decree, view, U64(), Tenants()),
             0 => new CouncilAnswer(error, message, decree, view),
             1 => new CommandAnswer(error, message, decree, view, Result()),
             2 => _random.Next(3) switch
@@ -97,6 +100,7 @@ internal sealed class RandomCouncil(int seed)
             4 => new SiloHeartbeatAnswer(error, message, decree, view, U64())
             {
                 Security = (SecurityRule)_random.Next(4),
+                News = Bool() ? News() : null,
             },
             5 => new StatusAnswer(error, message, decree, view, Status()),
             6 => new SegmentsAnswer(error, message, decree, view, Many(20, Info), Bool()),
@@ -130,8 +134,14 @@ internal sealed class RandomCouncil(int seed)
     private KeyOwner Tenant() => Bool() ? KeyOwner.OfTenant(Guid().ToByteArray()) : default;
 
     public Result Result() =>
-        _random.Next(4) switch
+        _random.Next(5) switch
         {
+            4 => new TenantsImported(
+                RumError.None,
+                Text(),
+                U64(),
+                Tenants().ToDictionary(static it => it.Number, _ => Tenant())
+            ),
             0 => new Result((RumError)_random.Next(25), Text(), U64()),
             1 => new SessionResult((RumError)_random.Next(25), Text(), U64(), Session(), (int)U64()),
             2 => new JoinResult((RumError)_random.Next(25), Text(), U64(), Silo()),
@@ -236,6 +246,7 @@ internal sealed class RandomCouncil(int seed)
             Snapshot = Bool() ? Snapshot() : null,
             LastSnapshot = Bool() ? Snapshot() : null,
             Tenants = Many(3, () => new TenantStatus(Text(), Quota(), Quota())),
+            Details = Bool() ? ClusterDetails() : null,
         };
 
     private SnapshotInfo Snapshot() =>

@@ -124,6 +124,12 @@ public sealed class RightsTests
             new ListSessions(default, 1),
             new ListSegments(default, 1),
             new ShowSegment(Orders, default),
+            new ListTenants(),
+            new CommandRequest(default, new BindTenant("web", Shop)),
+            new CommandRequest(default, new RevokeTenantKeys("shop", 1)),
+            new CommandRequest(default, new ImportTenants([])),
+            new CommandRequest(default, new PermitStop(silo, life)),
+            new CommandRequest(default, new PermitAllStops()),
         ];
         CouncilRequest[] silos =
         [
@@ -132,6 +138,8 @@ public sealed class RightsTests
             new CommandRequest(default, new Dropped(silo, life, 1)),
             new CommandRequest(default, new CloseSession(own)) { Carried = true },
             new SiloHeartbeat(silo, life, 1),
+            new CommandRequest(default, new AdmitTenant("web")),
+            new CommandRequest(default, new ReserveSparse(silo, life, 1, 0, 0)),
             new JudgeLeases([]),
             new RenewLeases([]),
             new GetDrops(silo, life, 0),

@@ -1,0 +1,52 @@
+using Rum.Core;
+using Rum.Core.Council;
+using Rum.Core.Council.Codec;
+
+namespace Rum.Tests.Unit.Core;
+
+/// <content>The messages that version 0.2 added.</content>
+internal sealed partial class RandomCouncil
+{
+    private Command LevelOneCommand() =>
+        _random.Next(7) switch
+        {
+            0 => new AdmitTenant(Text()),
+            1 => new BindTenant(Text(), Tenant()),
+            2 => new RevokeTenantKeys(Text(), (uint)U64()),
+            3 => new ImportTenants(TenantCodec.Export(Tenants())),
+            4 => new PermitStop(Silo(), Life()),
+            5 => new PermitAllStops(),
+            _ => new ReserveSparse(Silo(), Life(), U64(), (long)U64(), (long)U64()),
+        };
+
+    private TenantEntry[] Tenants() =>
+        [
+            .. Enumerable
+                .Range(1, _random.Next(5))
+                .Select(i => new TenantEntry(
+                    $"tenant-{i}",
+                    new KeyOwner((uint)((_random.Next(1000) * 8) + i)),
+                    (uint)U64(),
+                    Quota()
+                )),
+        ];
+
+    private SiloFacts Facts() =>
+        new(Text(), _random.Next(3))
+        {
+            Stopping = Bool(),
+            SparseBytes = (long)U64(),
+            TenantsDecree = U64(),
+            RootKeys = _random.Next(4),
+            OldKeyUsers = Many(4, Text),
+        };
+
+    private SiloNews News() => new(U64(), Bool() ? new SparseReservation((long)U64(), U64(), Bool()) : null);
+
+    private ClusterDetails ClusterDetails() =>
+        new(_random.Next(3))
+        {
+            Silos = Many(4, Silo).Distinct().ToDictionary(static silo => silo, _ => Facts()),
+            Risks = new LossRisks(Many(4, Silo), Many(4, Silo), (int)U64()),
+        };
+}

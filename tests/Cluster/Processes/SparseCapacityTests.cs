@@ -43,7 +43,8 @@ public sealed class SparseCapacityTests : IDisposable
         await _cluster.StartAllAsync();
         Assert.Equal(1, await WriteFileAsync(1));
         using RemoteCouncil council = _cluster.Council();
-        Assert.Equal("", (await AllocateAsync(council, 56)).Message);
+        Assert.Equal("", (await AllocateAsync(council, 52)).Message);
+        // The writer's own heap takes 4 MiB more.
         Assert.InRange(await WriteFileAsync(64), 7, 8);
     }
 

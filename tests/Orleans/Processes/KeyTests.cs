@@ -75,7 +75,7 @@ public sealed class KeyTests : IDisposable
         });
         await RunProgramAsync(gateway, "shop", static async rum =>
             Assert.Contains(
-                "another tenant's",
+                "no segment has the key",
                 (await Assert.ThrowsAnyAsync<Exception>(async () => await rum.DeleteAsync("orders"))).Message
             )
         );

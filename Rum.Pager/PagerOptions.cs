@@ -1,3 +1,4 @@
+using Rum.Core;
 using Rum.Core.Cache;
 using Rum.FastPath.Tracing;
 using Rum.Pager.Paging;
@@ -58,6 +59,10 @@ public sealed record PagerOptions
     /// <summary>Where some of the faults are noted; null: nowhere. For traces.</summary>
     public FaultSamples? FaultSamples { get; init; }
 
-    /// <summary>For tests only.</summary>
-    public PagerDefect Defect { get; init; }
+    /// <summary>A planted defect for RUM's own tests. It has no effect in a release, and reads as None.</summary>
+    public PagerDefect Defect
+    {
+        get;
+        init => field = PlantedDefects.InTests(value);
+    }
 }

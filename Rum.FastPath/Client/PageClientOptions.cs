@@ -81,8 +81,12 @@ public sealed record PageClientOptions
     /// </summary>
     public Action<Incarnation>? WayIsNarrow { get; init; }
 
-    /// <summary>A rule that it doesn't keep.</summary>
-    public TakeOverDefect Defect { get; init; }
+    /// <summary>A planted defect for RUM's own tests. It has no effect in a release, and reads as None.</summary>
+    public TakeOverDefect Defect
+    {
+        get;
+        init => field = PlantedDefects.InTests(value);
+    }
 
     /// <summary>
     /// Called, on the owner's thread, when a silo's answer or a missing route shows that the view is out of date. Must

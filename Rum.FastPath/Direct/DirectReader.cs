@@ -43,7 +43,7 @@ public sealed unsafe class DirectReader : IDisposable
         _tableCount = header.Tables;
         _slotCount = header.Slots;
         Incarnation = new Incarnation(header.Incarnation);
-        _defect = defect;
+        _defect = PlantedDefects.InTests(defect);
     }
 
     /// <summary>The incarnation of the silo whose memory it is.</summary>

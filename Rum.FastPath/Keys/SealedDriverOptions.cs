@@ -1,3 +1,5 @@
+using Rum.Core;
+
 namespace Rum.FastPath.Keys;
 
 /// <summary>How strictly frames must be sealed.</summary>
@@ -50,8 +52,12 @@ public sealed record SealedDriverOptions
     /// <summary>Fills keys with random bytes; null: by the kernel.</summary>
     public RandomBytes? Random { get; init; }
 
-    /// <summary>A rule that it doesn't keep.</summary>
-    public SealDefect Defect { get; init; }
+    /// <summary>A planted defect for RUM's own tests. It has no effect in a release, and reads as None.</summary>
+    public SealDefect Defect
+    {
+        get;
+        init => field = PlantedDefects.InTests(value);
+    }
 }
 
 /// <summary>Fills memory with random bytes.</summary>

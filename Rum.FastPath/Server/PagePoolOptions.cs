@@ -1,3 +1,5 @@
+using Rum.Core;
+
 namespace Rum.FastPath.Server;
 
 /// <summary>
@@ -33,8 +35,10 @@ public sealed record PagePoolOptions
     /// </summary>
     public bool WarmsAhead { get; init; }
 
-    /// <summary>
-    /// A rule that isn't kept, so that the simulator's checkers can show that they see it. None outside of tests.
-    /// </summary>
-    public ReplicaDefect Defect { get; init; }
+    /// <summary>A planted defect for RUM's own tests. It has no effect in a release, and reads as None.</summary>
+    public ReplicaDefect Defect
+    {
+        get;
+        init => field = PlantedDefects.InTests(value);
+    }
 }

@@ -1,3 +1,5 @@
+using Rum.Core;
+
 namespace Rum.FastPath.Server;
 
 /// <summary>Limits of a <see cref="PageServer"/>.</summary>
@@ -54,10 +56,12 @@ public sealed record PageServerOptions
     /// </summary>
     public Action? ViewIsBehind { get; init; }
 
-    /// <summary>
-    /// A rule that isn't kept, so that the simulator's checkers can show that they see it. None outside of tests.
-    /// </summary>
-    public ReplicaDefect Defect { get; init; }
+    /// <summary>A planted defect for RUM's own tests. It has no effect in a release, and reads as None.</summary>
+    public ReplicaDefect Defect
+    {
+        get;
+        init => field = PlantedDefects.InTests(value);
+    }
 
     /// <summary>
     /// How long a driver may refuse answers before they are dropped; longer than a scheduler slice, and than what a

@@ -44,11 +44,6 @@ internal sealed record ClientSettings
     /// <summary>RUM_KEY_FILE: the key by which this process speaks to the silos, empty for none.</summary>
     public string KeyFile { get; private init; } = "";
 
-    /// <summary>
-    /// RUM_TEST_DEFECT: for tests that prove that they would notice; updates are then lost on purpose.
-    /// </summary>
-    public PagerDefect Defect { get; private init; }
-
     /// <summary>RUM_PAGER: auto, move or copy.</summary>
     public string Pager { get; private init; } = "auto";
 
@@ -103,16 +98,6 @@ internal sealed record ClientSettings
             Dpdk = variable("RUM_DPDK") ?? "",
             UdpPayload = Payload(variable, "RUM_UDP_PAYLOAD"),
             KeyFile = variable(ProcessKeys.Variable) ?? "",
-            Defect = Enum.Parse<PagerDefect>(
-                OneOf(
-                    variable,
-                    "RUM_TEST_DEFECT",
-                    nameof(PagerDefect.None),
-                    nameof(PagerDefect.AbsentAtMoveOut),
-                    nameof(PagerDefect.ShortHash)
-                ),
-                ignoreCase: true
-            ),
             Pager = OneOf(variable, "RUM_PAGER", "auto", "move", "copy"),
             Faults = Enum.Parse<FaultMode>(OneOf(variable, "RUM_FAULT", "handler", "inline"), ignoreCase: true),
             FaultTimeout = Time(variable, "RUM_FAULT_TIMEOUT"),

@@ -1,3 +1,4 @@
+using Rum.Core;
 using Rum.Core.Cache;
 
 namespace Rum.Pager.Paging;
@@ -38,6 +39,10 @@ public sealed record PagerEngineOptions
     /// <summary>Where some of the faults are noted; null: nowhere.</summary>
     public FaultSamples? FaultSamples { get; init; }
 
-    /// <summary>For tests that prove that they would notice: the engine then loses updates on purpose.</summary>
-    public PagerDefect Defect { get; init; }
+    /// <summary>A planted defect for RUM's own tests. It has no effect in a release, and reads as None.</summary>
+    public PagerDefect Defect
+    {
+        get;
+        init => field = PlantedDefects.InTests(value);
+    }
 }

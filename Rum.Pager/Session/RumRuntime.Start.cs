@@ -135,7 +135,6 @@ internal sealed partial class RumRuntime
                 FaultTimeout = settings.FaultTimeout,
                 // Filters such as systemd's ~@resources end a process that changes its scheduling.
                 FollowFaults = settings.ShareCpu ?? !ProcessRights.IsFiltered(),
-                Defect = settings.Defect,
                 EvictionBatch = transports.GathersSends ? 16 : 1,
                 // Each page by itself, then.
                 WindowPages = settings.PageTrace.Length > 0 ? 0 : SlotPool.Run,
@@ -211,8 +210,6 @@ internal sealed partial class RumRuntime
     /// <summary>What the program should know of how its memory works here, a line each.</summary>
     internal static IEnumerable<string> Warnings(bool userModeOnly, bool moves, ClientSettings settings)
     {
-        if (settings.Defect != PagerDefect.None)
-            yield return $"rum: RUM_TEST_DEFECT={settings.Defect}: updates will be lost on purpose";
         if (settings.Log < LogLevel.Warn)
             yield break;
         if (userModeOnly)

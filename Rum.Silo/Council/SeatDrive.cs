@@ -1,3 +1,5 @@
+using Rum.Core;
+
 namespace Rum.Silo.Council;
 
 /// <summary>
@@ -11,6 +13,10 @@ public sealed record SeatDrive(ulong Nonce, Func<int, int> Random)
     /// <summary>Told each decree as it is applied, before anybody is told what came of it.</summary>
     public Action<ulong, byte[]>? Applied { get; init; }
 
-    /// <summary>A rule that it doesn't keep.</summary>
-    public SeatDefect Defect { get; init; }
+    /// <summary>A planted defect for RUM's own tests. It has no effect in a release, and reads as None.</summary>
+    public SeatDefect Defect
+    {
+        get;
+        init => field = PlantedDefects.InTests(value);
+    }
 }

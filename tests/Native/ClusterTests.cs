@@ -201,17 +201,17 @@ public sealed class ClusterTests(NativePrograms programs, SharedSilos shared)
         TestContext.Current.TestOutputHelper?.WriteLine(output);
     }
 
-    // A page that is absent at move-out is not among the defects here: a ring keeps frames in order, so the next read
-    // still finds the write before it. tests/Stress, whose channel lets requests overtake one another, catches that
-    // one.
+    // The stress proves itself on a planted defect. tests/Stress plants subtler ones inside the pager.
     [Theory]
     [InlineData("handler")]
     [InlineData("inline")]
     public async Task The_stress_catches_a_broken_evictor(string fault)
     {
+        Needs.PageMoves();
+        string defect = programs.CompileLibrary("broken_evictor");
         SiloGroup silos = await shared.GetAsync();
         (int code, string output) = programs.Run(
-            [.. silos.Settings, ("RUM_CACHE", "4M"), ("RUM_TEST_DEFECT", "ShortHash"), ("RUM_FAULT", fault)],
+            [.. silos.Settings, ("RUM_CACHE", "4M"), ("LD_PRELOAD", defect), ("RUM_FAULT", fault)],
             "stress",
             "--seconds",
             "70",

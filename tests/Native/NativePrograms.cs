@@ -47,12 +47,20 @@ public sealed class NativePrograms : IAsyncLifetime
         }
     }
 
+    /// <summary>Compiles a shared library for LD_PRELOAD and returns its path.</summary>
+    public string CompileLibrary(string name)
+    {
+        string library = Path.Combine(_folder, $"lib{name}.so");
+        Compile(library, false, "-shared", "-fPIC", Source($"programs/{name}.c"));
+        return library;
+    }
+
     /// <summary>Compiles rum-lua once and returns its path; skips the test where that can't be.</summary>
     public string CompileLua()
     {
-        Assert.SkipUnless(
+        Needs.Installed(
             File.Exists("/usr/bin/lua5.4") && File.Exists("/usr/include/lua5.4/lua.h"),
-            "lua5.4 or liblua5.4-dev is not installed"
+            "lua5.4 or liblua5.4-dev"
         );
         string program = Path.Combine(_folder, "rum-lua");
         string[] sources = Directory.GetFiles(Path.Combine(Root, "apps/lua"), "*.c");

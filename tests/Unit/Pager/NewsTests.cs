@@ -41,10 +41,7 @@ public sealed class NewsTests
             read.Add(name);
             return null;
         });
-        Assert.Equal(
-            Variables.Known.Order(),
-            read.Where(static name => !name.StartsWith("RUM_TEST_", StringComparison.Ordinal)).Order()
-        );
+        Assert.Equal(Variables.Known.Order(), read.Order());
     }
 
     [Fact]

@@ -6,25 +6,25 @@ using Rum.Silo.Reporting;
 namespace Rum.Cluster.Tests.Released;
 
 /// <summary>
-/// A cluster of a released version gets this one, and keys, silo by silo, under a program of that version which writes
-/// all the while. The release is built for it, which takes minutes: so in make soak alone, or where RUM_RELEASED names
-/// the folder of a release that is built already.
+/// A cluster of each release is upgraded silo by silo, under a program of that release which writes all the while. The
+/// first release had no keys and gets them on the way; the second requires them throughout. Building a release into
+/// artifacts/released takes minutes, so only make soak runs this.
 /// </summary>
 public sealed class UpgradeTests
 {
     private const int Silos = 3;
-    private const string Release = "fe1bac8";
 
     private readonly int[] _ports = [.. Enumerable.Range(0, Silos).Select(static _ => Ports.Free())];
     private readonly TestProcess?[] _silos = new TestProcess?[Silos];
 
     [Theory]
-    [InlineData("static")]
-    [InlineData("orleans")]
-    public async Task A_cluster_of_a_release_gets_this_version_and_keys(string plane)
+    [InlineData("fe1bac8", "static", false)]
+    [InlineData("fe1bac8", "orleans", false)]
+    [InlineData("5ae6d45e", "static", true)]
+    public async Task A_cluster_of_a_release_gets_this_version_and_keys(string release, string plane, bool hadKeys)
     {
         using var directory = new TemporaryDirectory();
-        string old = await BuildAsync(directory),
+        string old = await BuildAsync(release, directory),
             machines = directory.File("machines.csv"),
             root = directory.File("cluster.key"),
             own = directory.File("web.key");
@@ -40,34 +40,26 @@ public sealed class UpgradeTests
             ["RUM_COPIES"] = "2",
             ["RUM_TRANSPORT"] = "udp",
         };
+        string[] before = hadKeys ? ["--plane", plane, "--key-file", root] : ["--plane", plane],
+            after = hadKeys ? before : [.. before, "--key-file", root, "--security", "accept"];
+        var asking = new Dictionary<string, string> { ["RUM_MACHINES"] = machines };
+        if (hadKeys)
+            (environment["RUM_KEY_FILE"], asking["RUM_KEY_FILE"]) = (own, root);
         try
         {
             for (int silo = 0; silo < Silos; silo++)
-                Start(
-                    silo,
-                    Path.Combine(old, "artifacts", "bin", "Rum.Cli", "release", "rum.dll"),
-                    directory,
-                    silo == 0 ? ["--plane", plane, "--init"] : ["--plane", plane]
-                );
-            await HealedAsync(machines);
+                Start(silo, Path.Combine(old, "rum.dll"), directory, silo == 0 ? [.. before, "--init"] : before);
+            await HealedAsync(asking);
             // The program finds the library of its time first.
-            using NativeProgram writer = NativeProgram.Start(
-                writes,
-                new(environment) { ["LD_LIBRARY_PATH"] = Path.Combine(old, "artifacts", "native", "linux-x64") }
-            );
+            using NativeProgram writer = NativeProgram.Start(writes, new(environment) { ["LD_LIBRARY_PATH"] = old });
             await writer.WaitForAsync("filled");
             for (int silo = 0; silo < Silos; silo++)
             {
                 await _silos[silo]!.KillAsync();
-                Start(
-                    silo,
-                    Path.Combine(AppContext.BaseDirectory, "rum.dll"),
-                    directory,
-                    ["--plane", plane, "--key-file", root, "--security", "accept"]
-                );
+                Start(silo, Path.Combine(AppContext.BaseDirectory, "rum.dll"), directory, after);
                 // Until then the cluster looks whole: nobody has missed the silo yet.
                 await _silos[silo]!.SaysAsync(" under the name ");
-                await HealedAsync(machines);
+                await HealedAsync(asking);
                 Assert.False(writer.HasExited, writer.Output);
             }
             writer.Say("stop");
@@ -135,22 +127,18 @@ public sealed class UpgradeTests
     }
 
     // All copies, and a council that can spare the next one.
-    private async Task HealedAsync(string machines)
+    private async Task HealedAsync(Dictionary<string, string> environment)
     {
         string last = "";
         await Eventually.Async(
             async () =>
             {
                 Assert.All(_silos, static silo => Assert.False(silo!.HasExited, silo.Said));
-                (int exit, string output, string errors) = await RumProcess.RunAsync(
-                    "status",
-                    "--machines",
-                    machines,
-                    "--json"
-                );
-                last = output + errors;
+                using RumProcess status = RumProcess.Start(environment, "status", "--json");
+                int exit = await status.ExitAsync();
+                last = status.Said;
                 return exit == 0
-                    && JsonSerializer.Deserialize(output, ReportJson.Default.ClusterReport)
+                    && JsonSerializer.Deserialize(status.Output, ReportJson.Default.ClusterReport)
                         is { Shards: { Incomplete: 0, Learning: 0, Lost: 0 } } cluster
                     && cluster.Silos.Count(static silo => silo.State == "up") == Silos
                     && cluster.Council.Count(static seat =>
@@ -162,32 +150,41 @@ public sealed class UpgradeTests
         );
     }
 
-    private static async Task<string> BuildAsync(TemporaryDirectory directory)
+    // The folder with the release's rum.dll and librum.so.
+    private static async Task<string> BuildAsync(string release, TemporaryDirectory directory)
     {
-        if (Environment.GetEnvironmentVariable("RUM_RELEASED") is { Length: > 0 } built)
+        Assert.SkipUnless(Soak.Runs, $"it builds release {release}: make soak");
+        string built = Path.Combine(Repository.Root, "artifacts", "released", release),
+            source = directory.File(release);
+        if (Directory.Exists(built))
             return built;
-        if (!Soak.Runs)
-            Assert.Skip($"it builds release {Release}: make soak, or RUM_RELEASED=FOLDER");
-        string folder = directory.File(Release);
-        foreach (
-            string[] command in new string[][]
-            {
-                ["git", "clone", "--quiet", "--shared", Repository.Root, folder],
-                ["git", "-C", folder, "checkout", "--quiet", Release],
-                ["dotnet", "build", Path.Combine(folder, "Rum.Cli"), "-c", "Release", "-nologo", "-v:quiet"],
-            }
-        )
+        Needs.Installed(
+            await RunAsync("git", "-C", Repository.Root, "cat-file", "-e", release) is (0, _),
+            $"commit {release} (git fetch --unshallow)"
+        );
+        string[][] commands =
+        [
+            ["git", "clone", "--quiet", "--shared", Repository.Root, source],
+            ["git", "-C", source, "checkout", "--quiet", release],
+            ["dotnet", "publish", Path.Combine(source, "Rum.Cli"), "-p:RunAnalyzers=false", "-o", built + ".new"],
+        ];
+        foreach (string[] command in commands)
         {
-            using Process step = Process.Start(
-                new ProcessStartInfo(command[0], command[1..]) { RedirectStandardOutput = true }
-            )!;
-            string said = await step.StandardOutput.ReadToEndAsync();
-            await step.WaitForExitAsync();
-            if (step.ExitCode != 0 && command[0] == "git")
-                Assert.Skip($"commit {Release} isn't in this clone");
-            Assert.True(step.ExitCode == 0, said);
+            (int exit, string output) = await RunAsync(command);
+            Assert.True(exit == 0, output);
         }
-        return folder;
+        Directory.Move(built + ".new", built);
+        return built;
+    }
+
+    private static async Task<(int Exit, string Output)> RunAsync(params string[] command)
+    {
+        using Process step = Process.Start(
+            new ProcessStartInfo(command[0], command[1..]) { RedirectStandardOutput = true }
+        )!;
+        string output = await step.StandardOutput.ReadToEndAsync();
+        await step.WaitForExitAsync();
+        return (step.ExitCode, output);
     }
 
     // Without a variable that tests set and the release doesn't know.

@@ -51,7 +51,12 @@ internal static partial class BenchCommands
             DefaultValueFactory = _ => DefaultOutDirectory(),
         };
         Option<string> charts = ChartsOption();
-        foreach (Option option in new Option[] { only, layout, quick, json, repeats, output, charts })
+        var page = new Option<string?>("--page")
+        {
+            Description = "Measure the figures that this Markdown file names, and rewrite its tables",
+            HelpName = "file",
+        };
+        foreach (Option option in new Option[] { only, layout, quick, json, repeats, output, charts, page })
             command.Options.Add(option);
         command.SetAction(parsed =>
         {
@@ -71,6 +76,7 @@ internal static partial class BenchCommands
                 Json = parsed.GetValue(json),
                 Repeats = parsed.GetValue(repeats),
                 ChartDirectory = parsed.GetValue(charts)!,
+                PageFile = parsed.GetValue(page),
             }.Run();
         });
         command.Subcommands.Add(BuildReport());

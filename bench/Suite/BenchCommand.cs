@@ -32,6 +32,9 @@ internal sealed class BenchCommand
     /// <summary>Where figures.jsonl and the charts go.</summary>
     public required string ChartDirectory { get; init; }
 
+    /// <summary>A page whose figures are measured and whose tables are rewritten; null for none.</summary>
+    public string? PageFile { get; init; }
+
     /// <summary>
     /// Runs the chosen steps; what was measured until the user stopped it is printed like everything else.
     /// </summary>
@@ -40,7 +43,7 @@ internal sealed class BenchCommand
         if (Names.Unknown(BenchCatalog.Steps).ToList() is { Count: > 0 } unknown)
         {
             Console.Error.WriteLine(
-                $"rum bench: nothing is called {string.Join(" or ", unknown)}; there are "
+                $"rum bench: there is no benchmark named {string.Join(" or ", unknown)}; the groups are "
                     + string.Join(
                         ", ",
                         BenchCatalog.Steps.SelectMany(step => step.Names).Select(name => name.Split('.')[0]).Distinct()
@@ -49,7 +52,8 @@ internal sealed class BenchCommand
             );
             return ExitCode.Usage;
         }
-        IReadOnlyList<(BenchStep, BenchLayout)> plan = Names.Plan(BenchCatalog.Steps, Layouts);
+        BenchPage? page = ReadPage();
+        IReadOnlyList<(BenchStep, BenchLayout)> plan = page?.Plan() ?? Names.Plan(BenchCatalog.Steps, Layouts);
         if (plan.Count == 0)
         {
             IEnumerable<string> elsewhere = Names
@@ -58,7 +62,7 @@ internal sealed class BenchCommand
                 .Distinct()
                 .Select(layout => layout.Name());
             Console.Error.WriteLine(
-                $"rum bench: {string.Join(", ", Names.Asked)} can't be measured with --layout "
+                $"rum bench: {string.Join(", ", Names.Asked)} cannot be measured with --layout "
                     + $"{string.Join(" ", Layouts)}, only with {string.Join(" or ", elsewhere)}"
             );
             return ExitCode.Usage;
@@ -101,16 +105,47 @@ internal sealed class BenchCommand
         foreach ((string name, string why) in runner.Skipped)
             Console.Error.WriteLine($"not measured: {name}: {why}");
         if (context.Stopped)
-            Console.Error.WriteLine("stopped before the end; what is above was measured");
+            Console.Error.WriteLine("interrupted; the figures above are complete");
         if (!Json && runner.Figures.Count > 0)
         {
             Console.WriteLine();
             foreach (string path in ChartSet.Write(ChartDirectory, runner.Figures))
                 Console.WriteLine(path);
         }
+        if (page is not null && !context.Stopped)
+        {
+            File.WriteAllText(
+                PageFile!,
+                page.Fill(
+                    runner.Figures,
+                    $"Measured on {DateTime.UtcNow:yyyy-MM-dd} with {Repeats ?? 5} runs of each figure.\n"
+                        + $"Machine: {BenchTable.Machine()}."
+                )
+            );
+            Console.Error.WriteLine($"wrote the tables of {PageFile}");
+        }
         return context.Stopped ? ExitCode.Interrupted
             : runner.Figures.Count > 0 ? ExitCode.Ok
             : ExitCode.Failed;
+    }
+
+    private BenchPage? ReadPage()
+    {
+        if (PageFile is null)
+            return null;
+        if (Quick || !Names.All || Layouts.Count > 0)
+            throw new CommandFailedException(
+                ExitCode.Usage,
+                "--page cannot be combined with --quick, --only or --layout"
+            );
+        if (!File.Exists(PageFile))
+            throw new CommandFailedException(ExitCode.Usage, $"--page: {PageFile} does not exist");
+        var page = new BenchPage(File.ReadAllText(PageFile), BenchCatalog.Steps);
+        if (page.Unknown.FirstOrDefault() is { } unknown)
+            throw new CommandFailedException(ExitCode.Usage, $"{PageFile} names the unknown figure {unknown}");
+        return page.Plan().Count > 0
+            ? page
+            : throw new CommandFailedException(ExitCode.Usage, $"{PageFile} has no <!-- figures ... --> marker");
     }
 
     private void Measure(

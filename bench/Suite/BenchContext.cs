@@ -174,7 +174,7 @@ internal sealed class BenchContext(string outDirectory, bool quick) : IDisposabl
         }
         catch (JsonException e)
         {
-            throw new BenchException($"{program.Name} printed what is no figure: {e.Message}");
+            throw new BenchException($"{program.Name} printed an invalid result: {e.Message}");
         }
     }
 
@@ -247,7 +247,7 @@ internal sealed class BenchContext(string outDirectory, bool quick) : IDisposabl
             }
             catch (Win32Exception e)
             {
-                throw new BenchException($"{start.FileName} can't be started: {e.Message}");
+                throw new BenchException($"cannot start {start.FileName}: {e.Message}");
             }
         }
     }

@@ -35,14 +35,14 @@ internal sealed class BenchLoad : IDisposable
         }
         catch (Win32Exception e)
         {
-            throw new BenchException($"{program} can't be started: {e.Message}");
+            throw new BenchException($"cannot start {program}: {e.Message}");
         }
         Task<string?> line = load._process.StandardOutput.ReadLineAsync();
         if (line.Wait(StartPatience) && line.Result is not null)
             return load;
         load.Dispose();
         throw new BenchException(
-            $"{program} {string.Join(' ', start.ArgumentList)} did not begin: {load._errors.Result.Trim()}"
+            $"{program} {string.Join(' ', start.ArgumentList)} did not start: {load._errors.Result.Trim()}"
         );
     }
 
@@ -51,7 +51,8 @@ internal sealed class BenchLoad : IDisposable
     {
         if (_process.HasExited)
             throw new BenchException(
-                $"the load ended with {_process.ExitCode} before the measurement did: {_errors.Result.Trim()}"
+                $"the load generator exited with {_process.ExitCode} before the measurement finished: "
+                    + $"{_errors.Result.Trim()}"
             );
     }
 

@@ -17,6 +17,6 @@ internal sealed record BenchProgram(string[] Command, params (string Name, strin
     public void CheckEnd(int exitCode, string errors)
     {
         if (exitCode != 0 || errors.Contains("local memory", StringComparison.Ordinal))
-            throw new BenchException($"{Name} ended with {exitCode}: {errors.Trim()}");
+            throw new BenchException($"{Name} exited with {exitCode}: {errors.Trim()}");
     }
 }

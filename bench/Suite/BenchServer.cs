@@ -198,7 +198,7 @@ internal sealed class BenchServer : IDisposable
         {
             if (process.HasExited || Environment.TickCount64 > deadline)
             {
-                string why = process.HasExited ? $"ended with {process.ExitCode}" : "does not answer";
+                string why = process.HasExited ? $"exited with {process.ExitCode}" : "does not answer";
                 server.Dispose();
                 lock (server._said)
                     throw new BenchException($"{kind} on port {port} {why}: {string.Join(" | ", server._said)}");

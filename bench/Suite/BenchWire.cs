@@ -89,7 +89,7 @@ internal sealed class BenchWire : IDisposable
 
     /// <summary>Why there can't be one here, or null.</summary>
     public static string? Missing() =>
-        !Environment.IsPrivilegedProcess ? "makes network namespaces: needs root"
+        !Environment.IsPrivilegedProcess ? "creating network namespaces needs root"
         : Array.Find(["ip", "unshare", "nsenter"], program => !StepTools.OnPath(program)) is string program
             ? $"{program} is not installed"
         : null;
@@ -145,7 +145,7 @@ internal sealed class BenchWire : IDisposable
         )
         {
             if (holder.HasExited || waited.Elapsed > Patience)
-                throw new BenchException("unshare -n makes no network namespace here");
+                throw new BenchException("unshare -n cannot create a network namespace here");
             Thread.Sleep(1);
         }
         return holder;
@@ -175,7 +175,7 @@ internal sealed class BenchWire : IDisposable
         }
         catch (Win32Exception e)
         {
-            throw new BenchException($"{program} can't be started: {e.Message}");
+            throw new BenchException($"cannot start {program}: {e.Message}");
         }
     }
 

@@ -51,7 +51,7 @@ internal sealed partial class ClusterEvents : IDisposable
             times.Add(clock.Elapsed.TotalMicroseconds);
             if (view.Decree < decided.Decree)
                 throw new BenchException(
-                    $"the view is of decree {view.Decree}, before the silo was taken for dead in {decided.Decree}"
+                    $"the view is at log index {view.Decree}, before the silo was marked dead at {decided.Decree}"
                 );
         }
         (double steal, double foreign) = CpuAccount.Now(_silos.ProcessIds).Since(before);
@@ -98,6 +98,6 @@ internal sealed partial class ClusterEvents : IDisposable
         CouncilAnswer answer = await council.AskAsync(new CommandRequest(id, command), default);
         return answer is CommandAnswer { Result: { Error: RumError.None } result }
             ? result
-            : throw new BenchException($"the council refuses: {answer}");
+            : throw new BenchException($"the council refused: {answer}");
     }
 }

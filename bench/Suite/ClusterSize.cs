@@ -20,14 +20,14 @@ internal static class ClusterSize
     [
         "silos",
         "state",
-        "bytes a silo",
+        "bytes per silo",
         "join",
         "suspect",
         "allocate",
         "view",
         "messages",
-        "a client has it after ms",
-        "told of a join",
+        "client fetch ms",
+        "join delta",
         "client map",
         "max/mean",
         "empty silos",
@@ -155,7 +155,7 @@ internal static class ClusterSize
         Result result = machine.Apply(decree, id, command);
         return result.Error == RumError.None
             ? result
-            : throw new BenchException($"the council refuses: {result.Message}");
+            : throw new BenchException($"the council refused: {result.Message}");
     }
 
     private static string Number(long number) => number.ToString("N0", CultureInfo.InvariantCulture);

@@ -140,6 +140,6 @@ internal static class CouncilBench
         CouncilAnswer answer = await council.AskAsync(new CommandRequest(id, command), default);
         return answer is CommandAnswer { Result: { Error: RumError.None } result }
             ? result
-            : throw new BenchException($"the council refuses: {answer}");
+            : throw new BenchException($"the council refused: {answer}");
     }
 }

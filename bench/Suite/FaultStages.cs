@@ -44,7 +44,7 @@ internal static class FaultStages
     {
         List<long[]> faults = Join(Read(program), Read(client), Read(silo));
         if (faults.Count < 100)
-            throw new BenchException($"only {faults.Count} faults have all their moments");
+            throw new BenchException($"only {faults.Count} faults have all their timestamps");
         faults.Sort(static (a, b) => a[0].CompareTo(b[0]));
         int from = faults.Count * 9 / 20,
             to = Math.Max(faults.Count * 11 / 20, from + 1);

@@ -132,7 +132,7 @@ internal static class RoundTrip
                         ways.RouteTo(member.Incarnation, member.Mac)
                         ?? throw new CommandFailedException(
                             ExitCode.Failed,
-                            $"{member.Endpoint} doesn't answer over DPDK"
+                            $"{member.Endpoint} does not answer over DPDK"
                         )
                     ),
                 ]
@@ -159,7 +159,7 @@ internal static class RoundTrip
                         ),
                         _ => throw new CommandFailedException(
                             ExitCode.Usage,
-                            $"--transport {transport}: there are shm, udp and dpdk"
+                            $"--transport {transport}: expected shm, udp or dpdk"
                         ),
                     }
                 ),

@@ -85,7 +85,7 @@ internal sealed class SwapArea : IDisposable
         if (!File.Exists(Path.Combine(Control, "hot_add")))
             return "the kernel has no zram (modprobe zram)";
         if ((File.GetUnixFileMode(Path.Combine(Control, "hot_add")) & UnixFileMode.UserRead) == 0)
-            return "this machine doesn't permit another zram device (the mode of " + Control + "/hot_add)";
+            return "this machine does not permit another zram device (the mode of " + Control + "/hot_add)";
         if (
             !IsV1
             && !(

@@ -55,8 +55,8 @@ internal static class ChartSet
                 && !figure.Name.StartsWith("alloc.", StringComparison.Ordinal),
             figure => (figure.OpsPerSecond, 0),
             "Throughput",
-            "pages (faults, scans, copies, values of 4 KiB) a second, one thread",
-            "a second (logarithmic)"
+            "pages (faults, scans, copies, values of 4 KiB) per second, one thread",
+            "per second (logarithmic)"
         );
 
     /// <summary>Faults a second by threads; null when only one thread was measured.</summary>
@@ -82,10 +82,10 @@ internal static class ChartSet
         return curves.Count == 0
             ? null
             : CurveChart.Draw(
-                "Faults a second by threads of the program",
+                "Faults per second by number of threads",
                 "layout split; all threads share one pager thread and one CPU",
                 "threads",
-                "touches a second (logarithmic)",
+                "accesses per second (logarithmic)",
                 [.. Threads.Select(count => $"{count}")],
                 curves,
                 ""

@@ -263,7 +263,7 @@ internal static class DpdkSteps
                     .OrderBy(sample => sample.OpsPerSecond),
             ];
             if (each.Length != BenchDevices.Ports)
-                throw new BenchException($"{each.Length} of {BenchDevices.Ports} programs came to an end");
+                throw new BenchException($"{each.Length} of {BenchDevices.Ports} programs finished");
             // To each of them the others are foreign.
             return new Dictionary<string, Sample>
             {

@@ -210,7 +210,7 @@ internal static class ProgramSteps
             }
         }
 
-        throw new BenchException($"{Redis} ended with {server.ExitCode}");
+        throw new BenchException($"{Redis} exited with {server.ExitCode}");
     }
 
     private static string Script(string name)

@@ -12,8 +12,7 @@ public sealed class BenchProcessTests
 
     private static RumProcess Start(params string[] arguments)
     {
-        if (!File.Exists(Path.Combine(Built, "bin", "bench", "curve")))
-            Assert.Skip("out/bin/bench is not built; run make");
+        Needs.Installed(File.Exists(Path.Combine(Built, "bin", "bench", "curve")), "out/bin/bench (run make)");
         return RumProcess.Start(["bench", "--out", Built, .. arguments]);
     }
 
@@ -60,7 +59,7 @@ public sealed class BenchProcessTests
         );
         Assert.Equal(130, await rum.StopAsync());
         Assert.Contains("| memcpy", rum.Output);
-        Assert.Contains("stopped before the end", rum.Errors);
+        Assert.Contains("interrupted; the figures above", rum.Errors);
         Assert.True(File.Exists(Path.Combine(directory.Path, "throughput.svg")), rum.Output);
     }
 
@@ -88,8 +87,13 @@ public sealed class BenchProcessTests
     [Fact]
     public async Task KilledItLeavesNoSwapDevice()
     {
-        if (SwapArea.WhyNot() is { } why)
-            Assert.Skip(why);
+        const string Add = "/sys/class/zram-control/hot_add";
+        Assert.SkipUnless(
+            Environment.IsPrivilegedProcess
+                && File.Exists(Add)
+                && File.GetUnixFileMode(Add).HasFlag(UnixFileMode.UserRead),
+            "this machine does not permit another zram device"
+        );
         using RumProcess rum = Start("--quick", "--only", "peer.zram.read", "--repeats", "9");
         string? device = null,
             group = null;
@@ -171,6 +175,6 @@ public sealed class BenchProcessTests
     {
         using RumProcess rum = Start("--only", "flor");
         Assert.Equal(2, await rum.ExitAsync());
-        Assert.Contains("nothing is called flor; there are kernel, memcpy", rum.Errors);
+        Assert.Contains("there is no benchmark named flor; the groups are kernel, memcpy", rum.Errors);
     }
 }

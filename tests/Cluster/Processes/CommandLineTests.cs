@@ -73,7 +73,7 @@ public sealed class CommandLineTests
     [InlineData("rum status --silo banana", "--silo: 'banana' is not an IP address")]
     [InlineData(
         "rum bench --only kernel.touch --layout split",
-        "kernel.touch can't be measured with --layout split, only with one"
+        "kernel.touch cannot be measured with --layout split, only with one"
     )]
     [InlineData(
         "rum cluster init --data d --copies two",

@@ -8,13 +8,12 @@ public sealed class HashTableTests(Silo silo)
     [Fact]
     public async Task Hundreds_of_thousands_of_entries_are_found_again_by_name()
     {
+        Needs.Userfaultfd();
         using var program = new HashTable(
             new Dictionary<string, string> { ["RUM_MACHINES"] = silo.Machines, ["RUM_CACHE"] = "24M" },
             $"{Entries}"
         );
         int exit = await program.ExitAsync(secondsMax: 600);
-        if (program.Said.Contains("userfaultfd"))
-            Assert.Skip(program.Said);
         Assert.True(exit == 0, program.Said);
         Assert.Contains("0 wrong; cache 24 MiB", program.Said);
         Assert.Contains($"{Entries - Entries / 100:N0} entries left", program.Said);

@@ -22,16 +22,9 @@ public sealed class Silo : IAsyncLifetime
     /// <summary>A client, or the reason to skip where this machine can't run one.</summary>
     public async Task<RumClient> ConnectAsync(Func<RumClientOptions, RumClientOptions>? change = null)
     {
-        try
-        {
-            RumClientOptions options = Options;
-            return await RumClient.ConnectAsync(change is null ? options : change(options));
-        }
-        catch (UserfaultfdUnavailableException e)
-        {
-            Assert.Skip(e.Message);
-            throw;
-        }
+        Needs.Userfaultfd();
+        RumClientOptions options = Options;
+        return await RumClient.ConnectAsync(change is null ? options : change(options));
     }
 
     /// <summary>Stops the silo's process in its tracks; whoever disposes the result lets it go on.</summary>

@@ -59,14 +59,8 @@ internal sealed class DpdkCluster : IAsyncDisposable
     /// <summary>Starts a silo over the wire.</summary>
     public static async Task<DpdkCluster> StartAsync(Way way)
     {
-        try
-        {
-            DpdkLibrary.Load();
-        }
-        catch (DpdkException e)
-        {
-            Assert.Skip(e.Message);
-        }
+        Needs.Dpdk();
+        DpdkLibrary.Load();
         NetworkNamespace? space = null;
         if (way.Mtu > 0)
         {

@@ -52,8 +52,10 @@ public sealed class ClientTests(SharedServer server, SharedSilo silo) : IClassFi
     {
         // Debian's python3 has Debian's packages; another one on the PATH hasn't.
         const string python = "/usr/bin/python3";
-        if (!File.Exists(python) || await RunAsync(python, "", "-c", "import redis") is not (0, _))
-            Assert.Skip("Needs Debian's python3-redis.");
+        Needs.Installed(
+            File.Exists(python) && await RunAsync(python, "", "-c", "import redis") is (0, _),
+            "python3-redis"
+        );
         await RunWorkloadAsync(port => RunAsync(python, "", Script("redis_py.py"), port));
     }
 
@@ -68,8 +70,7 @@ public sealed class ClientTests(SharedServer server, SharedSilo silo) : IClassFi
             $"command -v npm > /dev/null && npm install --silent --no-audit --no-fund "
                 + $"--prefix {directory.Path} ioredis@5"
         );
-        if (code != 0)
-            Assert.Skip($"Needs npm and its registry: {said}");
+        Needs.Installed(code == 0, $"ioredis from npm ({said})");
         await RunWorkloadAsync(port => RunAsync("node", directory.File("node_modules"), Script("ioredis.js"), port));
     }
 

@@ -125,8 +125,7 @@ public sealed class ClusterTests
     private static async Task RunCliAsync(params string[] arguments)
     {
         const string cli = "/usr/bin/redis-cli";
-        if (!File.Exists(cli))
-            Assert.Skip("Needs redis-cli (Debian's package redis-tools).");
+        Needs.Installed(File.Exists(cli), "redis-tools");
         using Process process = Process.Start(cli, ["--cluster", .. arguments, "--cluster-yes"]);
         // It waits for ever for a server that has ended.
         using var patience = new CancellationTokenSource(Eventually.Patience);

@@ -17,8 +17,7 @@ internal sealed class RedisServer : TestProcess
     /// <summary>Starts one, or skips the test where there is none.</summary>
     public static async Task<RedisServer> StartAsync(string directory)
     {
-        if (!File.Exists(Program))
-            Assert.Skip("Needs redis-server (Debian's package redis-server).");
+        Needs.Installed(File.Exists(Program), "redis-server");
         var server = new RedisServer(Ports.Free(), directory);
         await server.SaysAsync("Ready to accept connections");
         return server;

@@ -24,7 +24,7 @@ internal sealed class LimitedGroup : IDisposable
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
-            Assert.Skip($"no control group can be made: {e.Message}");
+            Assert.Skip("this machine does not permit a control group");
         }
         Assert.Skip("control groups don't limit memory here");
     }

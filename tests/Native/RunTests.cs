@@ -48,7 +48,7 @@ public sealed partial class RunTests(NativePrograms programs) : IClassFixture<Na
         int many
     )
     {
-        Assert.SkipUnless(File.Exists($"/usr/bin/{program}"), $"{program} is not installed");
+        Needs.Installed(File.Exists($"/usr/bin/{program}"), program);
         string[] words =
         [
             "sh",

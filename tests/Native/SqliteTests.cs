@@ -6,9 +6,9 @@ public sealed class SqliteTests(NativePrograms programs) : IClassFixture<NativeP
     [Fact]
     public void The_sqlite3_shell_keeps_databases_in_the_silos()
     {
-        Assert.SkipUnless(
+        Needs.Installed(
             File.Exists("/usr/bin/sqlite3") && File.Exists("/usr/include/sqlite3ext.h"),
-            "sqlite3 or libsqlite3-dev is not installed"
+            "sqlite3 or libsqlite3-dev"
         );
         (_, string output) = programs.RunScript("sqlite-files", programs.CompileSqlite());
         Assert.Equal("wal\n20000\nis open for writing by\n20000|4000000\nok\ndelete\n5\n", output);
@@ -17,9 +17,9 @@ public sealed class SqliteTests(NativePrograms programs) : IClassFixture<NativeP
     [Fact]
     public void A_killed_program_loses_no_commit_whatever_synchronous_is()
     {
-        Assert.SkipUnless(
+        Needs.Installed(
             File.Exists("/usr/bin/sqlite3") && File.Exists("/usr/include/sqlite3ext.h"),
-            "sqlite3 or libsqlite3-dev is not installed"
+            "sqlite3 or libsqlite3-dev"
         );
         (_, string output) = programs.RunScript("sqlite-killed", programs.CompileSqlite());
         Assert.Equal("ok 50\nok 50\nok 50\nok 50\n", output);

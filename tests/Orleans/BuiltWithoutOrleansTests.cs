@@ -13,5 +13,5 @@ public sealed class BuiltWithoutOrleansTests
 
     [Fact]
     public void The_grains_are_tested_where_their_packages_are() =>
-        Assert.Skip("Microsoft.Orleans.* could not be restored when this was built (artifacts/features.props)");
+        Needs.Missing("Microsoft.Orleans.* (see artifacts/features.props)");
 }

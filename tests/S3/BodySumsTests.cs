@@ -7,8 +7,6 @@ namespace Rum.Tests;
 /// <summary>The sums that objects are known by and requests are signed with.</summary>
 public sealed class BodySumsTests
 {
-    private const string NoInstructions = "this processor has no instructions for SHA-256";
-
     [Theory]
     [InlineData("", "d41d8cd98f00b204e9800998ecf8427e")]
     [InlineData("abc", "900150983cd24fb0d6963f7d28e17f72")]
@@ -19,7 +17,8 @@ public sealed class BodySumsTests
     )]
     public void Sums_are_those_of_the_standard(string text, string md5)
     {
-        Assert.SkipUnless(BodySums.Works, NoInstructions);
+        Needs.Cpu("sha_ni", "ssse3", "sse4_1");
+        Assert.True(BodySums.Works);
         var sums = new BodySums();
         sums.Append(Encoding.ASCII.GetBytes(text));
         Assert.Equal(md5, Convert.ToHexStringLower(sums.End().Md5));
@@ -28,7 +27,8 @@ public sealed class BodySumsTests
     [Fact]
     public void Sums_are_the_systems_however_the_bytes_come()
     {
-        Assert.SkipUnless(BodySums.Works, NoInstructions);
+        Needs.Cpu("sha_ni", "ssse3", "sse4_1");
+        Assert.True(BodySums.Works);
         var random = new Random(5);
         byte[] bytes = new byte[100_000];
         random.NextBytes(bytes);

@@ -25,19 +25,11 @@ internal static class ClientProgram
             await RunAsync(server, python, ["-c", script], environment);
             return;
         }
-        Assert.Skip("boto3 is not installed (apt-get install python3-boto3)");
+        Needs.Missing("python3-boto3");
     }
 
     /// <summary>Skips the test where a program isn't there.</summary>
-    public static void Require(string program)
-    {
-        if (
-            !(Environment.GetEnvironmentVariable("PATH") ?? "")
-                .Split(':')
-                .Any(path => File.Exists(Path.Combine(path, program)))
-        )
-            Assert.Skip($"{program} is not installed (apt-get install {program})");
-    }
+    public static void Require(string program) => Needs.Program(program);
 
     /// <summary>Writes what s3cmd is to know of a server. Skips the test where it isn't there.</summary>
     public static async Task WriteS3cmdSettingsAsync(S3Process server, string path)

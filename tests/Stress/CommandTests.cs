@@ -100,9 +100,8 @@ public sealed unsafe class CommandTests
     [MemberData(nameof(Modes))]
     public void System_calls_work_with_remote_pointers(PagerMode mode)
     {
+        Needs.FaultsInSystemCalls();
         using PagerFixture rum = new(mode);
-        if (rum.Pager.UserModeOnly)
-            Assert.Skip("userfaultfd is permitted for user mode only");
         nint at = rum.Map(1024 * Page);
         for (int p = 0; p < 1024; p++)
             Assert.Equal(8, ReadInto(at + p * Page));

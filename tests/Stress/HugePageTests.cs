@@ -12,6 +12,7 @@ public sealed class HugePageTests
     [Fact]
     public async Task Stores_into_the_huge_pages_of_a_scan_are_kept()
     {
+        Needs.HugePagesAfterSmallOnes();
         using PagerFixture rum = new(PagerMode.Move, cacheBytes: 64 << 20, requests: 2048);
         nint at = rum.Map(Pages * Page);
         for (int page = 0; page < Pages; page++)
@@ -19,7 +20,7 @@ public sealed class HugePageTests
         Assert.Equal(RumError.None, rum.Pager.FlushAndDrop(0, 0));
         int reached = 0;
         Scan();
-        Assert.SkipWhen(HugeKib(at) == 0, "The kernel gives no huge pages, or keeps empty page tables.");
+        Assert.True(HugeKib(at) > 0, "The scan got no huge pages.");
 
         // Some MiB behind the scan, where its huge pages are just leaving.
         ulong[] stored = new ulong[Pages];

@@ -30,8 +30,8 @@ public sealed class LostUpdateTests
                 PagesMin = PagesMin,
             }
         );
-        if (stress.Run() != RumError.None)
-            Assert.Skip(stress.Skipped!);
+        PagerFixture.Require(mode);
+        Assert.True(stress.Run() == RumError.None, stress.Skipped);
         Assert.Null(stress.Violation);
         Assert.True(
             stress.Statistics!.Evictions > PagesMin,
@@ -58,8 +58,8 @@ public sealed class LostUpdateTests
                 PagesMin = PagesMin,
             }
         );
-        if (stress.Run() != RumError.None)
-            Assert.Skip(stress.Skipped!);
+        PagerFixture.Require(mode);
+        Assert.True(stress.Run() == RumError.None, stress.Skipped);
         Assert.Null(stress.Violation);
         Assert.True(
             stress.Landed > PagesMin,
@@ -86,8 +86,8 @@ public sealed class LostUpdateTests
                 Seed = 42,
             }
         );
-        if (stress.Run() != RumError.None)
-            Assert.Skip(stress.Skipped!);
+        PagerFixture.Require(PagerMode.Move);
+        Assert.True(stress.Run() == RumError.None, stress.Skipped);
         Assert.NotNull(stress.Violation);
     }
 }

@@ -17,12 +17,11 @@ public sealed unsafe class MovedPagesTests
     [InlineData(3)]
     public void Pages_count_as_moved_where_the_kernel_moved_them_and_says_that_it_did_not(int moved)
     {
-        if (Userfaultfd.Open(false, out Userfaultfd? uffd, out string why) != RumError.None)
-            Assert.Skip(why);
+        Needs.PageMoves();
+        Assert.True(Userfaultfd.Open(false, out Userfaultfd? uffd, out string why) == RumError.None, why);
         using (uffd)
         {
-            if (!uffd!.HasMove)
-                Assert.Skip("this kernel moves no pages");
+            Assert.True(uffd!.HasMove);
             using LinuxPageMapper mapper = new(uffd, Slots, true, null, null);
             Assert.Equal(RumError.None, mapper.OpenRegion(Slots * Page, Slots * Page, false, out nint region));
             mapper.BackSlots(0, Count);
@@ -49,12 +48,11 @@ public sealed unsafe class MovedPagesTests
     [Fact]
     public void A_page_that_stands_where_another_one_should_go_stays()
     {
-        if (Userfaultfd.Open(false, out Userfaultfd? uffd, out string why) != RumError.None)
-            Assert.Skip(why);
+        Needs.PageMoves();
+        Assert.True(Userfaultfd.Open(false, out Userfaultfd? uffd, out string why) == RumError.None, why);
         using (uffd)
         {
-            if (!uffd!.HasMove)
-                Assert.Skip("this kernel moves no pages");
+            Assert.True(uffd!.HasMove);
             using LinuxPageMapper mapper = new(uffd, Slots, true, null, null);
             Assert.Equal(RumError.None, mapper.OpenRegion(Slots * Page, Slots * Page, false, out nint region));
             mapper.BackSlots(0, 3);

@@ -24,15 +24,22 @@ internal sealed class PagerFixture : IDisposable
         int requests = 256
     )
     {
+        Require(mode);
         Store = new FloorStore();
         Channel = new FloorChannel(Store, requests, delayNs);
         options = (options ?? new PagerOptions()) with { CacheBytes = cacheBytes, Mode = mode };
         options = options with { Log = options.Log ?? (text => Log.Enqueue(text)) };
         RumError error = PagerOfProcess.Start(Channel, options, out PagerOfProcess? pager, out string why);
-        if (error == RumError.UserfaultfdUnavailable)
-            Assert.Skip(why);
-        Assert.Equal(RumError.None, error);
+        Assert.True(error == RumError.None, $"{error}: {why}");
         Pager = pager!;
+    }
+
+    /// <summary>Skips the test where the machine cannot run a pager in this mode.</summary>
+    internal static void Require(PagerMode mode)
+    {
+        Needs.Userfaultfd();
+        if (mode == PagerMode.Move)
+            Needs.PageMoves();
     }
 
     /// <summary>Written by the pager's thread.</summary>

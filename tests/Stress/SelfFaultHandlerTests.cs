@@ -18,8 +18,8 @@ public sealed unsafe class SelfFaultHandlerTests
     [Fact]
     public void Only_the_page_that_is_looked_at_is_filled_with_zeros()
     {
-        if (Userfaultfd.Open(false, out Userfaultfd? uffd, out string why) != RumError.None)
-            Assert.Skip(why);
+        Needs.Userfaultfd();
+        Assert.True(Userfaultfd.Open(false, out Userfaultfd? uffd, out string why) == RumError.None, why);
         using (uffd)
         using (LinuxPageMapper mapper = new(uffd!, Slots, uffd!.HasMove, null, null))
         {

@@ -38,8 +38,7 @@ internal sealed class Browser : IAsyncDisposable
     /// <summary>Skips the test where there is no browser.</summary>
     public static void Require()
     {
-        if (!File.Exists(Chromium))
-            Assert.Skip($"{Chromium} is not installed (apt-get install chromium)");
+        Needs.Installed(File.Exists(Chromium), "chromium");
     }
 
     public static async Task<Browser> OpenAsync(

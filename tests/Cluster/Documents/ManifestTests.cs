@@ -1,4 +1,3 @@
-using System.ComponentModel;
 using System.Diagnostics;
 using System.Text.RegularExpressions;
 
@@ -60,25 +59,18 @@ public sealed class ManifestTests
     /// <summary>What kubectl makes of a folder. Skips the test where that isn't.</summary>
     internal static string Render(string folder)
     {
-        try
-        {
-            using Process kubectl = Process.Start(
-                new ProcessStartInfo("kubectl", ["kustomize", Path.Combine(Repository.Root, "k8s", folder)])
-                {
-                    RedirectStandardOutput = true,
-                    RedirectStandardError = true,
-                }
-            )!;
-            Task<string> errors = kubectl.StandardError.ReadToEndAsync();
-            string yaml = kubectl.StandardOutput.ReadToEnd();
-            kubectl.WaitForExit();
-            Assert.True(kubectl.ExitCode == 0, errors.Result);
-            return yaml;
-        }
-        catch (Win32Exception)
-        {
-            Assert.Skip("kubectl is not installed");
-            throw;
-        }
+        Needs.Program("kubectl");
+        using Process kubectl = Process.Start(
+            new ProcessStartInfo("kubectl", ["kustomize", Path.Combine(Repository.Root, "k8s", folder)])
+            {
+                RedirectStandardOutput = true,
+                RedirectStandardError = true,
+            }
+        )!;
+        Task<string> errors = kubectl.StandardError.ReadToEndAsync();
+        string yaml = kubectl.StandardOutput.ReadToEnd();
+        kubectl.WaitForExit();
+        Assert.True(kubectl.ExitCode == 0, errors.Result);
+        return yaml;
     }
 }

@@ -52,8 +52,7 @@ internal sealed class Dashboard : TestProcess
             "-t:Where",
             "-nologo"
         );
-        if (await restore.EndAsync() != 0)
-            Assert.Skip($"{Package} can't be had: {restore.Output}");
+        Needs.Installed(await restore.EndAsync() == 0, $"NuGet package {Package} ({restore.Output})");
         string packages = restore.Lines.Single(static line => line.Contains("folder=")).Split("folder=")[1].Trim();
         string program = Path.Combine(packages, Package.ToLowerInvariant(), Version, "tools", "Aspire.Dashboard");
         int port = Ports.Free();

@@ -25,8 +25,9 @@ internal static class OwnNetwork
     {
         if (Inside)
             return true;
-        if (!Works("nft", "--version") || !Works("unshare", "-n", "nft", "list", "ruleset"))
-            Assert.Skip("links can't be cut here: it takes nft, and permission for a network namespace");
+        Needs.Program("nft");
+        if (!Works("unshare", "-n", "nft", "list", "ruleset"))
+            Assert.Skip("this machine does not permit a network namespace with nftables");
         using var inner = new Inner(
             "ip link set lo up && nft add table inet chaos && nft add chain inet chaos input "
                 + "'{ type filter hook input priority 0; }' && exec \"$@\"",
@@ -38,8 +39,10 @@ internal static class OwnNetwork
         );
         int exit = await inner.ExitAsync(secondsMax: 300);
         Assert.True(exit == 0 && inner.Said.Contains("Total: 1,"), inner.Said);
-        if (!inner.Said.Contains("Skipped: 0,"))
-            Assert.Skip(inner.Said);
+        // The test's own probes decide this, inside the namespace. Their reason follows the line with [SKIP].
+        if (inner.Said.Split('\n').SkipWhile(static line => !line.Contains("[SKIP]")).ToArray() is [_, string why, ..])
+            Assert.Skip(why.Trim());
+        Assert.Contains("Skipped: 0,", inner.Said);
         TestContext.Current.TestOutputHelper?.WriteLine(inner.Said);
         return false;
     }

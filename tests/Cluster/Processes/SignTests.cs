@@ -35,8 +35,9 @@ public sealed class SignTests
                 "the tracer has stopped the threads",
                 () => tracer.Output
             );
-            if (tracer.Output.Contains("not permitted"))
-                Assert.Skip("threads of other processes can't be stopped here: " + tracer.Output);
+            // The tracer is a probe of ptrace and contains nothing of RUM.
+            bool refused = tracer.Output.Contains("not permitted");
+            Assert.SkipWhen(refused, "this machine does not permit ptrace");
             Assert.Contains("1 does not", tracer.Output);
             await SaidAsync(cluster, $"silo {name} is unresponsive", 2);
             // It is missed although its page thread is heard.

@@ -16,8 +16,7 @@ internal static class CSharpProgram
                 .Select(sdk => Path.Combine(sdk, "Roslyn", "bincore", "csc.dll"))
                 .FirstOrDefault(File.Exists)
             : null;
-        if (compiler is null)
-            Assert.Skip($"no C# compiler below {dotnet}");
+        Needs.Installed(compiler is not null, $"a C# compiler below {dotnet}");
         File.WriteAllText(directory.File("usings.cs"), "global using System;");
         File.WriteAllText(directory.File("program.cs"), source);
         File.WriteAllLines(

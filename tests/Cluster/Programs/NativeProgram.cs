@@ -18,8 +18,7 @@ internal sealed class NativeProgram : TestProcess
     /// <summary>Compiles a source into a program. Skips the test where there is no compiler.</summary>
     public static string Compile(string source, TemporaryDirectory directory)
     {
-        if (!File.Exists("/usr/bin/gcc"))
-            Assert.Skip("gcc is not installed");
+        Needs.Program("gcc");
         string library = Path.Combine(AppContext.BaseDirectory, "librum.so");
         Assert.True(File.Exists(library), $"{library} was not built");
         string program = directory.File(Path.GetFileNameWithoutExtension(source));
@@ -63,9 +62,10 @@ internal sealed class NativeProgram : TestProcess
     {
         await Eventually.Async(() => Output.Contains(text) || HasExited, $"'{text}' from the program", () => Output);
         if (!Output.Contains(text))
+        {
             await ExitAsync();
-        if (!Output.Contains(text) && Output.Contains("userfaultfd is not permitted"))
-            Assert.Skip(Output);
+            Needs.Userfaultfd();
+        }
         Assert.Contains(text, Output);
     }
 }

@@ -23,17 +23,9 @@ public sealed class ClientSampleTests(Rum.Client.Tests.Silo silo)
             parts[1].Replace("\n        ", "\n").TrimStart(),
             File.ReadAllText(Path.Combine(Repository.Root, "docs", "ORLEANS.md"))
         );
-        IHost host;
-        try
-        {
-            host = await RunAsync([OrleansSettings.GatewayOf(silo.Processes.Cluster.Address(0))])
-                .WaitAsync(Eventually.Patience);
-        }
-        catch (UserfaultfdUnavailableException e)
-        {
-            Assert.Skip(e.Message);
-            throw;
-        }
+        Needs.Userfaultfd();
+        IHost host = await RunAsync([OrleansSettings.GatewayOf(silo.Processes.Cluster.Address(0))])
+            .WaitAsync(Eventually.Patience);
         await ((IAsyncDisposable)host).DisposeAsync();
     }
 

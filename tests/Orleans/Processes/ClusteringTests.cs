@@ -183,10 +183,7 @@ public sealed class ClusteringTests
     private static string Find(string program, string folder)
     {
         string path = Path.Combine(folder, program);
-        if (!File.Exists(path))
-            Assert.Skip(
-                $"{path} is not there (apt-get install {(program == "redis-server" ? "redis-server" : "postgresql")})"
-            );
+        Needs.Installed(File.Exists(path), path);
         return path;
     }
 

@@ -250,14 +250,8 @@ public sealed class KeyTests : IDisposable
             .UseOrleans(client => client.UseStaticClustering(gateway));
         IHost host = builder.Build();
         await using var disposal = (IAsyncDisposable)host;
-        try
-        {
-            await host.StartAsync().WaitAsync(Eventually.Patience);
-        }
-        catch (UserfaultfdUnavailableException e)
-        {
-            Assert.Skip(e.Message);
-        }
+        Needs.Userfaultfd();
+        await host.StartAsync().WaitAsync(Eventually.Patience);
         await program(host.Services.GetRequiredService<RumClient>());
         await host.StopAsync();
     }

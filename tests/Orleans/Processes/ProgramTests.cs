@@ -88,15 +88,8 @@ public sealed class ProgramTests(ThreeSilos shared)
 
     internal static async Task<RumClient> ConnectAsync(RumClientOptions options)
     {
-        try
-        {
-            return await RumClient.ConnectAsync(options);
-        }
-        catch (UserfaultfdUnavailableException e)
-        {
-            Assert.Skip(e.Message);
-            throw;
-        }
+        Needs.Userfaultfd();
+        return await RumClient.ConnectAsync(options);
     }
 
     private static async Task AskAsync(NativeProgram program, string line, string answer)

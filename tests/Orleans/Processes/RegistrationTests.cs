@@ -38,14 +38,8 @@ public sealed class RegistrationTests(Rum.Client.Tests.Silo silo)
         HostApplicationBuilder builder = Host.CreateEmptyApplicationBuilder(null);
         register(builder.Services);
         IHost host = builder.Build();
-        try
-        {
-            await host.StartAsync().WaitAsync(Eventually.Patience);
-        }
-        catch (UserfaultfdUnavailableException e)
-        {
-            Assert.Skip(e.Message);
-        }
+        Needs.Userfaultfd();
+        await host.StartAsync().WaitAsync(Eventually.Patience);
         RumClient client = host.Services.GetRequiredService<RumClient>();
         await using (RumSegment segment = await client.AllocateAsync(1 << 20, RumAllocation.Named("registered")))
         {

@@ -26,8 +26,5 @@ public sealed class BuiltWithoutTlsTests
 
     [Fact]
     public void TLS_is_tested_where_its_package_is() =>
-        Assert.Skip(
-            "Microsoft.Orleans.Connections.Security could not be restored when this "
-                + "was built (artifacts/features.props)"
-        );
+        Needs.Missing("Microsoft.Orleans.Connections.Security (see artifacts/features.props)");
 }

@@ -81,8 +81,8 @@ public abstract unsafe partial class DriverConformance
     {
         const int Rounds = 2_000;
         using DriverPair pair = Create();
-        if (pair.Server.WaitDescriptor < 0)
-            Assert.Skip("This driver must be polled.");
+        Assert.Equal(IsPolled, pair.Server.WaitDescriptor < 0);
+        Assert.SkipWhen(IsPolled, "This kind of driver is polled by design.");
         Exception? failure = null;
         var echo = new Thread(() =>
         {

@@ -8,6 +8,9 @@ namespace Rum.Transport.Tests.Conformance;
 /// <summary>What every driver must do. Run for each kind by a class that makes the pairs.</summary>
 public abstract unsafe partial class DriverConformance
 {
+    /// <summary>Whether this kind of driver is meant to have no descriptor to wait on.</summary>
+    protected virtual bool IsPolled => false;
+
     protected abstract DriverPair Create();
 
     [Theory]

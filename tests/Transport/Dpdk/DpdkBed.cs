@@ -12,7 +12,11 @@ namespace Rum.Transport.Tests.Dpdk;
 internal static class DpdkBed
 {
     private static readonly Lock Gate = new();
-    private static string? _why;
+    private static readonly Lazy<bool> s_started = new(static () =>
+    {
+        Eal.Start(["--no-huge", "-m", "512", "--no-pci"]);
+        return true;
+    });
     private static NetworkNamespace? _namespace;
     private static DpdkDriver? _wakePort;
     private static string _wakeSocket = "";
@@ -22,23 +26,8 @@ internal static class DpdkBed
     /// <summary>Starts DPDK, or skips the test.</summary>
     public static void Need()
     {
-        lock (Gate)
-        {
-            if (_why is null)
-            {
-                try
-                {
-                    Eal.Start(["--no-huge", "-m", "512", "--no-pci"]);
-                    _why = "";
-                }
-                catch (DpdkException e)
-                {
-                    _why = e.Message;
-                }
-            }
-        }
-        if (_why.Length > 0)
-            Assert.Skip(_why);
+        Needs.Dpdk();
+        _ = s_started.Value;
     }
 
     /// <summary>A number that no other device of this process has.</summary>

@@ -10,11 +10,12 @@ public sealed class DpdkCollection;
 
 public abstract class DpdkConformanceBase : DatagramConformance
 {
+    protected virtual int WireMtu => 9000;
+
     protected override void InjectGarbage(DriverPair pair, int length)
     {
         var both = (DpdkPair)(pair is SealedPair keyed ? keyed.Plain : pair);
-        if (length > both.ClientDriver.Port.Mtu)
-            Assert.Skip($"An MTU of {both.ClientDriver.Port.Mtu} carries no frame of {length} bytes.");
+        Assert.SkipWhen(length > WireMtu, $"A wire with MTU {WireMtu} cannot carry {length} bytes.");
         RawFrames.Send(both.ClientDriver, both.ServerDriver.Port.Mac, DpdkOptions.DefaultEtherType, new byte[length]);
     }
 }
@@ -28,6 +29,8 @@ public sealed class DpdkVhostConformance : DpdkConformanceBase
 [Collection("dpdk")]
 public sealed class DpdkVhostBusyConformance : DpdkConformanceBase
 {
+    protected override bool IsPolled => true;
+
     protected override DriverPair Create() => DpdkPair.Vhost("--wait busy --copy");
 }
 
@@ -51,7 +54,9 @@ public sealed class DpdkPacketSocketConformance : DpdkConformanceBase
 [Collection("dpdk")]
 public sealed class DpdkPacketSocketPlainConformance : DpdkConformanceBase
 {
-    protected override DriverPair Create() => DpdkPair.Kernel(DpdkPair.PacketSocket, 1500);
+    protected override int WireMtu => 1500;
+
+    protected override DriverPair Create() => DpdkPair.Kernel(DpdkPair.PacketSocket, WireMtu);
 }
 
 [Collection("dpdk")]
@@ -64,7 +69,9 @@ public sealed class DpdkUdpEncapsulationConformance : DriverConformance
 [Collection("dpdk")]
 public sealed class DpdkXdpConformance : DpdkConformanceBase
 {
-    protected override DriverPair Create() => DpdkPair.Kernel(DpdkPair.Xdp, 3000);
+    protected override int WireMtu => 3000;
+
+    protected override DriverPair Create() => DpdkPair.Kernel(DpdkPair.Xdp, WireMtu);
 }
 
 [Collection("dpdk")]

@@ -22,6 +22,7 @@ public sealed partial class NetworkNamespace
     /// </summary>
     public static NetworkNamespace? TryCreate(out string why)
     {
+        Needs.Program("ip");
         NetworkNamespace? made = null;
         string reason = "";
         var thread = new Thread(() =>
@@ -132,14 +133,17 @@ public sealed partial class NetworkNamespace
     /// Lets the bridge drop so many in a thousand of the frames that come from each end. An end must not know: a packet
     /// socket keeps what its own egress hook drops, and sends it again.
     /// </summary>
-    public bool TryLose(string one, string other, int perMille, out string why) =>
-        TryRun("nft add table netdev lossy", out why)
-        && TryRun(
-            $"nft add chain netdev lossy in {{ type filter hook ingress devices = {{ {one}m, "
-                + $"{other}m }} priority 0 ; }}",
-            out why
-        )
-        && TryRun($"nft add rule netdev lossy in numgen random mod 1000 < {perMille} counter drop", out why);
+    public bool TryLose(string one, string other, int perMille, out string why)
+    {
+        Needs.Program("nft");
+        return TryRun("nft add table netdev lossy", out why)
+            && TryRun(
+                $"nft add chain netdev lossy in {{ type filter hook ingress devices = {{ {one}m, "
+                    + $"{other}m }} priority 0 ; }}",
+                out why
+            )
+            && TryRun($"nft add rule netdev lossy in numgen random mod 1000 < {perMille} counter drop", out why);
+    }
 
     [LibraryImport("libc", SetLastError = true)]
     private static partial int unshare(int flags);

@@ -19,8 +19,8 @@ public sealed unsafe class KeystreamTests
         using var ahead = new Keystream(sending);
         byte* page = stackalloc byte[Layout.PageSize],
             wire = stackalloc byte[Layout.PageSize];
-        if (!senders[0].TryWriteKeystream(true, 1, wire))
-            Assert.Skip("This processor computes no keystream ahead.");
+        Needs.Cpu("avx2", "vaes", "vpclmulqdq");
+        Assert.True(senders[0].TryWriteKeystream(true, 1, wire));
         for (int i = 0, key = 0; i < 20_000; i++)
         {
             // Mostly where both keys are at the same packet number.

@@ -131,7 +131,7 @@ public sealed class PublishedVectorTests
     private static string Find(string file, string package)
     {
         string path = Path.GetFullPath(file, AppContext.BaseDirectory);
-        Assert.SkipUnless(File.Exists(path), $"Needs {package}: eng/install.sh tests");
+        Needs.Installed(File.Exists(path), package);
         return path;
     }
 }

@@ -70,6 +70,8 @@ public sealed class SealedUdpConformance : DatagramConformance
 
 public sealed class SealedSimulatedConformance : DatagramConformance
 {
+    protected override bool IsPolled => true;
+
     protected override DriverPair Create() =>
         new SealedPair(new SimulatedPair(new SimulatedNetworkOptions { MaxPayload = 1344 }), aside: false);
 

@@ -39,6 +39,8 @@ internal sealed class SimulatedPair : DriverPair
 
 public sealed class SimulatedConformance : DatagramConformance
 {
+    protected override bool IsPolled => true;
+
     protected override DriverPair Create() => new SimulatedPair();
 
     protected override void InjectGarbage(DriverPair pair, int length) => ((SimulatedPair)pair).Inject(length);
@@ -46,6 +48,8 @@ public sealed class SimulatedConformance : DatagramConformance
 
 public sealed class SimulatedWithoutLandingConformance : DatagramConformance
 {
+    protected override bool IsPolled => true;
+
     protected override DriverPair Create() =>
         new SimulatedPair(new SimulatedNetworkOptions { UsesLanding = false, MaxPayload = 1344 });
 

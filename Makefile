@@ -26,16 +26,16 @@ HEADERS       := $(patsubst include/%,$(OUT)/include/%,$(wildcard include/*.h))
 export DOTNET_CLI_TELEMETRY_OPTOUT := 1
 export DOTNET_NOLOGO := 1
 
-.PHONY: all install packages deb try-deb image try-image try-monitoring try-manifests helm dotnet native apps benches demo demo-kvs demo-s3 demo-lua test soak test-orleans chaos fuzz dpdk-soak bench bench-cache format clean help install-packages
+.PHONY: all install packages deb try-deb image try-image try-monitoring try-manifests helm dotnet native apps benches demo demo-kvs demo-s3 demo-lua test soak test-orleans chaos fuzz dpdk-soak bench bench-cache format lint api clean help install-packages
 .DEFAULT_GOAL := all
 
 # INSTALL=no: say what would be installed, and do nothing else.
 ONLY_LIST := $(filter no,$(INSTALL))
 
-all: $(if $(ONLY_LIST),install-packages,dotnet apps benches) ## Build everything into out/: bin/rum, bin/ programs, lib/librum.so, include/, lib/pkgconfig/
+all: $(if $(ONLY_LIST),install-packages,dotnet apps benches) ## Build everything into out/
 	$(if $(ONLY_LIST),@:,@echo "Built: $(OUT)/bin: $$(cd $(OUT)/bin && echo *); $(OUT)/lib/librum.so; $(OUT)/include. Try: $(OUT)/bin/rum")
 
-install: ## Copy rum, rum-kvs, rum-s3, librum.so and the headers, once built, to PREFIX=/usr/local; DESTDIR=directory to pack them for other machines
+install: ## Install the built programs, libraries and headers under PREFIX=/usr/local; DESTDIR=directory stages them
 	@test -x $(OUT)/bin/rum || { echo "Nothing is built yet: run make first" >&2; exit 1; }
 	@install -d $(addprefix $(DESTDIR)$(PREFIX)/,bin lib/pkgconfig include)
 	@rm -rf $(addprefix $(DESTDIR)$(PREFIX)/lib/,$(SERVERS))
@@ -47,39 +47,44 @@ install: ## Copy rum, rum-kvs, rum-s3, librum.so and the headers, once built, to
 	@install -m 644 $(wildcard $(OUT)/include/*.h) $(DESTDIR)$(PREFIX)/include/
 	@install -m 644 $(OUT)/lib/pkgconfig/rum.pc $(DESTDIR)$(PREFIX)/lib/pkgconfig/
 	@install -D -m 644 -t $(DESTDIR)$(PREFIX)/share/doc/rum LICENSE NOTICE
-	@echo "Installed in $(DESTDIR)$(PREFIX): bin/rum, bin/rum-kvs, bin/rum-s3, bin/rum-demo, lib/librum.so, include/rum.h. The first three need the ASP.NET Core 10 runtime there (dotnet on the PATH)"
+	@echo "Installed in $(DESTDIR)$(PREFIX): bin/rum, bin/rum-kvs, bin/rum-s3, bin/rum-demo, lib/librum.so, include/rum.h. rum, rum-kvs and rum-s3 need the ASP.NET Core 10 runtime (dotnet on the PATH)"
 
-packages: all ## Pack NuGet packages into out/packages, and try them in an empty project
+packages: all ## Build the NuGet packages into out/packages, and test them in an empty project
 	$(if $(ONLY_LIST),@:,@eng/packages.sh)
 
-deb: all ## Make a Debian package in out/packages, with the silo as a service
+deb: all ## Build a Debian package with a systemd service into out/packages
 	$(if $(ONLY_LIST),@:,@eng/deb.sh)
 
-try-deb: deb ## Install it in a clean Debian, boot that, have its service keep a program's pages over an upgrade, purge it; as root
+try-deb: deb ## Test installing, upgrading and purging that package in a clean Debian (as root)
 	$(if $(ONLY_LIST),@:,@eng/install.sh deb && eng/try-deb.sh)
 
-image: all ## Make an OCI image of silo and servers in out/packages, for Docker, Podman and Kubernetes
+image: all ## Build an OCI image with the silo and the servers into out/packages
 	$(if $(ONLY_LIST),@:,@eng/install.sh image && eng/image.sh)
 
-try-image: image ## Unpack it and run a silo, rum-kvs and rum-s3 in containers; as root
+try-image: image ## Test that image in containers (as root)
 	$(if $(ONLY_LIST),@:,@eng/try-image.sh)
 
-helm: ## Make a Helm chart of k8s/ in out/packages
+helm: ## Build a Helm chart from k8s/ into out/packages
 	@eng/helm.sh
 
-try-manifests: ## Check k8s/ by a second validator, and that the Helm chart makes the same; with npm
+try-manifests: ## Validate k8s/ and compare it with the Helm chart (needs npm)
 	@eng/try-manifests.sh
 
-try-monitoring: all ## Check alert rules and dashboard with a Prometheus that asks a silo and the servers; as root
+try-monitoring: all ## Test the alert rules and the dashboard against a real Prometheus (as root)
 	$(if $(ONLY_LIST),@:,@eng/install.sh monitoring && eng/try-monitoring.sh)
 
 install-packages:
 	@eng/install.sh
 
+# ONLY_RUM=yes builds just the command line and librum.so, without analyzers.
 dotnet: install-packages
-	@. eng/steps.sh && step "Compile" dotnet build Rum.slnx -c $(CONFIGURATION) -nologo -v:minimal -clp:NoSummary
 	@mkdir -p $(OUT)/bin $(OUT)/lib
+ifdef ONLY_RUM
+	@. eng/steps.sh && step "Compile" dotnet publish Rum.Cli -c $(CONFIGURATION) -nologo -v:minimal -p:RunAnalyzers=false --property:PublishDir=$(abspath $(OUT))/lib/rum/
+else
+	@. eng/steps.sh && step "Compile" dotnet build Rum.slnx -c $(CONFIGURATION) -nologo -v:minimal -clp:NoSummary
 	@. eng/steps.sh && step "Publish" dotnet msbuild eng/publish.proj -m -nologo -v:quiet -p:Configuration=$(CONFIGURATION) -p:Place=$(abspath $(OUT))/lib
+endif
 	@cd $(OUT)/lib && for program in *; do if [ -f "$$program/$$program.dll" ]; then install -m 755 $(CURDIR)/eng/program.sh ../bin/$$program; fi; done
 
 native: dotnet $(OUT)/lib/librum.so $(HEADERS) $(OUT)/lib/pkgconfig/rum.pc
@@ -126,51 +131,58 @@ $(OUT)/bin/bench/%: bench/%.c $(wildcard bench/*.h) $(HEADERS) | native
 	@mkdir -p $(@D)
 	$(CC) -std=c11 -D_GNU_SOURCE $(CFLAGS) $(WARNINGS) $(if $(filter dpdk,$*),$(DPDK_FLAGS)) -I$(OUT)/include -o $@ $< -L$(OUT)/lib -Wl,-rpath,'$$ORIGIN/../../lib' $(if $(filter fault file heap curve stall,$*),-lrum) $(if $(filter dpdk,$*),$(DPDK_LIBS)) -lpthread -lm
 
-demo: all ## Three silos and a program on more memory than its cache; DEMO_MIB=512 DEMO_CACHE_MIB=64 DEMO_COPIES=1 PLANE=static
+demo: install-packages ## Run a program on three local silos; DEMO_MIB=512 DEMO_CACHE_MIB=64 DEMO_COPIES=1 PLANE=static
+	$(if $(ONLY_LIST),@:,@$(MAKE) --no-print-directory -o install-packages ONLY_RUM=yes $(OUT)/bin/demo)
 	$(if $(ONLY_LIST),@:,@$(OUT)/bin/rum demo)
 
-demo-kvs: all ## rum-kvs with eight times more data than its memory, and kills, driven by redis-cli; DEMO_KVS_MIB=512 DEMO_KVS_MEMORY=64M
+demo-kvs: all ## Run rum-kvs with eight times more data than memory, and kill it; DEMO_KVS_MIB=512 DEMO_KVS_MEMORY=64M
 	$(if $(ONLY_LIST),@:,@eng/install.sh kvs && eng/demo-kvs.sh)
 
-demo-s3: all ## rum-s3 with s3cmd and aws, files from nothing to DEMO_S3_MIB=1024, and kills, every byte compared
+demo-s3: all ## Run rum-s3 with s3cmd and aws, kill it, and verify every byte; DEMO_S3_MIB=1024
 	$(if $(ONLY_LIST),@:,@eng/install.sh s3 && eng/demo-s3.sh)
 
-demo-lua: all ## A script with eight times more memory than rum-lua's cache, its output and its time beside those of lua5.4; DEMO_LUA_CACHE=8M
+demo-lua: all ## Compare rum-lua with lua5.4 on a script eight times larger than its cache; DEMO_LUA_CACHE=8M
 	$(if $(ONLY_LIST),@:,@eng/install.sh lua && { test -x $(OUT)/bin/rum-lua || $(MAKE) --no-print-directory $(OUT)/bin/rum-lua; } && eng/demo-lua.sh)
 
 test: ## Build and run every test that this machine can run
 	@eng/test.sh
 
-soak: ## The same with the long forms of the tests: more seeds, longer stress, every case in every way; an hour or more
+soak: ## Run the long forms of the tests and the upgrade tests (an hour or more)
 	@RUM_SOAK=1 eng/test.sh
 
-test-orleans: dotnet ## Run the tests of the Orleans plane alone, where its packages could be restored
+test-orleans: dotnet ## Run only the tests of the Orleans plane
 	$(if $(ONLY_LIST),@:,@eng/install.sh tests && dotnet run --project tests/Orleans -c $(CONFIGURATION) --no-build)
 
-dpdk-soak: all ## Stress, losses and kills over DPDK's virtual wires; KILLS=100
+dpdk-soak: all ## Run stress, packet loss and kills over DPDK's virtual devices; KILLS=100
 	@RUM_DPDK_KILLS=$(or $(KILLS),100) dotnet run --project tests/Dpdk -c $(CONFIGURATION) --no-build
 
-sim: ## Simulate the whole client, cluster and network; SEEDS=1000, or SEED=n to see what happened in one
+sim: ## Run the deterministic simulator; SEEDS=1000, or SEED=n to replay one
 	@eng/sim.sh "$(SEEDS)" "$(SEED)"
 
-chaos: all ## Five silos and three programs as processes, and faults for SECONDS_MAX=60, or BUSY=yes: none, but busy CPUs; the last line is the result
+chaos: all ## Inject faults into five silos and three programs for SECONDS_MAX=60; BUSY=yes loads the CPUs instead
 	$(if $(ONLY_LIST),@:,@eng/install.sh tests && eng/chaos.sh)
 
-fuzz: dotnet ## Feed the decoders of frames, handshakes, commands, RESP and S3 damaged input for SECONDS_MAX=600, from SEED=n on
+fuzz: dotnet ## Fuzz the decoders of packets, handshakes, commands, RESP and S3; SECONDS_MAX=600 SEED=n
 	$(if $(ONLY_LIST),@:,@eng/fuzz.sh)
 
-bench: all ## Measure floors, RUM and peers; table, artifacts/bench/*.svg
+bench: all ## Measure the figures of docs/BENCHMARKS.md and rewrite its tables; REPEATS=3
 	@eng/install.sh bench
-	$(if $(ONLY_LIST),@:,@$(OUT)/bin/rum bench)
+	$(if $(ONLY_LIST),@:,@$(OUT)/bin/rum bench --page docs/BENCHMARKS.md --repeats $(or $(REPEATS),3))
 
-bench-cache: all ## Record which pages real programs use, and replay that beside LRU, S3-FIFO and the optimum
+bench-cache: all ## Compare the cache policy with LRU, S3-FIFO and the optimum on real programs' traces
 	$(if $(ONLY_LIST),@:,@eng/install.sh tests && eng/bench-cache.sh)
 
-format: ## Bring the code into the repository's form
+format: ## Format the C# code
 	dotnet tool restore && dotnet csharpier format .
+
+lint: ## Run the linters on shell, C, Python and JavaScript sources
+	@eng/lint.sh
+
+api: ## Record new public .NET members in PublicAPI.Unshipped.txt
+	@eng/api.sh
 
 clean: ## Remove out/ and artifacts/
 	rm -rf $(OUT) artifacts
 
-help: ## This list
+help: ## Print this list
 	@sed -n 's/^\([a-z-]*\):.*## \(.*\)/  make \1\t\2/p' $(MAKEFILE_LIST) | expand -t 20

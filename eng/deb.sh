@@ -39,8 +39,8 @@ Static-Built-Using: $(dpkg-query -W -f='${source:Package} (= ${source:Version})'
 Recommends: aspnetcore-runtime-10.0
 Installed-Size: $(du -sk "$stage" | cut -f1)
 Description: remote memory for programs
- Silos offer the memory of machines across the network; programs allocate it
- through librum.so, and pages come on the page fault. With the servers rum-kvs
+ Memory servers (silos) store pages that programs allocate through librum.so
+ and fetch on page faults. The package includes the servers rum-kvs
  (Redis) and rum-s3. They and the command line need the ASP.NET Core 10 runtime.
 CONTROL
 find "$stage" -type d -exec chmod 755 {} +

@@ -86,4 +86,4 @@ cat << END
   all read and compared in       $verify s
 
 END
-[ "$wrong" = 0 ] && say "Every value is right." || { say "WRONG VALUES."; exit 1; }
+[ "$wrong" = 0 ] && say "Every value is correct." || { say "WRONG VALUES."; exit 1; }

@@ -54,7 +54,7 @@ s3cmd get --recursive s3://one/ "$got/" > /dev/null
 get=$(seconds "$begun")
 compare "$got"
 s3cmd la > "$directory/la"
-[[ $(s3cmd info s3://one/4097) == *"File size: 4097"* ]] || { say "s3cmd info has another size."; exit 1; }
+[[ $(s3cmd info s3://one/4097) == *"File size: 4097"* ]] || { say "s3cmd info reports the wrong size."; exit 1; }
 s3cmd cp s3://one/1048577 s3://one/copy > /dev/null
 s3cmd mv s3://one/copy s3://one/moved > /dev/null
 s3cmd get s3://one/moved "$directory/moved" > /dev/null
@@ -62,7 +62,7 @@ cmp "$files/1048577" "$directory/moved" || wrong=$((wrong + 1))
 s3cmd setacl --acl-public s3://one/moved > /dev/null
 curl -sf "http://127.0.0.1:$port/one/moved" | cmp - "$files/1048577" || wrong=$((wrong + 1))
 s3cmd del s3://one/moved > /dev/null
-say "s3cmd la, du, info, cp, mv, setacl, get: as it should be, so far $wrong files differ."
+say "s3cmd la, du, info, cp, mv, setacl, get: all succeeded; $wrong files differ so far."
 
 aws s3 mb s3://two > /dev/null
 begun=$(now)
@@ -71,7 +71,7 @@ client=$!
 pids+=("$client")
 sleep 2
 end_now "${pids[2]}"
-say "Killed a silo amid aws s3 sync."
+say "Killed a silo during aws s3 sync."
 sleep 1
 memory=$(awk '/RssAnon/ { printf "%d MiB", $2 / 1024 }' "/proc/$server/status")
 end_now "$server"
@@ -81,7 +81,7 @@ recovery=$(seconds "$back")
 say "Killed the server, too, and started it again: it serves after $recovery s."
 wait "$client" || { cat "$directory/sync" >&2; exit 1; }
 sync=$(seconds "$begun")
-say "aws s3 sync has ended after $sync s, and uploaded $(grep -c '^upload' "$directory/sync") files."
+say "aws s3 sync finished after $sync s, and uploaded $(grep -c '^upload' "$directory/sync") files."
 mkdir "$got"
 aws s3 sync s3://two "$got" --no-progress > /dev/null
 compare "$got"
@@ -103,4 +103,4 @@ cat << END
   aws s3 sync, amid kills     $sync s
 
 END
-[ "$wrong" = 0 ] && say "Every byte is right." || { say "WRONG BYTES."; exit 1; }
+[ "$wrong" = 0 ] && say "Every byte is correct." || { say "WRONG BYTES."; exit 1; }

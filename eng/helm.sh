@@ -9,7 +9,7 @@ mkdir -p "$stage/rum/templates" out/packages
 cat > "$stage/rum/Chart.yaml" << YAML
 apiVersion: v2
 name: rum
-description: "RUM, remote memory: silos, and servers whose data lives in them"
+description: "RUM remote memory: memory servers (silos), and Redis and S3 servers that store their data on them"
 version: $version
 appVersion: "$version"
 YAML
@@ -21,7 +21,7 @@ value() {
     local put="s|^( *)$key: $is\$|\1$key: {{ .Values.$name }}|"
     [ -z "${3:-}" ] || put="/$3\$/ { n; $put }"
     sed -i -E "$put" "$stage/all.yaml"
-    grep -qF "$key: {{ .Values.$name }}" "$stage/all.yaml" || { echo "eng/helm.sh: '$2' isn't in k8s/ any more" >&2; exit 1; }
+    grep -qF "$key: {{ .Values.$name }}" "$stage/all.yaml" || { echo "eng/helm.sh: '$2' is no longer in k8s/" >&2; exit 1; }
     echo "$name: $is" >> "$stage/rum/values.yaml"
 }
 value image "image: localhost/rum:$version"
@@ -34,7 +34,7 @@ echo '# Silos need the secret rum-cluster-key, servers rum-app-key; to get keys 
     >> "$stage/rum/values.yaml"
 value security "value: require" "name: RUM_SILO_SECURITY"
 value serverKey "value: /etc/rum-key/app.key" "name: RUM_KEY_FILE"
-printf 'kvs: false    # needs the secret rum-kvs: docs/KUBERNETES.md\ns3: false     # needs the secret rum-s3\nuserfaultfd: false    # a device plugin for it, by which the servers need no seccomp profile of their own\n' >> "$stage/rum/values.yaml"
+printf 'kvs: false    # needs the secret rum-kvs: docs/KUBERNETES.md\ns3: false     # needs the secret rum-s3\nuserfaultfd: false    # installs a device plugin, so that the servers can keep the default seccomp profile\n' >> "$stage/rum/values.yaml"
 { echo '{{- if .Values.userfaultfd }}'; kubectl kustomize k8s/userfaultfd; echo '{{- end }}'; } > "$stage/rum/templates/userfaultfd.yaml"
 
 # Documents of a server are there where its value is true. What k8s/overlays/apps-device changes in them hangs on another.

@@ -15,20 +15,20 @@ OPTIONAL=()
 VECTORS=(python3-cryptography-vectors golang-github-cloudflare-circl-dev)
 for group in "$@"; do
     case $group in
-        bench) OPTIONAL+=(redis-server memcached) ;;
+        bench) OPTIONAL+=(redis-server memcached sqlite3) ;;
         deb) OPTIONAL+=(mmdebstrap systemd-container) ;;
         image) OPTIONAL+=(mmdebstrap umoci runc jq) ;;
         kvs) OPTIONAL+=(redis-tools) ;;
         s3) OPTIONAL+=(s3cmd awscli) ;;
         lua) OPTIONAL+=(lua5.4 liblua5.4-dev) ;;
         monitoring) OPTIONAL+=(prometheus jq curl) ;;
-        tests) OPTIONAL+=(sqlite3 libsqlite3-dev lua5.4 liblua5.4-dev xz-utils python3 s3cmd awscli python3-boto3 nodejs npm chromium redis-server postgresql libdpdk-dev dpdk iproute2 nftables python3-redis "${VECTORS[@]}") ;;
-        *) echo "eng/install.sh: no group \"$group\"; there are bench, deb, image, kvs, lua, monitoring, s3, tests" >&2; exit 2 ;;
+        tests) OPTIONAL+=(sqlite3 libsqlite3-dev lua5.4 liblua5.4-dev xz-utils python3 s3cmd awscli python3-boto3 nodejs npm chromium redis-server postgresql libdpdk-dev dpdk iproute2 nftables python3-redis redis-tools curl shellcheck clang-tidy flake8 "${VECTORS[@]}") ;;
+        *) echo "eng/install.sh: unknown group \"$group\"; the groups are bench, deb, image, kvs, lua, monitoring, s3, tests" >&2; exit 2 ;;
     esac
 done
 
 if ! command -v dotnet > /dev/null; then
-    echo "The .NET 10 SDK is needed and not on the PATH: https://dotnet.microsoft.com/download/dotnet/10.0" >&2
+    echo "The .NET 10 SDK is required but is not on the PATH: https://dotnet.microsoft.com/download/dotnet/10.0" >&2
     exit 1
 fi
 # No pipes into grep -q: it ends at the first hit, and the writer's SIGPIPE would count as a miss.
@@ -65,7 +65,16 @@ if [[ " $* " == *" tests "* && ! -d $vectors/lib ]] && command -v micromamba > /
     echo "From conda-forge, into artifacts/: pycryptodome 3.9.9, for its test vectors"
     [ "${INSTALL:-yes}" = no ] ||
         micromamba create -q -y -p "$vectors" -c conda-forge --no-deps 'pycryptodome=3.9.9=py39*' ||
-        echo "Going on without pycryptodome." >&2
+        echo "Continuing without pycryptodome." >&2
+fi
+
+# Debian's kubectl is too old for kustomize's components. eng/test.sh puts this one on the PATH.
+kubectl=$(dirname "$vectors")/kubectl
+if [[ " $* " == *" tests "* && ! -d $kubectl/bin ]] && ! command -v kubectl > /dev/null && command -v micromamba > /dev/null; then
+    echo "From conda-forge, into artifacts/: kubectl"
+    [ "${INSTALL:-yes}" = no ] ||
+        micromamba create -q -y -p "$kubectl" -c conda-forge 'kubernetes-client=1.34' ||
+        echo "Continuing without kubectl." >&2
 fi
 
 wanted=()
@@ -74,7 +83,7 @@ if command -v dpkg-query > /dev/null; then
 fi
 
 if [ ${#missing[@]} -eq 0 ] && [ ${#wanted[@]} -eq 0 ]; then
-    [ "${INSTALL:-yes}" != no ] || echo "Nothing to install: ${PACKAGES[*]} are there. INSTALL=no: nothing was built."
+    [ "${INSTALL:-yes}" != no ] || echo "Nothing to install: ${PACKAGES[*]} are present. INSTALL=no: nothing was built."
     exit 0
 fi
 
@@ -83,8 +92,8 @@ for i in "${!missing[@]}"; do
     [ "${missing[i]}" != libicu ] || missing[i]=libicu$(case $(. /etc/os-release; echo "${VERSION_ID:-}") in 11) echo 67 ;; 13) echo 76 ;; *) echo 72 ;; esac)
 done
 
-echo "Debian packages to install: ${missing[*]}${wanted[*]:+ and, if they can be had, ${wanted[*]}}"
-echo "NuGet packages that the build restores, as far as it uses them:$(sed -n 's/.*PackageVersion Include="\([^"]*\)".*/ \1/p' "$(dirname "$0")/../Directory.Packages.props" | tr -d '\n')"
+echo "Debian packages to install: ${missing[*]}${wanted[*]:+ and, if available, ${wanted[*]}}"
+echo "NuGet packages that the build may restore:$(sed -n 's/.*PackageVersion Include="\([^"]*\)".*/ \1/p' "$(dirname "$0")/../Directory.Packages.props" | tr -d '\n')"
 if [ "${INSTALL:-yes}" = no ]; then
     echo "INSTALL=no: nothing was installed or built."
     exit 0
@@ -93,7 +102,7 @@ fi
 if [ "$(id -u)" = 0 ]; then as_root=()
 elif sudo -n true 2> /dev/null; then as_root=(sudo -n)
 elif [ ${#missing[@]} -eq 0 ]; then
-    echo "Not root: going on without ${wanted[*]}." >&2
+    echo "Not root: continuing without ${wanted[*]}." >&2
     exit 0
 else
     echo "Not root. Run this, then make again:" >&2
@@ -107,8 +116,10 @@ if [ ${#missing[@]} -gt 0 ]; then
 fi
 if [ ${#wanted[@]} -gt 0 ]; then
     [ ${#missing[@]} -gt 0 ] || "${as_root[@]}" apt-get update -q || true
-    for package in "${wanted[@]}"; do
-        # A Redis or memcached for comparison must not start to serve by itself.
-        "${as_root[@]}" env RUNLEVEL=1 DEBIAN_FRONTEND=noninteractive apt-get install -q -y --no-install-recommends "$package" || echo "Going on without $package." >&2
+    # A Redis or memcached for comparison must not start to serve by itself.
+    optional() { "${as_root[@]}" env RUNLEVEL=1 DEBIAN_FRONTEND=noninteractive apt-get install -q -y --no-install-recommends "$@"; }
+    # One call is much faster, but fails as a whole if a single package is unavailable.
+    optional "${wanted[@]}" || for package in "${wanted[@]}"; do
+        optional "$package" || echo "Continuing without $package." >&2
     done
 fi

@@ -39,5 +39,5 @@ for _ in $(seq 600); do
     sleep 0.1
 done
 said=$(RUM_MACHINES=machines.csv dotnet first/bin/Debug/net10.0/first.dll)
-[ "$said" = 42 ] || { echo "The program said '$said' instead of 42" >&2; cat silo.log >&2; exit 1; }
+[ "$said" = 42 ] || { echo "The program printed '$said' instead of 42" >&2; cat silo.log >&2; exit 1; }
 echo "Packed and tried: $(cd "$root/out/packages" && echo *.nupkg)"

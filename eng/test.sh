@@ -40,6 +40,17 @@ fail() {
     failed=$((failed + 1))
 }
 
+# missing WHAT: a skip, or with CI=true a failure.
+missing() {
+    if [ "${CI:-}" = true ]; then
+        fail "$1, and CI=true forbids skipping"
+    else
+        skipped=$((skipped + 1))
+        echo "$1" >> "$skips"
+    fi
+}
+
+PATH=$PATH:$PWD/artifacts/kubectl/bin
 if [ "${INSTALL:-yes}" = no ]; then exec eng/install.sh tests; fi
 step "Packages" eng/install.sh tests || { fail "packages"; finish; }
 
@@ -50,9 +61,10 @@ if command -v npm > /dev/null; then
     eng/typecheck.sh > artifacts/test/types.log 2>&1 &
     types=$!
 else
-    skipped=$((skipped + 1))
-    echo "types of the pages' script: npm is not installed" >> "$skips"
+    missing "type check of the HTTP pages: npm is missing"
 fi
+eng/lint.sh > artifacts/test/lint.log 2>&1 &
+linters=$!
 
 # check PROCESS LOG WHAT: how a check ended that runs beside.
 check() {
@@ -66,7 +78,15 @@ check() {
 
 step "Build" make --no-print-directory all || { fail "build"; finish; }
 check "$formatter" artifacts/test/formatter.log "formatter: run make format"
-[ -z "${types:-}" ] || check "$types" artifacts/test/types.log "types of the pages' script"
+[ -z "${types:-}" ] || check "$types" artifacts/test/types.log "type check of the HTTP pages"
+wait "$linters"
+case $? in
+    0) passed=$((passed + 1)) ;;
+    2) missing "linters: $(tail -n 1 artifacts/test/lint.log)" ;;
+    *) cat artifacts/test/lint.log; fail "linters: run make lint" ;;
+esac
+while read -r part; do missing "optional part $part was not built (artifacts/features.props)"; done \
+    < <(sed -n 's|.*>false</\(.*\)>|\1|p' artifacts/features.props)
 
 if [ -n "${RUM_SOAK:-}" ]; then
     if step "Packages in an empty project" eng/packages.sh; then passed=$((passed + 1)); else fail "packages in an empty project"; fi

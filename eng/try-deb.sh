@@ -101,5 +101,5 @@ code=0
 systemd-nspawn --quiet --boot --directory "$box" --machine "rum-try-$$" --private-network --register=no --keep-unit --console=pipe \
     --bind-ro="$(dirname "$(readlink -f "$(command -v dotnet)")"):/usr/share/dotnet" < /dev/null > "$place/log" 2>&1 || code=$?
 cat "$box/try/log" || tail -50 "$place/log"
-[ "$code" = 0 ] || { echo "It ended with $code" >&2; exit 1; }
+[ "$code" = 0 ] || { echo "The test exited with $code" >&2; exit 1; }
 echo "Installed, booted, upgraded and purged: $(basename out/packages/rum_*_amd64.deb)"

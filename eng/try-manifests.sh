@@ -24,4 +24,4 @@ same() {
 same userfaultfd=false overlays/apps
 same security=accept overlays/apps-accept
 same userfaultfd=true overlays/apps-device userfaultfd
-echo "The manifests are right, and the chart makes the same"
+echo "The manifests are valid, and the chart renders the same"

@@ -42,7 +42,7 @@ ask rules | jq -r '.data.groups[].rules[] | select(.health != "ok") | "\(.name):
 [ ! -s rules.log ] || { cat rules.log >&2; wrong=1; }
 ask alerts | jq -r '.data.alerts[] | "an alert about nothing: \(.labels.alertname)"' > alerts.log
 [ ! -s alerts.log ] || { cat alerts.log >&2; wrong=1; }
-echo "$(wc -l < queries) queries of the dashboard and all rules were asked"
+echo "$(wc -l < queries) dashboard queries and all rules were evaluated"
 exit $wrong
 TRY
 # A network of its own, in which nothing but a loopback is.

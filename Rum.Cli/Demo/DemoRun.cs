@@ -249,5 +249,26 @@ internal sealed class DemoRun(DemoOptions options)
                 ? $"Every byte is correct. Wrote {json} and {svg}."
                 : $"WRONG BYTES: {summary.WrongBytes:#,0}. Wrote {json} and {svg}."
         );
+        if (summary.WrongBytes == 0)
+            PrintConclusion();
+    }
+
+    private void PrintConclusion()
+    {
+        Console.WriteLine(
+            $"\nWhat this showed: a C program used {options.Mib} MiB of ordinary memory with a local cache of "
+                + $"{options.CacheMib} MiB. {SiloCount} silos stored its pages, and it fetched them on page faults.\n"
+        );
+        Console.WriteLine("What to try next:");
+        foreach (
+            (string command, string purpose) in (ReadOnlySpan<(string, string)>)
+                [
+                    ("demo --transport udp --copies 2", "the same over UDP, with replication"),
+                    ("silo run --dev", "start a silo to develop against"),
+                    ("run --stats -- sort -S 512M FILE", "run an unmodified program on that silo"),
+                ]
+        )
+            Console.WriteLine($"  {OwnName.Rum} {command, -34} # {purpose}");
+        Console.WriteLine("README.md has examples in C and C#, and docs/GUIDE.md sets up a real cluster.");
     }
 }

@@ -76,11 +76,11 @@ try-monitoring: all ## Test the alert rules and the dashboard against a real Pro
 install-packages:
 	@eng/install.sh
 
-# ONLY_RUM=yes builds just the command line and librum.so, without analyzers.
+# ONLY_RUM=yes builds just the command line and librum.so, without analyzers and ReadyToRun.
 dotnet: install-packages
 	@mkdir -p $(OUT)/bin $(OUT)/lib
 ifdef ONLY_RUM
-	@. eng/steps.sh && step "Compile" dotnet publish Rum.Cli -c $(CONFIGURATION) -nologo -v:minimal -p:RunAnalyzers=false --property:PublishDir=$(abspath $(OUT))/lib/rum/
+	@. eng/steps.sh && step "Compile" dotnet publish Rum.Cli -c $(CONFIGURATION) -nologo -v:minimal -p:RunAnalyzers=false -p:RumReadyToRun=false --property:PublishDir=$(abspath $(OUT))/lib/rum/
 else
 	@. eng/steps.sh && step "Compile" dotnet build Rum.slnx -c $(CONFIGURATION) -nologo -v:minimal -clp:NoSummary
 	@. eng/steps.sh && step "Publish" dotnet msbuild eng/publish.proj -m -nologo -v:quiet -p:Configuration=$(CONFIGURATION) -p:Place=$(abspath $(OUT))/lib

@@ -76,7 +76,7 @@ check() {
     fi
 }
 
-step "Build" make --no-print-directory all || { fail "build"; finish; }
+step "Build" make --no-print-directory -j "$(nproc)" all || { fail "build"; finish; }
 check "$formatter" artifacts/test/formatter.log "formatter: run make format"
 [ -z "${types:-}" ] || check "$types" artifacts/test/types.log "type check of the HTTP pages"
 wait "$linters"

@@ -3,6 +3,7 @@ using Rum.Cli.Commands;
 using Rum.Cli.Demo;
 using Rum.Cli.Doctor;
 using Rum.Cli.Output;
+using Rum.Cli.Snapshots;
 using Rum.Cli.Top;
 
 namespace Rum.Cli;

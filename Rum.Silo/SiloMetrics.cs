@@ -76,6 +76,11 @@ public sealed class SiloMetrics : IDisposable
     /// <inheritdoc/>
     public void Dispose() => _meter.Dispose();
 
+    internal void AddSnapshotInterval(TimeSpan interval) =>
+        Gauge("rum.silo.snapshot.interval", "ns", "The value of --snapshot-every; 0 without it", () =>
+            interval.Ticks * TimeSpan.NanosecondsPerTick
+        );
+
     private void AddPages(PageServer server)
     {
         Gauge("rum.silo.pages", "{page}", "Pages stored", () => server.PoolStatistics.PagesStored);

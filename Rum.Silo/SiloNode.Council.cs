@@ -31,6 +31,7 @@ public sealed partial class SiloNode
                 // watches.
                 ExpiryGrace = _carrier is null ? TimeSpan.Zero : _settings.Lease,
                 LeaseGrace = _settings.LeaseGrace,
+                RecoversAutomatically = _settings.SnapshotRecovery,
             };
         }
         catch

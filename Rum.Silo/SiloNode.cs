@@ -12,6 +12,7 @@ using Rum.Silo.Control;
 using Rum.Silo.Council;
 using Rum.Silo.Http;
 using Rum.Silo.Snapshots;
+using Rum.Silo.Snapshots.Recovery;
 
 namespace Rum.Silo;
 
@@ -23,6 +24,7 @@ public sealed partial class SiloNode : IAsyncDisposable
 {
     private static readonly TimeSpan HttpRestsAfter = TimeSpan.FromSeconds(5);
     private static readonly TimeSpan LeavePatience = TimeSpan.FromSeconds(2);
+    private static readonly TimeSpan FilePatience = TimeSpan.FromSeconds(5);
     internal static readonly TimeSpan LastSnapshotPatience = TimeSpan.FromMinutes(10);
 
     private readonly SiloSettings _settings;
@@ -37,6 +39,7 @@ public sealed partial class SiloNode : IAsyncDisposable
     private readonly PageServerThread _thread;
     private readonly Membership _membership = null!;
     private readonly SnapshotKeeper _snapshots = null!;
+    private readonly RecoveryWorker _recovery = null!;
     private readonly OldPages? _oldPages;
     private readonly SiloMetrics _metrics;
     private readonly IReadOnlyList<IDriver> _drivers;
@@ -80,6 +83,7 @@ public sealed partial class SiloNode : IAsyncDisposable
         {
             Generation = () => _membership?.Map?.FrameGeneration ?? 0,
             View = () => _membership?.Map?.View,
+            ReadFile = request => _snapshots?.ReadFile(request) ?? SnapshotKeeper.NotReady,
         };
         if (seat is not null)
             _control.Seat(seat);
@@ -122,7 +126,11 @@ public sealed partial class SiloNode : IAsyncDisposable
                 Belong(view);
                 _oldPages?.Follow(view);
             },
-            SnapshotsChanged = () => _snapshots?.News(),
+            SnapshotsChanged = () =>
+            {
+                _snapshots?.News();
+                _recovery?.News();
+            },
             Seat = () => _council.Here?.Seat ?? 0,
             Beside = carrier is null ? null : () => carrier.Trouble,
         };
@@ -138,7 +146,17 @@ public sealed partial class SiloNode : IAsyncDisposable
         {
             Saved = path => _oldPages?.TryUse(path),
         };
+        _recovery = new RecoveryWorker(
+            _snapshots.Shelf,
+            _council,
+            _server,
+            _membership,
+            static silo => new RemoteCouncil(IPEndPoint.Parse(silo.Endpoint), FilePatience),
+            _log,
+            TimeProvider.System
+        );
         _metrics = new SiloMetrics(settings.Name, _server, _drivers, _control, _council);
+        _metrics.AddSnapshotInterval(settings.SnapshotEvery);
     }
 
     /// <summary>Ready: a member that serves a view and that the council answers.</summary>
@@ -222,7 +240,7 @@ public sealed partial class SiloNode : IAsyncDisposable
         // The silo serves and says that it lives until the last snapshot is made.
         using var end = new CancellationTokenSource();
         using CancellationTokenRegistration stopped = stop.Register(() => _ = EndAsync(end));
-        Task keeper = _snapshots.RunAsync(end.Token);
+        Task keeper = Task.WhenAll(_snapshots.RunAsync(end.Token), _recovery.RunAsync(end.Token));
         Task member = _membership.RunAsync(end.Token);
         Task first = await Task.WhenAny(member, _membership.Serving, _defect.Task);
         if (first == _membership.Serving)
@@ -250,7 +268,7 @@ public sealed partial class SiloNode : IAsyncDisposable
                 LogLastSnapshot();
                 using var patience = new CancellationTokenSource(LastSnapshotPatience);
                 bool made = await _snapshots.MakeAsync(
-                    $"stop-{DateTimeOffset.UtcNow:yyyyMMdd-HHmmss}-{_self.Value}",
+                    $"{SnapshotKeeper.StopPrefix}{DateTimeOffset.UtcNow:yyyyMMdd-HHmmss}-{_self.Value}",
                     patience.Token
                 );
                 if (!made)

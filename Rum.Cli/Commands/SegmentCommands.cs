@@ -132,7 +132,7 @@ internal static class SegmentCommands
         (await council.AskAsync<ViewAnswer>(new GetView(0))).View!;
 
     // A number is an id; 32 hex digits are a key; anything else is a name, whose hash is the key.
-    private static async Task<SegmentDetails> FindAsync(CommandCouncil council, string which)
+    internal static async Task<SegmentDetails> FindAsync(CommandCouncil council, string which)
     {
         if (ulong.TryParse(which, NumberStyles.None, CultureInfo.InvariantCulture, out ulong id) && which.Length < 20)
             return (await council.AskAsync<SegmentAnswer>(new ShowSegment(UInt128.Zero, new SegmentId(id)))).Details!;

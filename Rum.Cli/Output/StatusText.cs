@@ -81,6 +81,7 @@ internal static class StatusText
             .. Keys(cluster),
             .. cluster.Tenants.Select(static tenant => ("tenant", Tenant(tenant))),
             ("snapshot", Snapshots(cluster)),
+            .. RecoveryReports.Notes(cluster, DateTimeOffset.UtcNow),
         ];
 
     // What can be left out first is said above the table, or is of little use without the rest.

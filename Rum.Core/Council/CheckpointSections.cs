@@ -17,5 +17,8 @@ internal enum CheckpointSections
 
     /// <summary>The feature level, and the tables that level 1 added.</summary>
     Level = 16,
-    All = Restore | TenantNumbers | Quotas | Security | Level,
+
+    /// <summary>Lost and recovered segments, and the running recovery job.</summary>
+    Recovery = 128,
+    All = Restore | TenantNumbers | Quotas | Security | Level | Recovery,
 }

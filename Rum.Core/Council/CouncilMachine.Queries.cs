@@ -53,6 +53,9 @@ public sealed partial class CouncilMachine
     internal IEnumerable<Member> ContendedSilos =>
         _silos.Values.Where(static it => it.ReservationIsContended).Select(static it => it.Member);
 
+    /// <summary>What the leader needs to know about lost segments.</summary>
+    internal RecoveryQueries Recovery { get; }
+
     /// <inheritdoc cref="SeatTable.Council"/>
     public IReadOnlyList<ulong> Council => _seats.Council;
 
@@ -116,7 +119,7 @@ public sealed partial class CouncilMachine
                     )
                     {
                         SnapshotsDecree = SnapshotsDecree,
-                        Charged = sender.Charged,
+                        Charged = sender.Charged + sender.Loading,
                         Security = _policy.Security,
                         News = beat.Facts is null ? null : NewsFor(sender),
                     }
@@ -146,6 +149,12 @@ public sealed partial class CouncilMachine
                 return new SnapshotsAnswer(RumError.None, "", Decree, ViewDecree, [.. _snapshots.All]);
             case GetSnapshotDuty duty:
                 return _snapshots.Duty(duty);
+            case GetSnapshotExtras extras:
+                return _snapshots.Extras(extras, ExportTenants());
+            case GetRetention:
+                return _retention.Answer();
+            case GetRecoveryDuty duty:
+                return Recovery.Duty(duty);
             default:
                 return _decrees.Answer(
                     RumError.InvalidArgument,

@@ -13,7 +13,8 @@ public sealed partial class CouncilMachine
         | (HasTenants ? CheckpointSections.TenantNumbers : 0)
         | (_quotas.HasQuotas ? CheckpointSections.Quotas : 0)
         | (Security != SecurityRule.AsStarted ? CheckpointSections.Security : 0)
-        | (Level != FeatureLevel.Released ? CheckpointSections.Level : 0);
+        | (Level != FeatureLevel.Released ? CheckpointSections.Level : 0)
+        | (_recoveries.HasState ? CheckpointSections.Recovery : 0);
 
     /// <summary>
     /// Whether sessions or segments are a tenant's. Silos from before there were tenants would give what such a session
@@ -36,6 +37,7 @@ public sealed partial class CouncilMachine
         _drops.Verify();
         _ledger.Verify(_segments.Values);
         _shards.Verify();
+        _recoveries.Verify();
     }
 
     internal void WriteState(ref SpanWriter to)
@@ -69,6 +71,8 @@ public sealed partial class CouncilMachine
             _quotas.Write(ref to);
         if (_policy.Security != SecurityRule.AsStarted)
             to.U8((byte)_policy.Security);
+        if (_recoveries.HasState)
+            _recoveries.Write(ref to);
     }
 
     internal static CouncilMachine? ReadState(ref SpanReader from, CheckpointSections sections)
@@ -85,6 +89,7 @@ public sealed partial class CouncilMachine
             && (!sections.HasFlag(CheckpointSections.Restore) || machine._restores.Read(ref from))
             && (!sections.HasFlag(CheckpointSections.Quotas) || machine._quotas.Read(ref from))
             && (!sections.HasFlag(CheckpointSections.Security) || machine._policy.ReadSecurity(ref from))
+            && (!sections.HasFlag(CheckpointSections.Recovery) || machine._recoveries.Read(ref from))
             && machine.Rebuild()
             ? machine
             : null;

@@ -53,6 +53,10 @@ public sealed partial class CouncilMachine
     private readonly RestoreLifecycle _restoreLifecycle;
     private readonly TenantLifecycle _tenantLifecycle;
     private readonly StopPermits _stops;
+    private readonly RecoveryTable _recoveries;
+    private readonly RecoveryStart _recoveryStart;
+    private readonly RecoveryLifecycle _recoveryLifecycle;
+    private readonly SnapshotRetention _retention;
     private readonly HolderQueries _holders;
     private readonly SegmentQueries _segmentQueries;
     private readonly StatusQuery _status;
@@ -78,7 +82,7 @@ public sealed partial class CouncilMachine
         _ledger = new Ledger(_silos, _drops, _shards);
         _placement = new SegmentPlacement(_policy, _silos, _segments, _shards, _ledger);
         _quotas = new TenantQuotas(_decrees, _tenants, _segments, _sessions, _placement);
-        _snapshots = new SnapshotTable(_decrees, _silos, _segments, _shards);
+        _snapshots = new SnapshotTable(_decrees, _policy, _silos, _segments, _shards);
         _restores = new RestoreState(_decrees, _policy, _tenants, _segments, _sessions);
         _siloLifecycle = new SiloLifecycle(_decrees, _silos, _seats, _drops, _shards, _snapshots);
         _segmentLifecycle = new SegmentLifecycle(
@@ -121,6 +125,44 @@ public sealed partial class CouncilMachine
             _sessionLifecycle
         );
         _stops = new StopPermits(_decrees, _silos, _seats, _shards);
+        _recoveries = new RecoveryTable(_silos, _segments, _shards, _snapshots);
+        var assessor = new LossAssessor(_silos, _segments, _shards, _snapshots);
+        var planner = new RecoveryPlanner(_silos, _drops, _shards, _ledger, assessor);
+        _recoveryStart = new RecoveryStart(
+            _decrees,
+            _silos,
+            _segments,
+            _shards,
+            _ledger,
+            _quotas,
+            _snapshots,
+            _restores,
+            _sessionLifecycle,
+            _recoveries,
+            assessor,
+            planner
+        );
+        _recoveryLifecycle = new RecoveryLifecycle(
+            _decrees,
+            _silos,
+            _segments,
+            _drops,
+            _shards,
+            _snapshots,
+            _recoveries
+        );
+        _retention = new SnapshotRetention(_decrees, _segments, _shards, _snapshots, _recoveries, assessor);
+        Recovery = new RecoveryQueries(
+            _decrees,
+            _segments,
+            _shards,
+            _snapshots,
+            _restores,
+            _recoveries,
+            assessor,
+            planner,
+            _retention
+        );
         _holders = new HolderQueries(_decrees, _silos, _segments, _sessions, _shards, _ledger, _placement, _quotas);
         _segmentQueries = new SegmentQueries(_decrees, _segments, _shards, _restores);
         _status = new StatusQuery(
@@ -191,6 +233,7 @@ public sealed partial class CouncilMachine
     /// </summary>
     public void Refound(ulong seat)
     {
+        _recoveryLifecycle.Abort();
         _sessions.SkipNumbers(UnseenMax);
         _segments.SkipNumbers(UnseenMax);
         _snapshots.SkipNumbers(UnseenMax);
@@ -252,7 +295,15 @@ public sealed partial class CouncilMachine
         return _decrees.Done();
     }
 
-    private Result Execute(Command command) =>
+    private Result Execute(Command command)
+    {
+        long changes = _decrees.ViewChanges;
+        Result result = Dispatch(command);
+        _recoveryLifecycle.Follow(command, _decrees.ViewChanges != changes);
+        return result;
+    }
+
+    private Result Dispatch(Command command) =>
         command switch
         {
             Join it => _siloLifecycle.Execute(it),
@@ -289,6 +340,11 @@ public sealed partial class CouncilMachine
             SavedSnapshot it => _snapshots.Execute(it),
             FailSnapshot it => _snapshots.Execute(it),
             DeleteSnapshot it => _snapshots.Execute(it),
+            BeginRecovery it => _recoveryStart.Execute(it),
+            RollBack it => _recoveryStart.Execute(it),
+            ReportRecovery it => _recoveryLifecycle.Execute(it),
+            FailRecovery it => _recoveryLifecycle.Execute(it),
+            AbortRecovery it => _recoveryLifecycle.Execute(it),
             OpenRestore it => _restores.Execute(it),
             ReportRestore it => _restores.Execute(it),
             BeginRestore it => _restoreLifecycle.Execute(it),

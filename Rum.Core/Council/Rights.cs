@@ -61,6 +61,9 @@ public static class Rights
                     or ReserveSparse
                     or CutSnapshot
                     or SavedSnapshot
+                    or ReportRecovery
+                    or FailRecovery
+                    or AbortRecovery
                     or FailSnapshot,
             GetDrops
             or Audit
@@ -69,6 +72,8 @@ public static class Rights
             or JudgeLeases
             or SiloHeartbeat
             or DoubtSilo
+            or GetRecoveryDuty
+            or GetSnapshotExtras
             or GetSnapshotDuty => true,
             _ => false,
         };

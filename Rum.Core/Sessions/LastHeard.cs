@@ -27,4 +27,8 @@ public sealed class LastHeard(int max)
         _silos.TryGetValue(silo, out (Incarnation Incarnation, long Ns) heard) && heard.Incarnation == incarnation
             ? nowNs - heard.Ns
             : 0;
+
+    /// <summary>Whether that incarnation was ever heard.</summary>
+    internal bool Knows(SiloId silo, Incarnation incarnation) =>
+        _silos.GetValueOrDefault(silo).Incarnation == incarnation;
 }

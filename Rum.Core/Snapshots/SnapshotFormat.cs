@@ -29,8 +29,11 @@ public static class SnapshotFormat
     /// <summary>The most pages in a block.</summary>
     public const int PagesPerBlock = 64;
 
-    /// <summary>The version that this build writes; it reads all up to it.</summary>
+    /// <summary>The version of a file that consists of a header, blocks and a footer, and holds all its pages.</summary>
     public const uint Version = 2;
+
+    /// <summary>The version that silos write: an index follows the footer and may refer to earlier files.</summary>
+    internal const uint IndexedVersion = 3;
 
     /// <summary>No header or footer is longer.</summary>
     public const int BodyBytesMax = 256 << 20;
@@ -51,7 +54,7 @@ public static class SnapshotFormat
         byte[] body = Grow((ref SpanWriter to) => header.Write(ref to));
         byte[] bytes = new byte[Padded(HeaderFront + body.Length)];
         HeaderMagic.CopyTo(bytes);
-        BinaryPrimitives.WriteUInt32LittleEndian(bytes.AsSpan(8), Version);
+        BinaryPrimitives.WriteUInt32LittleEndian(bytes.AsSpan(8), header.Extras is null ? Version : IndexedVersion);
         BinaryPrimitives.WriteInt32LittleEndian(bytes.AsSpan(12), body.Length);
         BinaryPrimitives.WriteUInt32LittleEndian(bytes.AsSpan(16), Checksum.Crc(0, body));
         BinaryPrimitives.WriteUInt32LittleEndian(bytes.AsSpan(20), Checksum.Crc(0, bytes.AsSpan(0, 20)));
@@ -66,13 +69,13 @@ public static class SnapshotFormat
     {
         wrong = "";
         if (front.Length < HeaderFront)
-            wrong = "is shorter than a snapshot's header";
+            wrong = "is truncated: it is shorter than a snapshot header";
         else if (!front[..8].SequenceEqual(HeaderMagic))
-            wrong = "is no snapshot file of RUM (its first 8 bytes are foreign)";
+            wrong = "is not a RUM snapshot file (it does not start with the magic number)";
         else if (BinaryPrimitives.ReadUInt32LittleEndian(front[20..]) != Checksum.Crc(0, front[..20]))
             wrong = "has a damaged header (its checksum is wrong)";
-        else if (BinaryPrimitives.ReadUInt32LittleEndian(front[8..]) is var version && version is 0 or > Version)
-            wrong = $"has format version {version}; this build reads versions 1 to {Version}";
+        else if (BinaryPrimitives.ReadUInt32LittleEndian(front[8..]) is var version && version is 0 or > IndexedVersion)
+            wrong = $"has format version {version}; this build reads versions 1 to {IndexedVersion}";
         else if (BinaryPrimitives.ReadInt32LittleEndian(front[12..]) is < 0 or > BodyBytesMax)
             wrong = "has a damaged header (its length is wrong)";
         return wrong.Length > 0 ? 0 : Padded(HeaderFront + BinaryPrimitives.ReadInt32LittleEndian(front[12..]));
@@ -84,9 +87,10 @@ public static class SnapshotFormat
         int length = HeaderLength(bytes, out wrong);
         if (length == 0)
             return null;
-        wrong = "has a damaged header (its checksum is wrong)";
+        wrong = "is truncated: it ends inside its header";
         if (length > bytes.Length)
             return null;
+        wrong = "has a damaged header (its checksum is wrong)";
         ReadOnlySpan<byte> body = bytes.Slice(HeaderFront, BinaryPrimitives.ReadInt32LittleEndian(bytes[12..]));
         if (BinaryPrimitives.ReadUInt32LittleEndian(bytes[16..]) != Checksum.Crc(0, body))
             return null;
@@ -234,11 +238,11 @@ public static class SnapshotFormat
         return from.Failed || from.Remaining != 0 ? null : extents;
     }
 
-    private delegate void Writing(ref SpanWriter to);
+    internal delegate void Writing(ref SpanWriter to);
 
-    private static int Padded(int length) => (length + Block - 1) / Block * Block;
+    internal static int Padded(int length) => (length + Block - 1) / Block * Block;
 
-    private static byte[] Grow(Writing write)
+    internal static byte[] Grow(Writing write)
     {
         for (int size = 1 << 14; ; size = checked(size * 2))
         {

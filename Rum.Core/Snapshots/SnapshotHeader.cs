@@ -1,4 +1,5 @@
 using Rum.Core.Council;
+using Rum.Core.Council.Codec;
 using Rum.Core.Wire;
 
 namespace Rum.Core.Snapshots;
@@ -33,6 +34,9 @@ public sealed record SnapshotHeader(
     uint Generation = 0
 )
 {
+    /// <summary>What version 3 added; null in earlier versions.</summary>
+    internal SnapshotExtras? Extras { get; init; }
+
     internal void Write(ref SpanWriter to)
     {
         to.Guid(ClusterId);
@@ -46,6 +50,11 @@ public sealed record SnapshotHeader(
         SnapshotCodec.WriteShards(ref to, Shards);
         SnapshotCodec.WriteShards(ref to, Lost);
         to.U32(Generation);
+        if (Extras is null)
+            return;
+        RecoveryCodec.WriteNumbers(ref to, [.. Extras.Unsaved.Select(static id => id.Value)]);
+        to.U32((uint)Extras.Tenants.Length);
+        to.Raw(Extras.Tenants);
     }
 
     internal static SnapshotHeader Read(ref SpanReader from, uint version)
@@ -62,7 +71,13 @@ public sealed record SnapshotHeader(
             SnapshotCodec.ReadShards(ref from),
             SnapshotCodec.ReadShards(ref from),
             version == 1 ? 0 : from.U32()
-        );
+        )
+        {
+            Extras =
+                version < SnapshotFormat.IndexedVersion
+                    ? null
+                    : new SnapshotExtras(RecoveryCodec.ReadSegments(ref from), from.Raw(from.Count(1)).ToArray()),
+        };
         if (header.RingShards is < 2 or > 1 << 15)
             from.Fail();
         foreach (SnapshotSegment segment in header.Segments)
@@ -70,4 +85,12 @@ public sealed record SnapshotHeader(
                 from.Fail();
         return header;
     }
+}
+
+/// <summary>The fields that version 3 added to the header.</summary>
+/// <param name="Unsaved">Segments that were partly recovered at the snapshot point. They count as lost.</param>
+/// <param name="Tenants">The tenants' bindings, quotas and key generations; empty if there are none.</param>
+internal sealed record SnapshotExtras(IReadOnlyList<SegmentId> Unsaved, byte[] Tenants)
+{
+    public static SnapshotExtras None { get; } = new([], []);
 }

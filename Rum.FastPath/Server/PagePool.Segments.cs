@@ -139,6 +139,14 @@ public sealed unsafe partial class PagePool
         return dropped;
     }
 
+    /// <summary>Forgets an extent with its versions, its floor and its mark as lost, so that it can be loaded.</summary>
+    internal void ForgetExtent(SegmentId segment, uint number)
+    {
+        ExtentRecord* extent = _extents.Find(segment.Value, number);
+        if (extent != null)
+            _pages.RemoveExtent(_segments.Find(segment.Value), _extents.IndexOf(extent));
+    }
+
     private ReplicaSegment* AddLive(ulong id, bool sparse)
     {
         NoteOwner(id);

@@ -82,6 +82,9 @@ public sealed unsafe partial class PageServer
             return true;
         });
 
+    /// <summary>The epoch of a shard in the view in force.</summary>
+    internal uint EpochOf(ShardId shard) => _gate.View?.Epoch(shard.Value) ?? 0;
+
     /// <summary>The cut that is kept here, 0 for none. Any thread asks by the mailbox.</summary>
     public Task<ulong> CutAsync() => RunAsync(static pool => pool.Cut);
 

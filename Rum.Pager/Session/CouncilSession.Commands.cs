@@ -26,6 +26,14 @@ internal sealed partial class CouncilSession
                 error = result.Error;
                 if (error != RumError.Pending)
                     return result;
+                if (RecoveryStatus.IsWait(result))
+                {
+                    error = RumError.Timeout;
+                    if (!AwaitRecovery(result.Message, began))
+                        return result with { Error = error };
+                    end = MonotonicClock.NowNs + (long)PendingPatience.TotalNanoseconds;
+                    continue;
+                }
                 error = RumError.OutOfMemory;
                 if (MonotonicClock.NowNs >= end)
                     return result with { Error = error };
@@ -36,6 +44,22 @@ internal sealed partial class CouncilSession
         {
             Answered?.Invoke(command, began, error);
         }
+    }
+
+    // Pauses before the command is sent again, and shows the progress. False: the wait has taken too long.
+    private bool AwaitRecovery(string progress, long beganNs)
+    {
+        long now = MonotonicClock.NowNs;
+        if (RecoveryTimeout > TimeSpan.Zero && now - beganNs >= (long)RecoveryTimeout.TotalNanoseconds)
+            return false;
+        (string said, long saidNs) = _recoveryNotice;
+        if (said is null || now - saidNs >= (long)(progress == said ? SameNoticeEvery : NoticeEvery).TotalNanoseconds)
+        {
+            _recoveryNotice = (progress, now);
+            Host.Say($"rum: {progress}");
+        }
+        Thread.Sleep(RecoveryPause);
+        return true;
     }
 
     private Result Carry(Command command, TimeSpan? patience)

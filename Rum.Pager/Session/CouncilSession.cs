@@ -24,6 +24,9 @@ internal sealed partial class CouncilSession : ICouncilSession, IDisposable
     private static readonly TimeSpan PendingPatience = TimeSpan.FromSeconds(2);
 
     private static readonly TimeSpan PendingPause = TimeSpan.FromMilliseconds(10);
+    private static readonly TimeSpan RecoveryPause = TimeSpan.FromMilliseconds(50);
+    private static readonly TimeSpan NoticeEvery = TimeSpan.FromSeconds(2);
+    private static readonly TimeSpan SameNoticeEvery = TimeSpan.FromSeconds(30);
     private static readonly TimeSpan CallTimeoutMax = TimeSpan.FromSeconds(1);
 
     private readonly ControlClient _client;
@@ -47,6 +50,7 @@ internal sealed partial class CouncilSession : ICouncilSession, IDisposable
 
     // Of the view that the pager has; guarded by _viewGate.
     private ulong _routedDecree;
+    private (string Text, long AtNs) _recoveryNotice;
     private int _leaseMs;
     private bool _incompatible;
     private int _expiring;
@@ -84,6 +88,9 @@ internal sealed partial class CouncilSession : ICouncilSession, IDisposable
 
     /// <summary>Told that the silos ended it, before its memory is taken away. Any thread.</summary>
     public Action? Expiring { get; set; }
+
+    /// <summary>How long a command waits for a recovery from snapshots; zero for as long as that takes.</summary>
+    public TimeSpan RecoveryTimeout { get; set; }
 
     /// <summary>Whether the silos ended it.</summary>
     public bool IsEnded => _ended;

@@ -187,6 +187,7 @@ internal sealed partial class RumRuntime
                 if (runtime._metrics is null)
                     warn($"rum: RUM_METRICS: {closed}");
             }
+            session.RecoveryTimeout = settings.FaultTimeout;
             if (reporter is not null)
             {
                 session.Answered = reporter.Add;

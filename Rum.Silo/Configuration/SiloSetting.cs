@@ -54,7 +54,13 @@ public sealed record SiloSetting(string Key, string Argument, string Help)
             "time",
             "Interval of scheduled snapshots, such as 10m; the council leader's value applies (default: none)"
         ),
-        new("snapshot-keep", "n", "Number of scheduled snapshots to keep (default 3)"),
+        new("snapshot-keep", "n", "Number of scheduled snapshots to keep, and of those taken on stop (default 3)"),
+        new(
+            "snapshot-recovery",
+            "auto|off",
+            "Whether lost segments return from the silos' snapshots automatically; the council leader's value applies "
+                + "(default auto)"
+        ),
         new(
             "snapshot-on-stop",
             "",

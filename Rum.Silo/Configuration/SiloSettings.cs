@@ -95,6 +95,9 @@ public sealed record SiloSettings
     /// <summary>Whether one is made before the silo ends.</summary>
     public bool SnapshotOnStop { get; init; }
 
+    /// <summary>Whether lost segments return from snapshots without an operator's command.</summary>
+    internal bool SnapshotRecovery { get; init; } = true;
+
     /// <summary>Whether an empty data directory becomes a new cluster.</summary>
     public bool Init { get; init; }
 

@@ -86,6 +86,7 @@ public sealed partial class SiloSettingsReader(IReadOnlyDictionary<string, Setti
             : default;
         int keep = Count("snapshot-keep", 3, 1, 200);
         bool onStop = Switch("snapshot-on-stop");
+        bool recovery = Choice("snapshot-recovery", true, ("auto", true), ("off", false));
         if (snapshots is null && memory > 0 && (every > TimeSpan.Zero || onStop))
             Add(
                 $"{(onStop ? "snapshot-on-stop" : "snapshot-every")}: snapshots need a directory; set "
@@ -131,6 +132,7 @@ public sealed partial class SiloSettingsReader(IReadOnlyDictionary<string, Setti
             SnapshotEvery = every,
             SnapshotKeep = keep,
             SnapshotOnStop = onStop,
+            SnapshotRecovery = recovery,
             Http = http,
             HttpToken = Text("http-token") ?? "",
             Otlp = Collector("otlp"),

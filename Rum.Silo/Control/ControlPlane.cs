@@ -26,7 +26,7 @@ public sealed partial class ControlPlane : IControlSink, IDisposable
     [ThreadStatic]
     private static byte[]? _answer;
 
-    // Questions that this silo passes on for programs at a time.
+    // Questions that this silo passes on for programs, or answers from its disk, at a time.
     private const int ForwardedMax = 64;
 
     // Goes through the queue like a request, to see that what is in it is taken out.
@@ -67,6 +67,9 @@ public sealed partial class ControlPlane : IControlSink, IDisposable
 
     /// <summary>The view in force here, null before the first.</summary>
     public Func<ClusterView?>? View { get; init; }
+
+    /// <summary>Answers requests for this silo's snapshot files. It blocks on the disk.</summary>
+    internal Func<ReadSnapshotFile, CouncilAnswer>? ReadFile { get; init; }
 
     /// <summary>Requests that were none.</summary>
     public long Malformed => Interlocked.Read(ref _malformed);
@@ -184,6 +187,13 @@ public sealed partial class ControlPlane : IControlSink, IDisposable
             ClusterView? view = View?.Invoke();
             Answer(request, new ViewAnswer(RumError.None, "", view?.Decree ?? 0, view?.Decree ?? 0, view));
         }
+        else if (decoded is ReadSnapshotFile read && ReadFile is not null)
+        {
+            if (_pump is null)
+                Answer(request, ReadFile(read));
+            else if (_forwarded.Wait(0))
+                _ = Task.Run(() => AnswerFromDisk(request, read));
+        }
         else if (
             request.Generation != 0
             && _seat is not { LeadsHere: true }
@@ -278,8 +288,22 @@ public sealed partial class ControlPlane : IControlSink, IDisposable
         }
     }
 
+    private void AnswerFromDisk(ControlRequest request, ReadSnapshotFile read)
+    {
+        try
+        {
+            Answer(request, ReadFile!(read));
+        }
+        finally
+        {
+            _forwarded.Release();
+        }
+    }
+
     private void Answer(ControlRequest request, CouncilAnswer answer)
     {
+        if (request.Owner.IsTenant && answer is StatusAnswer { Status.Details: { } details } status)
+            answer = status with { Status = status.Status with { Details = details with { Recovery = null } } };
         ControlTraces.End(request.Activity, answer);
         if (answer is ViewAnswer { View: { } view })
         {

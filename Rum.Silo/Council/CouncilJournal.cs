@@ -7,7 +7,7 @@ namespace Rum.Silo.Council;
 /// <param name="Number">Rising by one.</param>
 /// <param name="At">When, by this machine's clock.</param>
 /// <param name="Decree">The decree that it was decided in, 0 for what is noticed, not decided.</param>
-/// <param name="Kind">join, leave, silent, heard, lost, session, expired, segment or freed.</param>
+/// <param name="Kind">join, leave, silent, heard, lost, recovered, session, expired, segment or freed.</param>
 /// <param name="Text">In words.</param>
 public readonly record struct JournalEntry(ulong Number, DateTimeOffset At, ulong Decree, string Kind, string Text);
 
@@ -105,6 +105,14 @@ public sealed class CouncilJournal(TimeProvider time)
 
     /// <summary>A silent silo that is heard.</summary>
     public void HeardAgain(string silo) => Add(0, "heard", $"silo {silo} is responding again");
+
+    /// <summary>Segments went back to a snapshot.</summary>
+    internal void Recovered(ulong decree, int segments, SnapshotLabel last) =>
+        Add(
+            decree,
+            "recovered",
+            $"{segments} lost segments went back to snapshot {last.Name} of {SnapshotText.Utc(last.TimeMs)}"
+        );
 
     private void Resized(ulong decree, Resize resize, SegmentResult now)
     {

@@ -141,6 +141,12 @@ public sealed partial class CouncilLeader : ICouncil, IDisposable
     /// </summary>
     public Action<CouncilNews>? News { get; set; }
 
+    /// <inheritdoc cref="SeatState.RecoversAutomatically"/>
+    internal bool RecoversAutomatically
+    {
+        init => _seat.RecoversAutomatically = value;
+    }
+
     /// <inheritdoc cref="SeatState.OwnFacts"/>
     internal Func<SiloFacts>? OwnFacts
     {

@@ -51,7 +51,10 @@ internal sealed partial class Leadership
         }
         CouncilAnswer answer = machine.Query(asked.Request);
         if (asked.Request is SiloHeartbeat beat && answer.Error == RumError.None)
+        {
             _silos.TakeHeartbeat(beat);
+            Recovery.Hear(beat.Silo, beat.Incarnation);
+        }
         if (asked.Request is DoubtSilo doubt && answer.Error == RumError.None)
             _silos.TakeDoubt(doubt);
         if (answer.Error == RumError.SessionExpired)
@@ -80,6 +83,7 @@ internal sealed partial class Leadership
                     {
                         Silos = _versions.OfMembers(),
                         Risks = seat.Machine.AssessLosses(FindAbsences()),
+                        Recovery = Recovery.Describe(),
                     }
                     : null,
             },

@@ -23,6 +23,7 @@ internal sealed partial class Leadership(SeatState seat, SiloSigns signs, SeatPo
     private readonly SiloVersions _versions = new(seat);
     private readonly SparseContention _contention = new(seat);
     private StopPermitWatch? _permits;
+    private RecoveryWatch? _recovery;
     private readonly List<Asked> _commands = [];
     private readonly List<(Asked Asked, ulong Confirm)> _reads = [];
     private readonly List<Asked> _judges = [];
@@ -48,6 +49,8 @@ internal sealed partial class Leadership(SeatState seat, SiloSigns signs, SeatPo
 
     private StopPermitWatch Permits => _permits ??= new StopPermitWatch(seat, _versions);
 
+    private RecoveryWatch Recovery => _recovery ??= new RecoveryWatch(seat, signs, _silos, _versions);
+
     /// <summary>When there is something to do though nobody asks.</summary>
     public long DueNs
     {
@@ -59,7 +62,7 @@ internal sealed partial class Leadership(SeatState seat, SiloSigns signs, SeatPo
             // disk's. Waited for by the clock it would be one turn after the other.
             if (!seat.Core.CanPropose)
                 return _silos.DueNs;
-            long due = Math.Min(Math.Min(_sessions.DueNs, _silos.DueNs), Permits.DueNs);
+            long due = Math.Min(Math.Min(_sessions.DueNs, _silos.DueNs), Math.Min(Permits.DueNs, Recovery.DueNs));
             return !post.HasOthers || seat.Machine.CouncilSeats().Count < 2 ? due : Math.Min(due, _plan.DueNs);
         }
     }
@@ -71,6 +74,7 @@ internal sealed partial class Leadership(SeatState seat, SiloSigns signs, SeatPo
         _sessions.GrantAll(_sinceNs);
         _silos.ExpectAll();
         _plan.Begin(_sinceNs);
+        Recovery.Begin();
         seat.Counters.Elections++;
         seat.Log.LogLeads(seat.Core.Chosen, seat.Core.Promised.Round, _sessions.Count);
         Volatile.Write(ref _leads, true);
@@ -184,6 +188,7 @@ internal sealed partial class Leadership(SeatState seat, SiloSigns signs, SeatPo
             seat.Log.LogStopExpired(seat.NameOf(expired.Silo));
         if (command is ReserveSparse reserve)
             _contention.Learn(reserve);
+        Recovery.Learn(command, result);
         if (command is RaiseLevel raised)
             seat.Log.LogLevelRaised(raised.Level, FeatureLevel.FirstVersionOf(raised.Level));
         if (viewChanged)
@@ -203,7 +208,7 @@ internal sealed partial class Leadership(SeatState seat, SiloSigns signs, SeatPo
             command,
             result.Error == RumError.OutOfMemory
                 ? _contention.Explain(result, silo => _silos.SilentNs(silo, signs.ObservedNs) == 0)
-                : result
+                : Recovery.Explain(result)
         );
 
     /// <summary>
@@ -250,6 +255,7 @@ internal sealed partial class Leadership(SeatState seat, SiloSigns signs, SeatPo
             _proposals.Add(new Proposal(default, change));
         Permits.ProposeExpiry(now, _proposals);
         _versions.ProposeLevel(_proposals);
+        Recovery.Propose(_proposals);
         if (_proposals.Count == 0)
             return;
         if (_batch.Length == 0)
@@ -281,7 +287,9 @@ internal sealed partial class Leadership(SeatState seat, SiloSigns signs, SeatPo
         for (int i = 0; i < _commands.Count; i++)
         {
             Command command = ((CommandRequest)_commands[i].Request).Command;
-            Result? refused = _versions.Objection(command) ?? seat.Machine.Objection(command);
+            Result? refused = _versions.Objection(command)
+                ?? seat.Machine.Objection(command)
+                ?? Recovery.Objection(command);
             if (refused is null && command is PermitStop stop)
             {
                 // One in each log entry: the next is judged with this one's permit in the state.

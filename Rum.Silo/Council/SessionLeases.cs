@@ -83,6 +83,13 @@ internal sealed class SessionLeases(SeatState seat, SessionEnds ends)
             case CloseSession close when result.Error == RumError.None && _leases.Remove(close.Session):
                 seat.Log.LogSessionClosed(close.Session.Value);
                 break;
+            case BeginRecovery when result is RecoveryResult recovery:
+                foreach ((SessionId session, string why) in recovery.Closed)
+                {
+                    _leases.Remove(session);
+                    ends.Note(session, why);
+                }
+                break;
             case Expire expire when _leases.Remove(expire.Session):
                 seat.Counters.SessionsExpired++;
                 seat.Log.LogSessionExpired(

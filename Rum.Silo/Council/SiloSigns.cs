@@ -93,6 +93,13 @@ internal sealed class SiloSigns(object gate, int max)
         }
     }
 
+    /// <summary>Whether this process has ever received a sign of the member's present incarnation.</summary>
+    public bool HasHeard(Member member)
+    {
+        lock (gate)
+            return _lastHeard.Knows(member.Id, member.Incarnation);
+    }
+
     /// <summary>Nanoseconds since an incarnation was heard, also before this seat led; 0 where it never was.</summary>
     public long UnheardNs(Member member, long observedNs)
     {

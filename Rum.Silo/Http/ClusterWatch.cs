@@ -101,6 +101,12 @@ public sealed class ClusterWatch(ICouncil council, LocalView here, string token)
         )
         {
             Problems = Problems.Of(cluster),
+            SnapshotNotes =
+            [
+                .. RecoveryReports
+                    .Notes(cluster, DateTimeOffset.UtcNow)
+                    .Select(static it => $"{char.ToUpperInvariant(it.Label[0])}{it.Label[1..]}: {it.Text}."),
+            ],
         };
     }
 

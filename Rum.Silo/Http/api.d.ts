@@ -12,7 +12,7 @@ interface SeatReport { seat: string; silo: number; endpoint: string; role: strin
 interface ClusterReport {
   cluster_id: string; generation: number; decree: number; shards: ShardsReport; copies: number; sessions: number; segments: number; capacity_bytes: number; charged_bytes: number;
   survivable: string; silos: SiloReport[]; council: SeatReport[]; snapshot: object | null; last_snapshot: object | null; across_racks: boolean; tenants: TenantReport[];
-  root_keys: number; old_key_users: string[]; warnings: string[];
+  root_keys: number; old_key_users: string[]; warnings: string[]; recovery: object | null;
 }
 
 interface QuotaReport { bytes: number | null; sessions: number | null; segments: number | null }
@@ -26,7 +26,7 @@ interface EventReport { number: number; at_ms: number; decree: number; kind: str
 interface LiveReport { silo: number; missing: string; at_ms: number; pages: number; resident_bytes: number; pages_read: number; pages_written: number; service: TimesReport[] }
 
 interface OverviewReport {
-  here: string; at_ms: number; view_decree: number; cluster: ClusterReport; live: LiveReport[]; events: EventReport[]; events_missing: string; problems: string[];
+  here: string; at_ms: number; view_decree: number; cluster: ClusterReport; live: LiveReport[]; events: EventReport[]; events_missing: string; problems: string[]; snapshot_notes: string[];
 }
 
 interface SegmentReport {

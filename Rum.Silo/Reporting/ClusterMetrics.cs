@@ -45,6 +45,8 @@ internal static class ClusterMetrics
         );
         yield return (Gauge("rum.cluster.segments", "{segment}", "Segments in the cluster"), cluster.Segments);
         yield return (Gauge("rum.cluster.sessions", "{session}", "Open client sessions"), cluster.Sessions);
+        foreach ((Metric, long) value in cluster.Recovery is null ? [] : RecoveryReports.Metrics(cluster.Recovery))
+            yield return value;
     }
 
     private static Metric Gauge(string name, string unit, string help) => new(name, unit, help, IsCounter: false);

@@ -63,6 +63,9 @@ public sealed record OverviewReport(
 {
     /// <summary>What somebody should do something about, in words.</summary>
     public IReadOnlyList<string> Problems { get; init; } = [];
+
+    /// <summary>What a power cut would cost now, and which segments went back to a snapshot lately.</summary>
+    public IReadOnlyList<string> SnapshotNotes { get; init; } = [];
 }
 
 /// <summary>What a silo says of itself now; <paramref name="Missing"/> tells why it says nothing.</summary>

@@ -15,7 +15,9 @@ public static class Problems
         var found = new List<string>();
         if (OutOfReach(cluster) > 0)
             found.Add(Unreachable(cluster));
-        if (cluster.Shards.Lost > 0)
+        if (cluster.Recovery is { Lost.Count: > 0 } recovery)
+            found.AddRange(RecoveryReports.Problems(recovery));
+        if (cluster.Shards.Lost > 0 && cluster.Recovery?.Lost.All(static it => it.Snapshot.Length == 0) != false)
             found.Add(
                 $"{Shards(cluster.Shards.Lost)} lost: the silos that held them have exited. Accesses "
                     + $"to those pages fail; other pages of their segments remain readable. rum segment show "

@@ -57,6 +57,7 @@ public static class ReportMapper
                     Report(tenant.Used)
                 )),
             ],
+            Recovery = status.Details?.Recovery is { } recovery ? RecoveryReports.Of(recovery) : null,
             Warnings = [.. new Survival(status).Warnings()],
             RootKeys = ReportsOf(status).Select(static facts => facts.RootKeys).DefaultIfEmpty().Max(),
             OldKeyUsers =

@@ -30,6 +30,9 @@ public sealed record ClusterReport(
     /// <summary>Tenants that have a quota.</summary>
     public IReadOnlyList<TenantReport> Tenants { get; init; } = [];
 
+    /// <summary>Lost and recovered segments; null for a tenant's key, and while the leader runs version 0.1.</summary>
+    public RecoveryReport? Recovery { get; init; }
+
     /// <summary>The most root keys that any silo accepts: more than one during a rotation, 0 if not known.</summary>
     public int RootKeys { get; init; }
 
@@ -195,7 +198,11 @@ public sealed record RestoreReport(
     long SegmentBytes,
     long Pages,
     IReadOnlyList<LostExtentReport> Lost
-);
+)
+{
+    /// <summary>The segments that came from an earlier snapshot, because this one does not hold all of them.</summary>
+    public IReadOnlyList<SegmentRecoveryReport> FromEarlier { get; init; } = [];
+}
 
 /// <summary>An extent that came back as lost.</summary>
 public sealed record LostExtentReport(string Key, long Extent);

@@ -1,12 +1,11 @@
 using System.Collections.Concurrent;
 using System.Diagnostics;
 using Microsoft.Extensions.Logging;
-using Microsoft.Win32.SafeHandles;
 using Rum.Core;
 using Rum.Core.Council;
 using Rum.Core.Snapshots;
-using Rum.Core.Wire;
 using Rum.FastPath.Server;
+using Rum.Silo.Snapshots.Files;
 
 namespace Rum.Silo.Snapshots;
 
@@ -26,29 +25,34 @@ public sealed partial class OldPages : IOldPages, IDisposable
     private const long RestMs = 30_000;
     private const int IdleMs = 10_000;
 
-    // Never changed once it is made.
-    private sealed record Source(string Path, Dictionary<(ulong, uint), SnapshotPlace> Extents);
-
     private readonly Lock _gate = new();
     private readonly string _directory;
+    private readonly SnapshotShelf _shelf;
     private readonly ILogger _log;
     private readonly BlockingCollection<OldRead> _asked = new(16);
+    private readonly PageBlock _block = new();
 
-    // of the extent that was read last: its block * 64 + the place in that; -1: not there
-    private readonly int[] _places = new int[Layout.PagesPerExtent];
-    private volatile Source? _source;
+    // Of the extent that was read last: its blocks, and by page the version and the place (block * 64 + image).
+    private readonly List<BlockPlace> _blocks = [];
+    private readonly (PageVersion Version, int Place)[] _pages = new (PageVersion, int)[Layout.PagesPerExtent];
+
+    // Only the thread reads its files; any thread reads its index.
+    private volatile SavedPart? _source;
     private (Guid Cluster, uint Generation) _of;
     private Thread? _thread;
-    private Source? _open; // whose file it is
-    private SafeFileHandle? _file;
-    private byte[] _fronts = []; // the first pages of that extent's blocks
+    private SavedPart? _open;
     private (ulong, uint) _loaded;
     private double _judgedMs;
     private int _judgedPages;
     private long _restsUntilMs;
 
     /// <summary>Of a directory of snapshots.</summary>
-    public OldPages(string directory, ILogger log) => (_directory, _log) = (directory, log);
+    public OldPages(string directory, ILogger log) =>
+        (_directory, _shelf, _log) = (
+            directory,
+            new SnapshotShelf(LocalDisk.Instance, directory, TimeProvider.System),
+            log
+        );
 
     /// <summary>
     /// Told of each view before it is served, so before anything is learned by it: looks for a file of its generation,
@@ -81,28 +85,27 @@ public sealed partial class OldPages : IOldPages, IDisposable
     /// <summary>Takes a file from now on. False: it isn't of the present generation, or has no pages.</summary>
     public bool TryUse(string path)
     {
-        using SnapshotFile? file = SnapshotFile.Open(path, out _);
-        if (file is null || FindPlaces(file) is not { Count: > 0 } extents)
+        if (TryOpen(path) is not { Extents.Count: > 0 } part)
             return false;
         lock (_gate)
         {
-            if (_of != (file.Header.ClusterId, file.Header.Generation))
+            if (_of != (part.Header.ClusterId, part.Header.Generation))
                 return false;
-            _source = new Source(path, extents);
+            _source = part;
             if (_thread is null)
             {
                 _thread = new Thread(Serve) { IsBackground = true, Name = "rum-old-pages" };
                 _thread.Start();
             }
         }
-        LogFound(path, extents.Count);
+        LogFound(path, part.Extents.Count);
         return true;
     }
 
     /// <inheritdoc/>
     public bool Has(SegmentId segment, uint extent) =>
         _source is { } source
-        && source.Extents.ContainsKey((segment.Value, extent))
+        && source.Extents.GetValueOrDefault((segment.Value, extent)) is { IsLost: false }
         && Environment.TickCount64 >= Volatile.Read(ref _restsUntilMs);
 
     /// <inheritdoc/>
@@ -116,15 +119,17 @@ public sealed partial class OldPages : IOldPages, IDisposable
         _asked.Dispose();
     }
 
-    private Dictionary<(ulong, uint), SnapshotPlace>? FindPlaces(SnapshotFile file)
+    // The files are closed again: the thread opens them when it needs them.
+    private SavedPart? TryOpen(string path)
     {
         try
         {
-            return file.FindPlaces();
+            using SavedPart part = _shelf.Open(path);
+            return part;
         }
-        catch (IOException e)
+        catch (SnapshotFileException e)
         {
-            LogTrouble(file.Path, e.Message);
+            LogTrouble(path, e.Message);
             return null;
         }
     }
@@ -134,113 +139,83 @@ public sealed partial class OldPages : IOldPages, IDisposable
         while (!_asked.IsCompleted)
         {
             // A file that was deleted takes room on the disk for as long as it is open.
-            if (!_asked.TryTake(out OldRead? read, _file is null ? Timeout.Infinite : IdleMs))
+            if (!_asked.TryTake(out OldRead? read, _open is null ? Timeout.Infinite : IdleMs))
             {
                 Close();
                 continue;
             }
             long begun = Stopwatch.GetTimestamp();
-            int pages = 0;
-            try
-            {
-                if (_source is { } source)
-                    pages = Find(read, source);
-            }
-            catch (Exception e) when (e is IOException or UnauthorizedAccessException)
-            {
-                // Deleted, as a rule: a newer one will come.
-                LogTrouble(_open!.Path, e.Message);
-                Interlocked.CompareExchange(ref _source, null, _open);
-                Close();
-            }
+            int pages = _source is { } source ? Find(read, source) : 0;
             read.Complete();
             Judge(pages, Stopwatch.GetElapsedTime(begun).TotalMilliseconds);
         }
         Close();
     }
 
-    private void Load(Source source, (ulong Segment, uint Extent) extent)
+    private void Load(SavedPart source, (ulong Segment, uint Extent) extent)
     {
         if (_open != source)
             Close();
-        _open = source;
-        _file ??= File.OpenHandle(source.Path);
-        Array.Fill(_places, -1);
-        _loaded = extent;
-        if (!source.Extents.TryGetValue(extent, out SnapshotPlace place))
-            return;
-        if (_fronts.Length < place.Blocks * SnapshotFormat.Block)
-            _fronts = new byte[place.Blocks * SnapshotFormat.Block];
-        Span<ushort> pages = stackalloc ushort[SnapshotFormat.PagesPerBlock];
-        for (int block = 0; block < place.Blocks; block++)
+        (_open, _loaded) = (source, extent);
+        Array.Clear(_pages);
+        _blocks.Clear();
+        foreach (BlockPlace place in source.BlocksOf(extent.Segment, extent.Extent))
         {
-            Span<byte> front = Front(block);
-            if (
-                SnapshotFile.ReadFully(_file, front, place.PositionOf(block)) < front.Length
-                || !SnapshotFormat.TryReadBlock(front, out SnapshotBlock about, pages)
-            )
+            if (!TryRead(source, place, images: false))
                 continue;
-            if ((about.Segment.Value, about.Extent) != extent)
-                continue;
-            for (int i = 0; i < about.Count; i++)
-                _places[pages[i]] = (block * SnapshotFormat.PagesPerBlock) + i;
+            for (int i = _block.Next(0); i < _block.About.Count; i = _block.Next(i + 1))
+                _pages[_block.PageOf(i)] = (_block.VersionOf(i), (_blocks.Count * SnapshotFormat.PagesPerBlock) + i);
+            _blocks.Add(place);
         }
     }
 
-    /// <summary>Reads those that have the wanted version, side by side where they stand so; returns how many.</summary>
-    private int Find(OldRead read, Source source)
+    /// <summary>Reads the pages that have the wanted version, each block once; returns how many.</summary>
+    private int Find(OldRead read, SavedPart source)
     {
-        int found = 0;
         if (_open != source || _loaded != (read.Segment.Value, read.Extent))
             Load(source, (read.Segment.Value, read.Extent));
-        for (int i = 0, count; i < OldRead.PagesMax; i += Math.Max(1, count))
-        {
-            int place = PlaceOf(read, i),
-                block = place / SnapshotFormat.PagesPerBlock;
-            for (
-                count = 0;
-                place >= 0
-                    && i + count < OldRead.PagesMax
-                    && PlaceOf(read, i + count) == place + count
-                    && (place + count) / SnapshotFormat.PagesPerBlock == block;
-
+        int[] present =
+        [
+            .. Enumerable
+                .Range(0, OldRead.PagesMax)
+                .Where(i => (read.Wanted & (1UL << i)) != 0 && read.Versions[i] != default)
+                .Where(i => _pages[read.First + i].Version == read.Versions[i]),
+        ];
+        foreach (
+            IGrouping<int, int> block in present.GroupBy(i =>
+                _pages[read.First + i].Place / SnapshotFormat.PagesPerBlock
             )
-                count++;
-            if (count == 0)
-                continue;
-            Span<byte> images = read.Images(i, count);
-            int at = place % SnapshotFormat.PagesPerBlock;
-            long position =
-                source.Extents[_loaded].PositionOf(block) + SnapshotFormat.Block + ((long)at * Layout.PageSize);
-            if (SnapshotFile.ReadFully(_file!, images, position) < images.Length)
-                continue;
-            for (int k = 0; k < count; k++)
+        )
+        {
+            ulong wanted = block.Aggregate(0UL, (bits, i) => bits | (1UL << ImageOf(i)));
+            bool intact = TryRead(source, _blocks[block.Key] with { Wanted = wanted }, images: true);
+            foreach (int i in block)
             {
-                (PageVersion version, uint crc) = SnapshotFormat.MarkOf(Front(block), at + k);
-                // A damaged one isn't there.
-                if (Checksum.Crc(0, images.Slice(k * Layout.PageSize, Layout.PageSize)) == crc)
-                    read.Found[i + k] = version;
+                // One damaged image does not spoil the others.
+                if (!intact && !TryRead(source, _blocks[block.Key] with { Wanted = 1UL << ImageOf(i) }, images: true))
+                    continue;
+                _block.Image(ImageOf(i)).CopyTo(read.Images(i, 1));
+                read.Found[i] = read.Versions[i];
             }
-            found += count;
         }
-        return found;
+        return present.Length;
+
+        int ImageOf(int index) => _pages[read.First + index].Place % SnapshotFormat.PagesPerBlock;
     }
 
-    private int PlaceOf(OldRead read, int index)
+    // What is damaged or has been deleted is fetched from another silo instead.
+    private bool TryRead(SavedPart source, BlockPlace place, bool images)
     {
-        if ((read.Wanted & (1UL << index)) == 0)
-            return -1;
-        int place = _places[read.First + index];
-        return
-            place >= 0
-            && SnapshotFormat
-                .MarkOf(Front(place / SnapshotFormat.PagesPerBlock), place % SnapshotFormat.PagesPerBlock)
-                .Version == read.Versions[index]
-            ? place
-            : -1;
+        try
+        {
+            source.ReadAsync(place, _block, images, default).AsTask().GetAwaiter().GetResult();
+            return true;
+        }
+        catch (SnapshotFileException)
+        {
+            return false;
+        }
     }
-
-    private Span<byte> Front(int block) => _fronts.AsSpan(block * SnapshotFormat.Block, SnapshotFormat.Block);
 
     private void Judge(int pages, double ms)
     {
@@ -258,24 +233,24 @@ public sealed partial class OldPages : IOldPages, IDisposable
 
     private void Close()
     {
-        _file?.Dispose();
-        (_file, _open, _loaded, _fronts) = (null, null, default, []);
+        _open?.Dispose();
+        (_open, _loaded) = (null, default);
     }
 
     [LoggerMessage(
         310,
-        LogLevel.Information,
-        "{Path} has pages of {Extents} extents, which needn't be fetched where they haven't changed"
+        LogLevel.Debug,
+        "{Path} holds pages of {Extents} extents; re-replication reads the unchanged ones from it"
     )]
     private partial void LogFound(string path, int extents);
 
     [LoggerMessage(
         311,
         LogLevel.Information,
-        "{Path} is read more slowly than other silos answer; pages are fetched from those for a while"
+        "reading {Path} is slower than the network; re-replication uses only the network for a while"
     )]
     private partial void LogSlow(string path);
 
-    [LoggerMessage(312, LogLevel.Information, "no old pages from {Path}: {Reason}")]
+    [LoggerMessage(312, LogLevel.Information, "re-replication cannot use {Path}: {Reason}")]
     private partial void LogTrouble(string path, string reason);
 }

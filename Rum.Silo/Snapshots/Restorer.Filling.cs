@@ -1,7 +1,7 @@
 using Rum.Core;
 using Rum.Core.Council;
-using Rum.Core.Snapshots;
 using Rum.FastPath.Client;
+using Rum.FastPath.Server;
 
 namespace Rum.Silo.Snapshots;
 
@@ -12,27 +12,16 @@ public sealed partial class Restorer
     {
         using var filler = new PageFiller(
             view,
-            _session,
-            decree => ViewAsync(decree, stop).GetAwaiter().GetResult(),
+            _session.Id,
+            decree => _session.ViewAsync(decree, stop).GetAwaiter().GetResult(),
             stop
         );
-        foreach (SnapshotFile file in set.Files)
-        {
-            Take(file, filler, stop);
-            // The next file may have the same pages, and a page may be written once at a time.
-            Settle(filler);
-        }
-        var lost = new List<(SnapshotSegment Segment, long Extent)>();
-        foreach (SnapshotSegment segment in set.Header.Segments)
-        {
-            for (long extent = 0; extent < Layout.ExtentsFor(segment.Size); extent++)
-                if (!_whole.Contains((segment.Id.Value, (uint)extent)))
-                    lost.Add((segment, extent));
-        }
+        IReadOnlyList<(SnapshotSegment Segment, long Extent)> lost = _source.Read(block => Write(block, filler), stop);
+        Settle(filler);
         _lost.AddRange(lost.Select(static one => new LostExtent(one.Segment.Key, one.Extent)));
         CheckLoss(replacing);
         foreach ((SnapshotSegment segment, long extent) in lost)
-            filler.Lose(_handles[segment.Id.Value], extent);
+            filler.Lose(_made[segment.Id].Handle, extent);
         Settle(filler);
     }
 
@@ -42,74 +31,34 @@ public sealed partial class Restorer
         if (_lost.Count == 0 || AcceptLoss || replacing != Replacing.WhenWhole)
             return;
         throw new IOException(
-            $"{_lost.Count} extents are whole in none of the files, the first is extent {_lost[0].Extent} of segm"
-                + $"ent {new SegmentKey(_lost[0].Key)}. Nothing was replaced; with --accept-loss they come back as lost"
+            $"{_lost.Count} extents were already lost when the snapshot was taken; the first is extent "
+                + $"{_lost[0].Extent} of segment {new SegmentKey(_lost[0].Key)}. Nothing was replaced. "
+                + "With --accept-loss they come back as lost"
         );
+    }
+
+    private void Write(PageBlock block, PageFiller filler)
+    {
+        if (!_made.TryGetValue(block.About.Segment, out (SegmentHandle Handle, long Size) segment))
+            return;
+        for (int i = block.Next(0); i < block.About.Count; i = block.Next(i + 1))
+        {
+            long page = ((long)block.About.Extent * Layout.PagesPerExtent) + block.PageOf(i);
+            if (page >= Layout.PagesFor(segment.Size))
+                break;
+            filler.Write(segment.Handle, page, block.Image(i));
+            Pages++;
+        }
+        Check(filler);
     }
 
     private static void Settle(PageFiller filler)
     {
-        if (!filler.Flush(Patience))
-            throw new IOException($"the silos did not acknowledge the pages within {Patience.TotalSeconds:0} s");
-        Check(filler);
-    }
-
-    private void Take(SnapshotFile file, PageFiller filler, CancellationToken stop)
-    {
-        var intact = new Dictionary<(ulong, uint), uint>();
-        while (file.Next())
-        {
-            stop.ThrowIfCancellationRequested();
-            SnapshotBlock block = file.Current;
-            (ulong, uint) extent = (block.Segment.Value, block.Extent);
-            if (
-                !_segments.TryGetValue(block.Segment.Value, out SnapshotSegment segment)
-                || block.Extent >= Layout.ExtentsFor(segment.Size)
-            )
-                continue;
-            intact[extent] = intact.GetValueOrDefault(extent) + 1;
-            // Another file had it whole.
-            if (_whole.Contains(extent))
-                continue;
-            ReadOnlySpan<ushort> pages = file.Pages;
-            for (int i = 0; i < pages.Length; i++)
-            {
-                long page = ((long)block.Extent * Layout.PagesPerExtent) + pages[i];
-                if (page >= Layout.PagesFor(segment.Size))
-                    continue;
-                filler.Write(_handles[block.Segment.Value], page, file.Image(i));
-                Pages++;
-            }
-            Check(filler);
-        }
-        if (file.Damaged > 0 || file.Extents is null)
-        {
-            string disk = file.DiskError is { } error ? $" ({error})" : "",
-                what = file.Extents is null ? ": its end is missing" : $": {file.Damaged} bytes of it";
-            notice(
-                $"{file.Path} is damaged{what}{disk}; "
-                    + $"what it held is taken from other silos' files where they have it whole"
+        if (!filler.Flush(RestoreSession.Patience))
+            throw new IOException(
+                $"the silos did not acknowledge the pages within {RestoreSession.Patience.TotalSeconds:0} s"
             );
-        }
-        if (file.Extents is not { } listed)
-            return;
-        // Only a file with a whole end says what isn't in it: zeros.
-        var shards = file.Header.Shards.ToHashSet();
-        var stored = listed.ToDictionary(
-            static extent => (extent.Segment.Value, extent.Extent),
-            static extent => extent.Blocks
-        );
-        foreach (SnapshotSegment segment in set.Header.Segments)
-        {
-            for (long number = 0; number < Layout.ExtentsFor(segment.Size); number++)
-            {
-                (ulong, uint) extent = (segment.Id.Value, (uint)number);
-                if (!shards.Contains(set.ShardOf(segment, number)))
-                    continue;
-                if (stored.GetValueOrDefault(extent) == intact.GetValueOrDefault(extent))
-                    _whole.Add(extent);
-            }
-        }
+        Check(filler);
     }
 
     private static void Check(PageFiller filler)

@@ -15,4 +15,7 @@ public sealed record SnapshotDrive(
     Func<ulong> Draw,
     IDriver Driver,
     Func<CutCaller, Task<string?>> EndAsync
-);
+)
+{
+    internal Files.ISnapshotDisk Disk { get; init; } = Files.LocalDisk.Instance;
+}

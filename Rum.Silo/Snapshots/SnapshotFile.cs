@@ -2,12 +2,13 @@ using Microsoft.Win32.SafeHandles;
 using Rum.Core;
 using Rum.Core.Snapshots;
 using Rum.Core.Wire;
+using Rum.Silo.Snapshots.Files;
 
 namespace Rum.Silo.Snapshots;
 
 /// <summary>
-/// A silo's file of a snapshot, read once from its front to its end. What is damaged, or what the disk doesn't give, is
-/// stepped over. One task.
+/// The blocks of one snapshot file, read once from front to end. Damaged and unreadable blocks are skipped. A file of
+/// an incremental snapshot holds only the pages that changed. One task.
 /// </summary>
 public sealed class SnapshotFile : IDisposable
 {
@@ -20,7 +21,7 @@ public sealed class SnapshotFile : IDisposable
     private SnapshotFile(string path, SafeFileHandle file, SnapshotHeader header, long start)
     {
         (Path, _file, Header, _start) = (path, file, header, start);
-        Read = (to, at) => ReadFully(file, to, at);
+        Read = (to, at) => LocalDisk.ReadFully(file, to, at);
         Length = RandomAccess.GetLength(file);
         Position = start;
     }
@@ -73,19 +74,19 @@ public sealed class SnapshotFile : IDisposable
         {
             file = File.OpenHandle(path);
             byte[] front = new byte[SnapshotFormat.Block];
-            int read = ReadFully(file, front, 0);
+            int read = LocalDisk.ReadFully(file, front, 0);
             int length = SnapshotFormat.HeaderLength(front.AsSpan(0, read), out wrong);
             if (length > 0)
             {
                 byte[] header = new byte[length];
-                read = ReadFully(file, header, 0);
+                read = LocalDisk.ReadFully(file, header, 0);
                 if (SnapshotFormat.ReadHeader(header.AsSpan(0, read), out wrong) is { } found)
                     return new SnapshotFile(path, file, found, length);
             }
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
-            wrong = $"can't be read: {e.Message}";
+            wrong = $"cannot be read: {e.Message}";
         }
         file?.Dispose();
         return null;
@@ -162,7 +163,7 @@ public sealed class SnapshotFile : IDisposable
             var place = new SnapshotPlace(position, (int)extent.Blocks);
             long last = place.PositionOf(place.Blocks - 1);
             if (
-                ReadFully(_file, page, last) < page.Length
+                LocalDisk.ReadFully(_file, page, last) < page.Length
                 || !SnapshotFormat.TryReadBlock(page, out SnapshotBlock about, _pages)
             )
                 break;
@@ -213,18 +214,5 @@ public sealed class SnapshotFile : IDisposable
             DiskError ??= e.Message;
             return -1;
         }
-    }
-
-    internal static int ReadFully(SafeFileHandle file, Span<byte> to, long at)
-    {
-        int done = 0;
-        while (done < to.Length)
-        {
-            int read = RandomAccess.Read(file, to[done..], at + done);
-            if (read == 0)
-                break;
-            done += read;
-        }
-        return done;
     }
 }

@@ -53,7 +53,13 @@ public sealed partial class SnapshotKeeper
         if (!council.LeadsHere)
             return;
         LogFailed(snapshot.Name, why);
-        await DecideAsync(new FailSnapshot(snapshot.Id, $"no cut in {TriesMax} tries; the last: {why}"), stop);
+        await DecideAsync(
+            new FailSnapshot(
+                snapshot.Id,
+                $"the silos found no common snapshot point in {TriesMax} attempts; the last one: {why}"
+            ),
+            stop
+        );
     }
 
     private async Task<(string? Failure, ulong AsOf, long HeldNs)> TryCutAsync(

@@ -4,6 +4,7 @@ using Rum.Core.Council;
 using Rum.Core.Snapshots;
 using Rum.FastPath.Server;
 using Rum.Silo.Council;
+using Rum.Silo.Snapshots.Files;
 
 namespace Rum.Silo.Snapshots;
 
@@ -13,14 +14,25 @@ public sealed partial class SnapshotKeeper
     // How the last own part ended, by its cut: the council may have to be told again.
     private (ulong Cut, SavedSnapshot? Saved, string Failure) _part;
 
+    // What this process has saved so far, and under which generation's file names.
+    private (uint Generation, SnapshotChain Chain) _saved = (0, new SnapshotChain());
+
+    internal static CouncilAnswer NotReady { get; } = new(RumError.Unavailable, "the silo has not joined yet", 0, 0);
+
+    /// <summary>Answers a request for bytes of one of this silo's files. Any thread.</summary>
+    internal CouncilAnswer ReadFile(ReadSnapshotFile request) =>
+        Shelf is null ? new CouncilAnswer(RumError.NotFound, "it runs without a snapshot directory", 0, 0)
+        : membership.Map is { } map ? Shelf.Read(map.View, request)
+        : NotReady;
+
     private async Task SaveAsync(SnapshotInfo snapshot, ClusterView view, CancellationToken stop)
     {
         if (_part.Cut != snapshot.Cut)
         {
             (SavedSnapshot? written, string failure) =
-                options.Directory is null ? (null, "it has no directory for snapshots: --snapshots, or --data")
-                : await server.CutAsync() != snapshot.Cut ? (null, "it doesn't keep the cut any more")
-                : await WriteAsync(snapshot, view, options.Directory, stop);
+                Shelf is null ? (null, "it has no snapshot directory; start it with --snapshots or --data")
+                : await server.CutAsync() != snapshot.Cut ? (null, "it no longer holds the snapshot point")
+                : await WriteAsync(snapshot, view, Shelf.Directory, stop);
             await server.EndCutAsync(snapshot.Cut);
             _part = (snapshot.Cut, written, failure);
             if (written is null)
@@ -63,6 +75,10 @@ public sealed partial class SnapshotKeeper
             duty = part;
             segments.AddRange(duty.Segments);
         } while (duty.More);
+        // A leader of version 0.1 does not know this request.
+        CouncilAnswer extras = await council.AskAsync(new GetSnapshotExtras(snapshot.Id), stop);
+        if (extras.Error is not (RumError.None or RumError.InvalidArgument))
+            return (null, extras.Message);
         var header = new SnapshotHeader(
             view.ClusterId,
             snapshot.Id,
@@ -75,7 +91,12 @@ public sealed partial class SnapshotKeeper
             duty.Shards,
             duty.Lost,
             view.FrameGeneration
-        );
+        )
+        {
+            Extras = extras is SnapshotExtrasAnswer it ? new(it.Unsaved, it.Tenants) : SnapshotExtras.None,
+        };
+        if (_saved.Generation != view.Generation)
+            _saved = (view.Generation, new SnapshotChain());
         string path = SnapshotFiles.PathOf(directory, view, snapshot.Id);
         try
         {
@@ -83,7 +104,7 @@ public sealed partial class SnapshotKeeper
         }
         catch (Exception e) when (e is (IOException or UnauthorizedAccessException) and not CouncilUnreachableException)
         {
-            return (null, $"{path} can't be written: {e.Message}");
+            return (null, $"{path} cannot be written: {e.Message}");
         }
     }
 
@@ -94,36 +115,36 @@ public sealed partial class SnapshotKeeper
         CancellationToken stop
     )
     {
-        var wanted = header.Segments.Select(static segment => segment.Id).ToHashSet();
+        var wanted = header.Segments.Select(static segment => segment.Id).Except(header.Extras!.Unsaved).ToHashSet();
         bool[] shards = new bool[ushort.MaxValue + 1];
         foreach (ShardId shard in header.Shards)
             shards[shard.Value] = true;
-        using var writer = new SnapshotWriter(path, header);
+        ISnapshotDisk disk = Shelf!.Disk;
+        long now = _time.GetUtcNow().ToUnixTimeMilliseconds();
+        SnapshotChain chain = _saved.Chain.Continue(disk, wanted, now);
+        using var writer = new SnapshotWriter(disk, path, header);
         var reader = new CutReader(server, snapshot.Cut);
         await reader.RestrictAsync((segment, shard) => wanted.Contains(segment) && shards[shard.Value]);
         while (await reader.NextAsync())
-            writer.Add(reader.Extent, stop);
+            chain.Save(reader.Extent, writer.Encoder, stop);
         if (!await reader.IsKeptAsync())
-            return (
-                null,
-                "memory was short for pages that programs wrote meanwhile; "
-                    + "a silo needs room for what changes while it saves"
-            );
+            return (null, "it ran out of memory for the pages that programs wrote while it was saving");
         writer.Finish();
-        LogSaved(snapshot.Name, writer.Pages, ByteSize.Format(writer.Bytes), path);
+        (long pages, long bytes) = (writer.Encoder.Pages, writer.Encoder.Bytes);
+        chain.Finish(disk, snapshot.Id, path, pages, now);
+        _saved.Chain = chain;
+        LogSaved(snapshot.Name, pages, ByteSize.Format(bytes), path);
         Saved?.Invoke(path);
-        return (new SavedSnapshot(snapshot.Id, membership.Id, server.Incarnation, writer.Pages, writer.Bytes), "");
+        return (new SavedSnapshot(snapshot.Id, membership.Id, server.Incarnation, pages, bytes), "");
     }
 
     private void Tidy(ClusterView view, IReadOnlyList<SnapshotInfo> all)
     {
-        if (options.Directory is not { } directory)
-            return;
         try
         {
-            foreach (string path in SnapshotFiles.Leftovers(directory, view, all))
+            foreach (string path in Shelf?.Leftovers(view, all) ?? [])
             {
-                File.Delete(path);
+                Shelf!.Disk.Delete(path);
                 LogRemoved(path);
             }
         }

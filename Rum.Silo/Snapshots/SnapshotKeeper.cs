@@ -1,9 +1,11 @@
+using System.Globalization;
 using Microsoft.Extensions.Logging;
 using Rum.Core;
 using Rum.Core.Council;
 using Rum.FastPath.Server;
 using Rum.Silo.Control;
 using Rum.Silo.Council;
+using Rum.Silo.Snapshots.Files;
 
 namespace Rum.Silo.Snapshots;
 
@@ -35,8 +37,13 @@ public sealed partial class SnapshotKeeper(
     SnapshotDrive? drive = null
 )
 {
-    /// <summary>Snapshots of the schedule are called so, and only these are removed by it.</summary>
+    /// <summary>The names of scheduled snapshots start with this.</summary>
     public const string AutoPrefix = "auto-";
+
+    /// <summary>The names of snapshots that a stopping silo requests start with this.</summary>
+    internal const string StopPrefix = "stop-";
+
+    private const string NameTime = "yyyyMMdd-HHmmss";
 
     private static readonly TimeSpan BusyPause = TimeSpan.FromMilliseconds(200);
     private static readonly TimeSpan IdlePause = TimeSpan.FromSeconds(30);
@@ -46,6 +53,16 @@ public sealed partial class SnapshotKeeper(
     private readonly TimeProvider _time = drive?.Time ?? TimeProvider.System;
     private readonly AsyncSignal _news = new(drive?.Time ?? TimeProvider.System);
     private string _trouble = "";
+
+    /// <summary>Its directory; null if it has none.</summary>
+    internal SnapshotShelf? Shelf { get; } =
+        options.Directory is null
+            ? null
+            : new SnapshotShelf(
+                drive?.Disk ?? LocalDisk.Instance,
+                options.Directory,
+                drive?.Time ?? TimeProvider.System
+            );
 
     /// <summary>Told the path of each file that is whole.</summary>
     public Action<string>? Saved { get; init; }
@@ -61,10 +78,7 @@ public sealed partial class SnapshotKeeper(
             TimeSpan pause = TroublePause;
             try
             {
-                pause =
-                    await LookAsync(stop) ? BusyPause
-                    : options.Every > TimeSpan.Zero ? Min(options.Every, IdlePause)
-                    : Timeout.InfiniteTimeSpan;
+                pause = await LookAsync(stop);
             }
             catch (Exception e) when (e is CouncilUnreachableException or CouncilRefusedException)
             {
@@ -90,35 +104,44 @@ public sealed partial class SnapshotKeeper(
     }
 
     /// <summary>
-    /// Makes a snapshot and waits for its end, or for that of one that is under way; false: it came to nothing.
+    /// Takes a snapshot and waits for its end; false if it failed. A snapshot that is under way serves instead if its
+    /// snapshot point is still to come, or if another stopping silo requested it: that silo will not wait for a second.
     /// </summary>
     public async Task<bool> MakeAsync(string name, CancellationToken patience)
     {
-        Result begun = await DecideAsync(new BeginSnapshot(name, _time.GetUtcNow().ToUnixTimeMilliseconds()), patience);
-        if (begun.Error is not (RumError.None or RumError.Pending))
-            return false;
-        while (true)
+        ulong passed = (await ListAsync(patience)).LastOrDefault(static it => !IsUsable(it))?.Id ?? 0;
+        var begin = new BeginSnapshot(name, _time.GetUtcNow().ToUnixTimeMilliseconds());
+        for (; ; await Task.Delay(BusyPause, _time, patience))
         {
-            SnapshotInfo? last = (await ListAsync(patience)).LastOrDefault();
-            if (last is null || last.State == SnapshotState.Failed)
-                return false;
-            if (last.State == SnapshotState.Complete)
+            SnapshotInfo[] later = [.. (await ListAsync(patience)).Where(it => it.Id > passed)];
+            if (Array.Exists(later, static it => it.State == SnapshotState.Complete))
                 return true;
-            await Task.Delay(BusyPause, _time, patience);
+            if (Array.Exists(later, static it => it.State == SnapshotState.Failed))
+                return false;
+            if (
+                later.Length == 0
+                && (await DecideAsync(begin, patience)).Error is not (RumError.None or RumError.Pending)
+            )
+                return false;
         }
+
+        static bool IsUsable(SnapshotInfo it) =>
+            it.State == SnapshotState.Cutting
+            || (it.State == SnapshotState.Saving && IsNamedBySilo(it.Name, StopPrefix));
     }
 
-    private async Task<bool> LookAsync(CancellationToken stop)
+    // Returns how long to wait for news before the next look.
+    private async Task<TimeSpan> LookAsync(CancellationToken stop)
     {
         if (membership.Map is not { } map)
-            return true;
+            return BusyPause;
         IReadOnlyList<SnapshotInfo> all = await ListAsync(stop);
         // A council that was recovered a moment ago lists what the view that is known here knows nothing of.
         if (
             await council.AskAsync(new GetView(map.View.Decree), stop) is ViewAnswer { View: { } newer }
             && newer.Generation != map.View.Generation
         )
-            return true;
+            return BusyPause;
         Tidy(map.View, all);
         bool busy = false;
         ulong kept = await server.CutAsync();
@@ -137,40 +160,57 @@ public sealed partial class SnapshotKeeper(
                     await SaveAsync(snapshot, map.View, stop);
             }
         }
+        if (busy)
+            return BusyPause;
         // A cut whose snapshot came to nothing, or in which this silo has no part. While one is being made the new one
         // replaces it.
-        if (kept != 0 && !busy)
+        if (kept != 0)
             await server.EndCutAsync(kept);
-        if (!busy && council.LeadsHere)
-            busy = await ScheduleAsync(all, stop);
-        return busy;
+        if (council.LeadsHere)
+            await RetireAsync(all, stop);
+        if (options.Every <= TimeSpan.Zero)
+            return Shelf?.HasPins == true ? IdlePause : Timeout.InfiniteTimeSpan;
+        return Min(council.LeadsHere ? await ScheduleAsync(all, stop) : options.Every, IdlePause);
     }
 
-    private async Task<bool> ScheduleAsync(IReadOnlyList<SnapshotInfo> all, CancellationToken stop)
+    // Deletes the scheduled snapshots, and those of stopping silos, beyond the newest of each kind, unless one holds
+    // the last good copy of a segment.
+    private async Task RetireAsync(IReadOnlyList<SnapshotInfo> all, CancellationToken stop)
     {
-        SnapshotInfo[] own =
-        [
-            .. all.Where(static snapshot =>
-                snapshot.State == SnapshotState.Complete
-                && snapshot.Name.StartsWith(AutoPrefix, StringComparison.Ordinal)
-            ),
-        ];
-        foreach (SnapshotInfo old in own.Take(Math.Max(0, own.Length - options.Keep)))
-        {
-            if (options.Every > TimeSpan.Zero)
-                await DecideAsync(new DeleteSnapshot(old.Id), stop);
-        }
-        if (options.Every <= TimeSpan.Zero)
-            return false;
-        long now = _time.GetUtcNow().ToUnixTimeMilliseconds();
+        SnapshotInfo[] old = [.. Beyond(StopPrefix), .. options.Every > TimeSpan.Zero ? Beyond(AutoPrefix) : []];
+        if (old.Length == 0 || await council.AskAsync(new GetRetention(), stop) is not RetentionAnswer retention)
+            return;
+        foreach (SnapshotInfo snapshot in old.Where(it => !retention.Kept.Contains(it.Id)))
+            await DecideAsync(new DeleteSnapshot(snapshot.Id), stop);
+
+        IEnumerable<SnapshotInfo> Beyond(string prefix) =>
+            all.Where(it => it.State == SnapshotState.Complete && IsNamedBySilo(it.Name, prefix))
+                .SkipLast(options.Keep);
+    }
+
+    // The prefix and a date: an operator's "stop-before-move" is not one of them.
+    private static bool IsNamedBySilo(string name, string prefix) =>
+        name.StartsWith(prefix, StringComparison.Ordinal)
+        && name.Length >= prefix.Length + NameTime.Length
+        && DateTime.TryParseExact(name.AsSpan(prefix.Length, NameTime.Length), NameTime, null, default, out _);
+
+    // Returns how long it is until the next one is due.
+    private async Task<TimeSpan> ScheduleAsync(IReadOnlyList<SnapshotInfo> all, CancellationToken stop)
+    {
+        DateTimeOffset now = _time.GetUtcNow();
+        long nowMs = now.ToUnixTimeMilliseconds();
         // One from the future was dated by a clock that was wrong, as this one may be: it says nothing.
-        if (all.Count > 0 && now >= all[^1].TimeMs && now - all[^1].TimeMs < options.Every.TotalMilliseconds)
-            return false;
-        await DecideAsync(
-            new BeginSnapshot($"{AutoPrefix}{DateTimeOffset.FromUnixTimeMilliseconds(now):yyyyMMdd-HHmmss}", now),
-            stop
-        );
-        return true;
+        if (all.Count > 0 && nowMs >= all[^1].TimeMs && nowMs - all[^1].TimeMs < options.Every.TotalMilliseconds)
+            return options.Every - TimeSpan.FromMilliseconds(nowMs - all[^1].TimeMs);
+        // A snapshot would lack the segments that are being loaded, and compete for the disks.
+        if (await council.AskAsync(new Describe(), stop) is StatusAnswer { Status.Details.Recovery.Percent: >= 0 })
+            return TroublePause;
+        string name = AutoPrefix + now.ToString(NameTime, CultureInfo.InvariantCulture);
+        Result begun = await DecideAsync(new BeginSnapshot(name, nowMs), stop);
+        if (begun.Error is RumError.None or RumError.Pending)
+            return BusyPause;
+        Troubled(begun.Message);
+        return options.Every;
     }
 
     private async Task<IReadOnlyList<SnapshotInfo>> ListAsync(CancellationToken stop)
@@ -212,16 +252,16 @@ public sealed partial class SnapshotKeeper(
     [LoggerMessage(
         301,
         LogLevel.Information,
-        "snapshot {Name}: the cut is made, acknowledgements were held for {Ms:0.0} ms, try {Try}"
+        "snapshot {Name}: took the snapshot point; write acknowledgements were held for {Ms:0.0} ms, attempt {Try}"
     )]
     private partial void LogCut(string name, double ms, int @try);
 
     [LoggerMessage(302, LogLevel.Information, "snapshot {Name}: saved {Pages} pages ({Size}) in {Path}")]
     private partial void LogSaved(string name, long pages, string size, string path);
 
-    [LoggerMessage(303, LogLevel.Warning, "snapshot {Name} comes to nothing: {Reason}")]
+    [LoggerMessage(303, LogLevel.Warning, "snapshot {Name} failed: {Reason}")]
     private partial void LogFailed(string name, string reason);
 
-    [LoggerMessage(304, LogLevel.Information, "removed {Path}: its snapshot is no more")]
+    [LoggerMessage(304, LogLevel.Information, "removed {Path}: no snapshot needs it")]
     private partial void LogRemoved(string path);
 }

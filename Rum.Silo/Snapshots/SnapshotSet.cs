@@ -1,13 +1,15 @@
 using Rum.Core;
 using Rum.Core.Council;
 using Rum.Core.Snapshots;
+using Rum.Silo.Snapshots.Files;
 
 namespace Rum.Silo.Snapshots;
 
 /// <summary>The files of one snapshot, from the directories of the silos that saved it.</summary>
 public sealed class SnapshotSet : IDisposable
 {
-    private SnapshotSet(IReadOnlyList<SnapshotFile> files) => Files = files;
+    private SnapshotSet(IReadOnlyList<SnapshotFile> files, SnapshotCatalog catalog, CatalogEntry[] candidates) =>
+        (Files, Catalog, Candidates) = (files, catalog, candidates);
 
     /// <summary>The files, each with an intact header.</summary>
     public IReadOnlyList<SnapshotFile> Files { get; }
@@ -15,48 +17,37 @@ public sealed class SnapshotSet : IDisposable
     /// <summary>What all of them say.</summary>
     public SnapshotHeader Header => Files[0].Header;
 
+    internal SnapshotCatalog Catalog { get; }
+
+    /// <summary>This snapshot and, unless it was chosen by name, the earlier ones of its cluster.</summary>
+    internal IReadOnlyList<CatalogEntry> Candidates { get; }
+
     /// <summary>
     /// Finds the newest snapshot among files and directories, or the one with a name. Null and why there is none.
     /// <paramref name="wrong"/> gets a line for each file that can't be used.
     /// </summary>
     public static SnapshotSet? Find(IEnumerable<string> places, string? name, List<string> wrong, out string none)
     {
-        var found = new List<SnapshotFile>();
-        foreach (string place in places)
-        {
-            string[] paths = Directory.Exists(place)
-                ? Directory.GetFiles(place, "*" + SnapshotFiles.Extension)
-                : [place];
-            if (paths.Length == 0)
-                wrong.Add($"{place} holds no file of a snapshot");
-            foreach (string path in paths)
-            {
-                if (SnapshotFile.Open(path, out string why) is { } file)
-                    found.Add(file);
-                else
-                    wrong.Add($"{path} {why}");
-            }
-        }
-        IGrouping<(Guid, ulong), SnapshotFile>[] candidates =
+        var catalog = new SnapshotCatalog(places, wrong);
+        CatalogEntry? chosen = catalog.Find(name);
+        SnapshotFile[] files =
         [
-            .. found
-                .GroupBy(static file => (file.Header.ClusterId, file.Header.Cut))
-                .Where(group => name is null || group.First().Header.Name == name),
+            .. (chosen?.Files ?? [])
+                .DistinctBy(static file => file.Silo)
+                .Select(static file => SnapshotFile.Open(file.Path, out _))
+                .OfType<SnapshotFile>(),
         ];
-        Guid latest = candidates.MaxBy(static group => group.First().Header.TimeMs)?.Key.Item1 ?? default;
-        // In one cluster numbers say which one came last: a clock may have been set back since.
-        IGrouping<(Guid, ulong), SnapshotFile>? chosen = candidates
-            .Where(group => group.Key.Item1 == latest)
-            .MaxBy(static group => group.First().Header.Snapshot);
-        foreach (SnapshotFile other in found)
-            if (chosen is null || !chosen.Contains(other))
-                other.Dispose();
-        none =
-            chosen is not null ? ""
-            : name is null ? "no snapshot was found there"
-            : $"no snapshot named {name} was found there";
-        // The same file by two ways is one.
-        return chosen is null ? null : new SnapshotSet([.. chosen.DistinctBy(static file => file.Header.Silo)]);
+        if (chosen is null || files.Length == 0)
+        {
+            none = name is null ? "no snapshot was found there" : $"no snapshot named {name} was found there";
+            return null;
+        }
+        none = "";
+        return new SnapshotSet(
+            files,
+            catalog,
+            name is null ? [.. catalog.Entries.Where(it => it.Header.ClusterId == chosen.Header.ClusterId)] : [chosen]
+        );
     }
 
     /// <summary>

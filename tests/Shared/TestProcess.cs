@@ -94,6 +94,13 @@ internal abstract partial class TestProcess : IDisposable
         _process.StandardInput.Flush();
     }
 
+    /// <summary>Bytes into its input. Returns when it has read all but a pipe's capacity of them.</summary>
+    public async Task FeedAsync(ReadOnlyMemory<byte> bytes)
+    {
+        await _process.StandardInput.BaseStream.WriteAsync(bytes);
+        await _process.StandardInput.BaseStream.FlushAsync();
+    }
+
     /// <summary>Closes its input and returns its exit code.</summary>
     public Task<int> EndAsync()
     {

@@ -126,6 +126,9 @@ public static partial class AnswerCodec
                     to.I64(session.Bytes);
                 }
                 break;
+            default:
+                RecoveryAnswerCodec.Write(ref to, answer);
+                break;
         }
         return to.Overflowed ? -1 : to.Length;
     }
@@ -146,7 +149,7 @@ public static partial class AnswerCodec
             SilentAnswer => Kind.Silent,
             SnapshotsAnswer => Kind.Snapshots,
             SnapshotDutyAnswer => Kind.SnapshotDuty,
-            _ => Kind.Plain,
+            _ => RecoveryAnswerCodec.KindOf(answer) is > 0 and byte kind ? (Kind)kind : Kind.Plain,
         };
 
     /// <summary>Reads an answer from hostile bytes.</summary>
@@ -243,7 +246,7 @@ public static partial class AnswerCodec
                     silent[i] = new SilentSession(new SessionId(from.U64()), from.I64(), from.I64());
                 return new SilentAnswer(error, message, decree, view, silent, grace);
             default:
-                return null;
+                return RecoveryAnswerCodec.Read((byte)kind, decree, view, ref from);
         }
     }
 }

@@ -84,7 +84,7 @@ public static partial class CommandCodec
             Kind.RestoreOwnedSegment => new RestoreSegment(ReadAllocate(ref from)) { Owner = ReadTenant(ref from) },
             Kind.ReportRestore => new ReportRestore(new SessionId(from.U64()), from.U8()),
             Kind.CommitRestore => new CommitRestore(new SessionId(from.U64())),
-            _ => null,
+            var other => RecoveryCodec.ReadCommand((byte)other, ref from),
         };
         if (command is null)
             from.Fail();

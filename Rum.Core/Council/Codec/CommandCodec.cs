@@ -163,6 +163,9 @@ public static partial class CommandCodec
             case TenantCommand or StopCommand or ReserveSparse:
                 WriteLevelOneCommand(ref to, command);
                 break;
+            case RecoveryCommand it:
+                RecoveryCodec.Write(ref to, it);
+                break;
             case SnapshotCommand it:
                 WriteSnapshotCommand(ref to, it);
                 break;

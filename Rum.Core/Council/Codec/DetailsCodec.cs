@@ -61,6 +61,9 @@ internal static class DetailsCodec
         WriteSilos(ref to, details.Risks.Silos);
         WriteSilos(ref to, details.Risks.Machines);
         to.U32((uint)details.Risks.ColocatedShards);
+        to.Bool(details.Recovery is not null);
+        if (details.Recovery is not null)
+            RecoveryAnswerCodec.WriteStatus(ref to, details.Recovery);
     }
 
     public static ClusterDetails ReadDetails(ref SpanReader from)
@@ -73,6 +76,7 @@ internal static class DetailsCodec
         {
             Silos = silos,
             Risks = new LossRisks(ReadSilos(ref from), ReadSilos(ref from), (int)from.U32()),
+            Recovery = from.Bool() ? RecoveryAnswerCodec.ReadStatus(ref from) : null,
         };
     }
 

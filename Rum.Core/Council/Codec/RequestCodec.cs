@@ -142,6 +142,8 @@ public static class RequestCodec
                 }
                 break;
             default:
+                if (RecoveryCodec.TryWrite(ref to, request))
+                    break;
                 throw new ArgumentException($"{request.GetType().Name} has no encoding.", nameof(request));
         }
         return to.Overflowed ? -1 : to.Length;
@@ -166,7 +168,7 @@ public static class RequestCodec
                 RequestId id = CommandCodec.ReadId(ref from);
                 request = CommandCodec.Read(ref from)
                     is { } command
-                        and not (Expire or ChangeCouncil or RaiseLevel or ExpireStop)
+                        and not (Expire or ChangeCouncil or RaiseLevel or BeginRecovery or ExpireStop)
                     ? new CommandRequest(id, command) { Carried = kind == Kind.CarriedCommand }
                     : null;
                 break;
@@ -243,7 +245,7 @@ public static class RequestCodec
                 request = new JudgeLeases(marks);
                 break;
             default:
-                request = null;
+                request = RecoveryCodec.ReadRequest((byte)kind, ref from);
                 break;
         }
         if (from.Failed || from.Remaining != 0)

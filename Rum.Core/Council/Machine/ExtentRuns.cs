@@ -75,6 +75,36 @@ internal sealed class ExtentRuns
         return result;
     }
 
+    /// <summary>Each extent, in rising order.</summary>
+    public IEnumerable<long> All()
+    {
+        foreach ((long first, long end) in _runs)
+            for (long extent = first; extent < end; extent++)
+                yield return extent;
+    }
+
+    public void AddAll(ExtentRuns others)
+    {
+        foreach ((long first, long end) in others._runs)
+            Add(first, end);
+    }
+
+    public ExtentRuns Where(Func<long, bool> wanted)
+    {
+        var some = new ExtentRuns();
+        foreach (long extent in All().Where(wanted))
+            some.Add(extent, extent + 1);
+        return some;
+    }
+
+    public ExtentRuns Except(ExtentRuns others)
+    {
+        var rest = new ExtentRuns();
+        foreach ((long first, long end) in _runs)
+            rest._runs.AddRange(others.Within(first, end, present: false));
+        return rest;
+    }
+
     public void Write(ref SpanWriter writer)
     {
         writer.U32((uint)_runs.Count);

@@ -39,6 +39,8 @@ internal sealed class SegmentLifecycle(
             return decrees.Refuse(restores.Missing(open.Key, asker));
         if (!asker.MayUse(segment.Id))
             return decrees.Refuse(OfAnother(open.Key));
+        if (segments.IsBlocked(segment))
+            return decrees.Refuse(RumError.Pending, $"{RecoveryStatus.WaitPrefix}{segment.Id} is only partly loaded");
         bool write =
             open.Mode == OpenMode.Write
             || (open.Mode == OpenMode.WriteElseRead && (segment.Writer.Value == 0 || segment.Writer == session));

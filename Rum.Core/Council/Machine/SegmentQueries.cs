@@ -49,7 +49,7 @@ internal sealed class SegmentQueries(
             for (long extent = first; extent < end; extent++)
             {
                 ShardRecord shard = shards[shards.ShardOf(segment, extent).Value];
-                if (shard.State != ShardState.Served)
+                if (shard.State != ShardState.Served || segments.HasLost(segment, extent))
                     Count(0);
                 else
                     foreach (Replica replica in shard.Replicas)

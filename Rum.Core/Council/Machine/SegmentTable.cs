@@ -24,6 +24,9 @@ internal sealed class SegmentTable(DecreeCounter decrees)
     /// <summary>Named segments, without those that are being restored.</summary>
     public SegmentNames Names { get; } = new();
 
+    /// <summary>What recovery knows about segments that have lost pages, by number. An entry goes with its segment.</summary>
+    public SortedDictionary<ulong, SegmentLoss> Losses { get; } = [];
+
     public SegmentRecord this[ulong number] => _segments[number];
 
     public bool ContainsKey(ulong number) => _segments.ContainsKey(number);
@@ -55,10 +58,23 @@ internal sealed class SegmentTable(DecreeCounter decrees)
     public void Remove(SegmentRecord segment)
     {
         _segments.Remove(segment.Id.Value);
+        Losses.Remove(segment.Id.Value);
         MarkChanged(segment);
         if (segment.IsNamed)
             Names.Remove(segment);
     }
+
+    public SegmentLoss LossOf(SegmentRecord segment) =>
+        Losses.TryGetValue(segment.Id.Value, out SegmentLoss? loss)
+            ? loss
+            : Losses[segment.Id.Value] = new SegmentLoss();
+
+    /// <inheritdoc cref="SegmentLoss.Blocked"/>
+    public bool IsBlocked(SegmentRecord segment) => Losses.GetValueOrDefault(segment.Id.Value) is { Blocked: true };
+
+    /// <summary>Whether an extent is lost although its shard may be served.</summary>
+    public bool HasLost(SegmentRecord segment, long extent) =>
+        Losses.GetValueOrDefault(segment.Id.Value)?.Extents.Contains(extent) == true;
 
     /// <summary>Makes a session the writer, with a token above all before it.</summary>
     public void GrantWrite(SegmentRecord segment, SessionId writer) =>

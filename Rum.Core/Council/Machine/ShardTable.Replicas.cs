@@ -39,6 +39,17 @@ internal sealed partial class ShardTable
             Withdraw(i, silo, ended: true);
     }
 
+    /// <summary>Makes requests with the shard's present epoch fail; its replicas stay.</summary>
+    public void RaiseEpoch(int index) => Replace(index, _shards[index].Replicas);
+
+    /// <summary>A lost shard is served again, by the silo that has loaded it.</summary>
+    public void Revive(int index, SiloRecord loader)
+    {
+        loader.Charged += _shards[index].Bytes;
+        _shards[index] = _shards[index] with { State = ShardState.Served };
+        Replace(index, [new Replica(loader.Member.Id, loader.Member.Incarnation, ReplicaState.InSync)]);
+    }
+
     /// <summary>Whether a silo is a replica of a shard with extents.</summary>
     public bool HasExtentsOn(SiloId silo) =>
         _shards.Exists(shard =>

@@ -23,10 +23,23 @@ internal sealed partial class ShardTable(
     // Of the members that take shards: what the next one is made from.
     private HashRing? _ring;
 
+    // Whether a shard was lost, as of a count of view changes.
+    private (long Changes, bool Any) _lost = (-1, false);
+
     /// <summary>Shards that the ring spreads.</summary>
     public int RingShards { get; } = ringShards;
 
     public int Count => _shards.Count;
+
+    public bool AnyLost
+    {
+        get
+        {
+            if (_lost.Changes != decrees.ViewChanges)
+                _lost = (decrees.ViewChanges, _shards.Exists(static shard => shard.State == ShardState.Lost));
+            return _lost.Any;
+        }
+    }
 
     /// <summary>A copy: only the table changes shards.</summary>
     public ShardRecord this[int index] => _shards[index];

@@ -40,6 +40,9 @@ internal sealed class SiloRecord(Member member)
     /// </summary>
     public bool ReservationIsContended;
 
+    /// <summary>Bytes of the lost shards that it loads in the running recovery job. They are charged at its commit.</summary>
+    public long Loading;
+
     /// <summary>In the order of their sequences.</summary>
     public List<Drop> Drops = [];
 
@@ -52,7 +55,7 @@ internal sealed class SiloRecord(Member member)
     public long Free => Math.Max(0, Unallocated - Reserved);
 
     /// <summary>What would be free without sparse pages.</summary>
-    public long Unallocated => Up ? Member.Capacity - Charged : 0;
+    public long Unallocated => Up ? Member.Capacity - Charged - Loading : 0;
 
     /// <summary>The incarnation has ended, and its sparse pages with it.</summary>
     public void EndReservation() => (Reserved, ReservedBy, ReservationIsContended) = (0, 0, false);

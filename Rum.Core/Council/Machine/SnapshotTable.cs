@@ -3,7 +3,13 @@ using Rum.Core.Wire;
 namespace Rum.Core.Council.Machine;
 
 /// <summary>Snapshots: what is in them, who saves which shards, when they are complete.</summary>
-internal sealed class SnapshotTable(DecreeCounter decrees, SiloTable silos, SegmentTable segments, ShardTable shards)
+internal sealed class SnapshotTable(
+    DecreeCounter decrees,
+    ClusterPolicy policy,
+    SiloTable silos,
+    SegmentTable segments,
+    ShardTable shards
+)
 {
     /// <summary>The most snapshots that are kept at once.</summary>
     public const int SnapshotsMax = 256;
@@ -12,10 +18,6 @@ internal sealed class SnapshotTable(DecreeCounter decrees, SiloTable silos, Segm
     public const int SaversMax = 2;
 
     private const int DutySegmentsMax = 1024;
-
-    private static readonly Comparer<SnapshotSegment> s_byNumber = Comparer<SnapshotSegment>.Create(
-        static (one, other) => one.Id.Value.CompareTo(other.Id.Value)
-    );
 
     private readonly SortedDictionary<ulong, SnapshotRecord> _snapshots = [];
     private ulong _nextSnapshot = 1;
@@ -27,6 +29,26 @@ internal sealed class SnapshotTable(DecreeCounter decrees, SiloTable silos, Segm
     public IEnumerable<SnapshotInfo> All => _snapshots.Values.Select(static snapshot => snapshot.Info);
 
     public SnapshotInfo? UnderWay => _snapshots.Values.LastOrDefault(static snapshot => snapshot.UnderWay)?.Info;
+
+    /// <summary>All of them, the oldest first.</summary>
+    public IEnumerable<SnapshotRecord> Records => _snapshots.Values;
+
+    /// <summary>The complete ones, the newest first.</summary>
+    public IEnumerable<SnapshotRecord> Complete =>
+        _snapshots.Values.Where(static snapshot => snapshot.Info.State == SnapshotState.Complete).Reverse();
+
+    public ulong NextNumber => _nextSnapshot;
+
+    public SnapshotRecord? Find(ulong id) => _snapshots.GetValueOrDefault(id);
+
+    /// <summary>The complete snapshots that hold every page of a segment, the newest first.</summary>
+    public IEnumerable<SnapshotRecord> HoldingWhole(SegmentId id) =>
+        Complete.Where(snapshot =>
+            snapshot.IndexOf(id) >= 0 && !snapshot.Missing(shards.RingShards).Contains(id.Value)
+        );
+
+    /// <summary>Makes the silos look at snapshots and recovery again.</summary>
+    public void Announce() => ChangedIn = decrees.Current;
 
     public Result Execute(BeginSnapshot begin)
     {
@@ -100,6 +122,10 @@ internal sealed class SnapshotTable(DecreeCounter decrees, SiloTable silos, Segm
             foreach ((long first, long end) in segment.Held.Runs)
                 for (long extent = first; extent < end; extent++)
                     snapshot.Shards.TryAdd(shards.ShardOf(segment, extent).Value, default);
+            if (segments.Losses.GetValueOrDefault(segment.Id.Value) is { IsDamaged: true })
+                snapshot.Damaged.Add(segment.Id.Value);
+            if (segments.IsBlocked(segment))
+                snapshot.Unsaved.Add(segment.Id.Value);
         }
         int lost = 0;
         Span<SiloId> savers = stackalloc SiloId[SaversMax];
@@ -133,6 +159,11 @@ internal sealed class SnapshotTable(DecreeCounter decrees, SiloTable silos, Segm
             HeldUs = cut.HeldUs,
             Parts = [.. parts.Values],
         };
+        if (policy.Level != FeatureLevel.Released)
+        {
+            UInt128[] lacking = [.. snapshot.Missing(shards.RingShards).Select(number => segments[number].Key)];
+            snapshot.Info = snapshot.Info with { Reason = SnapshotText.Lacks(lacking) };
+        }
         Settle(snapshot);
         return decrees.Done();
     }
@@ -201,7 +232,7 @@ internal sealed class SnapshotTable(DecreeCounter decrees, SiloTable silos, Segm
     {
         if (!_snapshots.TryGetValue(duty.Snapshot, out SnapshotRecord? snapshot))
             return decrees.Answer(RumError.NotFound, NoSnapshot(duty.Snapshot));
-        int after = snapshot.Segments.BinarySearch(default(SnapshotSegment) with { Id = duty.After }, s_byNumber);
+        int after = snapshot.IndexOf(duty.After);
         SnapshotSegment[] behind =
         [
             .. snapshot.Segments.Skip(after < 0 ? ~after : after + 1).Take(DutySegmentsMax + 1),
@@ -225,6 +256,16 @@ internal sealed class SnapshotTable(DecreeCounter decrees, SiloTable silos, Segm
             ]
         );
     }
+
+    public CouncilAnswer Extras(GetSnapshotExtras request, byte[] tenants) =>
+        Find(request.Snapshot) is { } snapshot
+            ? new SnapshotExtrasAnswer(
+                decrees.Current,
+                decrees.ViewDecree,
+                [.. snapshot.Unsaved.Select(static it => new SegmentId(it))],
+                tenants
+            )
+            : decrees.Answer(RumError.NotFound, NoSnapshot(request.Snapshot));
 
     public void SkipNumbers(ulong count) => _nextSnapshot += count;
 
@@ -281,6 +322,8 @@ internal sealed class SnapshotTable(DecreeCounter decrees, SiloTable silos, Segm
         snapshot.Info = snapshot.Info with { State = SnapshotState.Failed, Reason = reason };
         snapshot.Segments.Clear();
         snapshot.Shards.Clear();
+        snapshot.Damaged.Clear();
+        snapshot.Unsaved.Clear();
         ChangedIn = decrees.Current;
     }
 

@@ -81,6 +81,7 @@ function showCluster(/** @type {OverviewReport} */ overview) {
   put($('session-count'), count(cluster.sessions));
   put($('lost'), String(cluster.shards.lost));
   put($('survivable'), 'Survives: ' + cluster.survivable + '.');
+  put($('snapshot-notes'), overview.snapshot_notes.join('\n'));
   const problems = $('problems');
   problems.hidden = overview.problems.length === 0;
   // Seconds change all the time: who reads it aloud is told once.

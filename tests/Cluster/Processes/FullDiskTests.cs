@@ -113,7 +113,7 @@ public sealed class FullDiskTests
         );
 
         Assert.True(
-            exit == 1 && errors.Contains("can't be written: No space left on device"),
+            exit == 1 && errors.Contains("cannot be written: No space left on device"),
             errors + cluster.Silo(0).Errors
         );
         Assert.Empty(Directory.GetFiles(Path.Combine(DiskOf(cluster), "snapshots")));

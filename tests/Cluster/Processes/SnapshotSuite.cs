@@ -253,7 +253,7 @@ public abstract class SnapshotSuite
             "--from",
             .. files,
         ]);
-        Assert.True(exit == 1 && errors.Contains("Nothing was replaced"), output + errors);
+        Assert.True(exit == 1 && errors.Contains("Nothing was changed"), output + errors);
         await VerifyAsync(
             program,
             cluster,

@@ -39,7 +39,7 @@ public sealed class SnapshotTests : SnapshotSuite
             TestContext.Current.TestOutputHelper?.WriteLine($"exit {exit}: {create.Output}{create.Errors}");
             if (exit != 0)
             {
-                Assert.Contains("snapshot changed came to nothing: ", create.Errors);
+                Assert.Contains("snapshot changed failed: ", create.Errors);
                 Assert.Equal("failed", Assert.Single(await ListAsync(cluster)).State);
                 await Eventually.Async(
                     () => Files(cluster).Length == 0,
@@ -101,8 +101,10 @@ public sealed class SnapshotTests : SnapshotSuite
             cluster.Machines
         );
         Assert.True(exit == 0, errors + Logs(cluster, 2));
-        string[] files = Files(cluster, 2),
-            endless = [.. files.Select(file => MakeEndless(file, directory))];
+        string[] files = Files(cluster, 2);
+        string export = directory.File("export");
+        (exit, _, errors) = await RumProcess.RunAsync("snapshot", "export", export, "--machines", cluster.Machines);
+        Assert.True(exit == 0, errors);
         string[] whole =
         [
             "ordered: 20480 pages right, 0 wrong, 0 lost",
@@ -111,7 +113,7 @@ public sealed class SnapshotTests : SnapshotSuite
         ];
 
         // In the place of what is there.
-        using (RumProcess killed = await BeginAsync(cluster, endless, "--replace"))
+        using (RumProcess killed = await BeginAsync(cluster, export, "--replace"))
         {
             await VerifyAsync(program, cluster, whole);
             await killed.KillAsync();
@@ -135,7 +137,7 @@ public sealed class SnapshotTests : SnapshotSuite
                 0,
                 (await RumProcess.RunAsync("segment", "delete", name, "--machines", cluster.Machines)).Exit
             );
-        using (RumProcess killed = await BeginAsync(cluster, endless))
+        using (RumProcess killed = await BeginAsync(cluster, export))
         {
             await VerifyAsync(
                 program,
@@ -173,33 +175,13 @@ public sealed class SnapshotTests : SnapshotSuite
         }
     }
 
-    // The first half, and then a hole that takes longer to read than any test: a restore of it is in its middle until
-    // it is killed.
-    private static string MakeEndless(string file, TemporaryDirectory directory)
+    // An import that gets half of its input, and waits for the rest until it is killed.
+    private static async Task<RumProcess> BeginAsync(TestCluster cluster, string export, params string[] more)
     {
-        string path = directory.File(
-            $"{Path.GetFileName(Path.GetDirectoryName(Path.GetDirectoryName(file)))}{Path.GetExtension(file)}"
-        );
-        File.Copy(file, path);
-        using FileStream copy = File.OpenWrite(path);
-        copy.SetLength(copy.Length / 2);
-        copy.SetLength(1L << 40);
-        return path;
-    }
-
-    private static async Task<RumProcess> BeginAsync(TestCluster cluster, string[] files, params string[] more)
-    {
-        RumProcess restore = RumProcess.Start([
-            "snapshot",
-            "restore",
-            "--machines",
-            cluster.Machines,
-            .. more,
-            "--from",
-            .. files,
-        ]);
-        await restore.SaysAsync("of 2 TiB");
-        return restore;
+        RumProcess import = RumProcess.Start(["snapshot", "import", "-", "--machines", cluster.Machines, .. more]);
+        byte[] bytes = await File.ReadAllBytesAsync(export);
+        await import.FeedAsync(bytes.AsMemory(0, bytes.Length / 2));
+        return import;
     }
 
     // A silo that stands still keeps the leader trying, so that it is in the middle of a cut when it stops itself.

@@ -2,6 +2,7 @@ using Rum.Core;
 using Rum.Core.Council;
 using Rum.Core.Snapshots;
 using Rum.Silo.Snapshots;
+using Rum.Silo.Snapshots.Files;
 
 namespace Rum.Cluster.Tests.Snapshots;
 

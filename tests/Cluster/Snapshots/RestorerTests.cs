@@ -1,10 +1,10 @@
-using Rum.Cli.Commands;
+using Rum.Cli.Snapshots;
 using Rum.Core;
 using Rum.Core.Council;
 using Rum.Core.Snapshots;
-using Rum.FastPath.Server;
 using Rum.Silo.Council;
 using Rum.Silo.Snapshots;
+using Rum.Silo.Snapshots.Files;
 
 namespace Rum.Cluster.Tests.Snapshots;
 
@@ -117,25 +117,11 @@ public sealed class RestorerTests
     public async Task What_was_lost_already_when_the_snapshot_was_made_does_not_come_back_as_zeros()
     {
         SegmentId old = MakeOld();
-        using var pool = new PagePool(
-            new PagePoolOptions
-            {
-                CapacityBytes = 1 << 20,
-                SegmentsMax = 16,
-                ExtentsMax = 16,
-            }
-        );
-        pool.Fence(new SegmentId(1), 5, false, out _);
-        pool.Lose(new SegmentId(1), 0, new PageVersion(5, 1), 0, out _);
-        pool.MarkCut(1);
 
         Exception failed = await Assert.ThrowsAnyAsync<Exception>(() =>
-            RestoreAsync(Replacing.WhenWhole, TestContext.Current.CancellationToken, save: writer =>
-            {
-                var extent = new CutExtent();
-                for (int cursor = 1; pool.NextOfCut(ref cursor, extent); )
-                    writer.Add(extent, default);
-            })
+            RestoreAsync(Replacing.WhenWhole, TestContext.Current.CancellationToken, save: static writer =>
+                writer.Encoder.AddExtent(new SegmentId(1), 0, SavedExtent.Lost)
+            )
         );
 
         Assert.Contains("the first is extent 0", failed.Message);
@@ -192,7 +178,7 @@ public sealed class RestorerTests
         Exception failed = await Assert.ThrowsAnyAsync<Exception>(() => restoring);
         Assert.Contains(
             "The snapshot's segments take 640 MiB with their copies, "
-                + "and what they replace keeps its 640 MiB until they are whole. --free-first",
+                + "and those that they replace keep their 640 MiB until the restore is complete. --free-first",
             failed.Message
         );
         Assert.Equal(old, Found);
@@ -233,14 +219,14 @@ public sealed class RestorerTests
             saved ? [.. Enumerable.Range(0, 64).Select(static shard => new ShardId((ushort)shard))] : [],
             []
         );
-        using (var writer = new SnapshotWriter(directory.File("1.rumsnap"), header))
+        using (var writer = new SnapshotWriter(LocalDisk.Instance, directory.File("1.rumsnap"), header))
         {
             save?.Invoke(writer);
             writer.Finish();
         }
         using SnapshotSet set = SnapshotSet.Find([directory.Path], null, [], out string none)
             ?? throw new InvalidOperationException(none);
-        await RestoreCommand.RunAsync(new Restorer(set, _council, static _ => { }), set, replacing, stop);
+        await RestoreCommand.RunAsync(new Restorer(set, _council, static _ => { }), replacing, stop);
     }
 
     /// <summary>A council without a network, and a place to do something before and after what it decides.</summary>

@@ -1,6 +1,6 @@
 using Rum.Core.Council;
 using Rum.Core.Snapshots;
-using Rum.Silo.Snapshots;
+using Rum.Silo.Snapshots.Files;
 
 namespace Rum.Cluster.Tests.Snapshots;
 
@@ -24,9 +24,7 @@ public sealed class SnapshotFilesTests
 
         Assert.Equal(
             [files[0], files[2]],
-            SnapshotFiles
-                .Leftovers(directory.Path, Before, [Of(2, SnapshotState.Complete), Of(3, SnapshotState.Failed)])
-                .Order()
+            Shelf(directory).Leftovers(Before, [Of(2, SnapshotState.Complete), Of(3, SnapshotState.Failed)]).Order()
         );
     }
 
@@ -38,9 +36,9 @@ public sealed class SnapshotFilesTests
         string newest = Write(directory, Before, 7);
         ClusterView after = Before with { Generation = 2, Decree = 5000 };
 
-        Assert.Empty(SnapshotFiles.Leftovers(directory.Path, after, [Of(7, SnapshotState.Failed)]));
+        Assert.Empty(Shelf(directory).Leftovers(after, [Of(7, SnapshotState.Failed)]));
         Assert.NotEqual(newest, SnapshotFiles.PathOf(directory.Path, after, 7));
-        Assert.Equal([Write(directory, after, 8)], SnapshotFiles.Leftovers(directory.Path, after, []));
+        Assert.Equal([Write(directory, after, 8)], Shelf(directory).Leftovers(after, []));
     }
 
     [Fact]
@@ -51,7 +49,11 @@ public sealed class SnapshotFilesTests
         File.CreateSymbolicLink(path + ".part", "/dev/full");
 
         Assert.Throws<IOException>(() =>
-            new SnapshotWriter(path, new SnapshotHeader(Guid.NewGuid(), 1, "full", 1, 1, "silo", 64, [], [], []))
+            new SnapshotWriter(
+                LocalDisk.Instance,
+                path,
+                new SnapshotHeader(Guid.NewGuid(), 1, "full", 1, 1, "silo", 64, [], [], [])
+            )
         );
 
         Assert.Empty(Directory.GetFileSystemEntries(directory.Path));
@@ -60,9 +62,14 @@ public sealed class SnapshotFilesTests
     private static string Write(TemporaryDirectory directory, ClusterView view, ulong id)
     {
         string path = SnapshotFiles.PathOf(directory.Path, view, id);
-        File.WriteAllBytes(path, []);
+        var header = new SnapshotHeader(view.ClusterId, id, $"s{id}", 1, id, "silo", 64, [], [], []);
+        using var writer = new SnapshotWriter(LocalDisk.Instance, path, header);
+        writer.Finish();
         return path;
     }
+
+    private static SnapshotShelf Shelf(TemporaryDirectory directory) =>
+        new(LocalDisk.Instance, directory.Path, TimeProvider.System);
 
     private static SnapshotInfo Of(ulong id, SnapshotState state) => new(id, $"s{id}", 0, state, "", 0, 0, 0, 0, []);
 }

@@ -1,5 +1,6 @@
 using Rum.Core.Snapshots;
 using Rum.Silo.Snapshots;
+using Rum.Silo.Snapshots.Files;
 
 namespace Rum.Cluster.Tests.Snapshots;
 
@@ -21,7 +22,11 @@ public sealed class SnapshotSetTests
 
     private static void Write(TemporaryDirectory directory, SnapshotHeader header)
     {
-        using var writer = new SnapshotWriter(directory.File($"{header.Snapshot}{SnapshotFiles.Extension}"), header);
+        using var writer = new SnapshotWriter(
+            LocalDisk.Instance,
+            directory.File($"{header.Snapshot}{SnapshotFiles.Extension}"),
+            header
+        );
         writer.Finish();
     }
 }

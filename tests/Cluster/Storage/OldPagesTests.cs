@@ -5,6 +5,7 @@ using Rum.Core.Snapshots;
 using Rum.FastPath.Memory;
 using Rum.FastPath.Server;
 using Rum.Silo.Snapshots;
+using Rum.Silo.Snapshots.Files;
 
 namespace Rum.Cluster.Tests.Storage;
 

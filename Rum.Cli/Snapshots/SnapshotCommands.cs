@@ -1,13 +1,13 @@
 using System.CommandLine;
 using System.Diagnostics;
-using System.Globalization;
+using Rum.Cli.Commands;
 using Rum.Cli.Output;
 using Rum.Core.Configuration;
 using Rum.Core.Council;
 using Rum.Silo.Reporting;
 using Command = System.CommandLine.Command;
 
-namespace Rum.Cli.Commands;
+namespace Rum.Cli.Snapshots;
 
 /// <summary><c>rum snapshot</c>.</summary>
 internal static class SnapshotCommands
@@ -16,24 +16,28 @@ internal static class SnapshotCommands
     private static readonly TimeSpan SilenceMax = TimeSpan.FromSeconds(30);
 
     public static Command Build() =>
-        new("snapshot", "Save the named segments to the silos' disks, and bring them back")
+        new("snapshot", "Save named segments to the silos' disks, back them up and restore them")
         {
             BuildCreate(),
-            BuildList(),
+            SnapshotListing.Build(),
             BuildDelete(),
-            RestoreCommand.Build(),
+            VerifyCommand.Build(),
+            RollBackCommand.Build(),
+            ExportCommand.Build(),
+            RestoreCommand.BuildImport(),
+            RestoreCommand.BuildRestore(),
         };
 
     private static ExampleCommand BuildCreate()
     {
         var name = new Argument<string>("name")
         {
-            Description = "Its name (default: its number)",
+            Description = "The snapshot's name (default: its number)",
             Arity = ArgumentArity.ZeroOrOne,
         };
         var command = new ExampleCommand(
             "create",
-            "Make a snapshot of all named segments, while programs go on",
+            "Take a snapshot of all named segments while programs keep running",
             "rum snapshot create",
             "rum snapshot create before-upgrade --machines machines.csv"
         )
@@ -51,21 +55,20 @@ internal static class SnapshotCommands
                 if (parsed.GetValue(options.Json))
                     Report.Json(ReportMapper.Report(made), ReportJson.Default.SnapshotReport);
                 if (made.State == SnapshotState.Failed)
-                    throw new CommandFailedException(
-                        ExitCode.Failed,
-                        $"snapshot {made.Name} came to nothing: {made.Reason}"
-                    );
+                    throw new CommandFailedException(ExitCode.Failed, $"snapshot {made.Name} failed: {made.Reason}");
                 if (parsed.GetValue(options.Json))
                     return;
                 SnapshotReport report = ReportMapper.Report(made);
                 Console.WriteLine(
                     $"Snapshot {made.Name} is complete: "
                         + $"{report.Segments} named {(report.Segments == 1 ? "segment" : "segments")} "
-                        + $"({ByteSize.Format(report.SegmentBytes)}), {ByteSize.Format(report.StoredBytes)} on the "
-                        + $"disks of {report.Parts.Count} {(report.Parts.Count == 1 ? "silo" : "silos")}."
+                        + $"({ByteSize.Format(report.SegmentBytes)}), {ByteSize.Format(report.StoredBytes)} written "
+                        + $"by {report.Parts.Count} {(report.Parts.Count == 1 ? "silo" : "silos")}."
                 );
-                if (made.LostShards > 0)
-                    Console.WriteLine($"{made.LostShards} shards of them were lost already and are lost in it.");
+                if (made.Reason.Length > 0 || made.LostShards > 0)
+                    Console.WriteLine(
+                        $"It {(made.Reason.Length > 0 ? made.Reason : $"lacks {made.LostShards} lost shards")}."
+                    );
             }
         );
         return command;
@@ -87,7 +90,7 @@ internal static class SnapshotCommands
                 return snapshot;
             string now =
                 snapshot.State == SnapshotState.Cutting
-                    ? $"snapshot {snapshot.Name}: waiting for a moment at which all silos hold still"
+                    ? $"snapshot {snapshot.Name}: waiting for a snapshot point on all silos"
                     : $"snapshot {snapshot.Name}: "
                         + $"saved by {snapshot.Parts.Count(static part => part.Saved)} of {snapshot.Parts.Count} silos";
             if (now != said)
@@ -113,81 +116,21 @@ internal static class SnapshotCommands
         }
     }
 
-    private static ExampleCommand BuildList()
-    {
-        var command = new ExampleCommand("list", "All snapshots", "rum snapshot list", "rum snapshot list --json");
-        ClusterOptions options = new ClusterOptions().AddTo(command);
-        command.SetAction(
-            async (parsed, cancellation) =>
-            {
-                using CommandCouncil council = options.OpenCouncil(parsed, cancellation);
-                IReadOnlyList<SnapshotReport> all =
-                [
-                    .. (await council.AskAsync<SnapshotsAnswer>(new ListSnapshots())).Snapshots.Select(
-                        ReportMapper.Report
-                    ),
-                ];
-                if (parsed.GetValue(options.Json))
-                    Report.Json(all, ReportJson.Default.IReadOnlyListSnapshotReport);
-                else if (all.Count == 0)
-                    Console.WriteLine("There is no snapshot.");
-                else
-                {
-                    Report.Table(
-                        [
-                            ">id",
-                            new Column("name") { Cut = Cut.Last },
-                            "time",
-                            "state",
-                            new Column("segments", Right: true) { Spare = 2 },
-                            new Column("size", Right: true) { Spare = 3 },
-                            ">stored",
-                            new Column("held ms", Right: true) { Spare = 4 },
-                            new Column("silos") { Spare = 1, Cut = Cut.First },
-                            new Column("reason") { Cut = Cut.Last },
-                        ],
-                        all.Select(s =>
-                            (IReadOnlyList<string>)
-                                [
-                                    $"{s.Id}",
-                                    s.Name,
-                                    Report.LocalTime(s.TimeMs),
-                                    s.State,
-                                    $"{s.Segments}",
-                                    ByteSize.Format(s.SegmentBytes),
-                                    ByteSize.Format(s.StoredBytes),
-                                    s.HeldMs.ToString("0.0", CultureInfo.InvariantCulture),
-                                    Names(s.Parts),
-                                    s.Reason,
-                                ]
-                        )
-                    );
-                }
-            }
-        );
-        return command;
-    }
-
-    // In brackets who hasn't saved its part yet; those come first where not all have room in a line.
-    private static string Names(IReadOnlyList<SnapshotPartReport> parts)
-    {
-        const int NamedMax = 6;
-        IEnumerable<SnapshotPartReport> first =
-            parts.Count <= NamedMax ? parts : parts.OrderBy(static part => part.Saved).Take(NamedMax);
-        string named = string.Join(", ", first.Select(static part => part.Saved ? part.Name : $"({part.Name})"));
-        return parts.Count <= NamedMax ? named : $"{named} and {parts.Count - NamedMax} more";
-    }
-
     private static ExampleCommand BuildDelete()
     {
-        var which = new Argument<string>("snapshot") { Description = "Its name or number" };
+        var which = new Argument<string>("snapshot") { Description = "The snapshot's name or number" };
+        var force = new Option<bool>("--force")
+        {
+            Description = "Delete it even if it is the last good copy of a lost segment",
+        };
         var command = new ExampleCommand(
             "delete",
-            "Delete a snapshot, or give up one that is being made; the silos remove their files",
+            "Delete a snapshot, or cancel one that is under way. The silos remove the files that no other one needs",
             "rum snapshot delete before-upgrade"
         )
         {
             which,
+            force,
         };
         ClusterOptions options = new ClusterOptions().AddTo(command);
         command.SetAction(
@@ -204,13 +147,25 @@ internal static class SnapshotCommands
                         ExitCode.Failed,
                         $"there is no snapshot {wanted}; rum snapshot list shows those that there are"
                     );
+                if (!parsed.GetValue(force) && await IsLastCopyAsync(council, snapshot.Id))
+                {
+                    throw new CommandFailedException(
+                        ExitCode.Failed,
+                        $"snapshot {snapshot.Name} holds the last good copy of a segment that has lost pages. Recover or "
+                            + "delete that segment first (see rum status), or pass --force. Nothing was changed"
+                    );
+                }
                 await council.DecideAsync(new DeleteSnapshot(snapshot.Id));
                 if (parsed.GetValue(options.Json))
                     Report.Json(new DoneReport("delete", $"snapshot {snapshot.Name}"), ReportJson.Default.DoneReport);
                 else
-                    Console.WriteLine($"Deleted snapshot {snapshot.Name}; the silos remove their files.");
+                    Console.WriteLine($"Deleted snapshot {snapshot.Name}.");
             }
         );
         return command;
     }
+
+    private static async Task<bool> IsLastCopyAsync(CommandCouncil council, ulong snapshot) =>
+        (await council.AskAsync<StatusAnswer>(new Describe())).Status.Details?.Recovery is not null
+        && (await council.AskAsync<RetentionAnswer>(new GetRetention())).LastCopies.Contains(snapshot);
 }

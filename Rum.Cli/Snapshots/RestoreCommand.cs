@@ -1,0 +1,221 @@
+using System.CommandLine;
+using Rum.Cli.Commands;
+using Rum.Cli.Output;
+using Rum.Core;
+using Rum.Core.Configuration;
+using Rum.Core.Snapshots;
+using Rum.Silo.Council;
+using Rum.Silo.Reporting;
+using Rum.Silo.Snapshots;
+
+namespace Rum.Cli.Snapshots;
+
+/// <summary><c>rum snapshot restore</c> and <c>rum snapshot import</c>.</summary>
+internal sealed class RestoreCommand
+{
+    private const int ListedMax = 100;
+
+    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(10);
+
+    private readonly Option<bool> _replace = new("--replace")
+    {
+        Description =
+            "Replace segments that have the same names. They stay until the restore is complete, "
+            + "and then all sessions are closed. Needs capacity for both",
+    };
+    private readonly Option<bool> _freeFirst = new("--free-first")
+    {
+        Description =
+            "Like --replace, but closes all sessions and frees those segments first. "
+            + "If the restore fails or is killed after that, they are gone",
+    };
+    private readonly Option<bool> _acceptLoss = new("--accept-loss")
+    {
+        Description = "Go on although some pages are intact in no file. They come back as lost",
+    };
+    private readonly ClusterOptions _options = new();
+
+    public static ExampleCommand BuildRestore()
+    {
+        Option<string[]> from = SnapshotWork.FromOption(
+            "The snapshot directories of all former silos, or single files"
+        );
+        from.Required = true;
+        var name = new Option<string?>("--name")
+        {
+            Description = "Use only this snapshot (default: for each segment the newest that holds all of it)",
+            HelpName = "name",
+        };
+        var command = new ExampleCommand(
+            "restore",
+            "Restore named segments, tenants and quotas from snapshot directories into any cluster. "
+                + "Either all segments appear or none. Exits with 4 if some pages came back as lost.",
+            "rum snapshot restore --machines machines.csv --from /var/lib/rum/snapshots",
+            "rum snapshot restore --machines machines.csv --from silo1/snapshots "
+                + "silo2/snapshots silo3/snapshots --name before-upgrade",
+            "rum snapshot restore --from /var/lib/rum/snapshots --replace"
+        )
+        {
+            from,
+            name,
+        };
+        new RestoreCommand().AddTo(command, parsed => FromFiles(parsed.GetRequiredValue(from), parsed.GetValue(name)));
+        return command;
+    }
+
+    public static ExampleCommand BuildImport()
+    {
+        var file = new Argument<string>("file")
+        {
+            Description = "What rum snapshot export wrote, or - for standard input",
+        };
+        var command = new ExampleCommand(
+            "import",
+            "Restore an exported snapshot into any cluster. Either all segments appear or none. "
+                + "Exits with 4 if some pages came back as lost.",
+            "rum snapshot import backup.rumsnap",
+            "aws s3 cp s3://backups/rum.rumsnap - | rum snapshot import -"
+        )
+        {
+            file,
+        };
+        new RestoreCommand().AddTo(command, parsed => FromExport(parsed.GetRequiredValue(file)));
+        return command;
+    }
+
+    internal static Task RunAsync(Restorer restorer, Replacing replacing, CancellationToken stop)
+    {
+        SnapshotHeader header = restorer.Source.Header;
+        Console.Error.WriteLine(
+            $"restoring snapshot {header.Name} of cluster {header.ClusterId}: {SnapshotWork.Count(header.Segments.Count, "segment")}"
+        );
+        return SnapshotWork.RunAsync(
+            () => restorer.RunAsync(replacing, stop),
+            restorer.Source.Progress,
+            "stopped; the segments that the restore had created are freed"
+        );
+    }
+
+    private void AddTo(ExampleCommand command, Func<ParseResult, IRestoreSource> open)
+    {
+        command.Options.Add(_replace);
+        command.Options.Add(_freeFirst);
+        command.Options.Add(_acceptLoss);
+        _options.AddTo(command);
+        command.SetAction(
+            async (parsed, _) =>
+            {
+                IRestoreSource source = open(parsed);
+                using var council = new RemoteCouncil(_options.Addresses(parsed), Patience);
+                var restorer = new Restorer(source, council, SnapshotWork.Warn)
+                {
+                    AcceptLoss = parsed.GetValue(_acceptLoss),
+                };
+                using var stop = new StopSignals();
+                Replacing replacing =
+                    parsed.GetValue(_freeFirst) ? Replacing.First
+                    : parsed.GetValue(_replace) ? Replacing.WhenWhole
+                    : Replacing.Nothing;
+                await RunAsync(restorer, replacing, stop.Token);
+                RestoreReport report = ReportOf(restorer);
+                if (parsed.GetValue(_options.Json))
+                    Report.Json(report, ReportJson.Default.RestoreReport);
+                else
+                    Print(report, restorer);
+                return report.Lost.Count == 0 ? ExitCode.Ok : ExitCode.RestoredInPart;
+            }
+        );
+    }
+
+    private static FileRestoreSource FromFiles(string[] places, string? name)
+    {
+        var wrong = new List<string>();
+        using SnapshotSet? set = SnapshotSet.Find(places, name, wrong, out string none);
+        wrong.ForEach(SnapshotWork.Warn);
+        return set is null
+            ? throw new CommandFailedException(ExitCode.Failed, $"{none}; nothing was changed")
+            : new FileRestoreSource(set.Catalog, set.Candidates, SnapshotWork.Warn);
+    }
+
+    // A file can be verified before anything is changed; a pipe can be read only once.
+    private static IRestoreSource FromExport(string path)
+    {
+        if (path == "-" && !Console.IsInputRedirected)
+            throw new CommandFailedException(ExitCode.Usage, "- reads the export from standard input; redirect it");
+        try
+        {
+            if (path == "-")
+                return new StreamRestoreSource(Console.OpenStandardInput(), "standard input");
+            FileStream? file = File.Exists(path) ? File.OpenRead(path) : null;
+            if (file is { CanSeek: false })
+                return new StreamRestoreSource(file, path);
+            file?.Dispose();
+            return FromFiles([path], null);
+        }
+        catch (Exception e) when (e is IOException or UnauthorizedAccessException)
+        {
+            throw new CommandFailedException(ExitCode.Failed, $"{e.Message}. Nothing was changed");
+        }
+    }
+
+    private static RestoreReport ReportOf(Restorer restorer) =>
+        new(
+            restorer.Source.Header.Name,
+            restorer.Segments.Count,
+            restorer.Segments.Sum(static it => it.Segment.Size),
+            restorer.Pages,
+            [
+                .. restorer.Lost.Select(static lost => new LostExtentReport(
+                    new SegmentKey(lost.Key).ToString(),
+                    lost.Extent
+                )),
+            ]
+        )
+        {
+            FromEarlier =
+            [
+                .. from it in restorer.Segments
+                where it.From.Snapshot != restorer.Source.Header.Snapshot
+                select new SegmentRecoveryReport(
+                    it.Segment.Id.Value,
+                    new SegmentKey(it.Segment.Key).ToString(),
+                    "restored",
+                    it.From.Name,
+                    it.From.TimeMs
+                ),
+            ],
+        };
+
+    private static void Print(RestoreReport report, Restorer restorer)
+    {
+        Console.WriteLine(
+            $"Restored snapshot {report.Snapshot} of {Report.LocalTime(restorer.Source.Header.TimeMs)}: "
+                + $"{SnapshotWork.Count(report.Segments, "named segment")} ({ByteSize.Format(report.SegmentBytes)}), "
+                + $"{report.Pages} pages"
+                + (
+                    restorer.Tenants == 0
+                        ? "."
+                        : $", {SnapshotWork.Count(restorer.Tenants, "tenant")} with quotas and key revocations."
+                )
+        );
+        foreach (SegmentRecoveryReport earlier in report.FromEarlier.Take(ListedMax))
+        {
+            Console.WriteLine(
+                $"Segment {earlier.Key} is from snapshot {earlier.Snapshot} of {Report.LocalTime(earlier.SnapshotTimeMs)}, "
+                    + "the newest that holds all of it."
+            );
+        }
+        foreach (LostExtentReport lost in report.Lost.Take(ListedMax))
+        {
+            Console.WriteLine(
+                $"Lost: extent {lost.Extent} of segment {lost.Key} (bytes "
+                    + $"{lost.Extent << Layout.ExtentShift} to {((lost.Extent + 1) << Layout.ExtentShift) - 1}): "
+                    + "no file holds it intact, so accesses to it fail."
+            );
+        }
+        if (Math.Max(report.FromEarlier.Count, report.Lost.Count) > ListedMax)
+            Console.WriteLine(
+                $"In all, {report.FromEarlier.Count} segments are from earlier snapshots and {report.Lost.Count} extents are lost; --json lists them."
+            );
+    }
+}

@@ -1,0 +1,163 @@
+using System.CommandLine;
+using Rum.Cli.Commands;
+using Rum.Cli.Output;
+using Rum.Core;
+using Rum.Core.Council;
+using Rum.Silo.Reporting;
+using Rum.Silo.Snapshots.Files;
+
+namespace Rum.Cli.Snapshots;
+
+/// <summary><c>rum snapshot recover</c>.</summary>
+internal sealed class RollBackCommand(CommandCouncil council, string? name, CancellationToken stop)
+{
+    private static readonly TimeSpan LookEvery = TimeSpan.FromMilliseconds(100);
+
+    private readonly ByteProgress _progress = new();
+    private readonly List<string> _lines = [];
+
+    public static ExampleCommand Build()
+    {
+        var segments = new Argument<string[]>("segment")
+        {
+            Description = "Names, keys or numbers of lost segments (default: all that wait for an operator)",
+            Arity = ArgumentArity.ZeroOrMore,
+        };
+        var name = new Option<string?>("--name")
+        {
+            Description = "The snapshot's name or number (default: for each segment the newest that is intact)",
+            HelpName = "name",
+        };
+        var command = new ExampleCommand(
+            "recover",
+            "Return segments that have lost pages to a snapshot on the silos' own disks. This discards newer pages "
+                + "that survived, and closes the sessions of programs that have those segments open.",
+            "rum snapshot recover",
+            "rum snapshot recover orders --name before-upgrade"
+        )
+        {
+            segments,
+            name,
+        };
+        ClusterOptions options = new ClusterOptions().AddTo(command);
+        command.SetAction(
+            async (parsed, _) =>
+            {
+                using var stop = new StopSignals();
+                using CommandCouncil council = options.OpenCouncil(parsed, stop.Token);
+                var run = new RollBackCommand(council, parsed.GetValue(name), stop.Token);
+                await SnapshotWork.RunAsync(
+                    () => run.RunAsync(parsed.GetValue(segments) ?? [], parsed.GetValue(options.Json)),
+                    run._progress,
+                    "stopped; a recovery that has begun goes on, and rum status shows it"
+                );
+            }
+        );
+        return command;
+    }
+
+    private async Task RunAsync(string[] named, bool json)
+    {
+        try
+        {
+            foreach (string which in named)
+                await RecoverAsync([(await SegmentCommands.FindAsync(council, which)).Info.Id]);
+            while (named.Length == 0 && await WaitingAsync() is { Length: > 0 } waiting)
+                await RecoverAsync(waiting);
+            if (_lines.Count == 0)
+                _lines.Add("No segment waits for an operator; nothing was changed.");
+        }
+        finally
+        {
+            if (json)
+                Report.Json(new DoneReport("recover", string.Join('\n', _lines)), ReportJson.Default.DoneReport);
+            else
+                Report.Write(_lines);
+        }
+    }
+
+    private async Task<SegmentId[]> WaitingAsync() =>
+        [
+            .. (await StatusAsync())
+                .Lost.Where(static it => it.State == LossState.WaitsForOperator)
+                .Select(static it => it.Id),
+        ];
+
+    private async Task RecoverAsync(SegmentId[] segments)
+    {
+        Dictionary<SegmentId, ulong> chosen = await ChooseAsync(segments);
+        ulong before = (await StatusAsync()).Recovered is [.., { } last] ? last.Number : 0;
+        foreach ((SegmentId segment, ulong snapshot) in chosen)
+            await council.DecideAsync(new RollBack(segment, snapshot));
+        _progress.Begin("recovering; checked", _progress.Done);
+        _progress.Add(_progress.Total);
+        for (; ; await Task.Delay(LookEvery, stop))
+        {
+            RecoveryStatus status = await StatusAsync();
+            foreach (RecoveredSegment back in status.Recovered.Where(it => it.Number > before && chosen.Remove(it.Id)))
+            {
+                _lines.Add(
+                    $"Segment {new SegmentKey(back.Key)} went back to snapshot {back.Snapshot.Name} of "
+                        + $"{Report.LocalTime(back.Snapshot.TimeMs)}."
+                );
+            }
+            if (
+                status.Lost.FirstOrDefault(it => chosen.ContainsKey(it.Id) && it.State != LossState.Recovering) is
+                { } stuck
+            )
+                throw new IOException(
+                    $"segment {new SegmentKey(stuck.Key)} was not recovered: {stuck.Detail}. See rum status"
+                );
+            if (chosen.Count == 0 || !status.IsRunning)
+                return;
+        }
+    }
+
+    // Pages that survived are overwritten in place, so the snapshot must be known to be intact first.
+    private async Task<Dictionary<SegmentId, ulong>> ChooseAsync(SegmentId[] segments)
+    {
+        await using var cluster = new ClusterSnapshots(council);
+        var chosen = new Dictionary<SegmentId, ulong>();
+        string why = "";
+        _progress.Begin("checked", 0);
+        foreach (SnapshotInfo info in (await cluster.ListAsync(name)).Where(static it => it.Parts.Count > 0))
+        {
+            try
+            {
+                using StoredSnapshot snapshot = await cluster.OpenAsync(info, stop);
+                foreach (
+                    SnapshotSegment saved in snapshot.Header.Segments.Where(it =>
+                        segments.Except(chosen.Keys).Contains(it.Id)
+                    )
+                )
+                {
+                    SegmentCopy copy = snapshot.Locate(saved);
+                    if (copy.IsWhole)
+                        await snapshot.CheckAsync(copy, _progress, stop);
+                    if (copy.IsWhole)
+                        chosen.Add(saved.Id, info.Id);
+                    else if (copy.WhyMissing.Length > 0)
+                        SnapshotWork.Warn(why = $"snapshot {info.Name}: {copy.WhyMissing}");
+                }
+            }
+            catch (SnapshotFileException e)
+            {
+                SnapshotWork.Warn(why = $"snapshot {info.Name}: {e.Message}");
+            }
+            if (chosen.Count == segments.Length)
+                return chosen;
+        }
+        throw new IOException(
+            $"no snapshot on the silos' disks holds {(why.Length > 0 ? "an intact copy" : "all")} of "
+                + $"{segments.Except(chosen.Keys).First()}. Nothing was changed. Import a backup with "
+                + "rum snapshot import --free-first, or delete the segment"
+        );
+    }
+
+    private async Task<RecoveryStatus> StatusAsync() =>
+        (await council.AskAsync<StatusAnswer>(new Describe())).Status.Details?.Recovery
+        ?? throw new CommandFailedException(
+            ExitCode.Failed,
+            "recovery needs RUM 0.2 on every silo, and an operator key"
+        );
+}

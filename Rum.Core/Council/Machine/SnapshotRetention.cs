@@ -1,0 +1,63 @@
+namespace Rum.Core.Council.Machine;
+
+/// <summary>Finds the snapshots that hold a good copy of some segment which no newer snapshot replaces.</summary>
+internal sealed class SnapshotRetention(
+    DecreeCounter decrees,
+    SegmentTable segments,
+    ShardTable shards,
+    SnapshotTable snapshots,
+    RecoveryTable recoveries,
+    LossAssessor assessor
+)
+{
+    public RetentionAnswer Answer()
+    {
+        SortedSet<ulong> lastCopies = [],
+            kept = [.. Newest().Select(static snapshot => snapshot.Info.Id)];
+        var unsaved = new HashSet<(KeyOwner, UInt128)>();
+        foreach ((SegmentRecord segment, _) in assessor.AnyLoss && kept.Count > 0 ? assessor.LostSegments() : [])
+        {
+            // All of them: whether the newest can be read is only known once it has been.
+            ulong[] copies = [.. snapshots.HoldingWhole(segment.Id).Select(static snapshot => snapshot.Info.Id)];
+            kept.UnionWith(copies);
+            if (copies.Length > 0)
+                lastCopies.Add(copies[0]);
+            else
+                unsaved.Add((KeyOwner.Of(segment.Id.Value), segment.Key));
+        }
+        // A restore gives a segment a new number. If it is lost before its first snapshot, its name is all it has.
+        foreach (SnapshotRecord snapshot in snapshots.Complete.TakeWhile(_ => unsaved.Count > 0))
+        {
+            IReadOnlySet<ulong> missing = snapshot.Missing(shards.RingShards);
+            foreach (SnapshotSegment saved in snapshot.Segments.Where(it => !missing.Contains(it.Id.Value)))
+                if (unsaved.Remove((KeyOwner.Of(saved.Id.Value), saved.Key)))
+                    lastCopies.Add(snapshot.Info.Id);
+        }
+        kept.UnionWith(lastCopies);
+        // The snapshot that a segment came back from is known to be good, unlike a newer one that it skipped.
+        ulong newest = snapshots.Complete.FirstOrDefault()?.Info.Id ?? 0;
+        kept.UnionWith(
+            recoveries
+                .History.Where(it => it.NextSnapshot > newest && segments.ContainsKey(it.Id.Value))
+                .Select(static it => it.Snapshot.Id)
+        );
+        return new RetentionAnswer(decrees.Current, decrees.ViewDecree, [.. kept], [.. lastCopies]);
+    }
+
+    /// <summary>The oldest snapshot to which a segment would return after a power cut now.</summary>
+    public SnapshotLabel Fallback() => Newest().MinBy(static it => it.Info.Id)?.Label ?? SnapshotLabel.None;
+
+    // The newest complete snapshot, and the newest good copy of each segment that it lacks and that still exists.
+    private IEnumerable<SnapshotRecord> Newest()
+    {
+        if (snapshots.Complete.FirstOrDefault() is not { } newest)
+            return [];
+        return newest
+            .Missing(shards.RingShards)
+            .Where(segments.ContainsKey)
+            .Select(number => snapshots.HoldingWhole(new SegmentId(number)).FirstOrDefault())
+            .OfType<SnapshotRecord>()
+            .Append(newest)
+            .Distinct();
+    }
+}

@@ -1,0 +1,25 @@
+using System.Globalization;
+
+namespace Rum.Core.Council;
+
+/// <summary>Phrases about snapshots that the council, the silos and the command line share.</summary>
+internal static class SnapshotText
+{
+    private const int NamedMax = 5;
+
+    /// <summary>Names the segments that had lost pages before a snapshot; empty for none.</summary>
+    public static string Lacks(IReadOnlyList<UInt128> keys) =>
+        keys.Count == 0
+            ? ""
+            : $"lacks the lost pages of {Segments([.. keys.Take(NamedMax).Select(static it => new SegmentKey(it).ToString())], keys.Count)}";
+
+    /// <summary>"segment A", or "segments A, B and 7 more".</summary>
+    public static string Segments(IReadOnlyList<string> keys, long count) =>
+        $"{(count == 1 ? "segment" : "segments")} {string.Join(", ", keys.Take(NamedMax))}"
+        + (count > Math.Min(keys.Count, NamedMax) ? $" and {count - Math.Min(keys.Count, NamedMax)} more" : "");
+
+    public static string Utc(long timeMs) =>
+        DateTimeOffset
+            .FromUnixTimeMilliseconds(timeMs)
+            .ToString("yyyy-MM-dd HH:mm:ss 'UTC'", CultureInfo.InvariantCulture);
+}

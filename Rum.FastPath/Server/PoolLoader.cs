@@ -1,0 +1,119 @@
+using Rum.Core;
+using Rum.Core.Council;
+using Rum.Core.Snapshots;
+using Rum.FastPath.Direct;
+using Rum.FastPath.Memory;
+using Rum.FastPath.Server.Pool;
+
+namespace Rum.FastPath.Server;
+
+/// <summary>An extent on which a recovery job works, and the epoch of its shard in that job.</summary>
+internal readonly record struct JobExtent(uint Number, DutyShard Shard);
+
+/// <summary>
+/// Puts pages from snapshot files straight into a page server's pool. Each step runs on the server's thread, and does
+/// nothing once the shard has another epoch or the segment is freed: the job no longer covers that extent.
+/// </summary>
+internal sealed unsafe class PoolLoader(PageServer server)
+{
+    /// <summary>The most extents in one step, so that clients do not wait long for the server's thread.</summary>
+    public const int ExtentsMax = 256;
+
+    /// <summary>Refuses the segment's former writers from now on. False: there is no room for the segment.</summary>
+    public Task<bool> FenceAsync(DutySegment work) =>
+        server.RunAsync(pool =>
+        {
+            PageStatus status = Fence(pool, work, out _);
+            // All replicas will hold the same pages, so the next writer has nothing to reconcile.
+            pool.Confirm(work.Segment.Id, new PageVersion(work.Token, 1));
+            return status != PageStatus.OutOfMemory;
+        });
+
+    /// <summary>Empties extents.</summary>
+    public Task ClearAsync(DutySegment work, JobExtent[] extents) =>
+        server.RunAsync(pool =>
+        {
+            foreach (JobExtent extent in extents)
+                if (IsCurrent(extent))
+                    pool.ForgetExtent(work.Segment.Id, extent.Number);
+            return true;
+        });
+
+    /// <summary>Makes extents answer Lost. False: there is no room for their records.</summary>
+    public Task<bool> MarkLostAsync(DutySegment work, JobExtent[] extents) =>
+        server.RunAsync(pool =>
+        {
+            PageStatus status = Fence(pool, work, out ulong fence);
+            foreach (JobExtent extent in extents)
+            {
+                if (status is PageStatus.OutOfMemory or PageStatus.Gone || !IsCurrent(extent))
+                    continue;
+                long first = (long)extent.Number * Layout.PagesPerExtent;
+                status = pool.Lose(work.Segment.Id, first, new PageVersion(fence, 0), extent.Shard.Shard.Value, out _);
+            }
+            return status != PageStatus.OutOfMemory;
+        });
+
+    /// <summary>Stores the wanted pages of a block. False: no memory was free; the call can be repeated.</summary>
+    public Task<bool> LoadAsync(DutySegment work, JobExtent extent, PageBlock block) =>
+        server.RunAsync(pool =>
+        {
+            bool stored = !IsCurrent(extent) || Load(pool, work, extent, block);
+            PageCopy.EndStreams();
+            return stored;
+        });
+
+    /// <summary>The <see cref="SavedExtent.Digest"/> of what the pool holds of each extent.</summary>
+    public Task<ulong[]> DigestAsync(DutySegment work, JobExtent[] extents) =>
+        server.RunAsync(pool => Array.ConvertAll(extents, extent => DigestOf(pool, work.Segment.Id, extent.Number)));
+
+    private bool IsCurrent(JobExtent extent) => server.EpochOf(extent.Shard.Shard) == extent.Shard.Epoch;
+
+    private static PageStatus Fence(PagePool pool, DutySegment work, out ulong fence) =>
+        pool.Fence(work.Segment.Id, work.Token, (work.Segment.Flags & SegmentFlags.Sparse) != 0, out fence);
+
+    private static bool Load(PagePool pool, DutySegment work, JobExtent extent, PageBlock block)
+    {
+        long pages = Layout.PagesFor(work.Segment.Size);
+        for (int i = block.Next(0); i < block.About.Count; i = block.Next(i + 1))
+        {
+            long page = ((long)extent.Number * Layout.PagesPerExtent) + block.PageOf(i);
+            if (page >= pages)
+                break;
+            PageVersion version = block.VersionOf(i) is { Token: not 0 } saved ? saved : new PageVersion(work.Token, 1);
+            PageStatus status = pool.AdmitCopy(
+                work.Segment.Id.Value,
+                (ulong)page,
+                version,
+                extent.Shard.Shard.Value,
+                needsSlot: true,
+                out PagePool.AdmittedWrite admitted
+            );
+            if (status == PageStatus.OutOfMemory)
+                return false;
+            if (status != PageStatus.Ok || admitted.Entry == null)
+                continue;
+            uint slot = pool.TakeSlot();
+            if (slot == 0)
+                return false;
+            fixed (byte* image = block.Image(i))
+                PageCopy.Stream(image, pool.Slots.Address(slot));
+            pool.Commit(admitted, version, slot);
+        }
+        return true;
+    }
+
+    private static ulong DigestOf(PagePool pool, SegmentId segment, uint extent)
+    {
+        if (pool.Locate(segment.Value, (ulong)extent * Layout.PagesPerExtent, out ExtentPages pages) == PageStatus.Lost)
+            return ulong.MaxValue;
+        ulong digest = 0;
+        for (int page = 0; (page += pages.UnwrittenFrom(page, Layout.PagesPerExtent)) < Layout.PagesPerExtent; page++)
+        {
+            PageEntry* entry = pages.Find(page);
+            if (entry->Slot != 0)
+                digest += SavedExtent.DigestOf(page, entry->Version);
+        }
+        return digest;
+    }
+}

@@ -1,0 +1,121 @@
+using Rum.Core;
+using Rum.Core.Council;
+
+namespace Rum.Silo.Snapshots.Files;
+
+/// <summary>A silo's snapshot directory: finds its files, serves them to others, and knows which can go.</summary>
+internal sealed class SnapshotShelf(ISnapshotDisk disk, string directory, TimeProvider time)
+{
+    /// <summary>How long the files of a deleted snapshot stay after a client has last read them.</summary>
+    public static readonly TimeSpan PinTime = TimeSpan.FromMinutes(1);
+
+    private const int PinsMax = 64;
+
+    private readonly Dictionary<ulong, long> _pins = [];
+
+    // The files to which each file refers. Only the task that calls Leftovers uses it.
+    private readonly Dictionary<string, ulong[]> _sources = [];
+
+    public ISnapshotDisk Disk => disk;
+
+    public string Directory => directory;
+
+    /// <summary>Whether a client has read a snapshot lately. Any thread.</summary>
+    public bool HasPins => Pinned().Length > 0;
+
+    /// <summary>Opens this silo's part of a snapshot. Any thread.</summary>
+    public SavedPart Open(ClusterView view, ulong snapshot) => Open(Find(view, snapshot));
+
+    public SavedPart Open(string path) => SavedPart.Open(disk, path, number => SnapshotFiles.Beside(path, number));
+
+    /// <summary>Answers a request for bytes of a file. Any thread.</summary>
+    public CouncilAnswer Read(ClusterView view, ReadSnapshotFile request)
+    {
+        lock (_pins)
+        {
+            if (_pins.Count < PinsMax || _pins.ContainsKey(request.Pin))
+                _pins[request.Pin] = time.GetTimestamp();
+        }
+        try
+        {
+            using IFileReader file = disk.Open(Find(view, request.File));
+            byte[] bytes = new byte[Math.Clamp(file.Length - request.Offset, 0, request.Length)];
+            int read = file.ReadAsync(bytes, request.Offset, default).AsTask().GetAwaiter().GetResult();
+            return new SnapshotBytesAnswer(file.Name, file.Length, read == bytes.Length ? bytes : bytes[..read]);
+        }
+        catch (SnapshotFileException e)
+        {
+            return new CouncilAnswer(RumError.NotFound, e.Message, 0, 0);
+        }
+    }
+
+    /// <summary>
+    /// Unfinished files, and files that no remaining snapshot needs. Must not be called while a file is being written.
+    /// </summary>
+    public List<string> Leftovers(ClusterView view, IReadOnlyList<SnapshotInfo> all)
+    {
+        IReadOnlyList<string> paths = disk.List(directory);
+        (string Path, ulong Snapshot)[] files = [.. SnapshotFiles.Of(paths, view, SnapshotFiles.Extension)];
+        HashSet<ulong> live =
+        [
+            .. all.Where(static it => it.State != SnapshotState.Failed).Select(static it => it.Id),
+            .. Pinned(),
+        ];
+        var unneeded = files.Where(file => !live.Contains(file.Snapshot)).ToList();
+        foreach ((string path, ulong snapshot) in files.Where(file => live.Contains(file.Snapshot)))
+        {
+            if (!unneeded.Exists(file => file.Snapshot < snapshot))
+                continue;
+            // While an index cannot be read, any earlier file may be one that it refers to.
+            ulong[]? sources = SourcesOf(path);
+            unneeded.RemoveAll(file => sources?.Contains(file.Snapshot) ?? file.Snapshot < snapshot);
+        }
+        foreach (string gone in _sources.Keys.Except(paths).ToArray())
+            _sources.Remove(gone);
+        return
+        [
+            .. unneeded
+                .Concat(SnapshotFiles.Of(paths, view, SnapshotFiles.Extension + SnapshotFiles.Unfinished))
+                .Select(static file => file.Path),
+        ];
+    }
+
+    // A snapshot from before rum recover has its file under the name of that generation.
+    private string Find(ClusterView view, ulong snapshot)
+    {
+        for (uint generation = view.Generation; generation > 0; generation--)
+        {
+            string path = SnapshotFiles.PathOf(directory, view with { Generation = generation }, snapshot);
+            if (disk.Stat(path) is not null)
+                return path;
+        }
+        return SnapshotFiles.PathOf(directory, view, snapshot);
+    }
+
+    private ulong[]? SourcesOf(string path)
+    {
+        try
+        {
+            if (_sources.TryGetValue(path, out ulong[]? known))
+                return known;
+            using SavedPart part = Open(path);
+            return _sources[path] = [.. part.Files];
+        }
+        catch (SnapshotFileException)
+        {
+            return null;
+        }
+    }
+
+    private ulong[] Pinned()
+    {
+        lock (_pins)
+        {
+            foreach (
+                ulong old in _pins.Where(pin => time.GetElapsedTime(pin.Value) > PinTime).Select(static pin => pin.Key)
+            )
+                _pins.Remove(old);
+            return [.. _pins.Keys];
+        }
+    }
+}

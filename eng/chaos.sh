@@ -1,5 +1,6 @@
 #!/bin/bash
-# make chaos: silos and programs as real processes, and faults for a bounded time. SECONDS_MAX=60 SEED=n. The last line is the result.
+# make chaos: silos and programs as real processes, and faults for a bounded time. SECONDS_MAX=60 SEED=n. The last lines are the result.
+# Then power cuts for the same time, on loop devices; ONLY=power runs just those.
 # BUSY=yes: no faults, but every CPU computes beside them, and nobody may be missed.
 # In a network of its own where that is permitted, so that silos can be cut off; else on the loopback, without partitions.
 set -uo pipefail
@@ -9,18 +10,31 @@ log=$PWD/${CHAOS_LOG:-artifacts/test/chaos.log}
 mkdir -p "$(dirname "$log")"
 : > "$log"
 export RUM_CHAOS_SECONDS=${SECONDS_MAX:-60} RUM_CHAOS_SEED=${SEED:-} RUM_CHAOS_LOG=$log RUM_CHAOS_BUSY=${BUSY:-}
-run=(dotnet artifacts/bin/Rum.Cluster.Tests/release/Rum.Cluster.Tests.dll -class '*ChaosTests')
+tests=(dotnet artifacts/bin/Rum.Cluster.Tests/release/Rum.Cluster.Tests.dll)
 tail -f "$log" & follows=$!
 trap 'kill "$follows" 2> /dev/null' EXIT
 
-if command -v nft > /dev/null && unshare -n true 2> /dev/null; then
-    RUM_CHAOS_NETWORK=own unshare -n bash -c '
-        ip link set lo up && nft add table inet chaos && nft add chain inet chaos input "{ type filter hook input priority 0; }" && exec "$@"' chaos "${run[@]}" > "$log.tests" 2>&1
-else
-    "${run[@]}" > "$log.tests" 2>&1
-fi
+# run OPTION...: the tests that the options select.
+run() {
+    if command -v nft > /dev/null && unshare -n true 2> /dev/null; then
+        RUM_CHAOS_NETWORK=own unshare -n -m bash -c '
+            ip link set lo up && nft add table inet chaos && nft add chain inet chaos input "{ type filter hook input priority 0; }" && exec "$@"' chaos "${tests[@]}" "$@"
+    else
+        "${tests[@]}" "$@"
+    fi > "$log.tests" 2>&1
+}
+
+power_cuts() {
+    if unshare -m losetup --find > /dev/null 2>&1; then
+        run -class '*PowerCutTests' -explicit only
+    else
+        echo "power cuts were not tested: they need root and loop devices" >> "$log"
+    fi
+}
+
+{ [ "${ONLY:-}" = power ] || run -class '*ChaosTests'; } && { [ -n "${BUSY:-}" ] || power_cuts; }
 code=$?
 kill "$follows" 2> /dev/null
 wait "$follows" 2> /dev/null
 [ "$code" -eq 0 ] || { cat "$log.tests"; exit "$code"; }
-tail -n 1 "$log"
+grep -E '^(faults=|busy_|power.cuts)' "$log"

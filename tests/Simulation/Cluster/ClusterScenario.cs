@@ -15,7 +15,7 @@ namespace Rum.Simulation.Cluster;
 /// network, bad disks, and what happens to all of them. Everything in one thread and in virtual time. What must not be
 /// throws.
 /// </summary>
-internal sealed partial class ClusterScenario : Surroundings, IDisposable
+internal sealed partial class ClusterScenario : Surroundings, ISiloHost, IDisposable
 {
     public const long Capacity = 4L << 30;
 

@@ -45,7 +45,7 @@ internal sealed class Lifetimes(CouncilMachine machine)
         };
         foreach (SessionId session in _sessions.Where(session => !sessions.Contains(session)))
         {
-            if (session != over)
+            if (session != over && command is not BeginRecovery)
                 throw new SimulationException($"{session} is ended by {command}");
             Ended = (Ended.Sessions + 1, Ended.Segments);
         }

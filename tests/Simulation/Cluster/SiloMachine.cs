@@ -2,15 +2,16 @@ using Rum.FastPath.Drivers;
 using Rum.FastPath.Drivers.Simulated;
 using Rum.Simulation.Client;
 using Rum.Simulation.Pages;
+using Rum.Simulation.Recovery;
 
 namespace Rum.Simulation.Cluster;
 
 /// <summary>A machine with a silo: its clock, its disk and its addresses stay; processes come and go.</summary>
 internal sealed class SiloMachine : IDisposable
 {
-    private readonly ClusterScenario _cluster;
+    private readonly ISiloHost _cluster;
 
-    public SiloMachine(ClusterScenario cluster, string name, MachineClock clock)
+    public SiloMachine(ISiloHost cluster, string name, MachineClock clock)
     {
         (_cluster, Name, Clock) = (cluster, name, clock);
         World world = cluster.World;
@@ -37,6 +38,9 @@ internal sealed class SiloMachine : IDisposable
     /// <summary>Where snapshots are kept, and what makes them reaches others by; null: nobody makes any.</summary>
     public SnapshotPost? Snapshots { get; private set; }
 
+    /// <summary>Null: its snapshots are on a real disk, and it takes no part in recovery.</summary>
+    public SimulatedRecovery? Recovery { get; set; }
+
     /// <summary>The seat in its data directory; null: it is empty.</summary>
     public SeatDisk? Disk { get; set; }
 
@@ -62,7 +66,16 @@ internal sealed class SiloMachine : IDisposable
     public bool RolledBack { get; set; }
 
     /// <summary>What a part of a network that is cut off has to be told apart by.</summary>
-    public IReadOnlyList<int> Endpoints => [Pages.Number, Letters.Number, Line.Number, .. Snapshots?.Endpoints ?? []];
+    public IReadOnlyList<int> Endpoints =>
+        [
+            Pages.Number,
+            Letters.Number,
+            Line.Number,
+            .. Snapshots?.Endpoints ?? [],
+            .. RecoveryLines.Select(static line => line.Number),
+        ];
+
+    public IEnumerable<SimulatedLine> RecoveryLines => Recovery?.Lines ?? [];
 
     public long NextNs =>
         Process is { } process && !Clock.Stands ? Math.Max(process.NextNs, PausedUntilNs) : long.MaxValue;
@@ -100,6 +113,8 @@ internal sealed class SiloMachine : IDisposable
         process.Kill();
         Line.Forget();
         Snapshots?.Line.Forget();
+        foreach (SimulatedLine line in RecoveryLines)
+            line.Forget();
         PausedUntilNs = 0;
     }
 
@@ -114,5 +129,6 @@ internal sealed class SiloMachine : IDisposable
         Process?.Kill();
         Line.Dispose();
         Snapshots?.Line.Dispose();
+        Recovery?.Dispose();
     }
 }

@@ -5,6 +5,7 @@ using Rum.FastPath.Server;
 using Rum.Silo;
 using Rum.Silo.Control;
 using Rum.Silo.Council;
+using Rum.Silo.Snapshots.Recovery;
 using Rum.Silo.Storage;
 using Rum.Simulation.Client;
 using Rum.Simulation.Pages;
@@ -21,7 +22,7 @@ internal sealed class SiloProcess
 {
     private const long PollNs = 3_000;
 
-    private readonly ClusterScenario _cluster;
+    private readonly ISiloHost _cluster;
     private readonly SiloMachine _machine;
     private readonly EventLoop _loop = new();
     private readonly ControlPlane _control;
@@ -30,13 +31,15 @@ internal sealed class SiloProcess
     private readonly SimulatedRouter _council;
     private readonly TraceLogger _log;
     private readonly SimulatedKeeper? _keeper;
+    private readonly RecoveryWorker? _recovery;
     private SeatStore? _store;
     private Task _member = Task.CompletedTask,
-        _saving = Task.CompletedTask;
+        _saving = Task.CompletedTask,
+        _recovering = Task.CompletedTask;
     private long _syncedNs = long.MaxValue,
         _pollNs;
 
-    public SiloProcess(ClusterScenario cluster, SiloMachine machine)
+    public SiloProcess(ISiloHost cluster, SiloMachine machine)
     {
         (_cluster, _machine) = (cluster, machine);
         _log = new TraceLogger(cluster.World, machine.Name);
@@ -57,6 +60,7 @@ internal sealed class SiloProcess
         _control = new ControlPlane(() => machine.Line.Current, null, _log)
         {
             Generation = () => _membership?.Map?.FrameGeneration ?? 0,
+            ReadFile = request => _keeper!.OrphanReaper.ReadFile(request),
         };
         if (Seat != null)
             _control.Seat(Seat);
@@ -105,7 +109,11 @@ internal sealed class SiloProcess
             Turned = _control.CountProgress,
             Viewed = Belong,
             Seat = () => Seat?.Seat ?? 0,
-            SnapshotsChanged = () => _keeper?.OrphanReaper.News(),
+            SnapshotsChanged = () =>
+            {
+                _keeper?.OrphanReaper.News();
+                _recovery?.News();
+            },
         };
         if (machine.Snapshots is { } post)
             _keeper = new SimulatedKeeper(
@@ -116,6 +124,14 @@ internal sealed class SiloProcess
                 _membership,
                 _log
             );
+        _recovery = machine.Recovery?.CreateWorker(
+            this,
+            _keeper!.OrphanReaper.Shelf!,
+            _server,
+            _membership,
+            _log,
+            machine.Clock
+        );
         if (Seat != null)
             Seat.News = PassOnNews;
     }
@@ -150,6 +166,8 @@ internal sealed class SiloProcess
                 next = Math.Min(next, _syncedNs);
             else if (Seat != null)
                 next = Math.Min(next, clock.ToWorld(Seat.DriveNs + clock.NowNs - SeatNowNs));
+            foreach (SimulatedLine line in _machine.RecoveryLines)
+                next = Math.Min(next, line.NextNs);
             return Math.Min(Math.Min(next, _machine.Line.NextNs), _keeper?.NextNs ?? long.MaxValue);
         }
     }
@@ -185,6 +203,8 @@ internal sealed class SiloProcess
         _loop.Run(() => _member = _membership.RunAsync(CancellationToken.None));
         if (_keeper != null)
             _loop.Run(() => _saving = _keeper.OrphanReaper.RunAsync(CancellationToken.None));
+        if (_recovery != null)
+            _loop.Run(() => _recovering = _recovery.RunAsync(CancellationToken.None));
     }
 
     public void Poll()
@@ -195,7 +215,11 @@ internal sealed class SiloProcess
         DriveSeat();
         _machine.Line.Poll();
         _keeper?.Poll();
+        foreach (SimulatedLine line in _machine.RecoveryLines)
+            line.Poll();
         _loop.Run();
+        if (_recovering.IsFaulted)
+            throw new SimulationException($"the recovery task of {_machine.Name} has failed: {_recovering.Exception}");
         if (_saving.IsFaulted)
             throw new SimulationException($"{_machine.Name} makes no snapshots any more: {_saving.Exception}");
         if (!_member.IsCompleted)

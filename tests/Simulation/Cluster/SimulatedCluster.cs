@@ -1,5 +1,6 @@
 using Rum.Core.Council;
 using Rum.Simulation.Client;
+using Rum.Simulation.Recovery;
 
 namespace Rum.Simulation.Cluster;
 
@@ -11,6 +12,8 @@ internal sealed class SimulatedCluster(World world)
     public List<SiloMachine> Machines { get; } = [];
 
     public List<SimulatedProcess> Processes { get; } = [];
+
+    public List<SegmentProgram> Programs { get; } = [];
 
     /// <summary>Since when nothing goes wrong any more; 0: it still does.</summary>
     public long CalmSinceNs { get; private set; }
@@ -31,6 +34,9 @@ internal sealed class SimulatedCluster(World world)
         foreach (SimulatedProcess process in Processes)
             if (process.NextNs <= world.NowNs)
                 process.Tick();
+        foreach (SegmentProgram program in Programs)
+            if (program.NextNs <= world.NowNs)
+                program.Poll();
     }
 
     /// <summary>Time goes on to the next thing that is due.</summary>
@@ -43,15 +49,24 @@ internal sealed class SimulatedCluster(World world)
             next = Math.Min(next, line.NextNs);
         foreach (SimulatedProcess process in Processes)
             next = Math.Min(next, process.NextNs);
+        foreach (SegmentProgram program in Programs)
+            next = Math.Min(next, program.NextNs);
         world.Network.AdvanceTo(Math.Clamp(next, world.NowNs + 100, world.NowNs + 1_000_000_000));
     }
 
     /// <summary>An operator's command, which asks until it is answered.</summary>
-    public void Ask(Command command)
+    public void Ask(Command command) => Ask(new CommandRequest(default, command), static _ => { });
+
+    /// <summary>An operator's request; the answer is null if none came in time.</summary>
+    public void Ask(CouncilRequest request, Action<CouncilAnswer?> done)
     {
         var line = new SimulatedLine(world, [.. Machines.Select(static machine => machine.Pages.Address)]);
         _operators.Add(line);
-        line.Ask(default, new CommandRequest(default, command), TimeSpan.FromSeconds(10), _ => _operators.Remove(line));
+        line.Ask(default, request, TimeSpan.FromSeconds(10), answer =>
+        {
+            _operators.Remove(line);
+            done(answer);
+        });
     }
 
     public SiloMachine? HolderOf(Replica replica) =>

@@ -34,6 +34,8 @@ internal sealed class SimulatedKeeper
             world.Seals(new LastingDriver(_post.Cuts), false),
             EndAsync
         );
+        if (machine.Recovery is { } recovery)
+            drive = drive with { Disk = recovery.Disk };
         OrphanReaper = new SnapshotKeeper(
             new SnapshotOptions(_post.Directory, Every, Keep: 2),
             council,

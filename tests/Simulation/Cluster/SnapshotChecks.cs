@@ -2,7 +2,9 @@ using Rum.Core;
 using Rum.Core.Council;
 using Rum.Core.Snapshots;
 using Rum.FastPath.Drivers.Simulated;
+using Rum.FastPath.Server;
 using Rum.Silo.Snapshots;
+using Rum.Silo.Snapshots.Files;
 using Rum.Simulation.Client;
 
 namespace Rum.Simulation.Cluster;
@@ -22,6 +24,7 @@ internal sealed unsafe class SnapshotChecks(
 {
     // Those that were asked for, and what had been written until then.
     private readonly Dictionary<ulong, long> _begun = [];
+    private readonly PageBlock _block = new();
     private ulong _snapshotsDecree;
 
     /// <summary>How many were complete so far.</summary>
@@ -109,30 +112,30 @@ internal sealed unsafe class SnapshotChecks(
 
     private SavedPages ReadPart(ulong snapshot, string silo)
     {
-        string path = SnapshotFiles.PathOf(Path.Combine(directory!, silo), truth.Machine.View, snapshot);
-        using SnapshotFile file = SnapshotFile.Open(path, out string wrong)
-            ?? throw World.Wrong($"snapshot {snapshot} is complete, but the file of {silo} {wrong}");
+        var shelf = new SnapshotShelf(LocalDisk.Instance, Path.Combine(directory!, silo), TimeProvider.System);
+        using SavedPart file = shelf.Open(truth.Machine.View, snapshot);
         var part = new SavedPages(silo, file.Header);
-        while (file.Next())
+        foreach (BlockPlace place in file.Extents.Keys.SelectMany(it => file.BlocksOf(it.Segment, it.Extent)))
         {
-            for (int i = 0; i < file.Pages.Length; i++)
+            file.ReadAsync(place, _block, images: true, default).AsTask().GetAwaiter().GetResult();
+            for (int i = _block.Next(0); i < _block.About.Count; i = _block.Next(i + 1))
             {
-                (SegmentId segment, long page, PageVersion version) = (
-                    file.Current.Segment,
-                    ((long)file.Current.Extent * Layout.PagesPerExtent) + file.Pages[i],
-                    file.VersionOf(i)
-                );
-                fixed (byte* image = file.Image(i))
+                long page = ((long)place.Extent * Layout.PagesPerExtent) + _block.PageOf(i);
+                fixed (byte* image = _block.Image(i))
                 {
                     ulong stamp = PageLedger.StampOf(image);
-                    ledger.Meet(segment, page, version, stamp, $"snapshot {snapshot} of {silo}");
-                    part.Add(segment, page, version, stamp);
+                    ledger.Meet(
+                        _block.About.Segment,
+                        page,
+                        _block.VersionOf(i),
+                        stamp,
+                        $"snapshot {snapshot} of {silo}"
+                    );
+                    part.Add(_block.About.Segment, page, _block.VersionOf(i), stamp);
                 }
             }
         }
-        return file.Damaged == 0 && file.Extents != null
-            ? part
-            : throw World.Wrong($"snapshot {snapshot} is complete, but the file of {silo} is damaged");
+        return part;
     }
 
     /// <summary>What a silo has of a snapshot.</summary>

@@ -50,6 +50,9 @@ internal sealed class Truth
     /// <summary>Told of each command before it is carried out.</summary>
     public Action<Command>? Decides { get; set; }
 
+    /// <summary>Told of each command after it is carried out.</summary>
+    public Action<Command>? Decided { get; init; }
+
     /// <summary>A seat applies a decree.</summary>
     public void Applied(ulong decree, byte[] value)
     {
@@ -69,6 +72,7 @@ internal sealed class Truth
             Decides?.Invoke(proposal.Command);
             Machine.Apply(decree, proposal with { Command = Defect?.Invoke(proposal.Command) ?? proposal.Command });
             Lifetimes.Follow(proposal.Command);
+            Decided?.Invoke(proposal.Command);
             string command = proposal.Command.GetType().Name;
             Commands[command] = Commands.GetValueOrDefault(command) + 1;
             if (!ends)

@@ -26,6 +26,7 @@ internal static class BenchCatalog
         .. FailureSteps.All(),
         .. LearningSteps.All(),
         .. RecallSteps.All(),
+        .. SnapshotSteps.All(),
         .. PeerSteps.All(),
         .. CurveSteps.All(),
     ];

@@ -86,6 +86,9 @@ internal sealed class BenchCluster : IDisposable
     /// <summary>Where a silo is.</summary>
     public string Endpoint(int silo) => $"127.0.0.1:{_ports[silo]}";
 
+    /// <summary>The snapshot directory of a silo that has a disk.</summary>
+    public string Snapshots(int silo) => Path.Combine(_directory, $"data-{silo}", "snapshots");
+
     /// <summary>The process of a silo.</summary>
     public int ProcessId(int silo) => _silos[silo].Id;
 

@@ -57,10 +57,13 @@ internal sealed partial class BenchPage(string text, IReadOnlyList<BenchStep> st
         if (figures.FirstOrDefault(one => one.Name == name && one.Layout == chosen.Name()) is not { } figure)
             return $"| `{name}` | | | | not measured |";
         figure = BenchRunner.Compared(figure, step, figures);
-        string ratio = figure.Ratio is { } value
-            ? $"{Number(value)} {(step.RatioOfRates ? "speed" : "time")} of `{figure.Of}`"
-            : "";
-        return $"| `{name}`{(figure.Disturbed ? "\\*" : "")} | {Number(figure.P50Us)} | {Number(figure.P99Us)} | "
+        string kind =
+            figure.Mib is not null ? "size"
+            : step.RatioOfRates ? "speed"
+            : "time";
+        string ratio = figure.Ratio is { } value ? $"{Number(value)} {kind} of `{figure.Of}`" : "";
+        string median = figure.Mib is { } mib ? $"{Number(mib)} MiB" : Number(figure.P50Us);
+        return $"| `{name}`{(figure.Disturbed ? "\\*" : "")} | {median} | {Number(figure.P99Us)} | "
             + $"{Number(figure.OpsPerSecond)} | {ratio} |";
     }
 

@@ -64,8 +64,9 @@ internal sealed class BenchRunner(BenchContext context, int repeats, int extraRu
             ? [.. figures.Where(other => other.Name == name && other.Threads == 1)]
             : [];
         Figure? of = references.FirstOrDefault(other => other.Layout == figure.Layout) ?? references.FirstOrDefault();
-        (double value, double than) = step.RatioOfRates
-            ? (figure.OpsPerSecond, of?.OpsPerSecond ?? 0)
+        (double value, double than) =
+            figure.Mib is { } mib ? (mib, of?.Mib ?? 0)
+            : step.RatioOfRates ? (figure.OpsPerSecond, of?.OpsPerSecond ?? 0)
             : (figure.P50Us, of?.P50Us ?? 0);
         return than > 0 ? figure with { Ratio = value / than, Of = of!.Name } : figure with { Ratio = null, Of = null };
     }
@@ -123,6 +124,8 @@ internal sealed class BenchRunner(BenchContext context, int repeats, int extraRu
             samples.Length,
             samples.Any(sample => sample.Disturbed)
         );
+        if (runs[0][name].Mib is not null)
+            figure.Mib = Sample.Median(runs.Select(run => run[name].Mib ?? 0));
         return Compared(figure, step, _figures);
     }
 

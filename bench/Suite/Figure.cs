@@ -16,7 +16,14 @@ public sealed record Figure(
     [property: JsonPropertyName("foreign_pct")] double ForeignPct,
     [property: JsonPropertyName("runs")] int Runs,
     [property: JsonPropertyName("disturbed")] bool Disturbed
-);
+)
+{
+    /// <summary>The result of a figure that is a size instead of a time or a rate.</summary>
+    [JsonInclude]
+    [JsonPropertyName("mib")]
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    internal double? Mib { get; set; }
+}
 
 [JsonSerializable(typeof(Figure))]
 internal sealed partial class FigureJson : JsonSerializerContext;

@@ -23,8 +23,8 @@ spec:
       automountServiceAccountToken: false
       # Else Kubernetes names services in variables that begin as RUM's own do.
       enableServiceLinks: false
-      # preStop has 14 minutes of it.
-      terminationGracePeriodSeconds: 900
+      # preStop has 14 minutes of it, and the last snapshot 10.
+      terminationGracePeriodSeconds: 1500
       securityContext:
         runAsNonRoot: true
         runAsUser: 7400
@@ -69,6 +69,10 @@ spec:
               value: /var/lib/rum
             - name: RUM_SILO_MEMORY
               value: 4G
+            - name: RUM_SILO_SNAPSHOT_EVERY
+              value: 1m
+            - name: RUM_SILO_SNAPSHOT_ON_STOP
+              value: "true"
             - name: RUM_SILO_TRANSPORT
               value: udp
             - name: RUM_SILO_KEY_FILE

@@ -24,6 +24,22 @@ tests:
       - { eval_time: 10m, alertname: RumCopiesMissing }
       - { eval_time: 10m, alertname: RumRoomShort }
       - { eval_time: 10m, alertname: RumSiloNotReady }
+  # Snapshots succeed on a, have stopped on b, and are not scheduled on c.
+  - interval: 30s
+    input_series:
+      - { series: 'rum_cluster_snapshot_timestamp_seconds{instance="a"}', values: 0+30x60 }
+      - { series: 'rum_silo_snapshot_interval_seconds{instance="a"}', values: 60x60 }
+      - { series: 'rum_cluster_snapshot_timestamp_seconds{instance="b"}', values: 0x60 }
+      - { series: 'rum_silo_snapshot_interval_seconds{instance="b"}', values: 60x60 }
+      - { series: 'rum_cluster_snapshot_timestamp_seconds{instance="c"}', values: 0x60 }
+      - { series: 'rum_silo_snapshot_interval_seconds{instance="c"}', values: 0x60 }
+    alert_rule_test:
+      - { eval_time: 10m, alertname: RumSnapshotStale }
+      - eval_time: 25m
+        alertname: RumSnapshotStale
+        exp_alerts:
+          - exp_labels: { severity: warning, instance: b }
+            exp_annotations: { summary: The last complete snapshot is older than three intervals; a power cut would lose the changes since, runbook: docs/ALERTS.md#rumsnapshotstale }
   # A silo is gone for good, the others have no room for its copies.
   - interval: 30s
     input_series:

@@ -16,6 +16,14 @@ groups:
         annotations:
           summary: "{{ $value }} shards are lost"
           runbook: docs/ALERTS.md#rumpageslost
+      - alert: RumSnapshotStale
+        # Only where snapshots are scheduled. Without any snapshot the timestamp is 0.
+        expr: time() - rum_cluster_snapshot_timestamp_seconds > 3 * (rum_silo_snapshot_interval_seconds > 0)
+        for: 15m
+        labels: { severity: warning }
+        annotations:
+          summary: The last complete snapshot is older than three intervals; a power cut would lose the changes since
+          runbook: docs/ALERTS.md#rumsnapshotstale
       - alert: RumPagesUnreachable
         expr: rum_cluster_shards_unreachable > 0
         for: 30s

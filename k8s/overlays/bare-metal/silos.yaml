@@ -3,6 +3,15 @@ kind: StatefulSet
 metadata:
   name: rum-silo
 spec:
+  # Snapshots need about four times the silo's memory.
+  volumeClaimTemplates:
+    - metadata:
+        name: data
+      spec:
+        accessModes: [ReadWriteOnce]
+        resources:
+          requests:
+            storage: 256Gi
   template:
     spec:
       containers:

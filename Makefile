@@ -26,7 +26,7 @@ HEADERS       := $(patsubst include/%,$(OUT)/include/%,$(wildcard include/*.h))
 export DOTNET_CLI_TELEMETRY_OPTOUT := 1
 export DOTNET_NOLOGO := 1
 
-.PHONY: all install packages deb try-deb image try-image try-monitoring try-manifests helm dotnet native apps benches demo demo-kvs demo-s3 demo-lua test soak test-orleans chaos fuzz dpdk-soak bench bench-cache format lint api clean help install-packages
+.PHONY: all install packages deb try-deb image try-image try-monitoring try-manifests helm dotnet native apps benches demo demo-kvs demo-s3 demo-power-cut demo-lua test soak test-orleans chaos fuzz dpdk-soak bench bench-cache format lint api clean help install-packages
 .DEFAULT_GOAL := all
 
 # INSTALL=no: say what would be installed, and do nothing else.
@@ -129,7 +129,7 @@ benches: native $(addprefix $(OUT)/bin/bench/,$(BENCHES))
 
 $(OUT)/bin/bench/%: bench/%.c $(wildcard bench/*.h) $(HEADERS) | native
 	@mkdir -p $(@D)
-	$(CC) -std=c11 -D_GNU_SOURCE $(CFLAGS) $(WARNINGS) $(if $(filter dpdk,$*),$(DPDK_FLAGS)) -I$(OUT)/include -o $@ $< -L$(OUT)/lib -Wl,-rpath,'$$ORIGIN/../../lib' $(if $(filter fault file heap curve stall,$*),-lrum) $(if $(filter dpdk,$*),$(DPDK_LIBS)) -lpthread -lm
+	$(CC) -std=c11 -D_GNU_SOURCE $(CFLAGS) $(WARNINGS) $(if $(filter dpdk,$*),$(DPDK_FLAGS)) -I$(OUT)/include -o $@ $< -L$(OUT)/lib -Wl,-rpath,'$$ORIGIN/../../lib' $(if $(filter fault file heap curve stall saved,$*),-lrum) $(if $(filter dpdk,$*),$(DPDK_LIBS)) -lpthread -lm
 
 demo: install-packages ## Run a program on three local silos; DEMO_MIB=512 DEMO_CACHE_MIB=64 DEMO_COPIES=1 PLANE=static
 	$(if $(ONLY_LIST),@:,@$(MAKE) --no-print-directory -o install-packages ONLY_RUM=yes $(OUT)/bin/demo)
@@ -140,6 +140,9 @@ demo-kvs: all ## Run rum-kvs with eight times more data than memory, and kill it
 
 demo-s3: all ## Run rum-s3 with s3cmd and aws, kill it, and verify every byte; DEMO_S3_MIB=1024
 	$(if $(ONLY_LIST),@:,@eng/install.sh s3 && eng/demo-s3.sh)
+
+demo-power-cut: all ## Kill three silos and their servers, start them again, and verify every byte; DEMO_POWER_MIB=64
+	$(if $(ONLY_LIST),@:,@eng/install.sh power-cut && { test -f $(OUT)/lib/librum_sqlite.so || $(MAKE) --no-print-directory apps; } && eng/demo-power-cut.sh)
 
 demo-lua: all ## Compare rum-lua with lua5.4 on a script eight times larger than its cache; DEMO_LUA_CACHE=8M
 	$(if $(ONLY_LIST),@:,@eng/install.sh lua && { test -x $(OUT)/bin/rum-lua || $(MAKE) --no-print-directory $(OUT)/bin/rum-lua; } && eng/demo-lua.sh)
@@ -159,7 +162,7 @@ dpdk-soak: all ## Run stress, packet loss and kills over DPDK's virtual devices;
 sim: ## Run the deterministic simulator; SEEDS=1000, or SEED=n to replay one
 	@eng/sim.sh "$(SEEDS)" "$(SEED)"
 
-chaos: all ## Inject faults into five silos and three programs for SECONDS_MAX=60; BUSY=yes loads the CPUs instead
+chaos: all ## Inject faults, then power cuts, into real clusters for SECONDS_MAX=60 each; BUSY=yes loads the CPUs instead
 	$(if $(ONLY_LIST),@:,@eng/install.sh tests && eng/chaos.sh)
 
 fuzz: dotnet ## Fuzz the decoders of packets, handshakes, commands, RESP and S3; SECONDS_MAX=600 SEED=n

@@ -19,11 +19,12 @@ for group in "$@"; do
         deb) OPTIONAL+=(mmdebstrap systemd-container) ;;
         image) OPTIONAL+=(mmdebstrap umoci runc jq) ;;
         kvs) OPTIONAL+=(redis-tools) ;;
+        power-cut) OPTIONAL+=(redis-tools s3cmd sqlite3 libsqlite3-dev) ;;
         s3) OPTIONAL+=(s3cmd awscli) ;;
         lua) OPTIONAL+=(lua5.4 liblua5.4-dev) ;;
         monitoring) OPTIONAL+=(prometheus jq curl) ;;
         tests) OPTIONAL+=(sqlite3 libsqlite3-dev lua5.4 liblua5.4-dev xz-utils python3 s3cmd awscli python3-boto3 nodejs npm chromium redis-server postgresql libdpdk-dev dpdk iproute2 nftables python3-redis redis-tools curl shellcheck clang-tidy flake8 "${VECTORS[@]}") ;;
-        *) echo "eng/install.sh: unknown group \"$group\"; the groups are bench, deb, image, kvs, lua, monitoring, s3, tests" >&2; exit 2 ;;
+        *) echo "eng/install.sh: unknown group \"$group\"; the groups are bench, deb, image, kvs, lua, monitoring, power-cut, s3, tests" >&2; exit 2 ;;
     esac
 done
 

@@ -51,6 +51,9 @@ public sealed class SiloMetrics : IDisposable
             () => server.Counters.ControlRequestsDropped
         );
         Counter("rum.silo.control.malformed", "{request}", "Malformed control-plane requests", () => control.Malformed);
+        Counter("rum.silo.log.dropped", "{line}", "Log lines dropped because standard error did not accept them", () =>
+            Logging.LogQueue.Dropped
+        );
         AddCouncil(council);
         if (drivers.OfType<SealedDriver>().ToArray() is { Length: > 0 } ways)
             AddSeals(ways);

@@ -2,6 +2,7 @@ using System.CommandLine;
 using Microsoft.Extensions.Logging;
 using Rum.Cli.Output;
 using Rum.Cli.Planes;
+using Rum.FastPath.Linux;
 using Rum.Silo;
 using Rum.Silo.Configuration;
 using Rum.Silo.Logging;
@@ -52,12 +53,7 @@ internal static class SiloCommands
 
     internal static async Task<int> RunAsync(SiloSettings settings, CancellationToken stop)
     {
-        using var lines = new LineLoggerProvider(
-            Console.Error,
-            settings.LogLevel,
-            settings.LogJson,
-            TimeProvider.System
-        )
+        using var lines = new LineLoggerProvider(settings.LogLevel, settings.LogJson)
         {
             Colours =
                 !Console.IsErrorRedirected && string.IsNullOrEmpty(Environment.GetEnvironmentVariable("NO_COLOR")),
@@ -134,7 +130,8 @@ internal static class SiloCommands
             new System.Net.IPEndPoint(System.Net.IPAddress.Loopback, Core.Configuration.Endpoint.DefaultPort)
         );
         string silo = usual ? "" : $" --silo {settings.Self}";
-        Console.WriteLine(
+        using var text = new StringWriter();
+        text.WriteLine(
             $"""
             The silo runs at {settings.Self} with {Core.Configuration.ByteSize.Format(
                 settings.Memory
@@ -144,12 +141,13 @@ internal static class SiloCommands
               {OwnName.Rum} status{silo}
             """
         );
-        Console.WriteLine(
+        text.WriteLine(
             usual
                 ? "\nIn a program, rum_init(NULL) finds this silo automatically."
                 : $"  echo {settings.Self} > /tmp/machines.csv; export "
                     + $"RUM_MACHINES=/tmp/machines.csv\n\nIn a program, rum_init(NULL) finds this silo "
                     + $"through RUM_MACHINES."
         );
+        _ = StandardStreams.TryWrite(StandardStreams.Output, text.ToString(), timeoutMs: 0);
     }
 }

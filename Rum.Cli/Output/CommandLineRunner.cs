@@ -1,4 +1,5 @@
 using System.CommandLine;
+using Rum.FastPath.Linux;
 
 namespace Rum.Cli.Output;
 
@@ -8,13 +9,14 @@ internal static class CommandLineRunner
     /// <summary>Returns the exit code. <paramref name="program"/> is what the root is called.</summary>
     public static async Task<int> RunAsync(string program, RootCommand root, string[] args)
     {
+        StandardStreams.DiscardClosed();
         ManPages.AddTo(root, program);
         ParseResult parsed = root.Parse(args);
         if (parsed.Errors.Count > 0)
         {
             foreach (string error in UsageErrors.Of(parsed))
-                Console.Error.WriteLine($"{program}: {error}");
-            Console.Error.WriteLine($"See: {PathOf(program, parsed.CommandResult.Command)} --help");
+                StandardStreams.WriteError($"{program}: {error}");
+            StandardStreams.WriteError($"See: {PathOf(program, parsed.CommandResult.Command)} --help");
             return ExitCode.Usage;
         }
         try
@@ -28,8 +30,13 @@ internal static class CommandLineRunner
         }
         catch (CommandFailedException e)
         {
-            Console.Error.WriteLine($"{program}: {e.Message}");
+            StandardStreams.WriteError($"{program}: {e.Message}");
             return e.ExitCode;
+        }
+        catch (Exception e) when (e is IOException or UnauthorizedAccessException)
+        {
+            StandardStreams.WriteError($"{program}: I/O error: {e.Message}");
+            return ExitCode.Failed;
         }
     }
 

@@ -9,9 +9,12 @@
 #include <fcntl.h>
 #include <linux/close_range.h>
 #include <linux/membarrier.h>
+#include <poll.h>
 #include <pthread.h>
 #include <semaphore.h>
 #include <signal.h>
+#include <stdatomic.h>
+#include <stdio.h>
 #include <sys/mman.h>
 #include <sys/syscall.h>
 #include <unistd.h>
@@ -21,6 +24,7 @@
 
 /* A program that locks all of its memory locks stacks, too. */
 enum { SIGNALS = 64, STACK_BYTES = 256 << 10 };
+enum { PIPE_BYTES = 4096, SAY_WAIT_MS = 200 };
 
 struct root {
     int apart;
@@ -53,16 +57,33 @@ __attribute__((visibility("hidden"))) ssize_t write(int file, const void *from, 
     return done;
 }
 
-static void say(const char *text, uint64_t bytes)
+static int write_all(int file, const char *text, uint64_t bytes, int wait_ms)
 {
     while (bytes > 0) {
-        ssize_t done = write(STDERR_FILENO, text, bytes);
-        if (done < 0 && errno != EINTR) return;
+        struct pollfd room = {.fd = file, .events = POLLOUT};
+        if (poll(&room, 1, wait_ms) == 0) return 0;
+        /* So much fits into a pipe that poll calls writable. */
+        ssize_t done = syscall(SYS_write, file, text, bytes < PIPE_BYTES ? bytes : PIPE_BYTES);
+        if (done < 0 && errno != EINTR) return 0;
         if (done > 0) {
             text += done;
             bytes -= (uint64_t)done;
         }
     }
+    return 1;
+}
+
+/* The caller may be the pager or the sender of heartbeats, so a reader that has stalled costs lines and not time. */
+static void say(const char *text, uint64_t bytes)
+{
+    static atomic_ulong dropped;
+    char notice[96];
+    int theirs = borrow_stderr(), file = theirs >= 0 ? theirs : STDERR_FILENO;
+    unsigned long before = atomic_exchange(&dropped, 0);
+    int length = snprintf(notice, sizeof notice, "rum: dropped %lu messages because stderr did not accept them\n", before);
+    if (before > 0 && !write_all(file, notice, (uint64_t)length, 0)) atomic_fetch_add(&dropped, before + 1);
+    else if (!write_all(file, text, bytes, SAY_WAIT_MS)) atomic_fetch_add(&dropped, 1);
+    if (theirs >= 0) syscall(SYS_close, theirs);
 }
 
 /*

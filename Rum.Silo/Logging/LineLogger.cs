@@ -1,5 +1,6 @@
 using Microsoft.Extensions.Logging;
 using Rum.Core;
+using Rum.FastPath.Linux;
 
 namespace Rum.Silo.Logging;
 
@@ -10,6 +11,28 @@ public sealed class LineLoggerProvider(TextWriter to, LogLevel minimum, bool jso
 {
     private readonly Lock _gate = new();
 
+    private readonly LogQueue? _queue;
+
+    /// <summary>One that writes to standard error through a bounded queue, so that logging never blocks.</summary>
+    internal LineLoggerProvider(LogLevel minimum, bool json)
+        : this(TextWriter.Null, minimum, json, TimeProvider.System)
+    {
+        _queue = new LogQueue(
+            static line => StandardStreams.TryWrite(StandardStreams.Error, line + "\n", Timeout.Infinite),
+            dropped =>
+                Format(
+                    LogLevel.Warning,
+                    "Rum.Log",
+                    new EventId(0, "LinesDropped"),
+                    $"dropped {dropped} log lines because standard error did not accept them",
+                    null
+                )
+        );
+        // The last lines explain an exit.
+        AppDomain.CurrentDomain.ProcessExit += (_, _) => _queue.Dispose();
+        AppDomain.CurrentDomain.UnhandledException += (_, _) => _queue.Dispose();
+    }
+
     /// <summary>Whether warnings and errors are red: for a terminal.</summary>
     public bool Colours { get; init; }
 
@@ -17,18 +40,24 @@ public sealed class LineLoggerProvider(TextWriter to, LogLevel minimum, bool jso
     public ILogger CreateLogger(string categoryName) => new LineLogger(this, categoryName);
 
     /// <inheritdoc/>
-    public void Dispose()
+    public void Dispose() => _queue?.Dispose();
+
+    private string Format(LogLevel level, string category, EventId id, string message, Exception? exception)
     {
-        // Each line was flushed.
+        var said = new LogLine(clock.GetUtcNow(), Name(level), category, id.Name, message, exception);
+        return json ? said.ToJson()
+            : Colours && level >= LogLevel.Warning ? $"\e[31m{said.ToText()}\e[0m"
+            : said.ToText();
     }
 
     private void Write(LogLevel level, string category, EventId id, string message, Exception? exception)
     {
-        var said = new LogLine(clock.GetUtcNow(), Name(level), category, id.Name, message, exception);
-        string line =
-            json ? said.ToJson()
-            : Colours && level >= LogLevel.Warning ? $"\e[31m{said.ToText()}\e[0m"
-            : said.ToText();
+        string line = Format(level, category, id, message, exception);
+        if (_queue is not null)
+        {
+            _queue.Add(line);
+            return;
+        }
         lock (_gate)
         {
             try

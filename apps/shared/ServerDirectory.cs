@@ -1,5 +1,6 @@
 using Microsoft.Extensions.Logging;
 using Rum.Cli;
+using Rum.FastPath.Linux;
 
 namespace Rum.Servers;
 
@@ -78,11 +79,10 @@ internal static partial class ServerDirectory
     /// </summary>
     public static void EndNow(string program)
     {
-        Console.Error.WriteLine(
+        StandardStreams.WriteError(
             $"{program}: the silos ended this server's session, since they didn't hear of it for its lease; "
                 + "another server may have the store now. Start it again, or run one with --standby"
         );
-        Console.Error.Flush();
         Environment.Exit(ExitCode.Failed);
     }
 

@@ -24,12 +24,7 @@ internal static class ServerProgram
         CancellationToken stop
     )
     {
-        using var lines = new LineLoggerProvider(
-            Console.Error,
-            settings.LogLevel,
-            settings.LogJson,
-            TimeProvider.System
-        );
+        using var lines = new LineLoggerProvider(settings.LogLevel, settings.LogJson);
         // Libraries tell much that only their developers need.
         using ILoggerFactory loggers = LoggerFactory.Create(b =>
             b.SetMinimumLevel(LogLevel.Trace)

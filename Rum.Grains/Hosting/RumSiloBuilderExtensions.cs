@@ -53,6 +53,7 @@ public static class RumSiloBuilderExtensions
         builder.Services.PostConfigure<SiloOptions>(options => options.SiloName = name);
         // First, as in clients: other layers on a link, TLS by certificates among them, run inside this one.
         builder.Services.Insert(0, ServiceDescriptor.Singleton<IConfigureOptions<SiloConnectionOptions>, LinkGuard>());
+        ConnectionBounds.AddTo(builder.Services);
         builder.Services.TryAddSingleton<GrainCallCounters>();
         builder.Services.AddSingleton(services => new GrainCouncil(services.GetRequiredService<SiloNode>().Council));
         builder.Services.AddSingleton<GrainRing>();

@@ -17,9 +17,17 @@ namespace Rum.KeyValue.Engine;
 /// shown.
 /// </summary>
 internal sealed class Listener(EndPoint address, ServerContext server, IGarnetTlsOptions? tls, ILogger ofEngine)
-    : GarnetServerTcp(address, tlsOptions: tls, logger: ofEngine),
+    : GarnetServerTcp(
+        address,
+        tlsOptions: tls,
+        connectionLimit: new ConnectionLimit((int)Math.Clamp(ResourceLimits.ConnectionsLeft, 1, ClientsMax)),
+        logger: ofEngine
+    ),
         IGarnetServer
 {
+    // Redis's default for maxclients.
+    private const int ClientsMax = 10_000;
+
     private readonly bool _isEngines = tls is not null;
     private ServingThreads? _threads;
     private Acceptor? _acceptor;
@@ -68,6 +76,12 @@ internal sealed class Listener(EndPoint address, ServerContext server, IGarnetTl
 
     private void Take(Socket socket)
     {
+        if (activeHandlerCount >= ClientsMax || ResourceLimits.ConnectionsLeft <= 0)
+        {
+            socket.Send("-ERR max number of clients reached\r\n"u8);
+            socket.Dispose();
+            return;
+        }
         var connection = new ClientConnection(socket, this, _threads!, server.Logger);
         // Below zero when the server has ended.
         if (Interlocked.Increment(ref activeHandlerCount) <= 0)

@@ -1,6 +1,5 @@
 using System.Net;
 using System.Runtime.InteropServices;
-using System.Text;
 using Rum.FastPath.Drivers.Udp;
 using Rum.FastPath.Linux;
 using Rum.Pager.Linux;
@@ -8,17 +7,15 @@ using Rum.Pager.Linux;
 namespace Rum.Pager.Session;
 
 /// <summary>
-/// A program's web pages, such as the counters of RUM_METRICS: answers a GET by its path. One reader after the other;
-/// one that is silent is left after a moment.
+/// A program's web pages, such as the counters of RUM_METRICS: answers a GET by its path. One thread serves a bounded
+/// number of connections side by side; a further one replaces the oldest.
 /// </summary>
 internal sealed unsafe class WebListener : IDisposable
 {
-    private const int ReceiveTimeout = 20,
-        SendTimeout = 21,
-        BothWays = 2,
-        Waiting = 8,
-        RequestBytesMax = 8192;
-    private const long PatienceSeconds = 2;
+    private const int BothWays = 2,
+        Waiting = 128,
+        ReadersMax = 32,
+        ExhaustedPauseMs = 100;
 
     private readonly int _listener;
     private readonly Func<string, WebAnswer> _answer;
@@ -40,7 +37,7 @@ internal sealed unsafe class WebListener : IDisposable
         bool six = address.AddressFamily == System.Net.Sockets.AddressFamily.InterNetworkV6;
         int listener = Sockets.socket(
             six ? Sockets.AF_INET6 : Sockets.AF_INET,
-            Sockets.SOCK_STREAM | Sockets.SOCK_CLOEXEC,
+            Sockets.SOCK_STREAM | Sockets.SOCK_CLOEXEC | Sockets.SOCK_NONBLOCK,
             0
         );
         byte* name = stackalloc byte[UdpPeer.SocketAddressMax];
@@ -69,51 +66,46 @@ internal sealed unsafe class WebListener : IDisposable
 
     private void Run()
     {
+        var readers = new List<WebReader>();
+        pollfd* wanted = stackalloc pollfd[ReadersMax + 1];
         while (!_ends)
         {
-            int reader = Sockets.accept4(_listener, null, null, Sockets.SOCK_CLOEXEC);
-            if (reader < 0)
+            int count = readers.Count;
+            for (int i = 0; i < count; i++)
+                wanted[i] = readers[i].Wanted;
+            wanted[count] = new pollfd { fd = _listener, events = Polling.POLLIN };
+            // The oldest is due first.
+            _ = Polling.poll(wanted, (nuint)count + 1, count == 0 ? -1 : readers[0].LeftMs);
+            for (int i = count - 1; i >= 0; i--)
             {
-                // A reader that has gone already, or a signal. Else the program has closed this file, and nobody can
-                // connect any more.
-                if (Marshal.GetLastPInvokeError() is Errno.EINTR or Errno.ECONNABORTED)
-                    continue;
-                return;
+                if (readers[i].LeftMs == 0 || (wanted[i].revents != 0 && !readers[i].Advance(_answer)))
+                    Close(readers, i);
             }
-            Answer(reader);
-            _ = PagerNative.Close(reader);
+            if (wanted[count].revents != 0 && !TryAccept(readers))
+                break;
         }
+        while (readers.Count > 0)
+            Close(readers, 0);
     }
 
-    private void Answer(int reader)
+    // False: the program has closed the listener's file, and nobody can connect any more.
+    private bool TryAccept(List<WebReader> readers)
     {
-        long* patience = stackalloc long[2] { PatienceSeconds, 0 };
-        _ = Sockets.setsockopt(reader, Sockets.SOL_SOCKET, ReceiveTimeout, patience, 2 * sizeof(long));
-        _ = Sockets.setsockopt(reader, Sockets.SOL_SOCKET, SendTimeout, patience, 2 * sizeof(long));
-        byte* request = stackalloc byte[RequestBytesMax];
-        int length = 0;
-        // All of it: what is left unread when a socket is closed takes the answer away.
-        while (new ReadOnlySpan<byte>(request, length).IndexOf("\r\n\r\n"u8) < 0)
-        {
-            nint more =
-                length < RequestBytesMax
-                    ? Sockets.recv(reader, request + length, (nuint)(RequestBytesMax - length), 0)
-                    : 0;
-            if (more <= 0 || _ends)
-                return;
-            length += (int)more;
-        }
-        string[] words = Encoding.Latin1.GetString(request, length).Split([' ', '?'], 3);
-        byte[] answer = _answer(words is ["GET", var path, _] ? path : "").ToBytes();
-        fixed (byte* from = answer)
-        {
-            for (nint sent = 0; sent < answer.Length; )
-            {
-                nint more = Sockets.send(reader, from + sent, (nuint)(answer.Length - sent), Sockets.MSG_NOSIGNAL);
-                if (more <= 0)
-                    return;
-                sent += more;
-            }
-        }
+        int socket = Sockets.accept4(_listener, null, null, Sockets.SOCK_CLOEXEC | Sockets.SOCK_NONBLOCK);
+        int error = socket < 0 ? Marshal.GetLastPInvokeError() : 0;
+        bool isExhausted = error is Errno.EMFILE or Errno.ENFILE or Errno.ENOMEM or Errno.ENOBUFS;
+        if (readers.Count > 0 && (isExhausted || (socket >= 0 && readers.Count == ReadersMax)))
+            Close(readers, 0);
+        else if (isExhausted)
+            Thread.Sleep(ExhaustedPauseMs);
+        if (socket >= 0)
+            readers.Add(new WebReader(socket));
+        return isExhausted || error is 0 or Errno.EINTR or Errno.ECONNABORTED or Errno.EAGAIN;
+    }
+
+    private static void Close(List<WebReader> readers, int at)
+    {
+        _ = PagerNative.Close(readers[at].Wanted.fd);
+        readers.RemoveAt(at);
     }
 }

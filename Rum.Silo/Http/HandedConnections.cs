@@ -18,23 +18,20 @@ internal sealed class HandedConnections(ILoggerFactory loggers) : IConnectionLis
         loggers.CreateLogger("Rum.Silo.Http")
     );
 
-    private readonly Channel<Socket> _accepted = Channel.CreateUnbounded<Socket>();
-    private int _open;
+    // With room for one: the caller accepts no faster than Kestrel takes them.
+    private readonly Channel<Socket> _accepted = Channel.CreateBounded<Socket>(1);
 
-    /// <summary>Connections that were handed over and aren't closed.</summary>
-    public int Open => Volatile.Read(ref _open);
+    /// <summary>Whether a connection was handed over that Kestrel has not taken yet.</summary>
+    public bool IsWaiting => _accepted.Reader.Count > 0;
 
     /// <inheritdoc/>
     public EndPoint EndPoint { get; private set; } = new IPEndPoint(IPAddress.None, 0);
 
     /// <summary>Takes a connection over.</summary>
-    public void Hand(Socket connection)
+    public async ValueTask HandAsync(Socket connection, CancellationToken stop)
     {
-        Interlocked.Increment(ref _open);
-        if (_accepted.Writer.TryWrite(connection))
-            return;
-        Interlocked.Decrement(ref _open);
-        connection.Dispose();
+        if (!await _accepted.Writer.WaitToWriteAsync(stop) || !_accepted.Writer.TryWrite(connection))
+            connection.Dispose();
     }
 
     /// <inheritdoc/>
@@ -49,11 +46,8 @@ internal sealed class HandedConnections(ILoggerFactory loggers) : IConnectionLis
     {
         while (await _accepted.Reader.WaitToReadAsync(cancellationToken))
         {
-            if (!_accepted.Reader.TryRead(out Socket? connection))
-                continue;
-            ConnectionContext context = _contexts.Create(connection);
-            context.ConnectionClosed.Register(() => Interlocked.Decrement(ref _open));
-            return context;
+            if (_accepted.Reader.TryRead(out Socket? connection))
+                return _contexts.Create(connection);
         }
         return null;
     }

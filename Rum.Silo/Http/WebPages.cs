@@ -18,7 +18,10 @@ namespace Rum.Silo.Http;
 public sealed class WebPages : IAsyncDisposable
 {
     private static readonly TimeSpan StopPatience = TimeSpan.FromSeconds(1);
-    private const int Backlog = 512;
+    private static readonly TimeSpan IdleMax = TimeSpan.FromSeconds(20),
+        HeadersMax = TimeSpan.FromSeconds(10);
+    private const int Backlog = 512,
+        ConnectionsMax = 128;
 
     private readonly IPEndPoint _address;
     private readonly ILoggerFactory _loggers;
@@ -26,6 +29,7 @@ public sealed class WebPages : IAsyncDisposable
     private readonly TimeSpan _restsAfter;
     private readonly Socket _listener;
     private readonly CancellationTokenSource _stop = new();
+    private readonly OpenConnections _open = new(ConnectionsMax, evicts: true);
     private Task _accepting = Task.CompletedTask;
     private volatile bool _serving;
 
@@ -48,6 +52,7 @@ public sealed class WebPages : IAsyncDisposable
         var access = new HttpAccess(address, token);
         _map = app =>
         {
+            app.Use(next => context => _open.TrackAsync(context, next));
             app.Use(next => context => access.PassAsync(context, next));
             map(app);
         };
@@ -100,7 +105,7 @@ public sealed class WebPages : IAsyncDisposable
                 {
                     if (_stop.IsCancellationRequested)
                         return;
-                    if (connections!.Open > 0)
+                    if (_open.Count > 0 || connections!.IsWaiting)
                         continue;
                     await StopAsync(app);
                     (app, connections) = (null, null);
@@ -115,7 +120,7 @@ public sealed class WebPages : IAsyncDisposable
                     _serving = true;
                 }
                 connection.NoDelay = true;
-                connections!.Hand(connection);
+                await connections!.HandAsync(connection, _stop.Token);
             }
         }
         catch (Exception e) when (e is OperationCanceledException or ObjectDisposedException)
@@ -157,9 +162,11 @@ public sealed class WebPages : IAsyncDisposable
             .ConfigureKestrel(kestrel =>
             {
                 kestrel.AddServerHeader = false;
+                kestrel.Limits.KeepAliveTimeout = IdleMax;
+                kestrel.Limits.RequestHeadersTimeout = HeadersMax;
                 kestrel.Listen(_address);
             });
-        builder.Services.AddSingleton<IConnectionListenerFactory>(connections);
+        builder.Services.AddSingleton<IConnectionListenerFactory>(new BoundedListeners(connections, _open));
         WebApplication app = builder.Build();
         _map(app);
         return (app, connections);

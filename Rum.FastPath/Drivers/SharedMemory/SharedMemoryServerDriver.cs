@@ -135,7 +135,8 @@ public sealed unsafe partial class SharedMemoryServerDriver : IDriver
         if (socket < 0)
             return;
         int place = Array.IndexOf(_places, null);
-        if (place < 0)
+        // A client that is refused uses UDP.
+        if (place < 0 || ResourceLimits.ConnectionsLeft <= 0)
         {
             _connections.Refused++;
             _ = Descriptors.close(socket);
@@ -150,7 +151,17 @@ public sealed unsafe partial class SharedMemoryServerDriver : IDriver
             return;
         }
 
-        Watch(socket, (ulong)place);
+        try
+        {
+            Watch(socket, (ulong)place);
+        }
+        catch (ErrnoException)
+        {
+            connection.Close();
+            _connections.Refused++;
+            return;
+        }
+
         _places[place] = connection;
         _active[_activeCount++] = connection;
         _connections.Opened++;

@@ -7,12 +7,16 @@ using Microsoft.AspNetCore.Connections;
 using Microsoft.AspNetCore.Hosting;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Server.Kestrel.Core;
+using Microsoft.AspNetCore.Server.Kestrel.Transport.Sockets;
 using Microsoft.Data.Sqlite;
 using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.DependencyInjection.Extensions;
 using Microsoft.Extensions.Logging;
+using Microsoft.Extensions.Options;
 using Rum.S3.Operations;
 using Rum.S3.Signing;
 using Rum.S3.Store;
+using Rum.Silo.Http;
 
 namespace Rum.S3.Http;
 
@@ -24,7 +28,8 @@ internal sealed class S3Server : IAsyncDisposable
     private const int SqliteFull = 13,
         HeaderBytesMax = 64 << 10,
         LineBytesMax = 16 << 10,
-        AheadBytesMax = 256 << 10;
+        AheadBytesMax = 256 << 10,
+        ConnectionsMax = 4096;
 
     private readonly ObjectStore _store;
     private readonly OperationTable _operations;
@@ -77,7 +82,14 @@ internal sealed class S3Server : IAsyncDisposable
             });
         // Kestrel has added its own before; the last one counts.
         builder.Services.AddSingleton<IMemoryPoolFactory<byte>>(new BlockPool());
+        var open = new OpenConnections(ConnectionsMax, evicts: true);
+        builder.Services.RemoveAll<IConnectionListenerFactory>();
+        builder.Services.AddSingleton<IConnectionListenerFactory>(services => new BoundedListeners(
+            new SocketTransportFactory(services.GetRequiredService<IOptions<SocketTransportOptions>>(), loggers),
+            open
+        ));
         _app = builder.Build();
+        _app.Use(next => http => open.TrackAsync(http, next));
         _app.Run(HandleAsync);
     }
 

@@ -27,6 +27,7 @@ internal static class ProcessImage
         }
         // The runtime ignores it, and a program would inherit that.
         signal(BrokenPipe, 0);
+        FastPath.Linux.ResourceLimits.SurviveFileSizeLimit(false);
         LimitFilesAsBefore();
         CoreDumps.Restore();
         execvpe(

@@ -4,4 +4,11 @@ own=$(readlink -f "$0")
 name=$(basename "$own")
 dotnet=$(command -v dotnet) || dotnet=${DOTNET_ROOT:-/usr/share/dotnet}/dotnet
 [ -x "$dotnet" ] || { echo "$name: needs the ASP.NET Core 10 runtime: there is no dotnet on the PATH, nor at $dotnet. Install it (https://dotnet.microsoft.com/download/dotnet/10.0) or set DOTNET_ROOT" >&2; exit 127; }
+# Under these limits the runtime would fail before the program could name them.
+files=$(ulimit -Hn)
+[ "$files" = unlimited ] || [ "$files" -ge 64 ] || { echo "$name: the limit of open files is too low (ulimit -n, now $files); raise it to 1024 or more" >&2; exit 1; }
+# The runtime maps its code through a large sparse file.
+[ "$(ulimit -f)" = unlimited ] || export DOTNET_EnableWriteXorExecute=0
+# The runtime aborts when it cannot restart its idle compiler thread, so a server keeps that thread.
+[ "$name $1" = "rum run" ] || export DOTNET_TC_BackgroundWorkerTimeoutMs=7FFFFFFF
 exec "$dotnet" "$(dirname "$own")/../lib/$name/$name.dll" "$@"

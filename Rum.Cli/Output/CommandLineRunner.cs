@@ -6,10 +6,23 @@ namespace Rum.Cli.Output;
 /// <summary>Carries out what was typed, and says on stderr what is wrong with it.</summary>
 internal static class CommandLineRunner
 {
+    // The runtime starts these with the first task, timer and signal handler, and aborts if it cannot.
+    private const int RuntimeThreads = 6;
+
     /// <summary>Returns the exit code. <paramref name="program"/> is what the root is called.</summary>
     public static async Task<int> RunAsync(string program, RootCommand root, string[] args)
     {
         StandardStreams.DiscardClosed();
+        ResourceLimits.SurviveFileSizeLimit(true);
+        // Explaining needs assemblies of its own, which cannot be loaded once the descriptors are used up.
+        _ = ResourceLimits.Explain(new ArgumentOutOfRangeException());
+        AppDomain.CurrentDomain.UnhandledException += (_, unhandled) =>
+        {
+            if (ResourceLimits.Explain((Exception)unhandled.ExceptionObject) is not { } limit)
+                return;
+            StandardStreams.WriteError($"{program}: {limit}");
+            ResourceLimits.ExitNow(ExitCode.Failed);
+        };
         ManPages.AddTo(root, program);
         ParseResult parsed = root.Parse(args);
         if (parsed.Errors.Count > 0)
@@ -22,6 +35,7 @@ internal static class CommandLineRunner
         try
         {
             CoreDumps.Forbid(program);
+            ResourceLimits.RequireThreads(RuntimeThreads);
             // Each command that runs for long stops by itself on a signal; the library's own handling would kill it
             // after 2 s.
             return await parsed.InvokeAsync(
@@ -32,6 +46,11 @@ internal static class CommandLineRunner
         {
             StandardStreams.WriteError($"{program}: {e.Message}");
             return e.ExitCode;
+        }
+        catch (Exception e) when (ResourceLimits.Explain(e) is { } limit)
+        {
+            StandardStreams.WriteError($"{program}: {limit}");
+            return ExitCode.Failed;
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {

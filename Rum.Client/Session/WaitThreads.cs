@@ -56,8 +56,30 @@ internal sealed class WaitThreads(int threadsMax)
             _threads++;
         }
 
-        new Thread(Work, StackBytes) { IsBackground = true, Name = "rum wait" }.UnsafeStart();
+        try
+        {
+            new Thread(Work, StackBytes) { IsBackground = true, Name = "rum wait" }.UnsafeStart();
+        }
+        catch (OutOfMemoryException)
+        {
+            // The operating system refused the thread. Another one takes the call, or else the caller's does.
+            while (TakeUnserved() is { } left)
+                left.Run();
+        }
+
         return call.Task;
+
+        WaitCall? TakeUnserved()
+        {
+            lock (_queue)
+            {
+                if (_threads == 1 && _queue.TryDequeue(out WaitCall? next))
+                    return next;
+                _threads--;
+                Monitor.Pulse(_queue);
+                return null;
+            }
+        }
     }
 
     private void Work()

@@ -34,7 +34,18 @@ internal sealed class HandshakeWorker(HandshakeRandom random, SealedDriverOption
                 return;
             _running = true;
         }
-        new Thread(Run) { IsBackground = true, Name = "rum-keys" }.Start();
+        if (Linux.ResourceLimits.TryStart(new Thread(Run) { IsBackground = true, Name = "rum-keys" }))
+            return;
+        // Slower for the pages that wait, but peers still get in.
+        lock (_waiting)
+        {
+            _running = false;
+            while (_waiting.TryDequeue(out IncomingHandshake? next))
+            {
+                next.Agree(random);
+                _done.Enqueue(next);
+            }
+        }
     }
 
     public bool TryTake([NotNullWhen(true)] out IncomingHandshake? handshake) => _done.TryDequeue(out handshake);

@@ -1,3 +1,4 @@
+using Rum.KeyValue.Network;
 using Rum.KeyValue.Protocol;
 using Rum.KeyValue.Sessions;
 
@@ -29,7 +30,9 @@ internal static class BlockingCommands
             arity,
             (session, command, reply) =>
             {
-                if (!session.Server.Gate.IsAlone)
+                if (!session.Server.Gate.IsAlone && ServingThread.IsLast)
+                    reply.Error("ERR cannot block: the server has reached its limit of threads (ulimit -u, pids.max)");
+                else if (!session.Server.Gate.IsAlone)
                     Array(session.AskBlocking(command), reply);
                 else if (session.MayRun(command[0], reply))
                     atOnce(session, command, reply);

@@ -34,6 +34,11 @@ internal sealed unsafe class ServingThread(ServingThreads threads) : IDisposable
     /// </summary>
     public static void MayBlock() => t_current?.Replace();
 
+    /// <summary>After <see cref="MayBlock"/>: whether no client would be served while this thread waits.</summary>
+    public static bool IsLast => t_current?.Pool.IsStarved == true;
+
+    private ServingThreads Pool => threads;
+
     /// <summary>Makes the calling thread this one.</summary>
     public void Begin()
     {

@@ -62,6 +62,9 @@ internal sealed unsafe class ServingThreads : IDisposable
         new Thread(Watch) { IsBackground = true, Name = "rum-clients-watch" }.Start();
     }
 
+    /// <summary>Whether all threads are held up, because the operating system refused another.</summary>
+    public bool IsStarved => _looking == 0;
+
     /// <summary>Serves a connection from now on.</summary>
     public void Add(ClientConnection connection)
     {
@@ -136,7 +139,12 @@ internal sealed unsafe class ServingThreads : IDisposable
         }
         var thread = new ServingThread(this);
         _all = [.. _all, thread];
-        new Thread(() => Run(thread)) { IsBackground = true, Name = "rum-clients" }.Start();
+        if (ResourceLimits.TryStart(new Thread(() => Run(thread)) { IsBackground = true, Name = "rum-clients" }))
+            return;
+        _all = _all[..^1];
+        _looking--;
+        if (_all.Length == 0)
+            throw new InsufficientMemoryException("No thread can be started.");
     }
 
     private void Run(ServingThread me)

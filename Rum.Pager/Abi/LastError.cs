@@ -28,14 +28,7 @@ internal static class LastError
         (RumError error, string words) = failure switch
         {
             CallException known => (known.Error, known.Message),
-            OutOfMemoryException or ErrnoException { Number: Errno.ENOMEM } => (
-                RumError.Internal,
-                $"this process is out of local memory: {failure.Message}"
-            ),
-            ErrnoException { Number: Errno.EMFILE or Errno.ENFILE } => (
-                RumError.Internal,
-                $"this process has reached its limit of open files (ulimit -n): {failure.Message}"
-            ),
+            _ when ResourceLimits.Explain(failure) is { } limit => (RumError.Internal, $"{limit} ({failure.Message})"),
             _ => (RumError.Internal, $"internal error in RUM, please report it: {failure}"),
         };
         RemoteHeap.SetThreadError(error, words);

@@ -1,5 +1,6 @@
 using System.Runtime.InteropServices;
 using Rum.Core;
+using Rum.FastPath.Linux;
 using static Rum.Pager.Linux.PagerNative;
 using static Rum.Pager.Linux.UserfaultfdAbi;
 
@@ -77,7 +78,7 @@ internal sealed unsafe class Userfaultfd : IDisposable
         {
             fd = (int)Syscall(SyscallUserfaultfd, OpenCloseOnExec | UserModeOnlyFlag);
             userModeOnly = fd >= 0;
-            if (fd < 0 && sigbus)
+            if (fd < 0 && sigbus && Marshal.GetLastPInvokeError() != Errno.EMFILE)
                 fd = OpenAgain(false);
         }
 
@@ -126,10 +127,12 @@ internal sealed unsafe class Userfaultfd : IDisposable
         error == Enosys
             ? "this kernel has no userfaultfd (CONFIG_USERFAULTFD), or a sandbox (gVisor, "
                 + "an old seccomp profile) hides it; Linux 5.15 or newer is needed."
-            : $"userfaultfd is not permitted here (error {error}, {Marshal.GetPInvokeErrorMessage(error)}). Permit"
-                + " it in one of these ways: give this user access to /dev/userfaultfd (chmod 666 /dev/userfaultfd, "
-                + "or a group on it); sysctl -w vm.unprivileged_userfaultfd=1; run with CAP_SYS_PTRACE; in a contain"
-                + "er, allow the userfaultfd system call in the seccomp profile or pass --device /dev/userfaultfd.";
+        : error is Errno.EMFILE or Errno.ENFILE or Errno.ENOMEM
+            ? $"cannot open a userfaultfd: {ResourceLimits.Explain(new ErrnoException("userfaultfd", error))}."
+        : $"userfaultfd is not permitted here (error {error}, {Marshal.GetPInvokeErrorMessage(error)}). Permit"
+            + " it in one of these ways: give this user access to /dev/userfaultfd (chmod 666 /dev/userfaultfd, "
+            + "or a group on it); sysctl -w vm.unprivileged_userfaultfd=1; run with CAP_SYS_PTRACE; in a contain"
+            + "er, allow the userfaultfd system call in the seccomp profile or pass --device /dev/userfaultfd.";
 
     private const int UserModeOnlyFlag = 1;
 

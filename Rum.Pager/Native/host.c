@@ -80,7 +80,8 @@ static void say(const char *text, uint64_t bytes)
     char notice[96];
     int theirs = borrow_stderr(), file = theirs >= 0 ? theirs : STDERR_FILENO;
     unsigned long before = atomic_exchange(&dropped, 0);
-    int length = snprintf(notice, sizeof notice, "rum: dropped %lu messages because stderr did not accept them\n", before);
+    int length =
+        snprintf(notice, sizeof notice, "rum: dropped %lu messages because stderr did not accept them\n", before);
     if (before > 0 && !write_all(file, notice, (uint64_t)length, 0)) atomic_fetch_add(&dropped, before + 1);
     else if (!write_all(file, text, bytes, SAY_WAIT_MS)) atomic_fetch_add(&dropped, 1);
     if (theirs >= 0) syscall(SYS_close, theirs);
@@ -156,11 +157,35 @@ static int start(int apart)
     return 0;
 }
 
+static void *wait_for(void *released)
+{
+    while (sem_wait(released) != 0) {}
+    return NULL;
+}
+
+/* The runtime aborts the process when it cannot start its first threads, so that is tried before. Returns an errno. */
+static int probe_threads(void)
+{
+    enum { NEEDED = 3 };
+    pthread_t threads[NEEDED];
+    sigset_t all, before;
+    sem_t released;
+    int started = 0, error = 0;
+    sem_init(&released, 0, 0);
+    sigfillset(&all);
+    pthread_sigmask(SIG_SETMASK, &all, &before);
+    while (started < NEEDED && (error = pthread_create(&threads[started], NULL, wait_for, &released)) == 0) started++;
+    pthread_sigmask(SIG_SETMASK, &before, NULL);
+    for (int i = 0; i < started; i++) sem_post(&released);
+    for (int i = 0; i < started; i++) pthread_join(threads[i], NULL);
+    return error;
+}
+
 /*
  * The runtime takes signals for the whole process as it begins (SIGPIPE is ignored then, also by all children). It
  * needs none but the one by which it stops threads.
  */
-static void begin(void)
+static int begin(void)
 {
     struct sigaction before[SIGNALS + 1], after;
     for (int i = 1; i <= SIGNALS; i++)
@@ -168,15 +193,22 @@ static void begin(void)
     /* The runtime asks for this in its first thread. Where a process has several that waits for a grace period of the
      * kernel's, 10 ms and more; while it has one it costs nothing. */
     syscall(SYS_membarrier, MEMBARRIER_CMD_REGISTER_PRIVATE_EXPEDITED, 0, 0);
-    start(1);
+    int error = probe_threads();
+    if (error == 0) error = start(1);
     for (int i = 1; i <= SIGNALS; i++) {
         if (i == SIGRTMIN || before[i].sa_flags == -1 || sigaction(i, NULL, &after) != 0) continue;
         if (after.sa_sigaction != before[i].sa_sigaction) sigaction(i, &before[i], NULL);
     }
+    return error;
 }
 
-void rum_host_begin(void)
+int rum_host_begin(void)
 {
-    static pthread_once_t once = PTHREAD_ONCE_INIT;
-    pthread_once(&once, begin);
+    static pthread_mutex_t lock = PTHREAD_MUTEX_INITIALIZER;
+    static int error = -1;
+    pthread_mutex_lock(&lock);
+    if (error != 0) error = begin();
+    int result = error;
+    pthread_mutex_unlock(&lock);
+    return result;
 }

@@ -48,9 +48,9 @@ void rum_host_in_child(void);
 
 /*
  * Before managed code is entered for the first time in this process: has its runtime begin in a thread of the library.
- * Any thread, any number of times.
+ * Any thread, any number of times. Returns 0, or an error number: the runtime cannot have its threads yet.
  */
-void rum_host_begin(void);
+int rum_host_begin(void);
 
 /* Defined in Abi/HostExports.cs. */
 void rum_managed_host(const struct rum_host *host);

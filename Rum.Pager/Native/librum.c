@@ -38,6 +38,9 @@ static atomic_int forked;
 /* Whether the thread ends: compiled managed code can't be entered from what runs after its own end there. */
 static __thread int ending __attribute__((tls_model("initial-exec")));
 
+static const char NoThreads[] = "the operating system refused a thread; raise the limit on threads (ulimit -u, "
+                                "pids.max, TasksMax) or on memory (ulimit -v)";
+
 static const char Forked[] = "this process is a fork()ed child of a process that uses RUM, and does not inherit its "
                              "remote memory. Call exec, or use RUM in the parent only.";
 
@@ -77,7 +80,10 @@ static struct rum_thread *thread(void)
     if (self == NULL && !atomic_load_explicit(&forked, memory_order_relaxed)) {
         static char library;
         atomic_store(&entered, 1);
-        rum_host_begin();
+        if (rum_host_begin() != 0) {
+            atomic_store(&entered, 0);
+            return NULL;
+        }
         self = MANAGED(rum_managed_thread());
         /* After the runtime's own, so that it runs before it. */
         __cxa_thread_atexit_impl(ends, NULL, &library);
@@ -110,10 +116,8 @@ char *rum_local_copy(const char *text)
 
 int rum_refused(void)
 {
-    if (!atomic_load_explicit(&forked, memory_order_relaxed)) {
-        thread();
-        return 0;
-    }
+    if (!atomic_load_explicit(&forked, memory_order_relaxed))
+        return thread() != NULL || atomic_load(&entered) ? 0 : RUM_ERROR_NOT_INITIALIZED;
     return rum_fail(RUM_ERROR_NOT_INITIALIZED, Forked);
 }
 
@@ -369,7 +373,7 @@ EXPORT void rum_stats(void)
 EXPORT const char *rum_last_error(void)
 {
     struct rum_thread *t = thread();
-    return t == NULL ? Forked : t->message;
+    return t != NULL ? t->message : atomic_load(&forked) ? Forked : NoThreads;
 }
 
 EXPORT int rum_last_error_code(void)
@@ -380,7 +384,8 @@ EXPORT int rum_last_error_code(void)
 
 EXPORT const char *rum_error_name(int code)
 {
-    thread();
+    if (thread() == NULL && !atomic_load(&entered))
+        return code == RUM_ERROR_NOT_INITIALIZED ? "NotInitialized" : "Unknown";
     return MANAGED(rum_managed_error_name(code));
 }
 

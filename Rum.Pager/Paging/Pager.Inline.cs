@@ -1,4 +1,5 @@
 using Rum.Core;
+using Rum.FastPath.Linux;
 using Rum.Pager.Linux;
 
 namespace Rum.Pager.Paging;
@@ -48,7 +49,7 @@ public sealed partial class Pager
         }
         catch (Exception e)
         {
-            Stop(e);
+            Stop(s_inline, e);
             return 0;
         }
     }
@@ -68,10 +69,10 @@ public sealed partial class Pager
         if (faults is not null)
             return RumError.None;
         why =
-            number == PagerNative.Enosys
-                ? "inline fault handling is only available in the native librum.so"
-                : $"cannot install the SIGBUS handler: "
-                    + $"{System.Runtime.InteropServices.Marshal.GetPInvokeErrorMessage(number)}";
+            number == PagerNative.Enosys ? "inline fault handling is only available in the native librum.so"
+            : number == Errno.EAGAIN ? ResourceLimits.Explain(new InsufficientMemoryException())!
+            : $"cannot install the SIGBUS handler: "
+                + $"{System.Runtime.InteropServices.Marshal.GetPInvokeErrorMessage(number)}";
         commandUffd!.Dispose();
         return RumError.BadConfiguration;
     }
@@ -137,7 +138,7 @@ public sealed partial class Pager
         }
         catch (Exception e)
         {
-            Stop(e);
+            Stop(s_inline, e);
         }
     }
 

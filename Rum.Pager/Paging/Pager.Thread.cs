@@ -52,7 +52,7 @@ public sealed partial class Pager
         {
             // A pager that goes on after a broken invariant corrupts memory, and one that stops silently hangs the
             // program.
-            Stop(e);
+            Stop(this, e);
         }
     }
 
@@ -69,14 +69,14 @@ public sealed partial class Pager
         Run();
     }
 
-    private static void Stop(Exception failure) =>
-        Environment.FailFast(
-            failure is OutOfMemoryException
-                ? $"rum: the kernel refuses this process more memory (a cgroup limit, ulimit -v or -l, "
-                    + $"or vm.max_map_count), so remote pages can no longer be fetched: {failure.Message}"
-                : $"rum: internal error in the pager; aborting the process: {failure}",
-            failure
-        );
+    private static void Stop(Pager? pager, Exception failure)
+    {
+        if (FastPath.Linux.ResourceLimits.Explain(failure) is not { } limit)
+            Environment.FailFast($"rum: internal error in the pager; aborting the process: {failure}", failure);
+        else
+            pager?.Say($"rum: exiting because remote pages can no longer be fetched: {limit} ({failure.Message})");
+        FastPath.Linux.ResourceLimits.ExitNow(1);
+    }
 
     /// <summary>
     /// Polls while progress comes, with a look at the descriptor now and then; after a spin without any, blocks on all

@@ -216,7 +216,8 @@ internal sealed partial class CouncilSession : ICouncilSession, IDisposable
         _stopping = true;
         GiveUp();
         _wake.Set();
-        _thread?.Join();
+        if (_thread is { IsAlive: true })
+            _thread.Join();
         _thread = null;
     }
 

@@ -1,4 +1,5 @@
 using System.Runtime.ExceptionServices;
+using Rum.FastPath.Linux;
 using Rum.Pager.Common;
 
 namespace Rum.Pager.Session;
@@ -42,8 +43,8 @@ internal sealed class Workers
         var job = new Job(work);
         lock (_lock)
         {
-            if (!_served && this == Among && Host.Start(false) is var error and not 0)
-                throw new CallException(Core.RumError.Internal, $"cannot start a thread: error {error}.");
+            if (!_served && this == Among && Host.Start(false) != 0)
+                throw NoThread();
             _served = true;
             _jobs.Enqueue(job);
             if (_jobs.Count > _idle)
@@ -75,9 +76,18 @@ internal sealed class Workers
                     Monitor.Wait(_lock);
                 _missing--;
             }
-            new Thread(Work, StackBytes) { IsBackground = true, Name = "rum-worker" }.Start();
+            if (ResourceLimits.TryStart(new Thread(Work, StackBytes) { IsBackground = true, Name = "rum-worker" }))
+                continue;
+            // The busy workers may be waiting for this very job, so it cannot wait for them.
+            lock (_lock)
+            {
+                if (_jobs.Count > _idle)
+                    _jobs.Dequeue().End(ExceptionDispatchInfo.Capture(NoThread()));
+            }
         }
     }
+
+    private static InsufficientMemoryException NoThread() => new("No thread can be started.");
 
     private void Work()
     {
@@ -106,14 +116,19 @@ internal sealed class Workers
             try
             {
                 work();
+                End(null);
             }
             catch (Exception failure)
             {
-                _failure = ExceptionDispatchInfo.Capture(failure);
+                End(ExceptionDispatchInfo.Capture(failure));
             }
+        }
+
+        public void End(ExceptionDispatchInfo? failure)
+        {
             lock (this)
             {
-                _done = true;
+                (_failure, _done) = (failure, true);
                 Monitor.Pulse(this);
             }
         }

@@ -69,7 +69,8 @@ internal sealed class OtlpReporter : IDisposable
     public void Dispose()
     {
         _end.Set();
-        _thread?.Join();
+        if (_thread is { IsAlive: true })
+            _thread.Join();
         _end.Dispose();
     }
 

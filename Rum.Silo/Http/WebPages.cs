@@ -8,6 +8,7 @@ using Microsoft.AspNetCore.Hosting;
 using Microsoft.AspNetCore.Http;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
+using Rum.FastPath.Linux;
 
 namespace Rum.Silo.Http;
 
@@ -22,6 +23,12 @@ public sealed class WebPages : IAsyncDisposable
         HeadersMax = TimeSpan.FromSeconds(10);
     private const int Backlog = 512,
         ConnectionsMax = 128;
+
+    private static readonly Action<ILogger, string, Exception?> LogNotStarted = LoggerMessage.Define<string>(
+        LogLevel.Warning,
+        new EventId(0, "HttpNotStarted"),
+        "closed an HTTP connection because the HTTP server could not start: {Limit}"
+    );
 
     private readonly IPEndPoint _address;
     private readonly ILoggerFactory _loggers;
@@ -113,11 +120,12 @@ public sealed class WebPages : IAsyncDisposable
                 }
                 Socket connection = await next;
                 next = NextAsync();
+                if (app is null && await TryStartAsync() is { } started)
+                    (app, connections, _serving) = (started.App, started.Connections, true);
                 if (app is null)
                 {
-                    (app, connections) = Build();
-                    await app.StartAsync(_stop.Token);
-                    _serving = true;
+                    connection.Dispose();
+                    continue;
                 }
                 connection.NoDelay = true;
                 await connections!.HandAsync(connection, _stop.Token);
@@ -147,6 +155,24 @@ public sealed class WebPages : IAsyncDisposable
             {
                 await Task.Delay(10, _stop.Token);
             }
+        }
+    }
+
+    // Null: the operating system refused a resource. The next connection tries again.
+    private async Task<(WebApplication App, HandedConnections Connections)?> TryStartAsync()
+    {
+        WebApplication? app = null;
+        try
+        {
+            (app, HandedConnections connections) = Build();
+            await app.StartAsync(_stop.Token);
+            return (app, connections);
+        }
+        catch (Exception e) when (ResourceLimits.Explain(e) is { } limit)
+        {
+            LogNotStarted(_loggers.CreateLogger("Rum.Silo.Http"), limit, null);
+            await (app?.DisposeAsync() ?? ValueTask.CompletedTask);
+            return null;
         }
     }
 

@@ -132,7 +132,7 @@ public sealed partial class SiloNode : IAsyncDisposable
                 _recovery?.News();
             },
             Seat = () => _council.Here?.Seat ?? 0,
-            Beside = carrier is null ? null : () => carrier.Trouble,
+            Beside = () => _council.Here?.Stall ?? carrier?.Trouble ?? "",
         };
         if (seat is not null)
             (seat.News, seat.OwnFacts) = (NotifyMembership, () => _membership.Facts);

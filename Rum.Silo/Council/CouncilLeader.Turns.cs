@@ -7,6 +7,8 @@ namespace Rum.Silo.Council;
 /// <content>A turn: what came in, what it means, what must be durable, what goes out.</content>
 public sealed partial class CouncilLeader
 {
+    private const long StallNs = 5_000_000_000;
+
     // The last decrees that others were told of, and of them the last that changed the view.
     private ulong _newsOf,
         _viewOf;
@@ -16,6 +18,12 @@ public sealed partial class CouncilLeader
 
     // A driven seat's turn goes on behind the disk.
     private bool _writes;
+
+    /// <summary>Says that the council's thread has been stuck for seconds; null while it works. Any thread.</summary>
+    internal string? Stall =>
+        _turns.StalledNs is >= StallNs and long stalled
+            ? $"the council's thread has been stuck for {stalled / 1_000_000_000} s; check the data disk"
+            : null;
 
     /// <summary>When <see cref="Drive"/> is due, 0 for now. Not while it writes.</summary>
     public long DriveNs => _turns.DueNs;

@@ -34,10 +34,15 @@ internal sealed class SeatTurns
     private long _dueNs;
     private int _alone;
 
+    // When the current turn began, or the last one ended; since when a request or a letter has waited.
+    private long _turnNs,
+        _waitsSinceNs;
+
     /// <summary>Nobody has the turn, and nothing waits.</summary>
     public SeatTurns(Func<long> nowNs)
     {
         _nowNs = nowNs;
+        _turnNs = nowNs();
         Signs = new SiloSigns(_gate, CouncilLeader.QueueMax);
     }
 
@@ -75,6 +80,19 @@ internal sealed class SeatTurns
         }
     }
 
+    /// <summary>For how long the current turn has lasted, or the next one has been overdue.</summary>
+    public long StalledNs
+    {
+        get
+        {
+            lock (_gate)
+            {
+                long dueNs = _asked.Count > 0 || _letters.Count > 0 ? Math.Min(_waitsSinceNs, _dueNs) : _dueNs;
+                return Math.Max(0, _nowNs() - (_taken ? _turnNs : Math.Max(_turnNs, dueNs)));
+            }
+        }
+    }
+
     private bool HasWork => _asked.Count > 0 || _letters.Count > 0 || Signs.HasNewsOfTheMissed;
 
     /// <summary>
@@ -90,6 +108,7 @@ internal sealed class SeatTurns
         {
             if (_closed || _ended || _asked.Count >= CouncilLeader.QueueMax)
                 return false;
+            NoteWaiting();
             _asked.Enqueue(asked);
             works = mayWork && _alone >= AloneMin && _asked.Count == 1 && TryTakeInside();
             wakes = MustWake();
@@ -107,6 +126,7 @@ internal sealed class SeatTurns
         {
             if (_closed || _letters.Count >= CouncilLeader.QueueMax)
                 return;
+            NoteWaiting();
             _letters.Enqueue(letter);
             wakes = MustWake();
         }
@@ -174,7 +194,7 @@ internal sealed class SeatTurns
         lock (_gate)
         {
             bool sooner = dueNs < _dueNs;
-            (_dueNs, _taken) = (dueNs, false);
+            (_dueNs, _taken, _turnNs) = (dueNs, false, _nowNs());
             _ended |= !well;
             wakes = (sooner || _waitsForTurn || _ended || _closed || HasWork) && MustWake();
         }
@@ -182,11 +202,17 @@ internal sealed class SeatTurns
             _wake.Set();
     }
 
+    private void NoteWaiting()
+    {
+        if (_asked.Count == 0 && _letters.Count == 0)
+            _waitsSinceNs = _nowNs();
+    }
+
     private bool TryTakeInside()
     {
         if (_taken || _ended)
             return false;
-        _taken = true;
+        (_taken, _turnNs) = (true, _nowNs());
         if (_asked.Count > 0)
             _alone = _asked.Count == 1 ? Math.Min(_alone + 1, AloneMin) : 0;
         while (Round.Count < CouncilLeader.BatchMax && _asked.TryDequeue(out Asked next))

@@ -1,6 +1,6 @@
 /*
- * Lets all threads of a process hang but those of one name, until its input ends. Usage: hang PID NAME. Needs the right
- * to trace it.
+ * Lets all threads of a process hang but those of one name, until its input ends. Usage: hang PID NAME [only]. With
+ * "only" it is the other way round. Needs the right to trace it.
  */
 #include <dirent.h>
 #include <errno.h>
@@ -14,7 +14,7 @@
 
 int main(int argc, char **argv)
 {
-    if (argc != 3) return 2;
+    if (argc != 3 && argc != 4) return 2;
     setvbuf(stdout, NULL, _IOLBF, 0);
     int stopped[THREADS_MAX], count = 0, spared = 0;
     char path[300];
@@ -34,7 +34,7 @@ int main(int argc, char **argv)
             if (comm == NULL || fgets(name, sizeof name, comm) == NULL) name[0] = 0;
             if (comm != NULL) fclose(comm);
             name[strcspn(name, "\n")] = 0;
-            if (strcmp(name, argv[2]) == 0) { spared++; continue; }
+            if ((strcmp(name, argv[2]) == 0) == (argc == 3)) { spared++; continue; }
             if (count == THREADS_MAX) { printf("error too many threads\n"); return 1; }
             if (ptrace(PTRACE_SEIZE, thread, NULL, NULL) != 0) {
                 if (errno == ESRCH) continue;

@@ -44,6 +44,7 @@ public sealed partial class SiloNode : IAsyncDisposable
     private readonly SiloMetrics _metrics;
     private readonly IReadOnlyList<IDriver> _drivers;
     private SiloHttp? _http;
+    private Storage.DevelopmentKeyKeeper? _devKey;
     private OtlpSender? _otlp;
     private SiloId _self;
     private int _disposed;
@@ -117,6 +118,7 @@ public sealed partial class SiloNode : IAsyncDisposable
             Turned = () =>
             {
                 _control.CountProgress();
+                _devKey?.Check();
                 RenewKeys();
             },
             Secured = Obey,
@@ -190,6 +192,8 @@ public sealed partial class SiloNode : IAsyncDisposable
     /// <summary>Starts the web pages.</summary>
     public async Task StartAsync(ILoggerFactory loggers, CancellationToken stop)
     {
+        if (_settings is { Dev: true, FindsKey: true, KeyFile: { } devKey })
+            _devKey = new Storage.DevelopmentKeyKeeper(devKey, Ways);
         var here = new LocalView(_settings.Name, _incarnation.ToString(), _metrics, _server.ServiceTimes, _council)
         {
             Server = _server,
@@ -296,6 +300,7 @@ public sealed partial class SiloNode : IAsyncDisposable
         if (_http is not null)
             await _http.DisposeAsync();
         _metrics.Dispose();
+        _devKey?.Dispose();
         WithdrawKey();
         _control.Dispose();
         _council.Here?.Dispose();

@@ -58,7 +58,7 @@ public sealed unsafe partial class PageServer
                 _control.Handle(port, frame, header, _clock.NowNs, ref _counts.Value);
                 break;
             case FrameType.Sign:
-                _signs.Handle(header, ref _counts.Value);
+                _signs.Handle(port, frame.Peer, header, ref _counts.Value);
                 break;
             case FrameType.Cut:
                 _responder.HandleCut(port, frame, header);

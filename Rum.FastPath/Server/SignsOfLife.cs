@@ -7,13 +7,18 @@ namespace Rum.FastPath.Server;
 
 /// <summary>
 /// A silo's signs of life: given by the thread that serves pages, so that what is heard is what matters. They go over
-/// the first driver, by which silos reach each other, and to the own sink.
+/// the first driver, by which silos reach each other, and to the own sink. A sign also proves that its silo receives:
+/// it counts the signs that have arrived there. A silo that gets none, as one that is no voter, asks for answers.
 /// </summary>
 internal sealed unsafe class SignsOfLife(ServerPort port, Incarnation incarnation, IControlSink? sink)
 {
     private PeerAddress[] _to = [];
     private SiloId _silo;
     private ulong _progress;
+
+    // Never 0, which earlier releases send.
+    private ulong _received = 1;
+    private bool _gotSign;
 
     /// <summary>When the next one is due, <see cref="long.MaxValue"/> while none are given.</summary>
     public long DueNs { get; private set; } = long.MaxValue;
@@ -49,19 +54,33 @@ internal sealed unsafe class SignsOfLife(ServerPort port, Incarnation incarnatio
             header->Incarnation = incarnation.Value;
             header->Slot = _silo.Value;
             header->Sequence = progress;
+            header->Page = _received;
+            header->Confirmed = _gotSign ? 0UL : 1UL;
             port.Add(peer, null);
         }
         port.Flush();
+        _gotSign = false;
         counters.SignsGiven++;
     }
 
-    /// <summary>Another silo's sign has come.</summary>
-    public void Handle(FrameHeader* header, ref PageServerCounters counters)
+    /// <summary>Another silo's sign has come, or the answer to one, which is a sign without an incarnation.</summary>
+    public void Handle(ServerPort from, PeerAddress peer, FrameHeader* header, ref PageServerCounters counters)
     {
+        _received++;
+        if (header->Slot > ushort.MaxValue || header->Incarnation == 0)
+            return;
+        _gotSign = true;
         counters.SignsHeard++;
-        if (header->Slot <= ushort.MaxValue && header->Incarnation != 0)
-            sink?.TakeSign(
-                new SiloSign(new SiloId((ushort)header->Slot), new Incarnation(header->Incarnation), header->Sequence)
-            );
+        sink?.TakeSign(
+            new SiloSign(new SiloId((ushort)header->Slot), new Incarnation(header->Incarnation), header->Sequence)
+            {
+                Received = header->Page,
+            }
+        );
+        if (header->Confirmed == 0)
+            return;
+        uint generation = header->Generation;
+        from.Begin(FrameType.Sign)->Generation = generation;
+        from.Add(peer, null);
     }
 }

@@ -14,6 +14,9 @@ internal sealed class SiloSigns(object gate, int max)
     private readonly ObservedClock _observed = new();
     private readonly Dictionary<SiloId, (SiloSign Sign, long HeardNs)> _signs = [];
     private readonly LastHeard _lastHeard = new(max);
+
+    // What each silo's last sign said that it had received; 0: its next sign proves nothing yet.
+    private readonly Dictionary<SiloId, ulong> _received = [];
     private bool _missesAny;
 
     /// <summary>Time as the observer may count it.</summary>
@@ -46,7 +49,7 @@ internal sealed class SiloSigns(object gate, int max)
                 return;
             }
             _lastHeard.Record(sign, _observed.NowNs);
-            if (leads && (_signs.Count < max || _signs.ContainsKey(sign.Silo)))
+            if (leads && Receives(sign) && (_signs.Count < max || _signs.ContainsKey(sign.Silo)))
                 _signs[sign.Silo] = (sign, _observed.NowNs);
         }
     }
@@ -87,9 +90,14 @@ internal sealed class SiloSigns(object gate, int max)
         lock (gate)
         {
             _signs.Clear();
+            _received.Clear();
             foreach (Member member in members)
+            {
                 if (member.State == MemberState.Left)
                     _lastHeard.Forget(member.Id);
+                else if (member.State == MemberState.Silent)
+                    _received[member.Id] = 0;
+            }
         }
     }
 
@@ -105,5 +113,16 @@ internal sealed class SiloSigns(object gate, int max)
     {
         lock (gate)
             return _lastHeard.SilentNs(member.Id, member.Incarnation, observedNs);
+    }
+
+    // A silo that receives nothing serves nobody, so its signs do not count. Earlier releases do not tell.
+    private bool Receives(in SiloSign sign)
+    {
+        if (sign.Received == 0)
+            return true;
+        bool isKnown = _received.TryGetValue(sign.Silo, out ulong before);
+        if (isKnown || _received.Count < max)
+            _received[sign.Silo] = sign.Received;
+        return !isKnown || (before != 0 && before != sign.Received);
     }
 }

@@ -57,6 +57,10 @@ internal static class OwnNetwork
         Nft($"add rule {Chain} udp sport {port} udp dport {{ {ports} }} drop");
     }
 
+    /// <summary>Drops all that arrives at the sockets that a process has now, or all that they send.</summary>
+    public static void CutOneWay(int process, bool inbound) =>
+        Nft($"add rule {Chain} udp {(inbound ? "dport" : "sport")} {{ {string.Join(", ", PortsOf(process))} }} drop");
+
     /// <summary>All links are as they were.</summary>
     public static void Mend() => Nft($"flush chain {Chain}");
 

@@ -57,7 +57,10 @@ internal sealed unsafe class FrameLengths(PageClientOptions options, StrongBox<P
     {
         // A part of it did come: the way carries such frames.
         if (slot->Frames == SlotFrames.Long)
+        {
             slot->Late = 0;
+            peer.Sending.LongPassed();
+        }
         if (slot->Frames != SlotFrames.ShortAfterLong)
             return;
         slot->Frames = SlotFrames.Short;

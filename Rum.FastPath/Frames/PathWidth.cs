@@ -3,12 +3,15 @@ namespace Rum.FastPath.Frames;
 /// <summary>
 /// Whether the way to a silo carries long frames, in one direction. The own card says nothing of a switch port or a
 /// tunnel that drops them without a word; the sign is that a request only gets through in short ones
-/// (packetization-layer path MTU discovery, RFC 4821, with two sizes). One sign proves nothing: any frame may be lost.
+/// (packetization-layer path MTU discovery, RFC 4821, with two sizes). Random loss gives a few such signs in a row, so
+/// short frames are used after a few, while long ones are probed often. Only a long run is reported as a smaller MTU.
 /// </summary>
 internal struct PathWidth
 {
-    private const int Signs = 3;
+    private const int Signs = 3,
+        SignsToReport = 24;
     private const long ScoutNs = 10_000_000,
+        ProbeNs = 20_000_000,
         TryLongNs = 30_000_000_000;
 
     private int _signs;
@@ -19,6 +22,8 @@ internal struct PathWidth
     /// <summary>Long frames get lost.</summary>
     public bool Narrow { get; private set; }
 
+    private readonly long PauseNs => _signs < SignsToReport ? ProbeNs : TryLongNs;
+
     /// <summary>
     /// Whether a new request begins with short frames, where the way is narrow. Now and then one doesn't, to see
     /// whether the way is better now.
@@ -27,7 +32,7 @@ internal struct PathWidth
     {
         if (nowNs < _tryLongNs)
             return true;
-        _tryLongNs = nowNs + TryLongNs;
+        _tryLongNs = nowNs + PauseNs;
         return false;
     }
 
@@ -51,7 +56,7 @@ internal struct PathWidth
     }
 
     /// <summary>
-    /// A request got through in short frames after long ones were lost. True: from now on the way is narrow. Requests
+    /// A request got through in short frames after long ones were lost. True: chance is ruled out now. Requests
     /// that were under way together at the last sign are the same one.
     /// </summary>
     public bool OnlyShortPassed(long firstSentNs, long nowNs)
@@ -59,9 +64,10 @@ internal struct PathWidth
         if (firstSentNs <= _signNs)
             return false;
         _signNs = nowNs;
-        if (Narrow || ++_signs < Signs)
+        if (_signs == SignsToReport)
             return false;
-        _tryLongNs = nowNs + TryLongNs;
-        return Narrow = true;
+        Narrow = ++_signs >= Signs;
+        _tryLongNs = nowNs + PauseNs;
+        return _signs == SignsToReport;
     }
 }

@@ -33,7 +33,11 @@ public sealed class NarrowWayTests
         if (back)
             cluster.Network.SetLink(Silo, Client, Narrow);
         SegmentHandle segment = Cluster.Handle(1, 5);
-        WriteAndRead(cluster, segment, 8);
+        for (int round = 0; round < 40; round++)
+        {
+            WriteAndRead(cluster, segment, 2);
+            cluster.Network.AdvanceTo(cluster.Network.NowNs + 50_000_000);
+        }
         Assert.Equal(Enumerable.Repeat(cluster.Server.Incarnation, (there ? 1 : 0) + (back ? 1 : 0)), told);
 
         // Known by now: nothing more waits for a time-out.
@@ -60,6 +64,12 @@ public sealed class NarrowWayTests
             // The first time it is found out meanwhile.
             Assert.InRange(cluster.Network.NowNs - begun, 0, round == 0 ? 2_000_000_000 : 500_000_000);
         }
+        for (int round = 0; round < 64 && cluster.Client.Counters.NarrowWays < 6; round++)
+        {
+            cluster.Network.AdvanceTo(cluster.Network.NowNs + 50_000_000);
+            Run(cluster, 64, read: false);
+            Run(cluster, 64, read: true);
+        }
         Assert.Equal((6, 0), (cluster.Client.Counters.NarrowWays, cluster.Client.Counters.SilosRelayed));
     }
 
@@ -72,8 +82,11 @@ public sealed class NarrowWayTests
         for (int silo = 1; silo <= 3; silo++)
             cluster.Network.SetLink(silo, Client, Narrow);
         // All read from the lead: it is found out about that one.
-        for (int round = 0; round < 16 && cluster.Client.Counters.NarrowWays == 0; round++)
+        for (int round = 0; round < 64 && cluster.Client.Counters.NarrowWays == 0; round++)
+        {
+            cluster.Network.AdvanceTo(cluster.Network.NowNs + 1_000_000_000);
             Run(cluster, 128, read: true);
+        }
         long moved = cluster.Client.Counters.ReadsMoved,
             resends = cluster.Client.Counters.Resends;
         // Some may still avoid it for having been silent.
@@ -108,6 +121,21 @@ public sealed class NarrowWayTests
         Assert.Equal(0, cluster.Client.Counters.NarrowWays);
     }
 
+    [Theory]
+    [InlineData(0.05)]
+    [InlineData(0.2)]
+    public void Random_loss_is_not_reported_as_a_smaller_mtu_and_long_frames_come_back_at_once(double loss)
+    {
+        using var cluster = new Cluster();
+        cluster.Network.SetLink(Client, Silo, new LinkSettings { Loss = loss });
+        cluster.Network.SetLink(Silo, Client, new LinkSettings { Loss = loss });
+        SegmentHandle segment = Cluster.Handle(1, 5);
+        for (int round = 0; round < 60; round++)
+            WriteAndRead(cluster, segment, 100);
+        Assert.Equal(0, cluster.Client.Counters.NarrowWays);
+        AssertLongAfter(cluster, segment, 50_000_000);
+    }
+
     [Fact]
     public void A_way_that_was_mended_carries_long_frames_again()
     {
@@ -115,10 +143,20 @@ public sealed class NarrowWayTests
         cluster.Network.SetLink(Client, Silo, Narrow);
         cluster.Network.SetLink(Silo, Client, Narrow);
         SegmentHandle segment = Cluster.Handle(1, 5);
-        WriteAndRead(cluster, segment, 8);
+        while (cluster.Client.Counters.NarrowWays < 2 && cluster.Network.NowNs < 100_000_000_000)
+        {
+            WriteAndRead(cluster, segment, 2);
+            cluster.Network.AdvanceTo(cluster.Network.NowNs + 50_000_000);
+        }
+        Assert.Equal(2, cluster.Client.Counters.NarrowWays);
+        AssertLongAfter(cluster, segment, 31_000_000_000);
+    }
+
+    private static void AssertLongAfter(Cluster cluster, SegmentHandle segment, long ns)
+    {
         cluster.Network.SetLink(Client, Silo, LinkSettings.Perfect);
         cluster.Network.SetLink(Silo, Client, LinkSettings.Perfect);
-        cluster.Network.AdvanceTo(cluster.Network.NowNs + 60_000_000_000);
+        cluster.Network.AdvanceTo(cluster.Network.NowNs + ns);
         WriteAndRead(cluster, segment, 1);
         long sent = cluster.ClientDriver.Counters.FramesSent,
             received = cluster.ClientDriver.Counters.FramesReceived;

@@ -36,7 +36,7 @@ public static class RumKeyValueServiceCollectionExtensions
         private RumKeyValueStore? _store;
 
         public RumKeyValueStore Store =>
-            _store ?? throw new InvalidOperationException("The cache is opened when the host starts.");
+            _store ?? throw new InvalidOperationException("The cache is not available until the host has started.");
 
         // Services start in the order they were added: the client is there, the web server not yet.
         public async Task StartAsync(CancellationToken cancellationToken) =>

@@ -229,7 +229,7 @@ public sealed class RumKeyValueStore : IAsyncDisposable
         if (_files.Lost.IsCancellationRequested)
             throw new ObjectDisposedException(
                 nameof(RumKeyValueStore),
-                "The silos gave the store to another process. Dispose it and open it anew."
+                "Another process has taken over the store. Dispose this instance and open it again."
             );
     }
 }

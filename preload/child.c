@@ -246,7 +246,7 @@ static void in_parent(void)
     if (failure != 0 && failure != ESRCH) {
         char line[256];
         int bytes = snprintf(line, sizeof line,
-                             "rum: process %d is ended: it can't have a copy of its parent's remote memory: %s\n",
+                             "rum: killing process %d: cannot copy its parent's remote memory: %s\n",
                              (int)child, strerror(failure));
         if (write(STDERR_FILENO, line, (size_t)bytes) < 0) {}
         kill(child, SIGKILL);

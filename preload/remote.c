@@ -100,7 +100,7 @@ static const char *load(void)
     if (library == NULL) return dlerror();
     for (size_t i = 0; i < sizeof functions / sizeof *functions; i++) {
         void *function = dlsym(library, functions[i].name);
-        if (function == NULL) return "librum.so is of another version";
+        if (function == NULL) return "the version of librum.so does not match librum-preload.so";
         memcpy(functions[i].function, &function, sizeof function);
     }
     return NULL;
@@ -128,7 +128,7 @@ static const char *refuse(void)
     return of_kernel ? NULL
                      : "userfaultfd is permitted here for user mode only, and system calls (read, write) on remote "
                        "memory would fail. Permit /dev/userfaultfd (setfacl -m u:NAME:rw /dev/userfaultfd), or set "
-                       "RUM_FAULT=inline for a program whose large blocks only it touches";
+                       "RUM_FAULT=inline if the program passes no large block to a system call";
 }
 
 static void begin(void)
@@ -149,10 +149,10 @@ static void begin(void)
     }
     atomic_store(&state, why == NULL ? HERE : ABSENT);
     if (why != NULL && settings.requires) {
-        say("the program ends, for there is no remote memory: ", why);
+        say("exiting because remote memory is unavailable: ", why);
         _exit(EXIT_NO_SILO);
     }
-    if (why != NULL) say("the program goes on with local memory alone: ", why);
+    if (why != NULL) say("the program falls back to local memory: ", why);
     else if (settings.tells) {
         told_to = fcntl(STDERR_FILENO, F_DUPFD_CLOEXEC, HIGH);
         atexit(tell_figures);
@@ -211,7 +211,7 @@ void *remote_alloc(size_t size, size_t alignment, int zeros)
     if (atomic_load_explicit(&later, memory_order_relaxed) != NULL) free_those();
     void *pointer = alignment > 0 ? rum.aligned_alloc(alignment, size) : zeros ? rum.calloc(1, size) : rum.alloc(size);
     if (pointer == NULL && !atomic_exchange(&told, 1))
-        say("what can't be had at the silos comes from local memory: ", rum.last_error());
+        say("a remote allocation failed; using local memory for those that fail: ", rum.last_error());
     leave();
     errno = error;
     return pointer;

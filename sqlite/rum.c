@@ -300,7 +300,7 @@ static int vfs_open(sqlite3_vfs *vfs, const char *name, sqlite3_file *base, int 
     pthread_mutex_unlock(&gate);
     if (other != NULL) {
         rum_dir_close(dir);
-        sqlite3_log(SQLITE_CANTOPEN, "%s: another connection of this process has it", name);
+        sqlite3_log(SQLITE_CANTOPEN, "%s: already open in another connection of this process", name);
         return SQLITE_CANTOPEN;
     }
     file->dir = dir;
@@ -390,6 +390,6 @@ int sqlite3_extension_init(sqlite3 *database, char **error, const sqlite3_api_ro
     vfs.xAccess = vfs_access;
     vfs.xFullPathname = vfs_full_name;
     if (sqlite3_vfs_register(&vfs, 0) == SQLITE_OK) return SQLITE_OK_LOAD_PERMANENTLY;
-    *error = sqlite3_mprintf("SQLite took no more files");
+    *error = sqlite3_mprintf("cannot register the VFS 'rum'");
     return SQLITE_ERROR;
 }

@@ -16,7 +16,7 @@ internal static class Catalog
                 externalOnly: true
             )
         )
-            throw new InvalidOperationException("The engine doesn't tell its commands.");
+            throw new InvalidOperationException("Cannot read the engine's command table.");
         Dictionary<string, CommandEntry> all = [];
         foreach (RespCommandsInfo info in engine.Values)
             all[info.Name.ToLowerInvariant()] = new CommandEntry(

@@ -84,7 +84,7 @@ internal static class KeyspaceCommands
     private static void RefuseSwap(ClientSession session, CommandFrame command, ReplyWriter reply)
     {
         if (session.MayRun(command[0], reply))
-            reply.Error("ERR SWAPDB isn't supported: have clients SELECT the other database, or MOVE the keys");
+            reply.Error("ERR SWAPDB is not supported: have clients SELECT the other database, or MOVE the keys");
     }
 
     private static bool TryDatabase(ClientSession session, ReadOnlySpan<byte> text, ReplyWriter reply, out int database)

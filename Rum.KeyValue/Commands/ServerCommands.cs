@@ -15,7 +15,7 @@ internal static class ServerCommands
             new("save", 1, Save) { NotInTransaction = true },
             new("bgsave", -1, SaveBehind),
             new("shutdown", -1, Shutdown) { NotInTransaction = true },
-            new("lolwut", -1, static (_, _, reply) => reply.Bulk("RUM: memory of other machines for your programs\n")),
+            new("lolwut", -1, static (_, _, reply) => reply.Bulk("RUM: remote memory for your programs\n")),
         ];
 
     private static void Save(ClientSession session, CommandFrame command, ReplyWriter reply)
@@ -25,7 +25,7 @@ internal static class ServerCommands
         if (session.Server.Housekeeper.CheckpointAsync(session.Database).GetAwaiter().GetResult())
             reply.Ok();
         else
-            reply.Error("ERR the checkpoint failed; the server's log says why");
+            reply.Error("ERR the checkpoint failed; see the server's log");
     }
 
     private static void SaveBehind(ClientSession session, CommandFrame command, ReplyWriter reply)

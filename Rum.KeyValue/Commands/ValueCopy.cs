@@ -100,7 +100,7 @@ internal static class ValueCopy
             case "none":
                 return false;
             default:
-                throw new InvalidOperationException($"values of the type {type} can't be copied");
+                throw new InvalidOperationException($"cannot copy values of the type {type}");
         }
         long expires = from.Ask(from.Question(2).Add("PEXPIRETIME"u8).Add(key)).Integer;
         if (expires >= 0)

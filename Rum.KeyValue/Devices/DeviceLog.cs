@@ -4,28 +4,28 @@ namespace Rum.KeyValue.Devices;
 
 internal static partial class DeviceLog
 {
-    [LoggerMessage(Level = LogLevel.Error, Message = "the data belongs to another server now: {Cause}")]
+    [LoggerMessage(Level = LogLevel.Error, Message = "another server has taken over the store: {Cause}")]
     public static partial void Lost(ILogger logger, string cause);
 
     [LoggerMessage(Level = LogLevel.Error, Message = "{Doing} {Length} bytes at {Offset} of {File} failed: {Cause}")]
     public static partial void Failed(ILogger logger, string doing, int length, long offset, string file, string cause);
 
-    [LoggerMessage(Level = LogLevel.Warning, Message = "room at the silos was not given back: {Cause}")]
+    [LoggerMessage(Level = LogLevel.Warning, Message = "failed to return freed capacity to the silos: {Cause}")]
     public static partial void NotDiscarded(ILogger logger, string cause);
 
     [LoggerMessage(
         Level = LogLevel.Error,
-        Message = "the silos are full: writes are refused until there is room. {Cause}"
+        Message = "the silos are full: writes are refused until capacity is free. {Cause}"
     )]
     public static partial void Full(ILogger logger, string cause);
 
     [LoggerMessage(
         Level = LogLevel.Warning,
-        Message = "a silo has only {Free} free: writes are refused until there is more; "
+        Message = "a silo has only {Free} free: writes are refused until more is free; "
             + "delete keys, free other memory, or add a silo"
     )]
     public static partial void Low(ILogger logger, string free);
 
-    [LoggerMessage(Level = LogLevel.Information, Message = "the silos have room again")]
+    [LoggerMessage(Level = LogLevel.Information, Message = "the silos have free capacity again")]
     public static partial void HasRoom(ILogger logger);
 }

@@ -45,7 +45,7 @@ internal sealed class CopySession : IDisposable
     {
         Status status = CopyAnyhow(record);
         if (status.IsFaulted || status.IsCanceled)
-            throw new InvalidOperationException($"A record of the log couldn't be copied: {status}.");
+            throw new InvalidOperationException($"Cannot copy a record of the log: {status}.");
         if (status.IsPending && ++_pending == PendingMax)
             Complete();
     }
@@ -55,7 +55,7 @@ internal sealed class CopySession : IDisposable
     {
         Drain();
         if (Internals.Field(Internals.Field(_session, "ctx"), "faultedPendingCount") is not 0L)
-            throw new InvalidOperationException("Records of the log couldn't be copied.");
+            throw new InvalidOperationException("Cannot copy records of the log.");
     }
 
     /// <inheritdoc/>

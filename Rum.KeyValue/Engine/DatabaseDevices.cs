@@ -57,7 +57,7 @@ internal sealed class DatabaseDevices(INamedDeviceFactoryCreator devices, string
             return file;
         // Whoever creates a database by a way that isn't known here must not get another's log.
         if (_creating < 0)
-            throw new InvalidOperationException("This database can't be used from here; SELECT it first.");
+            throw new InvalidOperationException("This database is not open; SELECT it first.");
         return _creating == 0 ? file : new FileDescriptor($"{Store}_{_creating}", file.fileName);
     }
 

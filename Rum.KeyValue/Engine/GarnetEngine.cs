@@ -91,7 +91,7 @@ internal sealed class GarnetEngine : GarnetServer
         Start();
         _options.Recover = true;
         if (_devices.BeforeReplay is not null)
-            throw new InvalidOperationException("The engine started without a look at its append-only log.");
+            throw new InvalidOperationException("The engine started without replaying its append-only log.");
         foreach (GarnetDatabase database in storeWrapper.GetDatabasesSnapshot())
             StoreVersion.CatchUp(database, _gate);
     }

@@ -30,7 +30,7 @@ internal sealed class ServerTls : IGarnetTlsOptions
     /// <inheritdoc/>
     public bool UpdateCertFile(string certFileName, string certPassword, out string errorMessage)
     {
-        errorMessage = "The certificate is changed by starting the server again.";
+        errorMessage = "Restart the server to change the certificate.";
         return false;
     }
 

@@ -4,9 +4,9 @@ namespace Rum.KeyValue.Network;
 
 internal static partial class NetworkLog
 {
-    [LoggerMessage(Level = LogLevel.Error, Message = "the connection of {Client} failed, and is closed")]
+    [LoggerMessage(Level = LogLevel.Error, Message = "closed the connection of {Client} after an error")]
     public static partial void ConnectionFailed(ILogger logger, string client, Exception failure);
 
-    [LoggerMessage(Level = LogLevel.Warning, Message = "a connection could not be accepted: {Reason}")]
+    [LoggerMessage(Level = LogLevel.Warning, Message = "failed to accept a connection: {Reason}")]
     public static partial void NotAccepted(ILogger logger, string reason);
 }

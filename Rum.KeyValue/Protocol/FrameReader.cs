@@ -90,7 +90,7 @@ internal unsafe struct FrameReader
             if (end - at < bytes + 2)
                 return FrameState.Partial;
             if (at[bytes] != '\r' || at[bytes + 1] != '\n')
-                return Wrong("a string is longer than its length says");
+                return Wrong("a string is longer than its declared length");
             if (_strings == 0)
                 (NameAt, NameLength, KeyLength) = ((int)(at - start), (int)bytes, 0);
             else if (_strings == 1)

@@ -26,7 +26,7 @@ internal sealed unsafe class VfsRegistration : IDisposable
         if (sqlite3_vfs_find((byte*)text) != null)
         {
             Marshal.FreeCoTaskMem(text);
-            throw new InvalidOperationException($"SQLite has files by the name '{name}' already; choose another.");
+            throw new InvalidOperationException($"A VFS named '{name}' is already registered; choose another name.");
         }
         _files = GCHandle.Alloc(files);
         _vfs = (Vfs*)NativeMemory.AllocZeroed((nuint)sizeof(Vfs));
@@ -42,7 +42,7 @@ internal sealed unsafe class VfsRegistration : IDisposable
         _vfs->Access = &Access;
         _vfs->FullPathname = &FullPathname;
         if (sqlite3_vfs_register(_vfs, 0) != Ok)
-            throw new InvalidOperationException("SQLite took no more files: sqlite3_vfs_register failed.");
+            throw new InvalidOperationException("Cannot register the VFS: sqlite3_vfs_register failed.");
     }
 
     /// <inheritdoc/>

@@ -35,8 +35,8 @@ internal sealed class KvsPages : IAsyncDisposable
     public ValueTask DisposeAsync() => _pages.DisposeAsync();
 
     private string Trouble =>
-        _serving is null ? $"reads what was stored, {_store.Counters.BytesRead >> 20} MiB so far"
-        : !_store.Pulse.IsFresh ? "the silos don't answer"
+        _serving is null ? $"loading the store, {_store.Counters.BytesRead >> 20} MiB so far"
+        : !_store.Pulse.IsFresh ? "the silos do not answer"
         : _store.Room.IsFull ? "the silos are full: writes are refused"
         : "";
 

@@ -49,7 +49,7 @@ internal static class KvsProgram
         {
             throw new CommandFailedException(
                 ExitCode.Failed,
-                $"{settings.Server.Address} can't be listened at: {e.Message}. Choose another with --port or --bind"
+                $"cannot listen on {settings.Server.Address}: {e.Message}. Choose another with --port or --bind"
             );
         }
         await using var room = new RoomWatch(settings.Server, options.CheckpointBytes, store.Room);

@@ -20,27 +20,23 @@ internal static class KvsSetting
             Name,
             Port,
             [
-                ("memory", "size", "This machine's memory for data; the rest is in the silos alone (default 1G)"),
+                ("memory", "size", "Local memory for data; the rest is only in the silos (default 1G)"),
                 (
                     "commit",
                     "time|each",
-                    "How often writes go to the silos: a server that is killed loses at most so much. "
-                        + "'each': before the reply, nothing is lost (default 100ms)"
+                    "How often writes are flushed to the silos, which bounds what a crash can lose. "
+                        + "'each' flushes before every reply (default 100ms)"
                 ),
-                (
-                    "checkpoint",
-                    "time",
-                    "How often a checkpoint is made, from which the next start goes on (default 10m)"
-                ),
+                ("checkpoint", "time", "How often to write a checkpoint, which shortens the next start (default 10m)"),
                 (
                     "cluster",
                     "",
-                    "Be one of several servers that share the keys, each with a --name of its own; "
-                        + "redis-cli --cluster create puts them together"
+                    "Run as a node of a Redis Cluster, each with its own --name; "
+                        + "join the nodes with redis-cli --cluster create"
                 ),
-                ("announce", "ip", "Where clients and the other servers of the cluster reach it (default: as --bind)"),
-                ("password", "secret", "What clients must say (AUTH); one is needed where other machines reach it"),
-                ("acl", "file", "Users and what they may do, as redis.conf has them: user alice on >secret ~* +@all"),
+                ("announce", "ip", "The address advertised to clients and other nodes (default: as --bind)"),
+                ("password", "secret", "The password for AUTH; this or --acl is required unless bound to loopback"),
+                ("acl", "file", "A Redis ACL file, with lines such as: user alice on >secret ~* +@all"),
             ]
         );
 }

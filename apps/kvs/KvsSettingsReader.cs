@@ -35,8 +35,8 @@ internal sealed class KvsSettingsReader(IReadOnlyDictionary<string, SettingValue
         IPAddress address = settings.Server.Address.Address;
         if (!IPAddress.IsLoopback(address) && settings.Password.Length == 0 && settings.Acl.Length == 0)
             Add(
-                $"bind: {address} ({Values["bind"].Origin}) is open to other machines, and everybody there could "
-                    + "read and delete all; say who may come in with RUM_KVS_PASSWORD or --acl"
+                $"bind: {address} ({Values["bind"].Origin}) is reachable from other machines, where anyone could "
+                    + "read and delete all data; require authentication with RUM_KVS_PASSWORD or --acl"
             );
         return settings;
     }
@@ -69,8 +69,8 @@ internal sealed class KvsSettingsReader(IReadOnlyDictionary<string, SettingValue
         else if (address.Address.Equals(IPAddress.Any) || address.Address.Equals(IPAddress.IPv6Any))
         {
             Add(
-                $"announce: missing; with --bind {address.Address} the other servers of the cluster "
-                    + "must be told at which address of this machine they reach it"
+                $"announce: missing; with --bind {address.Address} the other nodes of the cluster "
+                    + "need the address at which they can reach this one"
             );
         }
         return address;

@@ -21,7 +21,7 @@ int memory_begin(const char *program)
     if (rum_client_share(&heap) == 0) return 1;
     /* Who said something that makes no sense is to correct it; without a silo the script runs all the same. */
     int goes_on = strcmp(rum_error_name(rum_last_error_code()), "BadConfiguration") != 0;
-    fprintf(stderr, "%s: %s%s\n", program, goes_on ? "the script goes on with local memory alone: " : "",
+    fprintf(stderr, "%s: %s%s\n", program, goes_on ? "the script falls back to local memory: " : "",
             rum_last_error());
     return goes_on;
 }

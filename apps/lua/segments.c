@@ -38,7 +38,7 @@ static char *check_range(lua_State *L, size_t length)
 {
     struct segment *segment = check_open(L);
     size_t offset = (size_t)luaL_checkinteger(L, 2) - 1;
-    luaL_argcheck(L, offset <= segment->size && length <= segment->size - offset, 2, "outside of the segment");
+    luaL_argcheck(L, offset <= segment->size && length <= segment->size - offset, 2, "outside the segment");
     return segment->bytes + offset;
 }
 
@@ -46,7 +46,7 @@ static int segment_open(lua_State *L)
 {
     size_t length;
     const char *name = luaL_checklstring(L, 1, &length);
-    luaL_argcheck(L, strlen(name) == length, 1, "contains zeros");
+    luaL_argcheck(L, strlen(name) == length, 1, "contains a NUL character");
     lua_Integer size = luaL_optinteger(L, 2, 0);
     luaL_argcheck(L, size >= 0, 2, "negative size");
     struct segment *segment = lua_newuserdatauv(L, sizeof *segment, 0);

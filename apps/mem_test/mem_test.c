@@ -116,7 +116,7 @@ static void test_exhaustion(void)
     }
     if (count == PIECES_MAX) fail("the silos are too large to exhaust");
     if (strcmp(rum_error_name(rum_last_error_code()), "OutOfMemory") != 0)
-        fail("the silos refused, but not because they were full");
+        fail("the allocation failed, but not because the silos were full");
     printf("  %zu pieces of 16 MiB, then: %s\n", count, rum_last_error());
     for (size_t i = 0; i < count; i++) verify(pieces[i], 8192, seed + i);
     if (count > 0) {
@@ -252,9 +252,9 @@ static int usage(FILE *to, int code)
     fprintf(
         to,
         "mem_test [--mib N] [--seed N] [--machines FILE] [TEST...]\n"
-        "  --mib N          how much memory the tests use (default 64); more than the cache (RUM_CACHE) is the point\n"
-        "  --seed N         another run of the random tests (default 1); the same seed repeats a run\n"
-        "  --machines FILE  the silos (default: RUM_MACHINES, else the one of 'rum silo run --dev')\n"
+        "  --mib N          how much memory the tests use (default 64); it should exceed the cache (RUM_CACHE)\n"
+        "  --seed N         the seed of the random tests (default 1); the same seed repeats a run\n"
+        "  --machines FILE  the machines file (default: RUM_MACHINES, else the local development silo)\n"
         "Tests, all by default:");
     for (size_t i = 0; i < sizeof tests / sizeof *tests; i++) fprintf(to, " %s", tests[i].name);
     fprintf(to, "\n");

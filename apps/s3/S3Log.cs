@@ -10,28 +10,28 @@ internal static partial class S3Log
 
     [LoggerMessage(
         Level = LogLevel.Information,
-        Message = "stopping: what is under way ends; a second signal ends it at once"
+        Message = "stopping: finishing open requests; a second signal exits at once"
     )]
     public static partial void Stops(ILogger logger);
 
     [LoggerMessage(
         Level = LogLevel.Warning,
-        Message = "{Bytes} bytes that were freed couldn't be given back to the silos, and are tried again: {Cause}"
+        Message = "failed to return {Bytes} freed bytes to the silos; will retry: {Cause}"
     )]
     public static partial void NotDiscarded(ILogger logger, long bytes, string cause);
 
-    [LoggerMessage(Level = LogLevel.Warning, Message = "a request was refused, since the silos can't do it: {Cause}")]
+    [LoggerMessage(Level = LogLevel.Warning, Message = "a request failed because the silos are unavailable: {Cause}")]
     public static partial void Unavailable(ILogger logger, string cause);
 
     [LoggerMessage(
         Level = LogLevel.Information,
-        Message = "deleted {Count} objects, versions and uploads whose time was over, as their buckets' lifecycles say"
+        Message = "lifecycle rules deleted {Count} expired objects, versions and uploads"
     )]
     public static partial void Expired(ILogger logger, int count);
 
     [LoggerMessage(
         Level = LogLevel.Warning,
-        Message = "what is due by lifecycles couldn't be deleted, and is looked at again in an hour: {Cause}"
+        Message = "failed to apply lifecycle rules; will retry in an hour: {Cause}"
     )]
     public static partial void NotExpired(ILogger logger, string cause);
 

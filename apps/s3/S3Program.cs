@@ -48,10 +48,10 @@ internal static class S3Program
         {
             throw new CommandFailedException(
                 ExitCode.Failed,
-                $"{settings.Server.Address} can't be listened at: {e.Message} Choose another with --port or --bind"
+                $"cannot listen on {settings.Server.Address}: {e.Message} Choose another with --port or --bind"
             );
         }
-        ServerState State() => new(true, store.IsFresh, store.IsFresh ? "" : "the silos don't answer");
+        ServerState State() => new(true, store.IsFresh, store.IsFresh ? "" : "the silos do not answer");
         await using var pages = new ServerPages(
             Name,
             settings.Server,

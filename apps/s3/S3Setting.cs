@@ -20,19 +20,15 @@ internal static class S3Setting
             Name,
             Port,
             [
-                (
-                    "region",
-                    "text",
-                    "The region that clients are told; requests signed for any are taken (default us-east-1)"
-                ),
-                ("domain", "host,...", "Hosts that buckets can be named in front of: BUCKET.HOST (default localhost)"),
-                ("access-key", "text", "The owner's key; without it one is made at the first start, and printed once"),
-                ("secret-key", "secret", "Its secret, at least 8 letters"),
+                ("region", "text", "The region to report; requests may be signed for any region (default us-east-1)"),
+                ("domain", "host,...", "Domains for virtual-hosted-style requests, BUCKET.HOST (default localhost)"),
+                ("access-key", "text", "The owner's access key (default: generated and printed at the first start)"),
+                ("secret-key", "secret", "The owner's secret key, at least 8 characters"),
                 (
                     "keys",
                     "file",
-                    "More keys and their rights, a line each: KEY SECRET BUCKET=read BUCKET=write; "
-                        + "* is every bucket, no bucket everything"
+                    "A file of further users, one per line: KEY SECRET BUCKET=read BUCKET=write; "
+                        + "* means every bucket, and a user without buckets is an owner"
                 ),
             ]
         );

@@ -50,7 +50,7 @@ internal sealed class S3SettingsReader(IReadOnlyDictionary<string, SettingValue>
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
-            Add($"keys: {path} can't be read: {e.Message}");
+            Add($"keys: cannot read {path}: {e.Message}");
         }
         return keys;
     }
@@ -61,9 +61,9 @@ internal sealed class S3SettingsReader(IReadOnlyDictionary<string, SettingValue>
         if (id is null && secret is null)
             return null;
         if (id is null || secret is null)
-            Add("access-key and secret-key: one is missing; give both, or none, and a key is made");
+            Add("access-key and secret-key: one is missing; set both, or neither to generate them");
         else if (secret.Length < SecretMin)
-            Add($"secret-key: it has {secret.Length} letters; at least {SecretMin} are needed");
+            Add($"secret-key: it has {secret.Length} characters; at least {SecretMin} are required");
         else
             return new AccessKey(id, secret);
         return null;

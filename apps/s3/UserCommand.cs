@@ -15,7 +15,7 @@ internal sealed class UserCommand : Command, IExamples
 {
     private readonly Option<string?> _url = new("--url")
     {
-        Description = "Where the server is (default: AWS_ENDPOINT_URL, else http://127.0.0.1:9000)",
+        Description = "The server's URL (default: AWS_ENDPOINT_URL, else http://127.0.0.1:9000)",
         HelpName = "url",
         Recursive = true,
     };
@@ -23,7 +23,7 @@ internal sealed class UserCommand : Command, IExamples
     public UserCommand()
         : base(
             "user",
-            "Lists, adds and removes users of a running server. Sign with an owner's key: "
+            "List, add and remove users of a running server. Requires an owner's credentials: "
                 + "AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, or RUM_S3_ACCESS_KEY and RUM_S3_SECRET_KEY"
         )
     {
@@ -32,26 +32,26 @@ internal sealed class UserCommand : Command, IExamples
         var rights = new Argument<string[]>("rights")
         {
             Description =
-                "BUCKET=read or BUCKET=write; * is every bucket. Without any the user is an owner, "
-                + "who may do everything, also add and remove users",
+                "BUCKET=read or BUCKET=write; * means every bucket. Without permissions the user is an owner, "
+                + "who has full access and can manage users",
             Arity = ArgumentArity.ZeroOrMore,
         };
         var secret = new Option<string?>("--secret")
         {
-            Description = "The secret key (default: a new one)",
+            Description = "The secret key (default: generated)",
             HelpName = "secret",
         };
         var secretFile = new Option<string?>("--secret-file")
         {
-            Description = "The same from a file, where other users can't read it",
+            Description = "Read the secret key from a file, which keeps it out of the process list",
             HelpName = "file",
         };
 
-        var list = new Command("list", "Says who there is, and what they may");
+        var list = new Command("list", "List users and their permissions");
         list.SetAction((parsed, _) => AskAsync(parsed, HttpMethod.Get, UserOperations.Path, null));
         var add = new ExampleCommand(
             "add",
-            "Adds a user, or changes one, and prints the keys",
+            "Add or change a user, and print the credentials",
             "rum-s3 user add bob photos=read music=write",
             "rum-s3 user add backup '*=write' --secret-file backup.secret"
         )
@@ -67,11 +67,11 @@ internal sealed class UserCommand : Command, IExamples
                 string id = parsed.GetRequiredValue(name),
                     key = SecretOf(parsed.GetValue(secret), parsed.GetValue(secretFile));
                 if (id.Any(char.IsWhiteSpace) || key.Any(char.IsWhiteSpace))
-                    throw new CommandFailedException(ExitCode.Usage, "a key has no spaces in it");
+                    throw new CommandFailedException(ExitCode.Usage, "keys must not contain spaces");
                 if (key.Length < S3SettingsReader.SecretMin)
                     throw new CommandFailedException(
                         ExitCode.Usage,
-                        $"--secret: it has {key.Length} letters; at least {S3SettingsReader.SecretMin} are needed"
+                        $"--secret: it has {key.Length} characters; at least {S3SettingsReader.SecretMin} are required"
                     );
                 int code = await AskAsync(
                     parsed,
@@ -82,13 +82,13 @@ internal sealed class UserCommand : Command, IExamples
                 Console.WriteLine($"access key {id}\nsecret key {key}");
                 if (parsed.GetValue(rights) is not { Length: > 0 })
                     await Console.Error.WriteLineAsync(
-                        $"{id} is an owner, who may do everything, since no rights were said. "
-                            + $"Less: rum-s3 user add {id} BUCKET=read --secret-file ..."
+                        $"{id} is an owner with full access, because no permissions were given. "
+                            + $"To restrict it: rum-s3 user add {id} BUCKET=read --secret-file ..."
                     );
                 return code;
             }
         );
-        var remove = new Command("remove", "Removes a user") { name };
+        var remove = new Command("remove", "Remove a user") { name };
         remove.SetAction(
             (parsed, _) =>
                 AskAsync(
@@ -109,7 +109,7 @@ internal sealed class UserCommand : Command, IExamples
     private static string SecretOf(string? said, string? file)
     {
         if (said is not null && file is not null)
-            throw new CommandFailedException(ExitCode.Usage, "--secret and --secret-file: give one of them");
+            throw new CommandFailedException(ExitCode.Usage, "--secret and --secret-file: use only one of them");
         if (said is not null)
             SettingOptions.WarnOfSecret("--secret", "--secret-file");
         try
@@ -118,7 +118,7 @@ internal sealed class UserCommand : Command, IExamples
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
-            throw new CommandFailedException(ExitCode.Usage, $"--secret-file: {file} can't be read: {e.Message}");
+            throw new CommandFailedException(ExitCode.Usage, $"--secret-file: cannot read {file}: {e.Message}");
         }
     }
 
@@ -135,7 +135,7 @@ internal sealed class UserCommand : Command, IExamples
                 return new AccessKey(key, its);
         throw new CommandFailedException(
             ExitCode.Usage,
-            "an owner's key is needed: set AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY "
+            "an owner's credentials are required: set AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY "
                 + "to what the server printed at its first start"
         );
     }
@@ -146,7 +146,10 @@ internal sealed class UserCommand : Command, IExamples
             ?? Environment.GetEnvironmentVariable("AWS_ENDPOINT_URL")
             ?? "http://127.0.0.1:9000";
         if (!Uri.TryCreate(url, UriKind.Absolute, out Uri? server) || server.Scheme is not ("http" or "https"))
-            throw new CommandFailedException(ExitCode.Usage, $"--url: '{url}' must be like http://127.0.0.1:9000");
+            throw new CommandFailedException(
+                ExitCode.Usage,
+                $"--url: '{url}' must be a URL such as http://127.0.0.1:9000"
+            );
         using var client = new SignedClient(server, Key());
         try
         {
@@ -160,8 +163,8 @@ internal sealed class UserCommand : Command, IExamples
         {
             throw new CommandFailedException(
                 ExitCode.Failed,
-                $"no server answers at {url}: {e.Message} Users are added while it runs: "
-                    + "start it, or name it with --url"
+                $"no server answers at {url}: {e.Message} Managing users requires a running server: "
+                    + "start it, or specify it with --url"
             );
         }
     }
@@ -174,7 +177,7 @@ internal sealed class UserCommand : Command, IExamples
         }
         catch (XmlException)
         {
-            return $"this is no rum-s3 server, but says: {answer}";
+            return $"this is not a rum-s3 server; it answered: {answer}";
         }
     }
 }

@@ -22,10 +22,10 @@ internal static class ListenAddress
         {
             string next =
                 e.SocketErrorCode == SocketError.AddressAlreadyInUse
-                    ? $"Which process has it: ss -ltnp 'sport = :{address.Port}'. "
-                        + "Stop that one, or choose another with --port"
+                    ? $"To find the process that uses it: ss -ltnp 'sport = :{address.Port}'. "
+                        + "Stop that process, or choose another with --port"
                     : "Choose another with --bind or --port";
-            throw new CommandFailedException(ExitCode.Failed, $"{address} can't be listened at: {e.Message}. {next}");
+            throw new CommandFailedException(ExitCode.Failed, $"cannot listen on {address}: {e.Message}. {next}");
         }
     }
 }

@@ -21,7 +21,7 @@ internal static class ServerCertificate
         }
         catch (CryptographicException e)
         {
-            throw new CommandFailedException(ExitCode.Usage, $"tls-cert: {path} can't be used: {e.Message}");
+            throw new CommandFailedException(ExitCode.Usage, $"tls-cert: cannot use {path}: {e.Message}");
         }
     }
 }

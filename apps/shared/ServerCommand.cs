@@ -24,8 +24,8 @@ internal sealed class ServerCommand<TSettings> : RootCommand, IExamples
         params string[] examples
     )
         : base(
-            $"{what} Each option is also a setting of the file (without dashes) and a variable "
-                + $"({settings.Prefix}PORT ...); the command line wins, then the environment."
+            $"{what} Each option can also be set in the --config file (without the dashes) or as a variable "
+                + $"({settings.Prefix}PORT ...); the command line overrides the environment, which overrides the file."
         )
     {
         Examples = examples;

@@ -67,7 +67,7 @@ internal static partial class ServerDirectory
                 throw new CommandFailedException(
                     ExitCode.Failed,
                     $"another server has the store '{name}': {e.Message.Split("; wait ")[0]}. "
-                        + "Start this one with --standby to take over when that one ends, or with another --name"
+                        + "Start this one with --standby to take over when that one exits, or with another --name"
                 );
             }
         }
@@ -80,15 +80,15 @@ internal static partial class ServerDirectory
     public static void EndNow(string program)
     {
         StandardStreams.WriteError(
-            $"{program}: the silos ended this server's session, since they didn't hear of it for its lease; "
-                + "another server may have the store now. Start it again, or run one with --standby"
+            $"{program}: the session's lease expired, and "
+                + "another server may have taken over the store. Restart it, or run one with --standby"
         );
         Environment.Exit(ExitCode.Failed);
     }
 
     [LoggerMessage(
         Level = LogLevel.Information,
-        Message = "standing by until the other server of {Name} ends: {Cause}"
+        Message = "standing by until the other server of {Name} exits: {Cause}"
     )]
     private static partial void StandsBy(ILogger logger, string name, string cause);
 }

@@ -29,49 +29,48 @@ internal static class ServerSetting
                         (
                             "name",
                             "text",
-                            $"The store's name, by which its data is found again, from any machine (default {name})"
+                            $"The store's name, which identifies its data in the cluster (default {name})"
                         ),
                         (
                             "machines",
                             "file",
-                            "The cluster's silos, a line each (default: "
-                                + "RUM_MACHINES, else the silo of rum silo run --dev)"
+                            "The machines file (default: " + "RUM_MACHINES, else the local development silo)"
                         ),
-                        ("bind", "ip", "Where clients reach it (default 127.0.0.1)"),
-                        ("port", "n", $"The port (default {port.ToString(CultureInfo.InvariantCulture)})"),
-                        (
-                            "copies",
-                            "n",
-                            "In how many silos each page is, when the store is new (default: the cluster's)"
-                        ),
+                        ("bind", "ip", "The address to listen on (default 127.0.0.1)"),
+                        ("port", "n", $"The port to listen on (default {port.ToString(CultureInfo.InvariantCulture)})"),
+                        ("copies", "n", "Copies of each page of a new store (default: the cluster's)"),
                         .. own,
-                        ("standby", "", "Wait while another server has this name, and take over when it ends"),
-                        ("tls-cert", "file", "Talk TLS, with this certificate: PEM, or PKCS#12 with its key"),
-                        ("tls-key", "file", "The key of a PEM certificate"),
+                        ("standby", "", "Wait while another server has this name, and take over when it exits"),
+                        ("tls-cert", "file", "Enable TLS with this certificate: PEM, or PKCS#12 with its key"),
+                        ("tls-key", "file", "The private key of a PEM certificate"),
                         (
                             "lease",
                             "time",
-                            "How long it may not hear of the silos before another server can take over (default 2s)"
+                            "How long it may be unresponsive before another server can take over (default 2s)"
                         ),
                         (
                             "http",
                             "ip:port",
-                            "Address of the web pages: /health, /stats, /metrics; "
+                            "Address of the HTTP endpoints /health, /stats and /metrics; "
                                 + "'off' for none (default: 127.0.0.1, port + 80)"
                         ),
                         (
                             "http-token",
                             "secret",
-                            "What readers of the web pages except /health must show (default: none)"
+                            "Bearer token for the HTTP endpoints other than /health (default: none)"
                         ),
                         (
                             "otlp",
                             "url",
-                            "Send the same counters, and traces of calls to the silos, "
-                                + "to a collector of OpenTelemetry by HTTP: http://collector:4318 (default: to none)"
+                            "Export metrics, and traces of calls to the silos, "
+                                + "to an OpenTelemetry collector over HTTP: http://collector:4318 (default: none)"
                         ),
-                        ("log-level", "error|warn|info|debug", "What is logged to stderr (default info)"),
-                        ("log-format", "text|json", "A short line or a JSON object for each message (default text)"),
+                        ("log-level", "error|warn|info|debug", "Lowest level that is logged to stderr (default info)"),
+                        (
+                            "log-format",
+                            "text|json",
+                            "Log each message as a text line or as a JSON object (default text)"
+                        ),
                     ]
                 select new Setting(setting.Key, setting.Argument, setting.Help, prefix),
             ]

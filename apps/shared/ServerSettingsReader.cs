@@ -41,7 +41,7 @@ internal abstract class ServerSettingsReader<TSettings>(IReadOnlyDictionary<stri
             LogJson = ReadLogJson(),
         };
         if (settings.TlsKey is not null && settings.TlsCertificate is null)
-            Add("tls-cert: missing; --tls-key is the key of a certificate");
+            Add("tls-cert: missing; --tls-key requires a certificate");
         return settings;
     }
 

@@ -18,7 +18,7 @@ public sealed class BadInputTests(SharedServer server) : IClassFixture<SharedSer
                     ("*1\r\nPING\r\n", "-ERR Protocol error: expected '$', got 'P'\n"),
                     (
                         "*2\r\n$3\r\nGET\r\n$2\r\nabcdef\r\n",
-                        "-ERR Protocol error: a string is longer than its length says\n"
+                        "-ERR Protocol error: a string is longer than its declared length\n"
                     ),
                     ("SET a \"open\r\n", "-ERR Protocol error: unbalanced quotes in request\n"),
                     (new string('x', 100_000), "-ERR Protocol error: too big inline request\n"),

@@ -153,7 +153,7 @@ public sealed partial class RunTests(NativePrograms programs) : IClassFixture<Na
             "echo words | sort"
         );
         Assert.Equal((0, "words"), (code, output));
-        Assert.Contains("sh goes on with local memory alone: no silo answers", errors);
+        Assert.Contains("sh falls back to local memory: no silo answers", errors);
         (code, output, errors) = await RumProcess.RunAsync(
             "run",
             "--machines",
@@ -179,7 +179,7 @@ public sealed partial class RunTests(NativePrograms programs) : IClassFixture<Na
             "gives_its_memory_to_system_calls"
         );
         Assert.True(code == 0, output);
-        Assert.Contains("local memory alone: userfaultfd is permitted here for user mode only", output);
+        Assert.Contains("falls back to local memory: userfaultfd is permitted here for user mode only", output);
     }
 
     [Fact]

@@ -38,7 +38,7 @@ public sealed class FullSilosTests
                 refusal = $"{(int)e.StatusCode} {e.ErrorCode}: {e.Message}";
             }
         }
-        Assert.StartsWith("507 ServiceUnavailable: The silos have no room", refusal);
+        Assert.StartsWith("507 ServiceUnavailable: The silos are out of capacity", refusal);
         Assert.True(stored > 5, $"{stored} objects");
         for (int i = 0; i < stored; i++)
         {

@@ -21,7 +21,7 @@ public sealed class RightsTests
         // Without its port it makes nothing, without its pages it has made the store.
         using S3Process without = S3Process.StartAt(there.Port, "--machines", cluster.Machines, "--http", "off");
         Assert.Equal(1, await without.ExitAsync());
-        Assert.Contains($"{there} can't be listened at", without.Errors);
+        Assert.Contains($"cannot listen on {there}", without.Errors);
         Assert.Empty(without.Output);
         using S3Process first = S3Process.Start("--machines", cluster.Machines, "--http", $"{there}");
         Assert.Equal(1, await first.ExitAsync());
@@ -163,7 +163,7 @@ public sealed class RightsTests
         Assert.Contains("can read --secret-key; use RUM_S3_SECRET_KEY", server.Errors);
         using S3Process second = S3Process.Start("--keys", directory.File("keys"));
         Assert.Equal(2, await second.ExitAsync());
-        Assert.Contains(":1: a key needs its secret", second.Errors);
+        Assert.Contains(":1: the access key must be followed", second.Errors);
         Assert.Contains(":2: 'mine=all'", second.Errors);
     }
 }

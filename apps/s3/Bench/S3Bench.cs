@@ -197,7 +197,7 @@ internal static class S3Bench
         while (await stream.ReadLineAsync() is { } line)
             if (line.Contains(word, StringComparison.Ordinal))
                 return;
-        throw new InvalidOperationException("a server ended before it served");
+        throw new InvalidOperationException("the server exited before it was ready");
     }
 
     private static int FreePort()

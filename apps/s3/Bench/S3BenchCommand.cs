@@ -6,7 +6,7 @@ namespace Rum.S3.Bench;
 internal sealed class S3BenchCommand : Command
 {
     public S3BenchCommand()
-        : base("bench", "Measures a server on a cluster")
+        : base("bench", "Benchmark a server on a cluster")
     {
         Hidden = true;
         var machines = new Option<string>("--machines") { DefaultValueFactory = static _ => "" };

@@ -57,7 +57,7 @@ internal sealed class BodyChecks : IDisposable
         {
             _saidMd5 = new byte[MD5.HashSizeInBytes];
             if (!Convert.TryFromBase64String(md5, _saidMd5, out int bytes) || bytes != _saidMd5.Length)
-                throw new S3Error(400, "InvalidDigest", "Content-MD5 isn't the Base64 of an MD5 sum.");
+                throw new S3Error(400, "InvalidDigest", "Content-MD5 is not a Base64-encoded MD5 digest.");
         }
         // Where an upload is completed they are the whole object's.
         bool areBodys = !(request.Method == "POST" && request.Query.Has("uploadId"));
@@ -133,7 +133,7 @@ internal sealed class BodyChecks : IDisposable
     {
         (Md5, byte[] sha256) = _sums?.End() ?? (_md5!.GetHashAndReset(), _sha256?.GetHashAndReset() ?? []);
         if (_saidMd5 is not null && !Md5.AsSpan().SequenceEqual(_saidMd5))
-            throw new S3Error(400, "BadDigest", "The body doesn't have the MD5 sum that Content-MD5 says.");
+            throw new S3Error(400, "BadDigest", "The MD5 digest of the body does not match Content-MD5.");
         if (
             _saidSha256 is not null
             && !Convert.ToHexString(sha256).Equals(_saidSha256, StringComparison.OrdinalIgnoreCase)
@@ -141,14 +141,14 @@ internal sealed class BodyChecks : IDisposable
             throw new S3Error(
                 400,
                 "XAmzContentSHA256Mismatch",
-                "The body doesn't have the hash that x-amz-content-sha256 says."
+                "The SHA-256 hash of the body does not match x-amz-content-sha256."
             );
         if (_checksum is null)
             return;
         string found = _checksum.End();
         string? said = _said ?? payload.Trailers.GetValueOrDefault(BodyChecksum.Header(_algorithm!));
         if (said is null && _isTrailerAnnounced && payload is ChunkedPayload)
-            throw new S3Error(400, "MalformedTrailerError", "The checksum that x-amz-trailer names didn't come.");
+            throw new S3Error(400, "MalformedTrailerError", "The checksum that x-amz-trailer names is missing.");
         if (said is not null && said != found)
             throw new S3Error(400, "BadDigest", $"The body's {_algorithm} is {found}, not {said}.");
         Other = $"{_algorithm}:{found}";

@@ -51,23 +51,20 @@ internal sealed class ChunkedPayload(PipeReader body, long length, SignatureChai
         _read += bytes;
         _chunkLeft -= bytes;
         if (_read > length)
-            throw S3Error.InvalidRequest(
-                $"The body has more than the {length} bytes that x-amz-decoded-content-length says."
-            );
+            throw S3Error.InvalidRequest($"The body is longer than x-amz-decoded-content-length ({length} bytes).");
         if (_chunkLeft == 0)
         {
             if (await LineAsync(cancellation) != "")
-                throw Malformed("a chunk is longer than it says");
+                throw Malformed("a chunk is longer than its declared size");
             CheckChunk();
         }
         return bytes;
     }
 
     private static S3Error Malformed(string why) =>
-        new(400, "InvalidChunkSizeError", $"The body's chunks can't be read: {why}.");
+        new(400, "InvalidChunkSizeError", $"The chunked body is malformed: {why}.");
 
-    private static S3Error Incomplete() =>
-        new(400, "IncompleteBody", "The body ended before all that was announced had come.");
+    private static S3Error Incomplete() => new(400, "IncompleteBody", "The body is shorter than its declared length.");
 
     // The next chunk's size; false: it was the last, of none.
     private async ValueTask<bool> NextAsync(CancellationToken cancellation)
@@ -82,7 +79,7 @@ internal sealed class ChunkedPayload(PipeReader body, long length, SignatureChai
                 out _chunkLeft
             ) || _chunkLeft is < 0 or > ChunkMax
         )
-            throw Malformed("a chunk's size is no number");
+            throw Malformed("a chunk size is not a number");
         if (chain is not null)
         {
             if (mark < 0 || !line.AsSpan(mark).StartsWith(Signature))
@@ -106,7 +103,7 @@ internal sealed class ChunkedPayload(PipeReader body, long length, SignatureChai
         Span<byte> hash = stackalloc byte[SHA256.HashSizeInBytes];
         _hash!.GetHashAndReset(hash);
         if (!chain.TryPart(hash, _signature))
-            throw new S3Error(403, "SignatureDoesNotMatch", "The signature of a part of the body isn't right.");
+            throw new S3Error(403, "SignatureDoesNotMatch", "The signature of a chunk does not match.");
     }
 
     private async ValueTask TrailersAsync(CancellationToken cancellation)
@@ -117,7 +114,7 @@ internal sealed class ChunkedPayload(PipeReader body, long length, SignatureChai
         {
             int colon = line.IndexOf(':');
             if (colon <= 0 || signed.Length > LineMax)
-                throw Malformed("what follows the last chunk is no header");
+                throw Malformed("the data after the last chunk is not a trailer");
             string name = line[..colon].ToLowerInvariant(),
                 value = line[(colon + 1)..].Trim();
             if (name == TrailerSignature)
@@ -133,11 +130,7 @@ internal sealed class ChunkedPayload(PipeReader body, long length, SignatureChai
             && signed.Length > 0
             && (signature is null || !chain.TryTrailer(signed.ToString(), signature))
         )
-            throw new S3Error(
-                403,
-                "SignatureDoesNotMatch",
-                "The signature of the headers behind the body isn't right."
-            );
+            throw new S3Error(403, "SignatureDoesNotMatch", "The signature of the trailers does not match.");
     }
 
     private async ValueTask<string> LineAsync(CancellationToken cancellation, bool mayEnd = false)
@@ -157,7 +150,7 @@ internal sealed class ChunkedPayload(PipeReader body, long length, SignatureChai
             if (ended)
                 return mayEnd && bytes == 0 ? "" : throw Incomplete();
             if (bytes > LineMax)
-                throw Malformed("a line has no end");
+                throw Malformed("a line is not terminated");
         }
     }
 }

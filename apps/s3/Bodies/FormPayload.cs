@@ -27,7 +27,7 @@ internal sealed class FormPayload(Stream body, long most, long min, long max) : 
         }
         catch (Exception e) when (IsBrokenForm(e))
         {
-            throw new S3Error(400, "IncompleteBody", $"The form ends within its file: {e.Message}");
+            throw new S3Error(400, "IncompleteBody", $"The form is truncated inside its file: {e.Message}");
         }
         _read += bytes;
         if (_read > max)
@@ -40,7 +40,7 @@ internal sealed class FormPayload(Stream body, long most, long min, long max) : 
             throw new S3Error(
                 400,
                 "EntityTooSmall",
-                $"Your proposed upload has {_read} bytes; the policy wants at least {min}."
+                $"Your proposed upload has {_read} bytes; the policy requires at least {min}."
             );
         return bytes;
     }

@@ -58,7 +58,7 @@ internal sealed class Access(ObjectStore store)
                 ? null
                 : store.Metadata.Read(tables => Refusal(tables, request, bucket, key, version, need, action));
         if (denied is not null || need == Need.Own)
-            throw S3Error.AccessDenied(denied ?? "Only an owner's key may do this.");
+            throw S3Error.AccessDenied(denied ?? "This operation requires an owner's access key.");
     }
 
     // Only the exact action can allow a request, but each action that the request implies can deny it.

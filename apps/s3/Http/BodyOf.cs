@@ -43,7 +43,7 @@ internal static class BodyOf
             if (!signed && kind != "STREAMING-UNSIGNED-PAYLOAD-TRAILER")
                 throw S3Error.NotImplemented($"x-amz-content-sha256: {kind}");
             if (signed && request.Caller?.Chain is null)
-                throw S3Error.AccessDenied("A body that is signed in parts needs a signed request.");
+                throw S3Error.AccessDenied("A body with signed chunks requires a signed request.");
             return new ChunkedPayload(
                 request.Http.Request.BodyReader,
                 Check(decoded),
@@ -63,15 +63,15 @@ internal static class BodyOf
             throw new S3Error(
                 400,
                 "EntityTooLarge",
-                $"The body has {payload.Length} bytes; here at most {XmlMax} are taken."
+                $"The body has {payload.Length} bytes; the limit for this operation is {XmlMax}."
             );
         using var checks = new BodyChecks(request);
         var bytes = new byte[payload.Length];
         if (await payload.FillAsync(bytes, request.Http.RequestAborted) < bytes.Length)
-            throw new S3Error(400, "IncompleteBody", "The body ended before all that was announced had come.");
+            throw new S3Error(400, "IncompleteBody", "The body is shorter than its declared length.");
         // The end is where the last signature is.
         if (await payload.ReadAsync(new byte[1], request.Http.RequestAborted) > 0)
-            throw S3Error.InvalidRequest("The body has more bytes than its length says.");
+            throw S3Error.InvalidRequest("The body is longer than its declared length.");
         checks.Append(bytes);
         checks.End(payload);
         return bytes;
@@ -90,7 +90,7 @@ internal static class BodyOf
             {
                 while (first.Read())
                     if (first.Depth > XmlDepthMax)
-                        throw S3Error.MalformedXml($"The body has elements {XmlDepthMax} deep in each other.");
+                        throw S3Error.MalformedXml($"The XML is nested more than {XmlDepthMax} levels deep.");
             }
             using var reader = XmlReader.Create(new MemoryStream(bytes), XmlSettings);
             XElement all = XElement.Load(reader);
@@ -103,7 +103,7 @@ internal static class BodyOf
         }
         catch (XmlException e)
         {
-            throw S3Error.MalformedXml($"The body isn't XML: {e.Message}");
+            throw S3Error.MalformedXml($"The body is not well-formed XML: {e.Message}");
         }
     }
 
@@ -116,9 +116,9 @@ internal static class BodyOf
             : throw new S3Error(
                 400,
                 "EntityTooLarge",
-                "An object or a part has at most 5 GiB; larger objects are uploaded in parts."
+                "One request can upload at most 5 GiB. Use a multipart upload for larger objects."
             );
 
     private static S3Error Missing(string header) =>
-        new(411, "MissingContentLength", $"{header} is needed: without it nobody knows how long the body is.");
+        new(411, "MissingContentLength", $"The {header} header is required.");
 }

@@ -123,7 +123,7 @@ internal sealed class OperationTable
             return operation;
         }
         if (word.Length == 0 && request.Method is not ("POST" or "GET" or "PUT" or "DELETE" or "HEAD"))
-            throw new S3Error(405, "MethodNotAllowed", $"{request.Method} isn't a method of S3.");
+            throw new S3Error(405, "MethodNotAllowed", $"{request.Method} is not an S3 method.");
         throw S3Error.NotImplemented(
             $"{request.Method} {(hasKey ? "of an object" : "of a bucket")}{(word.Length > 0 ? $" with ?{word}" : "")}"
         );

@@ -55,5 +55,5 @@ internal sealed class QueryValues
     private static string Decode(ReadOnlySpan<char> text) =>
         PercentCode.TryDecode(text, plusIsSpace: true, out byte[] bytes)
             ? Encoding.UTF8.GetString(bytes)
-            : throw S3Error.InvalidArgument("The query has a percent sign without two digits behind it.");
+            : throw S3Error.InvalidArgument("The query has a malformed percent-encoding.");
 }

@@ -17,20 +17,21 @@ internal sealed class S3Error(int status, string code, string message) : Excepti
 
     public static S3Error MalformedXml(string why) => new(400, "MalformedXML", why);
 
-    public static S3Error NoSuchBucket(string bucket) => new(404, "NoSuchBucket", $"There is no bucket '{bucket}'.");
+    public static S3Error NoSuchBucket(string bucket) =>
+        new(404, "NoSuchBucket", $"The bucket '{bucket}' does not exist.");
 
-    public static S3Error NoSuchKey() => new(404, "NoSuchKey", "There is no object of that name.");
+    public static S3Error NoSuchKey() => new(404, "NoSuchKey", "The specified key does not exist.");
 
-    public static S3Error NoSuchVersion() => new(404, "NoSuchVersion", "The object has no such version.");
+    public static S3Error NoSuchVersion() => new(404, "NoSuchVersion", "The specified version does not exist.");
 
     public static S3Error NoSuchUpload() =>
-        new(404, "NoSuchUpload", "There is no such multipart upload: it was completed or aborted, or never began.");
+        new(404, "NoSuchUpload", "The multipart upload does not exist. It may have been completed or aborted.");
 
     public static S3Error NotImplemented(string what) =>
-        new(501, "NotImplemented", $"{what} isn't built; docs/S3.md lists what is.");
+        new(501, "NotImplemented", $"{what} is not implemented. docs/S3.md lists the supported features.");
 
     public static S3Error PreconditionFailed(string condition) =>
-        new(412, "PreconditionFailed", $"{condition} didn't hold.");
+        new(412, "PreconditionFailed", $"The precondition {condition} failed.");
 
-    public static S3Error Full(string why) => new(507, "ServiceUnavailable", $"The silos have no room: {why}");
+    public static S3Error Full(string why) => new(507, "ServiceUnavailable", $"The silos are out of capacity: {why}");
 }

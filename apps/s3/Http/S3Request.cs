@@ -40,9 +40,9 @@ internal sealed class S3Request
         }
         RawPath = path;
         if (!PercentCode.TryDecode(path, plusIsSpace: false, out byte[] bytes))
-            throw new S3Error(400, "InvalidURI", "The path has a percent sign without two digits behind it.");
+            throw new S3Error(400, "InvalidURI", "The path has a malformed percent-encoding.");
         if (!Utf8.IsValid(bytes))
-            throw new S3Error(400, "InvalidURI", "The path isn't UTF-8.");
+            throw new S3Error(400, "InvalidURI", "The path is not valid UTF-8.");
         Path = bytes;
         Query = new QueryValues(question < 0 ? "" : target.AsSpan(question + 1));
 
@@ -63,7 +63,7 @@ internal sealed class S3Request
             throw new S3Error(
                 400,
                 "KeyTooLongError",
-                $"The name has {Key.Length} bytes; at most {KeyBytesMax} can be had."
+                $"The object key has {Key.Length} bytes; the limit is {KeyBytesMax}."
             );
     }
 

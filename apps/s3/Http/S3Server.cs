@@ -167,7 +167,7 @@ internal sealed class S3Server : IAsyncDisposable
         if (request.Bucket.Length == 0)
         {
             if (request.Method != "GET")
-                throw new S3Error(405, "MethodNotAllowed", "Here only a list of the buckets can be had.");
+                throw new S3Error(405, "MethodNotAllowed", "Only GET (ListBuckets) is allowed without a bucket.");
             if (request.Caller is null)
                 throw S3Error.AccessDenied();
             await _operations.Buckets.RunAsync(request);
@@ -223,7 +223,7 @@ internal sealed class S3Server : IAsyncDisposable
                 return new S3Error(
                     500,
                     "InternalError",
-                    "We encountered an internal error. Please try again. The server's log says more."
+                    "We encountered an internal error. Please try again. The server's log has details."
                 );
         }
     }

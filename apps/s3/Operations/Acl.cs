@@ -141,7 +141,9 @@ internal static class Acl
         if (permission is "READ_ACP" or "WRITE_ACP")
             throw S3Error.NotImplemented($"A grant of {permission}");
         if (permission is not (Read or Write or Full))
-            throw S3Error.InvalidArgument($"'{permission}' can't be granted: READ, WRITE and FULL_CONTROL can.");
+            throw S3Error.InvalidArgument(
+                $"'{permission}' is not a valid permission. Use READ, WRITE or FULL_CONTROL."
+            );
         switch (kind.ToUpperInvariant())
         {
             case "URI":
@@ -151,12 +153,12 @@ internal static class Acl
             case "ID":
                 return grantee.Length > 0 && !grantee.Any(char.IsWhiteSpace)
                     ? new Grant(permission, grantee)
-                    : throw S3Error.InvalidArgument($"'{grantee}' is no key's name.");
+                    : throw S3Error.InvalidArgument($"'{grantee}' is not a valid access key.");
             default:
                 throw new S3Error(
                     400,
                     "UnresolvableGrantByEmailAddress",
-                    "Keys have no e-mail addresses here: grant it to a key's name, as an ID."
+                    "Users have no email addresses. Specify the grantee's access key as its ID."
                 );
         }
     }

@@ -108,8 +108,8 @@ internal sealed class BucketOperations(ObjectStore store, string region, TimePro
             throw new S3Error(
                 400,
                 "InvalidBucketName",
-                $"'{name}' can't be a bucket's name: 3 to 63 small letters, digits, "
-                    + "hyphens and dots are, with a letter or digit at both ends."
+                $"'{name}' is not a valid bucket name. Use 3 to 63 lowercase letters, digits, "
+                    + "hyphens and dots, with a letter or digit at both ends."
             );
     }
 }

@@ -126,12 +126,12 @@ internal sealed class BucketPolicy
             ignoreCase
         );
 
-    private static S3Error Malformed(string why) => new(400, "MalformedPolicy", $"The policy can't be read: {why}.");
+    private static S3Error Malformed(string why) => new(400, "MalformedPolicy", $"The policy is malformed: {why}.");
 
     // Truth values and numbers may stand without quotes.
     private static string Text(JsonElement one) =>
         one.ValueKind is JsonValueKind.Object or JsonValueKind.Array or JsonValueKind.Null
-            ? throw new FormatException($"'{one}' must be a text")
+            ? throw new FormatException($"'{one}' must be a string")
             : one.ToString();
 
     private sealed record Statement(

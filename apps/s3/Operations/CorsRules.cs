@@ -32,7 +32,7 @@ internal sealed class CorsRules
                     $"Found unsupported HTTP method in CORS config. Unsupported method is {method}"
                 );
             if (!rule.Exposed.Append(rule.MaxAge).All(static text => HeaderText.IsValue(text)))
-                throw S3Error.MalformedXml("ExposeHeader or MaxAgeSeconds has letters that HTTP can't send.");
+                throw S3Error.MalformedXml("ExposeHeader or MaxAgeSeconds has characters that HTTP does not allow.");
             rules._rules.Add(rule);
         }
         return rules._rules.Count > 0 ? rules : throw S3Error.MalformedXml("There must be at least one CORSRule.");

@@ -39,11 +39,7 @@ internal sealed class FormOperations(
                 "Bucket POST must be of the enclosure-type multipart/form-data"
             );
         long length = request.Http.Request.ContentLength
-            ?? throw new S3Error(
-                411,
-                "MissingContentLength",
-                "Content-Length is needed: without it nobody knows how long the form is."
-            );
+            ?? throw new S3Error(411, "MissingContentLength", "The Content-Length header is required.");
         var reader = new MultipartReader(
             HeaderUtilities.RemoveQuotes(type.Boundary).ToString(),
             request.Http.Request.Body
@@ -74,7 +70,7 @@ internal sealed class FormOperations(
         throw S3Error.InvalidArgument("POST requires exactly one file upload per request.");
     }
 
-    private static S3Error Malformed(string why) => new(400, "MalformedPOSTRequest", $"The form can't be read: {why}.");
+    private static S3Error Malformed(string why) => new(400, "MalformedPOSTRequest", $"The form is malformed: {why}.");
 
     private static async Task<MultipartSection?> NextAsync(MultipartReader reader, CancellationToken cancellation)
     {
@@ -142,7 +138,7 @@ internal sealed class FormOperations(
             throw new S3Error(
                 400,
                 "KeyTooLongError",
-                $"The name has {key.Length} bytes; at most {S3Request.KeyBytesMax} can be had."
+                $"The object key has {key.Length} bytes; the limit is {S3Request.KeyBytesMax}."
             );
         (long min, long max) = (0, BodyOf.ObjectMax);
         if (fields.TryGetValue("policy", out string? policy))
@@ -150,7 +146,7 @@ internal sealed class FormOperations(
             request.Caller = signatures.CheckForm(fields, policy)
                 ?? oldSignatures.CheckForm(fields, policy)
                 ?? throw S3Error.InvalidArgument(
-                    "Bucket POST must contain a field named 'X-Amz-Signature' where it has a policy."
+                    "Bucket POST must contain a field named 'X-Amz-Signature' if it has a policy."
                 );
             fields["bucket"] = request.Bucket;
             (min, max) = PostPolicy.Check(policy, fields, time.GetUtcNow());

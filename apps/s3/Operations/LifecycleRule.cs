@@ -62,7 +62,7 @@ internal sealed record LifecycleRule(
                         out DateTimeOffset day
                     )
                         ? day
-                    : throw S3Error.MalformedXml("An expiration's Date is no date."),
+                    : throw S3Error.MalformedXml("The Date of an Expiration is not a valid date."),
                 DaysOf(rule.Element("NoncurrentVersionExpiration")?.Element("NoncurrentDays")),
                 DaysOf(rule.Element("AbortIncompleteMultipartUpload")?.Element("DaysAfterInitiation")),
                 DaysOf(rule.Element("NoncurrentVersionExpiration")?.Element("NewerNoncurrentVersions")) ?? 0,

@@ -21,11 +21,11 @@ internal sealed partial class ObjectOperations
         if (question >= 0)
             (version, text) = (text[(question + 11)..], text[..question]);
         if (!PercentCode.TryDecode(text.AsSpan().TrimStart('/'), plusIsSpace: false, out byte[] name))
-            throw S3Error.InvalidArgument($"{Source} has a percent sign without two digits behind it.");
+            throw S3Error.InvalidArgument($"{Source} has a malformed percent-encoding.");
         // Some clients encode the slash behind the bucket, too.
         int slash = name.AsSpan().IndexOf((byte)'/');
         if (slash <= 0 || slash == name.Length - 1)
-            throw S3Error.InvalidArgument($"{Source} must be BUCKET/NAME.");
+            throw S3Error.InvalidArgument($"{Source} must be BUCKET/KEY.");
         return (Encoding.UTF8.GetString(name, 0, slash), name[(slash + 1)..], version);
     }
 

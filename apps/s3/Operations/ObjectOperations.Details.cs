@@ -155,7 +155,7 @@ internal sealed partial class ObjectOperations
         (Bucket bucket, StoredObject version) = Find(request);
         string[] wanted = (
             request.Header("x-amz-object-attributes")
-            ?? throw S3Error.InvalidArgument("x-amz-object-attributes is needed.")
+            ?? throw S3Error.InvalidArgument("The x-amz-object-attributes header is required.")
         ).Split(',', StringSplitOptions.TrimEntries);
         AddVersion(request.Http.Response.Headers, bucket, version);
         request.Http.Response.Headers.LastModified = version.Created.ToString(

@@ -217,7 +217,7 @@ internal sealed partial class ObjectOperations(ObjectStore store, Access access,
             int most = (int)Math.Min(left, PieceBytes);
             int bytes = await store.ReadAsync(version.Runs, at, body.GetMemory(most)[..most]);
             if (bytes == 0)
-                throw new InvalidOperationException($"The object ends {left} bytes before its end.");
+                throw new InvalidOperationException($"The stored object is {left} bytes too short.");
             body.Advance(bytes);
             (at, left) = (at + bytes, left - bytes);
             if ((await body.FlushAsync(http.RequestAborted)).IsCompleted)

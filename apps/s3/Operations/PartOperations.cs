@@ -23,7 +23,7 @@ internal sealed class PartOperations(ObjectStore store, TimeProvider time)
         string name = Convert.ToHexStringLower(RandomNumberGenerator.GetBytes(24));
         string? checksum = request.Header("x-amz-checksum-algorithm")?.ToUpperInvariant();
         if (checksum is not null && !BodyChecksum.Names.Contains(checksum))
-            throw S3Error.InvalidRequest($"x-amz-checksum-algorithm: there is no '{checksum}' here.");
+            throw S3Error.InvalidRequest($"The checksum algorithm '{checksum}' is not supported.");
         string headers = StoredHeaders.From(request.Http.Request.Headers);
         string? tags = Tagging.FromHeader(request.Header("x-amz-tagging")),
             acl = Acl.FromHeader(request);
@@ -158,7 +158,7 @@ internal sealed class PartOperations(ObjectStore store, TimeProvider time)
                         : throw new S3Error(
                             400,
                             "InvalidPart",
-                            $"Part {one.Number} isn't there with the ETag '{one.ETag}'."
+                            $"Part {one.Number} with the ETag '{one.ETag}' was not found."
                         )
                 ),
             ];

@@ -146,7 +146,7 @@ internal sealed class PolicyCondition
                 ? there.Length * 8
                 : int.Parse(network.AsSpan(slash + 1), NumberStyles.None, CultureInfo.InvariantCulture);
         if (bits > there.Length * 8)
-            throw new FormatException($"'{network}' is no network");
+            throw new FormatException($"'{network}' is not a valid network");
         if (there.Length != asked.Length)
             return false;
         for (int i = 0; i < bits; i++)

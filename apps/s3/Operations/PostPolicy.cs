@@ -97,7 +97,8 @@ internal static class PostPolicy
         }
     }
 
-    private static string TextOf(JsonElement one) => one.GetString() ?? throw new FormatException("null is no text");
+    private static string TextOf(JsonElement one) =>
+        one.GetString() ?? throw new FormatException("null is not a string");
 
     private static long Number(JsonElement one) =>
         long.Parse(one.ToString(), NumberStyles.None, CultureInfo.InvariantCulture);

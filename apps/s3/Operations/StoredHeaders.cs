@@ -36,7 +36,7 @@ internal static class StoredHeaders
             if (!isMeta && !Kept.Contains(name))
                 continue;
             if (!HeaderText.IsName(name) || !HeaderText.IsValue(value))
-                throw S3Error.InvalidArgument($"The header {name} has letters that HTTP can't send back.");
+                throw S3Error.InvalidArgument($"The header {name} has characters that HTTP does not allow.");
             if (isMeta && (meta += name.Length - Meta.Length + value.Length) > MetaMax)
                 throw new S3Error(400, "MetadataTooLarge", $"The x-amz-meta- headers have more than {MetaMax} bytes.");
             if (name == "content-encoding")

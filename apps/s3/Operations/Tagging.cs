@@ -35,10 +35,14 @@ internal static class Tagging
     private static string? Join(List<(string Name, string Value)> tags, int max)
     {
         if (tags.Count > max)
-            throw new S3Error(400, "BadRequest", $"There can be {max} tags, not {tags.Count}.");
+            throw new S3Error(400, "BadRequest", $"The request has {tags.Count} tags; the limit is {max}.");
         foreach ((string name, string value) in tags)
             if (name.Length is 0 or > 128 || value.Length > 256)
-                throw new S3Error(400, "InvalidTag", "A tag's name has 1 to 128 characters, its value up to 256.");
+                throw new S3Error(
+                    400,
+                    "InvalidTag",
+                    "A tag key must have 1 to 128 characters, and a value at most 256."
+                );
         if (tags.DistinctBy(static tag => tag.Name).Count() < tags.Count)
             throw new S3Error(400, "InvalidTag", "Cannot provide multiple Tags with the same key");
         return tags.Count == 0

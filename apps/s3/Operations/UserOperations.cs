@@ -22,10 +22,10 @@ internal sealed class UserOperations(ObjectStore store, Keyring keys)
     public async Task RunAsync(S3Request request)
     {
         if (request.Caller is not { Key.IsOwner: true })
-            throw S3Error.AccessDenied("Only an owner's key may do this.");
+            throw S3Error.AccessDenied("This operation requires an owner's access key.");
         string[] names = Encoding.UTF8.GetString(request.Key).Split('/', 2);
         if (names[0] != "users")
-            throw new S3Error(404, "NoSuchKey", "There is no such page.");
+            throw new S3Error(404, "NoSuchKey", "This endpoint does not exist.");
         switch (request.Method)
         {
             case "GET" when names.Length == 1:
@@ -57,7 +57,7 @@ internal sealed class UserOperations(ObjectStore store, Keyring keys)
                 request.Http.Response.StatusCode = StatusCodes.Status204NoContent;
                 break;
             default:
-                throw new S3Error(405, "MethodNotAllowed", "Users can be listed, added and removed.");
+                throw new S3Error(405, "MethodNotAllowed", "Use GET, POST or DELETE to manage users.");
         }
     }
 
@@ -67,7 +67,7 @@ internal sealed class UserOperations(ObjectStore store, Keyring keys)
             throw new S3Error(
                 409,
                 "OperationAborted",
-                $"'{id}' is the first key, or one of the server's settings: change it there."
+                $"'{id}' is the initial access key or comes from the server's settings; change it there."
             );
     }
 }

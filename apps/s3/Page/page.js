@@ -111,7 +111,7 @@ async function showObjects() {
     const details = `${bytes(Number(texts(one, 'Size')[0]))}, ${new Date(texts(one, 'LastModified')[0]).toLocaleString()}`;
     add(short, details, signed(who, 'GET', path, { 'response-content-disposition': `attachment; filename*=UTF-8''${saved}` }, LINK_SECONDS),
       button('Share', short, async () => {
-        if (who) prompt('Whoever has this link can read it for a day:', signed(who, 'GET', path, {}, LINK_SECONDS));
+        if (who) prompt('Anyone with this link can download the object for one day:', signed(who, 'GET', path, {}, LINK_SECONDS));
       }),
       button('Delete', short, async () => {
         if (!confirm(`Delete ${short}?`)) return;
@@ -138,7 +138,7 @@ function upload(/** @type {File} */ file) {
     });
     request.addEventListener('loadend', () => {
       if (request.status === 200) row.remove();
-      else state.textContent = request.status === 0 ? 'The connection broke: try again.' : texts(xml(request.responseText), 'Message')[0] ?? `The server answered ${request.status}.`;
+      else state.textContent = request.status === 0 ? 'The connection was lost. Try again.' : texts(xml(request.responseText), 'Message')[0] ?? `The server answered ${request.status}.`;
       done(undefined);
     });
     request.open('PUT', link);

@@ -18,7 +18,7 @@ internal static class KeyLine
     public static AccessKey Parse(string id, string secret, string rights) =>
         TryParse($"{id} {secret} {rights}", out AccessKey? key, out string error)
             ? key
-            : throw new InvalidDataException($"The stored key {id} can't be read: {error}");
+            : throw new InvalidDataException($"The stored access key {id} is malformed: {error}");
 
     /// <summary>Reads one; false: <paramref name="error"/> says what is wrong.</summary>
     public static bool TryParse(string line, [NotNullWhen(true)] out AccessKey? key, out string error)
@@ -27,7 +27,7 @@ internal static class KeyLine
         string[] words = line.Split((char[]?)null, StringSplitOptions.RemoveEmptyEntries);
         if (words.Length < 2)
         {
-            error = "a key needs its secret behind it";
+            error = "the access key must be followed by its secret key";
             return false;
         }
         var rights = new Dictionary<string, BucketRight>();

@@ -80,7 +80,7 @@ internal sealed class SignatureV2(Func<string, AccessKey?> keys, TimeProvider ti
             throw new S3Error(
                 403,
                 "RequestTimeTooSkewed",
-                $"The request says that it is {then.UtcDateTime:u}, here it is {time.GetUtcNow().UtcDateTime:u}: "
+                $"The request time is {then.UtcDateTime:u}, but the server time is {time.GetUtcNow().UtcDateTime:u}: "
                     + "set the client's clock."
             );
         return Check(request, said[..colon], said[(colon + 1)..], request.Header("x-amz-date") is null ? date! : "");
@@ -110,11 +110,11 @@ internal sealed class SignatureV2(Func<string, AccessKey?> keys, TimeProvider ti
         );
         return Secrets.Equal(right, signature)
             ? new Caller(key, null)
-            : throw new S3Error(403, "SignatureDoesNotMatch", "The signature isn't right: check the secret key.");
+            : throw new S3Error(403, "SignatureDoesNotMatch", "The signature does not match. Check the secret key.");
     }
 
     private AccessKey Find(string id) =>
-        keys(id) ?? throw new S3Error(403, "InvalidAccessKeyId", $"There is no access key '{id}'.");
+        keys(id) ?? throw new S3Error(403, "InvalidAccessKeyId", $"The access key '{id}' does not exist.");
 
     private Caller Check(S3Request request, string id, string signature, string date)
     {

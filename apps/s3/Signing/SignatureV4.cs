@@ -65,7 +65,7 @@ internal sealed class SignatureV4(Func<string, AccessKey?> keys, TimeProvider ti
             throw new S3Error(
                 403,
                 "RequestTimeTooSkewed",
-                $"The request says that it is {date.UtcDateTime:u}, here it is {time.GetUtcNow().UtcDateTime:u}: "
+                $"The request time is {date.UtcDateTime:u}, but the server time is {time.GetUtcNow().UtcDateTime:u}: "
                     + "set the client's clock."
             );
         return Check(request, credential, signed, signature, date, request.Header("x-amz-content-sha256") ?? Unsigned);
@@ -83,7 +83,7 @@ internal sealed class SignatureV4(Func<string, AccessKey?> keys, TimeProvider ti
             || query["X-Amz-Date"] is not { } said
         )
             throw Malformed(
-                "X-Amz-Credential, X-Amz-SignedHeaders and X-Amz-Date are needed",
+                "X-Amz-Credential, X-Amz-SignedHeaders and X-Amz-Date are required",
                 "AuthorizationQueryParametersError"
             );
         if (
@@ -128,7 +128,7 @@ internal sealed class SignatureV4(Func<string, AccessKey?> keys, TimeProvider ti
         new(
             403,
             "SignatureDoesNotMatch",
-            "The signature isn't right: check the secret key. A proxy that changes path or headers has the same effect."
+            "The signature does not match. Check the secret key, and that no proxy changes the path or headers."
         );
 
     private static byte[] SigningKey(AccessKey key, ReadOnlySpan<string> scope)
@@ -140,7 +140,7 @@ internal sealed class SignatureV4(Func<string, AccessKey?> keys, TimeProvider ti
     }
 
     private static S3Error Malformed(string why, string code = "AuthorizationHeaderMalformed") =>
-        new(400, code, $"The signature can't be read: {why}.");
+        new(400, code, $"The signature is malformed: {why}.");
 
     private static DateTimeOffset DateOf(string? text) =>
         DateTimeOffset.TryParseExact(
@@ -161,7 +161,7 @@ internal sealed class SignatureV4(Func<string, AccessKey?> keys, TimeProvider ti
             : throw S3Error.AccessDenied("AWS authentication requires a valid Date or x-amz-date header");
 
     private AccessKey Find(string id) =>
-        keys(id) ?? throw new S3Error(403, "InvalidAccessKeyId", $"There is no access key '{id}'.");
+        keys(id) ?? throw new S3Error(403, "InvalidAccessKeyId", $"The access key '{id}' does not exist.");
 
     private Caller Check(
         S3Request request,
@@ -179,7 +179,7 @@ internal sealed class SignatureV4(Func<string, AccessKey?> keys, TimeProvider ti
         string id = string.Join('/', parts[..^4]),
             scope = string.Join('/', parts[^4..]);
         if (parts[^4] != date.UtcDateTime.ToString("yyyyMMdd", CultureInfo.InvariantCulture))
-            throw Malformed("the credential has another day than the request");
+            throw Malformed("the credential's date differs from the request's");
         AccessKey key = Find(id);
 
         byte[] canonical = Encoding.Latin1.GetBytes(Canonical(request, signedHeaders, payload));

@@ -39,7 +39,9 @@ internal sealed partial class Change
             range.Start
         );
         if (free.Length == 0 || free.End < range.End)
-            throw new InvalidOperationException($"The range {range} was to be taken, but isn't free: {free}.");
+            throw new InvalidOperationException(
+                $"The range {range} cannot be allocated because it is not free: {free}."
+            );
         if (free.Start < range.Start)
             Database.Do("UPDATE free SET length = ?2 WHERE start = ?1", free.Start, range.Start - free.Start);
         else
@@ -67,7 +69,7 @@ internal sealed partial class Change
             start
         );
         if (before.End > start)
-            throw new InvalidOperationException($"The range {range} was to be given back, but is free: {before}.");
+            throw new InvalidOperationException($"The range {range} cannot be released because it is free: {before}.");
         Run behind = Database.First("SELECT start, length FROM free WHERE start = ?1", ReadRun, end);
         if (behind.Length > 0)
         {

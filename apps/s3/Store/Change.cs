@@ -53,8 +53,12 @@ internal sealed partial class Change(Database database) : Tables(database)
         if (TryBucket(name) is { } there)
         {
             throw there.Owner == owner
-                ? new S3Error(409, "BucketAlreadyOwnedByYou", $"The bucket '{name}' is yours already.")
-                : new S3Error(409, "BucketAlreadyExists", $"There is a bucket '{name}' already.");
+                ? new S3Error(
+                    409,
+                    "BucketAlreadyOwnedByYou",
+                    $"The bucket '{name}' already exists and is owned by you."
+                )
+                : new S3Error(409, "BucketAlreadyExists", $"The bucket '{name}' already exists.");
         }
         Database.Do(
             "INSERT INTO bucket (name, created, owner) VALUES (?1, ?2, ?3)",
@@ -72,7 +76,7 @@ internal sealed partial class Change(Database database) : Tables(database)
             throw new S3Error(
                 403,
                 "QuotaExceeded",
-                $"The bucket has {bucket.Bytes} bytes and may have {quota}; {more} more don't fit."
+                $"The bucket uses {bucket.Bytes} of its {quota} bytes; {more} more would exceed its quota."
             );
     }
 
@@ -83,7 +87,7 @@ internal sealed partial class Change(Database database) : Tables(database)
             throw new S3Error(
                 409,
                 "BucketNotEmpty",
-                $"The bucket '{bucket.Name}' isn't "
+                $"The bucket '{bucket.Name}' is not "
                     + $"empty{(bucket.Versioning == Versioning.Off ? "" : "; old versions and delete markers count")}."
             );
         foreach (Upload upload in Uploads(bucket))

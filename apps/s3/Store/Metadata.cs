@@ -45,7 +45,7 @@ internal sealed class Metadata : IAsyncDisposable
         long version = (long)_database.Value("PRAGMA user_version")!;
         if (version > Schema.Version)
             throw new InvalidOperationException(
-                $"The store is of version {version}, this program knows {Schema.Version}: run a newer one."
+                $"The store has format {version}, but this server supports {Schema.Version}. Upgrade rum-s3."
             );
         if (version == 0)
         {

@@ -16,13 +16,13 @@ internal sealed partial class ObjectStore
     public async Task<IReadOnlyList<Run>> StoreAsync(Payload payload, BodyChecks checks, CancellationToken cancellation)
     {
         if (!_space.TryClaim(payload.Length, out Run run))
-            throw S3Error.Full("the store's file has no range of that size.");
+            throw S3Error.Full("the data file has no free range of that size.");
         try
         {
             await MarkAsync(run);
             long bytes = await WriteAsync(run, payload, checks, cancellation);
             if (bytes != run.Length && !payload.MayBeShorter)
-                throw new S3Error(400, "IncompleteBody", $"{bytes} bytes came, {run.Length} were announced.");
+                throw new S3Error(400, "IncompleteBody", $"Received {bytes} of the declared {run.Length} bytes.");
             checks.End(payload);
             Counters.Receive(bytes);
             Run stored = new(run.Start, bytes),
@@ -78,7 +78,7 @@ internal sealed partial class ObjectStore
                 if (bytes == 0)
                     break;
                 if (at + bytes > run.Length)
-                    throw S3Error.InvalidRequest("The body has more bytes than its length says.");
+                    throw S3Error.InvalidRequest("The body is longer than its declared length.");
                 piece.Begin(_data, run.Start + at, bytes, checks, isLarge);
                 at += bytes;
             }

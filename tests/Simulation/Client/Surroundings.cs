@@ -47,6 +47,9 @@ internal abstract class Surroundings
     /// <summary>The segment that all processes know by name, once it exists.</summary>
     public SegmentModel? Named { get; set; }
 
+    /// <summary>How the named segment is allocated.</summary>
+    public virtual SegmentFlags NamedFlags => SegmentFlags.None;
+
     /// <summary>Whether writer and readers are at the same pages.</summary>
     public virtual bool Duel => false;
 

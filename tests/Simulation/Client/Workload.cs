@@ -93,7 +93,7 @@ internal sealed partial class Workload(World world, Surroundings scenario)
             {
                 foreach (
                     long w in Ask(
-                        new Allocate(process.Session, Key, Bytes, scenario.Copies, SegmentFlags.None, default)
+                        new Allocate(process.Session, Key, Bytes, scenario.Copies, scenario.NamedFlags, default)
                     )
                 )
                     yield return w;

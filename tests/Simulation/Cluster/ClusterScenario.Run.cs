@@ -146,6 +146,7 @@ internal sealed partial class ClusterScenario
         _chronicle.NowNs = World.NowNs;
         _cluster.Poll();
         _progress.CheckQueues();
+        _operators?.CheckReservations();
         if (Flushes)
             _snapshots.Check();
         if (++_rounds % 16 == 0)

@@ -29,6 +29,7 @@ internal sealed partial class ClusterScenario : Surroundings, ISiloHost, IDispos
     private readonly ProgressChecks _progress;
     private readonly SnapshotChecks _snapshots;
     private readonly ClusterFaults _faults;
+    private readonly OperatorFaults? _operators;
     private readonly BadLink _badLink;
     private readonly PageLedger _ledger;
     private readonly SimulatedNetwork _network;
@@ -138,6 +139,8 @@ internal sealed partial class ClusterScenario : Surroundings, ISiloHost, IDispos
         }
         if (trouble.HasFlag(ClusterTrouble.BadLink))
             _badLink.Spoil();
+        else if (trouble.HasFlag(ClusterTrouble.Operators))
+            (_operators = new OperatorFaults(World, Truth, _story, _cluster)).Schedule();
         else
             _faults.Schedule();
         if (trouble.HasFlag(ClusterTrouble.Clocks))
@@ -149,6 +152,9 @@ internal sealed partial class ClusterScenario : Surroundings, ISiloHost, IDispos
     public World World { get; }
 
     public Truth Truth { get; }
+
+    public override SegmentFlags NamedFlags =>
+        _trouble.HasFlag(ClusterTrouble.Operators) ? SegmentFlags.Sparse : SegmentFlags.None;
 
     /// <inheritdoc cref="RunStory.Counts"/>
     public SortedDictionary<string, long> Story => _story.Counts;

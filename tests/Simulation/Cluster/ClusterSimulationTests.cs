@@ -40,6 +40,17 @@ public sealed class ClusterSimulationTests
         RunAll(ClusterTrouble.PowerCuts, Seeds / 4, "power cuts");
 
     [Fact]
+    public void Silos_that_stop_with_a_permit_lose_nothing_and_keep_within_their_reservations() =>
+        RunAll(
+            ClusterTrouble.Operators,
+            SeedCount.Or(4, 20),
+            "stops permitted",
+            "stops refused",
+            nameof(ReserveSparse),
+            nameof(BindTenant)
+        );
+
+    [Fact]
     public void Nobody_is_removed_for_one_bad_link() =>
         RunAll(ClusterTrouble.BadLink, SeedCount.Or(5, 10), "bad links between silos", "bad links to clients");
 

@@ -23,4 +23,7 @@ internal enum ClusterTrouble
 
     /// <summary>All frames are sealed, by keys that processes make anew when they start.</summary>
     Keys = 32,
+
+    /// <summary>Silos stop only with a permit, tenants change, and the named segment is sparse.</summary>
+    Operators = 1024,
 }

@@ -8,7 +8,7 @@ using Rum.Transport.Tests.Conformance;
 namespace Rum.Transport.Tests.Keys;
 
 /// <summary>What a silo with keys takes, and from whom; in one thread and in the time of a simulated network.</summary>
-public sealed unsafe class SealedDriverTests : IDisposable
+public sealed unsafe partial class SealedDriverTests : IDisposable
 {
     private const long Second = 1_000_000_000;
 
@@ -41,16 +41,17 @@ public sealed unsafe class SealedDriverTests : IDisposable
     }
 
     [Fact]
-    public void A_stranger_gets_no_answer_and_whoever_has_another_clusters_key_neither()
+    public void A_client_without_a_key_gets_no_answer_and_one_with_a_wrong_key_only_a_refusal()
     {
         SimulatedDriver stranger = _network.CreateEndpoint();
         Send(stranger, FrameType.Read, 1);
         Assert.Empty(Received(stranger, _silo));
+        Assert.DoesNotContain(_sent, happened => happened.From == _place.Number);
         SealedDriver other = Program(TestKeys.OtherRoot);
         Send(other, FrameType.Read, 1);
         Assert.Empty(Received(other, _silo));
         Assert.Equal((1, 1), (_silo.Seals.Refused[(int)SealFault.Plain], _silo.Seals.Refused[(int)SealFault.WrongKey]));
-        Assert.DoesNotContain(_sent, happened => happened.From == _place.Number);
+        Assert.Equal(FrameHeader.Size, Assert.Single(_sent, happened => happened.From == _place.Number).Bytes);
     }
 
     /// <summary>A cluster gets keys while it runs: the same sockets, the same programs.</summary>

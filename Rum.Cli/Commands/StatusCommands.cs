@@ -24,10 +24,10 @@ internal static class StatusCommands
             async (parsed, cancellation) =>
             {
                 using CommandCouncil council = options.OpenCouncil(parsed, cancellation);
-                ClusterReport report = ReportMapper.Report(
-                    (await council.AskAsync<StatusAnswer>(new Describe())).Status
-                );
-                report = SiloUse.AddTo(report);
+                ClusterStatus status = (await council.AskAsync<StatusAnswer>(new Describe())).Status;
+                ClusterReport report = SiloUse.AddTo(ReportMapper.Report(status));
+                if (status.Details is null)
+                    report = await SiloVersionQuery.AddToAsync(report, cancellation);
                 if (parsed.GetValue(options.Json))
                     Report.Json(report, ReportJson.Default.ClusterReport);
                 else

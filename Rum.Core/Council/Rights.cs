@@ -17,7 +17,7 @@ public static class Rights
             return null;
         return request switch
         {
-            CommandRequest { Command: OpenSession } or Describe or GetServedView => null,
+            CommandRequest { Command: OpenSession } or Describe or GetServedView or GetSiloFacts => null,
             CommandRequest { Command: CloseSession close } => OfSession(asker, close.Session),
             CommandRequest
             {

@@ -35,6 +35,13 @@ internal sealed record SiloFacts(string Version, int Level)
     public static SiloFacts OfRelease { get; } = new(FeatureLevel.ReleasedVersion, FeatureLevel.Released);
 }
 
+/// <summary>Asks the receiving silo, whoever leads, about itself. Answered by <see cref="SiloFactsAnswer"/>.</summary>
+internal sealed record GetSiloFacts : CouncilRequest;
+
+/// <summary>Answers <see cref="GetSiloFacts"/> with the silo's version and level.</summary>
+internal sealed record SiloFactsAnswer(RumError Error, string Message, ulong Decree, ulong ViewDecree, SiloFacts Facts)
+    : CouncilAnswer(Error, Message, Decree, ViewDecree);
+
 /// <summary>The part of the answer to a silo's heartbeat that 0.1 silos cannot decode.</summary>
 /// <param name="TenantsDecree">See <see cref="TenantsAnswer.ChangedIn"/>.</param>
 /// <param name="Reservation">The silo's reservation for sparse pages; null below feature level 1.</param>

@@ -182,7 +182,11 @@ public sealed partial class ControlPlane : IControlSink, IDisposable
 
     private void Take(ControlRequest request, CouncilRequest decoded)
     {
-        if (decoded is GetServedView)
+        if (decoded is GetSiloFacts)
+        {
+            Answer(request, new SiloFactsAnswer(RumError.None, "", 0, 0, SiloFacts.OfThisBuild));
+        }
+        else if (decoded is GetServedView)
         {
             ClusterView? view = View?.Invoke();
             Answer(request, new ViewAnswer(RumError.None, "", view?.Decree ?? 0, view?.Decree ?? 0, view));

@@ -78,7 +78,7 @@ public sealed class RemoteCouncil : ICouncil, IDisposable
     private CouncilAnswer Ask(CouncilRequest request, CancellationToken cancellation)
     {
         CouncilAnswer answer = AskOnce(request, cancellation);
-        if (!IsUnreadable(answer))
+        if (!IsUnreadable(answer) || request is GetSiloFacts)
             return answer;
         IPEndPoint refusing = Address;
         CouncilAnswer released = AskOnce(request.ReleasedForm ?? new Describe { WithDetails = false }, cancellation);

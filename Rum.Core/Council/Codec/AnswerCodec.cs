@@ -29,6 +29,7 @@ public static partial class AnswerCodec
         StatusWithDetails = 22,
         SiloHeartbeatWithNews = 23,
         Tenants = 24,
+        SiloFacts = 25,
     }
 
     /// <summary>Writes an answer and returns its length; -1 when it doesn't fit.</summary>
@@ -63,6 +64,9 @@ public static partial class AnswerCodec
                 foreach (Drop drop in it.Drops)
                     WriteDrop(ref to, drop);
                 to.Bool(it.More);
+                break;
+            case SiloFactsAnswer it:
+                DetailsCodec.Write(ref to, it.Facts);
                 break;
             case TenantsAnswer it:
                 to.U64(it.ChangedIn);
@@ -141,6 +145,7 @@ public static partial class AnswerCodec
             DropsAnswer => Kind.Drops,
             SiloHeartbeatAnswer it => it.News is null ? Kind.SiloHeartbeat : Kind.SiloHeartbeatWithNews,
             TenantsAnswer => Kind.Tenants,
+            SiloFactsAnswer => Kind.SiloFacts,
             StatusAnswer it => it.Status.Details is null ? Kind.Status : Kind.StatusWithDetails,
             SegmentsAnswer => Kind.Segments,
             SegmentAnswer => Kind.Segment,
@@ -188,6 +193,8 @@ public static partial class AnswerCodec
                 for (int i = 0; i < drops.Length; i++)
                     drops[i] = ReadDrop(ref from);
                 return new DropsAnswer(error, message, decree, view, drops, from.Bool());
+            case Kind.SiloFacts:
+                return new SiloFactsAnswer(error, message, decree, view, DetailsCodec.ReadFacts(ref from));
             case Kind.Tenants:
                 return new TenantsAnswer(error, message, decree, view, from.U64(), TenantCodec.Read(ref from));
             case Kind.SiloHeartbeat:

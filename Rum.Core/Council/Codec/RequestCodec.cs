@@ -34,6 +34,7 @@ public static class RequestCodec
         SiloHeartbeatWithFacts = 22,
         DescribeWithDetails = 23,
         ListTenants = 24,
+        GetSiloFacts = 25,
     }
 
     /// <summary>Writes a request and returns its length; -1 when it doesn't fit.</summary>
@@ -113,6 +114,9 @@ public static class RequestCodec
                 break;
             case ListTenants:
                 to.U8((byte)Kind.ListTenants);
+                break;
+            case GetSiloFacts:
+                to.U8((byte)Kind.GetSiloFacts);
                 break;
             case ListSilent:
                 to.U8((byte)Kind.ListSilent);
@@ -222,6 +226,9 @@ public static class RequestCodec
                 break;
             case Kind.ListTenants:
                 request = new ListTenants();
+                break;
+            case Kind.GetSiloFacts:
+                request = new GetSiloFacts();
                 break;
             case Kind.ListSilent:
                 request = new ListSilent();

@@ -41,8 +41,8 @@ public sealed class CouncilCodecTests
             Assert.False(RequestCodec.TryDecode(buffer.AsSpan(0, length + 1), out _));
             Assert.Equal(-1, RequestCodec.Encode(buffer.AsSpan(0, length - 1), request));
         }
-        // 35 commands that travel, 14 queries.
-        Assert.Equal(49, seen.Count);
+        // 35 commands that travel, 15 queries.
+        Assert.Equal(50, seen.Count);
     }
 
     [Fact]
@@ -184,7 +184,7 @@ public sealed class CouncilCodecTests
             random.NextBytes(input);
             // Else hardly any input gets past its kind.
             if (input.Length > 0)
-                input[0] %= 25;
+                input[0] %= 26;
             RequestCodec.TryDecode(input, out _);
             AnswerCodec.TryDecode(input, out _);
         }

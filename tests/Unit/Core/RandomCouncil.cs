@@ -29,7 +29,7 @@ internal sealed partial class RandomCouncil(int seed)
             10 => new ListSnapshots(),
             11 => new GetSnapshotDuty(U64(), Silo(), Segment()),
             12 => new DoubtSilo(Silo(), Life()),
-            13 => new ListTenants(),
+            13 => Bool() ? new ListTenants() : new GetSiloFacts(),
             < 20 => new CommandRequest(default, LevelOneCommand()),
             _ => new CommandRequest(new RequestId(Session(), (uint)U64(), (uint)U64()), Command()),
         };
@@ -78,8 +78,9 @@ internal sealed partial class RandomCouncil(int seed)
         string message = Text();
         ulong decree = U64(),
             view = U64();
-        return _random.Next(12) switch
+        return _random.Next(13) switch
         {
+            12 => new SiloFactsAnswer(error, message, decree, view, Facts()),
             11 => new TenantsAnswer(error, message, decree, view, U64(), Tenants()),
             0 => new CouncilAnswer(error, message, decree, view),
             1 => new CommandAnswer(error, message, decree, view, Result()),

@@ -158,7 +158,7 @@ public sealed partial class CouncilMachine
             default:
                 return _decrees.Answer(
                     RumError.InvalidArgument,
-                    $"the council can't answer {request.GetType().Name} without deciding."
+                    $"{request.GetType().Name} is not a read-only request."
                 );
         }
     }

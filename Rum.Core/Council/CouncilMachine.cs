@@ -205,7 +205,7 @@ public sealed partial class CouncilMachine
         {
             return _decrees.Refuse(
                 RumError.InvalidArgument,
-                $"{command.GetType().Name} speaks for {speaker}, but its request id names {request.Session}."
+                $"{command.GetType().Name} is for {speaker}, but its request id names {request.Session}."
             );
         }
         if (command.RequiredLevel > Level)
@@ -276,7 +276,7 @@ public sealed partial class CouncilMachine
             {
                 return _decrees.Refuse(
                     RumError.InvalidArgument,
-                    $"request {request.Counter} of slot {request.Slot} was overtaken by request {last.Counter}."
+                    $"request {request.Counter} of slot {request.Slot} was superseded by request {last.Counter}."
                 );
             }
         }
@@ -355,7 +355,7 @@ public sealed partial class CouncilMachine
             Expire it => _sessionLifecycle.EndSession(it.Session),
             _ => _decrees.Refuse(
                 RumError.InvalidArgument,
-                $"the council doesn't know the command {command.GetType().Name}."
+                $"the council does not know the command {command.GetType().Name}."
             ),
         };
 }

@@ -12,7 +12,7 @@ public static class Rights
         if (asker.IsSilos)
             return null;
         if (IsOfSilos(request))
-            return $"{WhatOf(request)} is for silos: it takes the cluster's root key.";
+            return $"{WhatOf(request)} is only for silos: it needs the cluster's root key.";
         if (!asker.IsTenant)
             return null;
         return request switch
@@ -26,8 +26,8 @@ public static class Rights
             } => OfSession(asker, speaker),
             Heartbeat beat => OfSession(asker, beat.Session),
             GetView view => view.Session.Value == 0 ? null : OfSession(asker, view.Session),
-            _ => $"{WhatOf(request)} is for operators, and this is the key of a tenant's programs. "
-                + "An operator's is made by: rum key operator",
+            _ => $"{WhatOf(request)} is only for operators, and this is a tenant key. "
+                + "Generate an operator key with: rum key operator",
         };
     }
 
@@ -43,7 +43,7 @@ public static class Rights
             : request;
 
     private static string? OfSession(KeyOwner asker, SessionId session) =>
-        asker.MaySpeakFor(session) ? null : $"{session} is another tenant's.";
+        asker.MaySpeakFor(session) ? null : $"{session} belongs to another tenant.";
 
     private static bool IsOfSilos(CouncilRequest request) =>
         request switch

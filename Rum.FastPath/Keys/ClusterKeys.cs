@@ -70,7 +70,7 @@ public sealed unsafe class ClusterKeys
     public static ClusterKeys Read(string path)
     {
         if (SealLibrary.WhyNot() is { } why)
-            throw new KeyFileException($"keys can't be used here: {why}");
+            throw new KeyFileException($"keys cannot be used on this machine: {why}");
         using NativeRegion memory = KeyMemory.NewBlock(FileBytesMax);
         Span<byte> text = ReadInto(new Span<byte>(memory.Start, FileBytesMax), path);
         var keys = new ClusterKeys();
@@ -83,7 +83,7 @@ public sealed unsafe class ClusterKeys
                 number++;
                 if (!keys.TryTake(plain[line].Trim(" \t\r"u8)))
                     throw new KeyFileException(
-                        $"{path}, line {number}, is no key. A key file is made by: "
+                        $"{path}, line {number}, is not a key. Generate a key file with: "
                             + "rum key init FILE, rum key tenant NAME"
                     );
             }
@@ -96,7 +96,7 @@ public sealed unsafe class ClusterKeys
             keys.SpeakBy(keys._roots[^2]);
         if (keys.Secret.IndexOfAnyExcept((byte)0) < 0)
             throw new KeyFileException(
-                $"{path} holds no key. A key file is made by: rum key init FILE, rum key tenant NAME"
+                $"{path} holds no key. Generate one with: rum key init FILE, rum key tenant NAME"
             );
         return keys;
     }
@@ -124,7 +124,7 @@ public sealed unsafe class ClusterKeys
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
-            throw new KeyFileException($"key file {path} can't be read: {e.Message}");
+            throw new KeyFileException($"cannot read key file {path}: {e.Message}");
         }
         return length < buffer.Length
             ? buffer[..length]
@@ -138,8 +138,8 @@ public sealed unsafe class ClusterKeys
         Span<byte> root = stackalloc byte[SecretBytes];
         SystemRandom.Fill(root);
         string text =
-            "# The root key of a RUM cluster. Who reads it can do everything there: "
-            + $"it belongs on the machines of silos, and nowhere else.\nroot {Convert.ToHexStringLower(root)}\n";
+            "# The root key of a RUM cluster. It grants full access: "
+            + $"keep it only on the silos' machines.\nroot {Convert.ToHexStringLower(root)}\n";
         root.Clear();
         try
         {
@@ -158,12 +158,12 @@ public sealed unsafe class ClusterKeys
         catch (IOException) when (File.Exists(path))
         {
             throw new KeyFileException(
-                $"{path} is there already, and a key that is in use must not be lost. For another one name another file"
+                $"{path} already exists and was not overwritten. Specify another file for a new key"
             );
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
-            throw new KeyFileException($"key file {path} can't be made: {e.Message}");
+            throw new KeyFileException($"cannot create key file {path}: {e.Message}");
         }
     }
 
@@ -177,11 +177,11 @@ public sealed unsafe class ClusterKeys
     internal string OfTenantNamed(string name, uint generation)
     {
         if (!IsRoot)
-            throw new KeyFileException($"only a root key gives keys to others, and this is the key of {Owner}");
+            throw new KeyFileException($"only a root key can derive other keys, and this is the key of {Owner}");
         byte[] bytes = Encoding.ASCII.GetBytes(name);
         if (!IsName(bytes))
             throw new KeyFileException(
-                $"'{name}' can't name a tenant: 1 to {NameMax} letters, digits, '-', '_' and '.'"
+                $"'{name}' is not a valid tenant name: use 1 to {NameMax} letters, digits, '-', '_' and '.'"
             );
         Span<byte> card = stackalloc byte[CardBytes],
             secret = stackalloc byte[SecretBytes];
@@ -199,14 +199,14 @@ public sealed unsafe class ClusterKeys
     public string OfOperatorsFile()
     {
         if (!IsRoot)
-            throw new KeyFileException($"only a root key gives keys to others, and this is the key of {Owner}");
+            throw new KeyFileException($"only a root key can derive other keys, and this is the key of {Owner}");
         Span<byte> card = stackalloc byte[CardBytes],
             secret = stackalloc byte[SecretBytes];
         WriteCard(card, _roots[^1], OfOperators, default);
         Invariant.Check(TryFind(card, secret));
         string text =
-            "# An operator's key of a RUM cluster. Who reads it can read, change and free everything there: "
-            + $"RUM_KEY_FILE names this file.\noperator {_roots[^1]:x16} {Convert.ToHexStringLower(secret)}\n";
+            "# The operator key of a RUM cluster. It grants access to all memory and settings. "
+            + $"Set RUM_KEY_FILE to this file.\noperator {_roots[^1]:x16} {Convert.ToHexStringLower(secret)}\n";
         secret.Clear();
         return text;
     }

@@ -41,7 +41,7 @@ public static class NearbyKeys
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
-            throw new KeyFileException($"key file {path} can't be used: {e.Message}");
+            throw new KeyFileException($"cannot use key file {path}: {e.Message}");
         }
         if (File.Exists(path))
             return path;
@@ -57,7 +57,7 @@ public static class NearbyKeys
             if (File.Exists(drawn))
                 File.Delete(drawn);
             if (!File.Exists(path))
-                throw new KeyFileException($"key file {path} can't be made: {e.Message}");
+                throw new KeyFileException($"cannot create key file {path}: {e.Message}");
         }
         return path;
     }

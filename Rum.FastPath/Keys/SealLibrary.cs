@@ -18,13 +18,11 @@ internal static unsafe partial class SealLibrary
     {
         try
         {
-            return rum_seal_works() != 0
-                ? null
-                : "this processor has no instructions for AES and carry-less multiplication";
+            return rum_seal_works() != 0 ? null : "this CPU lacks the AES and carry-less multiplication instructions";
         }
         catch (Exception e) when (e is DllNotFoundException or EntryPointNotFoundException)
         {
-            return $"{Name}.so can't be loaded, which belongs beside the program: {e.Message}";
+            return $"{Name}.so must be in the program's directory, and cannot be loaded: {e.Message}";
         }
     }
 

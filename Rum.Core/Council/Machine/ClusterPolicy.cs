@@ -32,7 +32,7 @@ internal sealed class ClusterPolicy(DecreeCounter decrees)
         if (configure.Copies is 0 or > SiloSet.Max)
             return decrees.Refuse(
                 RumError.InvalidArgument,
-                $"a page has 1 to {SiloSet.Max} copies; {configure.Copies} were asked for."
+                $"a page has 1 to {SiloSet.Max} copies; {configure.Copies} were requested."
             );
         (DefaultCopies, DefaultRacks) = (configure.Copies, configure.AcrossRacks);
         return decrees.Done();

@@ -20,6 +20,6 @@ internal static class CouncilLimits
             ? null
             : new Refusal(
                 RumError.InvalidArgument,
-                $"a segment has 1 byte to {ByteText.Format(Layout.MaxSegmentSize)}; {size} bytes were asked for."
+                $"a segment has 1 byte to {ByteText.Format(Layout.MaxSegmentSize)}; {size} bytes were requested."
             );
 }

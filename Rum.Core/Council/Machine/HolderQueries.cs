@@ -51,7 +51,7 @@ internal sealed class HolderQueries(
         return decrees.Refuse(
             RumError.SegmentBusy,
             $"the segment is open in {holder} ({sessions[holder.Value].ClientName}); "
-                + $"free it when that has closed it. Nothing was changed."
+                + $"free it after that session has closed it. Nothing was changed."
         );
     }
 

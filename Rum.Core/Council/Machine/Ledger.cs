@@ -61,7 +61,7 @@ internal sealed class Ledger(SiloTable silos, DropQueues drops, ShardTable shard
                 fitsWithoutSparse && silos[silo].Reserved > 0 && bytes > silos[silo].Free;
         string why = NoRoom(total);
         return fitsLater
-            ? new Refusal(RumError.Pending, why + " Freed memory is being dropped there; ask again.")
+            ? new Refusal(RumError.Pending, why + " The silos are still releasing freed memory; try again.")
             : new Refusal(RumError.OutOfMemory, why);
     }
 
@@ -206,7 +206,7 @@ internal sealed class Ledger(SiloTable silos, DropQueues drops, ShardTable shard
     {
         // The silos that are short come first; a thousand lines help nobody.
         const int ListedMax = 8;
-        var text = new StringBuilder($"no room for {ByteText.Format(total)}:");
+        var text = new StringBuilder($"not enough capacity for {ByteText.Format(total)}:");
         IEnumerable<SiloRecord> offering = silos
             .Values.Where(static silo => silo.Up && silo.Member.Capacity > 0)
             .OrderBy(silo => _need.GetValueOrDefault(silo.Member.Id.Value) <= silo.Free)
@@ -229,11 +229,11 @@ internal sealed class Ledger(SiloTable silos, DropQueues drops, ShardTable shard
         }
         if (count > listed)
             text.Append($", and {count - listed} more silos");
-        return text.Append(". Free memory, or start silos with more.").ToString();
+        return text.Append(". Free memory, or add capacity.").ToString();
     }
 
     private static string NoSilos(long size) =>
-        $"no room for {ByteText.Format(size)}: no silo that offers memory is in the cluster. "
+        $"not enough capacity for {ByteText.Format(size)}: no silo in the cluster offers memory. "
         + "Start one: rum silo run --memory 4G.";
 
     private string LostShard(ShardId id, in ShardRecord shard) =>

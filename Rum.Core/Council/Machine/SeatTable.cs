@@ -52,7 +52,7 @@ internal sealed class SeatTable(DecreeCounter decrees, SiloTable silos)
     public Result Execute(OfferSeat offer)
     {
         if (offer.Seat == 0)
-            return decrees.Refuse(RumError.InvalidArgument, "a seat's number is not 0.");
+            return decrees.Refuse(RumError.InvalidArgument, "a voter's id must not be 0.");
         if (
             !silos.TryGetValue(offer.Silo.Value, out SiloRecord? silo)
             || !silo.Up
@@ -75,14 +75,14 @@ internal sealed class SeatTable(DecreeCounter decrees, SiloTable silos)
     public Result Execute(ChangeCouncil change)
     {
         if (change.Since != CouncilSince)
-            return decrees.Refuse(RumError.StaleView, $"the council changed in decree {CouncilSince}.");
+            return decrees.Refuse(RumError.StaleView, $"the council changed at log index {CouncilSince}.");
         ulong[] seats = [.. change.Seats.Distinct().Order()];
         if (seats.Length is not (1 or 3 or 5) || seats.Length != change.Seats.Count || seats[0] == 0)
-            return decrees.Refuse(RumError.InvalidArgument, "a council has 1, 3 or 5 different seats.");
+            return decrees.Refuse(RumError.InvalidArgument, "a council has 1, 3 or 5 distinct voters.");
         foreach (ulong seat in seats)
         {
             if (!_council.Contains(seat) && !silos.Values.Any(silo => silo.Up && silo.Seat == seat))
-                return decrees.Refuse(RumError.UnknownSilo, $"no silo that is up offers seat {seat:x16}.");
+                return decrees.Refuse(RumError.UnknownSilo, $"no running silo offers voter {seat:x16}.");
         }
         _council = seats;
         CouncilSince = decrees.Current;

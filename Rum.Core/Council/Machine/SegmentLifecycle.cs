@@ -66,7 +66,7 @@ internal sealed class SegmentLifecycle(
         if (segment.IsAnonymous)
             return decrees.Refuse(
                 RumError.InvalidArgument,
-                $"{close.Segment} is anonymous: it has no one to stay for. Free it."
+                $"{close.Segment} is anonymous and cannot be closed. Free it instead."
             );
         if (!segment.IsNamed)
             return decrees.Refuse(restores.Missing(segment.Key, segment.Name.Tenant));
@@ -266,5 +266,5 @@ internal sealed class SegmentLifecycle(
         + "wait until it is closed, or open it read-only.";
 
     private static string Dropping(SegmentId id) =>
-        $"the silos are still dropping what was given back of {id}; ask again.";
+        $"the silos are still freeing the released pages of {id}; try again.";
 }

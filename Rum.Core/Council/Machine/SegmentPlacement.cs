@@ -24,7 +24,7 @@ internal sealed class SegmentPlacement(
         if (allocate.Copies > SiloSet.Max)
             return new Refusal(
                 RumError.InvalidArgument,
-                $"a page has 1 to {SiloSet.Max} copies; {allocate.Copies} were asked for."
+                $"a page has 1 to {SiloSet.Max} copies; {allocate.Copies} were requested."
             );
         if (
             (allocate.Flags & ~(SegmentFlags.Pinned | SegmentFlags.Sparse | SegmentFlags.Racks | SegmentFlags.AnyRack))
@@ -48,7 +48,7 @@ internal sealed class SegmentPlacement(
                 return new Refusal(
                     RumError.InvalidArgument,
                     $"{copies} copies need {copies} silos that offer memory; the cluster has {offering}. "
-                        + "Start more, or ask for fewer copies."
+                        + "Start more silos, or request fewer copies."
                 );
             }
             // Of all that were ever there: that a rack is away now is no reason to refuse.
@@ -65,8 +65,8 @@ internal sealed class SegmentPlacement(
                 return new Refusal(
                     RumError.InvalidArgument,
                     $"{copies} copies in different racks need silos of {copies} racks that offer memory; "
-                        + $"the cluster has {racks}. Say where silos are (rum silo run --label RACK), "
-                        + "ask for fewer copies, or for copies in any racks (RUM_ANY_RACK, AcrossRacks = false)."
+                        + $"the cluster has {racks}. Label the silos (rum silo run --label RACK), "
+                        + "request fewer copies, or allow any racks (RUM_ANY_RACK, AcrossRacks = false)."
                 );
             }
         }
@@ -78,7 +78,7 @@ internal sealed class SegmentPlacement(
             {
                 return new Refusal(
                     RumError.InvalidArgument,
-                    $"{allocate.Copies} copies were asked for on {allocate.Silos.Count} named silos; "
+                    $"{allocate.Copies} copies were requested on {allocate.Silos.Count} named silos; "
                         + "name as many silos as copies."
                 );
             }
@@ -144,8 +144,8 @@ internal sealed class SegmentPlacement(
         {
             return new Refusal(
                 RumError.InvalidArgument,
-                $"this cluster of {shards.RingShards} ring shards has no numbers left for "
-                    + $"another kind of shards ({segment.Copies} copies)."
+                $"this cluster of {shards.RingShards} ring shards has no shard numbers left for "
+                    + $"another replication policy ({segment.Copies} copies)."
             );
         }
         return Spread(segment, first, allocate.Size, ranges);

@@ -37,7 +37,7 @@ internal sealed class SegmentQueries(
                     : new Refusal(RumError.NotFound, $"{show.Segment} does not exist.");
             return new SegmentAnswer(
                 why.Error,
-                why.Message + " rum segment list shows all that there are.",
+                why.Message + " rum segment list shows all segments.",
                 decrees.Current,
                 decrees.ViewDecree,
                 null

@@ -99,7 +99,7 @@ internal sealed class SessionTable(DecreeCounter decrees, SegmentTable segments)
     }
 
     public static string Ended(SessionId session) =>
-        $"{session} has ended: its lease ran out or it was closed. Its anonymous memory was freed; open a new session.";
+        $"{session} has ended: its lease expired or it was closed. Its anonymous memory was freed; open a new session.";
 
     public void Verify()
     {

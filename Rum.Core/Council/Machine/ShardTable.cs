@@ -174,7 +174,7 @@ internal sealed partial class ShardTable(
             ", ",
             shard.Replicas.Select(replica => $"silo {silos[replica.Silo.Value].Member.Name}")
         );
-        return $"{id} is Lost: what held it last ({names}) left or restarted, and the pages in it are gone.";
+        return $"{id} is Lost: its last replica ({names}) left or restarted, so its pages are gone.";
     }
 
     /// <summary>Has a shard where it belongs: an empty one at once, another by steps.</summary>

@@ -82,7 +82,7 @@ internal sealed class SiloLifecycle(
         if (silo.Member.Incarnation != leave.Incarnation)
             return decrees.Refuse(
                 RumError.StaleView,
-                $"that incarnation of silo {silo.Member.Name} was replaced already."
+                $"that incarnation of silo {silo.Member.Name} has been replaced."
             );
         if (silo.Up)
         {
@@ -129,7 +129,7 @@ internal sealed class SiloLifecycle(
         if (drain.On && seats.IsSeated(silo) && seats.Council.Count == 1)
             return decrees.Refuse(
                 RumError.InvalidArgument,
-                $"silo {silo.Member.Name} is the council alone: start another silo with a data directory, "
+                $"silo {silo.Member.Name} is the only voter: start another silo with a data directory, "
                     + $"and drain this one when the council has grown."
             );
         MemberState state = drain.On ? MemberState.Draining : MemberState.Up;

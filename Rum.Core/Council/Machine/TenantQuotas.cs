@@ -65,21 +65,21 @@ internal sealed class TenantQuotas(
         if (more.Sessions > 0 && used.Sessions - spare.Sessions + more.Sessions > limits.Sessions)
             return new Refusal(
                 RumError.OutOfMemory,
-                $"tenant {tenant.Name} may have {limits.Sessions} sessions, and has {used.Sessions}. "
+                $"tenant {tenant.Name} has {used.Sessions} sessions, and its quota is {limits.Sessions}. "
                     + "End one, or have an operator raise the quota (rum tenant quota)."
             );
         if (more.Segments > 0 && used.Segments - spare.Segments + more.Segments > limits.Segments)
             return new Refusal(
                 RumError.OutOfMemory,
-                $"tenant {tenant.Name} may have {limits.Segments} segments, and has {used.Segments}. "
+                $"tenant {tenant.Name} has {used.Segments} segments, and its quota is {limits.Segments}. "
                     + "Free one, or have an operator raise the quota (rum tenant quota)."
             );
         if (more.Bytes <= 0 || limits.Bytes == Quota.None || used.Bytes - spare.Bytes + more.Bytes <= limits.Bytes)
             return null;
         return new Refusal(
             RumError.OutOfMemory,
-            $"tenant {tenant.Name} may have {ByteText.Format(limits.Bytes)}, "
-                + $"has {ByteText.Format(used.Bytes)} and asks for {ByteText.Format(more.Bytes)} more. "
+            $"tenant {tenant.Name} has a quota of {ByteText.Format(limits.Bytes)}, "
+                + $"uses {ByteText.Format(used.Bytes)} and requests {ByteText.Format(more.Bytes)} more. "
                 + "Free memory, or have an operator raise the quota (rum tenant quota)."
         );
     }

@@ -26,7 +26,7 @@ public sealed class SeatDrainTests : SeatTests
             Assert.Equal(RumError.None, Decide(Opening(silo.Number).Command).Error);
         }
         Result refused = Decide(new Drain(new SiloId((ushort)silos[^1].Number), true));
-        Assert.Contains("is the council alone", refused.Message);
+        Assert.Contains("is the only voter", refused.Message);
     }
 
     [Fact]

@@ -128,7 +128,11 @@ public sealed partial class KeyTests
         using (NativeProgram other = Start(cluster, program, shop, "", "leave", "own", silo))
         {
             Assert.True(await other.ExitAsync() != 0, other.Output);
-            Assert.Contains("tenant shop may have 1 MiB, has 0 B and asks for", other.Output, StringComparison.Ordinal);
+            Assert.Contains(
+                "tenant shop has a quota of 1 MiB, uses 0 B and requests",
+                other.Output,
+                StringComparison.Ordinal
+            );
         }
         Assert.Contains(
             "shop has 0 B of 1 MiB, 0 of 5 sessions",
@@ -155,7 +159,7 @@ public sealed partial class KeyTests
         using (NativeProgram filler = Start(cluster, program, web, "", "fill"))
         {
             Assert.True(await filler.ExitAsync() == 0, filler.Output);
-            Assert.Contains("tenant web may have 160 MiB, has ", filler.Output, StringComparison.Ordinal);
+            Assert.Contains("tenant web has a quota of 160 MiB, uses ", filler.Output, StringComparison.Ordinal);
             Assert.InRange(int.Parse(filler.Output.Split(' ')[0], CultureInfo.InvariantCulture), 32, 96);
         }
         Assert.Matches("web has 1[0-9]{2} MiB of 160 MiB", (await RumAsync(cluster, root, "status")).Said);

@@ -114,7 +114,7 @@ public sealed class SessionTests
         Assert.Contains((await cluster.MembersAsync()).Members, m => m.Silo == others[1].Value && !m.Up);
         Assert.Contains((await cluster.MembersAsync()).Members, m => m.Silo == others[0].Value && m.Up);
         GrainReply refused = await cluster.DrainAsync(grid.Nodes.First(n => n.Council.LeadsHere).Membership.Id.Value);
-        Assert.Contains("the council alone", refused.Message);
+        Assert.Contains("the only voter", refused.Message);
         SegmentId segment = ((SegmentResult)answer.Result).Segment;
         Assert.Equal(
             [segment.Value],

@@ -68,7 +68,7 @@ public sealed class CouncilMachineTests
         _council.Join("b", 2 * Extent);
         _council.Allocate(_council.Session(), Extent / 2, silo: new SiloId(1));
         Assert.Equal(RumError.OutOfMemory, _council.TryAllocate(_council.Session(), 48 * Extent, out string message));
-        Assert.Contains("no room for 3 GiB", message);
+        Assert.Contains("not enough capacity for 3 GiB", message);
         Assert.Contains("silo a has 32 MiB free of 64 MiB", message);
         Assert.Contains("silo b has 128 MiB free of 128 MiB", message);
     }

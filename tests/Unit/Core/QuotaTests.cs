@@ -23,7 +23,7 @@ public sealed class QuotaTests
         Set("web", new Quota(4 * Extent, None, None));
         SegmentId its = _council.Allocate(web, 3 * Extent).Segment;
         Assert.Equal(RumError.OutOfMemory, _council.TryAllocate(web, 2 * Extent, out string why));
-        Assert.Contains("tenant web may have 256 MiB, has 192 MiB and asks for 128 MiB more", why);
+        Assert.Contains("tenant web has a quota of 256 MiB, uses 192 MiB and requests 128 MiB more", why);
         Assert.Equal(RumError.None, _council.TryAllocate(shop, 8 * Extent, out _));
         Assert.Equal(RumError.None, _council.Say(new Resize(web, its, 4 * Extent)).Error);
         Assert.Equal(RumError.OutOfMemory, _council.Say(new Resize(web, its, (4 * Extent) + 1)).Error);
@@ -51,7 +51,7 @@ public sealed class QuotaTests
             RumError.OutOfMemory,
             _council.TryAllocate(web, Extent, out string why, "files", SegmentFlags.Sparse)
         );
-        Assert.Contains("tenant web may have 256 MiB, has 256 MiB and asks for 64 MiB more", why);
+        Assert.Contains("tenant web has a quota of 256 MiB, uses 256 MiB and requests 64 MiB more", why);
         Set("web", new Quota(10 * Extent, None, None));
         SegmentId files = _council.Allocate(web, 2 * Extent, "files", SegmentFlags.Sparse).Segment;
         Assert.Equal(RumError.None, _council.Say(new Resize(web, files, 6 * Extent)).Error);
@@ -79,7 +79,7 @@ public sealed class QuotaTests
         );
         Assert.Equal(RumError.None, _council.TryAllocate(first, 1, out _, "orders"));
         Assert.Equal(RumError.OutOfMemory, _council.TryAllocate(first, 1, out string why));
-        Assert.Contains("tenant web may have 1 segments, and has 1", why);
+        Assert.Contains("tenant web has 1 segments, and its quota is 1", why);
         // A program that makes its segment or opens it must still hear that it is there.
         Assert.Equal(RumError.AlreadyExists, _council.TryAllocate(second, 1, out _, "orders"));
         Assert.Equal(RumError.None, _council.Say(new CloseSession(second)).Error);

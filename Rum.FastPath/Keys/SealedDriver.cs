@@ -14,6 +14,9 @@ public sealed unsafe class SealedDriver : IDriver
 {
     private const long SweepNs = 10_000_000_000,
         CensusNs = 1_000_000_000;
+
+    // At most 200 refusals a second, so that a flood of wrong keys is not answered in kind.
+    private const long RefusalNs = 5_000_000;
     private const int BurstMax = 64,
         NoticesPerBurst = 4;
 
@@ -32,7 +35,8 @@ public sealed unsafe class SealedDriver : IDriver
     private SealFaultCounts _refused;
     private (ClusterKeys?, TenantDirectory?) _sweptBy;
     private long _sweepNs,
-        _censusNs;
+        _censusNs,
+        _refusalNs;
     private int _noticesLeft;
     private bool _disposed;
 
@@ -258,8 +262,11 @@ public sealed unsafe class SealedDriver : IDriver
             return false;
         var initiation = new ReadOnlySpan<byte>(frame.Payload, frame.PayloadLength);
         SealFault fault = _responder.Accept(frame.Peer, initiation, nowNs);
-        if (fault == SealFault.WrongKey)
+        if (fault == SealFault.WrongKey && nowNs >= _refusalNs)
+        {
+            _refusalNs = nowNs + RefusalNs;
             SendNotice(frame.Peer, 0, HandshakeFrames.EchoOf(initiation));
+        }
         if (fault != SealFault.None)
             _refused[(int)fault]++;
         return fault == SealFault.None;

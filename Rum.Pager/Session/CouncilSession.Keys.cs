@@ -43,11 +43,13 @@ internal sealed partial class CouncilSession
     /// </summary>
     private void JudgeRefusal(bool answered)
     {
-        if (answered || _client.FoundCluster || ProcessKeys.Refusal is not { } refusal)
+        if (answered || _client.FoundCluster)
         {
             _refusedSinceNs = 0;
             return;
         }
+        if (ProcessKeys.Refusal is not { } refusal)
+            return;
         if (_refusedSinceNs == 0)
         {
             _refusedSinceNs = MonotonicClock.NowNs;

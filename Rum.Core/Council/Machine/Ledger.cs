@@ -33,6 +33,8 @@ internal sealed class Ledger(SiloTable silos, DropQueues drops, ShardTable shard
                     return new Refusal(RumError.OutOfMemory, NoSilos(size));
                 if (shard.State == ShardState.Lost)
                     return new Refusal(RumError.ShardLost, LostShard(id, shard));
+                if (silos.AllMayStop(shard.Replicas))
+                    return new Refusal(RumError.Pending, AboutToStop(shard));
                 long bytes =
                     segment.ChargeOf(extent, size)
                     - (segment.Held.Contains(extent) ? segment.ChargeOf(extent, segment.Size) : 0);
@@ -235,6 +237,10 @@ internal sealed class Ledger(SiloTable silos, DropQueues drops, ShardTable shard
     private static string NoSilos(long size) =>
         $"not enough capacity for {ByteText.Format(size)}: no silo in the cluster offers memory. "
         + "Start one: rum silo run --memory 4G.";
+
+    private string AboutToStop(in ShardRecord shard) =>
+        $"silo {silos[shard.Replicas[0].Silo.Value].Member.Name} would hold the memory, and is about to stop "
+        + "(rum silo wait). Try again when it has stopped, or when its permit has expired after a minute.";
 
     private string LostShard(ShardId id, in ShardRecord shard) =>
         $"{shards.WhyLost(id, shard)} Delete the segments that lost pages (rum segment list).";

@@ -99,6 +99,9 @@ internal sealed partial class ShardTable
         }
         if (!complete || Array.TrueForAll(shard.Replicas, replica => target.Contains(replica.Silo)))
             return;
+        // Silos that were permitted to stop because the pages are elsewhere too must not become their only holders.
+        if (silos.AllMayStop(InSync(target)))
+            return;
         foreach (Replica replica in shard.Replicas)
             if (!target.Contains(replica.Silo))
                 drops.DropShard(silos[replica.Silo.Value], index, shard.Bytes);

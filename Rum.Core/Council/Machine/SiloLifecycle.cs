@@ -215,7 +215,7 @@ internal sealed class SiloLifecycle(
         shards.WithdrawEnded(silo);
         snapshots.FailUnsavedBy(silo);
         silo.Charged = 0;
-        silo.EndReservation();
+        silo.EndGrants();
         drops.Forget(silo);
         decrees.ViewChanged();
     }

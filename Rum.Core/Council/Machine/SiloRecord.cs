@@ -43,6 +43,12 @@ internal sealed class SiloRecord(Member member)
     /// <summary>Bytes of the lost shards that it loads in the running recovery job. They are charged at its commit.</summary>
     public long Loading;
 
+    /// <summary>
+    /// Whether it holds a permit to stop without loss, so that no pages may come to depend on it. Follows from
+    /// <see cref="StopPermits"/>.
+    /// </summary>
+    public bool MayStop;
+
     /// <summary>In the order of their sequences.</summary>
     public List<Drop> Drops = [];
 
@@ -57,8 +63,8 @@ internal sealed class SiloRecord(Member member)
     /// <summary>What would be free without sparse pages.</summary>
     public long Unallocated => Up ? Member.Capacity - Charged - Loading : 0;
 
-    /// <summary>The incarnation has ended, and its sparse pages with it.</summary>
-    public void EndReservation() => (Reserved, ReservedBy, ReservationIsContended) = (0, 0, false);
+    /// <summary>The incarnation has ended, and its reservation and its permit with it.</summary>
+    public void EndGrants() => (Reserved, ReservedBy, ReservationIsContended, MayStop) = (0, 0, false, false);
 
     /// <summary>Remembers the present incarnation as a former one, before another takes its place.</summary>
     public void RetireIncarnation()

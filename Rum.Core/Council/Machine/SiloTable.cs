@@ -47,6 +47,17 @@ internal sealed class SiloTable
 
     public bool IsResponsive(in Replica replica) => _silos[replica.Silo.Value].Member.State != MemberState.Silent;
 
+    /// <summary>Whether pages with these replicas would be lost by stops that have been permitted.</summary>
+    public bool AllMayStop(Replica[] replicas)
+    {
+        foreach (Replica replica in replicas)
+        {
+            if (replica.State == ReplicaState.InSync && !_silos[replica.Silo.Value].MayStop)
+                return false;
+        }
+        return true;
+    }
+
     public static string Replaced(SiloId silo) =>
         $"that incarnation of {silo} is not in the cluster: it left or was replaced. The silo must join again.";
 
@@ -65,7 +76,7 @@ internal sealed class SiloTable
         if (silo.Member.Incarnation != member.Incarnation || member.State == MemberState.Left)
         {
             silo.Drops.Clear();
-            silo.EndReservation();
+            silo.EndGrants();
         }
         silo.Member = member;
     }

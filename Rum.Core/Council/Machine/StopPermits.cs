@@ -19,21 +19,24 @@ internal sealed class StopPermits(DecreeCounter decrees, SiloTable silos, SeatTa
             return refusal;
         // A renewal does not prolong the shutdown of the whole cluster.
         if (silos.FindIncarnation(ask.Silo, ask.Incarnation) is not null && !IsUnconditional(ask.Silo))
-            _permits[ask.Silo.Value] = new StopPermit(ask.Silo, ask.Incarnation, decrees.Current, false);
+            Grant(new StopPermit(ask.Silo, ask.Incarnation, decrees.Current, false));
         return decrees.Done();
     }
 
     public Result PermitAll()
     {
         foreach (Member silo in silos.Values.Where(static it => it.Up).Select(static it => it.Member))
-            _permits[silo.Id.Value] = new StopPermit(silo.Id, silo.Incarnation, decrees.Current, true);
+            Grant(new StopPermit(silo.Id, silo.Incarnation, decrees.Current, true));
         return decrees.Done();
     }
 
     public Result Execute(ExpireStop expire)
     {
-        if (_permits.GetValueOrDefault(expire.Silo.Value)?.GrantedIn == expire.GrantedIn)
-            _permits.Remove(expire.Silo.Value);
+        if (!Current.Any(it => it.Silo == expire.Silo && it.GrantedIn == expire.GrantedIn))
+            return decrees.Done();
+        _permits.Remove(expire.Silo.Value);
+        silos[expire.Silo.Value].MayStop = false;
+        shards.SettleAll();
         return decrees.Done();
     }
 
@@ -68,10 +71,17 @@ internal sealed class StopPermits(DecreeCounter decrees, SiloTable silos, SeatTa
         for (int left = from.Count(2 + 8 + 8 + 1); left > 0; left--)
         {
             var permit = new StopPermit(new SiloId(from.U16()), new Incarnation(from.U64()), from.U64(), from.Bool());
-            if (!_permits.TryAdd(permit.Silo.Value, permit))
+            if (silos.FindIncarnation(permit.Silo, permit.Incarnation) is null)
                 return false;
+            Grant(permit);
         }
         return !from.Failed;
+    }
+
+    private void Grant(StopPermit permit)
+    {
+        _permits[permit.Silo.Value] = permit;
+        silos[permit.Silo.Value].MayStop = !permit.Unconditional;
     }
 
     private bool IsUnconditional(SiloId silo) => Current.Any(it => it.Silo == silo && it.Unconditional);

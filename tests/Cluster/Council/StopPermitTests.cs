@@ -72,6 +72,21 @@ public sealed class StopPermitTests : SeatTests
     }
 
     [Fact]
+    public void Silos_that_share_nothing_stop_together_and_get_no_pages_meanwhile()
+    {
+        Assert.Equal(("", ""), (Why(4), Why(5)));
+        SessionId session = Open(Leader, 1);
+        for (uint i = 1; i <= 60; i++)
+        {
+            var allocate = new Allocate(session, i, 4096, (byte)(1 + (i % 2)), default, default);
+            Assert.Equal("", ResultOf(Ask(Leader, new CommandRequest(new RequestId(session, 0, i), allocate))).Message);
+        }
+        Decide(new Leave(new SiloId(4), LifeOf(4)));
+        Decide(new Leave(new SiloId(5), LifeOf(5)));
+        Assert.Equal(0, Report(Leader).Shards.Lost);
+    }
+
+    [Fact]
     public void An_operator_can_let_the_whole_cluster_stop()
     {
         Assert.Equal(RumError.None, Decide(new PermitAllStops()).Error);

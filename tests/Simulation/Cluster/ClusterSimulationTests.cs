@@ -51,6 +51,15 @@ public sealed class ClusterSimulationTests
         );
 
     [Fact]
+    public void A_silo_that_ignores_its_reservation_is_caught() =>
+        Caught(
+            new BrokenCluster { Council = council => new IgnoredReservations(council), Shows = 1 },
+            seeds: 10,
+            ClusterTrouble.Operators,
+            "are reserved"
+        );
+
+    [Fact]
     public void Nobody_is_removed_for_one_bad_link() =>
         RunAll(ClusterTrouble.BadLink, SeedCount.Or(5, 10), "bad links between silos", "bad links to clients");
 

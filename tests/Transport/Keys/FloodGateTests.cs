@@ -85,7 +85,8 @@ public sealed unsafe class FloodGateTests : IDisposable
         for (int i = 0; i < Programs; i++)
             Assert.Equal(5, RunBeside(Program(), ms: 5, frame, copies: 15));
         Assert.Equal(agreements + 1 + Programs, _silo.Seals.Agreements);
-        Assert.InRange(_place.Counters.FramesSent, 1 + Programs, 1 + Programs + (10 * agreements));
+        // Wrong keys get at most 200 refusals a second, for 1.1 s.
+        Assert.InRange(_place.Counters.FramesSent, 1 + Programs, 1 + Programs + (agreements > 0 ? 10 : 221));
     }
 
     [Fact]

@@ -84,7 +84,13 @@ internal sealed class SeatPlan(SeatState seat, SeatPost post)
             leaving,
             expected
         );
-        if (next is null)
+        // A permit was granted for the council in force; the next one might not keep its quorum without that silo.
+        HashSet<SiloId> stopping =
+        [
+            .. seat.Machine.StopPermits.Select(static permit => permit.Silo),
+            .. coming.OfType<PermitStop>().Select(static permit => permit.Silo),
+        ];
+        if (next is null || seats.Any(one => stopping.Contains(one.Silo) && next.Contains(one.Seat)))
             return null;
         seat.Log.LogCouncil(string.Join(", ", next.Select(NameOf)));
         return new ChangeCouncil(seat.Machine.CouncilSince, next);

@@ -28,6 +28,8 @@ internal sealed class KeyFileWatch
 
     public string File { get; }
 
+    public bool IsPresent => System.IO.File.Exists(File);
+
     /// <summary>Holds the keys that were loaded last.</summary>
     public SealPolicy Policy { get; }
 

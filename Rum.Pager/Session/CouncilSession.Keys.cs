@@ -33,7 +33,8 @@ internal sealed partial class CouncilSession
             _refusedSinceNs = 0;
             return true;
         }
-        if (error is not null)
+        // A file that was removed after the start is no error while the key works.
+        if (error is not null && (watch.IsPresent || watch.Policy.IsRefused))
             Host.Say($"rum: key reload failed; keeping the previous key: {error}");
         return watch.Policy.IsRefused;
     }

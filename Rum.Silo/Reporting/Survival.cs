@@ -63,9 +63,22 @@ internal sealed class Survival
             );
     }
 
-    /// <summary>What makes copies worth less than they seem.</summary>
+    /// <summary>What makes the cluster less safe than it seems.</summary>
     public IEnumerable<string> Warnings()
     {
+        // Running silos of another version are reported as a problem; the version of these is not known.
+        string[] absent =
+        [
+            .. from silo in _status.Members
+            where _status.Details is { Level: FeatureLevel.Released }
+            where IsUnresponsive(silo) || silo.Member is { State: MemberState.Left, Council: true }
+            select silo.Member.Name,
+        ];
+        if (absent.Length > 0)
+        {
+            yield return "the upgrade to RUM 0.2 is not complete until these silos have started with it, or have been "
+                + $"drained or replaced: {string.Join(", ", absent.Take(NamesMax))}";
+        }
         int colocated = _status.Details?.Risks.ColocatedShards ?? 0;
         Member[] storing = [.. _up.Select(static it => it.Member).Where(static it => it.Capacity > 0)];
         if (storing.Length > 1 && storing.All(it => it.Machine == storing[0].Machine))

@@ -53,6 +53,8 @@ public sealed class FeatureLevelTests : SeatTests
         Assert.EndsWith("these silos first: 127.0.0.1:3.", refused.Message);
         Assert.Equal((logged, FeatureLevel.Released), (first.Seat.Counters.Decree, Level(first)));
 
+        Assert.EndsWith("replaced: 127.0.0.1:3", Assert.Single(Report(first).Warnings));
+
         third.Restart(third.Name);
         Offer(first, third);
         Until(() => Level(first) == FeatureLevel.Supported, "the level rises");

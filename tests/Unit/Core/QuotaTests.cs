@@ -74,7 +74,7 @@ public sealed class QuotaTests
             second = Open(Web, "web");
         Result third = _council.Say(new OpenSession(99, "web", "third", 0) { Owner = Web });
         Assert.Equal(
-            (RumError.OutOfMemory, "tenant web may have 2 sessions, and has 2."),
+            (RumError.OutOfMemory, "tenant web has 2 sessions, and its quota is 2."),
             (third.Error, third.Message[..42])
         );
         Assert.Equal(RumError.None, _council.TryAllocate(first, 1, out _, "orders"));

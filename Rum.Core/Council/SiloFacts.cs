@@ -63,7 +63,9 @@ internal sealed record ClusterDetails(int Level)
     /// <summary>Which losses would lose pages now.</summary>
     public LossRisks Risks { get; init; } = new([], [], 0);
 
-    /// <summary>What has been lost and recovered; null for a tenant, which must not see other tenants' segments.</summary>
+    /// <summary>
+    /// What has been lost and recovered; null for a tenant, which must not see other tenants' segments.
+    /// </summary>
     public RecoveryStatus? Recovery { get; init; }
 }
 

@@ -43,6 +43,10 @@ internal static class ClusterMetrics
             Gauge("rum.cluster.memory.allocated", "By", "Memory allocated, counting every copy"),
             cluster.ChargedBytes
         );
+        yield return (
+            Gauge("rum.cluster.memory.sparse", "By", "Memory that files and sparse segments take, counting every copy"),
+            cluster.Silos.Sum(static silo => silo.SparseBytes)
+        );
         yield return (Gauge("rum.cluster.segments", "{segment}", "Segments in the cluster"), cluster.Segments);
         yield return (Gauge("rum.cluster.sessions", "{session}", "Open client sessions"), cluster.Sessions);
         foreach ((Metric, long) value in cluster.Recovery is null ? [] : RecoveryReports.Metrics(cluster.Recovery))

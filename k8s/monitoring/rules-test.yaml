@@ -49,7 +49,8 @@ tests:
       - { series: 'rum_cluster_shards_unreachable{instance="a"}', values: 7x40 }
       - { series: 'rum_cluster_shards_incomplete{instance="a"}', values: 90x40 }
       - { series: 'rum_cluster_shards_learning{instance="a"}', values: 0x40 }
-      - { series: 'rum_cluster_memory_allocated_bytes{instance="a"}', values: 60x40 }
+      - { series: 'rum_cluster_memory_allocated_bytes{instance="a"}', values: 20x40 }
+      - { series: 'rum_cluster_memory_sparse_bytes{instance="a"}', values: 40x40 }
       - { series: 'rum_cluster_memory_capacity_bytes{instance="a"}', values: 100x40 }
     alert_rule_test:
       - eval_time: 2m

@@ -48,7 +48,8 @@ groups:
       - alert: RumRoomShort
         # What one silo of n holds must find room on the others.
         expr: |
-          rum_cluster_memory_allocated_bytes / rum_cluster_memory_capacity_bytes
+          (rum_cluster_memory_allocated_bytes + rum_cluster_memory_sparse_bytes or rum_cluster_memory_allocated_bytes)
+            / rum_cluster_memory_capacity_bytes
             > ignoring(state) (1 - 1 / (rum_cluster_silos{state="up"} > 1))
         for: 10m
         labels: { severity: warning }

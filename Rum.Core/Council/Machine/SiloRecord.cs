@@ -40,7 +40,9 @@ internal sealed class SiloRecord(Member member)
     /// </summary>
     public bool ReservationIsContended;
 
-    /// <summary>Bytes of the lost shards that it loads in the running recovery job. They are charged at its commit.</summary>
+    /// <summary>
+    /// Bytes of the lost shards that it loads in the running recovery job. They are charged at its commit.
+    /// </summary>
     public long Loading;
 
     /// <summary>

@@ -141,7 +141,7 @@ demo-kvs: all ## Run rum-kvs with eight times more data than memory, and kill it
 demo-s3: all ## Run rum-s3 with s3cmd and aws, kill it, and verify every byte; DEMO_S3_MIB=1024
 	$(if $(ONLY_LIST),@:,@eng/install.sh s3 && eng/demo-s3.sh)
 
-demo-power-cut: all ## Kill three silos and their servers, start them again, and verify every byte; DEMO_POWER_MIB=64
+demo-power-cut: all ## Kill three silos and their servers, start them again, and verify every byte; DEMO_POWER_MIB=32
 	$(if $(ONLY_LIST),@:,@eng/install.sh power-cut && { test -f $(OUT)/lib/librum_sqlite.so || $(MAKE) --no-print-directory apps; } && eng/demo-power-cut.sh)
 
 demo-lua: all ## Compare rum-lua with lua5.4 on a script eight times larger than its cache; DEMO_LUA_CACHE=8M

@@ -1,11 +1,11 @@
 #!/bin/bash
 # Three silos with keys hold a program's named segments, an SQLite database, rum-kvs and rum-s3. All processes are
 # killed and started again with the same commands, and every byte is compared.
-# usage: eng/demo-power-cut.sh   DEMO_POWER_MIB=64 of data in each of the four
+# usage: eng/demo-power-cut.sh   DEMO_POWER_MIB=32 of data in each of the four
 set -euo pipefail
 cd "$(dirname "$0")/.."
 
-MIB=${DEMO_POWER_MIB:-64}
+MIB=${DEMO_POWER_MIB:-32}
 OUT=$PWD/out
 for tool in redis-cli s3cmd sqlite3; do
     command -v $tool > /dev/null || { echo "demo-power-cut: $tool is missing; run eng/install.sh power-cut" >&2; exit 1; }
@@ -18,9 +18,8 @@ for _ in 0 1 2; do silos+=("$(free_port)"); done
 printf '127.0.0.1:%s\n' "${silos[@]}" > machines.csv
 kvs_port=$(free_port) s3_port=$(free_port)
 export RUM_MACHINES=$directory/machines.csv RUM_KEY_FILE=$directory/cluster.key
-"$RUM" key init cluster.key > /dev/null 2>&1
-"$RUM" key tenant shop > shop.key 2> /dev/null
 "$RUM" cluster init --data data-0 --copies 2 --key-file cluster.key > /dev/null
+(umask 077 && "$RUM" key tenant shop > shop.key)
 as_tenant() { RUM_KEY_FILE=$directory/shop.key "$@"; }
 
 # Starts everything at once, as a machine does when it boots.
@@ -77,14 +76,14 @@ until [ "$(snapshot_ms)" -gt "$stored_ms" ]; do
     [ $(($(now) / 1000000 - stored_ms)) -lt 120000 ] || { "$RUM" snapshot list >&2; exit 1; }
     sleep 0.2
 done
-"$RUM" status | grep '^power cut'
+"$RUM" status | grep '^risk'
 
 { kill -9 "${pids[@]}"; wait || true; } 2> /dev/null
 say "Killed all silos and both servers. Starting them again with the same commands."
 begun=$(now)
 start_all again
 say "Both servers are back after $(seconds "$begun") s."
-"$RUM" status | grep -A2 '^recovered'
+"$RUM" status | grep '^recovery'
 
 say ""
 wrong=0

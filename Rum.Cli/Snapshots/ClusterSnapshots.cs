@@ -35,7 +35,9 @@ internal sealed class ClusterSnapshots(CommandCouncil council) : IAsyncDisposabl
             );
     }
 
-    /// <summary>Opens a snapshot. The silos keep its files until the next one is opened, even if it is deleted.</summary>
+    /// <summary>
+    /// Opens a snapshot. The silos keep its files until the next one is opened, even if it is deleted.
+    /// </summary>
     public async Task<StoredSnapshot> OpenAsync(SnapshotInfo snapshot, CancellationToken stop)
     {
         if (snapshot.Parts.Count == 0)

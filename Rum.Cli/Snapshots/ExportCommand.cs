@@ -128,7 +128,8 @@ internal static class ExportCommand
         foreach (SegmentCopy copy in damaged.Take(20))
         {
             SnapshotWork.Warn(
-                $"segment {new SegmentKey(copy.Segment.Key)} had already lost {SnapshotWork.Count(copy.Lost.Count, "extent")}; "
+                $"segment {new SegmentKey(copy.Segment.Key)} had already lost "
+                    + $"{SnapshotWork.Count(copy.Lost.Count, "extent")}; "
                     + "export an earlier snapshot with --name for a complete copy"
             );
         }

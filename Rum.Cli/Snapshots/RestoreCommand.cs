@@ -87,7 +87,8 @@ internal sealed class RestoreCommand
     {
         SnapshotHeader header = restorer.Source.Header;
         Console.Error.WriteLine(
-            $"restoring snapshot {header.Name} of cluster {header.ClusterId}: {SnapshotWork.Count(header.Segments.Count, "segment")}"
+            $"restoring snapshot {header.Name} of cluster {header.ClusterId}: "
+                + SnapshotWork.Count(header.Segments.Count, "segment")
         );
         return SnapshotWork.RunAsync(
             () => restorer.RunAsync(replacing, stop),
@@ -201,8 +202,8 @@ internal sealed class RestoreCommand
         foreach (SegmentRecoveryReport earlier in report.FromEarlier.Take(ListedMax))
         {
             Console.WriteLine(
-                $"Segment {earlier.Key} is from snapshot {earlier.Snapshot} of {Report.LocalTime(earlier.SnapshotTimeMs)}, "
-                    + "the newest that holds all of it."
+                $"Segment {earlier.Key} is from snapshot {earlier.Snapshot} of "
+                    + $"{Report.LocalTime(earlier.SnapshotTimeMs)}, the newest that holds all of it."
             );
         }
         foreach (LostExtentReport lost in report.Lost.Take(ListedMax))
@@ -215,7 +216,8 @@ internal sealed class RestoreCommand
         }
         if (Math.Max(report.FromEarlier.Count, report.Lost.Count) > ListedMax)
             Console.WriteLine(
-                $"In all, {report.FromEarlier.Count} segments are from earlier snapshots and {report.Lost.Count} extents are lost; --json lists them."
+                $"In all, {report.FromEarlier.Count} segments are from earlier snapshots and "
+                    + $"{report.Lost.Count} extents are lost; --json lists them."
             );
     }
 }

@@ -151,8 +151,9 @@ internal static class SnapshotCommands
                 {
                     throw new CommandFailedException(
                         ExitCode.Failed,
-                        $"snapshot {snapshot.Name} holds the last good copy of a segment that has lost pages. Recover or "
-                            + "delete that segment first (see rum status), or pass --force. Nothing was changed"
+                        $"snapshot {snapshot.Name} holds the last good copy of a segment that has lost pages. "
+                            + "Recover or delete that segment first (see rum status), or pass --force. "
+                            + "Nothing was changed"
                     );
                 }
                 await council.DecideAsync(new DeleteSnapshot(snapshot.Id));

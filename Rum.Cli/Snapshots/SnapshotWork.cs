@@ -7,7 +7,9 @@ using Rum.Silo.Snapshots.Files;
 
 namespace Rum.Cli.Snapshots;
 
-/// <summary>What the commands that read snapshots share: progress on stderr, errors as exit codes, and options.</summary>
+/// <summary>
+/// What the commands that read snapshots share: progress on stderr, errors as exit codes, and options.
+/// </summary>
 internal static class SnapshotWork
 {
     private static readonly TimeSpan ProgressInterval = TimeSpan.FromSeconds(2);

@@ -57,7 +57,9 @@ internal sealed record RecoveryStatus(
     SnapshotLabel Fallback
 )
 {
-    /// <summary>A <see cref="RumError.Pending"/> result that starts with this tells the client to keep waiting.</summary>
+    /// <summary>
+    /// A <see cref="RumError.Pending"/> result that starts with this tells the client to keep waiting.
+    /// </summary>
     public const string WaitPrefix = "waiting for recovery: ";
 
     /// <summary>The number of <see cref="LossState"/> values.</summary>

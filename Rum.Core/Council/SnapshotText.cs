@@ -11,7 +11,8 @@ internal static class SnapshotText
     public static string Lacks(IReadOnlyList<UInt128> keys) =>
         keys.Count == 0
             ? ""
-            : $"lacks the lost pages of {Segments([.. keys.Take(NamedMax).Select(static it => new SegmentKey(it).ToString())], keys.Count)}";
+            : "lacks the lost pages of "
+                + Segments([.. keys.Take(NamedMax).Select(static it => new SegmentKey(it).ToString())], keys.Count);
 
     /// <summary>"segment A", or "segments A, B and 7 more".</summary>
     public static string Segments(IReadOnlyList<string> keys, long count) =>

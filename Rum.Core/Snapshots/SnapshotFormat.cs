@@ -29,7 +29,9 @@ public static class SnapshotFormat
     /// <summary>The most pages in a block.</summary>
     public const int PagesPerBlock = 64;
 
-    /// <summary>The version of a file that consists of a header, blocks and a footer, and holds all its pages.</summary>
+    /// <summary>
+    /// The version of a file that consists of a header, blocks and a footer, and holds all its pages.
+    /// </summary>
     public const uint Version = 2;
 
     /// <summary>The version that silos write: an index follows the footer and may refer to earlier files.</summary>

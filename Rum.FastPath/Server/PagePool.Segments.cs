@@ -139,7 +139,9 @@ public sealed unsafe partial class PagePool
         return dropped;
     }
 
-    /// <summary>Forgets an extent with its versions, its floor and its mark as lost, so that it can be loaded.</summary>
+    /// <summary>
+    /// Forgets an extent with its versions, its floor and its mark as lost, so that it can be loaded.
+    /// </summary>
     internal void ForgetExtent(SegmentId segment, uint number)
     {
         ExtentRecord* extent = _extents.Find(segment.Value, number);

@@ -56,7 +56,9 @@ internal sealed class SeatState(Guid clusterId, uint generation, ILogger log, Fu
     /// <summary>As <see cref="CouncilLeader.LeaseGrace"/>.</summary>
     public TimeSpan LeaseGrace { get; set; }
 
-    /// <summary>Whether lost segments return from snapshots without an operator's command while this seat leads.</summary>
+    /// <summary>
+    /// Whether lost segments return from snapshots without an operator's command while this seat leads.
+    /// </summary>
     public bool RecoversAutomatically { get; set; } = true;
 
     /// <summary>The silo of this process, 0 while unknown. Any thread.</summary>

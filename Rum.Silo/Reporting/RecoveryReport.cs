@@ -18,7 +18,9 @@ public sealed record RecoveryReport(
     long? PowerCutTimeMs
 );
 
-/// <summary>A segment and the snapshot to which it went back or would go back; that is empty if there is none.</summary>
+/// <summary>
+/// A segment and the snapshot to which it went back or would go back; that is empty if there is none.
+/// </summary>
 /// <param name="Id">The segment's number.</param>
 /// <param name="Key">Its key.</param>
 /// <param name="State">

@@ -60,14 +60,14 @@ internal static class RecoveryReports
                         $", and {oldest.Detail}. To go back to {snapshot}, run: rum snapshot recover",
                     LossState.WaitsForSilo =>
                         $", and recovery waits: {oldest.Detail}. Start that silo, or an empty one "
-                            + "under its name. If only its disk is needed, rum snapshot recover SEGMENT takes an earlier snapshot.",
+                            + "under its name. If only its disk is needed, "
+                            + "rum snapshot recover SEGMENT takes an earlier snapshot.",
                     LossState.NoCapacity => $", and recovery lacks capacity: {oldest.Detail.TrimEnd('.')}. "
                         + "Free memory or add a silo.",
                     LossState.Unreadable => $", and no snapshot can be read: {oldest.Detail}. Repair the disk and run "
                         + "rum snapshot recover SEGMENT, or import a backup with rum snapshot import --free-first.",
-                    _ =>
-                        " and no snapshot on the silos holds them. Import a backup with rum snapshot import --free-first, "
-                            + "or run rum segment delete SEGMENT.",
+                    _ => " and no snapshot on the silos holds them. Import a backup with "
+                        + "rum snapshot import --free-first, or run rum segment delete SEGMENT.",
                 };
         }
     }
@@ -75,10 +75,10 @@ internal static class RecoveryReports
     /// <summary>What a power cut would cost now, and which segments went back lately, each with its label.</summary>
     public static IEnumerable<(string Label, string Text)> Notes(ClusterReport cluster, DateTimeOffset now) =>
         [
-            ("power cut", PowerCutCost(cluster.Recovery?.PowerCutTimeMs ?? cluster.LastSnapshot?.TimeMs, now)),
+            ("risk", PowerCutCost(cluster.Recovery?.PowerCutTimeMs ?? cluster.LastSnapshot?.TimeMs, now)),
             .. cluster.Recovery is null
                 ? []
-                : WentBack(cluster.Recovery, now).Select(static line => ("recovered", line)),
+                : WentBack(cluster.Recovery, now).Select(static line => ("recovery", line)),
         ];
 
     public static IEnumerable<(Metric Metric, long Value)> Metrics(RecoveryReport report)
@@ -123,22 +123,25 @@ internal static class RecoveryReports
             .GroupBy(static it => (it.Snapshot, it.SnapshotTimeMs))
             .Take(LinesMax)
             .Select(static group =>
-                $"{SnapshotText.Segments([.. group.Select(static it => it.Key).Distinct()], group.DistinctBy(static it => it.Id).Count())} "
-                + $"went back to snapshot {group.Key.Snapshot} of {SnapshotText.Utc(group.Key.SnapshotTimeMs)} "
+                SnapshotText.Segments(
+                    [.. group.Select(static it => it.Key).Distinct()],
+                    group.DistinctBy(static it => it.Id).Count()
+                )
+                + $" went back to snapshot {group.Key.Snapshot} of {SnapshotText.Utc(group.Key.SnapshotTimeMs)} "
                 + $"(recovered at {SnapshotText.Utc(group.First().RecoveredTimeMs ?? 0)})"
             );
 
     private static string PowerCutCost(long? snapshotTimeMs, DateTimeOffset now)
     {
         if (snapshotTimeMs is not { } time)
-            return "would lose all data: there is no complete snapshot (see --snapshot-every)";
+            return "a power cut would lose all data: there is no complete snapshot (see --snapshot-every)";
         TimeSpan age = TimeSpan.FromMilliseconds(Math.Max(0, now.ToUnixTimeMilliseconds() - time));
         string span =
             age.TotalMinutes < 2 ? $"{(int)age.TotalSeconds} s"
             : age.TotalHours < 2 ? $"{(int)age.TotalMinutes} min"
             : age.TotalDays < 2 ? $"{(int)age.TotalHours} h"
             : $"{(int)age.TotalDays} days";
-        return $"would lose the changes of the last {span} (the age of the snapshot), and all anonymous memory";
+        return $"a power cut would lose the changes of the last {span} (the snapshot's age), and anonymous memory";
     }
 
     private static Metric Series(string family, string unit, string help, string label, string value) =>

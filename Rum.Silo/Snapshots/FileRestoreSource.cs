@@ -37,8 +37,8 @@ internal sealed class FileRestoreSource(
         {
             throw new SnapshotFileException(
                 $"{incomplete[0].WhyMissing}\nNothing was changed. No file given holds an intact copy of "
-                    + $"{incomplete.Sum(static copy => copy.Missing.Count)} extents of {incomplete.Length} segments, such "
-                    + $"as {new SegmentKey(incomplete[0].Segment.Key)}. With --accept-loss they come back as lost."
+                    + $"{incomplete.Sum(static copy => copy.Missing.Count)} extents of {incomplete.Length} segments, "
+                    + $"such as {new SegmentKey(incomplete[0].Segment.Key)}. With --accept-loss they come back as lost."
             );
         }
         if (newest.Parts.Count == 0 && copies.Length == 0)

@@ -19,6 +19,8 @@ internal interface IRestoreSource : IDisposable
     /// </summary>
     IReadOnlyList<(SnapshotSegment Segment, SnapshotHeader From)> Prepare(bool acceptLoss, CancellationToken stop);
 
-    /// <summary>Passes every block to <paramref name="take"/>, and returns the extents that come back as lost.</summary>
+    /// <summary>
+    /// Passes every block to <paramref name="take"/>, and returns the extents that come back as lost.
+    /// </summary>
     IReadOnlyList<(SnapshotSegment Segment, long Extent)> Read(Action<PageBlock> take, CancellationToken stop);
 }

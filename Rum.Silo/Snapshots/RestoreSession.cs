@@ -77,7 +77,9 @@ internal sealed class RestoreSession(ICouncil council, Action<string> notice)
         }
     }
 
-    /// <summary>Publishes the restored segments, of which <paramref name="witness"/> is one, if there are any.</summary>
+    /// <summary>
+    /// Publishes the restored segments, of which <paramref name="witness"/> is one, if there are any.
+    /// </summary>
     public async Task CommitAsync(SegmentId? witness)
     {
         var commit = new CommandRequest(NextId(), new CommitRestore(Id));
@@ -140,7 +142,9 @@ internal sealed class RestoreSession(ICouncil council, Action<string> notice)
         }
     }
 
-    /// <summary>Waits for a running recovery, and with <paramref name="planned"/> for one that is about to run.</summary>
+    /// <summary>
+    /// Waits for a running recovery, and with <paramref name="planned"/> for one that is about to run.
+    /// </summary>
     public async Task AwaitRecoveryAsync(bool planned, CancellationToken stop)
     {
         for (int round = 0; ; round++)

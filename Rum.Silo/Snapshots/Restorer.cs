@@ -14,7 +14,8 @@ public readonly record struct LostExtent(UInt128 Key, long Extent);
 
 /// <summary>
 /// Restores the named segments of a snapshot into any cluster: creates them, writes their pages, and marks as lost what
-/// no file holds. Other clients see them only when all are complete; a restore that stops earlier leaves none. One task.
+/// no file holds. Other clients see them only when all are complete; a restore that stops earlier leaves none.
+/// One task.
 /// </summary>
 public sealed partial class Restorer
 {

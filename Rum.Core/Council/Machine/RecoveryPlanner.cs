@@ -45,7 +45,9 @@ internal sealed class RecoveryPlanner(
         return growth;
     }
 
-    /// <summary>Whether a segment can grow back to a size; null if it can. Prepares <see cref="Ledger.Charge"/>.</summary>
+    /// <summary>
+    /// Whether a segment can grow back to a size; null if it can. Prepares <see cref="Ledger.Charge"/>.
+    /// </summary>
     public Refusal? CheckGrowth(SegmentRecord segment, long size, out List<(long First, long End)> served)
     {
         ExtentRuns growth = GrowthOf(segment, size);

@@ -3,7 +3,9 @@ using Rum.Core.Wire;
 
 namespace Rum.Core.Council.Machine;
 
-/// <summary>The running recovery job and the history of recovered segments, and their section of a checkpoint.</summary>
+/// <summary>
+/// The running recovery job and the history of recovered segments, and their section of a checkpoint.
+/// </summary>
 internal sealed class RecoveryTable(SiloTable silos, SegmentTable segments, ShardTable shards, SnapshotTable snapshots)
 {
     private const int HistoryMax = 256;

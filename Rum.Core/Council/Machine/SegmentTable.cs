@@ -24,7 +24,9 @@ internal sealed class SegmentTable(DecreeCounter decrees)
     /// <summary>Named segments, without those that are being restored.</summary>
     public SegmentNames Names { get; } = new();
 
-    /// <summary>What recovery knows about segments that have lost pages, by number. An entry goes with its segment.</summary>
+    /// <summary>
+    /// What recovery knows about segments that have lost pages, by number. An entry goes with its segment.
+    /// </summary>
     public SortedDictionary<ulong, SegmentLoss> Losses { get; } = [];
 
     public SegmentRecord this[ulong number] => _segments[number];

@@ -47,7 +47,9 @@ internal sealed class SavedPart : IDisposable
     public IEnumerable<ulong> Files =>
         Extents.Values.SelectMany(static extent => extent.Pieces).Select(static piece => piece.File).Distinct();
 
-    /// <summary>Reads the header and the index. Takes over the file; <paramref name="open"/> opens earlier ones.</summary>
+    /// <summary>
+    /// Reads the header and the index. Takes over the file; <paramref name="open"/> opens earlier ones.
+    /// </summary>
     public static async Task<SavedPart> OpenAsync(
         IFileReader file,
         Func<ulong, CancellationToken, ValueTask<IFileReader>> open,

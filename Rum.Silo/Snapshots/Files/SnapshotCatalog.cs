@@ -45,7 +45,9 @@ internal sealed class SnapshotCatalog
     /// <summary>Newest first, one cluster after the other.</summary>
     public IReadOnlyList<CatalogEntry> Entries { get; }
 
-    /// <summary>The newest snapshot with a name, or else with that number, or the newest of all; null if none.</summary>
+    /// <summary>
+    /// The newest snapshot with a name, or else with that number, or the newest of all; null if none.
+    /// </summary>
     public CatalogEntry? Find(string? name) =>
         Entries.FirstOrDefault(it => name is null || it.Header.Name == name)
         ?? Entries.FirstOrDefault(it => $"{it.Header.Snapshot}" == name);
@@ -69,7 +71,9 @@ internal sealed class SnapshotCatalog
         return new StoredSnapshot(entry.Header, parts, problems);
     }
 
-    /// <summary>Where an earlier file of the same silo is: next to the later one, or under any name among those given.</summary>
+    /// <summary>
+    /// Where an earlier file of the same silo is: next to the later one, or under any name among those given.
+    /// </summary>
     public string PathOf(CatalogEntry entry, CatalogFile file, ulong number)
     {
         string beside = SnapshotFiles.Beside(file.Path, number);

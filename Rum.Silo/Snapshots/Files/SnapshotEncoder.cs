@@ -60,7 +60,9 @@ internal sealed class SnapshotEncoder
         return extent.IsLost ? null : _index[(_about.Segment.Value, _about.Extent)] = extent;
     }
 
-    /// <summary>Adds an extent that has no pages in this file: it is unchanged, or <see cref="SavedExtent.Lost"/>.</summary>
+    /// <summary>
+    /// Adds an extent that has no pages in this file: it is unchanged, or <see cref="SavedExtent.Lost"/>.
+    /// </summary>
     public void AddExtent(SegmentId segment, uint number, SavedExtent extent)
     {
         _index[(segment.Value, number)] = extent;

@@ -4,7 +4,9 @@ using Rum.FastPath.Server;
 
 namespace Rum.Silo.Snapshots.Files;
 
-/// <summary>Builds the index that files of versions 1 and 2 lack, from the footer and each extent's last block.</summary>
+/// <summary>
+/// Builds the index that files of versions 1 and 2 lack, from the footer and each extent's last block.
+/// </summary>
 internal static class UnindexedFile
 {
     public static async Task<Dictionary<(ulong, uint), SavedExtent>> LocateAsync(

@@ -1,6 +1,6 @@
 /*
- * A named segment whose content tells the one moment that it is from. Step s writes s into one of 1,024 pages, which are
- * spread over three extents, and flushes it.
+ * A named segment whose content tells the one moment that it is from. Step s writes s into one of 1,024 pages, which
+ * are spread over three extents, and flushes it.
  *   moments create NAME COPIES
  *   moments write NAME [STEPS]  prints "step S TIME_MS" after flushes, until its input ends or STEPS are done
  *   moments verify NAME         prints "moment S", or what is wrong

@@ -1,18 +1,23 @@
-/* A planted defect for LD_PRELOAD: snapshot files are never synced. */
+/*
+ * A planted defect for LD_PRELOAD: a snapshot file gets its final name without having been synced. The silo's call of
+ * fdatasync cannot be interposed, so this replaces the file by an unsynced copy.
+ */
+#include <fcntl.h>
 #include <stdio.h>
 #include <string.h>
-#include <sys/syscall.h>
+#include <sys/sendfile.h>
 #include <unistd.h>
 
-int fsync(int fd)
+/* NOLINTNEXTLINE(readability-inconsistent-declaration-parameter-name): glibc's names are reserved. */
+int rename(const char *from, const char *to)
 {
-    char link[64], path[4096] = {0};
-    (void)snprintf(link, sizeof link, "/proc/self/fd/%d", fd);
-    if (readlink(link, path, sizeof path - 1) > 0 && strstr(path, ".rumsnap") != NULL) return 0;
-    return (int)syscall(SYS_fsync, fd);
-}
-
-int fdatasync(int fildes)
-{
-    return fsync(fildes);
+    if (strstr(from, ".rumsnap") != NULL) {
+        int synced = open(from, O_RDONLY);
+        if (synced < 0 || unlink(from) != 0) return -1;
+        int copy = open(from, O_WRONLY | O_CREAT, 0600);
+        while (sendfile(copy, synced, NULL, 1 << 30) > 0) continue;
+        close(synced);
+        close(copy);
+    }
+    return renameat(AT_FDCWD, from, AT_FDCWD, to);
 }

@@ -49,7 +49,9 @@ internal sealed class Moments(string program, TestCluster cluster, string keyFil
         return MomentOf(run);
     }
 
-    /// <summary>Runs <c>rum</c> with the cluster's root key, checks its exit code, and returns all its output.</summary>
+    /// <summary>
+    /// Runs <c>rum</c> with the cluster's root key, checks its exit code, and returns all its output.
+    /// </summary>
     public async Task<string> RumAsync(int exit, params string[] arguments)
     {
         using RumProcess run = StartRum(arguments);

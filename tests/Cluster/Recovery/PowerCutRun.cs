@@ -41,9 +41,14 @@ internal sealed class PowerCutRun(PoweredCluster silos, string program, Random r
             await Task.Delay(random.Next(1500));
             ClusterReport claim = await silos.HealedAsync();
             int[] cut = [.. Enumerable.Range(0, PoweredCluster.Silos).OrderBy(_ => random.Next()).Take(victims)];
+            string losses = claim.Survivable.Split(" (")[0];
             bool survivable =
-                victims == 1 && claim.Survivable.StartsWith("the loss of any one silo", StringComparison.Ordinal);
-            await CutAsync(cut, survivable ? ", which status calls survivable" : "");
+                cut is [int victim]
+                && (
+                    losses == "the loss of any one silo"
+                    || losses.Split(' ').Contains(silos.Cluster.Address(victim).ToString())
+                );
+            await CutAsync(cut, $"; status: survives {losses.Split(": ")[0]}");
             if (survivable)
                 await CheckSurvivalAsync(writers, claim);
             else

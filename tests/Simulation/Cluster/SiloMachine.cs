@@ -75,7 +75,7 @@ internal sealed class SiloMachine : IDisposable
             .. RecoveryLines.Select(static line => line.Number),
         ];
 
-    public IEnumerable<SimulatedLine> RecoveryLines => Recovery?.Lines ?? [];
+    public SimulatedLine[] RecoveryLines => Recovery?.Lines ?? [];
 
     public long NextNs =>
         Process is { } process && !Clock.Stands ? Math.Max(process.NextNs, PausedUntilNs) : long.MaxValue;

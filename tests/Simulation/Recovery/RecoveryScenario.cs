@@ -16,7 +16,7 @@ namespace Rum.Simulation.Recovery;
 internal sealed class RecoveryScenario : ISiloHost, IDisposable
 {
     private const long FaultsNs = 14_000_000_000;
-    private const long HealsWithinNs = 120_000_000_000;
+    private const long HealsWithinNs = 60_000_000_000;
 
     private readonly RunStory _story = new();
     private readonly SimulatedNetwork _network;
@@ -82,7 +82,9 @@ internal sealed class RecoveryScenario : ISiloHost, IDisposable
 
     public SortedDictionary<string, long> Story => _story.Counts;
 
-    /// <summary>Runs until every program has verified its segment after the last fault. Returns a hash of the run.</summary>
+    /// <summary>
+    /// Runs until every program has verified its segment after the last fault. Returns a hash of the run.
+    /// </summary>
     public ulong Run()
     {
         for (long settledNs = 0; !_cluster.Programs.TrueForAll(it => settledNs > 0 && it.VerifiedNs > settledNs); )

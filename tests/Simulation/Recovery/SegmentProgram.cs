@@ -131,8 +131,10 @@ internal sealed class SegmentProgram : IDisposable
             read.Select((stamp, i) => stamp is null || stamp == state[i]).All(static it => it)
         )
             ?? throw World.Wrong(
-                $"{opened.Segment} holds {string.Join(' ', read.Select(static it => $"{it?.ToString() ?? "lost"}"))}, which "
-                    + $"is none of its moments: {string.Join(" | ", possible.Take(4).Select(static it => string.Join(' ', it)))}"
+                $"{opened.Segment} holds "
+                    + string.Join(' ', read.Select(static it => it is null ? "lost" : $"{it}"))
+                    + ", which is none of its moments: "
+                    + string.Join(" | ", possible.Take(4).Select(static it => string.Join(' ', it)))
             );
         if (read.Contains(null))
         {
@@ -194,7 +196,7 @@ internal sealed class SegmentProgram : IDisposable
         }
         return _pages.Outcome.Value switch
         {
-            (PageStatus.Ok, ulong stamp) => stamp,
+            (PageStatus.Ok or PageStatus.Zero, ulong stamp) => stamp,
             (PageStatus.Lost, _) => null,
             (PageStatus other, _) => throw new CouncilRefusedException(RumError.Fenced, $"{other}"),
         };

@@ -31,7 +31,7 @@ internal sealed unsafe class SimulatedPages : IDisposable
             {
                 Requests = 16,
                 AssembliesMax = 4,
-                LevelEntriesMax = 256,
+                LevelEntriesMax = 2 * Layout.PagesPerExtent,
                 ClockNs = () => world.NowNs,
             }
         )

@@ -24,7 +24,7 @@ internal sealed class SimulatedRecovery(World world, IReadOnlyList<PeerAddress> 
 
     public VolatileDisk Disk => disk;
 
-    public IEnumerable<SimulatedLine> Lines => _silos.Values.Append(_council);
+    public SimulatedLine[] Lines => field ??= [.. _silos.Values, _council];
 
     public RecoveryWorker CreateWorker(
         SiloProcess process,

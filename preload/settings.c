@@ -27,16 +27,18 @@ static int is_on(const char *name)
     return value != NULL && strcmp(value, "on") == 0;
 }
 
-/* A number with K, M, G or nothing behind it. */
+/* A number of bytes, or of K, M or G with an optional i, B or iB. */
 static size_t read_size(const char *name, size_t unset)
 {
     const char *text = getenv(name);
     char *end;
     if (text == NULL || *text == 0) return unset;
     unsigned long long number = strtoull(text, &end, 10);
-    const char *unit = *end == 0 ? "" : strchr("KMG", *end);
-    int shift = unit == NULL || *unit == 0 ? 0 : *unit == 'K' ? 10 : *unit == 'M' ? 20 : 30;
-    if (end != text && unit != NULL && (*end == 0 || end[1] == 0)) return (size_t)number << shift;
+    int shift = *end == 'K' ? 10 : *end == 'M' ? 20 : *end == 'G' ? 30 : 0;
+    const char *rest = shift == 0 ? end : end + 1;
+    if (shift != 0 && *rest == 'i') rest++;
+    if (*rest == 'B') rest++;
+    if (end != text && *rest == 0 && number <= (unsigned long long)INT64_MAX >> shift) return (size_t)number << shift;
     fprintf(stderr, "rum: the environment variable %s is '%s'; expected bytes such as 128K\n", name, text);
     _exit(EXIT_USAGE);
 }

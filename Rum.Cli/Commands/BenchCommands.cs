@@ -69,7 +69,7 @@ internal static partial class BenchCommands
                 );
             return new BenchCommand
             {
-                OutDirectory = parsed.GetValue(output)!,
+                OutDirectory = Path.GetFullPath(parsed.GetValue(output)!),
                 Names = new BenchNames(parsed.GetValue(only) ?? []),
                 Layouts = parsed.GetValue(layout) ?? [],
                 Quick = parsed.GetValue(quick),

@@ -118,7 +118,7 @@ internal sealed class BenchCommand
                 PageFile!,
                 page.Fill(
                     runner.Figures,
-                    $"Measured on {DateTime.UtcNow:yyyy-MM-dd} with {Repeats ?? 5} runs of each figure.\n"
+                    $"Measured on {DateTime.UtcNow:yyyy-MM-dd}. Runs of each figure: {Repeats ?? 5}.\n"
                         + $"Machine: {BenchTable.Machine()}."
                 )
             );

@@ -1,0 +1,38 @@
+using Rum.Cluster.Tests.Processes;
+using Rum.Cluster.Tests.Programs;
+
+namespace Rum.Cluster.Tests.Documents;
+
+/// <summary>The commands of the operator's guide work as they are written, on three machines in namespaces.</summary>
+public sealed class GuideTests
+{
+    [Fact]
+    public async Task ItsCommandsBuildRepairAndRestoreACluster()
+    {
+        string programs = Path.Combine(Repository.Root, "out", "bin");
+        Needs.Installed(File.Exists(Path.Combine(programs, "rum-kvs")), "out/bin/rum-kvs (run make)");
+        foreach (string program in (string[])["ip", "curl", "redis-cli"])
+            Needs.Program(program);
+        string[] apart = ["--net", "--mount", "--pid", "--fork", "--kill-child", "--mount-proc"];
+        Assert.SkipUnless(OwnNetwork.Works("unshare", [.. apart, "true"]), "this machine does not permit namespaces");
+
+        using NativeProgram guide = NativeProgram.Start(
+            "unshare",
+            [],
+            [
+                .. apart,
+                "bash",
+                Path.Combine(Repository.Root, "tests", "Cluster", "Documents", "guide.sh"),
+                Path.Combine(Repository.Root, "docs", "GUIDE.md"),
+                programs,
+            ]
+        );
+        Assert.True(await guide.ExitAsync(secondsMax: 400) == 0, guide.Output);
+        TestContext.Current.TestOutputHelper?.WriteLine(guide.Output);
+        Assert.Contains("3 up", guide.Output);
+        Assert.Contains("traffic is encrypted", guide.Output);
+        Assert.Contains("rum_silo_ready 1", guide.Output);
+        // Written, read after the silo died, overwritten with the new key, and read from the backup.
+        Assert.Equal(["OK", "hello", "OK", "hello"], guide.Lines.Where(static line => line is "OK" or "hello"));
+    }
+}

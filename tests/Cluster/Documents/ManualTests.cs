@@ -1,0 +1,60 @@
+using System.Text.RegularExpressions;
+
+namespace Rum.Cluster.Tests.Documents;
+
+/// <summary>The manual stays short, and can be searched with the terms that its readers know.</summary>
+public sealed class ManualTests
+{
+    private const int WordsMax = 38_000;
+
+    private static readonly string s_folder = Path.Combine(Repository.Root, "docs");
+
+    private static IEnumerable<string> Pages => Directory.GetFiles(s_folder, "*.md");
+
+    [Fact]
+    public void ItKeepsItsWordBudget() =>
+        Assert.InRange(Pages.Sum(static page => Regex.Count(File.ReadAllText(page), @"\S+")), 1, WordsMax);
+
+    [Theory]
+    [InlineData("consensus", "COUNCIL.md")]
+    [InlineData("quorum", "COUNCIL.md")]
+    [InlineData("replication", "CONSISTENCY.md")]
+    [InlineData("failover", "OPERATIONS.md")]
+    [InlineData("NIC", "DPDK.md")]
+    [InlineData("backup", "SNAPSHOTS.md")]
+    [InlineData("encryption", "SECURITY.md")]
+    [InlineData("upgrade", "OPERATIONS.md")]
+    [InlineData("swap", "../README.md")]
+    public void ATermLeadsFromTheContentsToItsPage(string term, string page)
+    {
+        var word = new Regex($@"\b{term}", RegexOptions.IgnoreCase);
+        string entry = Assert.Single(File.ReadLines(Path.Combine(s_folder, "README.md")).Skip(4), word.IsMatch);
+        Assert.Contains($"]({page})", entry);
+        Assert.Matches(word, File.ReadAllText(Path.Combine(s_folder, page)));
+    }
+
+    [Fact]
+    public void TroubleshootingQuotesMessagesThatExist()
+    {
+        // Long literals are broken over several lines.
+        string sources = Regex.Replace(
+            string.Concat(
+                from folder in Directory.GetDirectories(Repository.Root, "Rum.*")
+                from file in Directory.GetFiles(folder, "*.cs", SearchOption.AllDirectories)
+                select File.ReadAllText(file)
+            ),
+            @"""\s*\+\s*\$?""",
+            ""
+        );
+        string[] quoted =
+        [
+            .. from row in File.ReadLines(Path.Combine(s_folder, "TROUBLESHOOTING.md"))
+            where row.StartsWith("| ")
+            from message in Regex.Matches(row.Split('|')[1], "`([^`]+)`")
+            from part in message.Groups[1].Value.Split("...", StringSplitOptions.TrimEntries)
+            select part,
+        ];
+        Assert.True(quoted.Length > 20, $"only {quoted.Length} messages were found");
+        Assert.Equal([], quoted.Where(part => !sources.Contains(part)));
+    }
+}

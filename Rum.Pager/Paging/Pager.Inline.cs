@@ -71,8 +71,9 @@ public sealed partial class Pager
         why =
             number == PagerNative.Enosys ? "inline fault handling is only available in the native librum.so"
             : number == Errno.EAGAIN ? ResourceLimits.Explain(new InsufficientMemoryException())!
-            : $"cannot install the SIGBUS handler: "
-                + $"{System.Runtime.InteropServices.Marshal.GetPInvokeErrorMessage(number)}";
+            : ResourceLimits.Explain(new ErrnoException("sigaction", number))
+                ?? $"cannot install the SIGBUS handler: "
+                    + $"{System.Runtime.InteropServices.Marshal.GetPInvokeErrorMessage(number)}";
         commandUffd!.Dispose();
         return RumError.BadConfiguration;
     }

@@ -77,7 +77,7 @@ public sealed class CommandLineTests
     )]
     [InlineData(
         "rum cluster init --data d --copies two",
-        "Cannot parse argument 'two' for option '--copies'. Expected: Copies of each page"
+        "Cannot parse argument 'two' for option '--copies'. Expected: Default number of copies"
     )]
     [InlineData("rum demo --mib 0", "--mib: '0' is invalid")]
     public async Task UsageErrorsExitWith2AndNameWhatIsWrong(string line, string expected)

@@ -4,7 +4,10 @@ namespace Rum.KeyValue.Devices;
 
 internal static partial class DeviceLog
 {
-    [LoggerMessage(Level = LogLevel.Error, Message = "another server has taken over the store: {Cause}")]
+    [LoggerMessage(
+        Level = LogLevel.Error,
+        Message = "the session ended, or another server has taken over the store: {Cause}"
+    )]
     public static partial void Lost(ILogger logger, string cause);
 
     [LoggerMessage(Level = LogLevel.Error, Message = "{Doing} {Length} bytes at {Offset} of {File} failed: {Cause}")]

@@ -83,8 +83,8 @@ internal sealed class HostedProgram
     private void EndNow()
     {
         Host.WriteLine(
-            $"{_settings.Program}: the session's lease expired, and another process may have taken "
-                + $"over its name. Restart it, or run one with --standby"
+            $"{_settings.Program}: the session's lease expired or its key was refused (see above), and "
+                + "another process may have taken over its name. Restart it, or run one with --standby"
         );
         LibC.Exit(Failed);
     }

@@ -80,7 +80,7 @@ internal static partial class ServerDirectory
     public static void EndNow(string program)
     {
         StandardStreams.WriteError(
-            $"{program}: the session's lease expired, and "
+            $"{program}: the session's lease expired or its key was refused (see above), and "
                 + "another server may have taken over the store. Restart it, or run one with --standby"
         );
         Environment.Exit(ExitCode.Failed);

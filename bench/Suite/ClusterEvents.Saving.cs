@@ -9,7 +9,7 @@ internal sealed partial class ClusterEvents
     /// <summary>Makes one and waits until every silo has its part on its disk.</summary>
     public async Task<SnapshotInfo> SaveAsync(string name = Name)
     {
-        await DecideAsync(_council, default, new BeginSnapshot(name, 1));
+        await DecideAsync(_council, default, new BeginSnapshot(name, DateTimeOffset.UtcNow.ToUnixTimeMilliseconds()));
         for (var waited = Stopwatch.StartNew(); ; await Task.Delay(LookEvery))
         {
             SnapshotInfo last = ((SnapshotsAnswer)await _council.AskAsync(new ListSnapshots(), default)).Snapshots[^1];

@@ -53,10 +53,12 @@ internal static class SnapshotSteps
 
         Evict(context, files);
         silo.Restart(0);
+        CpuAccount before = CpuAccount.Now(silo.ProcessIds);
         Sample recovery = Rate(full.Mib.Value + changed.Mib.Value, RecoverAsync(silo).GetAwaiter().GetResult());
+        (double steal, double foreign) = CpuAccount.Now(silo.ProcessIds).Since(before);
         Sample memory = Size(PeakBytes(silo.ProcessId(0)) - ((long)mib << 20));
         Work("check");
-        return [full, changed, cat, recovery, memory];
+        return [full, changed, cat, recovery with { StealPct = steal, ForeignPct = foreign }, memory];
 
         void Work(string what) =>
             context.RunProgram(context.Program("saved"), [what, Text(mib)], ("RUM_MACHINES", silo.MachinesFile));

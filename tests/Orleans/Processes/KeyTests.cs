@@ -73,12 +73,8 @@ public sealed class KeyTests : IDisposable
             await using RumSegment orders = await rum.AllocateAsync(1 << 20, RumAllocation.Named("orders"));
             orders.Write(0, 42L);
         });
-        await RunProgramAsync(gateway, "shop", static async rum =>
-            Assert.Contains(
-                "no segment has the key",
-                (await Assert.ThrowsAnyAsync<Exception>(async () => await rum.DeleteAsync("orders"))).Message
-            )
-        );
+        // The name means nothing to another tenant.
+        await RunProgramAsync(gateway, "shop", static async rum => Assert.False(await rum.DeleteAsync("orders")));
         // Grains take a command's session from its request id, and a Free without one is an operator's.
         ProcessKeys.Use(Key("shop"));
         using (RemoteCouncil council = silos.Cluster.Council())

@@ -1,6 +1,8 @@
 using System.Text;
 using Garnet.networking;
+using Rum.KeyValue.Access;
 using Rum.KeyValue.Commands;
+using Rum.KeyValue.Engine;
 using Rum.KeyValue.Network;
 using Rum.KeyValue.Protocol;
 
@@ -186,6 +188,15 @@ internal sealed unsafe partial class ClientSession : IMessageConsumer
                 Close();
         }
     }
+
+    /// <summary>
+    /// The error for a command whose keys or channels the user may not use; otherwise null. Every path from a client or
+    /// a script to the engine checks it.
+    /// </summary>
+    public string? RefusalOf(CommandEntry entry, CommandFrame command) =>
+        SessionState.UserOf(Engine.Engine)?.User is ScopedUser { IsRestricted: true } user
+            ? Permissions.RefusalOf(user, entry, command)
+            : null;
 
     private bool NeedsOwn(CommandEntry entry, CommandFrame command) =>
         entry.NeedsOwn(command, Server.Engine.HasColdKeys(Database));

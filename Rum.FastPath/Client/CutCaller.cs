@@ -170,11 +170,11 @@ public sealed unsafe class CutCaller(IDriver driver, Func<long>? clockNs = null)
     private static string Words(PageStatus status) =>
         status switch
         {
-            PageStatus.NotReady => "it has another view of the cluster at the moment",
-            PageStatus.StaleIncarnation => "it was started anew",
+            PageStatus.NotReady => "it currently has another view of the cluster",
+            PageStatus.StaleIncarnation => "it has restarted",
             PageStatus.StaleEpoch => "it belongs to another generation of the cluster",
-            PageStatus.Superseded => "it holds for another cut",
-            PageStatus.TimedOut => "it had to acknowledge writes again before all had marked",
+            PageStatus.Superseded => "it is holding writes for another snapshot point",
+            PageStatus.TimedOut => "it had to resume writes before all silos had marked the snapshot point",
             _ => $"{status}",
         };
 }

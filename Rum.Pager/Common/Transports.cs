@@ -119,9 +119,10 @@ internal sealed class Transports(string wish, int datagramBytes, DpdkWays? dpdk 
             return null;
         string name = Volatile.Read(ref _view)?.Members.FirstOrDefault(member => member.Incarnation == silo)?.Endpoint
             ?? $"{silo}";
-        return $"rum: frames with a whole page get lost between this process and silo {name}, shorter ones don't: "
-            + $"pages go in pieces of {FrameCodec.ShortPayload:N0} bytes now, which is slower. Something on the "
-            + "way has a smaller MTU than the cards (a switch port, a tunnel): give all of them the same one";
+        return $"rum: full-size packets between this process and silo {name} are lost, but shorter ones "
+            + $"arrive, so pages are now sent in pieces of {FrameCodec.ShortPayload:N0} bytes, which is "
+            + $"slower. A switch port or tunnel on the path has a smaller MTU than the NICs: give them all "
+            + $"the same MTU";
     }
 
     /// <summary>One socket for all of them, IPv4 and IPv6: its frames fit the narrowest of the routes.</summary>

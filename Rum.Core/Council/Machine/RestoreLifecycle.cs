@@ -19,9 +19,9 @@ internal sealed class RestoreLifecycle(
         if (begin.Before != restores.Count)
             return begin.Before + 1 == restores.Count
                 ? decrees.Done()
-                : decrees.Refuse(RumError.StaleView, $"this cluster was restored {restores.Count} times by now.");
+                : decrees.Refuse(RumError.StaleView, $"this cluster has already been restored {restores.Count} times.");
         if (restores.UnderWay is { } other)
-            return decrees.Refuse(RumError.Pending, $"{other}, is under way.");
+            return decrees.Refuse(RumError.Pending, $"{other}, is in progress.");
         if (sessions.Count > 0 && !begin.GiveUp)
         {
             string names = string.Join(
@@ -30,8 +30,9 @@ internal sealed class RestoreLifecycle(
             );
             return decrees.Refuse(
                 RumError.SegmentBusy,
-                $"a restore ends all sessions, and there "
-                    + $"{(sessions.Count == 1 ? "is one" : $"are {sessions.Count}")}: {names}. Stop those programs."
+                $"a restore closes all sessions, and there "
+                    + $"{(sessions.Count == 1 ? "is one" : $"are {sessions.Count}")}: {names}. Stop those "
+                    + $"programs."
             );
         }
         FenceOffSessions();

@@ -31,12 +31,9 @@ internal sealed class RestoreState(
     public Result Execute(OpenRestore open)
     {
         if (!CouncilLimits.IsSnapshotName(open.Snapshot) || !CouncilLimits.IsTime(open.TimeMs))
-            return decrees.Refuse(
-                RumError.InvalidArgument,
-                "a restore names its snapshot, and the time when it begins."
-            );
+            return decrees.Refuse(RumError.InvalidArgument, "a restore must name its snapshot and its start time.");
         if (_restore is { UnderWay: true })
-            return decrees.Refuse(RumError.Pending, $"{NameOf(_restore)}, is under way; only one is at a time.");
+            return decrees.Refuse(RumError.Pending, $"{NameOf(_restore)}, is in progress; only one can run at a time.");
         _restore = new RestoreRecord
         {
             Session = open.Session,
@@ -92,10 +89,10 @@ internal sealed class RestoreState(
         if (IsBeingRestored(key, asker))
             return new Refusal(
                 RumError.SegmentBusy,
-                $"the segment with key {new SegmentKey(key)} is being restored: "
-                    + $"{NameOf(_restore!)}, {_restore!.Percent}% done. It can be opened when all of that is whole."
+                $"the segment with key {new SegmentKey(key)} is being restored: {NameOf(_restore!)}, "
+                    + $"{_restore!.Percent}% done. It can be opened when the restore is complete."
             );
-        string why = Includes(key, asker) ? $": {NameOf(_restore!)}, ended early. Run it again." : ".";
+        string why = Includes(key, asker) ? $": {NameOf(_restore!)}, was interrupted. Run it again." : ".";
         return new Refusal(RumError.NotFound, $"no segment has the key {new SegmentKey(key)}{why}");
     }
 
@@ -104,7 +101,8 @@ internal sealed class RestoreState(
 
     public bool IsBeingRestored(SegmentName name) => _restore is { UnderWay: true } && _restore.Keys.Contains(name);
 
-    public static string NoRestore(SessionId session) => $"{session} restores nothing, or something without a key.";
+    public static string NoRestore(SessionId session) =>
+        $"{session} is not running a restore, or the segment has no key.";
 
     /// <summary>Whether the segments that are being restored are those that the restore knows.</summary>
     public bool IsSound()

@@ -56,10 +56,10 @@ internal sealed class SnapshotTable(
         if (!CouncilLimits.IsSnapshotName(name))
             return decrees.Refuse(
                 RumError.InvalidArgument,
-                $"a snapshot's name has at most {CouncilLimits.NameMax} characters, no slash and no line break."
+                $"a snapshot's name may have at most {CouncilLimits.NameMax} characters, and no slash or line break."
             );
         if (!CouncilLimits.IsTime(begin.TimeMs))
-            return decrees.Refuse(RumError.InvalidArgument, "a snapshot says when it was asked for.");
+            return decrees.Refuse(RumError.InvalidArgument, "a snapshot must have a request time.");
         foreach (SnapshotRecord other in _snapshots.Values.ToArray())
         {
             if (other.Info.TimeMs == begin.TimeMs && (other.Info.Name == begin.Name || begin.Name.Length == 0))
@@ -67,7 +67,7 @@ internal sealed class SnapshotTable(
             if (other.UnderWay)
                 return decrees.Refuse(
                     RumError.Pending,
-                    $"snapshot {other.Info.Name} is under way; only one is made at a time."
+                    $"snapshot {other.Info.Name} is in progress; only one can run at a time."
                 );
             // A failed one is kept so that whoever asked for it can see why; until now.
             if (other.Info.State == SnapshotState.Failed)
@@ -75,11 +75,14 @@ internal sealed class SnapshotTable(
             else if (other.Info.Name == name)
                 return decrees.Refuse(
                     RumError.AlreadyExists,
-                    $"there is a snapshot {name} already; rum snapshot delete {name} removes it."
+                    $"snapshot {name} already exists; rum snapshot delete {name} removes it."
                 );
         }
         if (_snapshots.Count >= SnapshotsMax)
-            return decrees.Refuse(RumError.OutOfMemory, $"there are {SnapshotsMax} snapshots; delete some.");
+            return decrees.Refuse(
+                RumError.OutOfMemory,
+                $"the limit of {SnapshotsMax} snapshots is reached; delete some."
+            );
         ulong id = _nextSnapshot++;
         _snapshots.Add(
             id,
@@ -99,11 +102,11 @@ internal sealed class SnapshotTable(
         if (snapshot.Info.State != SnapshotState.Cutting)
             return snapshot.Info.Cut == cut.Cut
                 ? decrees.Done()
-                : decrees.Refuse(RumError.StaleView, $"the cut of snapshot {snapshot.Info.Name} is made already.");
+                : decrees.Refuse(RumError.StaleView, $"the snapshot point of {snapshot.Info.Name} was already taken.");
         if (cut.ViewDecree != decrees.ViewDecree)
-            return decrees.Refuse(RumError.StaleView, "the silos or shards have changed since the cut.");
+            return decrees.Refuse(RumError.StaleView, "the silos or shards have changed since the snapshot point.");
         if (segments.NamedDecree > cut.AsOf)
-            return decrees.Refuse(RumError.StaleView, "named segments have changed since the cut.");
+            return decrees.Refuse(RumError.StaleView, "named segments have changed since the snapshot point.");
         var parts = new SortedDictionary<ushort, SnapshotPart>();
         foreach (SegmentRecord segment in segments.Values)
         {
@@ -224,7 +227,7 @@ internal sealed class SnapshotTable(
                 snapshot.Info.State == SnapshotState.Saving
                 && snapshot.Info.Parts.Any(part => part.Silo == silo.Member.Id && !part.Saved)
             )
-                Fail(snapshot, $"silo {silo.Member.Name} ended before it had saved its part");
+                Fail(snapshot, $"silo {silo.Member.Name} exited before it had saved its part");
         }
     }
 
@@ -327,6 +330,5 @@ internal sealed class SnapshotTable(
         ChangedIn = decrees.Current;
     }
 
-    private static string NoSnapshot(ulong id) =>
-        $"there is no snapshot {id}; rum snapshot list shows those that there are.";
+    private static string NoSnapshot(ulong id) => $"there is no snapshot {id}; rum snapshot list shows all snapshots.";
 }

@@ -39,7 +39,7 @@ public abstract class SnapshotSuite
 
             // The same name is refused; a second one is listed and deleted, its files go.
             (exit, _, errors) = await RumProcess.RunAsync("snapshot", "create", "kept", "--machines", cluster.Machines);
-            Assert.True(exit == 1 && errors.Contains("there is a snapshot kept already"), errors);
+            Assert.True(exit == 1 && errors.Contains("snapshot kept already exists"), errors);
             (exit, output, errors) = await RumProcess.RunAsync(
                 "snapshot",
                 "create",

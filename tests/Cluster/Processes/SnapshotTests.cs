@@ -152,7 +152,7 @@ public sealed class SnapshotTests : SnapshotSuite
             "what it had made is freed",
             () => Logs(cluster, 2)
         );
-        await VerifyAsync(program, cluster, "error rum_open: ", "ended early. Run it again.");
+        await VerifyAsync(program, cluster, "error rum_open: ", "was interrupted. Run it again.");
         foreach (
             string[] more in (string[][])
                 [

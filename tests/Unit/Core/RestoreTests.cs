@@ -61,7 +61,7 @@ public sealed class RestoreTests
         Result opened = _council.Say(new Open(program, Orders, OpenMode.Read));
         Assert.Equal(RumError.NotFound, opened.Error);
         Assert.Contains(
-            "the restore of snapshot before, begun 2001-09-09 01:46:40 UTC, ended early. Run it again.",
+            "the restore of snapshot before, begun 2001-09-09 01:46:40 UTC, was interrupted. Run it again.",
             opened.Message
         );
         _council.DropAll();
@@ -112,11 +112,11 @@ public sealed class RestoreTests
         _council.DropAll();
         Assert.Equal(old, Opened(program));
         Assert.Equal(Extent, _council.Charged);
-        Assert.Contains("ended early", _council.Say(new Open(program, Users, OpenMode.Read)).Message);
+        Assert.Contains("was interrupted", _council.Say(new Open(program, Users, OpenMode.Read)).Message);
         // Made anew and freed again it is a key like any other.
         _council.Allocate(program, Extent, "users");
         _council.Say(new Free(program, default, Users));
-        Assert.DoesNotContain("ended early", _council.Say(new Open(program, Users, OpenMode.Read)).Message);
+        Assert.DoesNotContain("was interrupted", _council.Say(new Open(program, Users, OpenMode.Read)).Message);
         _council.Machine.Verify();
     }
 

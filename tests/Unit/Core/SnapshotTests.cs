@@ -82,7 +82,7 @@ public sealed class SnapshotTests
         ulong past = Life(silo);
         _council.Join("a", 1L << 30);
         Assert.Equal(SnapshotState.Failed, Only.State);
-        Assert.Contains("silo a ended", Only.Reason);
+        Assert.Contains("silo a exited", Only.Reason);
         Assert.Equal(
             RumError.StaleView,
             _council.Say(new SavedSnapshot(Only.Id, silo, new Incarnation(past), 1, 1)).Error

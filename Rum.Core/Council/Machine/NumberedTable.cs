@@ -24,8 +24,8 @@ internal sealed class NumberedTable<T>
 
     public IEnumerable<T> Values => From(0).Select(static it => it.Record);
 
-    // A number with the count in front of its owner.
-    private static ulong PlaceOf(ulong number) => ulong.RotateLeft(number, 64 - KeyOwner.Shift);
+    /// <summary>What the table is ordered by: a number with the count in front of its owner.</summary>
+    public static ulong PlaceOf(ulong number) => ulong.RotateLeft(number, 64 - KeyOwner.Shift);
 
     /// <summary>Throws where there is none.</summary>
     public T this[ulong number] =>

@@ -3,8 +3,12 @@ namespace Rum.Core.Council.Machine;
 /// <summary>A snapshot.</summary>
 internal sealed class SnapshotRecord
 {
-    private static readonly Comparer<SnapshotSegment> s_byNumber = Comparer<SnapshotSegment>.Create(
-        static (one, other) => one.Id.Value.CompareTo(other.Id.Value)
+    // The order of the segment table. It is not that of the numbers, which begin with their tenant's.
+    private static readonly Comparer<SnapshotSegment> s_byPlace = Comparer<SnapshotSegment>.Create(
+        static (one, other) =>
+            NumberedTable<SegmentRecord>
+                .PlaceOf(one.Id.Value)
+                .CompareTo(NumberedTable<SegmentRecord>.PlaceOf(other.Id.Value))
     );
 
     private SortedSet<ulong>? _missing;
@@ -27,7 +31,7 @@ internal sealed class SnapshotRecord
     public bool UnderWay => Info.State is SnapshotState.Cutting or SnapshotState.Saving;
 
     /// <summary>The index of a segment, or the complement of where it would be.</summary>
-    public int IndexOf(SegmentId id) => Segments.BinarySearch(default(SnapshotSegment) with { Id = id }, s_byNumber);
+    public int IndexOf(SegmentId id) => Segments.BinarySearch(default(SnapshotSegment) with { Id = id }, s_byPlace);
 
     public SnapshotSegment? Find(SegmentId id) => IndexOf(id) is >= 0 and int index ? Segments[index] : null;
 

@@ -43,6 +43,36 @@ public sealed class RecoveryTests : IDisposable
         );
     }
 
+    // Segment numbers begin with the tenant's, so they do not rise in the order of creation.
+    [Fact]
+    public async Task The_segments_of_several_tenants_and_of_the_operator_all_return()
+    {
+        string root = _directory.File("root.key"),
+            program = NativeProgram.CompileOwn("moments", _directory);
+        await RumProcess.RunAsync("key", "init", root);
+        foreach (string tenant in (string[])["web", "shop"])
+        {
+            (_, string key, _) = await RumProcess.RunAsync("key", "tenant", tenant, "--key-file", root);
+            await File.WriteAllTextAsync(_directory.File(tenant), key, TestContext.Current.CancellationToken);
+        }
+        using var cluster = new TestCluster(1) { KeyFile = root, CouncilMemory = "512M" };
+        await cluster.StartAllAsync();
+        (string Name, Moments Moments)[] owners =
+        [
+            .. ((string[])["web", "shop", "root.key"]).Select(it =>
+                (it, new Moments(program, cluster, _directory.File(it)))
+            ),
+        ];
+        foreach ((string name, Moments moments) in owners)
+            await moments.CreateAsync(name, copies: 1);
+        await owners[0].Moments.RumAsync(0, "snapshot", "create");
+
+        await cluster.RestartAsync(0);
+
+        foreach ((string name, Moments moments) in owners)
+            Assert.Equal(Moments.First, await moments.VerifyAsync(name));
+    }
+
     [Fact]
     public async Task Newer_pages_that_survived_are_discarded_only_by_the_operator_and_their_writer_gets_an_error()
     {

@@ -93,7 +93,10 @@ internal sealed class SegmentProgram : IDisposable
             {
                 if (_session != default)
                     await DecideAsync(new CloseSession(_session));
-                var open = new OpenSession((ulong)_world.Random.NextInt64(), "", "program", 0);
+                var open = new OpenSession((ulong)_world.Random.NextInt64(), "", "program", 0)
+                {
+                    Owner = KeyOwner.OfTenant([(byte)_shape.Key]),
+                };
                 (_session, _counter) = (((SessionResult)await DecideAsync(open)).Session, 0);
                 await WorkAsync();
             }

@@ -18,6 +18,42 @@ public sealed class SnapshotTests
         _council.Say(new SavedSnapshot(Only.Id, silo, new Incarnation(Life(silo)), 5, 6));
 
     [Fact]
+    public void A_silo_is_told_each_segment_once_when_several_tenants_fill_more_than_one_answer()
+    {
+        SiloId silo = _council.Join("a", 1L << 30);
+        SessionId[] sessions =
+        [
+            .. Enumerable
+                .Range(1, 3)
+                .Select(i =>
+                    (
+                        (SessionResult)
+                            _council.Say(
+                                new OpenSession((uint)i, "", "client", 0) { Owner = KeyOwner.OfTenant([(byte)i]) }
+                            )
+                    ).Session
+                ),
+        ];
+        SegmentId[] made =
+        [
+            .. Enumerable.Range(0, 2500).Select(i => _council.Allocate(sessions[i % 3], 4096, $"s{i}").Segment),
+        ];
+        _council.Say(new BeginSnapshot("all", 1000));
+        _council.Say(new CutSnapshot(Only.Id, 77, _council.Machine.Decree, _council.Machine.ViewDecree, 4000));
+
+        List<SegmentId> told = [];
+        for (bool more = true; more && told.Count <= made.Length; )
+        {
+            var duty = (SnapshotDutyAnswer)
+                _council.Machine.Query(new GetSnapshotDuty(Only.Id, silo, told.LastOrDefault()));
+            told.AddRange(duty.Segments.Select(static it => it.Id));
+            more = duty.More;
+        }
+
+        Assert.Equal(made, told);
+    }
+
+    [Fact]
     public void A_snapshot_is_complete_when_every_silo_with_a_part_has_it_on_its_disk()
     {
         SiloId[] silos = [_council.Join("a", 1L << 30), _council.Join("b", 1L << 30), _council.Join("c", 1L << 30)];

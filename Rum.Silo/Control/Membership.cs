@@ -244,9 +244,16 @@ public sealed partial class Membership
                     + $"cluster {map.View.ClusterId}, which no longer exists. Restart it to join them "
                     + $"without those pages."
             );
-        // The leader admits only silos whose version it knows.
-        await _council.AskAsync(Heartbeat(), stop);
-        Result result = await DecideAsync(new Join(_self), stop);
+        Result result;
+        try
+        {
+            result = await AskToJoinAsync(stop);
+        }
+        catch (CouncilRefusedException e) when (e.Error == RumError.Incompatible)
+        {
+            // A leader that was elected between the two requests has not seen the first.
+            result = await AskToJoinAsync(stop);
+        }
         if (result.Error == RumError.StaleView && await HasLeftAsync(stop))
         {
             LogDrained(_self.Name);
@@ -261,6 +268,13 @@ public sealed partial class Membership
         _audit.Restart();
         _joinSaid = false;
         return true;
+    }
+
+    // The leader admits only silos whose version it knows.
+    private async Task<Result> AskToJoinAsync(CancellationToken stop)
+    {
+        await _council.AskAsync(Heartbeat(), stop);
+        return await DecideAsync(new Join(_self), stop);
     }
 
     // One that was replaced is no member, or another one is where it was.

@@ -103,10 +103,23 @@ internal static class ExportCommand
             path == "-"
                 ? new FileStream(new SafeFileHandle(1, ownsHandle: false), FileAccess.Write, bufferSize: 0)
                 : new FileStream(path, FileMode.Open, FileAccess.Write, FileShare.ReadWrite, bufferSize: 0);
-        var encoder = new SnapshotEncoder(exporter.Header, output.Write);
+        var encoder = new SnapshotEncoder(exporter.Header, Write);
         await exporter.WriteAsync(encoder, progress, stop);
         encoder.Finish();
         return encoder.Bytes;
+
+        void Write(ReadOnlySpan<byte> bytes)
+        {
+            try
+            {
+                output.Write(bytes);
+            }
+            catch (IOException e)
+            {
+                string target = path == "-" ? "standard output" : path;
+                throw new IOException($"the export is incomplete, because {target} cannot be written: {e.Message}", e);
+            }
+        }
     }
 
     // Renaming a finished file over one of those would replace it. They have no length, unlike an earlier export.

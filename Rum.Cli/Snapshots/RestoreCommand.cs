@@ -123,6 +123,10 @@ internal sealed class RestoreCommand
                     Report.Json(report, ReportJson.Default.RestoreReport);
                 else
                     Print(report, restorer);
+                if (report.Segments > 0)
+                    SnapshotWork.Warn(
+                        "the restored segments survive a power cut only after the next snapshot (rum snapshot create)"
+                    );
                 return report.Lost.Count == 0 ? ExitCode.Ok : ExitCode.RestoredInPart;
             }
         );

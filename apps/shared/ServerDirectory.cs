@@ -80,8 +80,8 @@ internal static partial class ServerDirectory
     public static void EndNow(string program)
     {
         StandardStreams.WriteError(
-            $"{program}: the session's lease expired or its key was refused (see above), and "
-                + "another server may have taken over the store. Restart it, or run one with --standby"
+            $"{program}: its session has ended for the reason above, so the store may have changed or belong to "
+                + "another server. Restart it, or run one with --standby"
         );
         Environment.Exit(ExitCode.Failed);
     }

@@ -91,11 +91,18 @@ public sealed class DefaultKeyTests
             Assert.Contains("peers without a key of this cluster are refused", silo.Errors);
             using (NativeProgram own = NativeProgram.Start(program, environment, "leave", "orders", address))
                 Assert.True(await own.ExitAsync() == 0, own.Output);
-            // Another user has no such file.
-            File.Delete(NearbyKeys.PathOf(IPEndPoint.Parse(address)));
+            // Another user has no such file. A directory in its place keeps the silo from writing it again.
+            string offered = NearbyKeys.PathOf(IPEndPoint.Parse(address));
+            using (silo.Stall())
+            {
+                File.Delete(offered);
+                Directory.CreateDirectory(offered);
+            }
             environment["RUM_START_TIMEOUT"] = "2";
             using NativeProgram stranger = NativeProgram.Start(program, environment, "open", "orders");
-            Assert.True(await stranger.ExitAsync() != 0, stranger.Output);
+            int exit = await stranger.ExitAsync();
+            Directory.Delete(offered);
+            Assert.True(exit != 0, stranger.Output);
             Assert.Contains("require a key", stranger.Output);
         }
     }

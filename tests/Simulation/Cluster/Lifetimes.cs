@@ -107,7 +107,7 @@ internal sealed class Lifetimes(CouncilMachine machine)
     // Numbers rise; several may be given by one command.
     private static void Begun(IEnumerable<ulong> numbers, ref ulong last, string what)
     {
-        foreach (ulong number in numbers.Order())
+        foreach (ulong number in numbers.Select(KeyOwner.Counted).Order())
         {
             if (number <= last)
                 throw new SimulationException($"{what} {number} is given out again; the last one was {last}");

@@ -30,9 +30,6 @@ public sealed record ClusterReport(
     /// <summary>Tenants that have a quota.</summary>
     public IReadOnlyList<TenantReport> Tenants { get; init; } = [];
 
-    /// <summary>Lost and recovered segments; null for a tenant's key, and while the leader runs version 0.1.</summary>
-    public RecoveryReport? Recovery { get; init; }
-
     /// <summary>The most root keys that any silo accepts: more than one during a rotation, 0 if not known.</summary>
     public int RootKeys { get; init; }
 
@@ -41,6 +38,9 @@ public sealed record ClusterReport(
 
     /// <summary>What makes the cluster less safe than it seems, though nothing has failed.</summary>
     public IReadOnlyList<string> Warnings { get; init; } = [];
+
+    /// <summary>Lost and recovered segments; null for a tenant's key, and while the leader runs version 0.1.</summary>
+    public RecoveryReport? Recovery { get; init; }
 }
 
 /// <summary>A tenant with a quota: what it may have at most, and what it has.</summary>

@@ -8,21 +8,23 @@ public sealed class JsonNamesTests
 {
     private const string Known = """
         CheckReport: point state found fixes
-        ClusterReport: cluster_id generation decree shards copies sessions segments capacity_bytes charged_bytes survivable silos council snapshot last_snapshot across_racks tenants root_keys old_key_users warnings
+        ClusterReport: cluster_id generation decree shards copies sessions segments capacity_bytes charged_bytes survivable silos council snapshot last_snapshot across_racks tenants root_keys old_key_users warnings recovery
         DoneReport: done detail
         EventReport: number at_ms decree kind text
         HealthReport: ready trouble silent
         LiveReport: silo missing at_ms pages resident_bytes pages_read pages_written service
         LocalReport: silo at_ms leads counters service events uses version security
         LostExtentReport: key extent
-        OverviewReport: here at_ms view_decree cluster live events events_missing problems
+        OverviewReport: here at_ms view_decree cluster live events events_missing problems snapshot_notes
         QuotaReport: bytes sessions segments
-        RestoreReport: snapshot segments segment_bytes pages lost
+        RecoveryReport: percent lost_counts lost recovered_count recovered power_cut_time_ms
+        RestoreReport: snapshot segments segment_bytes pages lost from_earlier
         RingReport: decree ring_shards shards
         SeatReport: seat silo endpoint role answered_ms behind trouble
         SegmentDetailsReport: segment token first_shard places
         SegmentPageReport: search more segments
         SegmentPlaceReport: silo extents bytes
+        SegmentRecoveryReport: id key state snapshot snapshot_time_ms detail recovered_time_ms
         SegmentReport: id key size_bytes pinned sparse copies owner writer readers charged_bytes silo
         SessionPageReport: search more sessions
         SessionReport: id tenant client lease_ms anonymous_bytes segments silent_seconds

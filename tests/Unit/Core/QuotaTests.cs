@@ -73,10 +73,8 @@ public sealed class QuotaTests
         SessionId first = Open(Web, "web"),
             second = Open(Web, "web");
         Result third = _council.Say(new OpenSession(99, "web", "third", 0) { Owner = Web });
-        Assert.Equal(
-            (RumError.OutOfMemory, "tenant web has 2 sessions, and its quota is 2."),
-            (third.Error, third.Message[..42])
-        );
+        Assert.Equal(RumError.OutOfMemory, third.Error);
+        Assert.StartsWith("tenant web has 2 sessions, and its quota is 2.", third.Message);
         Assert.Equal(RumError.None, _council.TryAllocate(first, 1, out _, "orders"));
         Assert.Equal(RumError.OutOfMemory, _council.TryAllocate(first, 1, out string why));
         Assert.Contains("tenant web has 1 segments, and its quota is 1", why);

@@ -7,11 +7,14 @@ public sealed class TmpCleanerTests
     {
         Assert.SkipUnless(Environment.IsPrivilegedProcess, "a private /tmp/rum-0 needs root");
         int port = Ports.Free();
-        // In a mount namespace, so that the silos of other tests keep their files.
+        // In a mount namespace, so that the silos of other tests keep their files. The programs may be below /tmp too.
         using var shell = new ShellRum(
             $$"""
+            cd "{{AppContext.BaseDirectory}}"
             exec unshare -m bash -ec '
             mount -t tmpfs rum /tmp
+            mkdir -p "$PWD"
+            mount --no-canonicalize --bind . "$PWD"
             "$@" silo run --dev --self 127.0.0.1:{{port}} --http off &
             trap "kill $!" EXIT
             until [ -e /tmp/rum-0/127.0.0.1:{{port}}.key ]; do kill -0 $!; sleep 0.05; done

@@ -4,6 +4,7 @@ using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Options;
 using Orleans.Configuration;
+using Orleans.Metadata;
 using Rum.Grains;
 using Rum.Grains.Hosting;
 using Rum.Grains.Placement;
@@ -18,7 +19,7 @@ public static class RumSiloBuilderExtensions
 {
     /// <summary>
     /// Adds a silo of RUM, its grains and their placement. It starts before Orleans joins its cluster and leaves after;
-    /// programs reach it at <see cref="SiloSettings.Self"/>. Orleans' silo gets RUM's name, by which the ring finds it.
+    /// programs reach it at <see cref="SiloSettings.Self"/>. An Orleans silo without a SiloName gets RUM's name.
     /// </summary>
     public static ISiloBuilder AddRum(this ISiloBuilder builder, SiloSettings settings)
     {
@@ -50,7 +51,9 @@ public static class RumSiloBuilderExtensions
 
     private static ISiloBuilder AddGrains(ISiloBuilder builder, string name)
     {
-        builder.Services.PostConfigure<SiloOptions>(options => options.SiloName = name);
+        builder.Services.Configure<SiloOptions>(options => options.SiloName ??= name);
+        builder.Services.AddSingleton<IGrainPropertiesProvider, SiloMatcher.Publisher>();
+        builder.Services.AddSingleton<SiloMatcher>();
         // First, as in clients: other layers on a link, TLS by certificates among them, run inside this one.
         builder.Services.Insert(0, ServiceDescriptor.Singleton<IConfigureOptions<SiloConnectionOptions>, LinkGuard>());
         ConnectionBounds.AddTo(builder.Services);

@@ -7,13 +7,13 @@ using StableHash = Rum.Core.Ring.StableHash;
 namespace Rum.Grains.Placement;
 
 /// <summary>
-/// Where grains belong: the data plane's own shard map, and Orleans' silos by the names that both planes know them by.
-/// Any thread.
+/// Where grains belong: the data plane's own shard map, and the Orleans silo of each member. Any thread.
 /// </summary>
 internal sealed class GrainRing(
     SiloNode node,
     GrainCouncil council,
     IClusterMembershipService membership,
+    SiloMatcher silos,
     ILocalSiloDetails self
 )
 {
@@ -23,8 +23,7 @@ internal sealed class GrainRing(
     /// <summary>
     /// What changes whenever an answer of this object may: the view's decree and the version of Orleans' membership.
     /// </summary>
-    public (ulong Decree, long Membership) Version =>
-        (node.Membership.Map?.Decree ?? 0, membership.CurrentSnapshot.Version.Value);
+    public (ulong Decree, long Membership) Version => (node.Membership.Map?.Decree ?? 0, silos.Version);
 
     /// <summary>Active silos in Orleans' membership.</summary>
     public int ActiveSilos =>
@@ -59,13 +58,7 @@ internal sealed class GrainRing(
     {
         if (node.Membership.Map is not { } map || map.Place(shard) is not { Member: >= 0 } place)
             return null;
-        string name = map.View.Members[place.Member].Name;
-        foreach (ClusterMember member in membership.CurrentSnapshot.Members.Values)
-        {
-            if (member.Status == SiloStatus.Active && member.Name == name)
-                return member.SiloAddress;
-        }
-        return null;
+        return silos.ActiveSiloOf(map.View.Members[place.Member].Name);
     }
 
     /// <summary>The silo that holds a shard if that is another than this one.</summary>

@@ -7,7 +7,12 @@ namespace Rum.Grains.Placement;
 /// Passes on to the council which silos Orleans takes for dead, as a hint: RUM's own detector listens to them more
 /// closely, and it alone decides. One caller at a time.
 /// </summary>
-internal sealed class SiloHints(SiloNode node, GrainCouncil council, IClusterMembershipService membership)
+internal sealed class SiloHints(
+    SiloNode node,
+    GrainCouncil council,
+    IClusterMembershipService membership,
+    SiloMatcher silos
+)
 {
     // A silo of Orleans' membership has an address of its own each time it starts; those of the past stay in the table.
     private HashSet<SiloAddress> _reported = [];
@@ -16,9 +21,9 @@ internal sealed class SiloHints(SiloNode node, GrainCouncil council, IClusterMem
     public async Task LookAsync()
     {
         ClusterMember[] members = [.. membership.CurrentSnapshot.Members.Values];
-        HashSet<string> alive =
+        HashSet<string?> alive =
         [
-            .. members.Where(m => m.Status is not (SiloStatus.Dead or SiloStatus.None)).Select(m => m.Name),
+            .. members.Where(m => m.Status is not (SiloStatus.Dead or SiloStatus.None)).Select(silos.NameOf),
         ];
         var dead = new HashSet<SiloAddress>();
         foreach (ClusterMember member in members)
@@ -27,8 +32,8 @@ internal sealed class SiloHints(SiloNode node, GrainCouncil council, IClusterMem
                 continue;
             dead.Add(member.SiloAddress);
             // One that has started anew meanwhile, or whose host rejoined, lives under another address.
-            if (!_reported.Contains(member.SiloAddress) && !alive.Contains(member.Name))
-                await DoubtAsync(member.Name);
+            if (!_reported.Contains(member.SiloAddress) && silos.NameOf(member) is { } name && !alive.Contains(name))
+                await DoubtAsync(name);
         }
         _reported = dead;
     }

@@ -104,7 +104,8 @@ internal sealed class Grid : IAsyncDisposable
             Self = self,
             Silos = [first],
             Dev = first.Equals(self),
-            Name = name,
+            // Not the SiloName: the ring must find Orleans silos whatever they are called.
+            Name = $"rum-of-{name}",
             Memory = 256 << 20,
             Transport = SiloTransport.Udp,
             LeaseGrace = TimeSpan.Zero,

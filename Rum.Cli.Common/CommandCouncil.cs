@@ -2,6 +2,7 @@ using System.Net;
 using Rum.Core;
 using Rum.Core.Council;
 using Rum.FastPath.Keys;
+using Rum.FastPath.Linux;
 using Rum.Silo.Council;
 
 namespace Rum.Cli;
@@ -13,7 +14,7 @@ internal sealed class CommandCouncil : IDisposable
     private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(200);
 
     private readonly CancellationToken _cancellation;
-    private readonly IReadOnlyList<IPEndPoint> _addresses;
+    private readonly SiloAddresses _addresses;
     private readonly string? _machines;
     private RemoteCouncil _council;
 
@@ -21,7 +22,7 @@ internal sealed class CommandCouncil : IDisposable
     /// Asks at these addresses. <paramref name="machines"/>: the file that names them, if any; a message says how to
     /// start a silo with it.
     /// </summary>
-    public CommandCouncil(IReadOnlyList<IPEndPoint> addresses, string? machines, CancellationToken cancellation)
+    public CommandCouncil(SiloAddresses addresses, string? machines, CancellationToken cancellation)
     {
         _council = new RemoteCouncil(addresses, Patience);
         _addresses = addresses;
@@ -53,7 +54,7 @@ internal sealed class CommandCouncil : IDisposable
             return await _council.AskAsync(request, _cancellation);
         }
         catch (CouncilUnreachableException e)
-            when (e.WantsKey && ProcessKeys.Policy is null && NearbyKeys.Find(_addresses) is { } key)
+            when (e.WantsKey && ProcessKeys.Policy is null && NearbyKeys.Find(_addresses.Current) is { } key)
         {
             // A silo of this machine that was still starting had not left its key yet.
             UseKey(key);

@@ -23,7 +23,12 @@ public sealed partial class SiloNode
                 () => MonotonicClock.NowNs,
                 _loggers.CreateLogger("Rum.Silo.Council"),
                 Fail,
-                _settings.Dev ? null : new CouncilLink(_settings.Self.ToString(), _settings.Silos),
+                _settings.Dev
+                    ? null
+                    : new CouncilLink(
+                        _settings.Self.ToString(),
+                        new SiloAddresses(_settings.Silos, _settings.ResolveSilos)
+                    ),
                 new SilenceOptions { SuspectNs = (long)_settings.Suspect.TotalNanoseconds }
             )
             {
@@ -60,7 +65,7 @@ public sealed partial class SiloNode
         {
             if (!_settings.Init && !_settings.Dev)
             {
-                if (_settings.Silos.Count > 1)
+                if (!_settings.IsAlone)
                 {
                     LogJoinsOnly(directory);
                     return null;

@@ -228,8 +228,8 @@ public sealed partial class SiloNode : IAsyncDisposable
             transports,
             _incarnation.ToString()
         );
-        long machine = GC.GetGCMemoryInfo().TotalAvailableMemoryBytes;
-        if (machine > 0 && _settings.Memory > machine)
+        long machine = MemoryLimit.Read();
+        if (_settings.Memory > machine - Environment.WorkingSet)
             LogTooMuch(
                 Core.Configuration.ByteSize.Format(_settings.Memory),
                 Core.Configuration.ByteSize.Format(machine)
@@ -311,10 +311,15 @@ public sealed partial class SiloNode : IAsyncDisposable
     }
 
     // Whom this silo asks for the council. One without a seat that asked itself would wait for itself.
-    private static IReadOnlyList<IPEndPoint> Whom(SiloSettings settings, bool seat) =>
-        seat || settings.IsAlone
-            ? [.. settings.Silos.Select(silo => silo.Equals(settings.Self) ? settings.LocalAddress : silo)]
-            : [.. settings.Silos.Where(silo => !silo.Equals(settings.Self))];
+    private static SiloAddresses Whom(SiloSettings settings, bool seat)
+    {
+        // DNS may not list this silo yet.
+        IEnumerable<IPEndPoint> Asked(IEnumerable<IPEndPoint> silos) =>
+            seat || settings.IsAlone
+                ? silos.Union([settings.Self]).Select(silo => silo.Equals(settings.Self) ? settings.LocalAddress : silo)
+                : silos.Except([settings.Self]);
+        return new(Asked(settings.Silos), settings.ResolveSilos is { } resolve ? () => Asked(resolve()) : null);
+    }
 
     private Member Describe() =>
         new(
@@ -361,8 +366,8 @@ public sealed partial class SiloNode : IAsyncDisposable
     [LoggerMessage(
         15,
         LogLevel.Warning,
-        "it offers {Memory}, but this machine allows it only {Machine}: once that is used up, the "
-            + "kernel ends the silo and its pages are lost. Lower --memory"
+        "it offers {Memory}, but this machine allows it only {Machine}, including its own needs: once that is "
+            + "used up, the kernel ends the silo and its pages are lost. Lower --memory"
     )]
     private partial void LogTooMuch(string memory, string machine);
 

@@ -36,15 +36,15 @@ internal sealed class ClusterOptions
     }
 
     /// <summary>The addresses to ask, in their order.</summary>
-    public IReadOnlyList<IPEndPoint> Addresses(ParseResult parsed)
+    public SiloAddresses Addresses(ParseResult parsed)
     {
         MisspeltVariables.Warn();
-        IReadOnlyList<IPEndPoint> addresses = Read(parsed);
-        UseKeys(addresses);
+        SiloAddresses addresses = Read(parsed);
+        UseKeys(addresses.Current);
         return addresses;
     }
 
-    private IReadOnlyList<IPEndPoint> Read(ParseResult parsed)
+    private SiloAddresses Read(ParseResult parsed)
     {
         string? silo = parsed.GetValue(Silo);
         string? machines = parsed.GetValue(Machines);
@@ -55,13 +55,13 @@ internal sealed class ClusterOptions
             if (silo == "localhost" || silo.StartsWith("localhost:", StringComparison.Ordinal))
                 silo = $"{IPAddress.Loopback}{silo["localhost".Length..]}";
             if (Endpoint.TryParse(silo, Endpoint.DefaultPort, out IPEndPoint endpoint, out string error, out _))
-                return [endpoint];
+                return new([endpoint]);
             throw new CommandFailedException(ExitCode.Usage, $"--silo: {error}");
         }
         machines ??= Environment.GetEnvironmentVariable("RUM_MACHINES");
         return string.IsNullOrEmpty(machines)
-            ? [new IPEndPoint(IPAddress.Loopback, Endpoint.DefaultPort)]
-            : [.. ReadReachable(machines).Machines.Select(machine => machine.Endpoint)];
+            ? new([new IPEndPoint(IPAddress.Loopback, Endpoint.DefaultPort)])
+            : SiloAddresses.Of(ReadReachable(machines));
     }
 
     /// <summary>Who asks the cluster's council for this command.</summary>

@@ -48,7 +48,7 @@ internal static class SiloSettingsCheck
     private static string WaitsFor(SiloSettings? settings, string unresolved, TimeSpan waited)
     {
         if (settings is null)
-            return $"{unresolved}; retrying every second, because this silo may be one of them";
+            return $"waiting for this silo's own address, retrying every second: {unresolved}";
         if (!settings.HasNames)
             return "";
         if (settings.Init || (settings.DataDirectory is { } data && CouncilStore.Exists(data)))

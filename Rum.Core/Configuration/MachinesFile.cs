@@ -23,12 +23,16 @@ public delegate IReadOnlyList<IPAddress> HostLookup(string name);
 /// </summary>
 public sealed class MachinesFile
 {
-    private MachinesFile(string name, IReadOnlyList<Machine> machines, IReadOnlyList<string> unresolved, bool hasNames)
+    private readonly string _text;
+    private readonly HostLookup? _lookup;
+
+    private MachinesFile(string name, string text, HostLookup? lookup, MachinesReader read)
     {
+        (_text, _lookup) = (text, lookup);
         Name = name;
-        Machines = machines;
-        Unresolved = unresolved;
-        HasNames = hasNames;
+        Machines = read.Machines;
+        Unresolved = read.Unresolved;
+        HasNames = read.HasNames;
     }
 
     /// <summary>The file's name, as given.</summary>
@@ -84,6 +88,9 @@ public sealed class MachinesFile
         return -1;
     }
 
+    /// <summary>The same text with the addresses that its host names have now. Blocks as the lookup does.</summary>
+    internal MachinesFile ResolveAgain() => TryParse(Name, _text, _lookup, out MachinesFile? now, out _) ? now : this;
+
     private static bool TryParse(
         string name,
         string text,
@@ -103,7 +110,7 @@ public sealed class MachinesFile
             return false;
         }
         bool any = reader.Machines.Count > 0 || reader.Unresolved.Count > 0;
-        file = any ? new MachinesFile(name, reader.Machines, reader.Unresolved, reader.HasNames) : null;
+        file = any ? new MachinesFile(name, text, lookup, reader) : null;
         error = any
             ? ""
             : $"{name}:{Math.Max(1, number)}:1: no silo found; "

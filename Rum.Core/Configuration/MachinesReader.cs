@@ -7,13 +7,14 @@ internal sealed class MachinesReader(string file, HostLookup? lookup)
 {
     private readonly List<Machine> _machines = [];
     private readonly List<string> _unresolved = [];
+    private readonly HashSet<int> _linesWithNames = [];
     private MachineColumns? _columns;
 
     public IReadOnlyList<Machine> Machines => _machines;
 
     public IReadOnlyList<string> Unresolved => _unresolved;
 
-    public bool HasNames { get; private set; }
+    public bool HasNames => _linesWithNames.Count > 0;
 
     /// <summary>"file:line:column: what is wrong; what was expected".</summary>
     public string Error { get; private set; } = "";
@@ -88,6 +89,9 @@ internal sealed class MachinesReader(string file, HostLookup? lookup)
 
     private bool TryAdd(Machine machine, int at)
     {
+        // A name may come to have an address that a later line lists.
+        if (Find(machine.Endpoint) is { } named && _linesWithNames.Contains(named.Line))
+            return true;
         if (Find(machine.Endpoint) is { } other)
             return Fail(
                 machine.Line,
@@ -102,7 +106,7 @@ internal sealed class MachinesReader(string file, HostLookup? lookup)
     // hosts do.
     private bool TryAdd(string name, int port, string mac, int number, int at)
     {
-        HasNames = true;
+        _linesWithNames.Add(number);
         IReadOnlyList<IPAddress> addresses = lookup!(name);
         if (addresses.Count == 0)
             _unresolved.Add($"{file}:{number}:{at + 1}: '{name}'");

@@ -9,8 +9,11 @@ namespace Rum.FastPath.Client;
 /// <content>Whom it asks.</content>
 public sealed unsafe partial class ControlClient
 {
-    private readonly PeerAddress[] _first;
     private readonly List<PeerAddress> _addresses;
+
+    // The addresses of the machines file, and the lookup that they were last taken from.
+    private PeerAddress[] _listed;
+    private IReadOnlyList<IPEndPoint>? _resolved;
     private IReadOnlyList<PeerAddress> _named = [];
     private int _current;
     private int _unanswered; // sends to the current address since it last answered, over all calls
@@ -73,10 +76,7 @@ public sealed unsafe partial class ControlClient
         if (ReferenceEquals(named, _named))
             return;
         _named = named;
-        PeerAddress current = Current;
-        _addresses.Clear();
-        _addresses.AddRange(named.Concat(_first).Distinct());
-        Select(current);
+        Rebuild(Current);
     }
 
     /// <summary>Turns to an address that answers elsewhere, before the next request. The owner's thread.</summary>
@@ -93,6 +93,28 @@ public sealed unsafe partial class ControlClient
             TurnTo(_answeredBy);
     }
 
+    /// <summary>
+    /// Takes over the result of a newer lookup. True: it had an address that was not known, which is asked next.
+    /// </summary>
+    private bool TurnToResolved()
+    {
+        if (_options.Silos is not { HasNames: true, Current: var resolved } || ReferenceEquals(resolved, _resolved))
+            return false;
+        (_resolved, _listed) = (resolved, [.. resolved.Select(UdpPeer.From)]);
+        PeerAddress[] added = [.. _listed.Except(_addresses)];
+        Rebuild(added.Length > 0 ? added[0] : Current);
+        if (added.Length > 0)
+            _unanswered = 0;
+        return added.Length > 0;
+    }
+
+    private void Rebuild(PeerAddress current)
+    {
+        _addresses.Clear();
+        _addresses.AddRange(_named.Concat(_listed).Distinct());
+        Select(current);
+    }
+
     private void Select(PeerAddress address)
     {
         _current = _addresses.IndexOf(address);
@@ -107,6 +129,7 @@ public sealed unsafe partial class ControlClient
     {
         _current = (_current + 1) % _addresses.Count;
         _unanswered = 0;
+        _options.Silos?.Refresh();
     }
 
     /// <summary>Turns to the leader that an answer names, else to the next address; false: it names none.</summary>

@@ -45,7 +45,7 @@ public sealed unsafe partial class ControlClient : IDisposable
         _driver = driver;
         _options = options ?? new ControlClientOptions();
         _link = new FrameLink(driver);
-        _first = [.. addresses];
+        _listed = [.. addresses];
         _addresses = [.. addresses];
     }
 
@@ -147,6 +147,13 @@ public sealed unsafe partial class ControlClient : IDisposable
                 if (++_asked.Turns < _addresses.Count)
                     _asked.ResendAfterNs = Math.Min(ResendAfter, _asked.FirstNs);
             }
+            else if (_asked.Turns >= _addresses.Count)
+            {
+                // All have been tried, and turns are seconds apart by now.
+                _options.Silos?.Refresh();
+            }
+            if (TurnToResolved())
+                (_asked.Turns, _asked.ResendAfterNs) = (0, Math.Min(ResendAfter, _asked.FirstNs));
             Send(_asked.Type, _asked.Session, request, resend: true);
             _asked.SentNs = now;
             Resends++;

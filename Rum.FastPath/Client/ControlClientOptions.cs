@@ -39,6 +39,9 @@ public sealed record ControlClientOptions
     /// </summary>
     public Func<bool>? KeyHasCome { get; init; }
 
+    /// <summary>Where the first addresses came from; asked for newer ones when the council is not found.</summary>
+    internal Linux.SiloAddresses? Silos { get; init; }
+
     /// <summary>The clock; null: <see cref="Linux.MonotonicClock"/>.</summary>
     public Func<long>? ClockNs { get; init; }
 

@@ -52,6 +52,9 @@ internal sealed class SiloStore : INamedDeviceFactoryCreator, IAsyncDisposable
     /// </summary>
     public CancellationToken Lost => _lost.Token;
 
+    /// <summary>The error that cancelled <see cref="Lost"/>.</summary>
+    public RumException? LostBecause { get; private set; }
+
     /// <summary>Reads and writes of the engine that have ended well, and their bytes.</summary>
     public (long Reads, long BytesRead, long Writes, long BytesWritten) Counters =>
         (
@@ -107,10 +110,11 @@ internal sealed class SiloStore : INamedDeviceFactoryCreator, IAsyncDisposable
     /// <summary>Sends a write again later, since the silos are full.</summary>
     public void Wait(DeviceRequest request, OutOfRemoteMemoryException full) => Room.Wait(request, full);
 
-    /// <summary>Says that the directory is somebody else's.</summary>
+    /// <summary>Says that the directory is somebody else's, or has lost pages.</summary>
     public void Lose(RumException error)
     {
-        if (!_lost.IsCancellationRequested)
+        LostBecause ??= error;
+        if (!_lost.IsCancellationRequested && error is not ShardLostException)
             DeviceLog.Lost(_logger, error.Message);
         _lost.Cancel();
     }

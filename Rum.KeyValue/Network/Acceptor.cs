@@ -1,6 +1,7 @@
 using System.Net;
 using System.Net.Sockets;
 using Microsoft.Extensions.Logging;
+using Rum.FastPath.Linux;
 
 namespace Rum.KeyValue.Network;
 
@@ -21,7 +22,7 @@ internal sealed class Acceptor : IDisposable
     public Acceptor(EndPoint address, Action<Socket> take, ILogger logger)
     {
         (_take, _logger) = (take, logger);
-        _socket = new Socket(address.AddressFamily, SocketType.Stream, ProtocolType.Tcp);
+        _socket = ListeningSockets.For(address);
         _socket.Bind(address);
         _socket.Listen(Backlog);
         _ = AcceptAsync();

@@ -183,7 +183,7 @@ internal sealed partial class CouncilSession
 
     private CallException NoAnswer(bool incompatible)
     {
-        string silos = _silos.Length == 0 ? _addresses : TextOf(_silos);
+        string silos = _silos.Length == 0 ? _addresses() : TextOf(_silos);
         if (incompatible)
             return new(
                 RumError.Incompatible,

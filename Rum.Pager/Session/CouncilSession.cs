@@ -32,7 +32,7 @@ internal sealed partial class CouncilSession : ICouncilSession, IDisposable
     private readonly ControlClient _client;
     private readonly Func<ControlClient>? _gateway;
     private readonly CommandLines _lines;
-    private readonly string _addresses;
+    private readonly Func<string> _addresses;
     private readonly AutoResetEvent _wake = new(false);
     private readonly CancellationTokenSource _over = new();
     private readonly object _viewGate = new();
@@ -62,7 +62,7 @@ internal sealed partial class CouncilSession : ICouncilSession, IDisposable
     private CouncilSession(
         Func<ControlClient> council,
         Func<ControlClient>? gateway,
-        string addresses,
+        Func<string> addresses,
         Action<ClusterView> viewChanged,
         Func<bool> routesBroken,
         Action expired
@@ -121,7 +121,7 @@ internal sealed partial class CouncilSession : ICouncilSession, IDisposable
     public static CouncilSession Open(
         Func<ControlClient> council,
         Func<ControlClient>? gateway,
-        string addresses,
+        Func<string> addresses,
         string clientName,
         TimeSpan lease,
         TimeSpan patience,

@@ -42,7 +42,7 @@ internal sealed partial class RumRuntime
             foreach (string line in Variables.Misspelt(Host.Variables()))
                 Host.Say(line);
         }
-        IPEndPoint[] addresses = ReadAddresses(machines ?? settings.Machines, settings.StartTimeout);
+        SiloAddresses addresses = ReadAddresses(machines ?? settings.Machines, settings.StartTimeout);
         try
         {
             return Connect(addresses, settings);
@@ -54,12 +54,12 @@ internal sealed partial class RumRuntime
     }
 
     // A silo of this machine that was still starting had not left its key yet.
-    private static bool KeyHasCome(IPEndPoint[] silos) =>
-        ProcessKeys.Policy is null && NearbyKeys.Find(silos) is not null;
+    private static bool KeyHasCome(SiloAddresses silos) =>
+        ProcessKeys.Policy is null && NearbyKeys.Find(silos.Current) is not null;
 
-    private static RumRuntime Connect(IPEndPoint[] addresses, ClientSettings settings)
+    private static RumRuntime Connect(SiloAddresses addresses, ClientSettings settings)
     {
-        UseKeys(settings, addresses);
+        UseKeys(settings, addresses.Current);
         SparseAreas.Exposed = SparseAreas.CanLockMuch() && Userfaultfd.IsForUserModeOnly();
         var transports = new Transports(settings.Transport, settings.UdpPayload, OpenDpdk(settings));
         CouncilSession? session = null;
@@ -85,17 +85,18 @@ internal sealed partial class RumRuntime
             session = CouncilSession.Open(
                 () =>
                     new ControlClient(
-                        ProcessKeys.Seal(UdpDriver.Toward(addresses)),
-                        [.. addresses.Select(UdpPeer.From)],
+                        ProcessKeys.Seal(UdpDriver.Toward(addresses.Current)),
+                        [.. addresses.Current.Select(UdpPeer.From)],
                         ControlClientOptions.ForCouncil with
                         {
                             KeyHasCome = () => session is null && KeyHasCome(addresses),
+                            Silos = addresses,
                         }
                     ),
                 settings.Commands is { } gateway
                     ? () => new ControlClient(UdpDriver.Toward([gateway]), [UdpPeer.From(gateway)])
                     : null,
-                string.Join(", ", (IEnumerable<IPEndPoint>)addresses),
+                () => string.Join(", ", addresses.Current),
                 $"{Path.GetFileName(Environment.ProcessPath)}:{Environment.ProcessId}",
                 settings.Lease,
                 settings.StartTimeout,
@@ -235,7 +236,7 @@ internal sealed partial class RumRuntime
         : $"rum: {now} silo{(now == 1 ? " is" : "s are")} unreachable from this process; requests are "
             + $"forwarded through other silos, which is slower. Check the network";
 
-    private static void UseKeys(ClientSettings settings, IPEndPoint[] silos)
+    private static void UseKeys(ClientSettings settings, IReadOnlyList<IPEndPoint> silos)
     {
         try
         {
@@ -279,10 +280,10 @@ internal sealed partial class RumRuntime
     // What the transport costs is the difference to this; the control plane is the same.
     private static FloorChannel Floor() => new(new FloorStore(HeapReservedBytes));
 
-    private static IPEndPoint[] ReadAddresses(string machines, TimeSpan patience)
+    private static SiloAddresses ReadAddresses(string machines, TimeSpan patience)
     {
         if (machines.Length == 0)
-            return [new IPEndPoint(IPAddress.Loopback, Rum.Core.Configuration.Endpoint.DefaultPort)];
+            return new([new IPEndPoint(IPAddress.Loopback, Rum.Core.Configuration.Endpoint.DefaultPort)]);
         MachinesFile? file;
         string error;
         try
@@ -300,6 +301,6 @@ internal sealed partial class RumRuntime
                 RumError.Unavailable,
                 $"{HostNames.WithoutAddress(file)}; correct the name, or use an IP address"
             );
-        return [.. file.Machines.Select(static machine => machine.Endpoint)];
+        return SiloAddresses.Of(file);
     }
 }

@@ -51,6 +51,9 @@ public sealed record SiloSettings
     /// <summary>Whether the machines file names hosts, whose addresses may be others later.</summary>
     public bool HasNames { get; init; }
 
+    /// <summary>Finds <see cref="Silos"/> as they are now, and blocks on DNS; null without host names.</summary>
+    internal Func<IEnumerable<IPEndPoint>>? ResolveSilos { get; init; }
+
     /// <summary>Whether no other silo is known from the machines file.</summary>
     public bool IsAlone => Silos.All(silo => silo.Equals(Self));
 

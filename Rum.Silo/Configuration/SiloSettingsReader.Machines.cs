@@ -9,8 +9,8 @@ namespace Rum.Silo.Configuration;
 public sealed partial class SiloSettingsReader
 {
     /// <summary>
-    /// The host names of the machines file that have no address yet, as a sentence; empty: none. Where there are no
-    /// settings, this silo may be one of them.
+    /// The host names of the machines file that have no address yet, or not yet this machine's, as a sentence; empty:
+    /// none. Where there are no settings, this silo may be one of them.
     /// </summary>
     public string Unresolved { get; private set; } = "";
 
@@ -79,6 +79,10 @@ public sealed partial class SiloSettingsReader
                 $"self: missing, and several lines of {machines.Name} have addresses of this machine; "
                     + $"use --self with one of {Names(found)}"
             );
+        else if (Unresolved.Length == 0 && machines.HasNames)
+            Unresolved =
+                $"the host names in {machines.Name} resolve only to other machines ({Names(machines.Machines)}); "
+                + "use --self or --announce if DNS will never list this one";
         else if (Unresolved.Length == 0)
             Add(
                 $"self: missing, and no line of {machines.Name} has an address of this machine; use "

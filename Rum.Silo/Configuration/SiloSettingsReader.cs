@@ -118,6 +118,7 @@ public sealed partial class SiloSettingsReader(IReadOnlyDictionary<string, Setti
             ListensAt = listens,
             Silos = machines is null ? [self] : SilosOf(machines, self),
             HasNames = machines is { HasNames: true },
+            ResolveSilos = machines is { HasNames: true } ? () => SilosOf(machines.ResolveAgain(), self) : null,
             MachinesPath = Text("machines"),
             Name = Text("name") ?? self.ToString(),
             Mac = machines?.Machines.FirstOrDefault(m => m.Endpoint.Equals(self))?.Mac ?? "",

@@ -2,6 +2,7 @@ using System.Net;
 using Rum.FastPath.Client;
 using Rum.FastPath.Drivers.Udp;
 using Rum.FastPath.Keys;
+using Rum.FastPath.Linux;
 
 namespace Rum.Silo.Council;
 
@@ -9,26 +10,48 @@ namespace Rum.Silo.Council;
 /// How a council member's messages reach the others: control frames to their silos, from a socket of its own. The
 /// council's thread only.
 /// </summary>
-/// <param name="own">ip:port of this silo.</param>
-/// <param name="silos">Those of the machines file.</param>
-public sealed class CouncilLink(string own, IReadOnlyList<IPEndPoint> silos) : ICouncilLink
+public sealed class CouncilLink : ICouncilLink
 {
-    // Those that are looked for are here from the start: each new one costs a look at all routes.
-    private readonly Dictionary<string, IPEndPoint> _peers = silos
-        .DistinctBy(static silo => silo.ToString())
-        .ToDictionary(static silo => silo.ToString());
+    // Room for addresses that are not in the machines file. Beyond it, the table starts again.
+    private const int OthersMax = 256;
+
+    private readonly SiloAddresses _addresses;
+    private readonly Dictionary<string, IPEndPoint> _peers = [];
+    private IReadOnlyList<IPEndPoint> _listed = [];
+    private string[] _silos = [];
     private ControlSender? _sender;
 
     /// <summary>A link that knows no other silo yet.</summary>
     public CouncilLink(string own)
         : this(own, []) { }
 
-    /// <inheritdoc/>
-    public string Own => own;
+    /// <summary>A link that looks for voters among some silos.</summary>
+    /// <param name="own">ip:port of this silo.</param>
+    /// <param name="silos">Those of the machines file.</param>
+    public CouncilLink(string own, IReadOnlyList<IPEndPoint> silos)
+        : this(own, new SiloAddresses(silos)) { }
+
+    internal CouncilLink(string own, SiloAddresses silos)
+    {
+        (Own, _addresses) = (own, silos);
+        Reset();
+    }
 
     /// <inheritdoc/>
-    public IReadOnlyList<string> Silos { get; } =
-    [.. silos.Select(static silo => silo.ToString()).Where(silo => silo != own).Distinct()];
+    public string Own { get; }
+
+    /// <inheritdoc/>
+    /// <remarks>Read while a voter is missing, so it also has host names resolved again for later reads.</remarks>
+    public IReadOnlyList<string> Silos
+    {
+        get
+        {
+            _addresses.Refresh();
+            if (!ReferenceEquals(_listed, _addresses.Current))
+                Reset();
+            return _silos;
+        }
+    }
 
     /// <inheritdoc/>
     public void Send(string to, ReadOnlySpan<byte> message)
@@ -37,6 +60,8 @@ public sealed class CouncilLink(string own, IReadOnlyList<IPEndPoint> silos) : I
         {
             if (!IPEndPoint.TryParse(to, out peer))
                 return;
+            if (_peers.Count >= _listed.Count + OthersMax)
+                Reset();
             _peers[to] = peer;
             // Another peer, perhaps another route: the payload is that of the narrowest.
             _sender?.Dispose();
@@ -55,4 +80,16 @@ public sealed class CouncilLink(string own, IReadOnlyList<IPEndPoint> silos) : I
 
     /// <inheritdoc/>
     public void Dispose() => _sender?.Dispose();
+
+    // The listed silos are peers from the start: each new one costs a look at all routes.
+    private void Reset()
+    {
+        _listed = _addresses.Current;
+        _peers.Clear();
+        foreach (IPEndPoint silo in _listed)
+            _peers[silo.ToString()] = silo;
+        _silos = [.. _peers.Keys.Where(silo => silo != Own)];
+        _sender?.Dispose();
+        _sender = null;
+    }
 }

@@ -1,6 +1,7 @@
 using System.Net;
 using Rum.Core;
 using Rum.Core.Council;
+using Rum.FastPath.Linux;
 
 namespace Rum.Silo.Council;
 
@@ -8,12 +9,18 @@ namespace Rum.Silo.Council;
 /// The council as a silo reaches it: the seat in this process while it leads, else whoever leads, found through the
 /// machines file, what was seen of members, and the answers of those that don't lead. Thread-safe.
 /// </summary>
-public sealed class CouncilRouter(IReadOnlyList<IPEndPoint> silos, TimeSpan patience) : ICouncil, IDisposable
+public sealed class CouncilRouter : ICouncil, IDisposable
 {
     private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(20);
 
-    private readonly RemoteCouncil _remote = new(silos, patience);
+    private readonly RemoteCouncil _remote;
     private CouncilLeader? _here;
+
+    /// <summary>Asks these silos first; a request may take as long as <paramref name="patience"/>.</summary>
+    public CouncilRouter(IReadOnlyList<IPEndPoint> silos, TimeSpan patience)
+        : this(new SiloAddresses(silos), patience) { }
+
+    internal CouncilRouter(SiloAddresses silos, TimeSpan patience) => _remote = new RemoteCouncil(silos, patience);
 
     /// <summary>This process's seat, once there is one.</summary>
     public CouncilLeader? Here

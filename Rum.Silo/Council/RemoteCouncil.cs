@@ -6,6 +6,7 @@ using Rum.FastPath.Client;
 using Rum.FastPath.Drivers;
 using Rum.FastPath.Drivers.Udp;
 using Rum.FastPath.Keys;
+using Rum.FastPath.Linux;
 
 namespace Rum.Silo.Council;
 
@@ -32,12 +33,20 @@ public sealed class RemoteCouncil : ICouncil, IDisposable
 
     /// <summary>For the council that is found at one of several addresses, tried in their order.</summary>
     public RemoteCouncil(IReadOnlyList<IPEndPoint> addresses, TimeSpan patience)
+        : this(new SiloAddresses(addresses), patience) { }
+
+    /// <summary>The same for addresses that are resolved again while the council is not found.</summary>
+    internal RemoteCouncil(SiloAddresses silos, TimeSpan patience)
     {
+        IReadOnlyList<IPEndPoint> addresses = silos.Current;
         _patience = patience;
         _client = new ControlClient(
             ProcessKeys.Seal(UdpDriver.Toward(addresses)),
             [.. addresses.Select(UdpPeer.From)],
-            ControlClientOptions.ForCouncil
+            ControlClientOptions.ForCouncil with
+            {
+                Silos = silos,
+            }
         );
         _address = UdpPeer.ToEndPoint(_client.Current);
     }

@@ -11,7 +11,10 @@ internal sealed class SeatPost(ICouncilLink? link, SeatState seat) : IDisposable
 {
     private const long SeekNs = 500_000_000;
 
-    private readonly Dictionary<ulong, string> _addresses = [];
+    // A voter that has not been heard for so long may have moved.
+    private const long MissingNs = 3_000_000_000;
+
+    private readonly Dictionary<ulong, (string Address, long HeardNs)> _addresses = [];
     private readonly Dictionary<ulong, long> _soughtNs = [];
     private readonly Dictionary<ulong, (string Why, long HeardNs)> _unable = [];
     private readonly byte[] _message = new byte[PaxosCodec.BytesMax];
@@ -20,7 +23,7 @@ internal sealed class SeatPost(ICouncilLink? link, SeatState seat) : IDisposable
     public bool HasOthers => link is not null;
 
     /// <summary>A letter has come: its sender is there.</summary>
-    public void NoteSender(PaxosEnvelope letter) => _addresses[letter.From] = letter.Address;
+    public void NoteSender(PaxosEnvelope letter) => _addresses[letter.From] = (letter.Address, seat.NowNs);
 
     /// <summary>A seat says that it can't write, and why.</summary>
     public void NoteUnable(ulong from, string why) => _unable[from] = (why, seat.NowNs);
@@ -53,8 +56,8 @@ internal sealed class SeatPost(ICouncilLink? link, SeatState seat) : IDisposable
     /// <summary>Where a seat wrote from last, else where its silo is.</summary>
     public string AddressOf(ulong to)
     {
-        if (_addresses.TryGetValue(to, out string? address))
-            return address;
+        if (_addresses.TryGetValue(to, out (string Address, long HeardNs) heard))
+            return heard.Address;
         foreach (CouncilSeat known in seat.Machine.CouncilSeats())
         {
             if (known.Seat == to)
@@ -66,14 +69,17 @@ internal sealed class SeatPost(ICouncilLink? link, SeatState seat) : IDisposable
     public void Dispose() => link?.Dispose();
 
     /// <summary>
-    /// A seat is a disk, and may be at another address since the last decree. Until it was heard, all silos of the
-    /// machines file are told what is for it, now and then: a message names its cluster, generation and seat, so only
-    /// who holds that seat takes it (docs/DECREES.md).
+    /// A seat is a disk, and may be at another address since the last decree. Unless it was heard lately, all silos
+    /// of the machines file are told what is for it, now and then: a message names its cluster, generation and seat, so
+    /// only who holds that seat takes it (docs/DECREES.md).
     /// </summary>
     private bool MaySeek(ulong to)
     {
         long now = seat.NowNs;
-        if (_addresses.ContainsKey(to) || (_soughtNs.TryGetValue(to, out long sought) && now - sought < SeekNs))
+        if (
+            (_addresses.TryGetValue(to, out (string Address, long HeardNs) heard) && now - heard.HeardNs < MissingNs)
+            || (_soughtNs.TryGetValue(to, out long sought) && now - sought < SeekNs)
+        )
             return false;
         _soughtNs[to] = now;
         return true;

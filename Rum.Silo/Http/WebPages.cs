@@ -30,7 +30,8 @@ public sealed class WebPages : IAsyncDisposable
         "closed an HTTP connection because the HTTP server could not start: {Limit}"
     );
 
-    private readonly IPEndPoint _address;
+    private readonly IPEndPoint _address,
+        _bound;
     private readonly ILoggerFactory _loggers;
     private readonly Action<WebApplication> _map;
     private readonly TimeSpan _restsAfter;
@@ -55,7 +56,11 @@ public sealed class WebPages : IAsyncDisposable
         _address = address;
         _loggers = loggers;
         _restsAfter = restsAfter;
-        _listener = new Socket(address.AddressFamily, SocketType.Stream, ProtocolType.Tcp);
+        // Either wildcard means both families: a silo announces its own address, of whichever it has.
+        _bound = ListeningSockets.IsWildcard(address.Address)
+            ? new IPEndPoint(ListeningSockets.AllAddresses, address.Port)
+            : address;
+        _listener = ListeningSockets.For(_bound);
         var access = new HttpAccess(address, token);
         _map = app =>
         {
@@ -74,7 +79,7 @@ public sealed class WebPages : IAsyncDisposable
         stop.ThrowIfCancellationRequested();
         try
         {
-            _listener.Bind(_address);
+            _listener.Bind(_bound);
             _listener.Listen(Backlog);
         }
         catch (SocketException e)

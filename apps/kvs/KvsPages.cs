@@ -41,5 +41,6 @@ internal sealed class KvsPages : IAsyncDisposable
         : "";
 
     // Full silos make it no less ready: reads go on.
-    private ServerState State() => new(_serving is not null, _serving is not null && _store.Pulse.IsFresh, Trouble);
+    private ServerState State() =>
+        new(_serving is not null, _serving is not null && _store.Pulse.IsFresh, Trouble, _store.Pulse.StaleFor);
 }

@@ -23,7 +23,9 @@ internal static class KvsProgram
     {
         ILogger logger = start.Loggers.CreateLogger("Rum.Kvs");
         await using SiloStore store = await SiloStore.OpenAsync(start.Directory, settings.Server.Lease, logger);
-        using CancellationTokenRegistration lost = store.Lost.Register(static () => ServerDirectory.EndNow(Name));
+        using CancellationTokenRegistration lost = store.Lost.Register(() =>
+            ServerDirectory.EndNow(Name, store.LostBecause)
+        );
         var options = new KeyValueServerOptions
         {
             Addresses = [settings.Server.Address],

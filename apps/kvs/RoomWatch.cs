@@ -34,10 +34,7 @@ internal sealed class RoomWatch : IAsyncDisposable
     /// <summary>Watches for a server whose checkpoints may write so many bytes.</summary>
     public RoomWatch(ServerSettings settings, long checkpointBytes, Room room)
     {
-        _council = new RemoteCouncil(
-            Addresses(settings.Machines ?? Environment.GetEnvironmentVariable("RUM_MACHINES")),
-            Patience
-        );
+        _council = new RemoteCouncil(Addresses(settings.Machines), Patience);
         _room = room;
         _checkpointBytes = checkpointBytes;
         _copies = settings.Copies;
@@ -92,9 +89,12 @@ internal sealed class RoomWatch : IAsyncDisposable
         _room.Look(least, needed);
     }
 
-    private static IReadOnlyList<IPEndPoint> Addresses(string? machines) =>
-        string.IsNullOrEmpty(machines)
-        || HostNames.Read(machines, Patience, static _ => { }, out _) is not { Machines.Count: > 0 } file
-            ? [new IPEndPoint(IPAddress.Loopback, Endpoint.DefaultPort)]
-            : [.. file.Machines.Select(static machine => machine.Endpoint)];
+    // If the names have just stopped resolving, the loopback address stands in until they resolve again.
+    private static SiloAddresses Addresses(string? machines)
+    {
+        IPEndPoint[] local = [new IPEndPoint(IPAddress.Loopback, Endpoint.DefaultPort)];
+        if (ServerConnection.ReadMachines(machines) is not { } file)
+            return new SiloAddresses(local);
+        return SiloAddresses.Of(file, otherwise: local);
+    }
 }

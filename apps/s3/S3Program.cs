@@ -20,8 +20,8 @@ internal static class S3Program
     private static async Task ServeAsync(S3Settings settings, ServerStart start, CancellationToken stop)
     {
         ILogger logger = start.Loggers.CreateLogger("Rum.S3");
-        await using Pulse pulse = await Pulse.StartAsync(start.Directory, settings.Server.Lease, static _ =>
-            ServerDirectory.EndNow(Name)
+        await using Pulse pulse = await Pulse.StartAsync(start.Directory, settings.Server.Lease, static why =>
+            ServerDirectory.EndNow(Name, why)
         );
         await using ObjectStore store = await ObjectStore.OpenAsync(start.Directory, pulse, settings.FirstKey, logger);
         // Said once, and kept with the data: so before anything else can go wrong.
@@ -51,7 +51,7 @@ internal static class S3Program
                 $"cannot listen on {settings.Server.Address}: {e.Message} Choose another with --port or --bind"
             );
         }
-        ServerState State() => new(true, store.IsFresh, store.IsFresh ? "" : "the silos do not answer");
+        ServerState State() => new(true, store.IsFresh, store.IsFresh ? "" : "the silos do not answer", pulse.StaleFor);
         await using var pages = new ServerPages(
             Name,
             settings.Server,

@@ -12,7 +12,7 @@ internal sealed class Pulse : IAsyncDisposable
     private const string Name = "pulse";
     private const int Page = 4096;
 
-    private readonly Action<SessionExpiredException> _lost;
+    private readonly Action<RumException> _lost;
     private readonly RumFile _file;
     private readonly TimeSpan _every;
     private readonly long _validMs;
@@ -21,7 +21,7 @@ internal sealed class Pulse : IAsyncDisposable
     private readonly Task _beating;
     private long _provenMs;
 
-    private Pulse(RumFile file, TimeSpan lease, Action<SessionExpiredException> lost)
+    private Pulse(RumFile file, TimeSpan lease, Action<RumException> lost)
     {
         _lost = lost;
         _file = file;
@@ -39,12 +39,15 @@ internal sealed class Pulse : IAsyncDisposable
     /// <summary>Whether the files were this server's less than half a lease ago.</summary>
     public bool IsFresh => Environment.TickCount64 - Volatile.Read(ref _provenMs) < _validMs;
 
-    /// <summary>Begins; <paramref name="lost"/> hears, once, that another has the files, or could have them.</summary>
-    public static async Task<Pulse> StartAsync(
-        RumDirectory directory,
-        TimeSpan lease,
-        Action<SessionExpiredException> lost
-    ) => new(await directory.OpenFileAsync(Name).ConfigureAwait(false), lease, lost);
+    /// <summary>For how long it has not been fresh; zero while it is.</summary>
+    public TimeSpan StaleFor =>
+        TimeSpan.FromMilliseconds(Math.Max(0, Environment.TickCount64 - Volatile.Read(ref _provenMs) - _validMs));
+
+    /// <summary>
+    /// Begins; <paramref name="lost"/> hears, once, that the files are lost, or that another may have them.
+    /// </summary>
+    public static async Task<Pulse> StartAsync(RumDirectory directory, TimeSpan lease, Action<RumException> lost) =>
+        new(await directory.OpenFileAsync(Name).ConfigureAwait(false), lease, lost);
 
     /// <summary>Returns when it is fresh. Where the files are lost it doesn't: the process ends.</summary>
     public void Wait()
@@ -81,9 +84,10 @@ internal sealed class Pulse : IAsyncDisposable
             written.Reset();
             _file.Write(0, beat, Page, done, null);
             written.Wait();
-            if (error is SessionExpiredException lost)
+            // Without its page no beat can ever succeed. A new server gets the store back from a snapshot.
+            if (error is SessionExpiredException or ShardLostException)
             {
-                _lost(lost);
+                _lost(error);
                 return;
             }
             // No answer is no proof. The next beat asks again.

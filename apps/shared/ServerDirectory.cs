@@ -77,11 +77,14 @@ internal static partial class ServerDirectory
     /// Ends the process whose files may be another server's: what is in its memory may be old, and can't be stored any
     /// more, so nothing is to be saved, and no client to be answered.
     /// </summary>
-    public static void EndNow(string program)
+    public static void EndNow(string program, RumException? why = null)
     {
         StandardStreams.WriteError(
-            $"{program}: its session has ended for the reason above, so the store may have changed or belong to "
-                + "another server. Restart it, or run one with --standby"
+            why is ShardLostException
+                ? $"{program}: the silos have lost pages of its store. Restart it: it then waits for the store's "
+                    + "recovery from a snapshot, which rum status reports"
+                : $"{program}: its session has ended for the reason above, so the store may have changed or belong to "
+                    + "another server. Restart it, or run one with --standby"
         );
         Environment.Exit(ExitCode.Failed);
     }

@@ -8,7 +8,7 @@ using Rum.Silo.Reporting;
 namespace Rum.Servers;
 
 /// <summary>
-/// The web pages of a server: /health/live (the process answers), /health/ready (clients can come), /health (the same
+/// The web pages of a server: /health/live (needs no restart), /health/ready (clients can come), /health (the same
 /// as JSON), /stats (its counters), /metrics (the same for Prometheus). A collector of OpenTelemetry is told the same.
 /// </summary>
 internal sealed partial class ServerPages : IAsyncDisposable
@@ -71,7 +71,7 @@ internal sealed partial class ServerPages : IAsyncDisposable
     private void Map(WebApplication app)
     {
         app.MapGet("/", () => Results.Text($"{_program}: /health /health/live /health/ready /stats /metrics\n"));
-        app.MapGet("/health/live", () => Results.Text("live\n"));
+        app.MapGet("/health/live", () => Live(_state()));
         app.MapGet("/health/ready", () => Ready(_state()));
         app.MapGet("/health", () => HealthOf(_state()));
         app.MapGet("/stats", () => StatsOf(_state()));
@@ -80,6 +80,14 @@ internal sealed partial class ServerPages : IAsyncDisposable
 
     private static int Status(ServerState state) =>
         state.IsReady ? StatusCodes.Status200OK : StatusCodes.Status503ServiceUnavailable;
+
+    private static IResult Live(ServerState state) =>
+        state.IsLive
+            ? Results.Text("live\n")
+            : Results.Text(
+                $"the silos have not answered for {state.CutOffFor.TotalMinutes:0} minutes; restart this server\n",
+                statusCode: StatusCodes.Status503ServiceUnavailable
+            );
 
     private static IResult Ready(ServerState state) =>
         Results.Text(state.IsReady ? "ready\n" : $"not ready: {state.Trouble}\n", statusCode: Status(state));
@@ -110,4 +118,13 @@ internal sealed partial class ServerPages : IAsyncDisposable
 /// <param name="IsServing">Whether it has begun.</param>
 /// <param name="IsReady">Whether clients can come.</param>
 /// <param name="Trouble">What is wrong, for a person; empty: nothing.</param>
-internal readonly record struct ServerState(bool IsServing, bool IsReady, string Trouble);
+/// <param name="CutOffFor">For how long the silos have not confirmed that the store is this server's.</param>
+internal readonly record struct ServerState(bool IsServing, bool IsReady, string Trouble, TimeSpan CutOffFor)
+{
+    private static readonly TimeSpan CutOffMax = TimeSpan.FromMinutes(5);
+
+    /// <summary>
+    /// False after a long outage. The silos may be back with other addresses or keys, which only a restart picks up.
+    /// </summary>
+    public bool IsLive => CutOffFor < CutOffMax;
+}

@@ -42,7 +42,7 @@ internal static class ServerProgram
         {
             RumClientOptions options = ServerDirectory.Client(settings.Machines, settings.Lease, settings.Otlp);
             options.FaultTimeout = settings.Patience;
-            await using RumClient client = await RumClient.ConnectAsync(options, stop);
+            await using RumClient client = await ServerConnection.OpenAsync(options, logger, stop);
             using CancellationTokenRegistration gone = client.SessionLost.Register(() =>
                 ServerDirectory.EndNow(program)
             );

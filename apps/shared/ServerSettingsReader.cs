@@ -59,7 +59,7 @@ internal abstract class ServerSettingsReader<TSettings>(IReadOnlyDictionary<stri
         if (!Values.TryGetValue("bind", out SettingValue said))
             return IPAddress.Loopback;
         if (IPAddress.TryParse(said.Text, out IPAddress? address))
-            return address;
+            return ListenAddress.Of(address);
         Wrong("bind", said, "an address of this machine such as 127.0.0.1, or 0.0.0.0 for all");
         return IPAddress.Loopback;
     }

@@ -36,6 +36,7 @@ public sealed class PlaceSettingsTests
         {
             "rum" => [IPAddress.Parse("172.17.0.1"), IPAddress.Parse(Own)],
             "rum-0.rum" => [IPAddress.Parse(Own)],
+            "stale" => [IPAddress.Parse("172.17.0.8"), IPAddress.Parse("172.17.0.9")],
             "debian" => [IPAddress.Parse("127.0.1.1")],
             _ => [],
         };
@@ -59,6 +60,15 @@ public sealed class PlaceSettingsTests
         // Other names don't matter, as long as it knows its own.
         settings = Read("rum-8.rum\nrum-0.rum").Settings!;
         Assert.True(settings is { IsAlone: true, HasNames: true });
+    }
+
+    [Fact]
+    public void WaitsWhileANameHasOnlyTheAddressesOfOthers()
+    {
+        (SiloSettings? settings, SiloSettingsReader reader) = Read("stale");
+        Assert.Null(settings);
+        Assert.Empty(reader.Errors);
+        Assert.Contains("resolve only to other machines (172.17.0.8:7400, 172.17.0.9:7400)", reader.Unresolved);
     }
 
     [Fact]

@@ -17,29 +17,31 @@ public sealed class OrleansControlPlane : IRumControlPlane
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(30);
 
     private readonly SemaphoreSlim _gate = new(1, 1);
-    private readonly GrainCalls? _calls;
     private readonly Func<CancellationToken, Task<IPEndPoint[]>> _findSilos;
+    private GrainCalls? _calls;
     private IPEndPoint[] _silos = [];
     private CommandGateway? _gateway;
     private string? _directory;
 
     /// <summary>By a connected client, which it doesn't own.</summary>
-    public OrleansControlPlane(IClusterClient client)
-    {
-        _calls = new GrainCalls(client, Patience);
-        _findSilos = cancellation => FindSilosAsync(client, _calls, cancellation);
-    }
+    public OrleansControlPlane(IClusterClient client) =>
+        _findSilos = async cancellation =>
+        {
+            var start = new OrleansStart(client.ServiceProvider);
+            // Such a client also stops before RUM's does, so the silos make the grain calls.
+            if (await start.GatewaysUnlessStartedAsync(Patience, cancellation).ConfigureAwait(false) is { } gateways)
+                return await FindSilosAsync(gateways, cancellation).ConfigureAwait(false);
+            _calls = new GrainCalls(client, Patience);
+            return await FindSilosAsync(client, _calls, cancellation).ConfigureAwait(false);
+        };
 
     /// <summary>For a tenant, which has no link to the gateways.</summary>
     internal OrleansControlPlane(IGatewayListProvider gateways) =>
-        _findSilos = async cancellation =>
-        {
-            await gateways.InitializeGatewayListProvider().WaitAsync(cancellation).ConfigureAwait(false);
-            return SiloIds.SilosOfGateways(await gateways.GetGateways().WaitAsync(cancellation).ConfigureAwait(false));
-        };
+        _findSilos = cancellation => FindSilosAsync(gateways, cancellation);
 
     /// <inheritdoc/>
     /// <exception cref="RumUnavailableException">No grain answered.</exception>
+    /// <exception cref="RumConfigurationException">Orleans has not started, or none of its silos has RUM.</exception>
     public async ValueTask<RumClientOptions> PrepareAsync(
         RumClientOptions options,
         CancellationToken cancellationToken = default
@@ -88,6 +90,15 @@ public sealed class OrleansControlPlane : IRumControlPlane
     }
 
     private static async Task<IPEndPoint[]> FindSilosAsync(
+        IGatewayListProvider gateways,
+        CancellationToken cancellation
+    )
+    {
+        await gateways.InitializeGatewayListProvider().WaitAsync(cancellation).ConfigureAwait(false);
+        return SiloIds.SilosOfGateways(await gateways.GetGateways().WaitAsync(cancellation).ConfigureAwait(false));
+    }
+
+    private static async Task<IPEndPoint[]> FindSilosAsync(
         IGrainFactory grains,
         GrainCalls calls,
         CancellationToken cancellationToken
@@ -103,6 +114,13 @@ public sealed class OrleansControlPlane : IRumControlPlane
                 )
                 .ConfigureAwait(false);
             return [.. members.Members.Where(m => m.Up).Select(m => IPEndPoint.Parse(m.Endpoint))];
+        }
+        catch (ArgumentException e)
+        {
+            throw RumErrors.Create(
+                RumError.BadConfiguration,
+                $"No silo of this Orleans cluster runs RUM ({e.Message}). Call AddRum on a silo, and start it first."
+            );
         }
         catch (GrainsUnreachableException e)
         {

@@ -2,6 +2,7 @@ using Microsoft.Extensions.DependencyInjection.Extensions;
 using Microsoft.Extensions.Hosting;
 using Orleans.Messaging;
 using Rum;
+using Rum.Core;
 
 namespace Microsoft.Extensions.DependencyInjection;
 
@@ -10,8 +11,8 @@ public static class RumClientOrleansExtensions
 {
     /// <summary>
     /// Carries the commands of the RUM clients of these services through the Orleans client that they have, for example
-    /// because they are an Orleans silo or called AddOrleansClient. The client must be connected when RUM's starts:
-    /// register it first.
+    /// because they are an Orleans silo or called AddOrleansClient. With silos of <c>rum silo run</c> it may be
+    /// registered in any order; in a cluster of your own it must be registered before AddRumClient.
     /// </summary>
     public static IServiceCollection UseOrleans(this IServiceCollection services)
     {
@@ -19,7 +20,7 @@ public static class RumClientOrleansExtensions
         services.TryAddSingleton<IRumControlPlane>(static provider =>
             provider.GetService<IGatewayListProvider>() is { } gateways && IsBarred(provider)
                 ? new OrleansControlPlane(gateways)
-                : new OrleansControlPlane(provider.GetRequiredService<IClusterClient>())
+                : new OrleansControlPlane(provider.GetService<IClusterClient>() ?? throw NoOrleans())
         );
         return services;
     }
@@ -30,6 +31,9 @@ public static class RumClientOrleansExtensions
     /// </summary>
     public static IServiceCollection UseOrleans(this IServiceCollection services, Action<IClientBuilder> configure)
     {
+        // Orleans adds these settings to the client that the services have, and refuses them in a silo.
+        if (services.Any(static service => service.ServiceType == typeof(IClusterClient)))
+            return services.AddOrleansClient(configure).UseOrleans();
         // Hosted services start in their order, and RUM connects in its start: the Orleans client must come before it.
         ServiceDescriptor[] before = [.. services];
         services.Clear();
@@ -52,6 +56,13 @@ public static class RumClientOrleansExtensions
         services.TryAddSingleton<IRumControlPlane>(_ => new OrleansControlPlane(client));
         return services;
     }
+
+    private static Exception NoOrleans() =>
+        RumErrors.Create(
+            RumError.BadConfiguration,
+            "UseOrleans() found no Orleans client or silo in these services. Call UseOrleansClient on the host, or "
+                + "UseOrleans(client => client.UseStaticClustering(...))."
+        );
 
     private static bool IsBarred(IServiceProvider provider) => provider.GetRequiredService<ClientKey>().IsBarred;
 

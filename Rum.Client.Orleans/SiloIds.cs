@@ -21,6 +21,7 @@ internal sealed class SiloIds(IOptions<StaticGatewayListProviderOptions> gateway
 
     // OrleansSettings.GatewayOffset of Rum.Silo, which clients don't have.
     private const int GatewayOffset = 40;
+    private const int OrleansGateway = 30_000;
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(3);
 
     /// <inheritdoc/>
@@ -34,8 +35,11 @@ internal sealed class SiloIds(IOptions<StaticGatewayListProviderOptions> gateway
                 .Value.Gateways.Select(gateway => IPEndPoint.Parse(gateway.Authority))
                 .Where(gateway => gateway.Port > GatewayOffset),
         ];
-        // Where nothing answers at all the silos are still to come.
-        if (told.Length > 0 && (IsRum() || !told.Any(Listens)))
+        // Where nothing answers at all the silos are still to come, and Orleans' default port is not one of RUM's.
+        if (
+            told.Length > 0
+            && (IsRum() || !told.Any(static gateway => gateway.Port == OrleansGateway || Listens(gateway)))
+        )
             options.ClusterId = options.ServiceId = Name;
     }
 

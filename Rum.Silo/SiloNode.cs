@@ -217,7 +217,10 @@ public sealed partial class SiloNode : IAsyncDisposable
                 loggers,
                 () => Dashboard,
                 HttpRestsAfter
-            );
+            )
+            {
+                Password = _settings.Orleans.DashboardPassword,
+            };
             await _http.StartAsync(stop);
         }
         string transports = string.Join(", ", _drivers.Select(d => d.Traits.Name));

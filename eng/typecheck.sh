@@ -8,4 +8,5 @@ for tool in node npm; do command -v $tool > /dev/null || { echo "$tool is missin
 [ -x $place/node_modules/.bin/tsc ] || npm install --prefix $place --no-save --no-audit --no-fund --loglevel=error typescript@$VERSION > /dev/null
 check() { $place/node_modules/.bin/tsc --allowJs --checkJs --noEmit --strict --target es2023 --lib es2023,dom,dom.iterable --types "" "$@"; }
 check Rum.Silo/Http/api.d.ts Rum.Silo/Http/Page/rum.js
+check Rum.Silo/Http/api.d.ts Rum.Grains/Dashboard/rum-dashboard.js
 check apps/s3/Page/sign.js apps/s3/Page/page.js

@@ -148,6 +148,10 @@ internal static class SiloCommands
                     + $"RUM_MACHINES=/tmp/machines.csv\n\nIn a program, rum_init(NULL) finds this silo "
                     + $"through RUM_MACHINES."
         );
+        if (settings.Http is not null)
+            text.WriteLine($"\nStatus page:       {settings.HttpUrl}/rum");
+        if (settings is { Http: not null, Plane: SiloPlane.Orleans })
+            text.WriteLine($"Orleans dashboard: {settings.HttpUrl}/dashboard/");
         _ = StandardStreams.TryWrite(StandardStreams.Output, text.ToString(), timeoutMs: 0);
     }
 }

@@ -1,4 +1,3 @@
-using System.Diagnostics;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.DependencyInjection.Extensions;
 using Microsoft.Extensions.Hosting;
@@ -6,8 +5,8 @@ using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Options;
 using Orleans.Clustering.Redis;
 using Orleans.Configuration;
-using Orleans.Dashboard;
 using Orleans.Runtime.MembershipService;
+using Rum.Grains.Dashboard;
 using Rum.Grains.Hosting;
 using Rum.Silo;
 using Rum.Silo.Configuration;
@@ -47,10 +46,10 @@ internal sealed partial class OrleansPlane : IPlane
     public async Task RunAsync(SiloNode node, ILoggerFactory loggers, CancellationToken stop)
     {
         _gateway.Attach(node.Council);
-        using var dashboard = new DashboardPages(node.Settings, loggers.CreateLogger("Rum.Silo"));
+        using var dashboard = new DashboardPages(node, loggers.CreateLogger("Rum.Silo"));
         await new OrleansRunner(node, _gateway, loggers).RunAsync(
             builder => Configure(builder, OrleansSettings.TableNameOf(node.Membership.Map!.View.ClusterId)),
-            services => node.Dashboard = services is null ? null : dashboard.Over(services),
+            dashboard.Use,
             stop
         );
     }
@@ -60,10 +59,6 @@ internal sealed partial class OrleansPlane : IPlane
 
     private void Configure(HostApplicationBuilder builder, string table)
     {
-        builder.Services.AddRouting();
-        // Routing reports to a listener that a web host would have brought along.
-        builder.Services.AddSingleton(_ => new DiagnosticListener("Rum.Dashboard"));
-        builder.Services.AddSingleton<DiagnosticSource>(services => services.GetRequiredService<DiagnosticListener>());
         builder.UseOrleans(silo =>
         {
             silo.Configure<EndpointOptions>(options =>
@@ -84,7 +79,7 @@ internal sealed partial class OrleansPlane : IPlane
                 options.TableRefreshTimeout = TimeSpan.FromSeconds(15);
             });
             Cluster(silo, table);
-            silo.AddDashboard();
+            DashboardSleep.AddTo(silo);
             if (_settings.Orleans.TlsCertificate.Length > 0)
                 UseTls(silo, _settings.Orleans);
         });

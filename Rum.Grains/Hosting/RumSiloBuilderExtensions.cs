@@ -5,7 +5,9 @@ using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Options;
 using Orleans.Configuration;
 using Orleans.Metadata;
+using Orleans.Runtime.Placement;
 using Rum.Grains;
+using Rum.Grains.Dashboard;
 using Rum.Grains.Hosting;
 using Rum.Grains.Placement;
 using Rum.Grains.Sessions;
@@ -34,6 +36,7 @@ public static class RumSiloBuilderExtensions
             return node;
         });
         builder.Services.AddSingleton<ILifecycleParticipant<ISiloLifecycle>, CohostedSilo>();
+        CohostedDashboard.AddTo(builder.Services, settings);
         return AddGrains(builder, settings.Name);
     }
 
@@ -57,6 +60,10 @@ public static class RumSiloBuilderExtensions
         // First, as in clients: other layers on a link, TLS by certificates among them, run inside this one.
         builder.Services.Insert(0, ServiceDescriptor.Singleton<IConfigureOptions<SiloConnectionOptions>, LinkGuard>());
         ConnectionBounds.AddTo(builder.Services);
+        GrainClasses.AddTo(builder.Services);
+        builder.Services.AddSingleton<IPlacementStrategyResolver, RingPlacementResolver>();
+        builder.Services.AddSingleton<GrainStates>();
+        MemoryCounters.AddTo(builder.Services);
         builder.Services.TryAddSingleton<GrainCallCounters>();
         builder.Services.AddSingleton(services => new GrainCouncil(services.GetRequiredService<SiloNode>().Council));
         builder.Services.AddSingleton<GrainRing>();

@@ -6,10 +6,23 @@ namespace Rum.Grains.Placement;
 internal sealed class LocalGrains
 {
     private readonly ConcurrentDictionary<IGrainContext, IRingGrain> _grains = new();
+    private int _sessions;
 
-    public void Add(IGrainContext context, IRingGrain grain) => _grains[context] = grain;
+    public int Sessions => Volatile.Read(ref _sessions);
 
-    public void Remove(IGrainContext context) => _grains.TryRemove(context, out _);
+    public int Segments => Math.Max(0, _grains.Count - Sessions);
+
+    public void Add(IGrainContext context, IRingGrain grain)
+    {
+        if (_grains.TryAdd(context, grain) && grain is ISessionGrain)
+            Interlocked.Increment(ref _sessions);
+    }
+
+    public void Remove(IGrainContext context)
+    {
+        if (_grains.TryRemove(context, out IRingGrain? grain) && grain is ISessionGrain)
+            Interlocked.Decrement(ref _sessions);
+    }
 
     public IEnumerable<KeyValuePair<IGrainContext, IRingGrain>> All => _grains;
 

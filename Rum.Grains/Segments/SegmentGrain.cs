@@ -1,5 +1,8 @@
+using Orleans.Placement;
 using Rum.Core;
 using Rum.Core.Council;
+using Rum.Grains.Dashboard;
+using Rum.Grains.Inspection;
 using Rum.Grains.Placement;
 
 namespace Rum.Grains.Segments;
@@ -9,13 +12,17 @@ namespace Rum.Grains.Segments;
 /// order. Stays active while its segment exists, so that the activations of a silo are the segments that it holds
 /// first.
 /// </summary>
-[RingPlacement]
+[HashBasedPlacement]
+[Immovable]
 [KeepAlive]
 [Orleans.Concurrency.Reentrant]
-internal sealed class SegmentGrain(GrainCouncil council, GrainRing ring, LocalGrains local, GrainCallCounters counters)
-    : Grain,
-        ISegmentGrain,
-        IRingGrain
+internal sealed class SegmentGrain(
+    GrainCouncil council,
+    GrainRing ring,
+    LocalGrains local,
+    GrainCallCounters counters,
+    GrainStates states
+) : Grain, ISegmentGrain, ISegmentInspection, IRingGrain
 {
     // A key that is made and freed again and again keeps its activation.
     private static readonly TimeSpan Linger = TimeSpan.FromSeconds(2);
@@ -24,15 +31,18 @@ internal sealed class SegmentGrain(GrainCouncil council, GrainRing ring, LocalGr
     private SegmentId _segment;
     private IGrainTimer? _leaving;
 
+    // Its key is not a segment id, but a name or number that was typed into the dashboard. It serves GetState only.
+    private bool _isLookup;
+
     /// <inheritdoc/>
     public ShardId? Shard { get; private set; }
 
     /// <inheritdoc/>
     public override Task OnActivateAsync(CancellationToken cancellationToken)
     {
-        string grain = this.GetPrimaryKeyString();
-        if (!GrainKeys.TryParseSegment(grain, out _key, out _segment))
-            throw new ArgumentException($"'{grain}' is not a segment id: expected 32 hex digits, or # and a number.");
+        _isLookup = !GrainKeys.TryParseSegment(this.GetPrimaryKeyString(), out _key, out _segment);
+        if (_isLookup)
+            return Task.CompletedTask;
         local.Add(GrainContext, this);
         // Calls that only ask, about a segment that isn't there, must not leave an activation behind.
         LeaveSoon();
@@ -48,7 +58,7 @@ internal sealed class SegmentGrain(GrainCouncil council, GrainRing ring, LocalGr
 
     /// <inheritdoc/>
     public Task<SegmentReply> CreateAsync(CreateSegment call) =>
-        _key.IsAnonymous
+        !_isLookup && _key.IsAnonymous
             ? Task.FromResult(Refused("anonymous memory is allocated by its session"))
             : DecideAsync(
                 GrainCall.SegmentCreate,
@@ -65,7 +75,7 @@ internal sealed class SegmentGrain(GrainCouncil council, GrainRing ring, LocalGr
 
     /// <inheritdoc/>
     public Task<SegmentReply> OpenAsync(OpenSegment call) =>
-        _key.IsAnonymous || call.Mode > (byte)OpenMode.WriteElseRead
+        !_isLookup && (_key.IsAnonymous || call.Mode > (byte)OpenMode.WriteElseRead)
             ? Task.FromResult(
                 Refused(
                     _key.IsAnonymous ? "anonymous memory has no key to open it by" : $"open mode {call.Mode} is unknown"
@@ -156,8 +166,27 @@ internal sealed class SegmentGrain(GrainCouncil council, GrainRing ring, LocalGr
         );
     }
 
+    /// <inheritdoc/>
+    public Task<Dictionary<string, object>> GetState()
+    {
+        if (_isLookup)
+            DeactivateOnIdle();
+        return states.OfSegmentAsync(this.GetPrimaryKeyString());
+    }
+
+    private void RefuseLookup()
+    {
+        if (!_isLookup)
+            return;
+        DeactivateOnIdle();
+        throw new ArgumentException(
+            $"'{this.GetPrimaryKeyString()}' is not a segment id: expected 32 hex digits, or # and a number."
+        );
+    }
+
     private async Task<(GrainReply Reply, SegmentDetails? Details)> ShowAsync()
     {
+        RefuseLookup();
         CouncilAnswer answer = await council.AskAsync(new ShowSegment(_key.Value, _segment));
         SegmentDetails? details = (answer as SegmentAnswer)?.Details;
         if (details is not null)
@@ -169,6 +198,7 @@ internal sealed class SegmentGrain(GrainCouncil council, GrainRing ring, LocalGr
 
     private async Task<SegmentReply> DecideAsync(GrainCall call, RequestMark mark, Command command)
     {
+        RefuseLookup();
         counters.Count(call);
         (GrainReply reply, Result? result) = await council.DecideAsync(mark, command);
         if (result is SegmentResult { Error: RumError.None } opened)

@@ -1,6 +1,9 @@
+using Orleans.Placement;
 using Rum.Core;
 using Rum.Core.Council;
 using Rum.Core.Ring;
+using Rum.Grains.Dashboard;
+using Rum.Grains.Inspection;
 using Rum.Grains.Placement;
 using Rum.Grains.Segments;
 
@@ -10,15 +13,17 @@ namespace Rum.Grains.Sessions;
 /// A session, or a door where one is opened. The grain timer asks more often than once a lease, and every 8 s, whether
 /// the lease is over; only a renewal counter that didn't move, and the council's own clock, end it.
 /// </summary>
-[RingPlacement]
+[HashBasedPlacement]
+[Immovable]
 [Orleans.Concurrency.Reentrant]
 internal sealed class SessionGrain(
     GrainCouncil council,
     LeaseJudge judge,
     LocalGrains local,
     GrainCallCounters counters,
-    IGrainFactory grains
-) : Grain, ISessionGrain, IRingGrain
+    IGrainFactory grains,
+    GrainStates states
+) : Grain, ISessionGrain, ISessionInspection, IRingGrain
 {
     // So that the grain comes before the council's own clock, which waits for another lease, also where leases are
     // long. Not more often: with many sessions these questions are most of what an idle silo does.
@@ -149,6 +154,16 @@ internal sealed class SessionGrain(
         if (reply.Error == (ushort)RumError.None)
             Leave();
         return reply;
+    }
+
+    /// <inheritdoc/>
+    public async Task<Dictionary<string, object>> GetState()
+    {
+        Dictionary<string, object> state = await states.OfSessionAsync(_session);
+        // A question about a session that does not exist must not leave an activation behind.
+        if (_timer is null && !state.ContainsKey("Session"))
+            DeactivateOnIdle();
+        return state;
     }
 
     private async Task JudgeAsync(CancellationToken cancellation)

@@ -2,6 +2,7 @@ using System.Net;
 using System.Security.Cryptography;
 using System.Text;
 using Microsoft.AspNetCore.Http;
+using Microsoft.Extensions.Primitives;
 
 namespace Rum.Silo.Http;
 
@@ -12,8 +13,32 @@ namespace Rum.Silo.Http;
 /// </summary>
 internal sealed class HttpAccess(IPEndPoint address, string token)
 {
+    /// <summary>Makes a browser ask for user and password, once for all pages.</summary>
+    public const string PasswordChallenge = "Basic realm=\"rum\", charset=\"UTF-8\"";
+
     private const string Cookie = "rum_token";
     private readonly byte[] _token = Encoding.UTF8.GetBytes(token);
+
+    /// <summary>
+    /// Not null: where a token is required, user rum may log in with the token as its password, or with this unless it
+    /// is empty. Set before the first request.
+    /// </summary>
+    public string? Password { get; set; }
+
+    /// <summary>Whether a request logs in as user rum with a password, by HTTP Basic authentication.</summary>
+    public static bool HasPassword(HttpRequest request, string password)
+    {
+        string header = request.Headers.Authorization.ToString();
+        byte[] login = new byte[header.Length];
+        // Comparing hashes takes the same time for every length.
+        return password.Length > 0
+            && header.StartsWith("Basic ", StringComparison.OrdinalIgnoreCase)
+            && Convert.TryFromBase64String(header["Basic ".Length..].Trim(), login, out int length)
+            && CryptographicOperations.FixedTimeEquals(
+                SHA256.HashData(login.AsSpan(0, length)),
+                SHA256.HashData(Encoding.UTF8.GetBytes("rum:" + password))
+            );
+    }
 
     /// <summary>Lets a request through, or answers it.</summary>
     public async Task PassAsync(HttpContext context, RequestDelegate next)
@@ -48,13 +73,19 @@ internal sealed class HttpAccess(IPEndPoint address, string token)
             );
             context.Response.Redirect(request.Path);
         }
-        else if (IsRight(Bearer(request)) || IsRight(request.Cookies[Cookie] ?? ""))
+        else if (
+            IsRight(Bearer(request))
+            || IsRight(request.Cookies[Cookie] ?? "")
+            || (Password is not null && (HasPassword(request, token) || HasPassword(request, Password)))
+        )
         {
             await next(context);
         }
         else
         {
-            context.Response.Headers.WWWAuthenticate = "Bearer";
+            context.Response.Headers.WWWAuthenticate = Password is null
+                ? "Bearer"
+                : new StringValues(["Bearer", PasswordChallenge]);
             await RefuseAsync(
                 context,
                 StatusCodes.Status401Unauthorized,
@@ -64,7 +95,8 @@ internal sealed class HttpAccess(IPEndPoint address, string token)
         }
     }
 
-    private static bool NamesLoopback(string host) =>
+    /// <summary>Whether a Host header names this machine, at any port.</summary>
+    public static bool NamesLoopback(string host) =>
         host == "localhost" || (IPAddress.TryParse(host.Trim('[', ']'), out IPAddress? ip) && IPAddress.IsLoopback(ip));
 
     private static string Bearer(HttpRequest request)

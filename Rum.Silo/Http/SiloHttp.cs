@@ -60,14 +60,26 @@ public sealed class SiloHttp : IAsyncDisposable
             );
             app.MapGet("/status", (CancellationToken aborted) => StatusAsync(council, aborted));
             app.Map("/dashboard/{**path}", context => dashboard()?.Invoke(context) ?? NoDashboardAsync(context));
+            app.MapGet("/rum/api/dashboard", () =>
+                Results.Text(dashboard() is null ? "false" : "true", "application/json")
+            );
             app.MapGet("/", () =>
-                Results.Text("rum silo: /rum /health /health/live /health/ready /status /stats /metrics\n")
+                Results.Text(
+                    $"rum silo: /rum{(dashboard() is null ? "" : " /dashboard/")} /health /health/live /health/ready "
+                        + "/status /stats /metrics\n"
+                )
             );
         }
     }
 
     /// <summary>Whether the web server runs, and its timer with it.</summary>
     public bool Serving => _pages.Serving;
+
+    /// <summary>The dashboard's password, which is accepted in place of the token; empty for none.</summary>
+    internal string Password
+    {
+        init => _pages.Access.Password = value;
+    }
 
     /// <summary>Listens. Throws <see cref="SiloStartException"/> when the address can't be had.</summary>
     public Task StartAsync(CancellationToken stop) => _pages.StartAsync(stop);
@@ -83,7 +95,8 @@ public sealed class SiloHttp : IAsyncDisposable
     {
         context.Response.StatusCode = StatusCodes.Status404NotFound;
         return context.Response.WriteAsync(
-            "the dashboard is only available on the orleans plane (rum silo run --plane orleans)\n"
+            "the dashboard is only available on the orleans plane (rum silo run --plane orleans); an embedded "
+                + "silo needs AddDashboard() and a DashboardPassword\n"
         );
     }
 

@@ -61,17 +61,19 @@ public sealed class WebPages : IAsyncDisposable
             ? new IPEndPoint(ListeningSockets.AllAddresses, address.Port)
             : address;
         _listener = ListeningSockets.For(_bound);
-        var access = new HttpAccess(address, token);
+        Access = new HttpAccess(address, token);
         _map = app =>
         {
             app.Use(next => context => _open.TrackAsync(context, next));
-            app.Use(next => context => access.PassAsync(context, next));
+            app.Use(next => context => Access.PassAsync(context, next));
             map(app);
         };
     }
 
     /// <summary>Whether the web server runs, and its timer with it.</summary>
     public bool Serving => _serving;
+
+    internal HttpAccess Access { get; }
 
     /// <summary>Listens. Throws <see cref="SiloStartException"/> when the address can't be had.</summary>
     public Task StartAsync(CancellationToken stop)

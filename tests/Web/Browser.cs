@@ -46,7 +46,8 @@ internal sealed class Browser : IAsyncDisposable
         int width = 1440,
         int height = 900,
         ColorScheme scheme = ColorScheme.Light,
-        string ready = "#link[data-state=live]"
+        string ready = "#link[data-state=live]",
+        string? password = null
     )
     {
         DirectoryInfo user = Directory.CreateTempSubdirectory("rum-web-");
@@ -58,6 +59,9 @@ internal sealed class Browser : IAsyncDisposable
                 ExecutablePath = Chromium,
                 Args = Flags,
                 ColorScheme = scheme,
+                HttpCredentials = password is null
+                    ? null
+                    : new HttpCredentials { Username = "rum", Password = password },
                 ViewportSize = new ViewportSize { Width = width, Height = height },
             }
         );

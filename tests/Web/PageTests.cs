@@ -6,7 +6,7 @@ namespace Rum.Tests.Web;
 /// <summary>The page /rum of real silos, in a real browser.</summary>
 public sealed class PageTests
 {
-    private static readonly string Screenshots = Path.Combine(Root(), "artifacts", "screenshots");
+    internal static readonly string Screenshots = Path.Combine(Root(), "artifacts", "screenshots");
 
     [Fact]
     public async Task ShowsTheClusterLiveAndAKilledSiloAsDead()

@@ -1,18 +1,21 @@
 namespace Rum.Tests.Web;
 
 /// <summary>Two silos as real processes, and a program in this process that uses their memory.</summary>
-public sealed class Site : IAsyncLifetime
+/// <param name="options">Of both silos.</param>
+public sealed class Site(params string[] options) : IAsyncLifetime
 {
     public const string SegmentName = "web-test";
     public const int Bytes = 16 << 20;
 
     // Over UDP: silos don't count what a program reads out of their memory.
-    private readonly TestCluster _silos = new(2);
+    private readonly TestCluster _silos = new(2, options);
     private RumClient? _client;
     private RumSegment? _segment;
 
     /// <summary>The page of the silo that holds the council.</summary>
     public Uri Page => new($"http://127.0.0.1:{_silos.Address(0).Port + 80}/rum");
+
+    internal RumClient Client => _client!;
 
     internal RumProcess Second => _silos.Silo(1);
 

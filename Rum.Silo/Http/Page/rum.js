@@ -51,7 +51,7 @@ function svg(tag, attributes, text) {
 }
 
 async function ask(/** @type {string} */ path) {
-  const response = await fetch('/rum/api/' + path, { cache: 'no-store' });
+  const response = await fetch(location.origin + '/rum/api/' + path, { cache: 'no-store' });
   if (!response.ok) throw new Error((await response.text()).trim() || 'HTTP ' + response.status);
   // The numbers of tenants' sessions and segments are longer than a number of this language is exact.
   return JSON.parse(await response.text(), (_, value, /** @type {any[]} */ ...more) => Number.isInteger(value) && !Number.isSafeInteger(value) ? more[0]?.source ?? value : value);
@@ -225,22 +225,25 @@ function showEvents(/** @type {OverviewReport} */ overview) {
     const item = make('li'), at = /** @type {HTMLTimeElement} */ (make('time', new Date(event.at_ms).toLocaleTimeString([], { hour12: false })));
     item.dataset.kind = event.kind;
     at.dateTime = new Date(event.at_ms).toISOString();
-    item.append(at, make('span', event.kind, 'kind'), make('span', event.text + (event.decree ? ` (decree ${event.decree})` : ''), 'text'));
+    item.append(at, make('span', event.kind, 'kind'), make('span', event.text + (event.decree ? ` (log index ${event.decree})` : ''), 'text'));
     return item;
   }));
 }
 
 /**
- * Rows of a table; each cell a text and its class.
+ * Rows of a table; each cell a text and its class. The first, a number, leads to its grain on Orleans' dashboard.
  * @template T
- * @param {string} body @param {T[]} items @param {(item: T) => [string, string?][]} cells
+ * @param {'segment' | 'session'} kind @param {T[]} items @param {(item: T) => [string, string?][]} cells
  */
-function rows(body, items, cells) {
-  $(body).replaceChildren(...items.map(item => {
-    const row = make('tr');
-    row.append(...cells(item).map(([text, css]) => make('td', text, css)));
+function rows(kind, items, cells) {
+  const body = $(kind + '-rows'), made = items.map(item => {
+    const row = make('tr'), line = cells(item), number = line[0][0];
+    row.append(...line.map(([text, css]) => make('td', text, css)));
+    if (!$('dashboard').hidden) row.children[0].replaceChildren(Object.assign(make('a', number), { href: `/dashboard/?${kind}=${number}#/grainDetails`, title: 'Show its grain' }));
     return row;
-  }));
+  });
+  // A link that is replaced loses the keyboard's focus.
+  if (made.length !== body.children.length || made.some((row, i) => !row.isEqualNode(body.children[i]))) body.replaceChildren(...made);
 }
 
 /** @param {number} n @param {boolean} more @param {string} none */
@@ -251,7 +254,7 @@ async function showTables() {
   const segments = await ask('segments?search=' + encodeURIComponent(typed('segment-search')));
   if (segments.search === typed('segment-search')) {
     put($('segment-words'), found(segments.segments.length, segments.more, segments.search ? 'No match.' : 'Nothing is allocated.'));
-    rows('segment-rows', segments.segments, s => [
+    rows('segment', segments.segments, s => [
       [String(s.id)], [s.key || 'anonymous', s.key ? 'key' : 'quiet'], [bytes(s.size_bytes), 'number'], [bytes(s.charged_bytes), 'number spare'], [s.owner ? String(s.owner) : '', 'number spare'],
       [s.writer ? String(s.writer) : '', 'number spare'], [String(s.readers), 'number spare'], [[s.copies > 1 && s.copies + ' copies', s.pinned && 'pinned', s.sparse && 'sparse'].filter(Boolean).join(', '), 'spare'],
     ]);
@@ -260,7 +263,7 @@ async function showTables() {
   const sessions = await ask('sessions?search=' + encodeURIComponent(typed('session-search')));
   if (sessions.search === typed('session-search')) {
     put($('session-words'), found(sessions.sessions.length, sessions.more, sessions.search ? 'No match.' : 'No program is connected.'));
-    rows('session-rows', sessions.sessions, s => [
+    rows('session', sessions.sessions, s => [
       [String(s.id)], [s.client + (s.tenant ? ` (${s.tenant})` : '') + (s.silent_seconds ? `, silent for ${s.silent_seconds.toFixed(0)} s` : ''), 'long'], [(s.lease_ms / 1000).toFixed(1).replace('.0', '') + ' s', 'number spare'], [bytes(s.anonymous_bytes), 'number'], [String(s.segments), 'number spare'],
     ]);
   }
@@ -278,6 +281,7 @@ async function tick() {
     showEvents(overview);
     if (performance.now() - tablesAt >= TABLE_PERIOD_MS) {
       tablesAt = performance.now();
+      $('dashboard').hidden = !await ask('dashboard');
       await showTables();
     }
     $('link').dataset.state = 'live';

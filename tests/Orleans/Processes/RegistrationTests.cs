@@ -27,6 +27,41 @@ public sealed class RegistrationTests(Rum.Client.Tests.Silo silo)
         );
     }
 
+    [Fact]
+    public async Task The_Orleans_client_may_come_later_or_twice_and_a_hosted_service_may_take_the_client()
+    {
+        OrleansProcesses silos = silo.Processes;
+        await AllocatesThroughGrainsAsync(silos, services =>
+            services
+                .AddRumClient(o => o.CacheBytes = 4 << 20)
+                .UseOrleans()
+                .AddOrleansClient(client => Connect(client, silos))
+        );
+        await AllocatesThroughGrainsAsync(silos, services =>
+            services
+                .AddOrleansClient(_ => { })
+                .AddRumClient(o => o.CacheBytes = 4 << 20)
+                .UseOrleans(client => Connect(client, silos))
+        );
+        await AllocatesThroughGrainsAsync(silos, services =>
+            services
+                .AddRumClient(o => o.CacheBytes = 4 << 20)
+                .UseOrleans(client => Connect(client, silos))
+                .AddHostedService<TakesClient>()
+        );
+    }
+
+    [Fact]
+    public async Task A_host_without_any_Orleans_client_is_told_to_add_one()
+    {
+        HostApplicationBuilder builder = Host.CreateEmptyApplicationBuilder(null);
+        builder.Services.AddRumClient().UseOrleans();
+        IHost host = builder.Build();
+        await using var disposal = (IAsyncDisposable)host;
+        var refused = await Assert.ThrowsAsync<RumConfigurationException>(() => host.StartAsync());
+        Assert.Contains("Call UseOrleansClient", refused.Message);
+    }
+
     private static void Connect(IClientBuilder client, OrleansProcesses silos) =>
         client
             .UseStaticClustering(OrleansSettings.GatewayOf(silos.Cluster.Address(0)))
@@ -60,5 +95,16 @@ public sealed class RegistrationTests(Rum.Client.Tests.Silo silo)
             "segment.close=1 segment.create=1 segment.free=1 session.allocate=1 session.close=1 session.open=1",
             calls
         );
+    }
+
+    private sealed class TakesClient(RumClient client) : IHostedService
+    {
+        public Task StartAsync(CancellationToken cancellationToken)
+        {
+            Assert.NotNull(client);
+            return Task.CompletedTask;
+        }
+
+        public Task StopAsync(CancellationToken cancellationToken) => Task.CompletedTask;
     }
 }

@@ -1,0 +1,94 @@
+using System.Globalization;
+using Rum.Core;
+using Rum.Core.Configuration;
+using Rum.Core.Council;
+using Rum.Silo;
+
+namespace Rum.Grains.Dashboard;
+
+/// <summary>The state of segment and session grains for the dashboard, read from the council. Any thread.</summary>
+internal sealed class GrainStates(SiloNode node, GrainCouncil council)
+{
+    /// <summary>A segment by its grain's key, its number or its name.</summary>
+    public async Task<Dictionary<string, object>> OfSegmentAsync(string id)
+    {
+        CouncilAnswer answer = await FindAsync(id);
+        if (answer is not SegmentAnswer { Details: { Info: { } info } details })
+            return Failure(answer.Message);
+        return new()
+        {
+            ["Segment"] = info.Id.Value,
+            ["Key"] = info.Key == UInt128.Zero ? "none (anonymous)" : new SegmentKey(info.Key).ToString(),
+            ["Size"] = ByteSize.Format(info.Size),
+            ["SizeBytes"] = info.Size,
+            ["Copies"] = (int)info.Copies,
+            ["Flags"] = info.Flags.ToString(),
+            ["Owner"] = await SessionAsync(info.Owner, "none (a named segment outlives sessions)"),
+            ["Writer"] = await SessionAsync(info.Writer, "none"),
+            ["Readers"] = info.Readers,
+            ["Home"] = NameOf(node.Membership.Map?.Place(details.FirstShard).Silo ?? default),
+            ["Placement"] = details.Places.Select(Describe).ToArray(),
+        };
+    }
+
+    /// <summary>A session by its number; 0 is none.</summary>
+    public async Task<Dictionary<string, object>> OfSessionAsync(ulong session)
+    {
+        (SessionInfo? info, string why) = await FindAsync(new SessionId(session));
+        if (info is null)
+            return Failure(why);
+        return new()
+        {
+            ["Session"] = info.Id.Value,
+            ["Client"] = info.ClientName,
+            ["Tenant"] = info.Tenant.Length > 0 ? info.Tenant : "none",
+            ["LeaseMs"] = info.LeaseMs,
+            ["AnonymousMemory"] = ByteSize.Format(info.Anonymous),
+            ["Segments"] = info.Segments,
+        };
+    }
+
+    private static Dictionary<string, object> Failure(string why) => new() { ["Error"] = why };
+
+    private async Task<CouncilAnswer> FindAsync(string id)
+    {
+        if (GrainKeys.TryParseSegment(id, out SegmentKey key, out SegmentId segment))
+            return await council.AskAsync(new ShowSegment(key.Value, segment));
+        // The dashboard's form cannot send the '#' of a grain key. A name may consist of digits too.
+        if (
+            ulong.TryParse(id, NumberStyles.None, CultureInfo.InvariantCulture, out ulong number)
+            && await council.AskAsync(new ShowSegment(UInt128.Zero, new SegmentId(number)))
+                is { Error: not RumError.NotFound } numbered
+        )
+            return numbered;
+        return await council.AskAsync(new ShowSegment(SegmentKey.FromName(id).Value, default));
+    }
+
+    private async Task<(SessionInfo? Info, string Why)> FindAsync(SessionId session)
+    {
+        if (session.Value == 0)
+            return (null, "enter the number of a session; rum session list shows all sessions");
+        CouncilAnswer answer = await council.AskAsync(new ListSessions(new SessionId(session.Value - 1), 1));
+        return answer switch
+        {
+            SessionsAnswer { Sessions: [var info] } when info.Id == session => (info, ""),
+            { Error: RumError.None } => (null, $"{session} does not exist; rum session list shows all sessions"),
+            _ => (null, answer.Message),
+        };
+    }
+
+    private async Task<string> SessionAsync(SessionId session, string none) =>
+        session.Value == 0 ? none
+        : (await FindAsync(session)).Info is { } info ? $"session {session.Value} ({info.ClientName})"
+        : $"session {session.Value}";
+
+    private string Describe(SegmentPlace place) =>
+        $"{NameOf(place.Silo)}: {place.Extents} {(place.Extents == 1 ? "extent" : "extents")}, "
+        + $"{ByteSize.Format(place.Bytes)} granted";
+
+    private string NameOf(SiloId silo) =>
+        silo.Value == 0 ? "no silo (lost)"
+        : node.Membership.Map?.View.Members.FirstOrDefault(member => member.Id == silo) is { } known
+            ? $"silo {silo.Value} ({known.Name})"
+        : $"silo {silo.Value}";
+}

@@ -156,6 +156,8 @@
 
   addEventListener('hashchange', () => { holder.replaceChildren(make('div', '')); refresh(); });
   addEventListener('DOMContentLoaded', () => {
+    // Under Grain Details the button is wider than its column, and the state touches its frame.
+    document.head.append(make('style', '', '@media (min-width: 1200px) { #content .row:has(input[type=button]) > div { flex: 1 1 0; } } #content .card pre { padding: 1rem; }'));
     new MutationObserver(attach).observe(document.body, { childList: true, subtree: true });
     refresh();
   });

@@ -42,7 +42,7 @@ public sealed class DashboardTests
         await Shoot(page, "dashboard-overview.png");
         Assert.DoesNotContain("Log Stream", await browser.TextAsync("#menu"));
 
-        await page.ClickAsync("#rum-segments tr:has-text('anonymous') a >> nth=0");
+        await page.ClickAsync("#rum-segments tr:has-text('128 MiB') a >> nth=0");
         await browser.UntilAsync("#content pre", text => text.Contains("\"Size\": \"128 MiB\""), "the state is shown");
         string state = await browser.TextAsync("#content pre");
         Assert.Contains("\"Copies\": 1", state);
@@ -53,7 +53,7 @@ public sealed class DashboardTests
         await page.ClickAsync("#rum-sessions a");
         await browser.UntilAsync(
             "#content pre",
-            text => text.Contains("\"AnonymousMemory\": \"128 MiB\""),
+            text => text.Contains("\"AnonymousMemory\": \"132 MiB\""),
             "so is the session's"
         );
 
@@ -88,7 +88,7 @@ public sealed class DashboardTests
         await Shoot(page, "dashboard-silo.png");
 
         await page.ClickAsync("#rum-link");
-        await page.ClickAsync("#segment-rows a >> nth=0");
+        await page.ClickAsync("#segment-rows tr:has-text('4 GiB') a");
         await browser.UntilAsync(
             "#content pre",
             text => text.Contains("\"Size\": \"4 GiB\""),

@@ -2,6 +2,7 @@ using System.CommandLine;
 using Rum.Cli.Commands;
 using Rum.Cli.Demo;
 using Rum.Cli.Doctor;
+using Rum.Cli.Kubernetes;
 using Rum.Cli.Output;
 using Rum.Cli.Snapshots;
 using Rum.Cli.Top;
@@ -50,6 +51,7 @@ internal static class RumCommand
             DemoCommand.Build(),
             BenchCommands.Build(),
             DpdkCommands.Build(),
+            KubernetesCommands.Build(),
         };
         root.SetAction(_ => Console.WriteLine(Commonest));
         ExamplesHelp.AddTo(root);

@@ -90,6 +90,8 @@ internal static class ClusterCommands
             BuildCouncil(),
             BuildSecurity(),
             SiloMemberCommands.BuildAllowStop(),
+            ClusterSizeCommands.BuildCopies(),
+            ClusterSizeCommands.BuildWait(),
         };
     }
 

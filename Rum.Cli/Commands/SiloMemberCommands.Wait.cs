@@ -1,7 +1,6 @@
 using System.CommandLine;
 using System.Diagnostics;
 using Rum.Cli.Output;
-using Rum.Core.Configuration;
 using Rum.Core.Council;
 using Rum.Silo.Reporting;
 
@@ -26,11 +25,7 @@ internal static partial class SiloMemberCommands
             Description = $"The silo's name or number, as rum status shows it (default: {OwnName})",
             Arity = ArgumentArity.ZeroOrOne,
         };
-        var most = new Option<string>("--for")
-        {
-            Description = "Exit with 1 after this long (default: no limit)",
-            HelpName = "time",
-        };
+        Option<string> most = WaitLimit.NewOption();
         command.Arguments.Add(name);
         command.Options.Add(most);
         ClusterOptions options = new ClusterOptions().AddTo(command);
@@ -40,12 +35,7 @@ internal static partial class SiloMemberCommands
                 string silo = parsed.GetValue(name)
                     ?? Environment.GetEnvironmentVariable(OwnName)
                     ?? throw new CommandFailedException(ExitCode.Usage, $"specify the silo's name, or set {OwnName}");
-                TimeSpan limit = TimeSpan.MaxValue;
-                if (parsed.GetValue(most) is { } text && !TimeSpanText.TryParse(text, out limit))
-                    throw new CommandFailedException(
-                        ExitCode.Usage,
-                        $"--for: '{text}' is invalid; expected {TimeSpanText.Expected}"
-                    );
+                TimeSpan limit = WaitLimit.Read(parsed, most);
                 using CommandCouncil council = options.OpenCouncil(parsed, cancellation);
                 await WaitUntilSpareAsync(council, silo, limit, parsed.GetValue(options.Json), cancellation);
                 PrintOutcome("wait", $"silo {silo} can be stopped without loss", parsed.GetValue(options.Json));
@@ -78,8 +68,8 @@ internal static partial class SiloMemberCommands
         return command;
     }
 
-    // Returns why the silo must not stop now; empty if it may.
-    private static async Task<string> AskPermitAsync(CommandCouncil council, string name)
+    /// <summary>Returns why the silo must not stop now; empty if it may.</summary>
+    public static async Task<string> AskPermitAsync(CommandCouncil council, string name)
     {
         ClusterStatus status = (await council.AskAsync<StatusAnswer>(new Describe())).Status;
         MemberStatus silo = Find(status, name);

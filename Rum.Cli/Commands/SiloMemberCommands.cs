@@ -85,7 +85,7 @@ internal static partial class SiloMemberCommands
         return command;
     }
 
-    private static void PrintOutcome(string done, string detail, bool json)
+    public static void PrintOutcome(string done, string detail, bool json)
     {
         if (json)
             Report.Json(new DoneReport(done, detail), ReportJson.Default.DoneReport);

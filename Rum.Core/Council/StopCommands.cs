@@ -22,6 +22,9 @@ internal sealed record ExpireStop(SiloId Silo, ulong GrantedIn) : StopCommand;
 /// <param name="Unconditional">Whether it comes from <see cref="PermitAllStops"/>.</param>
 internal sealed record StopPermit(SiloId Silo, Incarnation Incarnation, ulong GrantedIn, bool Unconditional)
 {
+    /// <summary>The reason for a refusal when the silo's pages are safe, but the quorum needs its vote.</summary>
+    public const string QuorumObjection = "the council loses its quorum without it";
+
     /// <summary>How long a permit lasts if its silo does not begin to stop.</summary>
     public static readonly TimeSpan Lifetime = TimeSpan.FromMinutes(1);
 

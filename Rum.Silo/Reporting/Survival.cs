@@ -35,7 +35,7 @@ internal sealed class Survival
     public string CostOfEnd(MemberStatus silo) =>
         silo.Alone > 0 ? $"{silo.Alone} shards in use have their only copy there"
         : MayLosePages(silo) ? "the other copies of its pages are on silos that are unresponsive or stopping"
-        : !KeepsQuorum([silo]) ? "the council loses its quorum without it"
+        : !KeepsQuorum([silo]) ? StopPermit.QuorumObjection
         : "";
 
     /// <summary>The claim of <c>rum status</c>.</summary>

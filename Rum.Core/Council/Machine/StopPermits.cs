@@ -125,7 +125,7 @@ internal sealed class StopPermits(DecreeCounter decrees, SiloTable silos, SeatTa
             select voter.Member.Id,
         ];
         int quorum = (seats.Council.Count / 2) + 1;
-        return others.Length < quorum ? "the council loses its quorum without it"
+        return others.Length < quorum ? StopPermit.QuorumObjection
             : others.Count(it => !leaving.Contains(it)) < quorum
                 ? $"silo {NameOf(others.First(leaving.Contains))} is about to stop, and the quorum needs one of the two"
             : null;

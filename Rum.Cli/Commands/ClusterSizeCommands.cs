@@ -1,0 +1,117 @@
+using System.CommandLine;
+using System.Diagnostics;
+using Rum.Cli.Output;
+using Rum.Core;
+using Rum.Core.Council;
+using Rum.Silo.Reporting;
+
+namespace Rum.Cli.Commands;
+
+/// <summary><c>rum cluster wait</c> and <c>copies</c>: the number of silos, and of the copies that they keep.</summary>
+internal static class ClusterSizeCommands
+{
+    private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(500);
+
+    public static ExampleCommand BuildWait()
+    {
+        var silos = new Option<uint>("--silos")
+        {
+            Description = "Also wait until this many silos are up and all shards have their copies",
+            HelpName = "n",
+        };
+        Option<string> limit = WaitLimit.NewOption();
+        var command = new ExampleCommand(
+            "wait",
+            "Wait until the council answers and enough silos have joined for the default number of copies",
+            "rum cluster wait && rum-kvs",
+            "rum cluster wait --silos 3 --for 2m"
+        )
+        {
+            silos,
+            limit,
+        };
+        ClusterOptions options = new ClusterOptions().AddTo(command);
+        command.SetAction(
+            async (parsed, cancellation) =>
+            {
+                TimeSpan timeout = WaitLimit.Read(parsed, limit);
+                var waited = Stopwatch.StartNew();
+                for (string said = ""; ; await Task.Delay(Pause, cancellation))
+                {
+                    string missing;
+                    try
+                    {
+                        // Opened each time, so that host names are resolved again.
+                        using CommandCouncil council = options.OpenCouncil(parsed, cancellation);
+                        ClusterStatus status = (await council.AskAsync<StatusAnswer>(new Describe())).Status;
+                        missing = Missing(ReportMapper.Report(status), parsed.GetValue(silos));
+                    }
+                    catch (CommandFailedException e) when (e.ExitCode == ExitCode.NoSilo)
+                    {
+                        missing = e.Message.Split('\n')[0];
+                    }
+                    if (missing.Length == 0)
+                        break;
+                    if (waited.Elapsed >= timeout)
+                        throw new CommandFailedException(ExitCode.Failed, $"the cluster is not ready: {missing}");
+                    if (missing != said)
+                        await Console.Error.WriteLineAsync($"rum: waiting: {said = missing}");
+                }
+                SiloMemberCommands.PrintOutcome("wait", "the cluster is ready", parsed.GetValue(options.Json));
+            }
+        );
+        return command;
+    }
+
+    public static ExampleCommand BuildCopies()
+    {
+        var copies = new Argument<int>("copies") { Description = $"1 to {SiloSet.Max}" };
+        var command = new ExampleCommand(
+            "copies",
+            "Set the default number of copies of new segments; existing segments keep theirs",
+            "rum cluster copies 2"
+        )
+        {
+            copies,
+        };
+        ClusterOptions options = new ClusterOptions().AddTo(command);
+        command.SetAction(
+            async (parsed, cancellation) =>
+            {
+                int wanted = parsed.GetValue(copies);
+                if (wanted is < 1 or > SiloSet.Max)
+                    throw new CommandFailedException(ExitCode.Usage, $"{wanted} copies: must be 1 to {SiloSet.Max}");
+                using CommandCouncil council = options.OpenCouncil(parsed, cancellation);
+                ClusterStatus status = (await council.AskAsync<StatusAnswer>(new Describe())).Status;
+                if (Offering(ReportMapper.Report(status)) is var silos && silos < wanted)
+                    throw new CommandFailedException(
+                        ExitCode.Failed,
+                        $"{wanted} copies need {wanted} silos that offer memory; the cluster has {silos}. Add silos first"
+                    );
+                await council.DecideAsync(new Configure((byte)wanted, status.AcrossRacks));
+                SiloMemberCommands.PrintOutcome(
+                    "copies",
+                    $"new segments get {wanted} {(wanted == 1 ? "copy" : "copies")} by default",
+                    parsed.GetValue(options.Json)
+                );
+            }
+        );
+        return command;
+    }
+
+    // As an allocation counts them: a silo that is away is no reason to refuse it.
+    private static int Offering(ClusterReport cluster) => cluster.Silos.Count(static it => it.CapacityBytes > 0);
+
+    private static string Missing(ClusterReport cluster, uint silos)
+    {
+        int up = cluster.Silos.Count(static it => it.State == "up");
+        if (Offering(cluster) < cluster.Copies)
+            return $"{cluster.Copies} copies need as many silos, and {Offering(cluster)} have joined";
+        if (up < silos)
+            return $"{up} of {silos} silos are up";
+        // Fewer silos than copies cannot do better.
+        return silos > 0 && up >= cluster.Copies && cluster.Shards.Incomplete > 0
+            ? "some shards have too few copies"
+            : "";
+    }
+}

@@ -1,6 +1,6 @@
 #!/bin/bash
 # Installs the Debian packages that the build needs and that are absent. INSTALL=no only lists them.
-# usage: eng/install.sh [bench] [deb] [image] [kvs] [lua] [monitoring] [s3] [tests]   also what these use where it is there; that it can't be had is no error
+# usage: eng/install.sh [bench] [deb] [helm] [image] [kubernetes] [kvs] [lua] [monitoring] [s3] [tests]   also what these use where it is there; that it can't be had is no error
 set -euo pipefail
 
 # gcc, libc6-dev: the linker step of librum.so and the C programs; g++: the C++ tests; zlib1g-dev: the AOT runtime links libz.
@@ -17,6 +17,8 @@ for group in "$@"; do
     case $group in
         bench) OPTIONAL+=(redis-server memcached sqlite3) ;;
         deb) OPTIONAL+=(mmdebstrap systemd-container) ;;
+        helm) OPTIONAL+=(nodejs npm) ;;
+        kubernetes) OPTIONAL+=(containerd runc containernetworking-plugins nftables iptables iproute2 jq openssl curl git python3) ;;
         image) OPTIONAL+=(mmdebstrap umoci runc jq) ;;
         kvs) OPTIONAL+=(redis-tools) ;;
         power-cut) OPTIONAL+=(redis-tools s3cmd sqlite3 libsqlite3-dev) ;;
@@ -24,7 +26,7 @@ for group in "$@"; do
         lua) OPTIONAL+=(lua5.4 liblua5.4-dev) ;;
         monitoring) OPTIONAL+=(prometheus jq curl) ;;
         tests) OPTIONAL+=(sqlite3 libsqlite3-dev lua5.4 liblua5.4-dev xz-utils python3 s3cmd awscli python3-boto3 nodejs npm chromium redis-server postgresql libdpdk-dev dpdk iproute2 nftables python3-redis redis-tools curl shellcheck clang-tidy flake8 "${VECTORS[@]}") ;;
-        *) echo "eng/install.sh: unknown group \"$group\"; the groups are bench, deb, image, kvs, lua, monitoring, power-cut, s3, tests" >&2; exit 2 ;;
+        *) echo "eng/install.sh: unknown group \"$group\"; the groups are bench, deb, helm, image, kubernetes, kvs, lua, monitoring, power-cut, s3, tests" >&2; exit 2 ;;
     esac
 done
 
@@ -76,6 +78,18 @@ if [[ " $* " == *" tests "* && ! -d $kubectl/bin ]] && ! command -v kubectl > /d
     [ "${INSTALL:-yes}" = no ] ||
         micromamba create -q -y -p "$kubectl" -c conda-forge 'kubernetes-client=1.34' ||
         echo "Continuing without kubectl." >&2
+fi
+
+# Debian has neither Helm nor the servers of Kubernetes.
+kubernetes=$(dirname "$vectors")/kubernetes
+tools=()
+[[ " $* " != *" helm "* || -x $kubernetes/bin/helm ]] || tools=(kubernetes-client=1.34 kubernetes-helm)
+[[ " $* " != *" kubernetes "* || -x $kubernetes/bin/kubelet ]] ||
+    tools=(kubernetes-{client,server,node}=1.34 kubernetes-helm etcd coredns)
+if [ ${#tools[@]} -gt 0 ]; then
+    echo "From conda-forge, into artifacts/: ${tools[*]}"
+    [ "${INSTALL:-yes}" = no ] || micromamba create -q -y -p "$kubernetes" -c conda-forge "${tools[@]}" ||
+        echo "Continuing without them. Install micromamba, or put these programs on the PATH." >&2
 fi
 
 wanted=()

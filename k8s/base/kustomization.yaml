@@ -1,13 +1,10 @@
-# Make the secret rum-cluster-key first (docs/KUBERNETES.md).
+# Create the secret rum-cluster-key first (docs/KUBERNETES.md). The Helm chart in k8s/chart reads these files too.
 apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
 resources:
   - service-account.yaml
+  - machines.yaml
   - service.yaml
   - silos.yaml
   - disruption-budget.yaml
   - network-policy.yaml
-configMapGenerator:
-  - name: rum-machines
-    files:
-      - machines.csv

@@ -19,6 +19,17 @@ spec:
       ports:
         - port: pages
           protocol: UDP
+        # Orleans' gateway, for .NET clients.
+        - port: gateway
+          protocol: TCP
+    - from:
+        - podSelector:
+            matchLabels:
+              app.kubernetes.io/name: rum-silo
+      ports:
+        # Orleans, between silos.
+        - port: 7400
+          protocol: TCP
     - from:
         - podSelector:
             matchLabels:

@@ -14,6 +14,9 @@ spec:
     - name: pages
       port: 7400
       protocol: UDP
+    - name: gateway
+      port: 7440
+      protocol: TCP
     - name: http
       port: 7480
       protocol: TCP

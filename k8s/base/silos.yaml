@@ -20,7 +20,7 @@ spec:
         prometheus.io/port: "7480"
     spec:
       serviceAccountName: rum-silo
-      automountServiceAccountToken: false
+      automountServiceAccountToken: true
       # Else Kubernetes names services in variables that begin as RUM's own do.
       enableServiceLinks: false
       # preStop has 14 minutes of it, and the last snapshot 10.
@@ -45,10 +45,44 @@ spec:
           labelSelector:
             matchLabels:
               app.kubernetes.io/name: rum-silo
+      initContainers:
+        # Returns at once if the volume holds a cluster. Otherwise the first pod runs rum cluster init, but only after
+        # every replica has reported an empty volume; the others wait for a cluster to join.
+        - name: init
+          image: localhost/rum:0.2.0
+          command: [rum, kubernetes, init, --data, /var/lib/rum, --copies, $(COPIES)]
+          env:
+            - name: COPIES
+              value: "2"
+            - name: RUM_SILO_NAME
+              valueFrom:
+                fieldRef:
+                  fieldPath: metadata.name
+            - name: RUM_SILO_SELF
+              valueFrom:
+                fieldRef:
+                  fieldPath: status.podIP
+          resources:
+            requests:
+              cpu: "2"
+              memory: 256Mi
+            limits:
+              cpu: "2"
+              memory: 256Mi
+          securityContext:
+            allowPrivilegeEscalation: false
+            readOnlyRootFilesystem: true
+            capabilities:
+              drop: [ALL]
+          volumeMounts:
+            - name: data
+              mountPath: /var/lib/rum
       containers:
         - name: silo
           image: localhost/rum:0.2.0
           command: [rum, silo, run]
+          # Do not set RUM_SILO_PLANE. A new cluster records the Orleans plane in its council, and an older one stays on
+          # the static plane until rum cluster plane orleans. The variable would override that record.
           env:
             - name: RUM_SILO_SECURITY
               value: require
@@ -56,6 +90,10 @@ spec:
               valueFrom:
                 fieldRef:
                   fieldPath: metadata.name
+            - name: RUM_SILO_SELF
+              valueFrom:
+                fieldRef:
+                  fieldPath: status.podIP
             # The rack, where the cluster gives pods their node's zone as a label.
             - name: RUM_SILO_LABEL
               valueFrom:
@@ -82,14 +120,25 @@ spec:
               value: /etc/rum-key/cluster.key
             - name: RUM_SILO_HTTP
               value: 0.0.0.0:7480
+            # Without the secret, each silo logs a password of its own.
+            - name: RUM_SILO_DASHBOARD_PASSWORD
+              valueFrom:
+                secretKeyRef:
+                  name: rum-dashboard
+                  key: password
+                  optional: true
             - name: RUM_SILO_LOG_FORMAT
               value: json
             - name: DOTNET_EnableDiagnostics
               value: "0"
+          # Orleans also listens on TCP 7400. It is not listed, because kubectl apply confuses ports of the same number.
           ports:
             - name: pages
               containerPort: 7400
               protocol: UDP
+            - name: gateway
+              containerPort: 7440
+              protocol: TCP
             - name: http
               containerPort: 7480
               protocol: TCP
@@ -118,13 +167,13 @@ spec:
             httpGet:
               path: /health/ready
               port: http
-            periodSeconds: 5
+            periodSeconds: 2
             timeoutSeconds: 5
           lifecycle:
             preStop:
               exec:
-                # One pod after the other: the next waits until the copies of the last one are there again.
-                command: [rum, silo, wait, --for, 14m]
+                # A pod that is scaled away drains its silo. Any other waits until its pages have another copy.
+                command: [rum, kubernetes, pre-stop, --for, 840s]
           securityContext:
             allowPrivilegeEscalation: false
             readOnlyRootFilesystem: true

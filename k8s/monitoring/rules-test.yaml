@@ -73,6 +73,19 @@ tests:
         exp_alerts:
           - exp_labels: { severity: warning, instance: a }
             exp_annotations: { summary: "60% of the memory is allocated: too little is free to re-replicate a failed silo", runbook: docs/ALERTS.md#rumroomshort }
+  # A drain makes progress on a, and is stuck on b.
+  - interval: 30s
+    input_series:
+      - { series: 'rum_cluster_silos{instance="a", state="draining"}', values: 1x10 }
+      - { series: 'rum_cluster_shards_learning{instance="a"}', values: 5x10 }
+      - { series: 'rum_cluster_silos{instance="b", state="draining"}', values: 2x10 }
+      - { series: 'rum_cluster_shards_learning{instance="b"}', values: 5 0x9 }
+    alert_rule_test:
+      - eval_time: 3m
+        alertname: RumDrainStuck
+        exp_alerts:
+          - exp_labels: { severity: critical, instance: b, state: draining }
+            exp_annotations: { summary: "2 silos are draining, but the others cannot take their pages", runbook: docs/ALERTS.md#rumdrainstuck }
   # The council has lost its majority: nobody leads, so nobody tells of the cluster either.
   - interval: 30s
     input_series:

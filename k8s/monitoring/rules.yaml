@@ -45,6 +45,13 @@ groups:
         annotations:
           summary: "{{ $value }} shards have fewer copies than requested, and re-replication is not running"
           runbook: docs/ALERTS.md#rumcopiesmissing
+      - alert: RumDrainStuck
+        expr: rum_cluster_silos{state="draining"} > 0 and ignoring(state) rum_cluster_shards_learning == 0
+        for: 1m
+        labels: { severity: critical }
+        annotations:
+          summary: "{{ $value }} silos are draining, but the others cannot take their pages"
+          runbook: docs/ALERTS.md#rumdrainstuck
       - alert: RumRoomShort
         # What one silo of n holds must find room on the others.
         expr: |

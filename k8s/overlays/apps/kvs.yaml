@@ -42,6 +42,33 @@ spec:
         # RuntimeDefault forbids userfaultfd, without which there is no remote memory. Stricter than this: docs/KUBERNETES.md
         seccompProfile:
           type: Unconfined
+      initContainers:
+        # The server would exit while a new cluster has fewer silos than copies.
+        - name: wait
+          image: localhost/rum:0.2.0
+          command: [rum, cluster, wait, --machines, /etc/rum/machines.csv]
+          env:
+            - name: RUM_KEY_FILE
+              value: /etc/rum-key/app.key
+          resources:
+            requests:
+              cpu: 100m
+              memory: 256Mi
+            limits:
+              cpu: "2"
+              memory: 256Mi
+          securityContext:
+            allowPrivilegeEscalation: false
+            readOnlyRootFilesystem: true
+            capabilities:
+              drop: [ALL]
+          volumeMounts:
+            - name: machines
+              mountPath: /etc/rum
+              readOnly: true
+            - name: key
+              mountPath: /etc/rum-key
+              readOnly: true
       containers:
         - name: server
           image: localhost/rum:0.2.0
@@ -53,8 +80,9 @@ spec:
               value: /etc/rum-key/app.key
             - name: RUM_KVS_BIND
               value: 0.0.0.0
+            # Keep it well below a silo's memory: writes are refused unless the silos have room for a checkpoint of it.
             - name: RUM_KVS_MEMORY
-              value: 4G
+              value: 1G
             - name: RUM_KVS_HTTP
               value: 0.0.0.0:6459
             - name: RUM_KVS_LOG_FORMAT
@@ -72,10 +100,10 @@ spec:
           resources:
             requests:
               cpu: "1"
-              memory: 6Gi
+              memory: 3Gi
             limits:
               cpu: "2"
-              memory: 6Gi
+              memory: 3Gi
           startupProbe:
             httpGet:
               path: /health/live
@@ -93,7 +121,7 @@ spec:
             httpGet:
               path: /health/ready
               port: http
-            periodSeconds: 5
+            periodSeconds: 2
             timeoutSeconds: 5
           securityContext:
             allowPrivilegeEscalation: false

@@ -8,6 +8,7 @@ spec:
   template:
     spec:
       terminationGracePeriodSeconds: 30
+      initContainers: null
       containers:
         - name: silo
           env:

@@ -1,5 +1,7 @@
 using System.Diagnostics;
 using System.Text.RegularExpressions;
+using k8s;
+using k8s.Models;
 
 namespace Rum.Cluster.Tests.Documents;
 
@@ -20,15 +22,24 @@ public sealed class ManifestTests
     [InlineData("base", "require", 1)]
     [InlineData("overlays/dev", "require", 1)]
     [InlineData("overlays/bare-metal", "require", 1)]
-    [InlineData("overlays/apps", "require", 3)]
-    [InlineData("overlays/apps-accept", "accept", 3)]
-    public void EveryPodHasAKey(string folder, string security, int pods)
+    [InlineData("overlays/apps", "require", 5)]
+    [InlineData("overlays/apps-accept", "accept", 5)]
+    public void EveryPodHasAKey(string folder, string security, int containers)
     {
         string yaml = Render(folder);
         Assert.Matches($@"name: RUM_SILO_SECURITY\s+value: {security}\n", yaml);
         Assert.Matches(@"name: RUM_SILO_KEY_FILE\s+value: /etc/rum-key/", yaml);
-        Assert.Equal(pods, Regex.Count(yaml, @"name: RUM_KEY_FILE\s+value: /etc/rum-key/"));
-        Assert.Equal(pods, Regex.Count(yaml, @"mountPath: /etc/rum-key\s+name: key\n"));
+        Assert.Equal(containers, Regex.Count(yaml, @"name: RUM_KEY_FILE\s+value: /etc/rum-key/"));
+        Assert.Equal(containers, Regex.Count(yaml, @"mountPath: /etc/rum-key\s+name: key\n"));
+    }
+
+    [Fact]
+    public void TheSilosCanOnlyReadTheApiAndLeaveThePlaneToTheCouncil()
+    {
+        string yaml = Render("overlays/bare-metal");
+        V1Role role = Assert.Single(KubernetesYaml.LoadAllFromString(yaml).OfType<V1Role>());
+        Assert.Equal(["get", "list"], role.Rules.SelectMany(static rule => rule.Verbs).Distinct().Order());
+        Assert.DoesNotContain("RUM_SILO_PLANE", yaml);
     }
 
     [Theory]

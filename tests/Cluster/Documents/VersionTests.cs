@@ -34,6 +34,10 @@ public sealed class VersionTests
         );
 
     [Fact]
+    public void TheChartHasIt() =>
+        Assert.Contains($"\nversion: {s_version}\nappVersion: {s_version}\n", Read("k8s/chart/Chart.yaml"));
+
+    [Fact]
     public void TheChangelogBeginsWithIt() =>
         Assert.Equal(s_version, Regex.Match(Read("CHANGELOG.md"), @"\n## ([\d.]+)").Groups[1].Value);
 

@@ -26,7 +26,7 @@ HEADERS       := $(patsubst include/%,$(OUT)/include/%,$(wildcard include/*.h))
 export DOTNET_CLI_TELEMETRY_OPTOUT := 1
 export DOTNET_NOLOGO := 1
 
-.PHONY: all install packages deb try-deb image try-image try-monitoring try-manifests helm dotnet native apps benches demo demo-kvs demo-s3 demo-power-cut demo-lua test soak test-orleans chaos fuzz dpdk-soak bench bench-cache format lint api clean help install-packages
+.PHONY: all install packages deb try-deb image try-image try-monitoring try-manifests test-kubernetes helm dotnet native apps benches demo demo-kvs demo-s3 demo-power-cut demo-lua test soak test-orleans chaos fuzz dpdk-soak bench bench-cache format lint api clean help install-packages
 .DEFAULT_GOAL := all
 
 # INSTALL=no: say what would be installed, and do nothing else.
@@ -68,7 +68,10 @@ helm: ## Build a Helm chart from k8s/ into out/packages
 	@eng/helm.sh
 
 try-manifests: ## Validate k8s/ and compare it with the Helm chart (needs npm)
-	@eng/try-manifests.sh
+	@eng/install.sh helm && eng/try-manifests.sh
+
+test-kubernetes: image ## Test the manual's steps on a local three-node Kubernetes (as root); SCENARIOS="..." INSTALLS=5
+	$(if $(ONLY_LIST),@:,@eng/install.sh kubernetes && tests/Kubernetes/run.sh)
 
 try-monitoring: all ## Test the alert rules and the dashboard against a real Prometheus (as root)
 	$(if $(ONLY_LIST),@:,@eng/install.sh monitoring && eng/try-monitoring.sh)

@@ -6,6 +6,7 @@ using Rum.Core.Council;
 using Rum.Core.Council.Codec;
 using Rum.FastPath.Drivers.Udp;
 using Rum.FastPath.Frames;
+using Rum.FastPath.Linux;
 using Rum.FastPath.Server;
 using Rum.Grains.Carrying;
 
@@ -13,11 +14,15 @@ namespace Rum;
 
 /// <summary>
 /// Takes the control frames of librum.so in this very process at a port of the loopback, and carries the commands in
-/// them out as grain calls.
+/// them out as grain calls. A command that no grain answers in time goes to the silos over UDP.
 /// </summary>
 internal sealed class CommandGateway : IControlSink, IAsyncDisposable
 {
     private const int OutstandingMax = 1024;
+
+    // After a grain call has timed out, commands go to the silos for so long.
+    private const long BypassMs = 5000;
+    private static readonly TimeSpan GrainPatience = TimeSpan.FromSeconds(1);
 
     private readonly Channel<ControlRequest> _requests = Channel.CreateBounded<ControlRequest>(
         new BoundedChannelOptions(OutstandingMax) { SingleReader = true }
@@ -26,11 +31,14 @@ internal sealed class CommandGateway : IControlSink, IAsyncDisposable
     private readonly ControlMemory _memory = new();
     private readonly GrainCalls _calls;
     private readonly ControlServer _server;
+    private readonly CouncilAsker _silos;
     private readonly Task _pump;
+    private long _bypassUntilMs;
 
-    public CommandGateway(GrainCalls calls)
+    public CommandGateway(GrainCalls calls, IEnumerable<IPEndPoint> silos)
     {
         _calls = calls;
+        _silos = new CouncilAsker(new SiloAddresses(silos));
         UdpDriver driver = UdpDriver.Bind(new IPEndPoint(IPAddress.Loopback, 0));
         Address = driver.LocalEndPoint;
         _server = new ControlServer(
@@ -54,7 +62,7 @@ internal sealed class CommandGateway : IControlSink, IAsyncDisposable
         await _stop.CancelAsync().ConfigureAwait(false);
         await _pump.ConfigureAwait(false);
         _server.Dispose();
-        _stop.Dispose();
+        _silos.Dispose();
     }
 
     private async Task PumpAsync()
@@ -89,18 +97,39 @@ internal sealed class CommandGateway : IControlSink, IAsyncDisposable
 
     private async Task CarryAsync(ControlRequest request, CommandRequest command)
     {
-        CommandAnswer? answer = null;
+        CouncilAnswer? answer = null;
         try
         {
-            answer = await _calls.DecideAsync(command.Id, command.Command, _stop.Token).ConfigureAwait(false);
+            answer = await TryGrainsAsync(command).ConfigureAwait(false)
+                ?? await _silos
+                    .AskAsync(command, command.Id.Session, request.Generation, _stop.Token)
+                    .ConfigureAwait(false);
         }
-        catch (Exception e) when (e is GrainsUnreachableException or OperationCanceledException or ArgumentException)
+        catch (OperationCanceledException)
         {
-            // librum.so asks again, and says Unavailable to its program when that goes on for too long.
+            // The gateway is being disposed.
         }
+        // Without an answer librum.so asks again, and says Unavailable to its program when that goes on for too long.
         _memory.End(request, answer);
         if (answer is not null)
             Answer(request, answer);
+    }
+
+    private async Task<CouncilAnswer?> TryGrainsAsync(CommandRequest command)
+    {
+        if (Environment.TickCount64 < Volatile.Read(ref _bypassUntilMs))
+            return null;
+        using var patience = CancellationTokenSource.CreateLinkedTokenSource(_stop.Token);
+        patience.CancelAfter(GrainPatience);
+        try
+        {
+            return await _calls.DecideAsync(command.Id, command.Command, patience.Token).ConfigureAwait(false);
+        }
+        catch (Exception e) when (e is GrainsUnreachableException or OperationCanceledException or ArgumentException)
+        {
+            Volatile.Write(ref _bypassUntilMs, Environment.TickCount64 + BypassMs);
+            return null;
+        }
     }
 
     private void Answer(ControlRequest request, CouncilAnswer answer)

@@ -65,7 +65,7 @@ public sealed class OrleansControlPlane : IRumControlPlane
             // The gateway's port would lend this program's rights to every user of the machine.
             CommandGateway? gateway =
                 _calls is not null && ClientKey.FileOf(options, _silos) is null
-                    ? _gateway ??= new CommandGateway(_calls)
+                    ? _gateway ??= new CommandGateway(_calls, _silos)
                     : null;
             return options with
             {

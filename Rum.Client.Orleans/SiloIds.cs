@@ -52,6 +52,10 @@ internal sealed class SiloIds(IOptions<StaticGatewayListProviderOptions> gateway
                 .Select(gateway => new IPEndPoint(gateway.Address, gateway.Port - GatewayOffset)),
         ];
 
+    /// <summary>The gateway of such a silo.</summary>
+    internal static Uri GatewayOf(IPEndPoint silo) =>
+        new IPEndPoint(silo.Address, silo.Port + GatewayOffset).ToGatewayUri();
+
     private bool IsRum()
     {
         // Silos with keys are silent to who has none, and this program may have its own from its options alone.

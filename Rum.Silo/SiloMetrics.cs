@@ -84,6 +84,19 @@ public sealed class SiloMetrics : IDisposable
             interval.Ticks * TimeSpan.NanosecondsPerTick
         );
 
+    internal void AddPlane(PlaneState plane)
+    {
+        Gauge(
+            "rum.orleans.bypassing",
+            "{silo}",
+            "1 while commands bypass the grains on the Orleans plane, else 0",
+            () => plane.Trouble.Length > 0 ? 1 : 0
+        );
+        Counter("rum.orleans.bypassed", "{command}", "Commands that bypassed the grains on the Orleans plane", () =>
+            plane.Bypassed
+        );
+    }
+
     private void AddPages(PageServer server)
     {
         Gauge("rum.silo.pages", "{page}", "Pages stored", () => server.PoolStatistics.PagesStored);
@@ -236,8 +249,11 @@ public sealed class SiloMetrics : IDisposable
         Counter("rum.council.decrees", "{decree}", "Log entries committed as leader", () => Counters().Decrees);
         Counter("rum.council.commands", "{command}", "Commands committed as leader", () => Counters().Commands);
         Counter("rum.council.queries", "{request}", "Queries answered as leader", () => Counters().Queries);
-        Counter("rum.council.doubts", "{doubt}", "Failure timeouts shortened because Orleans suspected a silo", () =>
-            Counters().Doubts
+        Counter(
+            "rum.council.doubts",
+            "{doubt}",
+            "Failure timeouts shortened because Orleans on a 0.1 silo suspected a silo",
+            () => Counters().Doubts
         );
         Counter("rum.council.sessions.expired", "{session}", "Sessions whose lease expired", () =>
             Counters().SessionsExpired

@@ -34,7 +34,8 @@ public sealed partial class SiloNode
             {
                 // Where requests are carried, session grains end sessions; the council itself ends those that none
                 // watches.
-                ExpiryGrace = _carrier is null ? TimeSpan.Zero : _settings.Lease,
+                ExpiryGrace = _settings.Lease,
+                SessionsAreWatched = () => Plane.Carrier is not null,
                 LeaseGrace = _settings.LeaseGrace,
                 RecoversAutomatically = _settings.SnapshotRecovery,
             };
@@ -58,7 +59,7 @@ public sealed partial class SiloNode
     private ICouncilStore? OpenStore()
     {
         if (_settings.Dev && _settings.DataDirectory is null)
-            return new MemoryCouncilStore();
+            return new MemoryCouncilStore(_settings.PlaneSettings?.ForNewCluster);
         if (_settings.DataDirectory is not { } directory)
             return null;
         if (!CouncilStore.Exists(directory))
@@ -76,7 +77,7 @@ public sealed partial class SiloNode
                         + $"directory with its log."
                 );
             }
-            LogBorn(CouncilStore.Create(directory), directory);
+            LogBorn(CouncilStore.Create(directory, _settings.PlaneSettings?.ForNewCluster), directory);
         }
         return CouncilStore.Open(directory, message => LogStore(message));
     }

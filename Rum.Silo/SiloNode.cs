@@ -28,7 +28,6 @@ public sealed partial class SiloNode : IAsyncDisposable
     internal static readonly TimeSpan LastSnapshotPatience = TimeSpan.FromMinutes(10);
 
     private readonly SiloSettings _settings;
-    private readonly IRequestCarrier? _carrier;
     private readonly ILogger _log;
     private readonly ILoggerFactory _loggers;
     private readonly Incarnation _incarnation = DrawIncarnation();
@@ -52,9 +51,9 @@ public sealed partial class SiloNode : IAsyncDisposable
     private SiloNode(SiloSettings settings, ILoggerFactory loggers, IRequestCarrier? carrier)
     {
         _settings = settings = WithKey(settings);
-        _carrier = carrier;
         _log = loggers.CreateLogger("Rum.Silo");
         _loggers = loggers;
+        Plane = new PlaneState(settings, carrier, _log);
         // Sockets before the council: a second silo at the same address must not touch the log.
         _drivers = BindDrivers();
         PagePool? pool = null;
@@ -80,7 +79,7 @@ public sealed partial class SiloNode : IAsyncDisposable
             throw;
         }
         _council = new CouncilRouter(Whom(settings, seat is not null), TimeSpan.FromSeconds(2)) { Here = seat };
-        _control = new ControlPlane(() => _council.KnownLeader, carrier, _log)
+        _control = new ControlPlane(Plane, () => _council.KnownLeader, _log)
         {
             Generation = () => _membership?.Map?.FrameGeneration ?? 0,
             View = () => _membership?.Map?.View,
@@ -122,6 +121,8 @@ public sealed partial class SiloNode : IAsyncDisposable
                 RenewKeys();
             },
             Secured = Obey,
+            Plane = Plane,
+            StartedMs = HostIdentity.ProcessStartedMs,
             Keys = Security is null ? null : new KeyFeed(Security, () => _membership?.News()),
             Viewed = view =>
             {
@@ -134,7 +135,7 @@ public sealed partial class SiloNode : IAsyncDisposable
                 _recovery?.News();
             },
             Seat = () => _council.Here?.Seat ?? 0,
-            Beside = () => _council.Here?.Stall ?? carrier?.Trouble ?? "",
+            Beside = () => _council.Here?.Stall ?? Plane.ReadinessTrouble,
         };
         if (seat is not null)
             (seat.News, seat.OwnFacts) = (NotifyMembership, () => _membership.Facts);
@@ -159,6 +160,7 @@ public sealed partial class SiloNode : IAsyncDisposable
         );
         _metrics = new SiloMetrics(settings.Name, _server, _drivers, _control, _council);
         _metrics.AddSnapshotInterval(settings.SnapshotEvery);
+        _metrics.AddPlane(Plane);
     }
 
     /// <summary>Ready: a member that serves a view and that the council answers.</summary>
@@ -175,6 +177,15 @@ public sealed partial class SiloNode : IAsyncDisposable
 
     /// <summary>What answers below /dashboard, null for nothing.</summary>
     public Microsoft.AspNetCore.Http.RequestDelegate? Dashboard { get; set; }
+
+    /// <summary>Its control plane.</summary>
+    internal PlaneState Plane { get; }
+
+    /// <summary>Times that it found a silo unresponsive as the council's leader.</summary>
+    internal long SilosMissed => _council.Here?.Counters.SilosMissed ?? 0;
+
+    /// <summary>When it is stopped, it stays in the cluster until this task has ended.</summary>
+    internal Task LeavesAfter { get; set; } = Task.CompletedTask;
 
     /// <summary>Its counters.</summary>
     public SiloMetrics Metrics => _metrics;
@@ -289,6 +300,7 @@ public sealed partial class SiloNode : IAsyncDisposable
         }
         finally
         {
+            await LeavesAfter.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             await end.CancelAsync();
         }
     }

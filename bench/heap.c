@@ -4,10 +4,12 @@
 //   segment of 1 MiB made and freed: two decrees of the council, each on its disk alloc.named.pipelined  the same by 16
 //   threads: the rate is of segments, the times are those of one thread open.1m, open.1g     a named segment of this
 //   size, that was written and closed, opened for writing
-// Usage: heap [--cpu N] [--peers PID,...] [--named]
+// Usage: heap [--cpu N] [--peers PID,...] [--named] [--kill PID]
 // --named: only the named segments.
+// --kill: only alloc.stall, the longest that making and freeing a named segment takes while that silo is killed.
 #include <getopt.h>
 #include <pthread.h>
+#include <signal.h>
 #include <stdatomic.h>
 
 #include "measure.h"
@@ -54,6 +56,27 @@ static void measure(const char *name, size_t size, int each, double seconds, con
     printf("{\"name\":\"%s\",\"p50_us\":%.4f,\"p99_us\":%.4f,\"ops_per_s\":%.0f,", name,
            percentile_us(&times, 0.5) / each, percentile_us(&times, 0.99) / each,
            (double)times.total * each * 1e9 / (double)(last - begun));
+    print_disturbance(before, cpu_now(peers));
+}
+
+static void measure_stall(pid_t silo, const char *peers) {
+    const uint64_t second = 1000000000;
+    struct cpu_use before = cpu_now(peers);
+    uint64_t begun = now_ns(), last = begun, longest = 0, done = 0;
+    int killed = 0;
+    while (last < begun + 8 * second) {
+        if (!killed && last >= begun + 2 * second) {
+            if (kill(silo, SIGKILL) != 0) exit(2);
+            killed = 1;
+        }
+        allocate_named();
+        uint64_t now = now_ns();
+        if (killed && now - last > longest) longest = now - last;
+        last = now;
+        done++;
+    }
+    printf("{\"name\":\"alloc.stall\",\"p50_us\":%.0f,\"p99_us\":0,\"ops_per_s\":%.0f,", (double)longest / 1e3,
+           (double)done * 1e9 / (double)(last - begun));
     print_disturbance(before, cpu_now(peers));
 }
 
@@ -124,20 +147,26 @@ failed:
 
 int main(int argc, char **argv) {
     static const struct option options[] = {
-        {"cpu", 1, 0, 'c'}, {"peers", 1, 0, 'P'}, {"named", 0, 0, 'n'}, {0, 0, 0, 0}};
+        {"cpu", 1, 0, 'c'}, {"peers", 1, 0, 'P'}, {"named", 0, 0, 'n'}, {"kill", 1, 0, 'k'}, {0, 0, 0, 0}};
     const char *peers = NULL;
     int named = 0;
+    pid_t victim = 0;
     for (int o; (o = getopt_long(argc, argv, "", options, NULL)) != -1;) {
         switch (o) {
             case 'c': pin(atoi(optarg)); break;
             case 'P': peers = optarg; break;
             case 'n': named = 1; break;
+            case 'k': victim = atoi(optarg); break;
             default: return 2;
         }
     }
     if (rum_init(NULL) != 0) {
         fprintf(stderr, "heap: %s\n", rum_last_error());
         return 3;
+    }
+    if (victim > 0) {
+        measure_stall(victim, peers);
+        return rum_end();
     }
     if (!named) {
         measure("heap.64", 64, 64, 0.3, peers);

@@ -1,6 +1,7 @@
 #!/bin/bash
 # make chaos: silos and programs as real processes, and faults for a bounded time. SECONDS_MAX=60 SEED=n. The last lines are the result.
 # Then power cuts for the same time, on loop devices; ONLY=power runs just those.
+# PLANE=static: without Orleans.
 # BUSY=yes: no faults, but every CPU computes beside them, and nobody may be missed.
 # In a network of its own where that is permitted, so that silos can be cut off; else on the loopback, without partitions.
 set -uo pipefail
@@ -9,6 +10,8 @@ cd "$(dirname "$0")/.."
 log=$PWD/${CHAOS_LOG:-artifacts/test/chaos.log}
 mkdir -p "$(dirname "$log")"
 : > "$log"
+# The clusters are new, so with auto they run Orleans.
+export RUM_TEST_PLANE=${PLANE:-auto}
 export RUM_CHAOS_SECONDS=${SECONDS_MAX:-60} RUM_CHAOS_SEED=${SEED:-} RUM_CHAOS_LOG=$log RUM_CHAOS_BUSY=${BUSY:-}
 tests=(dotnet artifacts/bin/Rum.Cluster.Tests/release/Rum.Cluster.Tests.dll)
 tail -f "$log" & follows=$!

@@ -59,6 +59,7 @@ internal static class ClusterCommands
         };
         security.AcceptOnlyFromAmong("none", "require");
         var json = new Option<bool>("--json") { Description = "Print JSON" };
+        var plane = new PlaneOptions();
         var init = new ExampleCommand(
             "init",
             "Initialize a new cluster. Run once, on the first silo's host",
@@ -72,6 +73,8 @@ internal static class ClusterCommands
             shards,
             key,
             security,
+            plane.Plane,
+            plane.Clustering,
             json,
         };
         init.SetAction(parsed =>
@@ -80,6 +83,7 @@ internal static class ClusterCommands
                 parsed.GetValue(copies),
                 parsed.GetValue(racks),
                 parsed.GetValue(shards),
+                plane.ForNewCluster(parsed),
                 KeyFor(parsed.GetRequiredValue(data), parsed.GetValue(key), parsed.GetValue(security)),
                 parsed.GetValue(json)
             )
@@ -88,6 +92,7 @@ internal static class ClusterCommands
         {
             init,
             BuildCouncil(),
+            PlaneCommand.Build(),
             BuildSecurity(),
             SiloMemberCommands.BuildAllowStop(),
             ClusterSizeCommands.BuildCopies(),
@@ -209,7 +214,15 @@ internal static class ClusterCommands
             : own;
     }
 
-    private static void Init(string directory, int copies, bool acrossRacks, int shards, string? key, bool json)
+    private static void Init(
+        string directory,
+        int copies,
+        bool acrossRacks,
+        int shards,
+        PlaneChoice plane,
+        string? key,
+        bool json
+    )
     {
         if (shards is < ShardsMin or > ShardsMax)
             throw new CommandFailedException(
@@ -229,7 +242,7 @@ internal static class ClusterCommands
         Guid id;
         try
         {
-            id = CouncilStore.Create(directory, (byte)copies, acrossRacks, shards);
+            id = CouncilStore.Create(directory, plane, (byte)copies, acrossRacks, shards);
         }
         catch (CouncilStoreException e)
         {

@@ -61,10 +61,10 @@ internal static class SiloCommands
         using ILoggerFactory loggers = LoggerFactory.Create(b => b.SetMinimumLevel(LogLevel.Trace).AddProvider(lines));
         try
         {
-            await using IPlane plane = PlaneCatalog.Make(settings, loggers);
-            await using SiloNode node = SiloNode.Create(settings, loggers, plane.Carrier);
+            await using SiloNode node = SiloNode.Create(CheckPlane(settings), loggers);
+            await using var planes = new PlaneRunner(node, loggers);
             await node.StartAsync(loggers, stop);
-            await RunAsync(node, plane, settings, loggers, stop);
+            await RunAsync(node, planes, stop);
             return ExitCode.Ok;
         }
         catch (OperationCanceledException) when (stop.IsCancellationRequested)
@@ -78,51 +78,27 @@ internal static class SiloCommands
         }
     }
 
-    // The plane starts when the silo serves and stops before it leaves, so that its last words find an open door.
-    private static async Task RunAsync(
-        SiloNode node,
-        IPlane plane,
-        SiloSettings settings,
-        ILoggerFactory loggers,
-        CancellationToken stop
-    )
+    // A build without Orleans runs the static plane, and records that in a new cluster.
+    private static SiloSettings CheckPlane(SiloSettings settings)
     {
-        using var leave = new CancellationTokenSource();
-        using var end = CancellationTokenSource.CreateLinkedTokenSource(stop);
-        var serving = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
-        Task running = node.RunAsync(
-            () =>
-            {
-                PrintWelcome(settings);
-                serving.TrySetResult();
-            },
-            leave.Token
-        );
-        Task planeRuns = RunPlaneAsync();
-        await Task.WhenAny(running, planeRuns);
-        await end.CancelAsync();
-        await planeRuns;
-        await running;
-
-        async Task RunPlaneAsync()
-        {
-            try
-            {
-                await serving.Task.WaitAsync(end.Token);
-                await plane.RunAsync(node, loggers, end.Token);
-            }
-            catch (OperationCanceledException)
-            {
-                // Stopped before it served.
-            }
-            finally
-            {
-                await leave.CancelAsync();
-            }
-        }
+        if (settings.Plane == SiloPlane.Orleans && PlaneCatalog.Objection(settings) is { } why)
+            throw new CommandFailedException(ExitCode.Usage, why);
+        return PlaneCatalog.HasOrleans ? settings : settings with { PlaneSettings = new("static", null) };
     }
 
-    private static void PrintWelcome(SiloSettings settings)
+    // The plane stops before the silo leaves, so that it can still write to a membership table on the council.
+    private static async Task RunAsync(SiloNode node, PlaneRunner planes, CancellationToken stop)
+    {
+        using var end = CancellationTokenSource.CreateLinkedTokenSource(stop);
+        Task planesRun = node.LeavesAfter = planes.RunAsync(end.Token);
+        Task running = node.RunAsync(() => PrintWelcome(node.Settings, node.Plane.Wanted.Orleans), end.Token);
+        await Task.WhenAny(running, planesRun);
+        await end.CancelAsync();
+        await planesRun;
+        await running;
+    }
+
+    private static void PrintWelcome(SiloSettings settings, bool orleans)
     {
         if (!settings.Dev)
             return;
@@ -150,7 +126,7 @@ internal static class SiloCommands
         );
         if (settings.Http is not null)
             text.WriteLine($"\nStatus page:       {settings.HttpUrl}/rum");
-        if (settings is { Http: not null, Plane: SiloPlane.Orleans })
+        if (settings.Http is not null && orleans)
             text.WriteLine($"Orleans dashboard: {settings.HttpUrl}/dashboard/");
         _ = StandardStreams.TryWrite(StandardStreams.Output, text.ToString(), timeoutMs: 0);
     }

@@ -6,6 +6,7 @@ using Microsoft.Extensions.Options;
 using Orleans.Clustering.Redis;
 using Orleans.Configuration;
 using Orleans.Runtime.MembershipService;
+using Rum.Core.Council;
 using Rum.Grains.Dashboard;
 using Rum.Grains.Hosting;
 using Rum.Silo;
@@ -18,46 +19,37 @@ namespace Rum.Cli.Planes;
 /// <summary>An Orleans silo beside RUM's: clustering, dashboard and TLS as the settings say.</summary>
 internal sealed partial class OrleansPlane : IPlane
 {
+    private readonly SiloNode _node;
     private readonly SiloSettings _settings;
     private readonly GrainGateway _gateway;
+    private readonly OrleansRunner _runner;
+    private readonly ILogger _log;
 
-    public OrleansPlane(SiloSettings settings, ILoggerFactory loggers)
+    public OrleansPlane(SiloNode node, ILoggerFactory loggers)
     {
-        _settings = settings;
-        if (settings.Self.Port + OrleansSettings.GatewayOffset > 65535)
-            throw new CommandFailedException(
-                ExitCode.Usage,
-                $"self: port {settings.Self.Port} is too high for the orleans plane, whose gateway "
-                    + $"uses that port + {OrleansSettings.GatewayOffset}"
-            );
-        string wrong =
-            "this build has no TLS for Orleans, because Microsoft.Orleans.Connections.Security could not be restored";
-        if (settings.Orleans.TlsCertificate.Length > 0)
-            CheckTls(settings.Orleans, ref wrong);
-        if (settings.Orleans.TlsCertificate.Length > 0 && wrong.Length > 0)
-            throw new CommandFailedException(ExitCode.Usage, $"tls-certificate: {wrong}");
+        (_node, _settings) = (node, node.Settings);
         _gateway = new GrainGateway(loggers.CreateLogger("Rum.Grains"));
+        _runner = new OrleansRunner(node, _gateway, loggers);
+        _log = loggers.CreateLogger("Rum.Silo");
     }
 
     /// <inheritdoc/>
     public IRequestCarrier Carrier => _gateway;
 
     /// <inheritdoc/>
-    public async Task RunAsync(SiloNode node, ILoggerFactory loggers, CancellationToken stop)
+    public async Task RunAsync(MembershipProvider provider, CancellationToken stop)
     {
-        _gateway.Attach(node.Council);
-        using var dashboard = new DashboardPages(node, loggers.CreateLogger("Rum.Silo"));
-        await new OrleansRunner(node, _gateway, loggers).RunAsync(
-            builder => Configure(builder, OrleansSettings.TableNameOf(node.Membership.Map!.View.ClusterId)),
-            dashboard.Use,
-            stop
-        );
+        using var dashboard = new DashboardPages(_node, _log);
+        await _runner.RunAsync(builder => Configure(builder, provider), dashboard.Use, stop);
     }
 
     /// <inheritdoc/>
     public ValueTask DisposeAsync() => _gateway.DisposeAsync();
 
-    private void Configure(HostApplicationBuilder builder, string table)
+    /// <summary>Sets <paramref name="wrong"/> to what is wrong with the certificate, if TLS is built in.</summary>
+    public static void CheckCertificate(OrleansSettings settings, ref string wrong) => CheckTls(settings, ref wrong);
+
+    private void Configure(HostApplicationBuilder builder, MembershipProvider provider)
     {
         builder.UseOrleans(silo =>
         {
@@ -69,16 +61,17 @@ internal sealed partial class OrleansPlane : IPlane
                 options.GatewayPort = OrleansSettings.GatewayOf(_settings.Self).Port;
                 options.GatewayListeningEndpoint = OrleansSettings.GatewayOf(_settings.Listen);
             });
-            // What it takes for dead is a hint to the council, and costs a silo's host a new start, no more: so it
-            // needn't wait longer on a slow machine.
-            silo.Configure<ClusterMembershipOptions>(static options =>
+            // Being declared dead costs this host only a restart, so Orleans need not wait longer on a slow machine.
+            silo.Configure<ClusterMembershipOptions>(options =>
             {
                 (options.ExtendProbeTimeoutDuringDegradation, options.EnableIndirectProbes) = (false, false);
-                // Nobody tells a silo that it was declared dead: it reads that here, and the others refuse its calls
-                // until then.
+                // Each is a log entry, and the council knows better which silos are alive.
+                if (provider == MembershipProvider.Council)
+                    options.IAmAliveTablePublishTimeout = TimeSpan.FromMinutes(5);
+                // Nobody tells an idle silo that it was declared dead: it reads that here.
                 options.TableRefreshTimeout = TimeSpan.FromSeconds(15);
             });
-            Cluster(silo, table);
+            Cluster(silo, provider);
             DashboardSleep.AddTo(silo);
             if (_settings.Orleans.TlsCertificate.Length > 0)
                 UseTls(silo, _settings.Orleans);
@@ -86,13 +79,17 @@ internal sealed partial class OrleansPlane : IPlane
     }
 
     // On links all clusters go by the name that clients and silos of others' say. In a table each has its own.
-    private void Cluster(ISiloBuilder silo, string table)
+    private void Cluster(ISiloBuilder silo, MembershipProvider provider)
     {
+        string table = OrleansSettings.TableNameOf(_node.Membership.Map!.View.ClusterId);
         string connection = _settings.Orleans.Connection;
         var name = new ClusterOptions { ClusterId = table, ServiceId = table };
-        switch (_settings.Orleans.Clustering)
+        switch (provider)
         {
-            case OrleansClustering.Redis:
+            case MembershipProvider.Council:
+                silo.UseRumClustering();
+                return;
+            case MembershipProvider.Redis:
                 silo.UseRedisClustering(options =>
                 {
                     options.ConfigurationOptions = ConfigurationOptions.Parse(connection);
@@ -102,7 +99,7 @@ internal sealed partial class OrleansPlane : IPlane
                     options.CreateRedisKey = _ => RedisClusteringOptions.DefaultCreateRedisKey(name);
                 });
                 break;
-            case OrleansClustering.AdoNet:
+            case MembershipProvider.AdoNet:
                 silo.UseAdoNetClustering(options =>
                     (options.Invariant, options.ConnectionString) = ("Npgsql", connection)
                 );

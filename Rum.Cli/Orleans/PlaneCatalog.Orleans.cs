@@ -1,4 +1,5 @@
 using Microsoft.Extensions.Logging;
+using Rum.Silo;
 using Rum.Silo.Configuration;
 
 namespace Rum.Cli.Planes;
@@ -6,6 +7,9 @@ namespace Rum.Cli.Planes;
 /// <content>Orleans is built in.</content>
 internal static partial class PlaneCatalog
 {
-    static partial void FindOrleans(ref Func<SiloSettings, ILoggerFactory, IPlane>? make) =>
-        make = (settings, loggers) => new OrleansPlane(settings, loggers);
+    static partial void FindOrleans(ref Func<SiloNode, ILoggerFactory, IPlane>? make) =>
+        make = (node, loggers) => new OrleansPlane(node, loggers);
+
+    static partial void CheckTls(OrleansSettings settings, ref string wrong) =>
+        OrleansPlane.CheckCertificate(settings, ref wrong);
 }

@@ -75,6 +75,7 @@ internal static class StatusText
                     )
             ),
             ("council", Council(cluster)),
+            .. Plane(cluster),
             ("survives", cluster.Survivable),
             .. cluster.Warnings.Select(static warning => ("warning", warning)),
             .. Security(cluster),
@@ -172,6 +173,9 @@ internal static class StatusText
             : shards.Lost > 0 ? "all there, except those of lost shards"
             : "all there";
     }
+
+    private static IEnumerable<(string, string)> Plane(ClusterReport cluster) =>
+        PlaneReports.Describe(cluster) is { Length: > 0 } plane ? [("plane", plane)] : [];
 
     // Nothing where no silo says so.
     private static IEnumerable<(string, string)> Security(ClusterReport cluster)

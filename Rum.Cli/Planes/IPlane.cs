@@ -1,15 +1,14 @@
-using Microsoft.Extensions.Logging;
-using Rum.Silo;
+using Rum.Core.Council;
 using Rum.Silo.Control;
 
 namespace Rum.Cli.Planes;
 
-/// <summary>What a silo has beside it to carry the commands of programs.</summary>
+/// <summary>The Orleans plane of a silo. It can be run and stopped any number of times.</summary>
 internal interface IPlane : IAsyncDisposable
 {
-    /// <summary>The carrier, null where commands go straight to the council.</summary>
-    IRequestCarrier? Carrier { get; }
+    /// <summary>What forwards the commands of programs to the grains.</summary>
+    IRequestCarrier Carrier { get; }
 
-    /// <summary>Runs beside a silo until stopped.</summary>
-    Task RunAsync(SiloNode node, ILoggerFactory loggers, CancellationToken stop);
+    /// <summary>Runs beside the silo until stopped.</summary>
+    Task RunAsync(MembershipProvider provider, CancellationToken stop);
 }

@@ -18,7 +18,10 @@ internal enum CheckpointSections
     /// <summary>The feature level, and the tables that level 1 added.</summary>
     Level = 16,
 
+    /// <summary>The choice of control plane, and Orleans' membership table.</summary>
+    Plane = 32,
+
     /// <summary>Lost and recovered segments, and the running recovery job.</summary>
     Recovery = 128,
-    All = Restore | TenantNumbers | Quotas | Security | Level | Recovery,
+    All = Restore | TenantNumbers | Quotas | Security | Level | Plane | Recovery,
 }

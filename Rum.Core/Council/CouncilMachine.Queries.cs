@@ -41,6 +41,9 @@ public sealed partial class CouncilMachine
     /// <inheritdoc cref="ClusterPolicy.Level"/>
     internal int Level => _policy.Level;
 
+    /// <inheritdoc cref="PlaneTable.Choice"/>
+    internal PlaneChoice? Plane => _plane.Choice;
+
     /// <summary>The tenants that the last log entry has bound or changed.</summary>
     internal IEnumerable<TenantEntry> ChangedTenants => _tenants.ChangedIn == Decree ? _tenantLifecycle.Changed() : [];
 
@@ -145,6 +148,10 @@ public sealed partial class CouncilMachine
                     _tenants.ChangedIn,
                     _tenantLifecycle.List()
                 );
+            case ReadMembership:
+                return _plane.ReadRows();
+            case ListGateways:
+                return _plane.ListGateways();
             case ListSnapshots:
                 return new SnapshotsAnswer(RumError.None, "", Decree, ViewDecree, [.. _snapshots.All]);
             case GetSnapshotDuty duty:
@@ -209,5 +216,8 @@ public sealed partial class CouncilMachine
             Level == FeatureLevel.Released
                 ? null
                 : new SparseReservation(silo.Reserved, silo.ReservedBy, silo.ReservationIsContended)
-        );
+        )
+        {
+            Plane = Plane,
+        };
 }

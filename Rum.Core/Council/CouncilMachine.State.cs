@@ -14,6 +14,7 @@ public sealed partial class CouncilMachine
         | (_quotas.HasQuotas ? CheckpointSections.Quotas : 0)
         | (Security != SecurityRule.AsStarted ? CheckpointSections.Security : 0)
         | (Level != FeatureLevel.Released ? CheckpointSections.Level : 0)
+        | (_plane.HasState ? CheckpointSections.Plane : 0)
         | (_recoveries.HasState ? CheckpointSections.Recovery : 0);
 
     /// <summary>
@@ -73,6 +74,8 @@ public sealed partial class CouncilMachine
             to.U8((byte)_policy.Security);
         if (_recoveries.HasState)
             _recoveries.Write(ref to);
+        if (_plane.HasState)
+            _plane.Write(ref to);
     }
 
     internal static CouncilMachine? ReadState(ref SpanReader from, CheckpointSections sections)
@@ -90,6 +93,7 @@ public sealed partial class CouncilMachine
             && (!sections.HasFlag(CheckpointSections.Quotas) || machine._quotas.Read(ref from))
             && (!sections.HasFlag(CheckpointSections.Security) || machine._policy.ReadSecurity(ref from))
             && (!sections.HasFlag(CheckpointSections.Recovery) || machine._recoveries.Read(ref from))
+            && (!sections.HasFlag(CheckpointSections.Plane) || machine._plane.Read(ref from))
             && machine.Rebuild()
             ? machine
             : null;

@@ -35,6 +35,7 @@ public sealed partial class CouncilMachine
 
     private readonly DecreeCounter _decrees;
     private readonly ClusterPolicy _policy;
+    private readonly PlaneTable _plane;
     private readonly TenantTable _tenants;
     private readonly SiloTable _silos;
     private readonly SegmentTable _segments;
@@ -72,6 +73,7 @@ public sealed partial class CouncilMachine
         // Each part knows only parts before it.
         _decrees = new DecreeCounter();
         _policy = new ClusterPolicy(_decrees);
+        _plane = new PlaneTable(_decrees);
         _tenants = new TenantTable(_decrees);
         _silos = new SiloTable();
         _segments = new SegmentTable(_decrees);
@@ -226,6 +228,9 @@ public sealed partial class CouncilMachine
     /// <inheritdoc cref="SeatTable.Found"/>
     public void Found(ulong seat) => _seats.Found(seat);
 
+    /// <inheritdoc cref="PlaneTable.Initialize"/>
+    internal void InitializePlane(PlaneChoice choice) => _plane.Initialize(choice);
+
     /// <summary>
     /// After the loss of a majority: this seat alone is the council of a new generation. Sessions end, for nobody knows
     /// what the lost seats had decided for them; named segments and the silos stay as they are known here. No number is
@@ -239,6 +244,7 @@ public sealed partial class CouncilMachine
         _snapshots.SkipNumbers(UnseenMax);
         _drops.SkipNumbers(UnseenMax);
         _sessionLifecycle.EndAll();
+        _plane.Refound();
         Generation++;
         _decrees.Advance(_decrees.Current + UnseenMax);
         _seats.Found(seat);
@@ -318,6 +324,10 @@ public sealed partial class CouncilMachine
             Configure it => _policy.Execute(it),
             Secure it => _policy.Execute(it),
             RaiseLevel it => Raise(it),
+            SetPlane it => _plane.Execute(it),
+            PutMembershipRow it => _plane.Execute(it),
+            TouchMembershipRow it => _plane.Execute(it),
+            RemoveMembershipRows it => _plane.Execute(it),
             SetQuota it => _tenantLifecycle.Execute(it),
             AdmitTenant it => _tenantLifecycle.Execute(it),
             BindTenant it => _tenantLifecycle.Execute(it),

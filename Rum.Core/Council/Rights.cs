@@ -17,7 +17,8 @@ public static class Rights
             return null;
         return request switch
         {
-            CommandRequest { Command: OpenSession } or Describe or GetServedView or GetSiloFacts => null,
+            CommandRequest { Command: OpenSession } or Describe or GetServedView or GetSiloFacts or ListGateways =>
+                null,
             CommandRequest { Command: CloseSession close } => OfSession(asker, close.Session),
             CommandRequest
             {
@@ -59,6 +60,7 @@ public static class Rights
                     or OfferSeat
                     or AdmitTenant
                     or ReserveSparse
+                    or MembershipCommand
                     or CutSnapshot
                     or SavedSnapshot
                     or ReportRecovery

@@ -28,6 +28,12 @@ internal sealed record SiloFacts(string Version, int Level)
     /// <summary>Who has recently used a key from any but its newest root key, such as "tenant web".</summary>
     public IReadOnlyList<string> OldKeyUsers { get; init; } = [];
 
+    /// <summary>When its process started by its own clock, in Unix milliseconds; 0 if it does not say.</summary>
+    public long StartedMs { get; init; }
+
+    /// <summary>Its control plane; null if it does not say.</summary>
+    public PlaneFacts? Plane { get; init; }
+
     /// <summary>A silo of this build.</summary>
     public static SiloFacts OfThisBuild { get; } = new(FeatureLevel.ProductVersion, FeatureLevel.Supported);
 
@@ -45,7 +51,11 @@ internal sealed record SiloFactsAnswer(RumError Error, string Message, ulong Dec
 /// <summary>The part of the answer to a silo's heartbeat that 0.1 silos cannot decode.</summary>
 /// <param name="TenantsDecree">See <see cref="TenantsAnswer.ChangedIn"/>.</param>
 /// <param name="Reservation">The silo's reservation for sparse pages; null below feature level 1.</param>
-internal sealed record SiloNews(ulong TenantsDecree, SparseReservation? Reservation);
+internal sealed record SiloNews(ulong TenantsDecree, SparseReservation? Reservation)
+{
+    /// <summary>The control plane that the cluster has recorded, if any.</summary>
+    public PlaneChoice? Plane { get; init; }
+}
 
 /// <summary>What the council has reserved for a silo's sparse pages.</summary>
 /// <param name="Bytes">How much.</param>
@@ -59,6 +69,9 @@ internal sealed record ClusterDetails(int Level)
 {
     /// <summary>What the silos have reported to this leader.</summary>
     public IReadOnlyDictionary<SiloId, SiloFacts> Silos { get; init; } = new Dictionary<SiloId, SiloFacts>();
+
+    /// <summary>The control plane that the cluster has recorded, if any.</summary>
+    public PlaneChoice? Plane { get; init; }
 
     /// <summary>Which losses would lose pages now.</summary>
     public LossRisks Risks { get; init; } = new([], [], 0);

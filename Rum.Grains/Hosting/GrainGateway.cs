@@ -10,14 +10,13 @@ namespace Rum.Grains.Hosting;
 
 /// <summary>
 /// From a silo's sockets to the grains: each command is a grain call, the heartbeats of an interval are one call
-/// together. While no Orleans host runs here, commands wait for their senders to ask again, and heartbeats go straight
-/// to the council, so that nobody's session ends for it. Any thread.
+/// together. What no grain answers in time is handed back to the silo, which takes it to the council. Any thread.
 /// </summary>
 public sealed partial class GrainGateway : IRequestCarrier, IAsyncDisposable
 {
     private const int OutstandingMax = 4096;
     private static readonly TimeSpan Interval = TimeSpan.FromMilliseconds(20);
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(20);
+    private static readonly TimeSpan DefaultPatience = TimeSpan.FromMilliseconds(500);
 
     private readonly Channel<(Heartbeat Beat, Action<CouncilAnswer?> Answer)> _beats = Channel.CreateBounded<(
         Heartbeat,
@@ -27,11 +26,11 @@ public sealed partial class GrainGateway : IRequestCarrier, IAsyncDisposable
     private readonly CancellationTokenSource _stop = new();
     private readonly ILogger _log;
     private readonly Task _pump;
-    private GrainCalls? _calls;
-    private ICouncil? _council;
+    private GrainLink? _link;
+    private volatile string _whyClosed = "Orleans is starting";
     private int _outstanding;
 
-    /// <summary>Carries nothing before <see cref="Open"/>.</summary>
+    /// <summary>Carries nothing before <see cref="Open(IGrainFactory)"/>.</summary>
     public GrainGateway(ILogger log)
     {
         _log = log;
@@ -39,30 +38,35 @@ public sealed partial class GrainGateway : IRequestCarrier, IAsyncDisposable
     }
 
     /// <inheritdoc/>
-    public string Trouble => Volatile.Read(ref _calls) is null ? "Orleans has not joined its cluster yet" : "";
+    public string Trouble => Volatile.Read(ref _link)?.Trouble ?? _whyClosed;
 
-    /// <summary>Names the council that heartbeats go to while there is no Orleans host.</summary>
-    public void Attach(ICouncil council) => Volatile.Write(ref _council, council);
-
-    /// <summary>Carries by these grains from now on.</summary>
-    public void Open(IGrainFactory grains) => OpenFor(grains);
-
-    /// <summary>Carries nothing any more.</summary>
-    public void Close() => Volatile.Write(ref _calls, null);
-
-    /// <summary>As <see cref="Open"/>; the result is what <see cref="Close(GrainCalls)"/> closes.</summary>
-    internal GrainCalls OpenFor(IGrainFactory grains)
+    /// <summary>The <see cref="Trouble"/> while it is closed; not empty.</summary>
+    internal string WhyClosed
     {
-        var calls = new GrainCalls(grains, Patience);
-        Volatile.Write(ref _calls, calls);
-        return calls;
+        set => _whyClosed = value;
     }
 
+    /// <summary>Does nothing: the silo itself takes requests to the council while there is no Orleans host.</summary>
+    public void Attach(ICouncil council) { }
+
+    /// <summary>Carries by these grains from now on.</summary>
+    public void Open(IGrainFactory grains) => Open(new GrainLink(grains, static () => [], DefaultPatience, _log));
+
+    /// <summary>Carries nothing any more.</summary>
+    public void Close() => Interlocked.Exchange(ref _link, null)?.Dispose();
+
+    /// <summary>Carries by this link from now on.</summary>
+    internal void Open(GrainLink link) => Interlocked.Exchange(ref _link, link)?.Dispose();
+
     /// <summary>
-    /// Carries nothing any more by these calls. A host that was given up may end after the next has opened, and must
+    /// Carries nothing any more by this link. A host that was given up may end after the next has opened, and must
     /// not close what that opened.
     /// </summary>
-    internal void Close(GrainCalls opened) => Interlocked.CompareExchange(ref _calls, null, opened);
+    internal void Close(GrainLink opened)
+    {
+        Interlocked.CompareExchange(ref _link, null, opened);
+        opened.Dispose();
+    }
 
     /// <inheritdoc/>
     public void Carry(CouncilRequest request, Action<CouncilAnswer?> answer)
@@ -73,7 +77,7 @@ public sealed partial class GrainGateway : IRequestCarrier, IAsyncDisposable
                 answer(null);
             return;
         }
-        if (request is not CommandRequest command || Volatile.Read(ref _calls) is not { } calls)
+        if (request is not CommandRequest command || Volatile.Read(ref _link) is not { } link)
         {
             answer(null);
         }
@@ -84,7 +88,7 @@ public sealed partial class GrainGateway : IRequestCarrier, IAsyncDisposable
         }
         else
         {
-            _ = CarryAsync(calls, command, answer);
+            _ = CarryAsync(link, command, answer);
         }
     }
 
@@ -95,19 +99,19 @@ public sealed partial class GrainGateway : IRequestCarrier, IAsyncDisposable
         _beats.Writer.TryComplete();
         await _stop.CancelAsync();
         await _pump;
-        _stop.Dispose();
     }
 
-    private async Task CarryAsync(GrainCalls calls, CommandRequest request, Action<CouncilAnswer?> answer)
+    private async Task CarryAsync(GrainLink link, CommandRequest request, Action<CouncilAnswer?> answer)
     {
         CouncilAnswer? decided = null;
         try
         {
-            decided = await calls.DecideAsync(request.Id, request.Command, _stop.Token).ConfigureAwait(false);
+            decided = await link.Calls.DecideAsync(request.Id, request.Command, _stop.Token).ConfigureAwait(false);
         }
-        catch (Exception e) when (e is GrainsUnreachableException or OperationCanceledException)
+        // Whatever a grain call throws, the council can still decide the command.
+        catch (Exception e)
         {
-            LogNotCarried(request.Command.GetType().Name, e.Message);
+            Trip(link, request.Command.GetType().Name, e);
         }
         finally
         {
@@ -146,17 +150,10 @@ public sealed partial class GrainGateway : IRequestCarrier, IAsyncDisposable
         RenewReply? reply = await TryRenewAsync(sessions).ConfigureAwait(false);
         for (int i = 0; i < sessions.Length; i++)
         {
+            // For a session that has ended, the council's own answer says why.
             CouncilAnswer? answer =
-                i < reply?.Counters.Length
-                    ? new CouncilAnswer(
-                        reply.Counters[i] == 0 ? RumError.SessionExpired : RumError.None,
-                        reply.Counters[i] == 0
-                            ? $"session {sessions[i]} has ended: its lease expired or it was closed. Its "
-                                + $"anonymous memory was freed; open a new session."
-                            : "",
-                        reply.Reply.Decree,
-                        reply.Reply.ViewDecree
-                    )
+                i < reply?.Counters.Length && reply.Counters[i] != 0
+                    ? new CouncilAnswer(RumError.None, "", reply.Reply.Decree, reply.Reply.ViewDecree)
                     : null;
             foreach (Action<CouncilAnswer?> sender in batch[sessions[i]])
                 sender(answer);
@@ -165,33 +162,27 @@ public sealed partial class GrainGateway : IRequestCarrier, IAsyncDisposable
 
     private async Task<RenewReply?> TryRenewAsync(ulong[] sessions)
     {
+        if (Volatile.Read(ref _link) is not { Trouble.Length: 0 } link)
+            return null;
         try
         {
-            if (Volatile.Read(ref _calls) is { } calls)
-                return await calls.RenewAsync(sessions, _stop.Token).ConfigureAwait(false);
-            if (Volatile.Read(ref _council) is not { } council)
-                return null;
-            var counters = new List<ulong>(sessions.Length);
-            GrainReply reply = default;
-            foreach (ulong[] chunk in sessions.Chunk(LeaseMark.BatchMax))
-            {
-                CouncilAnswer answer = await council
-                    .AskAsync(new RenewLeases([.. chunk.Select(s => new SessionId(s))]), _stop.Token)
-                    .ConfigureAwait(false);
-                if (answer is not LeasesAnswer leases)
-                    return null;
-                reply = GrainCouncil.ReplyOf(answer);
-                counters.AddRange(leases.Counters);
-            }
-            return new RenewReply(reply, [.. counters]);
+            return await link.Calls.RenewAsync(sessions, _stop.Token).ConfigureAwait(false);
         }
-        catch (Exception e) when (e is GrainsUnreachableException or CouncilUnreachableException)
+        catch (Exception e)
         {
-            LogNotCarried(nameof(Heartbeat), e.Message);
+            Trip(link, nameof(Heartbeat), e);
             return null;
         }
     }
 
-    [LoggerMessage(320, LogLevel.Warning, "could not forward a {Request}: {Reason}; its sender will retry")]
+    private void Trip(GrainLink link, string request, Exception cause)
+    {
+        if (_stop.IsCancellationRequested)
+            return;
+        LogNotCarried(request, cause.Message);
+        link.Trip();
+    }
+
+    [LoggerMessage(320, LogLevel.Debug, "no grain took a {Request}: {Reason}")]
     private partial void LogNotCarried(string request, string reason);
 }

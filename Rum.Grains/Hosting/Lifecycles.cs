@@ -1,13 +1,18 @@
 using Microsoft.Extensions.Logging;
-using Rum.Grains.Carrying;
 using Rum.Silo;
 
 namespace Rum.Grains.Hosting;
 
 /// <summary>Opens the gateway when this Orleans silo takes calls, and closes it before it stops taking them.</summary>
-internal sealed class GatewayOpener(GrainGateway gateway, IGrainFactory grains) : ILifecycleParticipant<ISiloLifecycle>
+internal sealed class GatewayOpener(
+    GrainGateway gateway,
+    IGrainFactory grains,
+    IClusterMembershipService membership,
+    SiloNode node,
+    ILogger<GatewayOpener> log
+) : ILifecycleParticipant<ISiloLifecycle>
 {
-    private GrainCalls? _opened;
+    private GrainLink? _opened;
 
     /// <inheritdoc/>
     public void Participate(ISiloLifecycle lifecycle) =>
@@ -16,7 +21,9 @@ internal sealed class GatewayOpener(GrainGateway gateway, IGrainFactory grains) 
             ServiceLifecycleStage.Active + 1,
             _ =>
             {
-                _opened = gateway.OpenFor(grains);
+                // A command may meet two silos that wait for a grain, and should not outlast the failure timeout.
+                _opened = new GrainLink(grains, ActiveSilos, node.Settings.Suspect / 2, log);
+                gateway.Open(_opened);
                 return Task.CompletedTask;
             },
             _ =>
@@ -26,6 +33,11 @@ internal sealed class GatewayOpener(GrainGateway gateway, IGrainFactory grains) 
                 return Task.CompletedTask;
             }
         );
+
+    private IEnumerable<SiloAddress> ActiveSilos() =>
+        membership
+            .CurrentSnapshot.Members.Values.Where(static silo => silo.Status == SiloStatus.Active)
+            .Select(static silo => silo.SiloAddress);
 }
 
 /// <summary>Runs a silo of RUM inside of an Orleans silo: from before it joins until after it has left.</summary>

@@ -75,7 +75,7 @@ internal sealed partial class LinkGuard(SiloNode node, ILogger<LinkGuard> log)
         }
         catch (Exception e) when (e is IOException or OperationCanceledException)
         {
-            // Neighbours connect and hang up twice a second (DeadSilos).
+            // Silos of version 0.1 connect and hang up twice a second.
             return;
         }
         await RunAsync(connection, link, next);

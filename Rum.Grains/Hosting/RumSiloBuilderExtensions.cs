@@ -7,6 +7,7 @@ using Orleans.Configuration;
 using Orleans.Metadata;
 using Orleans.Runtime.Placement;
 using Rum.Grains;
+using Rum.Grains.Clustering;
 using Rum.Grains.Dashboard;
 using Rum.Grains.Hosting;
 using Rum.Grains.Placement;
@@ -29,12 +30,12 @@ public static class RumSiloBuilderExtensions
             services.GetRequiredService<ILoggerFactory>().CreateLogger("Rum.Grains")
         ));
         builder.Services.AddSingleton(services =>
-        {
-            var gateway = services.GetRequiredService<GrainGateway>();
-            SiloNode node = SiloNode.Create(settings, services.GetRequiredService<ILoggerFactory>(), gateway);
-            gateway.Attach(node.Council);
-            return node;
-        });
+            SiloNode.Create(
+                settings,
+                services.GetRequiredService<ILoggerFactory>(),
+                services.GetRequiredService<GrainGateway>()
+            )
+        );
         builder.Services.AddSingleton<ILifecycleParticipant<ISiloLifecycle>, CohostedSilo>();
         CohostedDashboard.AddTo(builder.Services, settings);
         return AddGrains(builder, settings.Name);
@@ -69,8 +70,8 @@ public static class RumSiloBuilderExtensions
         builder.Services.AddSingleton<GrainRing>();
         builder.Services.AddSingleton<LocalGrains>();
         builder.Services.AddSingleton<LeaseJudge>();
-        builder.Services.AddSingleton<SiloHints>();
-        builder.Services.AddSingleton<DeadSilos>();
+        builder.Services.AddSingleton<FreedSegments>();
+        builder.Services.AddSingleton<ILifecycleParticipant<ISiloLifecycle>, MembershipReaper>();
         builder.Services.AddSingleton<IHostedService, GrainRebalancer>();
         builder.Services.AddSingleton<ILifecycleParticipant<ISiloLifecycle>, GatewayOpener>();
         return builder.AddPlacementDirector<RingPlacement, RingPlacementDirector>();

@@ -2,6 +2,7 @@ using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
 using Rum.Core;
 using Rum.Core.Council;
+using Rum.Silo;
 
 namespace Rum.Grains.Placement;
 
@@ -15,8 +16,8 @@ internal sealed partial class GrainRebalancer(
     LocalGrains local,
     GrainCouncil council,
     IGrainFactory grains,
-    DeadSilos dead,
-    SiloHints hints,
+    FreedSegments freed,
+    SiloNode node,
     GrainCallCounters counters,
     ILogger<GrainRebalancer> log
 ) : BackgroundService
@@ -24,24 +25,31 @@ internal sealed partial class GrainRebalancer(
     private static readonly TimeSpan Interval = TimeSpan.FromMilliseconds(500);
     private const int TouchesMax = 64;
 
+    // A pass lists every segment at the council, so the next one waits this many times as long as it took.
+    private const int RestFactor = 10;
+    private const long RestMsMax = 60_000;
+
     /// <inheritdoc/>
     protected override async Task ExecuteAsync(CancellationToken stoppingToken)
     {
         (ulong, long) seen = default;
+        long restUntilMs = 0;
         using var timer = new PeriodicTimer(Interval);
         while (await WaitAsync(timer, stoppingToken))
         {
             try
             {
-                await dead.LookAsync(stoppingToken);
-                await hints.LookAsync();
-                counters.ActiveSilos = ring.ActiveSilos;
+                node.Plane.ActiveSilos = counters.ActiveSilos = ring.ActiveSilos;
+                await freed.StepAsync();
                 (ulong, long) now = ring.Version;
-                if (now == seen)
+                long beganMs = Environment.TickCount64;
+                if (now == seen || beganMs < restUntilMs)
                     continue;
                 int moved = MoveOff();
                 int woken = await WakeAsync(stoppingToken);
                 seen = now;
+                long tookMs = Environment.TickCount64 - beganMs;
+                restUntilMs = beganMs + Math.Min(tookMs * RestFactor, tookMs + RestMsMax);
                 if (moved + woken > 0)
                     LogKept(moved, woken);
             }

@@ -39,4 +39,7 @@ internal interface IRingGrain
 {
     /// <summary>The shard that it follows; null: that of its key's hash.</summary>
     Rum.Core.ShardId? Shard { get; }
+
+    /// <summary>The segment that it stays active for; 0 for none.</summary>
+    Rum.Core.SegmentId Segment => default;
 }

@@ -38,6 +38,9 @@ internal sealed class SegmentGrain(
     public ShardId? Shard { get; private set; }
 
     /// <inheritdoc/>
+    public SegmentId Segment { get; private set; }
+
+    /// <inheritdoc/>
     public override Task OnActivateAsync(CancellationToken cancellationToken)
     {
         _isLookup = !GrainKeys.TryParseSegment(this.GetPrimaryKeyString(), out _key, out _segment);
@@ -190,7 +193,7 @@ internal sealed class SegmentGrain(
         CouncilAnswer answer = await council.AskAsync(new ShowSegment(_key.Value, _segment));
         SegmentDetails? details = (answer as SegmentAnswer)?.Details;
         if (details is not null)
-            Stay(details.FirstShard);
+            Stay(details.Info.Id, details.FirstShard);
         else if (answer.Error == RumError.NotFound)
             LeaveSoon();
         return (GrainCouncil.ReplyOf(answer), details);
@@ -202,13 +205,14 @@ internal sealed class SegmentGrain(
         counters.Count(call);
         (GrainReply reply, Result? result) = await council.DecideAsync(mark, command);
         if (result is SegmentResult { Error: RumError.None } opened)
-            Stay(opened.FirstShard);
+            Stay(opened.Segment, opened.FirstShard);
         return SegmentReplies.Of(reply, result);
     }
 
     // The segment exists, and this is where it begins: the ring may not have been able to tell before.
-    private void Stay(ShardId first)
+    private void Stay(SegmentId segment, ShardId first)
     {
+        Segment = segment;
         _leaving?.Dispose();
         _leaving = null;
         if (Shard == first)
@@ -228,7 +232,7 @@ internal sealed class SegmentGrain(
     {
         CouncilAnswer answer = await council.AskAsync(new ShowSegment(_key.Value, _segment));
         if (answer is SegmentAnswer { Details: { } details })
-            Stay(details.FirstShard);
+            Stay(details.Info.Id, details.FirstShard);
         // InvalidArgument: several tenants use the key, so it has no single home.
         else if (answer.Error is RumError.NotFound or RumError.InvalidArgument)
             DeactivateOnIdle();

@@ -23,6 +23,9 @@ public enum OrleansClustering
 
     /// <summary>In PostgreSQL.</summary>
     AdoNet,
+
+    /// <summary>On the council.</summary>
+    Council,
 }
 
 /// <summary>What a silo needs on the Orleans plane.</summary>

@@ -111,14 +111,15 @@ public sealed record SiloSetting(string Key, string Argument, string Help)
         new("label", "text", "The silo's rack or zone (default: none)"),
         new(
             "plane",
-            "static|orleans",
-            "Control plane: the silos' own, or grains on Microsoft Orleans if it is built in (default static)"
+            "auto|static|orleans",
+            "Control plane: orleans sends commands through grains, static directly to the council; auto follows "
+                + "rum cluster plane, which is orleans in new clusters (default auto)"
         ),
         new(
             "clustering",
-            "dev|redis|adonet",
-            "Where Orleans stores its membership table: on the first silo of the machines file, in "
-                + "Redis or in PostgreSQL (default dev)"
+            "council|dev|redis|adonet",
+            "Where Orleans stores its membership table: on the council, in the first silo's memory, in Redis or in "
+                + "PostgreSQL (default: follow rum cluster plane, which is council in new clusters)"
         ),
         new(
             "connection",

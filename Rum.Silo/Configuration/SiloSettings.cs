@@ -150,8 +150,11 @@ public sealed record SiloSettings
     /// <summary>Whether it is a development silo.</summary>
     public bool Dev { get; init; }
 
-    /// <summary>The control plane.</summary>
+    /// <summary>The control plane, if a setting names it.</summary>
     public SiloPlane Plane { get; init; }
+
+    /// <summary>Null for settings that a program has made: such a silo neither follows nor records a plane.</summary>
+    internal PlaneSettings? PlaneSettings { get; init; }
 
     /// <summary>What Orleans needs; of no use on the static plane.</summary>
     public OrleansSettings Orleans { get; init; } = new();

@@ -72,6 +72,7 @@ public sealed partial class SiloSettingsReader(IReadOnlyDictionary<string, Setti
         SiloPlane plane = Choice(
             "plane",
             SiloPlane.Static,
+            ("auto", SiloPlane.Static),
             ("static", SiloPlane.Static),
             ("orleans", SiloPlane.Orleans)
         );
@@ -146,6 +147,7 @@ public sealed partial class SiloSettingsReader(IReadOnlyDictionary<string, Setti
             Suspect = suspect,
             Dev = dev,
             Plane = plane,
+            PlaneSettings = new(Text("plane") is "auto" ? null : Text("plane"), Text("clustering")),
             Orleans = orleans,
             LogLevel = level,
             LogJson = json,
@@ -177,11 +179,12 @@ public sealed partial class SiloSettingsReader(IReadOnlyDictionary<string, Setti
         OrleansClustering clustering = Choice(
             "clustering",
             OrleansClustering.Development,
+            ("council", OrleansClustering.Council),
             ("dev", OrleansClustering.Development),
             ("redis", OrleansClustering.Redis),
             ("adonet", OrleansClustering.AdoNet)
         );
-        if (clustering != OrleansClustering.Development && Text("connection") is null)
+        if (clustering is OrleansClustering.Redis or OrleansClustering.AdoNet && Text("connection") is null)
             Add(
                 "connection: missing; clustering by "
                     + (

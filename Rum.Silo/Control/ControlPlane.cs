@@ -37,7 +37,7 @@ public sealed partial class ControlPlane : IControlSink, IDisposable
     // Never disposed: the page server's thread, which ends later, may set it still.
     private readonly AutoResetEvent _arrived = new(false);
     private readonly Func<string> _leaderAddress;
-    private readonly IRequestCarrier? _carrier;
+    private readonly PlaneState _plane;
     private readonly ILogger _log;
     private readonly ControlMemory _memory = new();
     private readonly SemaphoreSlim _forwarded = new(ForwardedMax, ForwardedMax);
@@ -56,9 +56,12 @@ public sealed partial class ControlPlane : IControlSink, IDisposable
     /// straight to the council.
     /// </summary>
     public ControlPlane(Func<string> leaderAddress, IRequestCarrier? carrier, ILogger log)
+        : this(new PlaneState(settings: null, carrier, log), leaderAddress, log) { }
+
+    internal ControlPlane(PlaneState plane, Func<string> leaderAddress, ILogger log)
     {
         _leaderAddress = leaderAddress;
-        _carrier = carrier;
+        _plane = plane;
         _log = log;
     }
 
@@ -215,28 +218,12 @@ public sealed partial class ControlPlane : IControlSink, IDisposable
         {
             leader.TryAsk(decoded, answer => Answer(request, answer), request.Generation);
         }
-        else if (
-            _carrier is not null
-            && decoded
-                is CommandRequest
-                    {
-                        Carried: false,
-                        Command: OpenSession
-                            or CloseSession
-                            or Allocate
-                            or Open
-                            or Close
-                            or Resize
-                            or ChargeExtents
-                            or Free
-                    }
-                    or Heartbeat
-        )
+        else if (_plane.Carrier is { } carrier && (IsForGrains(decoded) || decoded is Heartbeat))
         {
-            Carry(request, decoded);
+            Carry(carrier, request, decoded);
         }
         else if (
-            _carrier is not null
+            _plane.Carrier is not null
             && _seat is null
             && decoded is GetView or Describe or ListSegments or ShowSegment or ListSessions or ListSnapshots
         )
@@ -244,22 +231,36 @@ public sealed partial class ControlPlane : IControlSink, IDisposable
             if (_forwarded.Wait(0))
                 _ = ForwardAsync(request, decoded);
         }
-        else if (_seat is not { } seat)
-        {
-            Answer(request, new CouncilAnswer(RumError.NotLeader, _leaderAddress(), 0, 0));
-        }
-        else if (decoded is CommandRequest { Command: Expire })
-        {
-            Answer(request, new CouncilAnswer(RumError.InvalidArgument, "only the council can expire a session", 0, 0));
-        }
         else
         {
-            seat.TryAsk(decoded, answer => Answer(request, answer), request.Generation);
+            TakeDirectly(request, decoded);
         }
     }
 
-    // A request is carried once, however often it is sent: its answer is remembered for a while.
-    private void Carry(ControlRequest request, CouncilRequest decoded)
+    private static bool IsForGrains(CouncilRequest request) =>
+        request
+            is CommandRequest
+            {
+                Carried: false,
+                Command: OpenSession or CloseSession or Allocate or Open or Close or Resize or ChargeExtents or Free
+            };
+
+    // As on the static plane. Any thread.
+    private void TakeDirectly(ControlRequest request, CouncilRequest decoded)
+    {
+        if (IsForGrains(decoded))
+            _plane.NoteDirect();
+        if (_seat is not { } seat)
+            Answer(request, new CouncilAnswer(RumError.NotLeader, _leaderAddress(), 0, 0));
+        else if (decoded is CommandRequest { Command: Expire })
+            Answer(request, new CouncilAnswer(RumError.InvalidArgument, "only the council can expire a session", 0, 0));
+        else
+            seat.TryAsk(decoded, answer => Answer(request, answer), request.Generation);
+    }
+
+    // A request is carried once, however often it is sent: its answer is remembered for a while. A command that both a
+    // grain and this silo bring to the council takes effect once, because it has one request id.
+    private void Carry(IRequestCarrier carrier, ControlRequest request, CouncilRequest decoded)
     {
         if (!_memory.TryBegin(request, out CouncilAnswer? known))
         {
@@ -267,11 +268,15 @@ public sealed partial class ControlPlane : IControlSink, IDisposable
                 Answer(request, known);
             return;
         }
-        _carrier!.Carry(decoded, answer =>
+        carrier.Carry(decoded, answer =>
         {
             _memory.End(request, answer);
+            if (answer is CommandAnswer)
+                _plane.NoteCarried();
             if (answer is not null)
                 Answer(request, answer);
+            else if (!_stopping)
+                TakeDirectly(request, decoded);
         });
     }
 

@@ -95,11 +95,22 @@ public sealed partial class Membership
     /// <summary>Null for a silo without keys.</summary>
     internal KeyFeed? Keys { get; init; }
 
+    /// <summary>Reported to the council, and told of the council's record.</summary>
+    internal PlaneState? Plane { get; init; }
+
+    /// <summary>When the silo's process started, in Unix milliseconds.</summary>
+    internal long StartedMs { get; init; }
+
+    /// <summary>The newest log index that the council has reported. Any thread.</summary>
+    internal ulong Decree => Volatile.Read(ref _chargesAsOf);
+
     /// <summary>What this silo reports about itself now. Any thread.</summary>
     internal SiloFacts Facts =>
         (Keys?.AddTo(SiloFacts.OfThisBuild) ?? SiloFacts.OfThisBuild) with
         {
             Stopping = _stopping,
+            StartedMs = StartedMs,
+            Plane = Plane?.Facts,
             SparseBytes = _server.SparseUse.Pages << Layout.PageShift,
         };
 
@@ -301,6 +312,8 @@ public sealed partial class Membership
         if (answer is not SiloHeartbeatAnswer beat)
             throw new CouncilRefusedException(answer.Error, answer.Message);
         Secured?.Invoke(beat.Security);
+        if (beat.News is not null)
+            Plane?.Learn(beat.News.Plane);
         // The next heartbeat confirms the change to an operator who waits for it.
         if (Keys is not null && await Keys.FollowAsync(_council, beat.News, stop))
             NewsSoon();

@@ -35,4 +35,7 @@ public struct CouncilCounters
 
     /// <summary>Times that this seat became the leader.</summary>
     public long Elections;
+
+    /// <summary>Times that it found a silo unresponsive as the leader.</summary>
+    internal long SilosMissed;
 }

@@ -141,6 +141,12 @@ public sealed partial class CouncilLeader : ICouncil, IDisposable
     /// </summary>
     public Action<CouncilNews>? News { get; set; }
 
+    /// <inheritdoc cref="SeatState.SessionsAreWatched"/>
+    internal Func<bool> SessionsAreWatched
+    {
+        init => _seat.SessionsAreWatched = value;
+    }
+
     /// <inheritdoc cref="SeatState.RecoversAutomatically"/>
     internal bool RecoversAutomatically
     {

@@ -82,6 +82,7 @@ internal sealed partial class Leadership
                     ? new ClusterDetails(seat.Machine.Level)
                     {
                         Silos = _versions.OfMembers(),
+                        Plane = seat.Machine.Plane,
                         Risks = seat.Machine.AssessLosses(FindAbsences()),
                         Recovery = Recovery.Describe(),
                     }

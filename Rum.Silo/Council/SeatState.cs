@@ -53,6 +53,9 @@ internal sealed class SeatState(Guid clusterId, uint generation, ILogger log, Fu
     /// <summary>As <see cref="CouncilLeader.ExpiryGrace"/>.</summary>
     public TimeSpan ExpiryGrace { get; set; }
 
+    /// <summary>Whether session grains run now. While they do not, <see cref="ExpiryGrace"/> does not apply.</summary>
+    public Func<bool> SessionsAreWatched { get; set; } = static () => true;
+
     /// <summary>As <see cref="CouncilLeader.LeaseGrace"/>.</summary>
     public TimeSpan LeaseGrace { get; set; }
 

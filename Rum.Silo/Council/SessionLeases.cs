@@ -32,10 +32,9 @@ internal sealed class SessionLeases(SeatState seat, SessionEnds ends)
     public int Count => _leases.Count;
 
     /// <summary>When a lease ends that nobody has judged.</summary>
-    public long DueNs =>
-        _leases.NextDueNs() is var lease && lease == long.MaxValue
-            ? lease
-            : lease + (long)seat.ExpiryGrace.TotalNanoseconds;
+    public long DueNs => _leases.NextDueNs() is var lease && lease == long.MaxValue ? lease : lease + ExpiryGraceNs;
+
+    private long ExpiryGraceNs => seat.SessionsAreWatched() ? (long)seat.ExpiryGrace.TotalNanoseconds : 0;
 
     /// <summary>Nobody could renew while there was no leader: everyone gets a full lease.</summary>
     public void GrantAll(long now)
@@ -103,7 +102,7 @@ internal sealed class SessionLeases(SeatState seat, SessionEnds ends)
     /// <summary>What nobody else proposed in its time, the leader does.</summary>
     public void ProposeExpiry(long now, List<Proposal> proposals)
     {
-        _leases.Due(now - (long)seat.ExpiryGrace.TotalNanoseconds, _due);
+        _leases.Due(now - ExpiryGraceNs, _due);
         foreach ((SessionId session, ulong counter) in _due)
             proposals.Add(new Proposal(default, new Expire(session, counter)));
     }

@@ -73,6 +73,7 @@ internal sealed class SiloWatch(SeatState seat, SiloSigns signs)
         _silence.Notice(signs.ObservedNs, _silent);
         foreach (SiloId silo in _silent)
         {
+            seat.Counters.SilosMissed++;
             seat.Log.LogSilent(seat.NameOf(silo));
             seat.Journal.Silent(seat.NameOf(silo));
             _doubtAgain = true;

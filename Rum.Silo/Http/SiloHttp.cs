@@ -95,7 +95,7 @@ public sealed class SiloHttp : IAsyncDisposable
     {
         context.Response.StatusCode = StatusCodes.Status404NotFound;
         return context.Response.WriteAsync(
-            "the dashboard is only available on the orleans plane (rum silo run --plane orleans); an embedded "
+            "the dashboard is only available on the orleans plane (rum cluster plane orleans); an embedded "
                 + "silo needs AddDashboard() and a DashboardPassword\n"
         );
     }

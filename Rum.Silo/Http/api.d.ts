@@ -5,7 +5,10 @@ interface ShardsReport { ring: number; served: number; unassigned: number; lost:
 interface SiloReport {
   id: number; name: string; state: string; incarnation: string; endpoint: string; http: string; shared_memory: string; host_id: string; mac: string; label: string; council: boolean;
   capacity_bytes: number; charged_bytes: number; to_drop_bytes: number; shards: number; shards_in_use: number; silent_seconds: number; shards_learning: number; shards_alone: number; used_bytes: number | null; security: string | null; version: string | null; sparse_bytes: number;
+  plane: SiloPlaneReport | null;
 }
+interface SiloPlaneReport { name: string; clustering: string; orleans_silos: number; trouble: string }
+interface PlaneReport { name: string; clustering: string; recorded: boolean }
 
 interface SeatReport { seat: string; silo: number; endpoint: string; role: string; answered_ms: number; behind: number; trouble: string }
 
@@ -13,6 +16,7 @@ interface ClusterReport {
   cluster_id: string; generation: number; decree: number; shards: ShardsReport; copies: number; sessions: number; segments: number; capacity_bytes: number; charged_bytes: number;
   survivable: string; silos: SiloReport[]; council: SeatReport[]; snapshot: object | null; last_snapshot: object | null; across_racks: boolean; tenants: TenantReport[];
   root_keys: number; old_key_users: string[]; warnings: string[]; recovery: object | null;
+  plane: PlaneReport | null;
 }
 
 interface QuotaReport { bytes: number | null; sessions: number | null; segments: number | null }

@@ -19,7 +19,13 @@ public static class ReportMapper
         };
 
     /// <summary>The cluster.</summary>
-    public static ClusterReport Report(ClusterStatus status) =>
+    public static ClusterReport Report(ClusterStatus status)
+    {
+        ClusterReport cluster = Map(status);
+        return cluster with { Warnings = [.. cluster.Warnings, .. PlaneReports.Warnings(cluster)] };
+    }
+
+    private static ClusterReport Map(ClusterStatus status) =>
         new(
             status.ClusterId.ToString(),
             status.Generation,
@@ -58,6 +64,7 @@ public static class ReportMapper
                 )),
             ],
             Recovery = status.Details?.Recovery is { } recovery ? RecoveryReports.Of(recovery) : null,
+            Plane = status.Details is { } details ? PlaneReports.Of(details) : null,
             Warnings = [.. new Survival(status).Warnings()],
             RootKeys = ReportsOf(status).Select(static facts => facts.RootKeys).DefaultIfEmpty().Max(),
             OldKeyUsers =
@@ -229,6 +236,7 @@ public static class ReportMapper
         )
         {
             Version = facts?.Version,
+            Plane = silo.State == MemberState.Left ? null : PlaneReports.Of(facts?.Plane),
             SparseBytes = silo.State == MemberState.Left ? 0 : facts?.SparseBytes ?? 0,
         };
     }

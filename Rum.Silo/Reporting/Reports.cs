@@ -41,6 +41,9 @@ public sealed record ClusterReport(
 
     /// <summary>Lost and recovered segments; null for a tenant's key, and while the leader runs version 0.1.</summary>
     public RecoveryReport? Recovery { get; init; }
+
+    /// <summary>The cluster's control plane; null while the leader runs version 0.1.</summary>
+    public PlaneReport? Plane { get; init; }
 }
 
 /// <summary>A tenant with a quota: what it may have at most, and what it has.</summary>
@@ -115,6 +118,9 @@ public sealed record SiloReport(
 
     /// <summary>Bytes that its pages of files and sparse segments take; allocations cannot have them.</summary>
     public long SparseBytes { get; init; }
+
+    /// <summary>Its control plane; null while that is not known.</summary>
+    public SiloPlaneReport? Plane { get; init; }
 }
 
 /// <summary>What /health says: this silo, and which others the council doesn't hear.</summary>
@@ -227,6 +233,7 @@ public sealed record DoneReport(string Done, string Detail);
 [JsonSerializable(typeof(RestoreReport))]
 [JsonSerializable(typeof(IReadOnlyList<CheckReport>))]
 [JsonSerializable(typeof(DoneReport))]
+[JsonSerializable(typeof(PlaneReport))]
 [JsonSerializable(typeof(LocalReport))]
 [JsonSerializable(typeof(OverviewReport))]
 [JsonSerializable(typeof(RingReport))]

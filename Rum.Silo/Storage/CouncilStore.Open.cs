@@ -24,6 +24,15 @@ public sealed partial class CouncilStore
         byte copies = 1,
         bool acrossRacks = false,
         int shards = Layout.DefaultShardCount
+    ) => Create(directory, plane: null, copies, acrossRacks, shards);
+
+    /// <summary>The same for a cluster that records its control plane.</summary>
+    internal static Guid Create(
+        string directory,
+        PlaneChoice? plane,
+        byte copies = 1,
+        bool acrossRacks = false,
+        int shards = Layout.DefaultShardCount
     )
     {
         directory = Path.GetFullPath(directory);
@@ -38,7 +47,7 @@ public sealed partial class CouncilStore
         // The version says that the cluster's silos have a table of their own: OrleansSettings.TableNameOf.
         store.ClusterId = Guid.CreateVersion7();
         store.Seat = DrawSeat();
-        store.Make(1, Newborn(store.ClusterId, 1, store.Seat, copies, acrossRacks, shards));
+        store.Make(1, Newborn(plane, store.ClusterId, 1, store.Seat, copies, acrossRacks, shards));
         return store.ClusterId;
     }
 
@@ -131,10 +140,23 @@ public sealed partial class CouncilStore
         byte copies = 1,
         bool acrossRacks = false,
         int shards = Layout.DefaultShardCount
+    ) => Newborn(plane: null, cluster, generation, seat, copies, acrossRacks, shards);
+
+    /// <summary>The same for a cluster that records its control plane.</summary>
+    internal static byte[] Newborn(
+        PlaneChoice? plane,
+        Guid cluster,
+        uint generation,
+        ulong seat,
+        byte copies = 1,
+        bool acrossRacks = false,
+        int shards = Layout.DefaultShardCount
     )
     {
         var machine = new CouncilMachine(cluster, generation, shards);
         machine.Found(seat);
+        if (plane is not null)
+            machine.InitializePlane(plane);
         machine.Apply(0, default, new Configure(copies, acrossRacks));
         return CouncilSnapshot.Encode(machine);
     }

@@ -1,3 +1,4 @@
+using Rum.Core.Council;
 using Rum.Core.Paxos;
 
 namespace Rum.Silo.Storage;
@@ -6,7 +7,11 @@ namespace Rum.Silo.Storage;
 public sealed class MemoryCouncilStore : ICouncilStore
 {
     /// <summary>A newborn cluster, of this seat alone.</summary>
-    public MemoryCouncilStore() => Found = new PaxosDisk(0, CouncilStore.Newborn(ClusterId, Generation, Seat), []);
+    public MemoryCouncilStore()
+        : this(plane: null) { }
+
+    internal MemoryCouncilStore(PlaneChoice? plane) =>
+        Found = new PaxosDisk(0, CouncilStore.Newborn(plane, ClusterId, Generation, Seat), []);
 
     /// <inheritdoc/>
     public Guid ClusterId { get; } = Guid.CreateVersion7();

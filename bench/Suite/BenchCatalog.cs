@@ -21,6 +21,7 @@ internal static class BenchCatalog
         .. DpdkSteps.All(),
         .. CallSteps.All(),
         .. OrleansSteps.All(),
+        .. PlaneSteps.All(),
         .. CouncilSteps.All(),
         .. ReplicaSteps.All(),
         .. FailureSteps.All(),

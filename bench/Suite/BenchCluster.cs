@@ -17,8 +17,10 @@ internal sealed class BenchCluster : IDisposable
     private readonly int[] _ports;
     private readonly List<SiloProcess> _silos = [];
     private readonly List<List<string>> _arguments = [];
+    private readonly int _voters;
 
-    private BenchCluster(string directory, int[] ports) => (_directory, _ports) = (directory, ports);
+    private BenchCluster(string directory, int[] ports, int voters) =>
+        (_directory, _ports, _voters) = (directory, ports, voters);
 
     /// <summary>How many there are.</summary>
     public int Count => _ports.Length;
@@ -37,11 +39,16 @@ internal sealed class BenchCluster : IDisposable
         string transport,
         int? cpu,
         bool council = false,
-        string memory = "512M"
+        string memory = "512M",
+        string plane = "static"
     )
     {
-        int[] ports = FreePorts.Udp(silos);
-        var cluster = new BenchCluster(Directory.CreateTempSubdirectory("rum-bench-cluster-").FullName, ports);
+        int[] ports = FreePorts.Silos(silos);
+        var cluster = new BenchCluster(
+            Directory.CreateTempSubdirectory("rum-bench-cluster-").FullName,
+            ports,
+            council ? Math.Min(silos, CouncilMax) : 1
+        );
         try
         {
             File.WriteAllLines(cluster.MachinesFile, ports.Select(port => $"127.0.0.1:{port}"));
@@ -59,6 +66,8 @@ internal sealed class BenchCluster : IDisposable
                     memory,
                     "--transport",
                     transport == "udp" ? "udp" : "auto",
+                    "--plane",
+                    plane,
                     "--http",
                     "off",
                     "--log-level",
@@ -73,7 +82,7 @@ internal sealed class BenchCluster : IDisposable
                 cluster._arguments.Add(arguments);
                 cluster._silos.Add(SiloProcess.Start($"silo-{i + 1}", "", arguments));
             }
-            cluster.WaitAsync(council ? Math.Min(silos, CouncilMax) : 1).GetAwaiter().GetResult();
+            cluster.WaitUntilWhole();
             return cluster;
         }
         catch
@@ -82,6 +91,9 @@ internal sealed class BenchCluster : IDisposable
             throw;
         }
     }
+
+    /// <summary>Waits until all are members, and one Orleans cluster if they run that plane.</summary>
+    public void WaitUntilWhole() => WaitAsync().GetAwaiter().GetResult();
 
     /// <summary>Where a silo is.</summary>
     public string Endpoint(int silo) => $"127.0.0.1:{_ports[silo]}";
@@ -116,7 +128,7 @@ internal sealed class BenchCluster : IDisposable
         Directory.Delete(_directory, recursive: true);
     }
 
-    private async Task WaitAsync(int seats)
+    private async Task WaitAsync()
     {
         using RemoteCouncil council = Council(TimeSpan.FromSeconds(2));
         var waited = Stopwatch.StartNew();
@@ -126,8 +138,8 @@ internal sealed class BenchCluster : IDisposable
             {
                 if (
                     await council.AskAsync(new Describe(), default) is StatusAnswer { Status: { } status }
-                    && status.Members.Count(m => m.Member.State == MemberState.Up) == Count
-                    && status.Council.Count(seat => seat.Seat.Seated) >= seats
+                    && status.Members.Count(m => m.Member.State == MemberState.Up && RunsItsPlane(status, m)) == Count
+                    && status.Council.Count(seat => seat.Seat.Seated) >= _voters
                 )
                     return;
             }
@@ -140,4 +152,9 @@ internal sealed class BenchCluster : IDisposable
             await Task.Delay(100);
         }
     }
+
+    private bool RunsItsPlane(ClusterStatus status, MemberStatus silo) =>
+        silo.SilentMs == 0
+        && status.Details?.Silos.GetValueOrDefault(silo.Member.Id)?.Plane is { Trouble.Length: 0 } plane
+        && (!_arguments[0].Contains("orleans") || plane.ActiveSilos == Count);
 }

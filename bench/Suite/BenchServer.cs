@@ -124,6 +124,8 @@ internal sealed class BenchServer : IDisposable
                 "2G",
                 "--http",
                 http,
+                "--plane",
+                "static",
                 .. kind == "silo.veth"
                     ? (string[])["--transport", "udp"]
                     :

@@ -39,6 +39,8 @@ internal static class CouncilBench
                     "1G",
                     "--transport",
                     "udp",
+                    "--plane",
+                    "static",
                     "--http",
                     "off",
                     "--log-level",

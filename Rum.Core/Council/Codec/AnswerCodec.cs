@@ -30,6 +30,8 @@ public static partial class AnswerCodec
         SiloHeartbeatWithNews = 23,
         Tenants = 24,
         SiloFacts = 25,
+        Membership = 26,
+        Gateways = 27,
     }
 
     /// <summary>Writes an answer and returns its length; -1 when it doesn't fit.</summary>
@@ -67,6 +69,13 @@ public static partial class AnswerCodec
                 break;
             case SiloFactsAnswer it:
                 DetailsCodec.Write(ref to, it.Facts);
+                break;
+            case MembershipAnswer it:
+                to.U32((uint)it.Version);
+                PlaneCodec.WriteRows(ref to, it.Rows);
+                break;
+            case GatewaysAnswer it:
+                PlaneCodec.WriteGateways(ref to, it.Gateways);
                 break;
             case TenantsAnswer it:
                 to.U64(it.ChangedIn);
@@ -145,6 +154,8 @@ public static partial class AnswerCodec
             DropsAnswer => Kind.Drops,
             SiloHeartbeatAnswer it => it.News is null ? Kind.SiloHeartbeat : Kind.SiloHeartbeatWithNews,
             TenantsAnswer => Kind.Tenants,
+            MembershipAnswer => Kind.Membership,
+            GatewaysAnswer => Kind.Gateways,
             SiloFactsAnswer => Kind.SiloFacts,
             StatusAnswer it => it.Status.Details is null ? Kind.Status : Kind.StatusWithDetails,
             SegmentsAnswer => Kind.Segments,
@@ -195,6 +206,10 @@ public static partial class AnswerCodec
                 return new DropsAnswer(error, message, decree, view, drops, from.Bool());
             case Kind.SiloFacts:
                 return new SiloFactsAnswer(error, message, decree, view, DetailsCodec.ReadFacts(ref from));
+            case Kind.Membership:
+                return new MembershipAnswer(decree, view, (int)from.U32(), PlaneCodec.ReadRows(ref from));
+            case Kind.Gateways:
+                return new GatewaysAnswer(decree, view, PlaneCodec.ReadGateways(ref from));
             case Kind.Tenants:
                 return new TenantsAnswer(error, message, decree, view, from.U64(), TenantCodec.Read(ref from));
             case Kind.SiloHeartbeat:

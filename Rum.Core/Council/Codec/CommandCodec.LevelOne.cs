@@ -2,7 +2,7 @@ using Rum.Core.Wire;
 
 namespace Rum.Core.Council.Codec;
 
-/// <content>Writing the commands about tenants and silos that feature level 1 added.</content>
+/// <content>Writing the commands that feature level 1 added.</content>
 public static partial class CommandCodec
 {
     private static void WriteLevelOneCommand(ref SpanWriter to, Command command)
@@ -43,6 +43,27 @@ public static partial class CommandCodec
                 to.U64(it.Sequence);
                 to.I64(it.Used);
                 to.I64(it.Wanted);
+                break;
+            case SetPlane it:
+                to.U8((byte)Kind.SetPlane);
+                PlaneCodec.Write(ref to, it.Choice);
+                break;
+            case PutMembershipRow it:
+                to.U8((byte)Kind.PutMembershipRow);
+                PlaneCodec.Write(ref to, it.Row);
+                to.U64(it.ReplacedTag);
+                to.U32((uint)it.TableVersion);
+                break;
+            case TouchMembershipRow it:
+                to.U8((byte)Kind.TouchMembershipRow);
+                to.String(it.Key);
+                to.I64(it.AliveTicks);
+                break;
+            case RemoveMembershipRows it:
+                to.U8((byte)Kind.RemoveMembershipRows);
+                to.U32((uint)it.Tags.Count);
+                foreach (ulong tag in it.Tags)
+                    to.U64(tag);
                 break;
             case ImportTenants it:
                 to.U8((byte)Kind.ImportTenants);

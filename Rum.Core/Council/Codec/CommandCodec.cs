@@ -41,6 +41,10 @@ public static partial class CommandCodec
         PermitAllStops = 28,
         ExpireStop = 29,
         ReserveSparse = 30,
+        SetPlane = 31,
+        PutMembershipRow = 32,
+        TouchMembershipRow = 33,
+        RemoveMembershipRows = 34,
         OfferSeat = 40,
         ChangeCouncil = 41,
         LimitCouncil = 42,
@@ -160,7 +164,7 @@ public static partial class CommandCodec
                 to.U8((byte)Kind.LimitCouncil);
                 to.U8((byte)it.Seats);
                 break;
-            case TenantCommand or StopCommand or ReserveSparse:
+            case TenantCommand or StopCommand or ReserveSparse or SetPlane or MembershipCommand:
                 WriteLevelOneCommand(ref to, command);
                 break;
             case RecoveryCommand it:

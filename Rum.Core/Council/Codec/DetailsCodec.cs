@@ -13,6 +13,8 @@ internal static class DetailsCodec
         to.I64(facts.SparseBytes);
         to.U64(facts.TenantsDecree);
         to.U8((byte)facts.RootKeys);
+        to.I64(facts.StartedMs);
+        PlaneCodec.WriteFacts(ref to, facts.Plane);
         to.U8((byte)facts.OldKeyUsers.Count);
         foreach (string user in facts.OldKeyUsers)
             to.String(user);
@@ -26,6 +28,8 @@ internal static class DetailsCodec
             SparseBytes = from.I64(),
             TenantsDecree = from.U64(),
             RootKeys = from.U8(),
+            StartedMs = from.I64(),
+            Plane = PlaneCodec.ReadFacts(ref from),
         };
         string[] users = new string[from.UpTo(SiloFacts.OldKeyUsersMax)];
         for (int i = 0; i < users.Length; i++)
@@ -37,6 +41,7 @@ internal static class DetailsCodec
 
     public static void Write(ref SpanWriter to, SiloNews news)
     {
+        PlaneCodec.WriteRecord(ref to, news.Plane);
         to.U64(news.TenantsDecree);
         to.Bool(news.Reservation is not null);
         if (news.Reservation is not { } reservation)
@@ -46,8 +51,14 @@ internal static class DetailsCodec
         to.Bool(reservation.IsContended);
     }
 
-    public static SiloNews ReadNews(ref SpanReader from) =>
-        new(from.U64(), from.Bool() ? new SparseReservation(from.I64(), from.U64(), from.Bool()) : null);
+    public static SiloNews ReadNews(ref SpanReader from)
+    {
+        PlaneChoice? plane = PlaneCodec.ReadRecord(ref from);
+        return new(from.U64(), from.Bool() ? new SparseReservation(from.I64(), from.U64(), from.Bool()) : null)
+        {
+            Plane = plane,
+        };
+    }
 
     public static void Write(ref SpanWriter to, ClusterDetails details)
     {
@@ -58,6 +69,7 @@ internal static class DetailsCodec
             to.U16(silo.Value);
             Write(ref to, facts);
         }
+        PlaneCodec.WriteRecord(ref to, details.Plane);
         WriteSilos(ref to, details.Risks.Silos);
         WriteSilos(ref to, details.Risks.Machines);
         to.U32((uint)details.Risks.ColocatedShards);
@@ -75,6 +87,7 @@ internal static class DetailsCodec
         return new ClusterDetails(level)
         {
             Silos = silos,
+            Plane = PlaneCodec.ReadRecord(ref from),
             Risks = new LossRisks(ReadSilos(ref from), ReadSilos(ref from), (int)from.U32()),
             Recovery = from.Bool() ? RecoveryAnswerCodec.ReadStatus(ref from) : null,
         };

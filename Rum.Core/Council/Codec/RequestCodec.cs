@@ -35,6 +35,8 @@ public static class RequestCodec
         DescribeWithDetails = 23,
         ListTenants = 24,
         GetSiloFacts = 25,
+        ReadMembership = 26,
+        ListGateways = 27,
     }
 
     /// <summary>Writes a request and returns its length; -1 when it doesn't fit.</summary>
@@ -117,6 +119,12 @@ public static class RequestCodec
                 break;
             case GetSiloFacts:
                 to.U8((byte)Kind.GetSiloFacts);
+                break;
+            case ReadMembership:
+                to.U8((byte)Kind.ReadMembership);
+                break;
+            case ListGateways:
+                to.U8((byte)Kind.ListGateways);
                 break;
             case ListSilent:
                 to.U8((byte)Kind.ListSilent);
@@ -229,6 +237,12 @@ public static class RequestCodec
                 break;
             case Kind.GetSiloFacts:
                 request = new GetSiloFacts();
+                break;
+            case Kind.ReadMembership:
+                request = new ReadMembership();
+                break;
+            case Kind.ListGateways:
+                request = new ListGateways();
                 break;
             case Kind.ListSilent:
                 request = new ListSilent();

@@ -33,7 +33,7 @@ internal static partial class OrleansSteps
             },
         ];
 
-    private static string? WithoutOrleans()
+    public static string? WithoutOrleans()
     {
         bool found = false;
         FindOrleans(ref found);

@@ -8,7 +8,7 @@ public sealed class JsonNamesTests
 {
     private const string Known = """
         CheckReport: point state found fixes
-        ClusterReport: cluster_id generation decree shards copies sessions segments capacity_bytes charged_bytes survivable silos council snapshot last_snapshot across_racks tenants root_keys old_key_users warnings recovery
+        ClusterReport: cluster_id generation decree shards copies sessions segments capacity_bytes charged_bytes survivable silos council snapshot last_snapshot across_racks tenants root_keys old_key_users warnings recovery plane
         DoneReport: done detail
         EventReport: number at_ms decree kind text
         HealthReport: ready trouble silent
@@ -16,6 +16,7 @@ public sealed class JsonNamesTests
         LocalReport: silo at_ms leads counters service events uses version security
         LostExtentReport: key extent
         OverviewReport: here at_ms view_decree cluster live events events_missing problems snapshot_notes
+        PlaneReport: name clustering recorded
         QuotaReport: bytes sessions segments
         RecoveryReport: percent lost_counts lost recovered_count recovered power_cut_time_ms
         RestoreReport: snapshot segments segment_bytes pages lost from_earlier
@@ -30,7 +31,8 @@ public sealed class JsonNamesTests
         SessionReport: id tenant client lease_ms anonymous_bytes segments silent_seconds
         ShardsReport: ring served unassigned lost learning incomplete
         SilentSiloReport: id name silent_seconds
-        SiloReport: id name state incarnation endpoint http shared_memory host_id mac label council capacity_bytes charged_bytes to_drop_bytes shards shards_in_use silent_seconds shards_learning shards_alone used_bytes security version sparse_bytes
+        SiloPlaneReport: name clustering orleans_silos trouble
+        SiloReport: id name state incarnation endpoint http shared_memory host_id mac label council capacity_bytes charged_bytes to_drop_bytes shards shards_in_use silent_seconds shards_learning shards_alone used_bytes security version sparse_bytes plane
         SnapshotPartReport: silo name shards saved pages bytes
         SnapshotReport: id name time_ms state reason segments segment_bytes stored_bytes lost_shards parts held_ms
         StatsReport: silo counters

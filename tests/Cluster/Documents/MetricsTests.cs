@@ -32,7 +32,7 @@ public sealed class MetricsTests
         Assert.Contains("\nrum_silo_ready 1\n", text);
         Assert.Contains("\nrum_cluster_silos{state=\"up\"} 1\n", text);
         Assert.Contains("\nrum_cluster_memory_capacity_bytes 67108864\n", text);
-        foreach (string prefix in (string[])["rum_cluster_", "rum_council_", "rum_silo_"])
+        foreach (string prefix in (string[])["rum_cluster_", "rum_council_", "rum_orleans_", "rum_silo_"])
             MetricsTable.Check(text, prefix);
 
         using var directory = new TemporaryDirectory();

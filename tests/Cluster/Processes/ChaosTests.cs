@@ -55,6 +55,7 @@ public sealed partial class ChaosTests
         for (int silo = 0; silo < Silos - 1; silo++)
             await cluster.ReadyAsync(silo);
         string program = NativeProgram.CompileOwn("replicas", directory);
+        string allocator = NativeProgram.CompileOwn("leftovers", directory);
         var clients = new List<NativeProgram>();
         int faults = 0;
         try
@@ -77,7 +78,7 @@ public sealed partial class ChaosTests
             await HealedAsync(cluster, clients);
             for (Stopwatch run = Stopwatch.StartNew(); run.Elapsed.TotalSeconds < _seconds; )
             {
-                await FaultAsync(cluster, clients, random);
+                await FaultAsync(cluster, clients, random, () => AllocateAsync(allocator, cluster, own));
                 faults++;
                 await HealedAsync(cluster, clients);
                 if (faults % 3 == 0)
@@ -89,8 +90,9 @@ public sealed partial class ChaosTests
             foreach (NativeProgram client in clients)
                 Assert.True(await client.ExitAsync(120) == 0, client.Output);
             Assert.Equal(0, (await StatusAsync(cluster))!.Shards.Lost);
+            string plane = await WholePlaneAsync(cluster);
             Say(
-                $"faults={faults} operations={Sum(clients, "operations")} bytes_verified="
+                $"faults={faults} plane={plane} operations={Sum(clients, "operations")} bytes_verified="
                     + $"{Sum(clients, "bytes_verified")} longest_read_stall_ms={Max(clients, "longest_read_stall_ms")} "
                     + $"longest_write_stall_ms={Max(clients, "longest_write_stall_ms")} lost: 0"
             );
@@ -123,11 +125,46 @@ public sealed partial class ChaosTests
         Environment.SetEnvironmentVariable("RUM_KEY_FILE", root);
     }
 
-    private async Task FaultAsync(TestCluster cluster, List<NativeProgram> clients, Random random)
+    // A new program opens a session, allocates and writes.
+    private static async Task AllocateAsync(string program, TestCluster cluster, string key)
+    {
+        using NativeProgram run = NativeProgram.Start(
+            program,
+            new()
+            {
+                ["RUM_MACHINES"] = cluster.Machines,
+                ["RUM_KEY_FILE"] = key,
+                ["RUM_CACHE"] = "4M",
+                ["RUM_COPIES"] = "2",
+            },
+            "fill",
+            "4"
+        );
+        Assert.True(await run.ExitAsync() == 0, run.Output);
+    }
+
+    // On the Orleans plane, waits until all silos are one Orleans cluster whose grains answer.
+    private static async Task<string> WholePlaneAsync(TestCluster cluster)
+    {
+        SiloPlaneReport?[] planes = [];
+        await Eventually.Async(
+            async () =>
+            {
+                planes = [.. ((await StatusAsync(cluster))?.Silos ?? []).Select(static silo => silo.Plane)];
+                return planes.Length == Silos
+                    && planes.All(static plane => plane is { Name: "static" } or { OrleansSilos: Silos, Trouble: "" });
+            },
+            "one Orleans cluster",
+            () => string.Join(", ", planes.AsEnumerable())
+        );
+        return planes[0]!.Name;
+    }
+
+    private async Task FaultAsync(TestCluster cluster, List<NativeProgram> clients, Random random, Func<Task> allocate)
     {
         int leader = await LeaderAsync(cluster),
             silo = random.Next(Silos);
-        switch (random.Next(OwnNetwork.Inside ? 7 : 5))
+        switch (random.Next(OwnNetwork.Inside ? 8 : 5))
         {
             case 0:
             case 1:
@@ -135,6 +172,7 @@ public sealed partial class ChaosTests
                 break;
             case 2:
                 await KillAsync(cluster, leader, random, "kill -9 of the leader,");
+                await allocate();
                 break;
             case 3:
                 int stalled = random.Next(100, 5000);
@@ -168,6 +206,13 @@ public sealed partial class ChaosTests
                 foreach (string way in ways)
                     OwnNetwork.Nft($"add rule {OwnNetwork.Chain} udp {way} {cluster.Address(silo).Port} drop");
                 await Task.Delay(cut);
+                OwnNetwork.Mend();
+                break;
+            case 7:
+                int blocked = random.Next(100, 5000);
+                Say($"a firewall blocks the Orleans port of silo {silo} for {blocked} ms, and a program starts");
+                OwnNetwork.Nft($"add rule {OwnNetwork.Chain} tcp dport {cluster.Address(silo).Port} drop");
+                await Task.WhenAll(allocate(), Task.Delay(blocked));
                 OwnNetwork.Mend();
                 break;
             default:

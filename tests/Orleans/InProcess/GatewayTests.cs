@@ -10,8 +10,10 @@ public sealed class GatewayTests
     public async Task An_Orleans_host_that_ends_late_leaves_the_next_ones_door_open()
     {
         await using var gateway = new GrainGateway(NullLogger.Instance);
-        GrainCalls old = gateway.OpenFor(null!);
-        GrainCalls next = gateway.OpenFor(null!);
+        using GrainLink old = new(null!, static () => [], TimeSpan.FromMinutes(1), NullLogger.Instance),
+            next = new(null!, static () => [], TimeSpan.FromMinutes(1), NullLogger.Instance);
+        gateway.Open(old);
+        gateway.Open(next);
         gateway.Close(old);
         Assert.Equal("", gateway.Trouble);
         gateway.Close(next);

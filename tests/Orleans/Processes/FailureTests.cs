@@ -29,20 +29,4 @@ public sealed class FailureTests(ThreeSilos shared)
         foreach (Worker worker in workers)
             await worker.StopAsync();
     }
-
-    [Fact]
-    public async Task What_Orleans_takes_for_dead_is_a_hint_to_the_council()
-    {
-        // By itself the council would wait much longer for a sign than this test does.
-        await using var silos = new OrleansProcesses(2, "--suspect", "1h");
-        await silos.StartAsync();
-        await Eventually.Async(async () => await silos.ActiveAsync(0) == 2, "two silos are in Orleans' cluster");
-        await silos.Cluster.Silo(1).KillAsync();
-        await Eventually.Async(
-            async () => (await silos.CountersAsync(0))?.GetValueOrDefault("rum.council.doubts") > 0,
-            "the council hears that Orleans misses a silo"
-        );
-        // And no more than that: its own detector decides.
-        Assert.All((await silos.Cluster.StatusAsync()).Silos, s => Assert.Equal("up", s.State));
-    }
 }

@@ -8,7 +8,7 @@ namespace Rum.Tests.Unit.Core;
 internal sealed partial class RandomCouncil
 {
     private Command LevelOneCommand() =>
-        _random.Next(7) switch
+        _random.Next(11) switch
         {
             0 => new AdmitTenant(Text()),
             1 => new BindTenant(Text(), Tenant()),
@@ -16,8 +16,17 @@ internal sealed partial class RandomCouncil
             3 => new ImportTenants(TenantCodec.Export(Tenants())),
             4 => new PermitStop(Silo(), Life()),
             5 => new PermitAllStops(),
+            6 => new SetPlane(Plane()),
+            7 => new PutMembershipRow(Row(), U64(), (int)U64()),
+            8 => new TouchMembershipRow(Row().Key, (long)U64()),
+            9 => new RemoveMembershipRows(Many(4, U64)),
             _ => new ReserveSparse(Silo(), Life(), U64(), (long)U64(), (long)U64()),
         };
+
+    private PlaneChoice Plane() => new(Bool(), (MembershipProvider)_random.Next(4));
+
+    private MembershipRow Row() =>
+        new($"silo@{U64()}", U64() | 1, Bool() ? $"gwy/{U64()}" : "", (long)U64(), Many(40, () => (byte)U64()));
 
     private TenantEntry[] Tenants() =>
         [
@@ -39,14 +48,30 @@ internal sealed partial class RandomCouncil
             TenantsDecree = U64(),
             RootKeys = _random.Next(4),
             OldKeyUsers = Many(4, Text),
+            StartedMs = (long)U64(),
+            Plane = Bool()
+                ? new PlaneFacts(Plane())
+                {
+                    PlaneIsFixed = Bool(),
+                    ProviderIsFixed = Bool(),
+                    HasConnection = Bool(),
+                    ActiveSilos = (int)U64(),
+                    Trouble = Text(),
+                }
+                : null,
         };
 
-    private SiloNews News() => new(U64(), Bool() ? new SparseReservation((long)U64(), U64(), Bool()) : null);
+    private SiloNews News() =>
+        new(U64(), Bool() ? new SparseReservation((long)U64(), U64(), Bool()) : null)
+        {
+            Plane = Bool() ? Plane() : null,
+        };
 
     private ClusterDetails ClusterDetails() =>
         new(_random.Next(3))
         {
             Silos = Many(4, Silo).Distinct().ToDictionary(static silo => silo, _ => Facts()),
+            Plane = Bool() ? Plane() : null,
             Risks = new LossRisks(Many(4, Silo), Many(4, Silo), (int)U64()),
         };
 }

@@ -30,6 +30,7 @@ internal sealed partial class RandomCouncil(int seed)
             11 => new GetSnapshotDuty(U64(), Silo(), Segment()),
             12 => new DoubtSilo(Silo(), Life()),
             13 => Bool() ? new ListTenants() : new GetSiloFacts(),
+            14 => Bool() ? new ReadMembership() : new ListGateways(),
             < 20 => new CommandRequest(default, LevelOneCommand()),
             _ => new CommandRequest(new RequestId(Session(), (uint)U64(), (uint)U64()), Command()),
         };
@@ -78,8 +79,10 @@ internal sealed partial class RandomCouncil(int seed)
         string message = Text();
         ulong decree = U64(),
             view = U64();
-        return _random.Next(13) switch
+        return _random.Next(15) switch
         {
+            14 => new GatewaysAnswer(decree, view, Many(4, () => Row().Gateway)),
+            13 => new MembershipAnswer(decree, view, (int)U64(), Many(4, Row)),
             12 => new SiloFactsAnswer(error, message, decree, view, Facts()),
             11 => new TenantsAnswer(error, message, decree, view, U64(), Tenants()),
             0 => new CouncilAnswer(error, message, decree, view),

@@ -108,6 +108,7 @@ public sealed class RightsTests
             new GetView(0, own),
             new Describe(),
             new GetServedView(),
+            new ListGateways(),
         ];
         CouncilRequest[] operators =
         [
@@ -125,6 +126,8 @@ public sealed class RightsTests
             new ListSegments(default, 1),
             new ShowSegment(Orders, default),
             new ListTenants(),
+            new ReadMembership(),
+            new CommandRequest(default, new SetPlane(PlaneChoice.Default)),
             new CommandRequest(default, new BindTenant("web", Shop)),
             new CommandRequest(default, new RevokeTenantKeys("shop", 1)),
             new CommandRequest(default, new ImportTenants([])),
@@ -140,6 +143,9 @@ public sealed class RightsTests
             new SiloHeartbeat(silo, life, 1),
             new CommandRequest(default, new AdmitTenant("web")),
             new CommandRequest(default, new ReserveSparse(silo, life, 1, 0, 0)),
+            new CommandRequest(default, new PutMembershipRow(new MembershipRow("a", 1, "", 0, []), 0, 0)),
+            new CommandRequest(default, new TouchMembershipRow("a", 0)),
+            new CommandRequest(default, new RemoveMembershipRows([1])),
             new JudgeLeases([]),
             new RenewLeases([]),
             new GetDrops(silo, life, 0),

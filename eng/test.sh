@@ -92,6 +92,10 @@ if [ -n "${RUM_SOAK:-}" ]; then
     if step "Packages in an empty project" eng/packages.sh; then passed=$((passed + 1)); else fail "packages in an empty project"; fi
 fi
 
+# The test processes and the servers get the settings that rum itself has: a method is optimized after 1,000 calls
+# (hexadecimal here) instead of 30, and idle workers of the thread pool do not spin. make soak keeps the defaults.
+[ -n "${RUM_SOAK:-}" ] || export DOTNET_TC_CallCountThreshold=3E8 DOTNET_ThreadPool_UnfairSemaphoreSpinLimit=0
+
 # run_module NAME: its tests, with the whole output and the exit code in artifacts/test.
 run_module() {
     dotnet test --test-modules "artifacts/bin/Rum.$1.Tests/${CONFIGURATION,,}/Rum.$1.Tests.dll" --no-ansi --output Detailed --no-progress 2>&1 \
@@ -102,7 +106,7 @@ export -f run_module
 export CONFIGURATION=${CONFIGURATION:-Release}
 
 # Those that take longest begin, so that none runs alone in the end. What nobody has put here comes last.
-modules=$({ printf '%s\n' Orleans Cluster Native Kvs Dpdk Simulation Client S3; ls tests/*/Rum.*.Tests.csproj | sed 's|.*/Rum\.\(.*\)\.Tests\.csproj|\1|'; } | awk '!seen[$0]++')
+modules=$({ printf '%s\n' Cluster Orleans Kvs Native Client S3 Dpdk Simulation; ls tests/*/Rum.*.Tests.csproj | sed 's|.*/Rum\.\(.*\)\.Tests\.csproj|\1|'; } | awk '!seen[$0]++')
 # Three at a time on two processors: most tests wait for processes.
 rm -f artifacts/test/*.code
 step "Tests" xargs -P 3 -I{} bash -c 'run_module {}' <<< "$modules"

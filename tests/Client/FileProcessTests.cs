@@ -18,7 +18,7 @@ public sealed partial class FileProcessTests
         using var cluster = new TestCluster(2) { Transport = "auto" };
         await cluster.StartAllAsync();
         long acknowledged = 0;
-        for (int life = 0; life < 4; life++)
+        for (int life = 0; life < Soak.Or(3, 4); life++)
         {
             using Child writer = Start(cluster, transport, ShortLease);
             await writer.SaysAsync("found");

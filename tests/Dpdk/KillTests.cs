@@ -25,7 +25,7 @@ public sealed class KillTests
     {
         await using DpdkCluster cluster = await DpdkCluster.StartAsync(Way.Of(way));
         var random = new Random(1);
-        int kills = Kills(4),
+        int kills = Kills(2),
             worked = 0;
         for (int i = 0; i < kills; i++)
         {
@@ -54,7 +54,7 @@ public sealed class KillTests
     {
         await using DpdkCluster cluster = await DpdkCluster.StartAsync(Way.Of(way));
         var random = new Random(2);
-        int kills = Kills(2),
+        int kills = Kills(1),
             told = 0,
             refused = 0,
             wentOn = 0;

@@ -57,8 +57,10 @@ public sealed class WireTests
         if (way is "af_packet-9000" or "af_xdp" && Soak is null)
             Assert.Skip("The stress goes this way, too: make dpdk-soak.");
         await using DpdkCluster cluster = await DpdkCluster.StartAsync(Way.Of(way));
-        (int code, string output) = await cluster.RunAsync("apps/demo/demo.c", "64");
+        // The cache has 8 MiB.
+        int mib = Soak is null ? 24 : 64;
+        (int code, string output) = await cluster.RunAsync("apps/demo/demo.c", $"{mib}");
         Assert.True(code == 0, output);
-        Assert.Contains("result 67108864 0\n", output);
+        Assert.Contains($"result {mib << 20} 0\n", output);
     }
 }

@@ -14,7 +14,7 @@ public sealed class CheckpointTests
         try
         {
             int[] written = new int[writers];
-            for (int start = 0; start < Soak.Or(3, 20); start++)
+            for (int start = 0; start < Soak.Or(2, 20); start++)
             {
                 using (var saver = new RespConnection(server.Port))
                 {

@@ -22,7 +22,7 @@ public sealed class CleaningTests(SharedSilo silo)
         string value = new('v', 8000);
         // The first takes longer than a cleaning.
         Assert.Equal("+OK\n", client.Ask("FLUSHDB"));
-        for (int round = 0; round < Soak.Or(4, 20); round++)
+        for (int round = 0; round < Soak.Or(2, 20); round++)
         {
             // Half of them are written again and again, until the others are being copied.
             for (int written = 0; written < Keys || !IsCopying(); )

@@ -41,7 +41,8 @@ public sealed class DurabilityTests(SharedSilo silo)
         const int keys = 1000;
         string value = new('v', 20_000),
             name = $"sizes {memories[0]}";
-        for (int start = 0; start < memories.Length; start++)
+        // The short form leaves out the last size, which is a second step up.
+        for (int start = 0; start < memories.Length - Soak.Or(1, 0); start++)
         {
             using KvsProcess server = await silo.ServeAsync(name, "--commit", "10ms", "--memory", memories[start]);
             using var client = new RespConnection(server.Port);

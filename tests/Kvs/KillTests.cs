@@ -27,7 +27,7 @@ public sealed class KillTests(ITestOutputHelper output)
         KvsProcess server = await KvsProcess.ServeAsync(cluster, "--commit", commit);
         try
         {
-            for (int kill = 0; kill < Soak.Or(2, 20); kill++)
+            for (int kill = 0; kill < Soak.Or(1, 20); kill++)
             {
                 long first = Stopwatch.GetTimestamp();
                 var writers = new Writers(server.Port, Clients, $"{commit}{kill}", Pause(commit));

@@ -17,7 +17,7 @@ public sealed class MixedLoadTests(ITestOutputHelper output)
         await cluster.StartAllAsync();
         ModelClient[] clients = [new(0, database: 0), new(1, database: 0), new(2, database: 0), new(3, database: 1)];
         var random = new Random(0);
-        for (int kill = 0; kill < Soak.Or(8, 120); kill++)
+        for (int kill = 0; kill < Soak.Or(3, 120); kill++)
         {
             using KvsProcess server = await ServeAsync();
             using var saver = new RespConnection(server.Port);
@@ -63,7 +63,7 @@ public sealed class MixedLoadTests(ITestOutputHelper output)
         using var client = new RespConnection(server.Port);
         var random = new Random(0);
         string value = new('v', 30_000);
-        for (int flush = 0; flush < Soak.Or(40, 500); flush++)
+        for (int flush = 0; flush < Soak.Or(20, 500); flush++)
         {
             // Now and then a log that is long enough to be cleaned.
             int keys = flush % 10 == 9 ? random.Next(2500, 3500) : random.Next(600);

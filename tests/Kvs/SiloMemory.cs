@@ -12,7 +12,12 @@ internal static class SiloMemory
 
     private static async Task<long> ReadAsync(TestCluster cluster, string name)
     {
-        (_, string metrics) = await cluster.GetAsync(0, "/metrics");
+        // On a busy machine a request can time out while the silo's HTTP server starts.
+        string metrics = "";
+        await Eventually.Async(
+            async () => (metrics = (await cluster.GetAsync(0, "/metrics")).Text).Length > 0,
+            "the silo serves its metrics"
+        );
         return long.Parse(
             metrics.Split('\n').Single(line => line.StartsWith(name, StringComparison.Ordinal))[name.Length..],
             CultureInfo.InvariantCulture

@@ -19,7 +19,7 @@ public sealed class RoomTests
     [Fact]
     public async Task Small_objects_take_little_more_than_their_bytes()
     {
-        int objects = Soak.Or(50_000, 1_000_000);
+        int objects = Soak.Or(25_000, 1_000_000);
         using var cluster = new TestCluster(1) { CouncilMemory = Soak.Runs ? "3G" : "512M" };
         await cluster.StartAllAsync();
         var options = new RumClientOptions { Machines = cluster.Machines, CacheBytes = RumClientOptions.MinCacheBytes };

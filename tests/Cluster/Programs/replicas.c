@@ -14,7 +14,7 @@
 #include "rum.h"
 
 /* Every fifth page of 160 MiB: three extents, so that several silos have a part. */
-enum { Pages = 8192, Step = 5, Words = 512, PauseMs = 40 };
+enum { Pages = 8192, Step = 5, Words = 512, PauseMs = 120 };
 
 static const size_t Bytes = (size_t)Pages * Step * 4096;
 static volatile uint64_t *memory;

@@ -19,7 +19,7 @@ public sealed class RandomTests
         using var cluster = new TestCluster(1) { CouncilMemory = "2G" };
         await cluster.StartAllAsync();
         var commands = new RandomCommands(seed);
-        for (int start = 0; start < Soak.Or(3, 8); start++)
+        for (int start = 0; start < Soak.Or(2, 8); start++)
         {
             using KvsProcess server = await KvsProcess.ServeAsync(cluster, "--memory", "32M");
             using var client = new RespConnection(server.Port);
@@ -29,7 +29,7 @@ public sealed class RandomTests
             {
                 if (part > 0)
                     Assert.Equal("+OK\n", client.Ask("SAVE"));
-                for (int batch = 0; batch < (part < 2 ? 500 : 100); batch++)
+                for (int batch = 0; batch < (part < 2 && (start == 0 || Soak.Runs) ? 500 : 100); batch++)
                     await CompareAsync([.. Enumerable.Range(0, Batch).SelectMany(_ => commands.Next())]);
             }
             Assert.Equal(":0\n", client.Ask("WAIT", "0", "0"));

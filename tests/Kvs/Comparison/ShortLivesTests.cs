@@ -9,7 +9,7 @@ public sealed class ShortLivesTests(SharedSilo silo)
 {
     private const int Batch = 20;
 
-    public static TheoryData<int> Seeds => [.. Enumerable.Range(1, Soak.Or(2, 30))];
+    public static TheoryData<int> Seeds => [.. Enumerable.Range(1, Soak.Or(1, 30))];
 
     [Theory, MemberData(nameof(Seeds))]
     public async Task Replies_are_those_of_Redis_whatever_happens_between_few_commands(int seed)

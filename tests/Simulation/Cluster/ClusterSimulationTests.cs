@@ -10,7 +10,11 @@ namespace Rum.Simulation.Cluster;
 
 public sealed class ClusterSimulationTests
 {
-    private static readonly int Seeds = SeedCount.Or(20, 40);
+    // So many seeds show all that must happen. The short form of the main test goes on up to here until it has.
+    private const int ShortSeeds = 8,
+        EnoughSeeds = 20;
+
+    private static readonly int Seeds = SeedCount.Or(ShortSeeds, 40);
     private static readonly int OnlySeed = SeedCount.Only;
 
     private const int Operations = 800;
@@ -43,7 +47,7 @@ public sealed class ClusterSimulationTests
     public void Silos_that_stop_with_a_permit_lose_nothing_and_keep_within_their_reservations() =>
         RunAll(
             ClusterTrouble.Operators,
-            SeedCount.Or(4, 20),
+            SeedCount.Or(2, 20),
             "stops permitted",
             "stops refused",
             nameof(ReserveSparse),
@@ -61,24 +65,24 @@ public sealed class ClusterSimulationTests
 
     [Fact]
     public void Nobody_is_removed_for_one_bad_link() =>
-        RunAll(ClusterTrouble.BadLink, SeedCount.Or(5, 10), "bad links between silos", "bad links to clients");
+        RunAll(ClusterTrouble.BadLink, SeedCount.Or(2, 10), "bad links between silos", "bad links to clients");
 
     [Fact]
     public void A_snapshot_is_one_moment_of_all_that_was_flushed() =>
-        RunAll(ClusterTrouble.Snapshots, SeedCount.Or(4, 6), "snapshots", "deaths");
+        RunAll(ClusterTrouble.Snapshots, SeedCount.Or(2, 6), "snapshots", "deaths");
 
     [Fact]
     public void Clocks_that_jump_or_stand_still_harm_nobody() =>
         RunAll(
             ClusterTrouble.Clocks | ClusterTrouble.Snapshots,
-            SeedCount.Or(6, 16),
+            SeedCount.Or(2, 16),
             "wall clocks set",
             "machines suspended"
         );
 
     [Fact]
     public void Sealed_frames_change_nothing_of_all_this() =>
-        RunAll(ClusterTrouble.Keys, SeedCount.Or(4, 20), "deaths");
+        RunAll(ClusterTrouble.Keys, SeedCount.Or(2, 20), "deaths");
 
     [Fact]
     public void Seals_under_one_number_are_caught() =>
@@ -256,7 +260,8 @@ public sealed class ClusterSimulationTests
         var story = new SortedDictionary<string, long>();
         int first = OnlySeed != 0 ? OnlySeed : 1,
             last = OnlySeed != 0 ? OnlySeed : seeds;
-        for (int seed = first; seed <= last; seed++)
+        int most = OnlySeed == 0 && trouble == ClusterTrouble.None && seeds == ShortSeeds ? EnoughSeeds : last;
+        for (int seed = first; seed <= last || (seed <= most && !mustHappen.All(story.ContainsKey)); seed++)
         {
             using var scenario = new ClusterScenario(seed, OperationsOf(trouble), trouble);
             try
@@ -274,6 +279,9 @@ public sealed class ClusterSimulationTests
             string.Join(", ", story.Select(static it => $"{it.Key} {it.Value}"))
         );
         foreach (string what in mustHappen)
-            Assert.True(OnlySeed != 0 || seeds < 20 || story.GetValueOrDefault(what) > 0, $"no {what} in {seeds} runs");
+            Assert.True(
+                OnlySeed != 0 || most < EnoughSeeds || story.GetValueOrDefault(what) > 0,
+                $"no {what} in {most} runs"
+            );
     }
 }

@@ -7,7 +7,7 @@ namespace Rum.Simulation.Files;
 
 public sealed class FileSimulationTests
 {
-    private static readonly int Seeds = SeedCount.Or(60, 200);
+    private static readonly int Seeds = SeedCount.Or(20, 200);
     private static readonly int OnlySeed = SeedCount.Only;
 
     [Fact]

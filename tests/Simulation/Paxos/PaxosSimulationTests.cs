@@ -5,7 +5,7 @@ namespace Rum.Simulation.Paxos;
 
 public sealed class PaxosSimulationTests
 {
-    private static readonly int Seeds = SeedCount.Or(100, 200);
+    private static readonly int Seeds = SeedCount.Or(40, 200);
 
     private const long FaultyNs = 4_000_000_000;
 

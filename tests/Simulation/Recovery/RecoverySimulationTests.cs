@@ -5,13 +5,30 @@ namespace Rum.Simulation.Recovery;
 
 public sealed class RecoverySimulationTests
 {
+    private const int ShortSeeds = 20;
+
     [Fact]
     public void Nothing_in_a_complete_snapshot_is_lost_and_no_segment_mixes_two_moments()
     {
+        string[] mustHappen =
+        [
+            "segments that went back",
+            "power cuts during a snapshot",
+            "power cuts during a recovery",
+            "one-way link failures",
+            "losses that were called survivable",
+            nameof(RollBack),
+            nameof(DeleteSnapshot),
+        ];
         var story = new SortedDictionary<string, long>();
-        int[] seeds = SeedCount.Only != 0 ? [SeedCount.Only] : [.. Enumerable.Range(1, SeedCount.Or(20, 1000))];
+        int[] seeds = SeedCount.Only != 0 ? [SeedCount.Only] : [.. Enumerable.Range(1, SeedCount.Or(ShortSeeds, 1000))];
+        int ran = 0;
         foreach (int seed in seeds)
         {
+            // The short form ends as soon as all of that has happened.
+            if (!Soak.Runs && seeds.Length == ShortSeeds && mustHappen.All(story.ContainsKey))
+                break;
+            ran++;
             using var scenario = new RecoveryScenario(seed);
             try
             {
@@ -25,19 +42,9 @@ public sealed class RecoverySimulationTests
                 story[what] = story.GetValueOrDefault(what) + times;
         }
         TestContext.Current.TestOutputHelper?.WriteLine(
-            $"{seeds.Length} seeds: {string.Join(", ", story.Select(static it => $"{it.Key} {it.Value}"))}"
+            $"{ran} seeds: {string.Join(", ", story.Select(static it => $"{it.Key} {it.Value}"))}"
         );
-        string[] mustHappen =
-        [
-            "segments that went back",
-            "power cuts during a snapshot",
-            "power cuts during a recovery",
-            "one-way link failures",
-            "losses that were called survivable",
-            nameof(RollBack),
-            nameof(DeleteSnapshot),
-        ];
-        Assert.All(seeds.Length < 20 ? [] : mustHappen, what => Assert.Contains(what, story.Keys));
+        Assert.All(seeds.Length < ShortSeeds ? [] : mustHappen, what => Assert.Contains(what, story.Keys));
     }
 
     [Theory]

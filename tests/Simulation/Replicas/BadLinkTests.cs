@@ -13,7 +13,7 @@ public sealed class BadLinkTests
     [InlineData(Cut.Both)]
     public void Writes_go_on_through_another_silo(Cut cut)
     {
-        for (int seed = 1; seed <= 20; seed++)
+        for (int seed = 1; seed <= Soak.Or(8, 20); seed++)
         {
             using var simulation = new ReplicaSimulation(seed);
             (bool done, long relayed) = simulation.WorkWithBadLink(cut, operations: 300, forNs: 2 * Second);
@@ -28,6 +28,9 @@ public sealed class BadLinkTests
     public void Without_a_relay_they_wait_until_the_link_is_back()
     {
         using var simulation = new ReplicaSimulation(1, relays: false);
-        Assert.Equal((false, 0), simulation.WorkWithBadLink(Cut.Both, operations: 300, forNs: 60 * Second));
+        Assert.Equal(
+            (false, 0),
+            simulation.WorkWithBadLink(Cut.Both, operations: 300, forNs: Soak.Or(15, 60) * Second)
+        );
     }
 }

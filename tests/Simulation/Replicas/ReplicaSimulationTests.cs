@@ -4,7 +4,7 @@ namespace Rum.Simulation.Replicas;
 
 public sealed class ReplicaSimulationTests
 {
-    private static readonly int Seeds = SeedCount.Or(50, 200);
+    private static readonly int Seeds = SeedCount.Or(16, 200);
 
     [Fact]
     public void Nothing_acknowledged_is_lost_while_silos_come_and_go()

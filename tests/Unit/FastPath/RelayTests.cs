@@ -217,7 +217,7 @@ public sealed unsafe class RelayTests
                     write ? client.TryWrite(segment, round % 7, image, 1) : client.TryRead(segment, round % 7, 1, 1)
                 );
                 client.Submit();
-                for (long end = network.NowNs + (20_000 * Ms); ; )
+                for (long begun = network.NowNs, end = begun + (20_000 * Ms); ; )
                 {
                     Assert.True(network.NowNs < end, $"round {round}, {(write ? "write" : "read")}: nothing ended");
                     holder.Poll(network.NowNs);
@@ -234,7 +234,8 @@ public sealed unsafe class RelayTests
                             );
                         break;
                     }
-                    network.AdvanceTo(network.NowNs + 5_000);
+                    // After the first millisecond, nearly all of the time is spent waiting for a resend.
+                    network.AdvanceTo(network.NowNs + (network.NowNs - begun < Ms ? 5_000 : 200_000));
                 }
             }
         }

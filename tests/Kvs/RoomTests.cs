@@ -16,12 +16,13 @@ public sealed class RoomTests(ITestOutputHelper output)
 
     /// <summary>
     /// The command, the bytes of a value, and of how many keys one is written again: the others lie in the way of
-    /// whoever cleans the log. Hashes and large strings lie beside the log, not in it.
+    /// whoever cleans the log. Hashes and large strings lie beside the log, not in it. The engine clears 4 MiB for each
+    /// one that it reads, so the short form has fewer and larger hashes.
     /// </summary>
     public static TheoryData<string, int, int> Overwrites =>
         Soak.Runs
             ? [("SET", ValueBytes, 1), ("SET", ValueBytes, 4), ("HSET", ValueBytes, 2), ("SET", LargeBytes, 2)]
-            : [("SET", ValueBytes, 2), ("HSET", ValueBytes, 2)];
+            : [("SET", ValueBytes, 2), ("HSET", 16 * ValueBytes, 2)];
 
     [Fact]
     public async Task Full_silos_refuse_writes_and_serve_reads_until_keys_are_deleted()

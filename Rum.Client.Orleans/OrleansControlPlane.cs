@@ -18,13 +18,18 @@ public sealed class OrleansControlPlane : IRumControlPlane
 
     private readonly SemaphoreSlim _gate = new(1, 1);
     private readonly Func<CancellationToken, Task<IPEndPoint[]>> _findSilos;
+
+    // The program's own machines file is kept then, so that librum.so follows its host names.
+    private readonly bool _usesCouncilGateways;
     private GrainCalls? _calls;
     private IPEndPoint[] _silos = [];
     private CommandGateway? _gateway;
     private string? _directory;
 
     /// <summary>By a connected client, which it doesn't own.</summary>
-    public OrleansControlPlane(IClusterClient client) =>
+    public OrleansControlPlane(IClusterClient client)
+    {
+        _usesCouncilGateways = client.ServiceProvider.GetService(typeof(CouncilGateways)) is not null;
         _findSilos = async cancellation =>
         {
             var start = new OrleansStart(client.ServiceProvider);
@@ -34,10 +39,14 @@ public sealed class OrleansControlPlane : IRumControlPlane
             _calls = new GrainCalls(client, Patience);
             return await FindSilosAsync(client, _calls, cancellation).ConfigureAwait(false);
         };
+    }
 
     /// <summary>For a tenant, which has no link to the gateways.</summary>
-    internal OrleansControlPlane(IGatewayListProvider gateways) =>
+    internal OrleansControlPlane(IGatewayListProvider gateways)
+    {
+        _usesCouncilGateways = gateways is CouncilGateways;
         _findSilos = cancellation => FindSilosAsync(gateways, cancellation);
+    }
 
     /// <inheritdoc/>
     /// <exception cref="RumUnavailableException">No grain answered.</exception>
@@ -69,7 +78,7 @@ public sealed class OrleansControlPlane : IRumControlPlane
                     : null;
             return options with
             {
-                Machines = Path.Combine(_directory!, "machines.csv"),
+                Machines = _usesCouncilGateways ? options.Machines : Path.Combine(_directory!, "machines.csv"),
                 Commands = gateway?.Address.ToString(),
             };
         }

@@ -8,7 +8,7 @@ namespace Rum.Grains;
 /// The council as grains ask it: commands marked as carried, and an unreachable council as a reply that says so. Any
 /// thread.
 /// </summary>
-internal sealed class GrainCouncil(ICouncil council)
+internal sealed class GrainCouncil(CouncilRouter council)
 {
     // Shorter than a grain call may take, so that the caller gets an answer and not a time-out.
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(5);
@@ -37,7 +37,7 @@ internal sealed class GrainCouncil(ICouncil council)
         using var patience = new CancellationTokenSource(Patience);
         try
         {
-            CouncilAnswer answer = await council.AskAsync(request, patience.Token).ConfigureAwait(false);
+            CouncilAnswer answer = await council.AskForGrainAsync(request, patience.Token).ConfigureAwait(false);
             // Between two leaders: as good as no answer.
             return answer.Error is RumError.NotLeader ? answer with { Error = RumError.Unavailable } : answer;
         }

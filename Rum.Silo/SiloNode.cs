@@ -172,6 +172,9 @@ public sealed partial class SiloNode : IAsyncDisposable
     /// <summary>The council, here or elsewhere.</summary>
     public ICouncil Council => _council;
 
+    /// <summary>The same, with its connections for grains.</summary>
+    internal CouncilRouter Router => _council;
+
     /// <summary>Its place in the cluster: number and view.</summary>
     public Membership Membership => _membership;
 

@@ -15,7 +15,8 @@ internal sealed class PlaneOptions
         Choice(
             "--clustering",
             PlaneChoice.ProviderNames,
-            "Where Orleans stores its membership table; redis and adonet need --connection on every silo (default council)"
+            "Where Orleans stores its membership table; redis and adonet need --connection on every silo "
+                + "(default council)"
         );
 
     /// <summary>What a new cluster records. The silo's variables on this machine apply to it too.</summary>

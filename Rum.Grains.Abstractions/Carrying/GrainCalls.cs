@@ -11,6 +11,9 @@ namespace Rum.Grains.Carrying;
 /// </summary>
 public sealed class GrainCalls
 {
+    /// <summary>Set in the request context of a call that creates a segment.</summary>
+    internal const string CreatesKey = "rum.creates";
+
     // Keys of named segments by their numbers, which are never reused. Forgetting them all costs a question each.
     private const int KeysMax = 65_536;
 
@@ -53,6 +56,7 @@ public sealed class GrainCalls
                 );
             case Allocate allocate:
                 CreateSegment create = CallOf(mark, allocate);
+                RequestContext.Set(CreatesKey, true);
                 return Learn(
                     allocate.Key == UInt128.Zero
                         ? await RetryAsync(

@@ -1,6 +1,4 @@
 using Microsoft.Extensions.Logging;
-using Microsoft.Extensions.Options;
-using Orleans.Configuration;
 using Rum.Core.Council;
 using Rum.Grains.Hosting;
 using Rum.Grains.Placement;
@@ -10,7 +8,7 @@ namespace Rum.Grains.Clustering;
 
 /// <summary>
 /// Marks Orleans silos dead that the council knows to have died or restarted, with any clustering provider. Orleans'
-/// own probes take about 15 s, and it cannot join a table whose active silos are all gone. An idle cluster asks nothing.
+/// own probes take about 15 s, and it cannot join a table whose active silos are all gone.
 /// </summary>
 internal sealed partial class MembershipReaper(
     SiloNode node,
@@ -20,7 +18,6 @@ internal sealed partial class MembershipReaper(
     SiloMatcher silos,
     ILocalSiloDetails self,
     IFatalErrorHandler fatal,
-    IOptions<ClusterMembershipOptions> options,
     ILogger<MembershipReaper> log
 ) : ILifecycleParticipant<ISiloLifecycle>, IDisposable
 {
@@ -32,9 +29,6 @@ internal sealed partial class MembershipReaper(
 
     private readonly CancellationTokenSource _stop = new();
     private readonly HashSet<SiloAddress> _logged = [];
-    private readonly DeathVerdict _verdict = new(
-        fatal is RejoinOnFatalError ? TimeSpan.Zero : options.Value.ProbeTimeout
-    );
     private Task _running = Task.CompletedTask;
     private IReadOnlyList<Member> _members = [];
     private long _missed,
@@ -136,17 +130,13 @@ internal sealed partial class MembershipReaper(
                 || !byName.TryGetValue(name, out MemberStatus? silo)
             )
                 continue;
-            if (_verdict.ReasonFor(entry, silo, status.Details?.Silos.GetValueOrDefault(silo.Member.Id)) is { } why)
+            if (DeathVerdict.ReasonFor(entry, silo, status.Details?.Silos.GetValueOrDefault(silo.Member.Id)) is { } why)
             {
                 if (_logged.Add(entry.SiloAddress))
                     LogDead(name, why);
                 // Orleans only queues it, and drops it if the table changes meanwhile.
                 await membership.TryKill(entry.SiloAddress);
                 outcome = Outcome.Reaped;
-            }
-            else if (outcome == Outcome.Settled && DeathVerdict.IsPending(silo))
-            {
-                outcome = Outcome.Pending;
             }
         }
         if (outcome == Outcome.Settled)

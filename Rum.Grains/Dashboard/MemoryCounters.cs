@@ -94,7 +94,7 @@ internal sealed class MemoryCounters(SiloNode node, GrainCouncil council, LocalG
             if (age < SampleLifetime || !_running)
                 return _sample;
             // Only the council knows what it has granted, and that changes only with its log.
-            if (_asking.IsCompleted && node.Membership.CouncilDecree > _grantedAsOf)
+            if (_asking.IsCompleted && node.Membership.Decree > _grantedAsOf)
                 _asking = Task.Run(AskCouncilAsync);
             var counters = node.Metrics.Report().Counters;
             long read = counters["rum.silo.pages.read"];

@@ -1,3 +1,4 @@
+using System.Net;
 using System.Net.Sockets;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.DependencyInjection.Extensions;
@@ -16,7 +17,6 @@ namespace Rum.Grains.Hosting;
 public sealed partial class OrleansRunner(SiloNode node, GrainGateway gateway, ILoggerFactory loggers)
 {
     private static readonly TimeSpan StopPatience = TimeSpan.FromSeconds(5);
-    private static readonly TimeSpan FatalPatience = TimeSpan.FromSeconds(3);
     private static readonly TimeSpan StartPatience = TimeSpan.FromSeconds(60);
     private static readonly TimeSpan SlowStart = TimeSpan.FromSeconds(15);
     private static readonly TimeSpan PauseMax = TimeSpan.FromSeconds(5);
@@ -28,6 +28,8 @@ public sealed partial class OrleansRunner(SiloNode node, GrainGateway gateway, I
 
     /// <summary>How often a host was started.</summary>
     public int Starts { get; private set; }
+
+    private IPEndPoint Listen => node.Settings.Listen;
 
     /// <summary>
     /// Runs until stopped. <paramref name="configure"/> adds clustering and whatever else, <paramref name="started"/>
@@ -45,36 +47,28 @@ public sealed partial class OrleansRunner(SiloNode node, GrainGateway gateway, I
         TimeSpan pause = TimeSpan.FromMilliseconds(250);
         while (!stop.IsCancellationRequested)
         {
-            if (await TryStartAsync(configure, stop) is var (host, fatal))
-            {
-                await RunAsync(host, fatal, started, stop);
+            if (await TryRunAsync(configure, started, stop))
                 pause = TimeSpan.FromMilliseconds(250);
-            }
             await Task.Delay(pause, stop).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             pause = pause * 2 > PauseMax ? PauseMax : pause * 2;
         }
     }
 
-    private async Task<(IHost Host, Task<string> Fatal)?> TryStartAsync(
+    // False: the host did not start.
+    private async Task<bool> TryRunAsync(
         Action<HostApplicationBuilder> configure,
+        Action<IServiceProvider?> started,
         CancellationToken stop
     )
     {
         Starts++;
-        IHost? host = null;
+        OrleansHost? host = null;
         using var patience = CancellationTokenSource.CreateLinkedTokenSource(stop);
         patience.CancelAfter(StartPatience);
         try
         {
-            host = Build(configure, out Task<string> fatal);
-            Task starting = host.StartAsync(patience.Token);
-            Task first = await Task.WhenAny(starting, fatal, Task.Delay(SlowStart, patience.Token));
-            if (first != starting && first != fatal && !stop.IsCancellationRequested)
-                Fail(WhyNotJoined());
-            if (await Task.WhenAny(starting, fatal).WaitAsync(patience.Token) == fatal)
-                throw new OrleansException(await fatal);
-            await starting;
-            return (host, fatal);
+            host = Build(configure);
+            await StartAsync(host, patience.Token);
         }
         // Whatever keeps Orleans from starting, its clustering above all, the pages must be served on, and it is
         // tried again.
@@ -84,34 +78,58 @@ public sealed partial class OrleansRunner(SiloNode node, GrainGateway gateway, I
                 Fail(Explain(e.GetBaseException()));
             await patience.CancelAsync();
             if (host is not null)
-                await StopAsync(host, FatalPatience);
-            return null;
+                await EndAsync(host, stop);
+            return false;
         }
+        patience.CancelAfter(Timeout.InfiniteTimeSpan);
+        await ServeAsync(host, started, stop);
+        await EndAsync(host, stop);
+        node.Plane.ActiveSilos = _counters.ActiveSilos = 0;
+        return true;
     }
 
-    private async Task RunAsync(
-        IHost host,
-        Task<string> fatal,
-        Action<IServiceProvider?> started,
-        CancellationToken stop
-    )
+    private async Task StartAsync(OrleansHost host, CancellationToken patience)
+    {
+        Task starting = host.StartAsync(patience);
+        Task<Task> ended = Task.WhenAny(starting, host.Fatal);
+        if (await Task.WhenAny(ended, Task.Delay(SlowStart, patience)) != ended && !patience.IsCancellationRequested)
+            Fail(WhyNotJoined());
+        if (await ended.WaitAsync(patience) != starting)
+            throw new OrleansException(await host.Fatal);
+        await starting;
+    }
+
+    private async Task ServeAsync(OrleansHost host, Action<IServiceProvider?> started, CancellationToken stop)
     {
         (_failure, gateway.WhyClosed) = ("", "Orleans is restarting");
         started(host.Services);
         LogJoined(node.Settings.Name);
-        var stopped = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
-        CancellationToken stopping = host.Services.GetRequiredService<IHostApplicationLifetime>().ApplicationStopping;
-        await using (stop.Register(() => stopped.TrySetResult()))
-        await using (stopping.Register(() => stopped.TrySetResult()))
-        {
-            await Task.WhenAny(fatal, stopped.Task);
-        }
+        using var stopping = CancellationTokenSource.CreateLinkedTokenSource(
+            stop,
+            host.Services.GetRequiredService<IHostApplicationLifetime>().ApplicationStopping
+        );
+        await ((Task)host.Fatal.WaitAsync(stopping.Token)).ConfigureAwait(
+            ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ForceYielding
+        );
         started(null);
         if (stop.IsCancellationRequested)
             gateway.WhyClosed = "Orleans is stopping";
         gateway.Close();
-        await StopAsync(host, fatal.IsCompleted ? FatalPatience : StopPatience);
-        node.Plane.ActiveSilos = _counters.ActiveSilos = 0;
+    }
+
+    // The next host needs this one's ports. A silo that stops does not wait long: the others will mark it dead.
+    private async Task EndAsync(OrleansHost host, CancellationToken stop)
+    {
+        Task ending = host.EndAsync(host.Fatal.IsCompleted ? TimeSpan.Zero : StopPatience);
+        await ending.WaitAsync(stop).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        try
+        {
+            await ending.WaitAsync(StopPatience, CancellationToken.None);
+        }
+        catch (Exception e)
+        {
+            LogNotStopped(e.GetBaseException().Message);
+        }
     }
 
     private string WhyNotJoined() =>
@@ -120,7 +138,7 @@ public sealed partial class OrleansRunner(SiloNode node, GrainGateway gateway, I
 
     private string Explain(Exception cause) =>
         cause is SocketException { SocketErrorCode: SocketError.AddressAlreadyInUse }
-            ? $"TCP port {node.Settings.Listen.Port} or {OrleansSettings.GatewayOf(node.Settings.Listen).Port} is in use"
+            ? $"TCP port {Listen.Port} or {OrleansSettings.GatewayOf(Listen).Port} is in use"
             : cause.Message;
 
     // Logs each cause once.
@@ -132,29 +150,7 @@ public sealed partial class OrleansRunner(SiloNode node, GrainGateway gateway, I
         _failure = reason;
     }
 
-    private async Task StopAsync(IHost host, TimeSpan within)
-    {
-        using var patience = new CancellationTokenSource(within);
-        try
-        {
-            await host.StopAsync(patience.Token).WaitAsync(within + FatalPatience);
-        }
-        // A host that was declared dead can't say goodbye to anybody; it is given up all the same.
-        catch (Exception e)
-        {
-            LogNotStopped(e.GetBaseException().Message);
-        }
-        try
-        {
-            await ((IAsyncDisposable)host).DisposeAsync().AsTask().WaitAsync(FatalPatience);
-        }
-        catch (Exception e)
-        {
-            LogNotStopped(e.GetBaseException().Message);
-        }
-    }
-
-    private IHost Build(Action<HostApplicationBuilder> configure, out Task<string> fatal)
+    private OrleansHost Build(Action<HostApplicationBuilder> configure)
     {
         HostApplicationBuilder builder = Host.CreateEmptyApplicationBuilder(
             new HostApplicationBuilderSettings { ApplicationName = "rum", DisableDefaults = true }
@@ -171,8 +167,7 @@ public sealed partial class OrleansRunner(SiloNode node, GrainGateway gateway, I
                 .Configure<SiloMessagingOptions>(options => options.ResponseTimeout = TimeSpan.FromSeconds(10))
         );
         configure(builder);
-        fatal = handler.Fatal;
-        return builder.Build();
+        return new OrleansHost(builder.Build(), handler.Fatal);
     }
 
     [LoggerMessage(340, LogLevel.Information, "Orleans has joined its cluster as {Name}")]

@@ -66,7 +66,7 @@ public static class RumSiloBuilderExtensions
         builder.Services.AddSingleton<GrainStates>();
         MemoryCounters.AddTo(builder.Services);
         builder.Services.TryAddSingleton<GrainCallCounters>();
-        builder.Services.AddSingleton(services => new GrainCouncil(services.GetRequiredService<SiloNode>().Council));
+        builder.Services.AddSingleton(services => new GrainCouncil(services.GetRequiredService<SiloNode>().Router));
         builder.Services.AddSingleton<GrainRing>();
         builder.Services.AddSingleton<LocalGrains>();
         builder.Services.AddSingleton<LeaseJudge>();

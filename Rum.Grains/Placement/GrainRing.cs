@@ -33,15 +33,14 @@ internal sealed class GrainRing(
     /// The shard that a grain follows: its segment's first where the segment exists, else that of the hash, where a new
     /// segment begins.
     /// </summary>
-    public async ValueTask<ShardId> FindAsync(string key)
+    public async ValueTask<ShardId> FindAsync(string key, bool isNew)
     {
         if (!GrainKeys.TryParseSegment(key, out SegmentKey named, out SegmentId segment))
             return Hash(GrainKeys.TryParseSession(key, out ulong session) ? StableHash.Mix(session) : TextHash(key));
         if (
-            await council.AskAsync(new ShowSegment(named.Value, segment)).ConfigureAwait(false) is SegmentAnswer
-            {
-                Details: { } details
-            }
+            !(isNew && !named.IsAnonymous)
+            && await council.AskAsync(new ShowSegment(named.Value, segment)).ConfigureAwait(false)
+                is SegmentAnswer { Details: { } details }
         )
             return details.FirstShard;
         return Hash(named.IsAnonymous ? StableHash.Mix(segment.Value) : StableHash.Mix(named.Value));

@@ -1,5 +1,6 @@
 using Orleans.Runtime.Placement;
 using Rum.Core;
+using Rum.Grains.Carrying;
 
 namespace Rum.Grains.Placement;
 
@@ -20,7 +21,8 @@ internal sealed class RingPlacementDirector(GrainRing ring) : IPlacementDirector
         if (IPlacementDirector.GetPlacementHint(target.RequestContextData, compatible) is { } hint)
             return hint;
         string key = target.GrainIdentity.Key.ToString()!;
-        ShardId shard = await ring.FindAsync(key).ConfigureAwait(false);
+        bool isNew = target.RequestContextData?.ContainsKey(GrainCalls.CreatesKey) == true;
+        ShardId shard = await ring.FindAsync(key, isNew).ConfigureAwait(false);
         if (ring.SiloOf(shard) is { } home && compatible.Contains(home))
             return home;
         return compatible

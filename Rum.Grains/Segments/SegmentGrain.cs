@@ -30,6 +30,7 @@ internal sealed class SegmentGrain(
     private SegmentKey _key;
     private SegmentId _segment;
     private IGrainTimer? _leaving;
+    private bool _wasFreed;
 
     // Its key is not a segment id, but a name or number that was typed into the dashboard. It serves GetState only.
     private bool _isLookup;
@@ -131,7 +132,11 @@ internal sealed class SegmentGrain(
         );
         SegmentReply reply = await DecideAsync(GrainCall.SegmentFree, call.Mark, free);
         if (reply.Reply.Error == (ushort)RumError.None)
+        {
+            if (call.Segment == 0 || call.Segment == Segment.Value)
+                (Segment, _wasFreed) = (default, true);
             LeaveSoon();
+        }
         return reply;
     }
 
@@ -212,7 +217,7 @@ internal sealed class SegmentGrain(
     // The segment exists, and this is where it begins: the ring may not have been able to tell before.
     private void Stay(SegmentId segment, ShardId first)
     {
-        Segment = segment;
+        (Segment, _wasFreed) = (segment, false);
         _leaving?.Dispose();
         _leaving = null;
         if (Shard == first)
@@ -230,6 +235,11 @@ internal sealed class SegmentGrain(
 
     private async Task Leave(CancellationToken cancellation)
     {
+        if (_wasFreed)
+        {
+            DeactivateOnIdle();
+            return;
+        }
         CouncilAnswer answer = await council.AskAsync(new ShowSegment(_key.Value, _segment));
         if (answer is SegmentAnswer { Details: { } details })
             Stay(details.Info.Id, details.FirstShard);

@@ -5,7 +5,7 @@ namespace Rum.Silo.Control;
 /// <summary>Takes the commands and heartbeats of programs to the council on a way of its own: through grains.</summary>
 public interface IRequestCarrier
 {
-    /// <summary>What keeps it from carrying now, empty for nothing. Requests go directly to the council meanwhile.</summary>
+    /// <summary>Why requests must go directly to the council now; empty while it carries them.</summary>
     string Trouble { get; }
 
     /// <summary>

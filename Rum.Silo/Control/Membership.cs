@@ -294,9 +294,6 @@ public sealed partial class Membership
         && members.Any(member => member.Incarnation == _self.Incarnation && member.State == MemberState.Left)
         && !members.Any(member => member.Endpoint == _self.Endpoint && member.State != MemberState.Left);
 
-    /// <summary>The council's log index as of the last heartbeat.</summary>
-    internal ulong CouncilDecree => Volatile.Read(ref _chargesAsOf);
-
     private SiloHeartbeat Heartbeat() => new(_id, _self.Incarnation, _viewDecree) { Facts = Facts };
 
     private async Task BeatAsync(CancellationToken stop)

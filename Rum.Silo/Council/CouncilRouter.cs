@@ -14,13 +14,18 @@ public sealed class CouncilRouter : ICouncil, IDisposable
     private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(20);
 
     private readonly RemoteCouncil _remote;
+    private readonly CouncilPool _pool;
     private CouncilLeader? _here;
 
     /// <summary>Asks these silos first; a request may take as long as <paramref name="patience"/>.</summary>
     public CouncilRouter(IReadOnlyList<IPEndPoint> silos, TimeSpan patience)
         : this(new SiloAddresses(silos), patience) { }
 
-    internal CouncilRouter(SiloAddresses silos, TimeSpan patience) => _remote = new RemoteCouncil(silos, patience);
+    internal CouncilRouter(SiloAddresses silos, TimeSpan patience)
+    {
+        _remote = new RemoteCouncil(silos, patience);
+        _pool = new CouncilPool(() => new RemoteCouncil(silos, patience));
+    }
 
     /// <summary>This process's seat, once there is one.</summary>
     public CouncilLeader? Here
@@ -41,14 +46,32 @@ public sealed class CouncilRouter : ICouncil, IDisposable
     /// <summary>
     /// Silos come and go: these are asked from now on, and those of the machines file only when none of them answers.
     /// </summary>
-    public void Follow(ClusterView view, SiloId self) =>
-        _remote.Follow(view.Members.Where(member => member.Id != self));
+    public void Follow(ClusterView view, SiloId self)
+    {
+        Member[] others = [.. view.Members.Where(member => member.Id != self)];
+        _remote.Follow(others);
+        _pool.Follow(others);
+    }
 
     /// <inheritdoc/>
     public bool LeadsHere => Here?.LeadsHere ?? false;
 
     /// <inheritdoc/>
-    public async Task<CouncilAnswer> AskAsync(CouncilRequest request, CancellationToken cancellation)
+    public Task<CouncilAnswer> AskAsync(CouncilRequest request, CancellationToken cancellation) =>
+        AskAsync(request, pooled: false, cancellation);
+
+    /// <summary>The same for grains, whose many requests must not queue in front of the silo's heartbeats.</summary>
+    internal Task<CouncilAnswer> AskForGrainAsync(CouncilRequest request, CancellationToken cancellation) =>
+        AskAsync(request, pooled: true, cancellation);
+
+    /// <inheritdoc/>
+    public void Dispose()
+    {
+        _pool.Dispose();
+        _remote.Dispose();
+    }
+
+    private async Task<CouncilAnswer> AskAsync(CouncilRequest request, bool pooled, CancellationToken cancellation)
     {
         if (Here is { LeadsHere: true } here)
         {
@@ -58,9 +81,8 @@ public sealed class CouncilRouter : ICouncil, IDisposable
             // It has just ceased to lead. Its successor, if there is one yet, is found like any other.
             await Task.Delay(Pause, cancellation).ConfigureAwait(false);
         }
-        return await _remote.AskAsync(request, cancellation).ConfigureAwait(false);
+        return await (
+            pooled ? _pool.AskAsync(request, cancellation) : _remote.AskAsync(request, cancellation)
+        ).ConfigureAwait(false);
     }
-
-    /// <inheritdoc/>
-    public void Dispose() => _remote.Dispose();
 }

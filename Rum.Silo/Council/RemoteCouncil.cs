@@ -82,9 +82,10 @@ public sealed class RemoteCouncil : ICouncil, IDisposable
         _turn.Dispose();
     }
 
+    // Blocks, and only one thread may call it.
     // A 0.1 silo refuses what it cannot decode instead of naming the leader. The released form finds the leader, and a
     // leader that was found that way may understand the request after all.
-    private CouncilAnswer Ask(CouncilRequest request, CancellationToken cancellation)
+    internal CouncilAnswer Ask(CouncilRequest request, CancellationToken cancellation)
     {
         CouncilAnswer answer = AskOnce(request, cancellation);
         if (!IsUnreadable(answer) || request is GetSiloFacts)

@@ -16,7 +16,7 @@ public sealed class DeathVerdictTests
     [InlineData(MemberState.Up, 0, -3, "10.0.0.2:7400", true, false)]
     [InlineData(MemberState.Up, 1200, -3, Here, true, false)]
     [InlineData(MemberState.Silent, 1200, -3, Here, true, false)]
-    [InlineData(MemberState.Silent, 6000, -3, Here, true, true)]
+    [InlineData(MemberState.Silent, 6000, -3, Here, true, false)]
     [InlineData(MemberState.Left, 6000, -3, Here, true, false)]
     public void An_applications_silo_is_spared_where_a_dedicated_one_is_not(
         MemberState state,
@@ -31,6 +31,7 @@ public sealed class DeathVerdictTests
         var entry = new MembershipEntry
         {
             SiloAddress = SiloAddress.New(IPEndPoint.Parse(Here), 1),
+            RoleName = "Shop",
             StartTime = hostStart.UtcDateTime,
         };
         var member = new Member(new SiloId(1), "one", new Incarnation(1), endpoint, "", "", "", "", "", 0, true);
@@ -39,10 +40,14 @@ public sealed class DeathVerdictTests
         {
             StartedMs = hostStart.AddSeconds(processStartsAfterSeconds).ToUnixTimeMilliseconds(),
         };
-        Assert.Equal(dedicatedIsDead, new DeathVerdict(TimeSpan.Zero).ReasonFor(entry, silo, facts) is not null);
-        Assert.Equal(
-            applicationIsDead,
-            new DeathVerdict(TimeSpan.FromSeconds(5)).ReasonFor(entry, silo, facts) is not null
-        );
+        Assert.Equal(applicationIsDead, DeathVerdict.ReasonFor(entry, silo, facts) is not null);
+        entry.RoleName = "rum";
+        Assert.Equal(dedicatedIsDead, DeathVerdict.ReasonFor(entry, silo, facts) is not null);
+
+        // As PostgreSQL returns it.
+        entry.RoleName = null;
+        Assert.Equal(dedicatedIsDead, DeathVerdict.ReasonFor(entry, silo, facts) is not null);
+        facts = facts with { Plane = new PlaneFacts(new PlaneChoice(Orleans: true, MembershipProvider.Application)) };
+        Assert.Equal(applicationIsDead, DeathVerdict.ReasonFor(entry, silo, facts) is not null);
     }
 }

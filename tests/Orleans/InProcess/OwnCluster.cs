@@ -65,6 +65,9 @@ internal sealed class OwnCluster : IAsyncDisposable
         }
         catch
         {
+            // The directory of a silo that is disposed while it runs spins on a CPU.
+            if (host.Services.GetService<ISiloLifecycleSubject>() is { } silo)
+                await silo.OnStop(new CancellationToken(canceled: true));
             await ((IAsyncDisposable)host).DisposeAsync();
             throw;
         }

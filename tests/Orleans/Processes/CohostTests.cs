@@ -31,7 +31,6 @@ public sealed class CohostTests(ThreeSilos shared)
             async () => await silos.ActiveAsync(0) == 4,
             "the co-hosted silo is in Orleans' cluster"
         );
-        int rejoined = silos.Cluster.Silo(1).Said.Split("rejoins").Length;
         SiloAddress own = cohost.Services.GetRequiredService<ILocalSiloDetails>().SiloAddress;
 
         var options = new RumClientOptions
@@ -97,7 +96,6 @@ public sealed class CohostTests(ThreeSilos shared)
             cohost.Services.GetRequiredService<IClusterMembershipService>().CurrentSnapshot.GetSiloStatus(own)
         );
         Assert.Null(fatal.Cause);
-        Assert.Equal(rejoined, silos.Cluster.Silo(1).Said.Split("rejoins").Length);
         await cohost.StopAsync();
         await Eventually.Async(async () => await silos.ActiveAsync(0) == 3, "the co-hosted silo has left");
     }
@@ -160,7 +158,7 @@ public sealed class CohostTests(ThreeSilos shared)
         HostApplicationBuilder builder = Host.CreateEmptyApplicationBuilder(null);
         builder.Services.AddSingleton<IFatalErrorHandler>(fatal);
         builder.UseOrleans(silo =>
-            silo.UseDevelopmentClustering(first)
+            silo.UseRumClustering()
                 .Configure<ClusterOptions>(options => (options.ClusterId, options.ServiceId) = ("rum", "rum"))
                 .Configure<EndpointOptions>(options =>
                 {

@@ -86,7 +86,8 @@ internal static class ClusterSizeCommands
                 if (Offering(ReportMapper.Report(status)) is var silos && silos < wanted)
                     throw new CommandFailedException(
                         ExitCode.Failed,
-                        $"{wanted} copies need {wanted} silos that offer memory; the cluster has {silos}. Add silos first"
+                        $"{wanted} copies need {wanted} silos that offer memory; the cluster has {silos}. "
+                            + "Add silos first"
                     );
                 await council.DecideAsync(new Configure((byte)wanted, status.AcrossRacks));
                 SiloMemberCommands.PrintOutcome(

@@ -20,7 +20,7 @@ internal sealed class EmptyVolumeWait(KubernetesApi api, string set, int own, IP
     private readonly StatefulSetReader _reader = new(api, set);
     private readonly HttpClient _probes = new(new SocketsHttpHandler { UseProxy = false }) { Timeout = ProbeTimeout };
 
-    /// <summary>Returns the number of replicas if this pod is to create the cluster, and null if it is to join.</summary>
+    /// <summary>The number of replicas if this pod is to create the cluster; null if it is to join.</summary>
     public async Task<int?> RunAsync(CancellationToken stop)
     {
         await using var endpoint = new WebPages(

@@ -21,6 +21,7 @@ public sealed class UpgradeTests
     [InlineData("fe1bac8", "static", false)]
     [InlineData("fe1bac8", "orleans", false)]
     [InlineData("5ae6d45e", "static", true)]
+    [InlineData("5ae6d45e", "orleans", true)]
     public async Task A_cluster_of_a_release_gets_this_version_and_keys(string release, string plane, bool hadKeys)
     {
         using var directory = new TemporaryDirectory();

@@ -1,8 +1,10 @@
+using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging.Abstractions;
 using Orleans.TestingHost;
 using Rum.Core;
 using Rum.Core.Council;
 using Rum.Grains.Hosting;
+using Rum.Grains.Placement;
 
 namespace Rum.Grains.Tests.InProcess;
 
@@ -125,6 +127,22 @@ public sealed class SessionTests
             async () => (await cluster.MembersAsync()).Members.Any(m => m.Silo == others[0].Value && !m.Up),
             "the silo left when nothing was there any more"
         );
+    }
+
+    [Fact]
+    public async Task The_grain_of_anonymous_memory_ends_with_its_session_and_that_of_a_named_segment_stays()
+    {
+        await using Grid grid = await Grid.StartAsync(1);
+        var local = grid.Orleans.GetSiloServiceProvider().GetRequiredService<LocalGrains>();
+        SessionId session = await grid.OpenSessionAsync(600_000);
+        SegmentResult named = await grid.AllocateAsync(session, 0, 1, SegmentKey.FromName("stays").Value);
+        await grid.AllocateAsync(session, 0, 2, UInt128.Zero);
+        SegmentId[] Active() => [.. local.All.Select(one => one.Value.Segment).Where(id => id.Value != 0)];
+        await Eventually.Async(() => Active().Length == 2, "both segments have a grain");
+
+        await grid.Calls.DecideAsync(default, new CloseSession(session), default);
+        await Eventually.Async(() => Active().Length == 1, "one grain is deactivated");
+        Assert.Equal([named.Segment], Active());
     }
 
     [Fact]

@@ -77,11 +77,11 @@ tests:
   - interval: 30s
     input_series:
       - { series: 'rum_cluster_silos{instance="a", state="draining"}', values: 1x10 }
-      - { series: 'rum_cluster_shards_learning{instance="a"}', values: 5x10 }
+      - { series: 'rum_cluster_shards_learning{instance="a"}', values: 50-4x10 }
       - { series: 'rum_cluster_silos{instance="b", state="draining"}', values: 2x10 }
-      - { series: 'rum_cluster_shards_learning{instance="b"}', values: 5 0x9 }
+      - { series: 'rum_cluster_shards_learning{instance="b"}', values: 50 6x9 }
     alert_rule_test:
-      - eval_time: 3m
+      - eval_time: 4m
         alertname: RumDrainStuck
         exp_alerts:
           - exp_labels: { severity: critical, instance: b, state: draining }

@@ -46,7 +46,8 @@ groups:
           summary: "{{ $value }} shards have fewer copies than requested, and re-replication is not running"
           runbook: docs/ALERTS.md#rumcopiesmissing
       - alert: RumDrainStuck
-        expr: rum_cluster_silos{state="draining"} > 0 and ignoring(state) rum_cluster_shards_learning == 0
+        # A full silo may have begun to receive shards that it cannot complete.
+        expr: rum_cluster_silos{state="draining"} > 0 and ignoring(state) changes(rum_cluster_shards_learning[2m]) == 0
         for: 1m
         labels: { severity: critical }
         annotations:

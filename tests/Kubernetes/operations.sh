@@ -121,7 +121,7 @@ metric_is_positive() {
 }
 
 drain_is_stuck() {
-    metric_is_positive 'rum_cluster_silos{state="draining"}' && ! metric_is_positive rum_cluster_shards_learning &&
+    metric_is_positive 'rum_cluster_silos{state="draining"}' &&
         kubectl exec rum-silo-0 -- rum status | grep 'cannot be drained'
 }
 

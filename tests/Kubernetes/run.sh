@@ -44,7 +44,7 @@ run() {
 
 place=$(mktemp -d -p /var/tmp)
 export K8S_STATE=$place/rig K8S_TOOLS=$root/artifacts/kubernetes PATH=$root/out/bin:$PATH
-trap '"$rig" down; rm -rf --one-file-system "$place"' EXIT
+trap '"$rig" down && rm -rf --one-file-system "$place"' EXIT
 rm -rf "$logs"
 mkdir -p "$logs"
 [[ " ${scenarios[*]} " != *" upgrade "* ]] || build_release

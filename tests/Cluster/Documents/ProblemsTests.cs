@@ -74,6 +74,18 @@ public sealed class ProblemsTests
         Assert.Equal("", Problems.Drain(cluster, cluster.Silos[1]));
     }
 
+    [Fact]
+    public void A_drain_of_sparse_pages_is_stuck_when_their_receiver_is_full()
+    {
+        SiloReport draining = Silo(1) with { State = "draining", SparseBytes = 20 * Mib, ShardsInUse = 2 },
+            receiving = Silo(2) with { CapacityBytes = 100 * Mib, ChargedBytes = 98 * Mib, ShardsLearning = 2 };
+        Assert.Empty(Problems.Drain(Cluster(draining, receiving), draining));
+        Assert.Contains(
+            "cannot be drained",
+            Problems.Drain(Cluster(draining, receiving with { SparseBytes = 2 * Mib }), draining)
+        );
+    }
+
     [Theory]
     [InlineData("127.0.0.1", "m.csv", "--machines m.csv", "--dev")]
     [InlineData("127.0.0.1", null, "--dev", "--memory")]

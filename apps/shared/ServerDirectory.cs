@@ -34,7 +34,7 @@ internal static partial class ServerDirectory
     /// <param name="copies">In how many silos each page is where the store is new; 0: as the cluster is
     /// configured.</param>
     /// <param name="lease">The session's lease.</param>
-    /// <param name="standby">Whether it waits.</param>
+    /// <param name="standby">Null if it does not wait; otherwise what answers probes meanwhile.</param>
     /// <param name="logger">Hears that it waits.</param>
     /// <param name="stop">Ends the waiting.</param>
     public static async Task<RumDirectory> OpenAsync(
@@ -43,22 +43,24 @@ internal static partial class ServerDirectory
         string name,
         int copies,
         TimeSpan lease,
-        bool standby,
+        StandbyPages? standby,
         ILogger logger,
         CancellationToken stop
     )
     {
-        var options = new RumDirectoryOptions { Copies = copies, Wait = standby ? Pause : 2 * lease };
+        var options = new RumDirectoryOptions { Copies = copies, Wait = standby is null ? 2 * lease : Pause };
         for (bool said = false; ; )
         {
             try
             {
                 return await client.OpenDirectoryAsync($"{kind}/{name}", RumAccess.Write, options, stop);
             }
-            catch (SegmentBusyException e) when (standby)
+            catch (SegmentBusyException e) when (standby is not null)
             {
-                if (!said)
-                    StandsBy(logger, name, e.Message);
+                if (said)
+                    continue;
+                await standby.StartAsync(stop);
+                StandsBy(logger, name, e.Message);
                 said = true;
             }
             catch (SegmentBusyException e)

@@ -73,6 +73,7 @@ internal sealed partial class ServerPages : IAsyncDisposable
         app.MapGet("/", () => Results.Text($"{_program}: /health /health/live /health/ready /stats /metrics\n"));
         app.MapGet("/health/live", () => Live(_state()));
         app.MapGet("/health/ready", () => Ready(_state()));
+        app.MapGet(StandbyPages.Path, () => Ready(_state()));
         app.MapGet("/health", () => HealthOf(_state()));
         app.MapGet("/stats", () => StatsOf(_state()));
         app.MapGet("/metrics", () => MetricsOf(_state()));

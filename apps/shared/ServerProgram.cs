@@ -46,16 +46,19 @@ internal static class ServerProgram
             using CancellationTokenRegistration gone = client.SessionLost.Register(() =>
                 ServerDirectory.EndNow(program)
             );
+            await using StandbyPages? standby = settings.Standby ? new StandbyPages(settings, loggers) : null;
             await using RumDirectory directory = await ServerDirectory.OpenAsync(
                 client,
                 program[(program.IndexOf('-') + 1)..],
                 settings.Name,
                 settings.Copies,
                 settings.Lease,
-                settings.Standby,
+                standby,
                 logger,
                 stop
             );
+            if (standby is not null)
+                await standby.DisposeAsync();
             ListenAddress.Check(settings.Address);
             var start = new ServerStart(directory, certificate, loggers);
             await using (stop.Register(start.End))

@@ -15,9 +15,12 @@ metadata:
   name: rum-kvs
 spec:
   replicas: 1
-  # One server has a store at a time.
+  # One server has a store at a time. The new pod stands by, and takes over when the old one exits.
   strategy:
-    type: Recreate
+    type: RollingUpdate
+    rollingUpdate:
+      maxSurge: 1
+      maxUnavailable: 0
   selector:
     matchLabels:
       app.kubernetes.io/name: rum-kvs
@@ -78,6 +81,8 @@ spec:
               value: /etc/rum/machines.csv
             - name: RUM_KEY_FILE
               value: /etc/rum-key/app.key
+            - name: RUM_KVS_STANDBY
+              value: "true"
             - name: RUM_KVS_BIND
               value: 0.0.0.0
             # Keep it well below a silo's memory: writes are refused unless the silos have room for a checkpoint of it.
@@ -119,9 +124,10 @@ spec:
             failureThreshold: 6
           readinessProbe:
             httpGet:
-              path: /health/ready
+              path: /health/standby
               port: http
             periodSeconds: 2
+            failureThreshold: 5
             timeoutSeconds: 5
           securityContext:
             allowPrivilegeEscalation: false

@@ -15,9 +15,12 @@ metadata:
   name: rum-s3
 spec:
   replicas: 1
-  # One server has a store at a time.
+  # One server has a store at a time. The new pod stands by, and takes over when the old one exits.
   strategy:
-    type: Recreate
+    type: RollingUpdate
+    rollingUpdate:
+      maxSurge: 1
+      maxUnavailable: 0
   selector:
     matchLabels:
       app.kubernetes.io/name: rum-s3
@@ -78,6 +81,8 @@ spec:
               value: /etc/rum/machines.csv
             - name: RUM_KEY_FILE
               value: /etc/rum-key/app.key
+            - name: RUM_S3_STANDBY
+              value: "true"
             - name: RUM_S3_BIND
               value: 0.0.0.0
             - name: RUM_S3_HTTP
@@ -121,9 +126,10 @@ spec:
             failureThreshold: 6
           readinessProbe:
             httpGet:
-              path: /health/ready
+              path: /health/standby
               port: http
             periodSeconds: 2
+            failureThreshold: 5
             timeoutSeconds: 5
           securityContext:
             allowPrivilegeEscalation: false

@@ -4,7 +4,7 @@
 fail() { echo "failed: $*" >&2; exit 1; }
 
 # result NAME TEXT: one line of the report.
-result() { printf '%-22s ok  %s\n' "$1" "$2" >&3; }
+result() { printf '%-24s ok  %s\n' "$1" "$2" >&3; }
 
 # within SECONDS WHAT COMMAND...
 within() {
@@ -72,7 +72,6 @@ wait_whole() {
 
 # wait_orleans SILOS: every silo runs Orleans, and sees all the others in its Orleans cluster.
 wait_orleans() {
-    [ -z "${NO_ORLEANS:-}" ] || return 0
     within 120 "single Orleans cluster of $1 silos" status_is \
         "[.silos[] | select(.state == \"up\") | .plane.orleans_silos] == [range($1) | $1]"
 }

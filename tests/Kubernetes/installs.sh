@@ -32,7 +32,7 @@ open_dashboard() {
     within 30 "forwarded port" grep -q Forwarding forward.log
     forward=$(head -n 1 forward.log) port=$(sed -n 's/^Forwarding from 127.0.0.1:\([0-9]*\).*/\1/p' forward.log)
     inside curl -fsSL -o /dev/null -u "rum:$password" "http://localhost:$port/rum"
-    [ -n "${NO_ORLEANS:-}" ] || inside curl -fsSL -o /dev/null -u "rum:$password" "http://localhost:$port/dashboard"
+    inside curl -fsSL -o /dev/null -u "rum:$password" "http://localhost:$port/dashboard"
     kill "$forward"
 }
 
@@ -88,13 +88,15 @@ scenario_volumes() {
     [ "$(cluster_id)" = "$id" ] || fail "rum-silo-0 has created a second cluster"
     result lost-volume "rum-silo-0 joined the same cluster; $verdict"
 
-    # The program keeps running and must find the new pods.
     program_round=$(last_round program) kvs_round=$(last_round kvs)
     uninstall
     kubectl delete pvc data-rum-silo-0
     manual '^helm install' 's/ --wait/ --set silos=1/'
     within 60 "refusal to create a cluster" init_says 'not creating a cluster'
     manual '^helm upgrade.*silos=' 's/silos=1/silos=3,kvs=true/'
+    # The service has a new address.
+    stop_kvs_client
+    start_kvs_client
     expect_recovered "$program_round" "$kvs_round"
     [ "$(cluster_id)" = "$id" ] || fail "the new installation has created a second cluster"
     [ "$(secrets)" = "$keys" ] || fail "the secrets have changed"

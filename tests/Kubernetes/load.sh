@@ -1,7 +1,7 @@
 # shellcheck shell=bash disable=SC2154 # run.sh and the other files that it reads set the variables
 # The load that runs through the scenarios, program.c in a pod and kvs_client.py, and the verdict on their logs.
 
-STALL_MS_MAX=${STALL_MS_MAX:-3000}
+STALL_MS_MAX=3000
 
 # start_program [IMAGE]: runs the program in the manual's pod, on the node of rum-kvs. Sets load_node.
 start_program() {
@@ -17,14 +17,18 @@ start_program() {
 start_load() {
     kubectl create configmap program --from-file="$place/program"
     start_program "${1:-}"
-    REDISCLI_AUTH=$(kubectl get secret rum-kvs -o jsonpath='{.data.password}' | base64 -d) \
-        inside python3 "$root/tests/Kubernetes/kvs_client.py" \
-        "$(kubectl get service rum-kvs -o jsonpath='{.spec.clusterIP}')" > "$logs/${PWD##*/}-kvs-client.log" 2>&1 3>&- &
-    kvs_client=$!
+    start_kvs_client
     wait_for_rounds
 }
 
-stop_load() { [ -z "${kvs_client:-}" ] || kill "$kvs_client"; kvs_client=; }
+start_kvs_client() {
+    REDISCLI_AUTH=$(kubectl get secret rum-kvs -o jsonpath='{.data.password}' | base64 -d) \
+        inside python3 "$root/tests/Kubernetes/kvs_client.py" \
+        "$(kubectl get service rum-kvs -o jsonpath='{.spec.clusterIP}')" >> "$logs/${PWD##*/}-kvs-client.log" 2>&1 3>&- &
+    kvs_client=$!
+}
+
+stop_kvs_client() { [ -z "${kvs_client:-}" ] || kill "$kvs_client"; kvs_client=; }
 
 log_of() { if [ "$1" = kvs ]; then cat "$logs/${PWD##*/}-kvs-client.log"; else kubectl logs program; fi; }
 
@@ -68,15 +72,24 @@ expect_nothing_lost() {
     verdict="nothing lost; longest stall $program_stall ms (program), $kvs_stall ms (rum-kvs)"
 }
 
-expect_short_stalls() {
+# report NAME TEXT [STALL...]: a stall above the limit fails the run, but the scenario continues.
+report() {
     local stall
-    for stall in "$@"; do [ "$stall" -le "$STALL_MS_MAX" ] || fail "a stall above $STALL_MS_MAX ms: $verdict"; done
+    for stall in "${@:3}"; do
+        [ "$stall" -gt $STALL_MS_MAX ] || continue
+        printf '%-24s FAILED  a stall above %s ms: %s\n' "$1" $STALL_MS_MAX "$2" >&3
+        touch "$place/stalled"
+        return
+    done
+    result "$1" "$2"
 }
 
 # rum-kvs answers from its own memory, so only a restart shows what the silos hold for it.
 restart_kvs() {
+    mark
     kubectl rollout restart deployment rum-kvs
     kubectl rollout status deployment rum-kvs --timeout 120s
+    within 60 "end of the old rum-kvs" none_terminates
     expect_nothing_lost
 }
 

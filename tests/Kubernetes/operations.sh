@@ -15,8 +15,7 @@ step() {
     wait_whole "$2"
     wait_orleans "$2"
     expect_nothing_lost
-    [ -z "${3:-}" ] || expect_short_stalls "$program_stall" "$kvs_stall"
-    result "$1" "$verdict; one Orleans cluster of $2"
+    report "$1" "$verdict; one Orleans cluster of $2" ${3:+"$program_stall" "$kvs_stall"}
 }
 
 restart_silos() {
@@ -50,6 +49,7 @@ scenario_restart() {
     step delete-three-pods 3
     expect_no_restarts
     restart_kvs
+    result kvs-rollout-restart "$verdict"
 }
 
 scenario_scale() {
@@ -189,13 +189,11 @@ scenario_upgrade() {
     manual '^helm upgrade.*image='
     wait_whole 3
     expect_nothing_lost
-    expect_short_stalls "$program_stall"
     status_is 'all(.silos[]; .version != "0.1.0" and .capacity_bytes == 8589934592)'
     [ "$(secrets)" = "$keys" ] || fail "the secrets have changed"
-    [ -n "${NO_ORLEANS:-}" ] || status_is 'all(.silos[], .; .plane.name == "static")'
-    result helm-upgrade "$verdict, which the upgrade restarts; the plane is still static"
+    status_is 'all(.silos[], .; .plane.name == "static")'
+    report helm-upgrade "$verdict; the plane is still static" "$program_stall" "$kvs_stall"
 
-    [ -z "${NO_ORLEANS:-}" ] || return 0
     mark
     manual 'rum cluster plane orleans'
     step switch-to-orleans 3 strict

@@ -38,7 +38,7 @@ run() {
     [ "$1" != upgrade ] || images+=("$released/rum_0.1.0_image.tar")
     K8S_FAMILY=$([ "$1" = ipv6 ] && echo 6 || echo 4) "$rig" up "${images[@]}"
     eval "$("$rig" env)"
-    trap 'code=$?; stop_load; [ $code = 0 ] || dump' EXIT
+    trap 'code=$?; stop_kvs_client; [ $code = 0 ] || dump' EXIT
     "scenario_$1"
 }
 
@@ -59,10 +59,11 @@ for scenario in "${scenarios[@]}"; do
     code=$?
     set -e
     if [ $code != 0 ]; then
-        printf '%-22s FAILED  %s; see %s\n' "$scenario" "$(grep -m 1 '^failed' "$logs/$scenario.log")" "$logs/$scenario.log"
+        printf '%-24s FAILED  %s; see %s\n' "$scenario" "$(grep -m 1 '^failed' "$logs/$scenario.log")" "$logs/$scenario.log"
         cp -r "$K8S_STATE/log" "$logs/$scenario-rig" || true
-        failures=$((failures + 1))
     fi
+    if [ $code != 0 ] || [ -e "$place/stalled" ]; then failures=$((failures + 1)); fi
+    rm -f "$place/stalled"
     "$rig" down
 done
 echo "$((${#scenarios[@]} - failures)) of ${#scenarios[@]} scenarios passed in $((SECONDS / 60)) min $((SECONDS % 60)) s"

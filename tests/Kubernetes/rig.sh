@@ -63,7 +63,7 @@ boot() {
             done
             [ ! -e "$parent/memory.limit_in_bytes" ] || echo "$K8S_MEMORY" > "$parent/memory.limit_in_bytes"
             # Otherwise some thirty processes would together get one process's share of a busy machine.
-            [ ! -e "$parent/cpu.shares" ] || echo 4096 > "$parent/cpu.shares"
+            [ ! -e "$parent/cpu.shares" ] || echo 32768 > "$parent/cpu.shares"
             echo $BASHPID > "$parent/$machine/cgroup.procs"
         done < "$S/cgroups"
         echo $BASHPID > "$S/$machine.pid"

@@ -38,7 +38,7 @@ run() {
     [ "$1" != upgrade ] || images+=("$released/rum_0.1.0_image.tar")
     K8S_FAMILY=$([ "$1" = ipv6 ] && echo 6 || echo 4) "$rig" up "${images[@]}"
     eval "$("$rig" env)"
-    trap 'code=$?; stop_kvs_client; [ $code = 0 ] || dump' EXIT
+    trap 'code=$?; stop_kvs_client; [ $code = 0 ] && [ ! -e "$place/stalled" ] || dump' EXIT
     "scenario_$1"
 }
 

@@ -7,7 +7,7 @@
 # The logs are in artifacts/kubernetes-logs.
 set -euo pipefail
 cd "$(dirname "$0")/../.."
-root=$PWD rig=$PWD/tests/Kubernetes/rig.sh logs=$PWD/artifacts/kubernetes-logs
+root=$PWD rig=$PWD/tests/Kubernetes/rig.sh all_logs=$PWD/artifacts/kubernetes-logs
 released=$PWD/artifacts/released/5ae6d45e-kubernetes image=localhost/rum:$(eng/version.sh)
 INSTALLS=${INSTALLS:-5}
 read -ra scenarios <<< "${SCENARIOS:-install cached_dns volumes restart scale capacity upgrade power ipv6}"
@@ -27,8 +27,8 @@ build_release() {
     echo "Building release 5ae6d45e into $released"
     mkdir -p "$place/release" "$released"
     git archive 5ae6d45e | tar -x -C "$place/release"
-    PATH=$K8S_TOOLS/bin:$PATH make -C "$place/release" image helm > "$logs/release.log" 2>&1 ||
-        fail "release 5ae6d45e does not build; see $logs/release.log"
+    PATH=$K8S_TOOLS/bin:$PATH make -C "$place/release" image helm > "$all_logs/release.log" 2>&1 ||
+        fail "release 5ae6d45e does not build; see $all_logs/release.log"
     mv "$place"/release/out/packages/{rum_0.1.0_image.tar,rum-0.1.0.tgz} "$released/"
 }
 
@@ -45,22 +45,24 @@ run() {
 place=$(mktemp -d -p /var/tmp)
 export K8S_STATE=$place/rig K8S_TOOLS=$root/artifacts/kubernetes PATH=$root/out/bin:$PATH
 trap '"$rig" down && rm -rf --one-file-system "$place"' EXIT
-rm -rf "$logs"
-mkdir -p "$logs"
+mkdir -p "$all_logs"
 [[ " ${scenarios[*]} " != *" upgrade "* ]] || build_release
 eng/helm.sh > /dev/null
 gcc -O2 -Wall -Werror -Iinclude -o "$place/program" tests/Kubernetes/program.c -Lout/lib -lrum
 
 failures=0
 for scenario in "${scenarios[@]}"; do
+    logs=$all_logs/$scenario
+    rm -rf "$logs"
+    mkdir "$logs"
     # Not in a condition, where the shell would ignore -e.
     set +e
-    (set -eE; trap 'echo "failed: $BASH_COMMAND" >&2' ERR; run "$scenario") 3>&1 > "$logs/$scenario.log" 2>&1
+    (set -eE; trap 'echo "failed: $BASH_COMMAND" >&2' ERR; run "$scenario") 3>&1 > "$logs/run.log" 2>&1
     code=$?
     set -e
     if [ $code != 0 ]; then
-        printf '%-24s FAILED  %s; see %s\n' "$scenario" "$(grep -m 1 '^failed' "$logs/$scenario.log")" "$logs/$scenario.log"
-        cp -r "$K8S_STATE/log" "$logs/$scenario-rig" || true
+        printf '%-24s FAILED  %s; see %s\n' "$scenario" "$(grep -m 1 '^failed' "$logs/run.log")" "$logs"
+        cp -r "$K8S_STATE/log" "$logs/rig" || true
     fi
     if [ $code != 0 ] || [ -e "$place/stalled" ]; then failures=$((failures + 1)); fi
     rm -f "$place/stalled"

@@ -69,6 +69,7 @@ expect_nothing_lost() {
         fail "the program has exited: $(kubectl logs program --previous | tail -n 3)"
     program_stall=$(longest_stall program "$program_mark") || fail "the program has lost data"
     kvs_stall=$(longest_stall kvs "$kvs_mark") || fail "rum-kvs has lost data"
+    # shellcheck disable=SC2034 # the scenarios print it
     verdict="nothing lost; longest stall $program_stall ms (program), $kvs_stall ms (rum-kvs)"
 }
 

@@ -12,6 +12,8 @@ internal sealed class GatewayOpener(
     ILogger<GatewayOpener> log
 ) : ILifecycleParticipant<ISiloLifecycle>
 {
+    private static readonly TimeSpan PatienceMax = TimeSpan.FromSeconds(1);
+
     private GrainLink? _opened;
 
     /// <inheritdoc/>
@@ -22,7 +24,8 @@ internal sealed class GatewayOpener(
             _ =>
             {
                 // A command may meet two silos that wait for a grain, and should not outlast the failure timeout.
-                _opened = new GrainLink(grains, ActiveSilos, node.Settings.Suspect / 2, log);
+                TimeSpan patience = node.Settings.Suspect / 2;
+                _opened = new GrainLink(grains, ActiveSilos, patience < PatienceMax ? patience : PatienceMax, log);
                 gateway.Open(_opened);
                 return Task.CompletedTask;
             },

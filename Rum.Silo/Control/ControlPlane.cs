@@ -268,11 +268,11 @@ public sealed partial class ControlPlane : IControlSink, IDisposable
                 Answer(request, known);
             return;
         }
+        _plane.BeginCarrying();
         carrier.Carry(decoded, answer =>
         {
             _memory.End(request, answer);
-            if (answer is CommandAnswer)
-                _plane.NoteCarried();
+            _plane.EndCarrying(answer);
             if (answer is not null)
                 Answer(request, answer);
             else if (!_stopping)

@@ -13,6 +13,9 @@ internal sealed partial class PlaneState
     // With --plane orleans, a silo that is ready has a gateway, unless Orleans takes longer than this to start.
     private const long ReadinessWaitMs = 30_000;
 
+    // A carrier hands back what takes too long, but it needs the thread pool for that, and the static plane does not.
+    private const long StallMs = 1500;
+
     private readonly PlaneSettings _settings;
     private readonly bool _hasConnection;
     private readonly ILogger _log;
@@ -23,6 +26,8 @@ internal sealed partial class PlaneState
     private volatile bool _delaysReadiness;
     private int _bypassing;
     private long _bypassed;
+    private int _carrying;
+    private long _progressMs;
 
     /// <summary>A silo that is given a carrier is embedded in an Orleans silo, and ignores the record.</summary>
     public PlaneState(SiloSettings? settings, IRequestCarrier? carrier, ILogger log)
@@ -49,10 +54,11 @@ internal sealed partial class PlaneState
     public int ActiveSilos { get; set; }
 
     /// <summary>Why commands cannot go through grains although the silo runs Orleans; otherwise empty.</summary>
-    public string Trouble => _running is var running && running.Carrier is { } carrier ? carrier.Trouble : running.Why;
+    public string Trouble => TroubleOf(_running);
 
     /// <summary>What forwards commands to the grains now; null: they go directly to the council.</summary>
-    public IRequestCarrier? Carrier => _running.Carrier is { Trouble.Length: 0 } carrier ? carrier : null;
+    public IRequestCarrier? Carrier =>
+        _running is var running && TroubleOf(running).Length == 0 ? running.Carrier : null;
 
     /// <summary>Commands that went directly to the council although the silo runs Orleans.</summary>
     public long Bypassed => Interlocked.Read(ref _bypassed);
@@ -108,10 +114,24 @@ internal sealed partial class PlaneState
     /// <summary>The silo should run Orleans and cannot.</summary>
     public void Fail(PlaneChoice choice, string why) => _running = new Running(choice, null, why);
 
-    /// <summary>A command went through a grain.</summary>
-    public void NoteCarried()
+    /// <summary>A request is given to the carrier. One thread.</summary>
+    public void BeginCarrying()
     {
-        if (Volatile.Read(ref _bypassing) == 1 && Interlocked.Exchange(ref _bypassing, 0) == 1)
+        if (Volatile.Read(ref _carrying) == 0)
+            Volatile.Write(ref _progressMs, Environment.TickCount64);
+        Interlocked.Increment(ref _carrying);
+    }
+
+    /// <summary>The carrier has answered it, or handed it back.</summary>
+    public void EndCarrying(CouncilAnswer? answer)
+    {
+        Volatile.Write(ref _progressMs, Environment.TickCount64);
+        Interlocked.Decrement(ref _carrying);
+        if (
+            answer is CommandAnswer
+            && Volatile.Read(ref _bypassing) == 1
+            && Interlocked.Exchange(ref _bypassing, 0) == 1
+        )
             LogCarried();
     }
 
@@ -124,6 +144,13 @@ internal sealed partial class PlaneState
         if (Trouble is { Length: > 0 } trouble && Interlocked.Exchange(ref _bypassing, 1) == 0)
             LogBypassing(trouble);
     }
+
+    private string TroubleOf(Running running) =>
+        running.Carrier is null ? running.Why
+        : running.Carrier.Trouble is { Length: > 0 } trouble ? trouble
+        : Volatile.Read(ref _carrying) > 0 && Environment.TickCount64 - Volatile.Read(ref _progressMs) > StallMs
+            ? "the Orleans host makes no progress"
+        : "";
 
     [LoggerMessage(800, LogLevel.Information, "commands bypass the grains and go directly to the council: {Reason}")]
     private partial void LogBypassing(string reason);

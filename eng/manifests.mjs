@@ -5,8 +5,10 @@ import { readFileSync } from "node:fs";
 
 const require = createRequire(process.env.NODE_PATH + "/");
 const documents = require("yaml").parseAllDocuments(readFileSync(0, "utf8")).map((document) => document.toJS()).filter(Boolean);
+const sortKeys = (_, value) =>
+  value?.constructor === Object ? Object.fromEntries(Object.entries(value).sort(([a], [b]) => (a < b ? -1 : 1))) : value;
 if (process.argv[2] === "list") {
-  for (const text of documents.map((one) => JSON.stringify(one)).sort()) console.log(text);
+  for (const text of documents.map((one) => JSON.stringify(one, sortKeys)).sort()) console.log(text);
   process.exit();
 }
 for (const { apiVersion, kind, ...rest } of documents) {

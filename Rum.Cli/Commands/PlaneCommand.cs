@@ -92,10 +92,20 @@ internal static class PlaneCommand
         var waited = Stopwatch.StartNew();
         for (string said = ""; ; await Task.Delay(Pause, cancellation))
         {
-            ClusterStatus status = await DescribeAsync(council);
-            string[] waiting = [.. Waiting(status, choice)];
-            if (waiting.Length == 0)
-                return status;
+            string[] waiting;
+            string progress;
+            try
+            {
+                ClusterStatus status = await DescribeAsync(council);
+                waiting = [.. Waiting(status, choice)];
+                if (waiting.Length == 0)
+                    return status;
+                progress = $"waiting for {waiting.Length} of {Silos(status).Count()} silos to switch";
+            }
+            catch (CommandFailedException e) when (e.ExitCode == ExitCode.NoSilo)
+            {
+                (waiting, progress) = ([e.Message], "the plane is recorded; waiting for the council to answer again");
+            }
             if (waited.Elapsed > Patience)
             {
                 throw new CommandFailedException(
@@ -104,7 +114,6 @@ internal static class PlaneCommand
                         + $"trying and serve programs meanwhile. {string.Join("; ", waiting.Take(3))}"
                 );
             }
-            string progress = $"waiting for {waiting.Length} of {Silos(status).Count()} silos to switch";
             if (progress != said)
                 await Console.Error.WriteLineAsync(said = progress);
         }

@@ -46,7 +46,7 @@ internal sealed partial class GrainLink(
         {
             Volatile.Write(
                 ref _trouble,
-                $"the Orleans silo at {silo.Endpoint} does not answer; check that the silos can reach that TCP port"
+                $"a grain on {silo.Endpoint} does not answer; check that all silos can reach each other's TCP port"
             );
             if (Environment.TickCount64 >= warnAtMs)
             {

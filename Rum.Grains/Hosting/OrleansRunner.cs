@@ -121,7 +121,7 @@ public sealed partial class OrleansRunner(SiloNode node, GrainGateway gateway, I
     private async Task EndAsync(OrleansHost host, CancellationToken stop)
     {
         Task ending = host.EndAsync(host.Fatal.IsCompleted ? TimeSpan.Zero : StopPatience);
-        await ending.WaitAsync(stop).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        await ending.WaitAsync(StartPatience, stop).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         try
         {
             await ending.WaitAsync(StopPatience, CancellationToken.None);

@@ -1,3 +1,4 @@
+using System.Reflection;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 
@@ -8,6 +9,8 @@ namespace Rum.Grains.Hosting;
 /// <param name="fatal">Completes with the cause when the host cannot go on.</param>
 internal sealed class OrleansHost(IHost host, Task<string> fatal)
 {
+    private static readonly TimeSpan DisposePatience = TimeSpan.FromSeconds(10);
+
     private Task _starting = Task.CompletedTask;
 
     public IServiceProvider Services => host.Services;
@@ -26,17 +29,23 @@ internal sealed class OrleansHost(IHost host, Task<string> fatal)
         using var graceful = new CancellationTokenSource(grace);
         try
         {
-            // Orleans refuses to stop a silo that has not finished starting, which then keeps its ports. And the
-            // directory of a silo that is disposed before it has stopped spins on a CPU forever.
-            await (
-                _starting.IsCompletedSuccessfully
-                    ? host.StopAsync(graceful.Token)
-                    : Services.GetRequiredService<ISiloLifecycleSubject>().OnStop(new CancellationToken(canceled: true))
-            );
+            await (_starting.IsCompletedSuccessfully ? host.StopAsync(graceful.Token) : StopUnstartedAsync());
         }
         finally
         {
-            await ((IAsyncDisposable)host).DisposeAsync();
+            await ((IAsyncDisposable)host).DisposeAsync().AsTask().WaitAsync(DisposePatience);
         }
+    }
+
+    // Orleans refuses to stop a silo that has not finished starting. It then keeps its ports, and once it is disposed
+    // its directory spins on a CPU forever. So the lifecycle is stopped directly.
+    private async Task StopUnstartedAsync()
+    {
+        await Services.GetRequiredService<ISiloLifecycleSubject>().OnStop(new CancellationToken(canceled: true));
+        // Disposing the silo now waits for a signal that only its own StopAsync gives.
+        var silo = Services.GetRequiredService<Orleans.Runtime.Silo>();
+        FieldInfo? signal = silo.GetType()
+            .GetField("siloTerminatedTask", BindingFlags.Instance | BindingFlags.NonPublic);
+        (signal?.GetValue(silo) as TaskCompletionSource<int>)?.TrySetResult(0);
     }
 }

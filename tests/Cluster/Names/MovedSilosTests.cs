@@ -31,7 +31,7 @@ public sealed class MovedSilosTests
         silos.Start(1, host: 5, dns: [1, 2, 3]);
         silos.Start(2, host: 6, dns: []);
         silos.Resolve(0, 4, 5, 6);
-        silos.Resolve(1, 5);
+        silos.Resolve(1, 5, 6);
         silos.Resolve(2, 4);
         Volatile.Write(ref clientDns, [4, 5, 6]);
         await AllVoteAtAsync(client, silos, 4, 5, 6);

@@ -114,6 +114,28 @@ public sealed class ClusteringTests
         await TableGoesAwayAsync(born, first, () => Server.StartAsync(redis, arguments, "Ready to accept connections"));
     }
 
+    [Fact]
+    public async Task A_host_that_fails_late_in_its_start_is_ended_and_the_next_one_joins()
+    {
+        Assert.SkipUnless(Soak.Runs, "Orleans tries for a minute to write to the missing table: make soak");
+        string redis = Find("redis-server", "/usr/bin");
+        int port = Ports.Free();
+        string connection = $"127.0.0.1:{port},connectTimeout=500,connectRetry=0";
+        await using var silos = new OrleansProcesses(
+            1,
+            ["--clustering", "redis", "--connection", connection, "--log-level", "debug"]
+        );
+        silos.Cluster.Start(0);
+        await silos.Cluster.Silo(0).WaitForErrorAsync("Orleans failed to start");
+        using Server table = await Server.StartAsync(
+            redis,
+            ["--port", $"{port}", "--bind", "127.0.0.1", "--save", ""],
+            "Ready to accept connections"
+        );
+        await silos.Cluster.Silo(0).WaitForErrorAsync("Orleans has joined its cluster");
+        Assert.DoesNotContain("the Orleans host did not stop in time", silos.Cluster.Silo(0).Errors);
+    }
+
     private static async Task StayApartAsync(OrleansProcesses born, OrleansProcesses before, int port)
     {
         // What silos of before look for is the table's old name, as programs do that find their gateways there.

@@ -69,10 +69,9 @@ public sealed class PlaneTests
         {
             string said = await PlaneAsync(cluster, 0, plane);
             Assert.Equal(plane == "orleans", said.Contains($"overrides it on: {cluster.Address(1)}"));
-            Assert.Equal(
-                [plane, "static"],
-                (await cluster.StatusAsync()).Silos.Select(static silo => silo.Plane!.Name)
-            );
+            Dictionary<string, SiloReport> silos = (await cluster.StatusAsync()).Silos.ToDictionary(silo => silo.Name);
+            Assert.Equal(plane, silos[$"{cluster.Address(0)}"].Plane!.Name);
+            Assert.Equal("static", silos[$"{cluster.Address(1)}"].Plane!.Name);
             long calls = await CounterAsync(cluster, "rum.grains.segment.create");
             await allocator.GoesOnAsync();
             if (plane == "orleans")

@@ -40,8 +40,8 @@ public static class Problems
     /// <summary>Why a silo that is being emptied can't be, or empty: it isn't, or its pages are on their way.</summary>
     public static string Drain(ClusterReport cluster, SiloReport silo)
     {
-        // While somebody learns it goes on, and what is still to be dropped makes room. But sparse pages are not charged
-        // in advance, so a silo can fill up before it has all of them.
+        // While somebody learns it goes on, and what is still to be dropped makes room. But sparse pages are not
+        // charged in advance, so a silo can fill up before it has all of them.
         bool Receives(SiloReport one) => one.ShardsLearning > 0 && (silo.SparseBytes == 0 || Free(one) > 0);
         if (
             silo.State != "draining"

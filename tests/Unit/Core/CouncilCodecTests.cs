@@ -29,6 +29,8 @@ public sealed class CouncilCodecTests
                 Assert.Equal(extents.Extents, Assert.IsType<AuditExtents>(back).Extents);
             else if (request is CommandRequest { Command: ImportTenants import })
                 Assert.Equal(import.State, Assert.IsType<ImportTenants>(((CommandRequest)back).Command).State);
+            else if (request is CommandRequest { Command: PutMembershipRow or RemoveMembershipRows } change)
+                Assert.Equivalent(change.Command, Assert.IsType<CommandRequest>(back).Command, strict: true);
             else if (request is SiloHeartbeat { Facts: { } facts } beat)
             {
                 SiloFacts read = Assert.IsType<SiloHeartbeat>(back).Facts!;
@@ -41,8 +43,8 @@ public sealed class CouncilCodecTests
             Assert.False(RequestCodec.TryDecode(buffer.AsSpan(0, length + 1), out _));
             Assert.Equal(-1, RequestCodec.Encode(buffer.AsSpan(0, length - 1), request));
         }
-        // 35 commands that travel, 15 queries.
-        Assert.Equal(50, seen.Count);
+        // 39 commands that travel, 17 queries.
+        Assert.Equal(56, seen.Count);
     }
 
     [Fact]

@@ -192,8 +192,7 @@ scenario_upgrade() {
     status_is 'all(.silos[]; .version != "0.1.0" and .capacity_bytes == 8589934592)'
     [ "$(secrets)" = "$keys" ] || fail "the secrets have changed"
     status_is 'all(.silos[], .; .plane.name == "static")'
-    # The limit is for the silos' restarts. The clients of rum-kvs also wait while its successor loads the store.
-    report helm-upgrade "$verdict, whose own pod is replaced; the plane is still static" "$program_stall"
+    report helm-upgrade "$verdict, whose own pod is replaced; the plane is still static" "$program_stall" "$kvs_stall"
 
     mark
     manual 'rum cluster plane orleans'

@@ -12,6 +12,12 @@ public interface IDriver : IDisposable
     DriverTraits Traits { get; }
 
     /// <summary>
+    /// Payload bytes that fit in one frame to this peer now. It follows the path's MTU, so it may be above or below
+    /// <see cref="DriverTraits.MaxPayload"/>. A frame that was built before it fell may be lost.
+    /// </summary>
+    int MaxPayloadTo(PeerAddress peer) => Traits.MaxPayload;
+
+    /// <summary>
     /// Sends a burst. Returns how many frames of the front were taken (back-pressure may take fewer, also none). Header
     /// and payload are the caller's again on return. A frame to a peer that is gone counts as taken, and is lost.
     /// </summary>

@@ -112,6 +112,9 @@ public sealed unsafe class SealedDriver : IDriver
     public static IDriver Unwrap(IDriver driver) => driver is SealedDriver keyed ? keyed.Inner : driver;
 
     /// <inheritdoc/>
+    public int MaxPayloadTo(PeerAddress peer) => Inner.MaxPayloadTo(peer);
+
+    /// <inheritdoc/>
     public int Send(ReadOnlySpan<TxFrame> frames)
     {
         int sent = _sealer.Send(frames, NowNs);

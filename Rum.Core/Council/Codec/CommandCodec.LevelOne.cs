@@ -61,9 +61,7 @@ public static partial class CommandCodec
                 break;
             case RemoveMembershipRows it:
                 to.U8((byte)Kind.RemoveMembershipRows);
-                to.U32((uint)it.Tags.Count);
-                foreach (ulong tag in it.Tags)
-                    to.U64(tag);
+                RecoveryCodec.WriteNumbers(ref to, it.Tags);
                 break;
             case ImportTenants it:
                 to.U8((byte)Kind.ImportTenants);

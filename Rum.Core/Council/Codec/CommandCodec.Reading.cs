@@ -29,7 +29,7 @@ public static partial class CommandCodec
             Kind.SetPlane => new SetPlane(PlaneCodec.ReadChoice(ref from)),
             Kind.PutMembershipRow => new PutMembershipRow(PlaneCodec.ReadRow(ref from), from.U64(), (int)from.U32()),
             Kind.TouchMembershipRow => new TouchMembershipRow(PlaneCodec.ReadKey(ref from), from.I64()),
-            Kind.RemoveMembershipRows => new RemoveMembershipRows(ReadNumbers(ref from)),
+            Kind.RemoveMembershipRows => new RemoveMembershipRows(RecoveryCodec.ReadNumbers(ref from)),
             Kind.AdmitTenant => new AdmitTenant(from.String()),
             Kind.BindTenant => new BindTenant(from.String(), new KeyOwner(from.U32())),
             Kind.RevokeTenantKeys => new RevokeTenantKeys(from.String(), from.U32()),
@@ -69,7 +69,7 @@ public static partial class CommandCodec
             ),
             Kind.Free => new Free(new SessionId(from.U64()), new SegmentId(from.U64()), from.U128()),
             Kind.OfferSeat => new OfferSeat(new SiloId(from.U16()), new Incarnation(from.U64()), from.U64()),
-            Kind.ChangeCouncil => new ChangeCouncil(from.U64(), ReadNumbers(ref from)),
+            Kind.ChangeCouncil => new ChangeCouncil(from.U64(), RecoveryCodec.ReadNumbers(ref from)),
             Kind.LimitCouncil => new LimitCouncil(from.U8()),
             Kind.BeginSnapshot => new BeginSnapshot(from.String(), from.I64()),
             Kind.CutSnapshot => new CutSnapshot(from.U64(), from.U64(), from.U64(), from.U64(), from.U32()),
@@ -119,13 +119,5 @@ public static partial class CommandCodec
         for (int i = 0; i < incarnations.Length; i++)
             incarnations[i] = new SiloLife(new SiloId(from.U16()), new Incarnation(from.U64()));
         return incarnations;
-    }
-
-    private static ulong[] ReadNumbers(ref SpanReader from)
-    {
-        ulong[] numbers = new ulong[from.Count(8)];
-        for (int i = 0; i < numbers.Length; i++)
-            numbers[i] = from.U64();
-        return numbers;
     }
 }

@@ -156,9 +156,7 @@ public static partial class CommandCodec
             case ChangeCouncil it:
                 to.U8((byte)Kind.ChangeCouncil);
                 to.U64(it.Since);
-                to.U32((uint)it.Seats.Count);
-                foreach (ulong seat in it.Seats)
-                    to.U64(seat);
+                RecoveryCodec.WriteNumbers(ref to, it.Seats);
                 break;
             case LimitCouncil it:
                 to.U8((byte)Kind.LimitCouncil);

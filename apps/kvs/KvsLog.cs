@@ -19,4 +19,10 @@ internal static partial class KvsLog
         Message = "stopping: flushing to the silos; a second signal exits at once"
     )]
     public static partial void Stops(ILogger logger);
+
+    [LoggerMessage(
+        Level = LogLevel.Information,
+        Message = "the takeover will be slower, as the warm-up failed: {Cause}"
+    )]
+    public static partial void NotWarm(ILogger logger, string cause);
 }

@@ -17,7 +17,13 @@ internal static class KvsProgram
     private static readonly TimeSpan Progress = TimeSpan.FromSeconds(2);
 
     public static Task<int> RunAsync(KvsSettings settings, CancellationToken stop) =>
-        ServerProgram.RunAsync(Name, settings.Server, (start, token) => ServeAsync(settings, start, token), stop);
+        ServerProgram.RunAsync(
+            Name,
+            settings.Server,
+            (start, token) => ServeAsync(settings, start, token),
+            stop,
+            (client, logger) => WarmUp.RunAsync(client, settings.Server, logger, stop)
+        );
 
     private static async Task ServeAsync(KvsSettings settings, ServerStart start, CancellationToken stop)
     {

@@ -34,7 +34,7 @@ internal static partial class ServerDirectory
     /// <param name="copies">In how many silos each page is where the store is new; 0: as the cluster is
     /// configured.</param>
     /// <param name="lease">The session's lease.</param>
-    /// <param name="standby">Null if it does not wait; otherwise what answers probes meanwhile.</param>
+    /// <param name="standby">Null if it does not wait; otherwise called once, when it begins to wait.</param>
     /// <param name="logger">Hears that it waits.</param>
     /// <param name="stop">Ends the waiting.</param>
     public static async Task<RumDirectory> OpenAsync(
@@ -43,7 +43,7 @@ internal static partial class ServerDirectory
         string name,
         int copies,
         TimeSpan lease,
-        StandbyPages? standby,
+        Func<Task>? standby,
         ILogger logger,
         CancellationToken stop
     )
@@ -59,7 +59,7 @@ internal static partial class ServerDirectory
             {
                 if (said)
                     continue;
-                await standby.StartAsync(stop);
+                await standby();
                 StandsBy(logger, name, e.Message);
                 said = true;
             }

@@ -17,11 +17,13 @@ internal static class ServerProgram
     /// <param name="settings">Its settings.</param>
     /// <param name="serve">Serves until <see cref="ServerStart.Ended"/>.</param>
     /// <param name="stop">Ends it.</param>
+    /// <param name="warmUp">Prepares a standby for a quick takeover, before it reports that it stands by.</param>
     public static async Task<int> RunAsync(
         string program,
         ServerSettings settings,
         Func<ServerStart, CancellationToken, Task> serve,
-        CancellationToken stop
+        CancellationToken stop,
+        Func<RumClient, ILogger, Task>? warmUp = null
     )
     {
         using var lines = new LineLoggerProvider(settings.LogLevel, settings.LogJson);
@@ -47,13 +49,19 @@ internal static class ServerProgram
                 ServerDirectory.EndNow(program)
             );
             await using StandbyPages? standby = settings.Standby ? new StandbyPages(settings, loggers) : null;
+            async Task StandByAsync()
+            {
+                if (warmUp is not null)
+                    await warmUp(client, logger);
+                await standby!.StartAsync(stop);
+            }
             await using RumDirectory directory = await ServerDirectory.OpenAsync(
                 client,
                 program[(program.IndexOf('-') + 1)..],
                 settings.Name,
                 settings.Copies,
                 settings.Lease,
-                standby,
+                standby is null ? null : StandByAsync,
                 logger,
                 stop
             );

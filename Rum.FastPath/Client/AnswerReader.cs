@@ -2,6 +2,7 @@ using System.Runtime.CompilerServices;
 using Rum.Core;
 using Rum.FastPath.Drivers;
 using Rum.FastPath.Frames;
+using Rum.FastPath.Keys;
 
 namespace Rum.FastPath.Client;
 
@@ -20,8 +21,22 @@ internal sealed unsafe class AnswerReader(
     TakeOvers takeOvers,
     LandingBuffers landing,
     StrongBox<PageClientCounters> counts
-)
+) : IPagePlaces
 {
+    /// <inheritdoc/>
+    public byte* Claim(FrameHeader* header)
+    {
+        if (header->Type != FrameType.ReadAnswer || !IsWaitedFor(header))
+            return null;
+        RequestSlot* slot = slots[(int)header->Slot];
+        ulong place = header->Page - slot->Page,
+            bit = 1UL << (int)place;
+        if (slot->Into == null || place >= slot->Count || (slot->Pending & ~slot->Claimed & bit) == 0)
+            return null;
+        slot->Claimed |= bit;
+        return slot->Into + (place << Layout.PageShift);
+    }
+
     /// <summary>Takes what a port has received; returns how many pages ended by it.</summary>
     public int Receive(ClientPort port, long nowNs, Span<PageCompletion> completions)
     {
@@ -98,7 +113,12 @@ internal sealed unsafe class AnswerReader(
         // Refusals may come of another generation: they are what says so.
         if (good && header->Generation != routes.Map!.FrameGeneration)
             return IsLate();
-        peer.Answered(slot->Resent || slot->FirstSentNs == 0 ? -1 : nowNs - slot->FirstSentNs);
+        // Only a request's first reply: the others would count a page that was lost between them as delay.
+        bool measures =
+            !slot->Resent
+            && slot->FirstSentNs != 0
+            && (slot->Kind != RequestKind.Read || (slot->Pending == slot->AllPages && slot->FirstAssembly < 0));
+        peer.Answered(measures ? nowNs - slot->FirstSentNs : -1);
         peer.HeardNs = nowNs;
         peer.AvoidUntilNs = 0;
         if (header->Credits > 0)
@@ -118,8 +138,7 @@ internal sealed unsafe class AnswerReader(
         }
         if (header->Epoch != slot->Epoch)
             return IsLate();
-        if (slot->Count > 1 && slot->State == RequestState.Sent)
-            sender.PartCame(peer, index, nowNs);
+        sender.Answered(peer, index, header->Page - slot->Page, nowNs);
         return slot->Kind == RequestKind.Read
             ? HandlePage(index, ref frame, header, nowNs, out completion)
             : HandleAcknowledgement(index, header, out completion);
@@ -206,6 +225,7 @@ internal sealed unsafe class AnswerReader(
         counts.Value.PagesRead++;
         if (completion.Image != null)
             lengths.NoteRead(routes.Peers[slot->Peer], slot, header, nowNs);
+        RequestSender.PageCame(routes.Peers[slot->Peer], slot);
         slot->Pending &= ~(1UL << (int)place);
         if (slot->Pending == 0)
             router.End(index);
@@ -220,7 +240,10 @@ internal sealed unsafe class AnswerReader(
         if (place >= slot->Count || header->PageVersion != new PageVersion(slot->Token, slot->Sequence))
             return IsLate();
         if (slot->Kind == RequestKind.Write && slot->Image != null)
+        {
             FrameLengths.NoteWritten(routes.Peers[slot->Peer], slot);
+            RequestSender.WriteCame(routes.Peers[slot->Peer], slot);
+        }
         if (slot->Kind == RequestKind.Write && header->Count < slot->Count && !router.EndOfPage(index, (int)place))
             return false;
         if (slot->Parent >= 0 && !router.EndOfLeg(index, out index))

@@ -8,7 +8,7 @@ namespace Rum.FastPath.Client;
 /// One incarnation of a silo as the page client sees it: its way, its measured round trip (RFC 6298), its credits, and
 /// the requests that it has.
 /// </summary>
-internal sealed class ClientPeer(
+internal sealed unsafe class ClientPeer(
     Incarnation incarnation,
     ClientPort port,
     PeerAddress address,
@@ -17,6 +17,9 @@ internal sealed class ClientPeer(
 {
     private const int BackOffMax = 8;
     private const int ProbesMax = 2;
+
+    // Pages beyond its credits that reads on demand may have in flight.
+    private const int DemandCredits = 16;
 
     private readonly long _resendMin = port.Driver.Traits.Reliable ? options.ReliableResendNsMin : options.ResendNsMin;
     private readonly long _resendMax = Math.Max(
@@ -27,6 +30,7 @@ internal sealed class ClientPeer(
     private long _smoothed,
         _variation;
     private long _probeAfter = long.MaxValue >> ProbesMax;
+    private long _order;
     private int _backOff;
 
     public Incarnation Incarnation => incarnation;
@@ -38,7 +42,10 @@ internal sealed class ClientPeer(
     /// <summary>See <see cref="SiloRoute.WritePages"/>.</summary>
     public int WritePages { get; init; } = 1;
 
-    public SlotList Queue = SlotList.Empty;
+    /// <summary>Its queues: reads on demand, other reads, and all other requests.</summary>
+    public SlotList Demands = SlotList.Empty,
+        Reads = SlotList.Empty,
+        Changes = SlotList.Empty;
 
     public SlotList Sent = SlotList.Empty;
 
@@ -46,6 +53,16 @@ internal sealed class ClientPeer(
     public int InFlight { get; set; }
 
     public int Credits { get; set; } = options.InitialCredits;
+
+    public bool HasQueued => (Demands.First & Reads.First & Changes.First) >= 0;
+
+    /// <summary>The order of the request that was sent last.</summary>
+    public long LastSent { get; set; }
+
+    /// <summary>The position, among all pages that it was asked for, of the latest one that it has answered.</summary>
+    public long LastAnswered { get; set; }
+
+    public BaseRoundTrip BaseRoundTrip;
 
     /// <summary>When it was last heard; 0 before.</summary>
     public long HeardNs { get; set; }
@@ -77,9 +94,24 @@ internal sealed class ClientPeer(
     public bool Turned { get; set; }
 
     /// <summary>Whether one write may have many pages there now.</summary>
-    public bool TakesMany => WritePages > 1 && port.LongPart == Layout.PageSize && !Sending.Narrow;
+    public bool TakesMany => WritePages > 1 && LongPart == Layout.PageSize && !Sending.Narrow;
 
-    public bool HasCredit(int pages) => InFlight == 0 || InFlight + pages <= Credits;
+    /// <summary>Bytes of a page in a frame, by the path's MTU as the driver knows it now.</summary>
+    public int LongPart => FrameCodec.PagePart(port.Driver.MaxPayloadTo(address));
+
+    /// <summary>The same where the path carries short frames only.</summary>
+    public int ShortPart => Math.Min(LongPart, FrameCodec.ShortPayload);
+
+    /// <summary>It has missed two timeouts in a row, which congestion alone hardly explains.</summary>
+    public bool IsUnresponsive => Unanswered >= 2;
+
+    public ref SlotList QueueOf(RequestSlot* slot) =>
+        ref slot->OnDemand ? ref Demands : ref slot->Kind == RequestKind.Read ? ref Reads : ref Changes;
+
+    public long NextOrder() => ++_order;
+
+    public bool HasCredit(int pages, bool onDemand) =>
+        InFlight == 0 || InFlight + pages <= Credits + (onDemand ? DemandCredits : 0);
 
     /// <summary>Whether others are asked first, where a page has several replicas.</summary>
     public bool IsSilent(long nowNs) => port.Hung || Relay != null || nowNs < AvoidUntilNs;

@@ -1,13 +1,12 @@
 using Rum.FastPath.Direct;
 using Rum.FastPath.Drivers;
-using Rum.FastPath.Frames;
 
 namespace Rum.FastPath.Client;
 
 /// <summary>One driver of the page client: its burst of received frames and the frames to send.</summary>
-internal sealed class ClientPort(IDriver driver) : IDisposable
+internal sealed unsafe class ClientPort(IDriver driver) : IDisposable
 {
-    public const int Burst = 32;
+    public const int Burst = 64;
 
     // So many pages are read between two looks, each a system call, whether the silo still lives.
     private const int PagesPerLook = 32;
@@ -16,7 +15,7 @@ internal sealed class ClientPort(IDriver driver) : IDisposable
 
     public IDriver Driver { get; } = driver;
 
-    public FrameLink Link { get; } = new(driver);
+    public FrameLink Link { get; } = new(driver) { GroupsByPeer = driver.Traits.SendCostsSystemCall };
 
     public RxFrame[] Rx { get; } = new RxFrame[Burst];
 
@@ -28,13 +27,30 @@ internal sealed class ClientPort(IDriver driver) : IDisposable
     /// <summary>Whether frames can get lost, and so long ones only.</summary>
     public bool Lossy { get; } = !driver.Traits.Reliable;
 
-    /// <summary>Bytes of a page in a frame.</summary>
-    public int LongPart { get; } = FrameCodec.PagePart(driver.Traits.MaxPayload);
-
-    /// <summary>The same where the way carries short frames only.</summary>
-    public int ShortPart { get; } = FrameCodec.PagePart(Math.Min(driver.Traits.MaxPayload, FrameCodec.ShortPayload));
-
     public DirectReader? Direct { get; } = driver.Direct;
+
+    /// <summary>For the pages that silos send.</summary>
+    public CongestionWindow Incoming { get; } = new();
+
+    /// <summary>For the pages that are written to them.</summary>
+    public CongestionWindow Outgoing { get; } = new();
+
+    /// <summary>When pacing lets the next request go.</summary>
+    public long DueNs => Math.Min(Incoming.DueNs, Outgoing.DueNs);
+
+    /// <inheritdoc cref="CongestionWindow.ForgetDue"/>
+    public void ForgetDue()
+    {
+        Incoming.ForgetDue();
+        Outgoing.ForgetDue();
+    }
+
+    /// <summary>The window that limits a request; null if it moves no page, or the driver loses nothing.</summary>
+    public CongestionWindow? WindowFor(RequestSlot* slot) =>
+        !Lossy ? null
+        : slot->Kind == RequestKind.Read ? Incoming
+        : slot->Image != null ? Outgoing
+        : null;
 
     /// <summary>A page was read directly. True: it is time to look whether the peer is still there.</summary>
     public bool LooksNow()

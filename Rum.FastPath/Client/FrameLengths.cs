@@ -19,7 +19,7 @@ internal sealed unsafe class FrameLengths(PageClientOptions options, StrongBox<P
         if (slot->Frames != SlotFrames.Long || (slot->Late == 0 && slot->FirstSentNs != 0) || !port.Lossy)
             return;
         // What a silo answers with depends on its card, not on this one.
-        if (slot->Kind == RequestKind.Write && port.LongPart == port.ShortPart)
+        if (slot->Kind == RequestKind.Write && peer.LongPart <= FrameCodec.ShortPayload)
             return;
         ref PathWidth way = ref WidthOf(peer, slot);
         if (slot->Late >= LateMax || (slot->Late > 0 && way.Scouts(options.NowNs)))
@@ -77,7 +77,7 @@ internal sealed unsafe class FrameLengths(PageClientOptions options, StrongBox<P
     /// <summary>A page has come.</summary>
     public void NoteRead(ClientPeer peer, RequestSlot* slot, FrameHeader* header, long nowNs)
     {
-        if (slot->Frames == SlotFrames.Long || FrameCodec.FragmentSize(header) > FrameCodec.ShortPayload)
+        if (slot->Frames == SlotFrames.Long || !FrameCodec.CameShort(header))
             peer.Receiving.LongPassed();
         else if (slot->Frames == SlotFrames.ShortAfterLong)
             NoteSign(peer, slot, nowNs);

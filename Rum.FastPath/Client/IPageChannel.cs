@@ -31,6 +31,10 @@ public unsafe interface IPageChannel
     bool TryRead(in SegmentHandle segment, long page, int count, ulong cookie, byte* into) =>
         TryRead(segment, page, count, cookie);
 
+    /// <summary>The same for pages that a thread waits for: they go ahead of prefetches and writes.</summary>
+    bool TryReadOnDemand(in SegmentHandle segment, long page, int count, ulong cookie, byte* into) =>
+        TryRead(segment, page, count, cookie, into);
+
     /// <summary>
     /// Reads so many bytes of a page, behind <paramref name="skip"/>, by this very call, where they can be had without
     /// asking anybody. Ok: they are in <paramref name="into"/>. Zero: the page reads as zeros. NotReady:
@@ -106,8 +110,8 @@ public unsafe interface IPageChannel
     int Poll(long nowNs, Span<PageCompletion> completions);
 
     /// <summary>
-    /// How many landing buffers the channel wants in all now (0 where the driver brings its own memory): as many as a
-    /// burst may bring. It changes with the routes, in <see cref="Poll"/>.
+    /// How many landing buffers the channel wants in all now (0 where the driver brings its own memory). It changes
+    /// with the routes, in <see cref="Poll"/>.
     /// </summary>
     int LandingBuffers { get; }
 

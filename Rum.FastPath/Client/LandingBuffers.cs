@@ -9,6 +9,9 @@ namespace Rum.FastPath.Client;
 /// </summary>
 internal sealed unsafe class LandingBuffers
 {
+    // Each is a page less for the owner's cache. A burst has more frames, but most are fragments or have a place.
+    private const int PerPort = 32;
+
     private readonly nint[] _buffers = new nint[1024];
 
     /// <summary>Those that are here.</summary>
@@ -17,7 +20,7 @@ internal sealed unsafe class LandingBuffers
     /// <summary>As many as there may be.</summary>
     public int Capacity => _buffers.Length;
 
-    /// <summary>How many are wanted in all: as many as a burst may bring.</summary>
+    /// <summary>How many are wanted in all.</summary>
     public int Wanted { get; private set; }
 
     public void Add(byte* buffer)
@@ -28,7 +31,7 @@ internal sealed unsafe class LandingBuffers
 
     /// <summary>Other ports are there to be received from.</summary>
     public void SetPorts(ClientPort[] ports) =>
-        Wanted = Math.Min(ports.Count(static port => port.UsesLanding) * ClientPort.Burst, _buffers.Length);
+        Wanted = Math.Min(ports.Count(static port => port.UsesLanding) * PerPort, _buffers.Length);
 
     /// <summary>Gives so many frames of a port a buffer each, as far as there are any.</summary>
     public void Fill(ClientPort port, int frames)

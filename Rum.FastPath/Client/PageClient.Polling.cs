@@ -1,6 +1,7 @@
 using System.Numerics;
 using Rum.Core;
 using Rum.FastPath.Drivers;
+using Rum.FastPath.Keys;
 
 namespace Rum.FastPath.Client;
 
@@ -21,6 +22,8 @@ public sealed unsafe partial class PageClient
             if (_router.FirstFailed >= 0 || _direct.First >= 0)
                 return 0;
             long next = Math.Min(_router.NextRetryNs, _takeOvers.NextDueNs);
+            foreach (ClientPort port in _routes.Ports)
+                next = Math.Min(next, port.DueNs);
             foreach (ClientPeer peer in _routes.Peers)
             {
                 if (peer.Sent.First < 0)
@@ -69,12 +72,13 @@ public sealed unsafe partial class PageClient
             count += ReadDirectly(completions[count..]);
         foreach (ClientPeer peer in _routes.Peers)
         {
-            if (peer.Sent.First < 0 && peer.Queue.First < 0)
+            if (peer.Sent.First < 0 && !peer.HasQueued)
                 continue;
             if (_routes.AnyReplicated)
                 _router.MoveReads(peer, nowNs);
-            _sender.SendDue(peer, nowNs);
+            _sender.ResendDue(peer, nowNs);
         }
+        _sender.SendQueued();
         _router.RetryParked(nowNs);
         if (_takeOvers.Count > 0)
             count += _takeOvers.Advance(nowNs, completions[count..]);
@@ -121,15 +125,7 @@ public sealed unsafe partial class PageClient
         _slots.CheckFree(seen);
         _direct.CheckInvariants(seen);
         _relays.CheckInvariants();
-        foreach (ClientPeer peer in _routes.Peers)
-        {
-            _slots.CheckList(peer.Queue, RequestState.Queued, seen);
-            _slots.CheckList(peer.Sent, RequestState.Sent, seen);
-            int cost = 0;
-            for (int i = peer.Sent.First; i >= 0; i = _slots[i]->Next)
-                cost += _slots[i]->Cost;
-            Invariant.Check(cost == peer.InFlight);
-        }
+        _sender.CheckInvariants(seen);
         _router.CheckInvariants(seen);
         int used = 0;
         for (int i = 0; i < _slots.Count; i++)
@@ -149,6 +145,8 @@ public sealed unsafe partial class PageClient
         _router.Follow(change);
         ClientPort[] gone = _routes.Adopt(change);
         _landing.SetPorts(change.Ports);
+        foreach (ClientPort port in change.Ports)
+            (port.Driver as SealedDriver)?.DecryptInto(_answers);
         _relays.FollowRoutes(_frames.Session, _options.NowNs);
         foreach (ClientPort port in gone)
         {

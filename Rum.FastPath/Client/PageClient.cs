@@ -48,7 +48,7 @@ public sealed unsafe partial class PageClient : IPageChannel, IDisposable
         var lengths = new FrameLengths(_options, _counts);
         _frames = new RequestFrames(_slots, _assemblies, changes, _routes, fences);
         _relays = new Relays(_options, _routes, _counts);
-        _sender = new RequestSender(_options, _slots, _routes, _frames, lengths, _relays, _counts);
+        _sender = new RequestSender(_options, _slots, _assemblies, _routes, _frames, lengths, _relays, _counts);
         _direct = new DirectReads(_options, _slots, _assemblies, _routes, fences, _counts);
         _router = new RequestRouter(_options, _slots, _assemblies, changes, _routes, fences, _sender, _direct, _counts);
         _takeOvers = new TakeOvers(_options, _slots, _assemblies, _routes, fences, _sender, _router, _counts);
@@ -71,7 +71,7 @@ public sealed unsafe partial class PageClient : IPageChannel, IDisposable
     public int Capacity => _slots.Capacity;
 
     /// <inheritdoc/>
-    public int Outstanding => _slots.Used + _takeOvers.Count;
+    public int Outstanding => _slots.Used + _slots.PartsUsed + _takeOvers.Count;
 
     /// <summary>The session that requests name; set before the first request.</summary>
     public SessionId Session
@@ -110,19 +110,12 @@ public sealed unsafe partial class PageClient : IPageChannel, IDisposable
         TryRead(segment, page, count, cookie, null);
 
     /// <inheritdoc/>
-    public bool TryRead(in SegmentHandle segment, long page, int count, ulong cookie, byte* into)
-    {
-        ArgumentOutOfRangeException.ThrowIfGreaterThan((uint)(count - 1), (uint)(ReadPagesMax - 1), nameof(count));
-        int index = _slots.Take(segment, RequestKind.Read, page, count, cookie);
-        if (index < 0)
-            return false;
-        RequestSlot* slot = _slots[index];
-        slot->Pending = slot->AllPages;
-        slot->Cost = count;
-        slot->Into = into;
-        _router.Route(index);
-        return true;
-    }
+    public bool TryRead(in SegmentHandle segment, long page, int count, ulong cookie, byte* into) =>
+        TryRead(segment, page, count, cookie, into, onDemand: false);
+
+    /// <inheritdoc/>
+    public bool TryReadOnDemand(in SegmentHandle segment, long page, int count, ulong cookie, byte* into) =>
+        TryRead(segment, page, count, cookie, into, onDemand: true);
 
     /// <inheritdoc/>
     public PageStatus ReadNow(in SegmentHandle segment, long page, int skip, int bytes, byte* into) =>
@@ -212,6 +205,21 @@ public sealed unsafe partial class PageClient : IPageChannel, IDisposable
         _direct.Dispose();
         _assemblies.Dispose();
         _slots.Dispose();
+    }
+
+    private bool TryRead(in SegmentHandle segment, long page, int count, ulong cookie, byte* into, bool onDemand)
+    {
+        ArgumentOutOfRangeException.ThrowIfGreaterThan((uint)(count - 1), (uint)(ReadPagesMax - 1), nameof(count));
+        int index = _slots.Take(segment, RequestKind.Read, page, count, cookie);
+        if (index < 0)
+            return false;
+        RequestSlot* slot = _slots[index];
+        slot->Pending = slot->AllPages;
+        slot->Cost = count;
+        slot->Into = into;
+        slot->OnDemand = onDemand;
+        _router.Route(index);
+        return true;
     }
 
     private bool TryTrim(in SegmentHandle segment, long page, int count, ulong cookie, bool loses)

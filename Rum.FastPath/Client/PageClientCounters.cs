@@ -51,6 +51,9 @@ public struct PageClientCounters
     /// <summary>Requests sent once more on suspicion, before their time-out.</summary>
     public long Probes;
 
+    /// <summary>How often packet loss has shrunk a congestion window.</summary>
+    public long CongestionEvents;
+
     /// <summary>Reads that went to another replica because the first one was silent.</summary>
     public long ReadsMoved;
 

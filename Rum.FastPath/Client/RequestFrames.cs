@@ -29,13 +29,14 @@ internal sealed unsafe class RequestFrames(
         };
 
     /// <summary>
-    /// Adds a request's frames, by a way: the silo itself or one that passes them on. False: there is no room now.
+    /// Adds a request's frames, by a way: the silo itself or one that passes them on. Of a read, only the missing
+    /// pages whose bits are set in <paramref name="pages"/>. False: there is no room now.
     /// </summary>
-    public bool TryAdd(ClientPeer way, ClientPeer peer, int index, bool resend)
+    public bool TryAdd(ClientPeer way, ClientPeer peer, int index, bool resend, ulong pages)
     {
         RequestSlot* slot = slots[index];
         if (slot->Kind == RequestKind.Read)
-            return TryAddRead(way, peer, index, resend);
+            return TryAddRead(way, peer, index, resend, pages);
         if (slot->Kind == RequestKind.Write && slot->Image != null)
             return TryAddImages(way, peer, index, resend);
         FrameLink link = way.Port.Link;
@@ -93,7 +94,7 @@ internal sealed unsafe class RequestFrames(
         int pages = asOne ? slot->Count : 1,
             place = asOne ? 0 : BitOperations.TrailingZeroCount(slot->Pending),
             bytes = pages * Layout.PageSize;
-        int part = slot->Frames != SlotFrames.Long ? way.Port.ShortPart : way.Port.LongPart,
+        int part = slot->Frames != SlotFrames.Long ? way.ShortPart : way.LongPart,
             fragments = FrameCodec.FragmentsFor(bytes, part);
         byte* image = slot->Image + ((long)place * Layout.PageSize);
         // A relay may have cut the page into other fragments than these.
@@ -129,15 +130,17 @@ internal sealed unsafe class RequestFrames(
         slot->Count <= peer.WritePages
         && way == peer
         && slot->Frames == SlotFrames.Long
-        && peer.Port.LongPart == Layout.PageSize;
+        && peer.LongPart == Layout.PageSize;
 
     /// <summary>One frame per run of pages that miss wholly, one per page that misses fragments.</summary>
-    private bool TryAddRead(ClientPeer way, ClientPeer peer, int index, bool resend)
+    private bool TryAddRead(ClientPeer way, ClientPeer peer, int index, bool resend, ulong pages)
     {
         RequestSlot* slot = slots[index];
         FrameLink link = way.Port.Link;
         bool added = false;
-        for (ulong left = slot->Pending; left != 0; )
+        // The silo knows only its own end of the path.
+        FrameFlags size = way.LongPart <= FrameCodec.ShortPayload ? FrameFlags.Short : FrameFlags.None;
+        for (ulong left = slot->Pending & pages; left != 0; )
         {
             int first = BitOperations.TrailingZeroCount(left);
             ulong page = slot->Page + (ulong)first;
@@ -156,6 +159,7 @@ internal sealed unsafe class RequestFrames(
             if (!link.MakeRoom(1))
                 return added;
             FrameHeader* header = Begin(way, peer, index, FrameType.Read, resend);
+            header->Flags |= size;
             header->Page = page;
             header->Count = (ushort)run;
             header->Sequence = fragments;

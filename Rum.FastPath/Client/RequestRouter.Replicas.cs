@@ -43,14 +43,10 @@ internal sealed unsafe partial class RequestRouter
             }
             i = next;
         }
-        last = peer.Queue.Last;
-        for (int i = silent ? peer.Queue.First : -1; i >= 0; )
-        {
-            int next = i == last ? -1 : slots[i]->Next;
-            if (slots[i]->Others)
-                MoveRead(i);
-            i = next;
-        }
+        if (!silent)
+            return;
+        MoveQueued(peer.Demands);
+        MoveQueued(peer.Reads);
     }
 
     /// <summary>When the first read at a peer is to go elsewhere.</summary>
@@ -60,6 +56,18 @@ internal sealed unsafe partial class RequestRouter
             if (slots[i]->Others)
                 return MoveNs(slots[i], peer);
         return long.MaxValue;
+    }
+
+    /// <summary>Only those that are in the queue now: one that finds no other replica comes back to its end.</summary>
+    private void MoveQueued(SlotList queue)
+    {
+        for (int i = queue.First; i >= 0; )
+        {
+            int next = i == queue.Last ? -1 : slots[i]->Next;
+            if (slots[i]->Others)
+                MoveRead(i);
+            i = next;
+        }
     }
 
     private void Spread(int index, in ShardPlace place)

@@ -29,7 +29,7 @@ internal sealed unsafe partial class RequestRouter
                 fences[fence] = default;
             End(i);
         }
-        for (int i = 0; i < slots.Capacity; i++)
+        for (int i = 0; i < slots.Count; i = slots.NextRequest(i))
         {
             RequestSlot* slot = slots[i];
             if (slot->State != RequestState.Spread)

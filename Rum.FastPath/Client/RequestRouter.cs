@@ -159,7 +159,7 @@ internal sealed unsafe partial class RequestRouter(
     public int Cancel(ulong cookie)
     {
         int count = 0;
-        for (int i = 0; i < slots.Capacity; i++)
+        for (int i = 0; i < slots.Count; i = slots.NextRequest(i))
         {
             if (slots[i]->Cookie != cookie || slots[i]->State is RequestState.Free or RequestState.Failing)
                 continue;

@@ -1,14 +1,18 @@
+using System.Numerics;
 using System.Runtime.CompilerServices;
+using Rum.Core;
+using Rum.FastPath.Frames;
 
 namespace Rum.FastPath.Client;
 
 /// <summary>
-/// Requests at their silos: queued while credit or room is missing, sent, and sent again when nothing is heard. The
-/// lists stand with the silos.
+/// Requests at their silos: queued while the silo's credits, the congestion window or the driver have no room, and then
+/// sent. Reads on demand go first, and the others in their order. The lists are the peers'.
 /// </summary>
-internal sealed unsafe class RequestSender(
+internal sealed unsafe partial class RequestSender(
     PageClientOptions options,
     RequestTable slots,
+    PageAssemblies assemblies,
     RouteTable routes,
     RequestFrames frames,
     FrameLengths lengths,
@@ -16,15 +20,27 @@ internal sealed unsafe class RequestSender(
     StrongBox<PageClientCounters> counts
 )
 {
+    private int _firstPeer;
+
+    private enum Outcome : byte
+    {
+        Sent,
+        WindowIsFull,
+        PeerIsFull,
+    }
+
     /// <summary>Sends a request that is in no list to its peer, or queues it there.</summary>
     public void Enqueue(int index)
     {
         RequestSlot* slot = slots[index];
         ClientPeer peer = routes.Peers[slot->Peer];
-        if (peer.Queue.First < 0 && peer.HasCredit(slot->Cost) && Send(peer, index, resend: false))
-            return;
+        bool isNext = slot->OnDemand ? peer.Demands.First < 0 : !peer.HasQueued;
         slot->State = RequestState.Queued;
-        slots.Append(ref peer.Queue, index);
+        slot->Order = peer.NextOrder();
+        slots.Append(ref peer.QueueOf(slot), index);
+        // Only this one: the caller may be walking through the peer's lists.
+        if (isNext)
+            SendFirst(peer, index);
     }
 
     /// <summary>Takes a request from its peer, and gives back what it holds there.</summary>
@@ -34,11 +50,12 @@ internal sealed unsafe class RequestSender(
         ClientPeer peer = routes.Peers[slot->Peer];
         if (slot->State == RequestState.Queued)
         {
-            slots.Remove(ref peer.Queue, index);
+            slots.Remove(ref peer.QueueOf(slot), index);
             return;
         }
         slots.Remove(ref peer.Sent, index);
         peer.InFlight -= slot->Cost;
+        LeaveWindow(peer, slot);
         // Sent once more, not taken by the driver yet, and answered meanwhile: the image is its owner's again, who may
         // unmap it. By whichever way it went.
         if (slot->Image == null)
@@ -48,123 +65,134 @@ internal sealed unsafe class RequestSender(
                 port.Link.Withdraw((uint)index);
     }
 
-    /// <summary>A part of the answer has come: the rest isn't late.</summary>
-    public void PartCame(ClientPeer peer, int index, long nowNs)
+    /// <summary>A whole page of a read has come.</summary>
+    public static void PageCame(ClientPeer peer, RequestSlot* slot)
     {
-        slots[index]->SentNs = nowNs;
-        slots.MoveLast(ref peer.Sent, index);
+        slot->Probes = 0;
+        if (slot->InWindow == 0)
+            return;
+        slot->InWindow--;
+        peer.Port.WindowFor(slot)!.Delivered(1);
     }
 
-    /// <summary>The silo has a part of a write: what misses goes at once.</summary>
-    public void SendMissing(int index, ulong missing)
+    /// <summary>A write has been acknowledged.</summary>
+    public static void WriteCame(ClientPeer peer, RequestSlot* slot)
+    {
+        peer.Port.WindowFor(slot)?.Delivered(slot->InWindow);
+        slot->InWindow = 0;
+    }
+
+    /// <summary>Sends what has waited. Silos share the windows, so they take turns in being first.</summary>
+    public void SendQueued()
+    {
+        foreach (ClientPort port in routes.Ports)
+            port.ForgetDue();
+        ClientPeer[] peers = routes.Peers;
+        int first = _firstPeer;
+        for (int i = 0; i < peers.Length; i++)
+        {
+            int turn = (first + i) % peers.Length;
+            if (peers[turn].HasQueued && SendQueued(peers[turn]))
+                _firstPeer = turn + 1;
+        }
+    }
+
+    /// <summary>True: something was sent.</summary>
+    private bool SendQueued(ClientPeer peer)
+    {
+        long lastSent = peer.LastSent;
+        bool reads = true,
+            changes = true;
+        while (true)
+        {
+            int read = reads ? (peer.Demands.First >= 0 ? peer.Demands.First : peer.Reads.First) : -1,
+                change = changes ? peer.Changes.First : -1;
+            bool isRead =
+                read >= 0 && (change < 0 || slots[read]->OnDemand || slots[read]->Order < slots[change]->Order);
+            if (!isRead && change < 0)
+                break;
+            Outcome outcome = SendFirst(peer, isRead ? read : change);
+            if (outcome == Outcome.PeerIsFull)
+                break;
+            // The directions have a window each: a full one does not hold up the other.
+            if (outcome == Outcome.WindowIsFull)
+                (reads, changes) = (reads && !isRead, changes && isRead);
+        }
+        return peer.LastSent != lastSent;
+    }
+
+    /// <summary>Sends the first request of a queue, or as much of a read as the window has room for.</summary>
+    private Outcome SendFirst(ClientPeer peer, int index)
     {
         RequestSlot* slot = slots[index];
-        if (slot->State != RequestState.Sent || slot->Kind != RequestKind.Write || slot->Image == null)
-            return;
-        ClientPeer peer = routes.Peers[slot->Peer];
-        slot->Missing = missing;
-        lengths.NoteMissing(peer, slot);
-        // No room: the time-out sends it.
-        if (missing != 0 && SendAgain(peer, index))
-            slot->Resent = true;
-    }
-
-    /// <summary>
-    /// Asks a silent replica once more, for short frames. False: this request isn't the one that does.
-    /// </summary>
-    public bool TryScout(ClientPeer peer, int index, long nowNs) =>
-        FrameLengths.Scouts(peer, slots[index], nowNs) && SendAgain(peer, index);
-
-    /// <summary>Sends what waited for credit, and again what was not answered in time.</summary>
-    public void SendDue(ClientPeer peer, long nowNs)
-    {
-        bool late = false;
-        while (peer.Sent.First >= 0)
+        CongestionWindow? window = peer.IsUnresponsive ? null : peer.Port.WindowFor(slot);
+        long nowNs = options.NowNs;
+        if (slot->Kind == RequestKind.Read)
+            slot->Cost = BitOperations.PopCount(slot->Pending);
+        int pages = window?.Grant(slot->Cost, slots.CanSplit(index), slot->OnDemand, peer.BaseRoundTrip.Ns, nowNs)
+            ?? slot->Cost;
+        if (pages == 0 && window is not null)
+            return Outcome.WindowIsFull;
+        if (!peer.HasCredit(pages, slot->OnDemand))
+            return Outcome.PeerIsFull;
+        ref SlotList queue = ref peer.QueueOf(slot);
+        if (pages < slot->Cost)
         {
-            int index = peer.Sent.First;
-            RequestSlot* slot = slots[index];
-            long waited = nowNs - slot->SentNs;
-            if (waited < peer.WaitNs(slot->Probes))
-                break;
-            bool isLate = waited >= peer.ResendAfterNs;
-            if (isLate)
-            {
-                relays.TurnAway(peer, frames.Session, nowNs);
-                slot->Late++;
-            }
-            if (!Send(peer, index, resend: true))
-            {
-                if (isLate)
-                    slot->Late--;
-                break;
-            }
-            if (isLate)
-            {
-                slot->Resent = late = true;
-                counts.Value.Resends++;
-            }
-            else
-            {
-                slot->Probes++;
-                counts.Value.Probes++;
-            }
-            slot->SentNs = nowNs;
-            slots.MoveLast(ref peer.Sent, index);
+            assemblies.RemoveAll(ref slot->FirstAssembly);
+            index = slots.SplitOff(index, pages);
+            slot = slots[index];
+            slots.PutFirst(ref queue, index);
         }
-        if (late)
-            peer.TimedOut();
-        while (peer.Queue.First >= 0)
-        {
-            int index = peer.Queue.First;
-            if (!peer.HasCredit(slots[index]->Cost))
-                break;
-            slots.Remove(ref peer.Queue, index);
-            slots[index]->State = RequestState.Free;
-            if (Send(peer, index, resend: false))
-                continue;
-            slots[index]->State = RequestState.Queued;
-            slots.PutFirst(ref peer.Queue, index);
-            break;
-        }
-    }
-
-    /// <summary>When the first request at a silo is sent again; only where there is one.</summary>
-    public long NextResendNs(ClientPeer peer)
-    {
-        RequestSlot* first = slots[peer.Sent.First];
-        return first->SentNs + peer.WaitNs(first->Probes);
-    }
-
-    private bool SendAgain(ClientPeer peer, int index)
-    {
-        if (!Send(peer, index, resend: true))
-            return false;
-        slots.MoveLast(ref peer.Sent, index);
-        counts.Value.Resends++;
-        return true;
+        if (!TryAddFrames(peer, index, resend: false, nowNs))
+            return Outcome.PeerIsFull;
+        slots.Remove(ref queue, index);
+        slots.Append(ref peer.Sent, index);
+        slot->State = RequestState.Sent;
+        slot->Order = peer.LastSent = peer.NextOrder();
+        peer.InFlight += slot->Cost;
+        slot->Resent |= slot->FirstSentNs != 0;
+        slot->IsTimed = window is not null && !slot->Resent;
+        if (slot->FirstSentNs == 0)
+            slot->FirstSentNs = nowNs;
+        slot->AskedNs = nowNs;
+        slot->InWindow = window is null ? 0 : pages;
+        window?.Sent(pages, peer.BaseRoundTrip.Ns, nowNs);
+        return Outcome.Sent;
     }
 
     /// <summary>Puts a request's frames into the driver's batch. False: there is no room now.</summary>
-    private bool Send(ClientPeer peer, int index, bool resend)
+    private bool TryAddFrames(ClientPeer peer, int index, bool resend, long nowNs, ulong pages = ulong.MaxValue)
     {
         RequestSlot* slot = slots[index];
         lengths.Choose(peer, slot);
-        if (!frames.TryAdd(peer.Relay ?? peer, peer, index, resend))
+        if (!frames.TryAdd(peer.Relay ?? peer, peer, index, resend, pages))
             return false;
-        long now = options.NowNs;
-        if (peer.Relay != null && relays.TriesDirectly(peer, resend, now))
-            frames.TryAdd(peer, peer, index, resend: true);
-        if (slot->State != RequestState.Sent)
-        {
-            slot->State = RequestState.Sent;
-            peer.InFlight += slot->Cost;
-            if (slot->FirstSentNs == 0)
-                slot->FirstSentNs = now;
-            else
-                slot->Resent = true;
-            slots.Append(ref peer.Sent, index);
-        }
-        slot->SentNs = now;
+        if (peer.Relay != null && relays.TriesDirectly(peer, resend, nowNs))
+            frames.TryAdd(peer, peer, index, resend: true, pages);
+        slot->SentNs = nowNs;
         return true;
+    }
+
+    private static void LeaveWindow(ClientPeer peer, RequestSlot* slot)
+    {
+        peer.Port.WindowFor(slot)?.Release(slot->InWindow);
+        slot->InWindow = 0;
+    }
+
+    /// <summary>Checks that peers and windows count what the lists hold, and notes the slots as seen. Slow.</summary>
+    public void CheckInvariants(bool[] seen)
+    {
+        int inWindows = 0;
+        foreach (ClientPeer peer in routes.Peers)
+        {
+            foreach (SlotList queue in (ReadOnlySpan<SlotList>)[peer.Demands, peer.Reads, peer.Changes])
+                slots.CheckList(queue, RequestState.Queued, seen);
+            slots.CheckList(peer.Sent, RequestState.Sent, seen);
+            int cost = 0;
+            for (int i = peer.Sent.First; i >= 0; i = slots[i]->Next)
+                (cost, inWindows) = (cost + slots[i]->Cost, inWindows + slots[i]->InWindow);
+            Invariant.Check(cost == peer.InFlight);
+        }
+        Invariant.Check(inWindows == routes.Ports.Sum(static port => port.Incoming.InFlight + port.Outgoing.InFlight));
     }
 }

@@ -8,7 +8,7 @@ internal enum RequestState : byte
     /// <summary>In the free list.</summary>
     Free,
 
-    /// <summary>Waits for credit or for room in the driver: in its peer's queue.</summary>
+    /// <summary>Waits for credit, the congestion window or the driver: in one of its peer's queues.</summary>
     Queued,
 
     /// <summary>Sent: in its peer's sent list, the least recently sent first.</summary>
@@ -69,8 +69,11 @@ internal unsafe struct RequestSlot
     public ulong Sequence;
     public ulong Pending; // a bit per page that has not come, or isn't known to be written
     public ulong Missing; // writes in fragments: what the silo said last that it misses, 0: nothing yet
+    public ulong Claimed; // reads: a bit per page whose place was given out to be decrypted into
+    public long Order; // among the requests of its peer: when it was queued, or last sent whole
     public long SentNs,
         FirstSentNs;
+    public long AskedNs; // when it was last sent whole
     public uint Counter; // raised at each new request in the slot
     public uint Epoch;
     public int Next,
@@ -83,6 +86,7 @@ internal unsafe struct RequestSlot
     public int FirstLeg,
         NextLeg; // a change's legs that aren't acknowledged yet; a leg's sister
     public int Cost; // pages that it takes of the peer's credits while sent
+    public int InWindow; // pages that it takes of the congestion window
     public ushort Count;
     public ushort Shard,
         FirstShard;
@@ -90,6 +94,8 @@ internal unsafe struct RequestSlot
     public PageStatus Failure;
     public RequestState State;
     public RequestKind Kind;
+    public bool OnDemand; // a read that a thread waits for
+    public bool IsTimed; // its first reply measures the round trip for the congestion window
     public bool Loses; // a trim that says that an extent is lost
     public SlotFrames Frames;
     public int Late; // time-outs, and moves to another replica

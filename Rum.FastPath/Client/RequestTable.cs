@@ -1,35 +1,43 @@
+using System.Numerics;
 using Rum.Core;
 using Rum.FastPath.Memory;
 
 namespace Rum.FastPath.Client;
 
 /// <summary>
-/// The slots of requests: first those that callers ask for, then questions to silos, then legs. A slot is in the list
-/// that its state names or in none, and lists are chained by the slots themselves. Allocates nothing after its start.
+/// The slots of requests: first those that callers ask for, then questions to silos, legs, and parts of reads. A slot
+/// is in the list that its state names or in none, and lists are chained by the slots themselves. Allocates nothing
+/// after its start.
 /// </summary>
 internal sealed unsafe class RequestTable : IDisposable
 {
     // Slots of their own, so that the writes that wait for an answer can't starve the question.
     private const int Questions = 32;
 
+    // Parts exist only while they are in flight, and the congestion window has few at a time.
+    private const int Parts = 64;
+
     private readonly NativeRegion _memory;
+    private readonly int _partsStart;
     private readonly RequestSlot* _slots;
     private SlotList _free = SlotList.Empty,
         _freeQuestions = SlotList.Empty,
-        _freeLegs = SlotList.Empty;
+        _freeLegs = SlotList.Empty,
+        _freeParts = SlotList.Empty;
 
     /// <summary>Room for so many requests, and for the legs of as many.</summary>
     public RequestTable(int capacity)
     {
         Capacity = capacity;
         QuestionsEnd = capacity + Questions;
-        Count = QuestionsEnd + (capacity * SiloSet.Max);
+        _partsStart = QuestionsEnd + (capacity * SiloSet.Max);
+        Count = _partsStart + Parts;
         _memory = new NativeRegion((long)Count * sizeof(RequestSlot));
         _slots = (RequestSlot*)_memory.Start;
         for (int i = 0; i < Count; i++)
         {
             _slots[i].FirstAssembly = _slots[i].Peer = _slots[i].Parent = _slots[i].FirstLeg = _slots[i].NextLeg = -1;
-            Append(ref i < Capacity ? ref _free : ref i < QuestionsEnd ? ref _freeQuestions : ref _freeLegs, i);
+            Append(ref FreeListOf(i), i);
         }
     }
 
@@ -45,10 +53,16 @@ internal sealed unsafe class RequestTable : IDisposable
     /// <summary>Requests of callers that haven't ended.</summary>
     public int Used { get; private set; }
 
+    /// <summary>Parts of reads that haven't ended.</summary>
+    public int PartsUsed { get; private set; }
+
     /// <summary>Whether there is one for a caller's request.</summary>
     public bool HasFree => _free.First >= 0;
 
     public RequestSlot* this[int index] => _slots + index;
+
+    /// <summary>Steps from 0 to <see cref="Count"/> through the slots of callers' requests and their parts.</summary>
+    public int NextRequest(int index) => index + 1 == Capacity ? _partsStart : index + 1;
 
     /// <summary>A slot for a caller's request; -1: none is free.</summary>
     public int Take(in SegmentHandle segment, RequestKind kind, long page, int count, ulong cookie)
@@ -75,7 +89,7 @@ internal sealed unsafe class RequestTable : IDisposable
         slot->Kind = kind;
         slot->Image = slot->Into = null;
         slot->Pending = 1;
-        slot->Missing = 0;
+        slot->Missing = slot->Claimed = 0;
         slot->Cost = 1;
         slot->Counter++;
         slot->Peer = -1;
@@ -84,10 +98,43 @@ internal sealed unsafe class RequestTable : IDisposable
         slot->Moves = slot->Probes = 0;
         slot->Late = 0;
         slot->Frames = SlotFrames.Long;
-        slot->Loses = false;
+        slot->Loses = slot->OnDemand = false;
         slot->TakesOver = slot->Unlevel = false;
         slot->From = 0;
         return index;
+    }
+
+    /// <summary>Whether <see cref="SplitOff"/> may be called.</summary>
+    public bool CanSplit(int index) =>
+        _slots[index] is { Kind: RequestKind.Read, TakesOver: false } && _freeParts.First >= 0;
+
+    /// <summary>
+    /// Makes the first missing pages of a read a request of their own, with the same cookie and in no list. The read
+    /// must miss more than these, and have no fragments waiting.
+    /// </summary>
+    public int SplitOff(int index, int pages)
+    {
+        int front = _freeParts.First;
+        Remove(ref _freeParts, front);
+        PartsUsed++;
+        RequestSlot* rest = _slots + index,
+            part = _slots + front;
+        uint counter = part->Counter + 1;
+        *part = *rest;
+        part->Counter = counter;
+        for (int i = 0; i < pages; i++)
+            rest->Pending &= rest->Pending - 1;
+        Invariant.Check(rest->Pending != 0 && rest->FirstAssembly < 0);
+        int span = BitOperations.TrailingZeroCount(rest->Pending);
+        part->Pending &= ~rest->Pending;
+        (part->Count, part->Cost) = ((ushort)span, pages);
+        (rest->Count, rest->Cost) = ((ushort)(rest->Count - span), rest->Cost - pages);
+        rest->Page += (ulong)span;
+        rest->Pending >>= span;
+        rest->Claimed >>= span;
+        if (rest->Into != null)
+            rest->Into += (long)span << Layout.PageShift;
+        return front;
     }
 
     /// <summary>A slot for a question to a silo, for which requests wait; -1: none is free.</summary>
@@ -114,16 +161,14 @@ internal sealed unsafe class RequestTable : IDisposable
         return index;
     }
 
-    /// <summary>Gives back what was taken for a request or a question, once it is in no list.</summary>
+    /// <summary>Gives back what was taken for a request, a part or a question, once it is in no list.</summary>
     public void Give(int index)
     {
-        if (index >= Capacity)
-        {
-            Append(ref _freeQuestions, index);
-            return;
-        }
-        Used--;
-        Append(ref _free, index);
+        if (index < Capacity)
+            Used--;
+        else if (index >= _partsStart)
+            PartsUsed--;
+        Append(ref FreeListOf(index), index);
     }
 
     /// <summary>Adds the leg of a change that goes to one of its replicas. There is one for each that may be.</summary>
@@ -208,6 +253,7 @@ internal sealed unsafe class RequestTable : IDisposable
         CheckList(_free, RequestState.Free, seen);
         CheckList(_freeQuestions, RequestState.Free, seen);
         CheckList(_freeLegs, RequestState.Free, seen);
+        CheckList(_freeParts, RequestState.Free, seen);
     }
 
     /// <summary>Checks that a list's slots are in this state and in no other list, and notes them as seen.</summary>
@@ -223,4 +269,9 @@ internal sealed unsafe class RequestTable : IDisposable
     }
 
     public void Dispose() => _memory.Dispose();
+
+    private ref SlotList FreeListOf(int index) =>
+        ref index < Capacity
+            ? ref _free
+            : ref index < QuestionsEnd ? ref _freeQuestions : ref index < _partsStart ? ref _freeLegs : ref _freeParts;
 }

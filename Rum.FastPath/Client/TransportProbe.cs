@@ -17,6 +17,7 @@ public sealed unsafe class TransportProbe : IDisposable
     private readonly NativeRegion _buffers;
     private readonly PageCompletion[] _completions = new PageCompletion[64];
     private readonly Random _random = new(1);
+    private long _waitsSinceNs;
 
     /// <summary>A probe over the first <paramref name="pages"/> pages of a segment that is open for writing.</summary>
     public TransportProbe(IPageChannel channel, SegmentHandle segment, int pages, int depth)
@@ -32,6 +33,9 @@ public sealed unsafe class TransportProbe : IDisposable
 
     /// <summary>Whether a page that is left in the driver's memory is copied out, as a pager must.</summary>
     public bool Delivers { get; init; }
+
+    /// <summary>If no request ends for this long, a call throws <see cref="TimeoutException"/>. 0: it waits.</summary>
+    public long TimeoutNs { get; init; }
 
     /// <summary>Writes every page once, so that reads carry a payload.</summary>
     public void Fill()
@@ -109,7 +113,12 @@ public sealed unsafe class TransportProbe : IDisposable
     private int Step()
     {
         _channel.Submit();
-        int ended = _channel.Poll(MonotonicClock.NowNs, _completions);
+        long now = MonotonicClock.NowNs;
+        int ended = _channel.Poll(now, _completions);
+        if (ended > 0 || _waitsSinceNs == 0)
+            _waitsSinceNs = ended > 0 ? 0 : now;
+        else if (TimeoutNs > 0 && now - _waitsSinceNs > TimeoutNs)
+            throw new TimeoutException("No page request was answered in time.");
         for (int i = 0; i < ended; i++)
         {
             if (_completions[i].Status is not (PageStatus.Ok or PageStatus.Zero))

@@ -1,3 +1,4 @@
+using System.Numerics;
 using Rum.FastPath.Frames;
 using Rum.FastPath.Memory;
 
@@ -11,9 +12,10 @@ namespace Rum.FastPath.Drivers;
 /// </summary>
 internal sealed unsafe class FrameLink : IDisposable
 {
+    /// <summary>As many as a mask has bits.</summary>
     public const int Capacity = 64;
 
-    private readonly NativeRegion _memory = new(Capacity * (long)(sizeof(FrameHeader) + sizeof(TxFrame)));
+    private readonly NativeRegion _memory = new(Capacity * (long)(sizeof(FrameHeader) + (2 * sizeof(TxFrame))));
     private readonly FrameHeader* _headers;
     private readonly TxFrame* _frames;
     private readonly IDriver _driver;
@@ -27,6 +29,12 @@ internal sealed unsafe class FrameLink : IDisposable
         _headers = (FrameHeader*)_memory.Start;
         _frames = (TxFrame*)(_headers + Capacity);
     }
+
+    /// <summary>
+    /// Whether each burst is sorted by peer, so that writes to several replicas leave as a few long runs. The frames to
+    /// one peer keep their order.
+    /// </summary>
+    public bool GroupsByPeer { get; init; }
 
     /// <summary>Frames that were added and not sent yet.</summary>
     public int Count { get; private set; }
@@ -114,15 +122,11 @@ internal sealed unsafe class FrameLink : IDisposable
     {
         if (Count == 0)
             return true;
-        int taken = _driver.Send(new ReadOnlySpan<TxFrame>(_frames, Count));
-        int left = Count - taken;
-        for (int i = 0; i < left && taken > 0; i++)
-        {
-            _headers[i] = _headers[i + taken];
-            _frames[i] = _frames[i + taken];
-            _frames[i].Header = (byte*)(_headers + i);
-        }
-        Count = left;
+        TxFrame* burst = GroupsByPeer && Count > 2 ? GroupByPeer() : _frames;
+        ulong left = 0;
+        for (int i = _driver.Send(new ReadOnlySpan<TxFrame>(burst, Count)); i < Count; i++)
+            left |= 1UL << (int)((FrameHeader*)burst[i].Header - _headers);
+        Keep(left);
         return left == 0;
     }
 
@@ -131,20 +135,11 @@ internal sealed unsafe class FrameLink : IDisposable
     /// </summary>
     public void Withdraw(uint slot)
     {
-        int kept = 0;
+        ulong left = 0;
         for (int i = 0; i < Count; i++)
-        {
-            if (_headers[i].Slot == slot && _frames[i].Payload != null)
-                continue;
-            if (kept != i)
-            {
-                _headers[kept] = _headers[i];
-                _frames[kept] = _frames[i];
-                _frames[kept].Header = (byte*)(_headers + kept);
-            }
-            kept++;
-        }
-        Count = kept;
+            if (_headers[i].Slot != slot || _frames[i].Payload == null)
+                left |= 1UL << i;
+        Keep(left);
     }
 
     /// <summary>Forgets what was not sent.</summary>
@@ -159,4 +154,37 @@ internal sealed unsafe class FrameLink : IDisposable
     }
 
     public void Dispose() => _memory.Dispose();
+
+    private TxFrame* GroupByPeer()
+    {
+        TxFrame* sorted = _frames + Capacity,
+            next = sorted;
+        for (ulong left = ulong.MaxValue >> (Capacity - Count); left != 0; )
+        {
+            PeerAddress peer = _frames[BitOperations.TrailingZeroCount(left)].Peer;
+            for (ulong rest = left; rest != 0; rest &= rest - 1)
+            {
+                int i = BitOperations.TrailingZeroCount(rest);
+                if (_frames[i].Peer != peer)
+                    continue;
+                *next++ = _frames[i];
+                left &= ~(1UL << i);
+            }
+        }
+        return sorted;
+    }
+
+    /// <summary>Moves the frames whose bits are set to the front, and forgets the others.</summary>
+    private void Keep(ulong frames)
+    {
+        for (Count = 0; frames != 0; frames &= frames - 1, Count++)
+        {
+            int i = BitOperations.TrailingZeroCount(frames);
+            if (i == Count)
+                continue;
+            _headers[Count] = _headers[i];
+            _frames[Count] = _frames[i];
+            _frames[Count].Header = (byte*)(_headers + Count);
+        }
+    }
 }

@@ -12,7 +12,7 @@ public unsafe struct TxFrame
     /// <summary>The payload, or null.</summary>
     public byte* Payload;
 
-    /// <summary>Payload bytes, at most <see cref="DriverTraits.MaxPayload"/>.</summary>
+    /// <summary>Payload bytes, at most <see cref="IDriver.MaxPayloadTo"/>.</summary>
     public int PayloadLength;
 }
 

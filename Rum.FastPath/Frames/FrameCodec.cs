@@ -102,6 +102,10 @@ public static unsafe class FrameCodec
     public static int AnswerPayload(FrameHeader* request, int maxPayload) =>
         (request->Flags & FrameFlags.Short) == 0 ? maxPayload : Math.Min(maxPayload, ShortPayload);
 
+    /// <summary>Whether a page came in frames that every path carries, also if they have been joined since.</summary>
+    internal static bool CameShort(FrameHeader* reply) =>
+        (reply->Flags & FrameFlags.Short) != 0 || FragmentSize(reply) <= ShortPayload;
+
     /// <summary>Sets the checksum; the last thing done to a header.</summary>
     public static void Seal(FrameHeader* header, byte* payload, bool checksummed) =>
         header->Crc = checksummed ? Checksum((byte*)header, payload, header->Length) : 0;

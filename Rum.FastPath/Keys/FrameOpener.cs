@@ -9,6 +9,7 @@ internal sealed unsafe class FrameOpener(
     SealPolicy policy,
     KeyTable table,
     Keystream? ahead,
+    PageJoiner joiner,
     SealedDriverOptions options
 )
 {
@@ -22,18 +23,13 @@ internal sealed unsafe class FrameOpener(
     /// <summary>Frames taken from peers without a key.</summary>
     public long PlainFrames { get; private set; }
 
-    /// <summary>
-    /// Opens a sealed frame, into its landing buffer if it has one: that saves the copy out of the driver.
-    /// </summary>
+    /// <summary>Opens a sealed frame to where its payload belongs: that saves the copy out of the driver.</summary>
     public SealFault Open(ref RxFrame frame, long nowNs)
     {
         var header = (FrameHeader*)frame.Header;
         if (table.FindKey(header->Crc) is not { } key)
             return SealFault.UnknownKey;
-        byte* to =
-            frame.Landing != null && frame.PayloadLength is > 0 and <= Core.Layout.PageSize
-                ? frame.Landing
-                : frame.Payload;
+        byte* to = joiner.Destination(frame);
         SealFault fault = key.Open(header, frame.Payload, to, ahead, options.Defect);
         if (fault != SealFault.None)
             return fault;

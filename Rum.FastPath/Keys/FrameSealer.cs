@@ -119,14 +119,16 @@ internal sealed unsafe class FrameSealer(
     {
         if (_buffered is not null)
             return _buffered.Send(burst, this);
+        // Back to back, so that the driver can send them as one range.
+        byte* staged = _staging.Start;
         for (int i = 0; i < burst.Length; i++)
         {
             if (_keys[i] is null && !_checksummed)
                 continue;
-            byte* staged = _staging.Start + (i * Stride);
             Write(i, staged);
             burst[i].Header = staged;
             burst[i].Payload = burst[i].PayloadLength == 0 ? null : staged + FrameHeader.Size;
+            staged += FrameHeader.Size + burst[i].PayloadLength;
         }
         return driver.Send(burst);
     }

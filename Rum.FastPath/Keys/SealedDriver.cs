@@ -25,6 +25,7 @@ public sealed unsafe class SealedDriver : IDriver
     private readonly KeyTable _table = new();
     private readonly FrameSealer _sealer;
     private readonly FrameOpener _opener;
+    private readonly PageJoiner _joiner = new();
     private readonly HandshakeInitiator _initiator;
     private readonly HandshakeResponder? _responder;
     private readonly FloodGate? _gate;
@@ -53,7 +54,7 @@ public sealed unsafe class SealedDriver : IDriver
         if (inner is IBufferedDriver && !inner.Traits.SendCostsSystemCall)
             (_sendAhead, _receiveAhead) = (new Keystream(sending: true), new Keystream(sending: false));
         _sealer = new FrameSealer(inner, _policy, _table, _initiator, _sendAhead, _options.Defect);
-        _opener = new FrameOpener(inner.Traits, _policy, _table, _receiveAhead, _options);
+        _opener = new FrameOpener(inner.Traits, _policy, _table, _receiveAhead, _joiner, _options);
         if (!_options.Answers)
             return;
         _responder = new HandshakeResponder(inner, _policy, _table, new HandshakeWorker(random, _options));
@@ -180,6 +181,9 @@ public sealed unsafe class SealedDriver : IDriver
     /// <summary>Begins to make a key with a peer before there is a frame for it.</summary>
     internal void Initiate(PeerAddress to) => _initiator.Initiate(to, NowNs);
 
+    /// <summary>Has pages decrypted straight to these places from now on.</summary>
+    internal void DecryptInto(IPagePlaces places) => _joiner.Places = places;
+
     /// <summary>Moves the frames that are for the user to the front; returns how many.</summary>
     private int Admit(Span<RxFrame> frames, long nowNs)
     {
@@ -187,15 +191,18 @@ public sealed unsafe class SealedDriver : IDriver
             Sweep(nowNs);
         int kept = 0;
         _noticesLeft = NoticesPerBurst;
+        _joiner.Interrupt();
         for (int i = 0; i < frames.Length; i++)
         {
+            _joiner.Begin(frames[i]);
             if (!Admit(ref frames[i], nowNs))
                 continue;
             // A swap: the landing buffer stays with the frame that filled it, and that of the dropped one isn't lost.
             if (kept != i)
                 (frames[kept], frames[i]) = (frames[i], frames[kept]);
             _received.FramesReceived++;
-            _received.BytesReceived += FrameHeader.Size + frames[kept++].PayloadLength;
+            _received.BytesReceived += FrameHeader.Size + frames[kept].PayloadLength;
+            kept = _joiner.Add(frames[..(kept + 1)]);
         }
         // A user that gets nothing releases nothing.
         if (kept == 0)

@@ -103,7 +103,7 @@ internal sealed unsafe class FrameRelay(ServerPort[] ports, int pagesPerMs)
     private static bool Pass(ServerPort to, PeerAddress peer, in RxFrame frame, FrameHeader* header)
     {
         int length = header->Length,
-            most = to.Traits.MaxPayload,
+            most = to.Driver.MaxPayloadTo(peer),
             parts = FrameCodec.FragmentsFor(length, most);
         if (parts > 1 && (header->FragmentCount > 1 || header->Type is not (FrameType.Write or FrameType.ReadAnswer)))
             return false;

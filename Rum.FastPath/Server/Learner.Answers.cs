@@ -127,6 +127,7 @@ internal sealed unsafe partial class Learner
             byte* image = zero ? null : frame.Payload;
             if (!zero && header->FragmentCount > 1)
             {
+                _port.FragmentsCame();
                 int whole = _assemblies.Add(
                     ref request.FirstAssembly,
                     header,
@@ -138,7 +139,7 @@ internal sealed unsafe partial class Learner
                     return;
                 image = _assemblies.Lend(whole);
             }
-            if (!zero && (!request.Short || FrameCodec.FragmentSize(header) > FrameCodec.ShortPayload))
+            if (!zero && (!request.Short || !FrameCodec.CameShort(header)))
                 _way.LongPassed();
             else if (!zero && request.Tries > ShortAfter)
                 _way.OnlyShortPassed(request.FirstNs, nowNs);

@@ -299,7 +299,9 @@ internal sealed unsafe partial class Learner : IDisposable
     private FrameHeader* Start(int index, FrameType type)
     {
         FrameHeader* header = _port.Begin(type);
-        if (_requests[index].Short)
+        // The primary knows only its own end of the path.
+        int part = FrameCodec.PagePart(_port.Driver.MaxPayloadTo(_course!.Lesson.Peer));
+        if (_requests[index].Short || (type == FrameType.Read && part <= FrameCodec.ShortPayload))
             header->Flags = FrameFlags.Short;
         header->Generation = _view!.Generation;
         header->Epoch = _course!.Lesson.Epoch;

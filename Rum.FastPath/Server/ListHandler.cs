@@ -37,7 +37,7 @@ internal sealed unsafe class ListHandler(
         ulong cursor = header->Page;
         var entries = new Span<CopyEntry>(
             _buffer.Start,
-            Math.Min(Layout.PageSize, FrameCodec.AnswerPayload(header, port.Traits.MaxPayload)) / CopyEntry.Size
+            Math.Min(Layout.PageSize, port.AnswerPayload(frame.Peer, header)) / CopyEntry.Size
         );
         int count =
             header->Type == FrameType.ListSegments
@@ -60,8 +60,7 @@ internal sealed unsafe class ListHandler(
             _buffer.Start,
             Math.Min(
                 header->Count,
-                Math.Min(Layout.PageSize, FrameCodec.AnswerPayload(header, port.Traits.MaxPayload))
-                    / sizeof(PageVersion)
+                Math.Min(Layout.PageSize, port.AnswerPayload(frame.Peer, header)) / sizeof(PageVersion)
             )
         );
         for (int i = 0; i < versions.Length; i++)
@@ -82,7 +81,7 @@ internal sealed unsafe class ListHandler(
         ulong cursor = header->Page;
         var entries = new Span<UnlevelPages>(
             _buffer.Start,
-            Math.Min(Layout.PageSize, FrameCodec.AnswerPayload(header, port.Traits.MaxPayload)) / UnlevelPages.Size
+            Math.Min(Layout.PageSize, port.AnswerPayload(frame.Peer, header)) / UnlevelPages.Size
         );
         PageStatus status = pool.ListUnlevel(
             header->Segment,

@@ -19,7 +19,7 @@ public struct PageServerCounters
     public long PagesWritten;
 
     /// <summary>
-    /// Whole pages that came, to be written or learned, and did not land in the frame that they live in: copied once.
+    /// Pages that came, to be written or learned, and did not land in the frame that they live in: copied once.
     /// </summary>
     public long PagesCopied;
 

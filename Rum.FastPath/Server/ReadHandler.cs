@@ -53,7 +53,7 @@ internal sealed unsafe class ReadHandler(
             return true;
         }
         // A resend may ask for some fragments of a page only.
-        int part = FrameCodec.PagePart(FrameCodec.AnswerPayload(request, port.Traits.MaxPayload)),
+        int part = FrameCodec.PagePart(port.AnswerPayload(port.PendingPeer, request)),
             fragments = FrameCodec.FragmentsFor(Layout.PageSize, part);
         // A mask that names none of these was made for others: the page came in part by another way.
         bool some =

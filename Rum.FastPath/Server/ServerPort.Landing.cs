@@ -1,4 +1,5 @@
 using Rum.FastPath.Drivers;
+using Rum.FastPath.Keys;
 using Rum.FastPath.Server.Pool;
 
 namespace Rum.FastPath.Server;
@@ -53,6 +54,9 @@ internal sealed unsafe partial class ServerPort
             _lent = 0;
         }
     }
+
+    /// <summary>A page came in fragments. A driver that decrypts them joins the next ones in lent slots.</summary>
+    public void FragmentsCame() => _pagesCome = Traits.UsesLanding && Driver is SealedDriver;
 
     /// <summary>
     /// The slot that a whole page landed in, which is the caller's then; 0: it didn't, and must be copied. Either way

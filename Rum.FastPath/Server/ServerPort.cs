@@ -76,6 +76,10 @@ internal sealed unsafe partial class ServerPort : IDisposable
 
     public bool TxFull => _link.Count == FrameLink.Capacity;
 
+    /// <summary>Payload bytes that a frame may carry in reply to this request.</summary>
+    public int AnswerPayload(PeerAddress peer, FrameHeader* request) =>
+        FrameCodec.AnswerPayload(request, Driver.MaxPayloadTo(peer));
+
     /// <summary>Opens a received frame.</summary>
     public FrameFault Open(in RxFrame frame, out FrameHeader* header) => _link.Open(frame, out header);
 

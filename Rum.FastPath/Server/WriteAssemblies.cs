@@ -43,6 +43,9 @@ internal sealed unsafe class WriteAssemblies(PagePool pool, long ageNsMax) : IDi
         if (header->FragmentCount > 64)
             return 0;
         Entry* entry = Find(fragment.Peer, header, ref dropped);
+        // The path's MTU has changed, and the sender has split the page anew.
+        if (entry->Slot != 0 && SameWrite(&entry->Header, header) && !SameFragments(&entry->Header, header))
+            Forget(entry);
         if (entry->Slot == 0)
         {
             entry->Slot = pool.TakeSlot();
@@ -55,7 +58,7 @@ internal sealed unsafe class WriteAssemblies(PagePool pool, long ageNsMax) : IDi
             entry->Have = 0;
             entry->SinceNs = nowNs;
         }
-        else if (!SameMessage(&entry->Header, header))
+        else if (!SameWrite(&entry->Header, header))
         {
             return 0;
         }
@@ -136,13 +139,11 @@ internal sealed unsafe class WriteAssemblies(PagePool pool, long ageNsMax) : IDi
         return oldest;
     }
 
-    private static bool SameMessage(FrameHeader* a, FrameHeader* b) =>
-        a->Segment == b->Segment
-        && a->Page == b->Page
-        && a->Token == b->Token
-        && a->Sequence == b->Sequence
-        && a->FragmentCount == b->FragmentCount
-        && FrameCodec.FragmentSize(a) == FrameCodec.FragmentSize(b);
+    private static bool SameWrite(FrameHeader* a, FrameHeader* b) =>
+        a->Segment == b->Segment && a->Page == b->Page && a->Token == b->Token && a->Sequence == b->Sequence;
+
+    private static bool SameFragments(FrameHeader* a, FrameHeader* b) =>
+        a->FragmentCount == b->FragmentCount && FrameCodec.FragmentSize(a) == FrameCodec.FragmentSize(b);
 
     private void Forget(Entry* entry)
     {

@@ -140,9 +140,13 @@ internal sealed unsafe class WriteHandler(
             return true;
         if (header->FragmentCount > 1 && header->Count == 1)
         {
+            port.FragmentsCame();
             filled = _assemblies.Add(frame, clock.NowNs, ref counts.Value.AssembliesDropped, out ulong missing);
             if (filled != 0)
+            {
+                counts.Value.PagesCopied++;
                 return true;
+            }
             if (missing != 0 && (header->Flags & FrameFlags.Report) != 0)
                 responder.Refuse(
                     port,

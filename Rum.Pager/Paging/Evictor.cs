@@ -55,10 +55,12 @@ internal sealed unsafe class Evictor
 
     /// <summary>
     /// What is free holds nothing: a program that goes round in a little more than its cache has twice the faults for a
-    /// few pages less.
+    /// few pages less. Over a network, the free pages must last for the round trip of a write-back.
     /// </summary>
     internal static int FreeTargetFor(PagerEngineOptions options) =>
-        Math.Clamp(options.CachePages / (options.EvictionBatch > 1 ? 16 : 256), 4, 64);
+        options.EvictionBatch > 1
+            ? Math.Clamp(options.CachePages / 16, 4, 256)
+            : Math.Clamp(options.CachePages / 256, 4, 64);
 
     /// <inheritdoc cref="WriteBackTable.LostHoldRoom"/>
     internal bool LostHoldRoom => _writes.LostHoldRoom;

@@ -60,9 +60,9 @@ internal sealed unsafe partial class Fetcher(
 
     /// <summary>
     /// Asks for a run of absent pages as one fetch, of as many as there are slots side by side, with
-    /// <paramref name="keep"/> among them. -1: not now.
+    /// <paramref name="keep"/> among them; <paramref name="touched"/>: a thread waits for that one. -1: not now.
     /// </summary>
-    internal int StartRun(Region region, long first, int count, long keep)
+    internal int StartRun(Region region, long first, int count, long keep, bool touched = false)
     {
         if (region.Copies && !cache.TryTakeUnbacked(count))
             return -1;
@@ -73,7 +73,7 @@ internal sealed unsafe partial class Fetcher(
             return -1;
         if (keep >= first + got)
             first = keep - got + 1;
-        return StartInto(region, first, got, slot);
+        return StartInto(region, first, got, slot, touched ? 1UL << (int)(keep - first) : 0);
     }
 
     /// <summary>Whether a pin may have a fetch: some stay for threads that touch a page.</summary>
@@ -158,11 +158,11 @@ internal sealed unsafe partial class Fetcher(
     }
 
     /// <summary>Asks for a run of absent pages into slots. -1: not now; the slots are given back.</summary>
-    private int StartInto(Region region, long first, int count, int slot)
+    private int StartInto(Region region, long first, int count, int slot, ulong touching = 0)
     {
         int fetch = fetches.Take(region, first, count);
         if (fetch >= 0)
-            fetches[fetch].Slot = slot;
+            (fetches[fetch].Slot, fetches[fetch].Touching) = (slot, touching);
         if (fetch < 0 || !TryIssue(fetch))
         {
             for (int k = 0; k < count; k++)
@@ -203,7 +203,12 @@ internal sealed unsafe partial class Fetcher(
             return true;
         }
 
-        if (!channel.TryRead(region.Segment, f.First, f.Count, fetches.CookieOf(fetch), cache.AddressOf(f.Slot)))
+        ulong cookie = fetches.CookieOf(fetch);
+        bool taken =
+            f.Touching != 0
+                ? channel.TryReadOnDemand(region.Segment, f.First, f.Count, cookie, cache.AddressOf(f.Slot))
+                : channel.TryRead(region.Segment, f.First, f.Count, cookie, cache.AddressOf(f.Slot));
+        if (!taken)
             return false;
         f.Asked = f.All;
         f.RetryNs = 0;

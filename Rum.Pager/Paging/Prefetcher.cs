@@ -320,7 +320,7 @@ internal sealed class Prefetcher(
             || fetches.Unused <= FetchTable.ForTouches
         )
             return false;
-        int fetch = fetcher.StartRun(region, from, count, page);
+        int fetch = fetcher.StartRun(region, from, count, page, touched: true);
         if (fetch < 0)
             return false;
         ref PageFetch f = ref fetches[fetch];

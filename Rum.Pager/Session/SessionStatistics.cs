@@ -88,6 +88,13 @@ internal sealed class SessionStatistics(
         [
             new("cache.limit", "cache_limit_bytes", "By", "Size limit of the cache", pager.CacheBytes),
             new("cache.usage", "cache_usage_bytes", "By", "Bytes of pages in the cache", pager.ResidentBytes),
+            new(
+                "congestion.events",
+                "congestion_events_total",
+                "{event}",
+                "Times that packet loss has shrunk a congestion window",
+                client.CongestionEvents
+            ),
             new("fault.p50", "fault_p50_seconds", "s", "Median page fault latency since the start", p50),
             new("fault.p99", "fault_p99_seconds", "s", "99th percentile of page fault latency", p99),
             new("faults", "faults_total", "{fault}", "Page faults resolved", pager.Faults),
@@ -156,6 +163,7 @@ internal sealed class SessionStatistics(
         text.Add("trims", client.Trims);
         text.Add("resends", client.Resends);
         text.Add("probes", client.Probes);
+        text.Add("congestion_events", client.CongestionEvents);
         text.Add("rerouted", client.Rerouted);
         text.Add("failed", client.Failed);
         text.Add("relayed", client.Relayed);

@@ -17,6 +17,11 @@ public sealed unsafe partial class SimulatedNetwork
 
     private const int DatagramsPerBlock = 64;
 
+    private readonly Dictionary<(int From, int To), SimulatedQueue> _queues = [];
+
+    /// <summary>Frames from one end point to another pass this queue, which other links may share.</summary>
+    internal void SetQueue(int from, int to, SimulatedQueue queue) => _queues[(from, to)] = queue;
+
     internal Datagram* Rent()
     {
         if (_free.TryPop(out nint free))
@@ -52,7 +57,12 @@ public sealed unsafe partial class SimulatedNetwork
         }
 
         LinkSettings link = _links.GetValueOrDefault((from, to), Options.Link);
-        if (_random.Chance(link.Loss) || length > link.FrameBytesMax)
+        long queuedNs = 0;
+        if (
+            _random.Chance(link.Loss)
+            || length > link.FrameBytesMax
+            || _queues.GetValueOrDefault((from, to))?.TryAdd(length, NowNs, out queuedNs) == false
+        )
         {
             Drop(SimulatedEventKind.Lost, datagram);
             return;
@@ -63,13 +73,13 @@ public sealed unsafe partial class SimulatedNetwork
             Datagram* copy = Rent();
             *copy = *datagram;
             Note(SimulatedEventKind.Duplicated, copy);
-            Fly(copy, link);
+            Fly(copy, link, queuedNs);
         }
 
-        Fly(datagram, link);
+        Fly(datagram, link, queuedNs);
     }
 
-    private void Fly(Datagram* datagram, LinkSettings link)
+    private void Fly(Datagram* datagram, LinkSettings link, long queuedNs)
     {
         if (_random.Chance(link.Corruption))
         {
@@ -93,7 +103,7 @@ public sealed unsafe partial class SimulatedNetwork
 
         if ((uint)datagram->From < (uint)_endpoints.Count)
             _endpoints[datagram->From].InFlight++;
-        _flying.Enqueue((nint)datagram, (NowNs + delay, _order++));
+        _flying.Enqueue((nint)datagram, (NowNs + queuedNs + delay, _order++));
     }
 
     private void Arrive(Datagram* datagram)

@@ -1,43 +1,25 @@
 using System.Net;
-using System.Runtime.InteropServices;
-using Rum.Core;
-using Rum.FastPath.Frames;
 using Rum.FastPath.Linux;
 
 namespace Rum.FastPath.Drivers.Udp;
 
 /// <summary>
-/// Frames as UDP datagrams over one non-blocking socket, IPv4 or IPv6 (an IPv6 wildcard socket serves both). Bursts go
-/// through <c>sendmmsg</c> and <c>recvmmsg</c>; payloads land straight in the buffers that the caller lends. This file
-/// is the set-up.
+/// Frames as UDP datagrams over one non-blocking socket, IPv4 or IPv6 (an IPv6 wildcard socket serves both). Bursts use
+/// segmentation and receive offload where the kernel has them. This file is the set-up.
 /// </summary>
 public sealed unsafe partial class UdpDriver : IDriver
 {
     /// <summary>Frames per system call; longer bursts take several.</summary>
     public const int BurstMax = 64;
 
-    /// <summary>
-    /// Payload bytes accepted, whatever the own <see cref="DriverTraits.MaxPayload"/>: the peer may sit on another MTU.
-    /// </summary>
-    private const int ReceivePayloadMax = UdpDriverOptions.MaxPayloadMax;
-
     private readonly FileDescriptor _socket;
-    private readonly MemoryMapping _memory;
+    private readonly UdpRoutes _routes;
+    private readonly UdpSender _sender;
+    private readonly UdpReceiver _receiver;
     private readonly int _fd;
     private readonly bool _ipv6;
     private readonly int _maxPayload;
     private readonly bool _said; // by whoever opened it, not by the path
-
-    // One mapping, cut into arrays of BurstMax: invariant: message i of a direction uses vectors 2i, 2i+1 and name i of
-    // that direction.
-    private readonly mmsghdr* _txMessages;
-    private readonly iovec* _txVectors;
-    private readonly byte* _txNames;
-    private readonly mmsghdr* _rxMessages;
-    private readonly iovec* _rxVectors;
-    private readonly byte* _rxNames;
-    private readonly byte* _rxHeaders;
-    private readonly byte* _rxPayloads;
 
     private UdpDriver(IPEndPoint local, int maxPayload, UdpDriverOptions options)
     {
@@ -50,7 +32,7 @@ public sealed unsafe partial class UdpDriver : IDriver
             Checksummed: true,
             Reliable: false,
             SendCostsSystemCall: true,
-            UsesLanding: true
+            UsesLanding: false
         );
         _socket = new FileDescriptor(
             Sockets.socket(
@@ -73,34 +55,17 @@ public sealed unsafe partial class UdpDriver : IDriver
             length = UdpPeer.SocketAddressMax;
             ErrnoException.Check(Sockets.getsockname(_fd, name, &length), nameof(Sockets.getsockname));
             LocalEndPoint = UdpPeer.ToEndPoint(UdpPeer.ReadSocketAddress(name));
-            _memory = MemoryMapping.Anonymous(
-                BurstMax
-                    * (2 * (sizeof(mmsghdr) + 2 * sizeof(iovec) + NameStride) + FrameHeader.Size + ReceivePayloadMax)
-            );
+            _routes = new UdpRoutes(maxPayload, UdpOffload.CanSegment(_fd));
+            _sender = new UdpSender(_fd, _ipv6, _routes);
+            _receiver = new UdpReceiver(_fd);
         }
         catch
         {
+            _sender?.Dispose();
             _socket.Dispose();
             throw;
         }
-
-        byte* next = _memory.Pointer;
-        _rxPayloads = Take(ref next, BurstMax * ReceivePayloadMax);
-        _rxHeaders = Take(ref next, BurstMax * FrameHeader.Size);
-        _txMessages = (mmsghdr*)Take(ref next, BurstMax * sizeof(mmsghdr));
-        _rxMessages = (mmsghdr*)Take(ref next, BurstMax * sizeof(mmsghdr));
-        _txVectors = (iovec*)Take(ref next, BurstMax * 2 * sizeof(iovec));
-        _rxVectors = (iovec*)Take(ref next, BurstMax * 2 * sizeof(iovec));
-        _txNames = Take(ref next, BurstMax * NameStride);
-        _rxNames = Take(ref next, BurstMax * NameStride);
-        Lay(_txMessages, _txVectors, _txNames);
-        Lay(_rxMessages, _rxVectors, _rxNames);
-        for (int i = 0; i < BurstMax; i++)
-            _rxVectors[2 * i] = new iovec { iov_base = _rxHeaders + i * FrameHeader.Size, iov_len = FrameHeader.Size };
     }
-
-    /// <summary>Socket addresses stand 32 bytes apart.</summary>
-    private const int NameStride = 32;
 
     /// <summary>Where the socket is bound, with the port that the kernel chose if 0 was asked for.</summary>
     public IPEndPoint LocalEndPoint { get; }
@@ -160,7 +125,8 @@ public sealed unsafe partial class UdpDriver : IDriver
         if (_socket.IsClosed)
             return;
         _socket.Dispose();
-        _memory.Dispose();
+        _sender.Dispose();
+        _receiver.Dispose();
     }
 
     private static (bool Ipv6, int Payload) Needed(IReadOnlyList<IPEndPoint> peers)
@@ -188,25 +154,6 @@ public sealed unsafe partial class UdpDriver : IDriver
             nameof(UdpDriverOptions.MaxPayload)
         );
         return maxPayload;
-    }
-
-    private static byte* Take(ref byte* next, int bytes)
-    {
-        byte* taken = next;
-        next += bytes;
-        return taken;
-    }
-
-    private static void Lay(mmsghdr* messages, iovec* vectors, byte* names)
-    {
-        for (int i = 0; i < BurstMax; i++)
-            messages[i].msg_hdr = new msghdr
-            {
-                msg_name = names + i * NameStride,
-                msg_namelen = UdpPeer.SocketAddressMax,
-                msg_iov = vectors + 2 * i,
-                msg_iovlen = 2,
-            };
     }
 
     /// <summary>Beyond the system's limit if privileged, up to it if not.</summary>

@@ -6,7 +6,7 @@ using Rum.FastPath.Linux;
 
 namespace Rum.FastPath.Drivers.Udp;
 
-/// <summary>How much payload a frame may carry on a path without being cut up by IP. Set-up only.</summary>
+/// <summary>How much payload a frame may carry on a path without being cut up by IP.</summary>
 public static unsafe class UdpPath
 {
     private const int UdpHeader = 8,
@@ -63,26 +63,36 @@ public static unsafe class UdpPath
     /// <summary>
     /// Payload towards a peer, by the MTU of the kernel's route to it; plain Ethernet's where there is no route.
     /// </summary>
-    public static int MaxPayloadToward(IPEndPoint peer)
+    public static int MaxPayloadToward(IPEndPoint peer) =>
+        TryGetPayloadToward(UdpPeer.From(peer), out int payload)
+            ? payload
+            : MaxPayloadForMtu(EthernetMtu, peer.AddressFamily == AddressFamily.InterNetworkV6);
+
+    /// <summary>The same without allocating; false where there is no route, or no descriptor is free.</summary>
+    internal static bool TryGetPayloadToward(PeerAddress peer, out int payload)
     {
-        bool ipv6 = peer.AddressFamily == AddressFamily.InterNetworkV6;
-        using var probe = new FileDescriptor(
-            Linux.Sockets.socket(
-                ipv6 ? Linux.Sockets.AF_INET6 : Linux.Sockets.AF_INET,
-                Linux.Sockets.SOCK_DGRAM | Linux.Sockets.SOCK_CLOEXEC,
-                0
-            ),
-            nameof(Linux.Sockets.socket)
+        payload = 0;
+        bool ipv6 = !UdpPeer.IsIPv4(peer);
+        int probe = Linux.Sockets.socket(
+            ipv6 ? Linux.Sockets.AF_INET6 : Linux.Sockets.AF_INET,
+            Linux.Sockets.SOCK_DGRAM | Linux.Sockets.SOCK_CLOEXEC,
+            0
         );
+        if (probe < 0)
+            return false;
         byte* name = stackalloc byte[UdpPeer.SocketAddressMax];
-        uint length = UdpPeer.WriteSocketAddress(UdpPeer.From(peer), ipv6, name);
+        (int level, int option) = ipv6
+            ? (Linux.Sockets.IPPROTO_IPV6, Linux.Sockets.IPV6_MTU)
+            : (Linux.Sockets.IPPROTO_IP, Linux.Sockets.IP_MTU);
+        int mtu = 0;
+        uint length = sizeof(int);
         // Connecting a datagram socket sends nothing; it only looks up the route.
-        if (Linux.Sockets.connect(probe.Value, name, length) != 0)
-            return MaxPayloadForMtu(EthernetMtu, ipv6);
-        int mtu = ipv6
-            ? Linux.Sockets.GetOption(probe.Value, Linux.Sockets.IPPROTO_IPV6, Linux.Sockets.IPV6_MTU)
-            : Linux.Sockets.GetOption(probe.Value, Linux.Sockets.IPPROTO_IP, Linux.Sockets.IP_MTU);
-        return MaxPayloadForMtu(mtu, ipv6);
+        bool found =
+            Linux.Sockets.connect(probe, name, UdpPeer.WriteSocketAddress(peer, ipv6, name)) == 0
+            && Linux.Sockets.getsockopt(probe, level, option, &mtu, &length) == 0;
+        _ = Descriptors.close(probe);
+        payload = MaxPayloadForMtu(mtu, ipv6);
+        return found;
     }
 
     /// <summary>

@@ -8,6 +8,8 @@ namespace Rum.Simulation.Client;
 /// </summary>
 internal unsafe class TracedChannel(World world, string who, PageClient inner) : IPageChannel
 {
+    private bool _onDemand;
+
     public int Capacity => inner.Capacity;
 
     public int Outstanding => inner.Outstanding;
@@ -20,9 +22,20 @@ internal unsafe class TracedChannel(World world, string who, PageClient inner) :
 
     public virtual bool TryRead(in SegmentHandle segment, long page, int count, ulong cookie)
     {
-        bool taken = inner.TryRead(segment, page, count, cookie);
+        bool taken = _onDemand
+            ? inner.TryReadOnDemand(segment, page, count, cookie, null)
+            : inner.TryRead(segment, page, count, cookie);
         if (taken)
             world.Note(who, "reads page {0} and {1} more", page, count - 1);
+        return taken;
+    }
+
+    // Through the method that subclasses override.
+    public bool TryReadOnDemand(in SegmentHandle segment, long page, int count, ulong cookie, byte* into)
+    {
+        _onDemand = true;
+        bool taken = TryRead(segment, page, count, cookie);
+        _onDemand = false;
         return taken;
     }
 

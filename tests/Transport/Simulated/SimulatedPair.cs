@@ -25,6 +25,8 @@ internal sealed class SimulatedPair : DriverPair
 
     public override void Flow() => _network.AdvanceTo(_network.NowNs + 1_000_000);
 
+    public void SetLinkToClient(LinkSettings link) => _network.SetLink(_server.Number, _client.Number, link);
+
     public void Inject(int length) => _network.Inject(_client.Number, _server.Number, new byte[length]);
 
     public override void KillServer() => _server.Dispose();

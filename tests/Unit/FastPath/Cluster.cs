@@ -154,10 +154,12 @@ internal sealed unsafe class Cluster : IDisposable
         }
         foreach (PageServer server in Servers)
             server.Poll(Network.NowNs);
+        // A client that has more frames than one poll takes does not sleep.
+        long idleNs = ClientDriver.PrepareWait() ? 1_000_000 : 0;
         Network.AdvanceTo(
             Math.Max(
                 Network.NowNs + 1_000,
-                Math.Min(Math.Min(Network.NextArrivalNs, Client.NextDeadlineNs), Network.NowNs + 1_000_000)
+                Math.Min(Math.Min(Network.NextArrivalNs, Client.NextDeadlineNs), Network.NowNs + idleNs)
             )
         );
         return count;

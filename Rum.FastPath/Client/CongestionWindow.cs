@@ -1,0 +1,128 @@
+namespace Rum.FastPath.Client;
+
+/// <summary>
+/// Congestion control for one direction of a port: how many pages may be in flight to or from all its silos together,
+/// since they share the link to this machine. The client drives it for replies too, by what it requests.
+/// </summary>
+/// <remarks>
+/// Loss shrinks the window as it does TCP's, and it grows at a similar rate, so the two share a short queue. Delay
+/// shrinks it only while more than <see cref="BacklogPages"/> of its own pages are queued: that keeps a long queue
+/// short, and leaves it a share against a TCP flow that fills one. Requests are paced over the path's base round trip.
+/// </remarks>
+internal sealed class CongestionWindow
+{
+    /// <summary>Pages beyond the window that requests on demand may have in flight.</summary>
+    public const int DemandPages = 4;
+
+    private const double InitialPages = 16,
+        PagesMin = 2,
+        PagesMax = 4096,
+        BacklogPages = 32,
+        AfterLoss = 0.7,
+        AfterDelay = 0.9,
+        SlowStartGain = 1.5;
+    private const long QueueNsMax = 500_000;
+
+    // Pacing lets this much go at once: timers are not more precise.
+    private const int BurstPages = 4;
+    private const long BurstNs = 200_000;
+
+    private double _size = InitialPages,
+        _slowStartEnd = PagesMax;
+    private long _pacedUntilNs,
+        _reducedNs = -1;
+
+    // A round ends when a request that was sent in it is answered. Its least delay is that of the standing queue.
+    private long _roundStartNs,
+        _roundQueueNs = long.MaxValue;
+    private bool _roundWasLimited;
+
+    /// <summary>Pages that may be in flight.</summary>
+    public int Size => (int)_size;
+
+    public int InFlight { get; private set; }
+
+    /// <summary>When pacing lets a waiting request go; <see cref="long.MaxValue"/> if none waits for that.</summary>
+    public long DueNs { get; private set; } = long.MaxValue;
+
+    /// <summary>All waiting requests are about to ask again.</summary>
+    public void ForgetDue() => DueNs = long.MaxValue;
+
+    /// <summary>
+    /// How many pages of a request may go now; 0: it waits. One that cannot be split goes whole, if necessary alone.
+    /// </summary>
+    public int Grant(int pages, bool splits, bool onDemand, long baseRoundTripNs, long nowNs)
+    {
+        int room = Size - InFlight + (onDemand ? DemandPages : 0);
+        _roundWasLimited |= Size - InFlight < pages;
+        // Tiny parts would cost a request and a system call for each page.
+        if (room < (splits ? Math.Min(pages, Math.Clamp(Size / 4, 1, 16)) : pages) && InFlight > 0)
+            return 0;
+        if (!onDemand && _pacedUntilNs > nowNs)
+        {
+            (DueNs, _roundWasLimited) = (_pacedUntilNs, true);
+            return 0;
+        }
+        if (!splits)
+            return pages;
+        double paced = Math.Min(nowNs - _pacedUntilNs, BurstNs) / NsPerPage(baseRoundTripNs);
+        return Math.Min(Math.Min(pages, room), onDemand ? pages : BurstPages + (int)Math.Min(paced, PagesMax));
+    }
+
+    public void Sent(int pages, long baseRoundTripNs, long nowNs)
+    {
+        InFlight += pages;
+        _pacedUntilNs = Math.Max(_pacedUntilNs, nowNs - BurstNs) + (long)(pages * NsPerPage(baseRoundTripNs));
+    }
+
+    /// <summary>These pages have arrived.</summary>
+    public void Delivered(int pages)
+    {
+        InFlight -= pages;
+        // Slow start grows only as far as the path delivers.
+        if (_roundWasLimited && _size < _slowStartEnd)
+            _size += pages * (SlowStartGain - 1);
+    }
+
+    /// <summary>These pages are lost, or no longer waited for.</summary>
+    public void Release(int pages) => InFlight -= pages;
+
+    /// <summary>A request that was sent only once got its first reply.</summary>
+    public void Measured(long sentNs, long baseRoundTripNs, long nowNs)
+    {
+        _roundQueueNs = Math.Min(_roundQueueNs, nowNs - sentNs - baseRoundTripNs);
+        if (sentNs < _roundStartNs)
+            return;
+        // A window that the program does not fill has proved nothing about the path.
+        if (_roundWasLimited)
+        {
+            double backlog = _size * _roundQueueNs / Math.Max(_roundQueueNs + baseRoundTripNs, 1);
+            if (_roundQueueNs > QueueNsMax && backlog > BacklogPages)
+                _size = _slowStartEnd = _size * AfterDelay;
+            else if (_size >= _slowStartEnd)
+                _size = Math.Min(_size + 0.125 + (_size / 128), PagesMax);
+        }
+        BeginRound(nowNs);
+    }
+
+    /// <summary>A packet was lost. False: the window has shrunk since it was sent, for the same congestion.</summary>
+    public bool Lost(long sentNs, long nowNs)
+    {
+        if (sentNs <= _reducedNs)
+            return false;
+        // Slow start has gone on growing for a round since the loss.
+        _size = _slowStartEnd = Math.Max(
+            _size * (_size < _slowStartEnd ? AfterLoss / SlowStartGain : AfterLoss),
+            PagesMin
+        );
+        _reducedNs = nowNs;
+        BeginRound(nowNs);
+        return true;
+    }
+
+    private double NsPerPage(long baseRoundTripNs) =>
+        Math.Max(baseRoundTripNs, 1) / (_size < _slowStartEnd ? _size * SlowStartGain : _size);
+
+    private void BeginRound(long nowNs) =>
+        (_roundStartNs, _roundQueueNs, _roundWasLimited) = (nowNs, long.MaxValue, false);
+}

@@ -27,15 +27,18 @@ internal sealed class SiloProcess
 
     public bool HasExited => _process.HasExited;
 
-    public static SiloProcess Start(string name, string http, IReadOnlyList<string> arguments)
-    {
+    /// <summary>The command that runs this very program.</summary>
+    public static string[] Self =>
         // Under "dotnet rum.dll" the process is dotnet; under its own host it is rum.
-        string self = Environment.ProcessPath!;
-        var start = new ProcessStartInfo(self) { UseShellExecute = false };
-        if (Path.GetFileNameWithoutExtension(self) == "dotnet")
-            start.ArgumentList.Add(Path.Combine(AppContext.BaseDirectory, "rum.dll"));
-        foreach (string argument in arguments)
-            start.ArgumentList.Add(argument);
+        Path.GetFileNameWithoutExtension(Environment.ProcessPath) == "dotnet"
+            ? [Environment.ProcessPath!, Path.Combine(AppContext.BaseDirectory, "rum.dll")]
+            : [Environment.ProcessPath!];
+
+    /// <summary><paramref name="wrapper"/>: a command that replaces itself by the silo's, such as nsenter.</summary>
+    public static SiloProcess Start(string name, string http, IReadOnlyList<string> arguments, string[]? wrapper = null)
+    {
+        string[] command = [.. wrapper ?? [], .. Self, .. arguments];
+        var start = new ProcessStartInfo(command[0], command[1..]) { UseShellExecute = false };
         // Settings of the caller's silo must not leak into these.
         foreach (
             string variable in start

@@ -1,7 +1,7 @@
 // A peer's answer to the same question: values by their keys from redis-server, rum-kvs or memcached on loopback, one
 // request outstanding (--depth 1) or many, on one connection or several. One line of JSON. Usage: peer --protocol
 // redis|memcached --port N [--op get|set] [--keys 65536] [--bytes 4096] [--ops 100000] [--depth 1] [--connections 1]
-// [--pattern random|zipf] [--fill yes|no|only] [--cpu N] [--peers PID,...]
+// [--pattern random|zipf] [--fill yes|no|only] [--address 127.0.0.1] [--cpu N] [--peers PID,...]
 #include <arpa/inet.h>
 #include <getopt.h>
 #include <netinet/tcp.h>
@@ -24,6 +24,7 @@ static int is_redis, is_get = 1, length = VALUE_MAX;
 static char value[VALUE_MAX], request[DEPTH_MAX * REQUEST];
 static uint64_t keys = 65536, next_key, seed = 0x9e3779b97f4a7c15u;
 static struct zipf skew;
+static const char *host = "127.0.0.1";
 
 static void die(const char *what) {
     fprintf(stderr, "peer: %s: %s\n", what, strerror(errno));
@@ -32,7 +33,7 @@ static void die(const char *what) {
 
 static void connect_to(struct connection *to, int port) {
     struct sockaddr_in address = {
-        .sin_family = AF_INET, .sin_port = htons((uint16_t)port), .sin_addr.s_addr = htonl(INADDR_LOOPBACK)};
+        .sin_family = AF_INET, .sin_port = htons((uint16_t)port), .sin_addr.s_addr = inet_addr(host)};
     int one = 1;
     to->socket = socket(AF_INET, SOCK_STREAM, 0);
     if (to->socket < 0 || connect(to->socket, (struct sockaddr *)&address, sizeof address) != 0) die("connect");
@@ -122,6 +123,7 @@ static void run(uint64_t operations, uint64_t depth, int count, int get, int in_
 int main(int argc, char **argv) {
     static const struct option options[] = {{"protocol", 1, 0, 'p'},
                                             {"port", 1, 0, 'P'},
+                                            {"address", 1, 0, 'a'},
                                             {"op", 1, 0, 'o'},
                                             {"keys", 1, 0, 'k'},
                                             {"bytes", 1, 0, 'b'},
@@ -140,6 +142,7 @@ int main(int argc, char **argv) {
         switch (o) {
             case 'p': is_redis = strcmp(optarg, "redis") == 0; break;
             case 'P': port = atoi(optarg); break;
+            case 'a': host = optarg; break;
             case 'o': is_get = strcmp(optarg, "get") == 0; break;
             case 'k': keys = strtoull(optarg, NULL, 10); break;
             case 'b': length = atoi(optarg); break;

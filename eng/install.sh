@@ -15,7 +15,7 @@ OPTIONAL=()
 VECTORS=(python3-cryptography-vectors golang-github-cloudflare-circl-dev)
 for group in "$@"; do
     case $group in
-        bench) OPTIONAL+=(redis-server memcached sqlite3) ;;
+        bench) OPTIONAL+=(redis-server memcached sqlite3 iproute2 ethtool) ;;
         deb) OPTIONAL+=(mmdebstrap systemd-container) ;;
         helm) OPTIONAL+=(nodejs npm) ;;
         kubernetes) OPTIONAL+=(containerd runc containernetworking-plugins nftables iptables iproute2 jq openssl curl git python3) ;;
@@ -25,7 +25,7 @@ for group in "$@"; do
         s3) OPTIONAL+=(s3cmd awscli) ;;
         lua) OPTIONAL+=(lua5.4 liblua5.4-dev) ;;
         monitoring) OPTIONAL+=(prometheus jq curl) ;;
-        tests) OPTIONAL+=(sqlite3 libsqlite3-dev lua5.4 liblua5.4-dev xz-utils python3 s3cmd awscli python3-boto3 nodejs npm chromium redis-server postgresql libdpdk-dev dpdk iproute2 nftables python3-redis redis-tools curl shellcheck clang-tidy flake8 "${VECTORS[@]}") ;;
+        tests) OPTIONAL+=(sqlite3 libsqlite3-dev lua5.4 liblua5.4-dev xz-utils python3 s3cmd awscli python3-boto3 nodejs npm chromium redis-server postgresql libdpdk-dev dpdk iproute2 ethtool nftables python3-redis redis-tools curl shellcheck clang-tidy flake8 "${VECTORS[@]}") ;;
         *) echo "eng/install.sh: unknown group \"$group\"; the groups are bench, deb, helm, image, kubernetes, kvs, lua, monitoring, power-cut, s3, tests" >&2; exit 2 ;;
     esac
 done

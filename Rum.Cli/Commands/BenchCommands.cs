@@ -16,7 +16,8 @@ internal static partial class BenchCommands
             "bench",
             "Benchmark RUM, baselines and comparable systems in one run",
             "rum bench --quick",
-            "rum bench --only fault.read --layout split --json"
+            "rum bench --only fault.read --layout split --json",
+            "rum bench --cluster --machines machines.csv"
         );
         var only = new Option<string[]>("--only")
         {
@@ -27,18 +28,21 @@ internal static partial class BenchCommands
         };
         var layout = new Option<string[]>("--layout")
         {
-            Description = "Run only in these CPU layouts",
+            Description = "Run only in these layouts",
             AllowMultipleArgumentsPerToken = true,
         };
-        layout.AcceptOnlyFromAmong("split", "one", "free");
+        layout.AcceptOnlyFromAmong("split", "one", "free", "network");
         var quick = new Option<bool>("--quick")
         {
             Description = "Run the most important benchmarks once, in under a minute",
         };
-        var json = new Option<bool>("--json")
+        var cluster = new Option<bool>("--cluster")
         {
-            Description = "Print one JSON object per line instead of a table, and draw no charts",
+            Description = "Measure each silo of a running cluster from this machine instead, and say what limits it",
         };
+        var target = new ClusterOptions();
+        Option<bool> json = target.Json;
+        json.Description = "Print one JSON object per line instead of a table, and draw no charts";
         var repeats = new Option<int?>("--repeats")
         {
             Description = "Runs of each benchmark; the median is reported (default 5; 1 with --quick)",
@@ -56,10 +60,21 @@ internal static partial class BenchCommands
             Description = "Measure the figures that this Markdown file names, and rewrite its tables",
             HelpName = "file",
         };
-        foreach (Option option in new Option[] { only, layout, quick, json, repeats, output, charts, page })
+        Option[] ofLocal = [only, layout, quick, repeats, output, charts, page];
+        foreach (Option option in (Option[])[.. ofLocal, cluster])
             command.Options.Add(option);
+        target.AddTo(command);
         command.SetAction(parsed =>
         {
+            bool ofCluster = parsed.GetValue(cluster);
+            Option[] others = ofCluster ? ofLocal : [target.Silo, target.Machines];
+            if (Array.Find(others, option => parsed.GetResult(option) is { Implicit: false }) is { } wrong)
+                throw new CommandFailedException(
+                    ExitCode.Usage,
+                    $"{wrong.Name} {(ofCluster ? "cannot be combined with" : "needs")} --cluster"
+                );
+            if (ofCluster)
+                return ClusterBench.RunAsync(target, parsed).GetAwaiter().GetResult();
             // The silos that it starts have no keys, so its programs need none.
             Environment.SetEnvironmentVariable(ProcessKeys.Variable, null);
             if (parsed.GetValue(repeats) is < 1 or > 100)

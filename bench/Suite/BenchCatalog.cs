@@ -30,5 +30,6 @@ internal static class BenchCatalog
         .. SnapshotSteps.All(),
         .. PeerSteps.All(),
         .. CurveSteps.All(),
+        .. NetworkSteps.All(),
     ];
 }

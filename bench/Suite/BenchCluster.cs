@@ -2,6 +2,7 @@ using System.Diagnostics;
 using System.Globalization;
 using System.Net;
 using Rum.Core.Council;
+using Rum.FastPath.Keys;
 using Rum.Silo.Council;
 
 namespace Rum.Bench;
@@ -18,21 +19,25 @@ internal sealed class BenchCluster : IDisposable
     private readonly List<SiloProcess> _silos = [];
     private readonly List<List<string>> _arguments = [];
     private readonly int _voters;
+    private readonly BenchWire? _wire;
 
-    private BenchCluster(string directory, int[] ports, int voters) =>
-        (_directory, _ports, _voters) = (directory, ports, voters);
+    private BenchCluster(string directory, int[] ports, int voters, BenchWire? wire) =>
+        (_directory, _ports, _voters, _wire) = (directory, ports, voters, wire);
 
     /// <summary>How many there are.</summary>
     public int Count => _ports.Length;
 
     public string MachinesFile => Path.Combine(_directory, "machines.csv");
 
+    /// <summary>The key file of silos at the end of a wire; others have none.</summary>
+    public string KeyFile => Path.Combine(_directory, "cluster.key");
+
     /// <summary>For the accounting of foreign CPU time.</summary>
     public string ProcessIds => string.Join(',', _silos.Select(silo => silo.Id));
 
     /// <summary>
     /// Starts them and waits until all are members, and of the <paramref name="council"/> where they are to decide
-    /// together; else the first decides alone.
+    /// together; else the first decides alone. With a <paramref name="wire"/>, they run at its far end and have keys.
     /// </summary>
     public static BenchCluster Start(
         int silos,
@@ -40,18 +45,22 @@ internal sealed class BenchCluster : IDisposable
         int? cpu,
         bool council = false,
         string memory = "512M",
-        string plane = "static"
+        string plane = "static",
+        BenchWire? wire = null
     )
     {
         int[] ports = FreePorts.Silos(silos);
         var cluster = new BenchCluster(
             Directory.CreateTempSubdirectory("rum-bench-cluster-").FullName,
             ports,
-            council ? Math.Min(silos, CouncilMax) : 1
+            council ? Math.Min(silos, CouncilMax) : 1,
+            wire
         );
         try
         {
-            File.WriteAllLines(cluster.MachinesFile, ports.Select(port => $"127.0.0.1:{port}"));
+            File.WriteAllLines(cluster.MachinesFile, Enumerable.Range(0, silos).Select(cluster.Endpoint));
+            if (wire is not null)
+                ClusterKeys.Create(cluster.KeyFile);
             for (int i = 0; i < silos; i++)
             {
                 List<string> arguments =
@@ -61,7 +70,7 @@ internal sealed class BenchCluster : IDisposable
                     "--machines",
                     cluster.MachinesFile,
                     "--self",
-                    $"127.0.0.1:{ports[i]}",
+                    cluster.Endpoint(i),
                     "--memory",
                     memory,
                     "--transport",
@@ -79,8 +88,10 @@ internal sealed class BenchCluster : IDisposable
                     arguments.Add("--init");
                 if (cpu is int pinned)
                     arguments.AddRange(["--cpu", pinned.ToString(CultureInfo.InvariantCulture)]);
+                if (wire is not null)
+                    arguments.AddRange(["--key-file", cluster.KeyFile]);
                 cluster._arguments.Add(arguments);
-                cluster._silos.Add(SiloProcess.Start($"silo-{i + 1}", "", arguments));
+                cluster._silos.Add(SiloProcess.Start($"silo-{i + 1}", "", arguments, wire?.AtSilo));
             }
             cluster.WaitUntilWhole();
             return cluster;
@@ -93,10 +104,21 @@ internal sealed class BenchCluster : IDisposable
     }
 
     /// <summary>Waits until all are members, and one Orleans cluster if they run that plane.</summary>
-    public void WaitUntilWhole() => WaitAsync().GetAwaiter().GetResult();
+    public void WaitUntilWhole()
+    {
+        if (_wire is null)
+        {
+            WaitAsync().GetAwaiter().GetResult();
+            return;
+        }
+        _wire.RunAtProgram([
+            .. (string[])["env", $"{ProcessKeys.Variable}={KeyFile}", .. SiloProcess.Self, "cluster", "wait"],
+            .. (string[])["--machines", MachinesFile, "--silos", $"{Count}", "--for", $"{StartPatience.TotalSeconds}s"],
+        ]);
+    }
 
     /// <summary>Where a silo is.</summary>
-    public string Endpoint(int silo) => $"127.0.0.1:{_ports[silo]}";
+    public string Endpoint(int silo) => $"{(_wire is null ? "127.0.0.1" : BenchWire.SiloAddress)}:{_ports[silo]}";
 
     /// <summary>The snapshot directory of a silo that has a disk.</summary>
     public string Snapshots(int silo) => Path.Combine(_directory, $"data-{silo}", "snapshots");
@@ -113,7 +135,7 @@ internal sealed class BenchCluster : IDisposable
         _silos[silo].StopAsync().GetAwaiter().GetResult();
         List<string> again = [.. _arguments[silo]];
         again.Remove("--init");
-        _silos[silo] = SiloProcess.Start($"silo-{silo + 1}", "", again);
+        _silos[silo] = SiloProcess.Start($"silo-{silo + 1}", "", again, _wire?.AtSilo);
     }
 
     /// <summary>A way to the council, whoever leads it.</summary>
@@ -123,6 +145,9 @@ internal sealed class BenchCluster : IDisposable
     /// <inheritdoc/>
     public void Dispose()
     {
+        // Each would wait for the council, and warn of the pages that it still holds.
+        if (_wire is not null)
+            _silos.ForEach(static silo => silo.Kill());
         foreach (SiloProcess silo in _silos)
             silo.StopAsync().GetAwaiter().GetResult();
         Directory.Delete(_directory, recursive: true);

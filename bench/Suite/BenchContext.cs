@@ -70,14 +70,13 @@ internal sealed class BenchContext(string outDirectory, bool quick) : IDisposabl
         BenchServer.Start(kind, null, outDirectory, null, arguments);
 
     /// <summary>
-    /// Two network namespaces and the wire between them, made at first use; for a kind that is lossy with a bridge
-    /// between them, which loses frames when it is told to. Each kind of server has its own: a packet socket sees what
-    /// others send on its interface.
+    /// Two network namespaces and the wire between them, made at first use. Each kind of server has its own: a packet
+    /// socket sees what others send on its interface.
     /// </summary>
     public BenchWire WireOf(string kind)
     {
         if (!_wires.TryGetValue(kind, out BenchWire? wire))
-            _wires.Add(kind, wire = new BenchWire(bridged: kind.Contains("lossy", StringComparison.Ordinal)));
+            _wires.Add(kind, wire = new BenchWire(WireSettings.Of(kind)));
         return wire;
     }
 

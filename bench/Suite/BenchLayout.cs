@@ -11,16 +11,28 @@ public enum BenchLayout
 
     /// <summary>Where the scheduler puts it.</summary>
     Free,
+
+    /// <summary>As <see cref="Split"/>, but in two network namespaces joined by veth, and with keys.</summary>
+    Network,
 }
 
 internal static class BenchLayouts
 {
+    /// <summary>In the order in which they are measured.</summary>
+    public static readonly BenchLayout[] All =
+    [
+        BenchLayout.One,
+        BenchLayout.Split,
+        BenchLayout.Free,
+        BenchLayout.Network,
+    ];
+
     public static int? ProgramCpu(this BenchLayout layout) => layout == BenchLayout.Free ? null : 0;
 
     public static int? ServerCpu(this BenchLayout layout) =>
         layout switch
         {
-            BenchLayout.Split => 1,
+            BenchLayout.Split or BenchLayout.Network => 1,
             BenchLayout.One => 0,
             _ => null,
         };
@@ -30,6 +42,7 @@ internal static class BenchLayouts
         {
             BenchLayout.Split => "split",
             BenchLayout.One => "one",
+            BenchLayout.Network => "network",
             _ => "free",
         };
 }

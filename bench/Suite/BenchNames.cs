@@ -73,12 +73,7 @@ internal sealed class BenchNames
     {
         IReadOnlyList<BenchStep> selected = Select(steps);
         bool Asked(BenchStep step) => step.Names.Any(Match);
-        BenchLayout[] here =
-        [
-            .. new[] { BenchLayout.One, BenchLayout.Split, BenchLayout.Free }.Where(layout =>
-                chosen.Count == 0 || chosen.Contains(layout.Name())
-            ),
-        ];
+        BenchLayout[] here = [.. BenchLayouts.All.Where(layout => chosen.Count == 0 || chosen.Contains(layout.Name()))];
         BenchLayout[] asked =
         [
             .. here.Where(layout => selected.Any(step => Asked(step) && step.Layouts.Contains(layout))),
@@ -90,10 +85,7 @@ internal sealed class BenchNames
         // Layout by layout, so that a server is started once for each.
         return
         [
-            .. from layout in new[] { BenchLayout.One, BenchLayout.Split, BenchLayout.Free }
-            from step in selected
-            where Runs(step, layout)
-            select (step, layout),
+            .. from layout in BenchLayouts.All from step in selected where Runs(step, layout) select (step, layout),
         ];
     }
 

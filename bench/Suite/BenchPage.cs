@@ -27,7 +27,7 @@ internal sealed partial class BenchPage(string text, IReadOnlyList<BenchStep> st
         }
         return
         [
-            .. from layout in (BenchLayout[])[BenchLayout.One, BenchLayout.Split, BenchLayout.Free]
+            .. from layout in BenchLayouts.All
             from step in steps
             where wanted.Contains((step, layout))
             select (step, layout),
@@ -92,7 +92,7 @@ internal sealed partial class BenchPage(string text, IReadOnlyList<BenchStep> st
         from name in marker.Groups[2].Value.Split(' ')
         select (name, marker.Groups[1].Value);
 
-    [GeneratedRegex(@"<!-- figures (split|one|free): (.+?) -->")]
+    [GeneratedRegex(@"<!-- figures (split|one|free|network): (.+?) -->")]
     private static partial Regex Figures();
 
     [GeneratedRegex(@"(?<marker><!-- (?:machine|figures [^\n]+?) -->).*?<!-- end -->", RegexOptions.Singleline)]

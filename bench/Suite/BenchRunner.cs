@@ -19,9 +19,9 @@ internal sealed class BenchRunner(BenchContext context, int repeats, int extraRu
             Skip(step.Title, why);
             return;
         }
-        if (layout == BenchLayout.Split && Environment.ProcessorCount < 2)
+        if (layout.ServerCpu() == 1 && Environment.ProcessorCount < 2)
         {
-            Skip(step.Title + " split", "this machine has one CPU");
+            Skip($"{step.Title} {layout.Name()}", "this machine has one CPU");
             return;
         }
         List<IReadOnlyDictionary<string, Sample>> runs = [];

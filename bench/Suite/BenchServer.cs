@@ -98,17 +98,7 @@ internal sealed class BenchServer : IDisposable
                 "--plane",
                 kind == "orleans" ? "orleans" : "static",
             ],
-            "silo.vhost"
-            or "silo.packet"
-            or "silo.sealed.vhost"
-            or "silo.sealed.packet"
-            or "silo.copy.vhost"
-            or "silo.sealed.copy.vhost"
-            or "silo.traced.vhost"
-            or "silo.traced.packet"
-            or "silo.veth"
-            or "silo.lossy.packet"
-            or "silo.eight.vhost" =>
+            _ when isSilo =>
             [
                 rum,
                 "silo",
@@ -126,7 +116,7 @@ internal sealed class BenchServer : IDisposable
                 http,
                 "--plane",
                 "static",
-                .. kind == "silo.veth"
+                .. kind.EndsWith(".veth", StringComparison.Ordinal)
                     ? (string[])["--transport", "udp"]
                     :
                     [
@@ -146,7 +136,13 @@ internal sealed class BenchServer : IDisposable
                 "--dpdk",
                 BenchDevices.AllOfSilo(kind, directory),
             ],
-            "redis" => ["redis-server", "--port", number, "--bind", "127.0.0.1", "--save", "", "--appendonly", "no"],
+            _ when IsRedis(kind) =>
+            [
+                "redis-server",
+                .. (string[])["--port", number, "--bind", address, "--save", "", "--appendonly", "no"],
+                // Only its wire leads there.
+                .. wire is null ? [] : (string[])["--protected-mode", "no"],
+            ],
             "rum-kvs" => [Path.Combine(outDirectory, "bin", kind), "--port", number, .. arguments],
             "memcached" =>
             [
@@ -230,10 +226,14 @@ internal sealed class BenchServer : IDisposable
     {
         // Where its web page can't be reached, or there is none.
         if (NeedsWire(Kind) || Kind.StartsWith("driver", StringComparison.Ordinal))
+        {
+            string ready =
+                IsSilo(Kind) ? "joined as silo"
+                : IsRedis(Kind) ? "Ready to accept connections"
+                : DriverRounds.Ready;
             lock (_said)
-                return _said.Exists(line =>
-                    line.Contains(IsSilo(Kind) ? "joined as silo" : DriverRounds.Ready, StringComparison.Ordinal)
-                );
+                return _said.Exists(line => line.Contains(ready, StringComparison.Ordinal));
+        }
         try
         {
             if (IsSilo(Kind))
@@ -254,6 +254,8 @@ internal sealed class BenchServer : IDisposable
             return false;
         }
     }
+
+    private static bool IsRedis(string kind) => kind.StartsWith("redis", StringComparison.Ordinal);
 
     private static bool IsSealed(string kind) => kind.StartsWith("silo.sealed", StringComparison.Ordinal);
 

@@ -12,7 +12,7 @@ internal static class BenchTable
     private static readonly (string Title, int Width, bool IsText)[] Columns =
     [
         ("figure", 28, true),
-        ("layout", 6, true),
+        ("layout", 7, true),
         ("threads", 7, false),
         ("p50 us", 10, false),
         ("p99 us", 10, false),

@@ -1,5 +1,3 @@
-using System.Diagnostics;
-
 namespace Rum.Bench;
 
 /// <summary>
@@ -39,61 +37,6 @@ internal static class BenchTurns
         {
             foreach (LapRunner runner in runners)
                 runner.Dispose();
-        }
-    }
-
-    private sealed class LapRunner : IDisposable
-    {
-        private readonly BenchContext _context;
-        private readonly BenchProgram _program;
-        private readonly Process _process;
-        private readonly OrphanReaper _reaper;
-        private readonly Task<string> _errors;
-
-        public LapRunner(BenchContext context, BenchProgram program)
-        {
-            (_context, _program) = (context, program);
-            _process = context.Begin(program with { Command = [.. program.Command, "--laps"] });
-            _reaper = OrphanReaper.Of(_process);
-            _errors = _process.StandardError.ReadToEndAsync();
-        }
-
-        public Sample Next()
-        {
-            Hold(false);
-            string? printed = null;
-            try
-            {
-                _process.StandardInput.WriteLine();
-                _process.StandardInput.Flush();
-                printed = _process.StandardOutput.ReadLine();
-            }
-            catch (IOException)
-            {
-                // It ended.
-            }
-            Hold(true);
-            if (printed is null)
-                throw new BenchException($"{_program.Name} ended: {_errors.Result.Trim()}");
-            return BenchContext.ToSample(BenchContext.ParseLine(printed));
-        }
-
-        public void Dispose()
-        {
-            // To its end: a silo that goes on serving others needs to be told.
-            Hold(false);
-            _process.StandardInput.Close();
-            _process.WaitForExit();
-            _context.Ended(_process);
-            _reaper.Dispose();
-            _process.Dispose();
-        }
-
-        // A pager without interrupts polls, too: what it takes would be taken from who has its turn.
-        private void Hold(bool still)
-        {
-            _program.Polling?.Hold(still);
-            _ = Signals.Send(_process, still ? Signals.Stop : Signals.Continue);
         }
     }
 }

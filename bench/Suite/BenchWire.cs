@@ -1,6 +1,7 @@
 using System.ComponentModel;
 using System.Diagnostics;
 using System.Globalization;
+using System.Text.Json;
 
 namespace Rum.Bench;
 
@@ -21,7 +22,6 @@ internal sealed class BenchWire : IDisposable
     public const string SiloAddress = "10.77.0.1";
 
     private const string Bridge = "rumb0";
-    private const int Mtu = 9000;
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(10);
 
     private readonly Process _silo,
@@ -29,20 +29,22 @@ internal sealed class BenchWire : IDisposable
     private readonly Process? _middle;
     private readonly List<OrphanReaper> _keepers = [];
 
-    /// <summary>Makes them, with a bridge in the middle if asked for. Throws <see cref="BenchException"/>.</summary>
-    public BenchWire(bool bridged = false)
+    /// <summary>Makes them. Throws <see cref="BenchException"/>.</summary>
+    public BenchWire(WireSettings? settings = null)
     {
+        Settings = settings ?? new();
         _silo = Hold();
         _program = Hold();
-        if (bridged)
+        if (Settings.Middle != WireMiddle.Nothing)
         {
             _middle = Hold();
-            Inside(_middle, "ip", "link", "add", Bridge, "mtu", Text(Mtu), "type", "bridge");
+            Inside(_middle, "ip", "link", "add", Bridge, "mtu", Text(Settings.Mtu), "type", "bridge");
             Inside(_middle, "ip", "link", "set", Bridge, "up");
+            string[] master = Settings.Middle == WireMiddle.Bridge ? ["master", Bridge] : [];
             foreach ((Process end, string face) in new[] { (_silo, SiloFace), (_program, ProgramFace) })
             {
                 Join(end, face, _middle, InMiddle(face));
-                Inside(_middle, "ip", "link", "set", InMiddle(face), "master", Bridge, "up");
+                Inside(_middle, ["ip", "link", "set", InMiddle(face), .. master, "up"]);
             }
         }
         else
@@ -60,8 +62,20 @@ internal sealed class BenchWire : IDisposable
             Inside(end, "ip", "address", "add", address + "/24", "dev", face);
             Inside(end, "ip", "link", "set", "lo", "up");
             Inside(end, "ip", "link", "set", face, "up");
+            if (!Settings.Offload)
+                Inside(end, "ethtool", "-K", face, "tso", "off", "tx-udp-segmentation", "off");
         }
     }
+
+    public WireSettings Settings { get; }
+
+    /// <summary>The interfaces in the middle.</summary>
+    public static string[] MiddleFaces => [InMiddle(SiloFace), InMiddle(ProgramFace)];
+
+    /// <summary>What a command that runs in the middle begins with.</summary>
+    public string[] AtMiddle => ["nsenter", "--net=" + Net(Middle), "--"];
+
+    private Process Middle => _middle ?? throw new InvalidOperationException("The ends are joined directly.");
 
     /// <summary>The file of the silo's namespace.</summary>
     public string SiloNet => Net(_silo);
@@ -75,17 +89,39 @@ internal sealed class BenchWire : IDisposable
     /// <summary>Lets the bridge lose so many in a thousand of the frames that come from each end.</summary>
     public void Lose(int perMille)
     {
-        Process middle = _middle ?? throw new InvalidOperationException("There is no bridge.");
-        Inside(middle, "nft", "flush", "ruleset");
+        Inside(Middle, "nft", "flush", "ruleset");
         if (perMille == 0)
             return;
         Inside(
-            middle,
+            Middle,
             "nft",
             $"table netdev bench {{ chain in {{ type filter hook ingress devices = {{ {InMiddle(SiloFace)}, "
                 + $"{InMiddle(ProgramFace)} }} priority 0; numgen random mod 1000 < {Text(perMille)} drop; }}; }}"
         );
     }
+
+    /// <summary>Gives the bridge's port toward the program a rate, in tc's notation, and a queue.</summary>
+    public void LimitToProgram(string rate, int queueBytes) =>
+        Inside(
+            Middle,
+            [
+                .. (string[])["tc", "qdisc", "replace", "dev", InMiddle(ProgramFace), "root", "tbf", "rate", rate],
+                .. (string[])["burst", "16k", "limit", Text(queueBytes)],
+            ]
+        );
+
+    /// <summary>Packets that this queue has sent or dropped.</summary>
+    public long PacketsOfferedToProgram()
+    {
+        using var printed = JsonDocument.Parse(
+            Inside(Middle, "tc", "-s", "-j", "qdisc", "show", "dev", MiddleFaces[1])
+        );
+        JsonElement queue = printed.RootElement[0];
+        return queue.GetProperty("packets").GetInt64() + queue.GetProperty("drops").GetInt64();
+    }
+
+    /// <summary>Runs a command at the program's end, where the silos can be reached.</summary>
+    public void RunAtProgram(params string[] command) => Inside(_program, command);
 
     /// <summary>Why there can't be one here, or null.</summary>
     public static string? Missing() =>
@@ -111,14 +147,14 @@ internal sealed class BenchWire : IDisposable
 
     private static string InMiddle(string face) => face + "m";
 
-    private static void Join(Process one, string face, Process other, string otherFace) =>
+    private void Join(Process one, string face, Process other, string otherFace) =>
         Run(
             "ip",
             "link",
             "add",
             face,
             "mtu",
-            Text(Mtu),
+            Text(Settings.Mtu),
             "netns",
             Text(one.Id),
             "type",
@@ -127,7 +163,7 @@ internal sealed class BenchWire : IDisposable
             "name",
             otherFace,
             "mtu",
-            Text(Mtu),
+            Text(Settings.Mtu),
             "netns",
             Text(other.Id)
         );
@@ -155,23 +191,27 @@ internal sealed class BenchWire : IDisposable
 
     private static string Link(string path) => new FileInfo(path).LinkTarget ?? "";
 
-    private static void Inside(Process end, params string[] command) =>
+    private static string Inside(Process end, params string[] command) =>
         Run("nsenter", ["--net=" + Net(end), "--", .. command]);
 
-    private static void Run(string program, params string[] arguments)
+    private static string Run(string program, params string[] arguments)
     {
         using Process process = Start(program, arguments);
-        string said = process.StandardError.ReadToEnd();
+        Task<string> said = process.StandardError.ReadToEndAsync();
+        string printed = process.StandardOutput.ReadToEnd();
         process.WaitForExit();
-        if (process.ExitCode != 0)
-            throw new BenchException($"{program} {string.Join(' ', arguments)}: {said.Trim()}");
+        return process.ExitCode == 0
+            ? printed
+            : throw new BenchException($"{program} {string.Join(' ', arguments)}: {said.Result.Trim()}");
     }
 
     private static Process Start(string program, params string[] arguments)
     {
         try
         {
-            return Process.Start(new ProcessStartInfo(program, arguments) { RedirectStandardError = true })!;
+            return Process.Start(
+                new ProcessStartInfo(program, arguments) { RedirectStandardError = true, RedirectStandardOutput = true }
+            )!;
         }
         catch (Win32Exception e)
         {

@@ -109,7 +109,7 @@ internal static class DpdkSteps
         return program with { Polling = server };
     }
 
-    private static BenchProgram BareLoop(BenchContext context, BenchLayout layout, string way, int depth, int rounds)
+    public static BenchProgram BareLoop(BenchContext context, BenchLayout layout, string way, int depth, int rounds)
     {
         string kind = "bare." + way,
             directory = context.NewDirectory();
@@ -272,7 +272,7 @@ internal static class DpdkSteps
             };
         }) { Of = name => name == "fair.fastest" ? "fair.slowest" : null, RatioOfRates = true };
 
-    private static string? NoDpdk()
+    public static string? NoDpdk()
     {
         CheckResult library = HostCheck.Library();
         return library.State == CheckState.Good ? null : library.Found;

@@ -27,9 +27,9 @@ internal static class ProgramSteps
 
     private static readonly (string Name, int Percent)[] ProgramShares = [(".50", 50), (".25", 25)];
 
-    public static IEnumerable<BenchStep> All() =>
+    private static IEnumerable<Job> Jobs =>
         [
-            OfProgram(
+            new(
                 "sqlite3",
                 "sqlite3",
                 static (context, _) =>
@@ -42,15 +42,15 @@ internal static class ProgramSteps
                     ],
                 ("RUM_RUN_AT_LEAST", "2K")
             ),
-            OfProgram(
+            new(
                 "sort",
                 "sort",
                 static (context, _) => ["sort", "--parallel=1", "-S", "256M", LinesIn(context)],
                 ("LC_ALL", "C")
             ),
-            OfProgram("lua.trees", "lua5.4", static (context, cache) => Lua(context, cache, Script("trees.lua"))),
-            OfProgram("lua.strings", "lua5.4", static (context, cache) => Lua(context, cache, Script("strings.lua"))),
-            OfProgram(
+            new("lua.trees", "lua5.4", static (context, cache) => Lua(context, cache, Script("trees.lua"))),
+            new("lua.strings", "lua5.4", static (context, cache) => Lua(context, cache, Script("strings.lua"))),
+            new(
                 "redis.zipf",
                 Redis,
                 static (_, _) => [Redis, "--bind", "127.0.0.1", "--save", "", "--port"],
@@ -58,22 +58,23 @@ internal static class ProgramSteps
             ),
         ];
 
+    public static IEnumerable<BenchStep> All() => Jobs.Select(OfProgram);
+
+    /// <summary>Each batch program with half of its memory across these links, and over shared memory.</summary>
+    public static IEnumerable<BenchStep> OverLinks(string[] links) =>
+        Jobs.Where(static job => job.Program != Redis).Select(job => OverLinks(job, [NetworkSteps.Shm, .. links]));
+
     /// <summary>
     /// At scale 1 RUM's start weighs against a program, and code and libraries, which count as its memory, for it.
     /// </summary>
     private static int ScaleOf(BenchContext context) => context.Quick ? 1 : 10;
 
-    private static BenchStep OfProgram(
-        string name,
-        string program,
-        Func<BenchContext, int?, string[]> command,
-        params (string Name, string Value)[] environment
-    )
+    private static BenchStep OfProgram(Job job)
     {
-        string local = OfPrograms + name + AllLocal;
-        string[] elapsed = [local, .. ProgramShares.Select(share => OfPrograms + name + share.Name)];
+        string local = OfPrograms + job.Name + AllLocal;
+        string[] elapsed = [local, .. ProgramShares.Select(share => OfPrograms + job.Name + share.Name)];
         return new([.. elapsed, .. elapsed.Select(static figure => figure + Cpu)], FreeOnly, 1, (context, layout) =>
-            RunByTurns(context, layout, OfPrograms + name, command, environment)
+            RunByTurns(context, layout, job)
         )
         {
             Of = figure =>
@@ -81,32 +82,59 @@ internal static class ProgramSteps
                 : elapsed.Contains(figure) ? local
                 : local + Cpu,
             RatioOfRates = true,
-            Missing = () => !OnPath(program) ? $"{program} is not installed" : null,
+            Missing = job.Missing,
         };
     }
 
-    // How much memory it needs says its first run on local memory, which warms up.
-    private static Dictionary<string, Sample> RunByTurns(
-        BenchContext context,
-        BenchLayout layout,
-        string name,
-        Func<BenchContext, int?, string[]> command,
-        (string, string)[] environment
-    )
+    private static BenchStep OverLinks(Job job, string[] links)
     {
+        string Figure(string link) => $"net.{job.Name}.{link}";
+        return new([.. links.Select(Figure)], NetworkSteps.NetworkOnly, 1, (context, layout) =>
+        {
+            int half = MemoryKibOf(context, job) / 2;
+            return links.ToDictionary(Figure, link =>
+            {
+                BenchServer silo = NetworkSteps.SiloAt(context, layout, link);
+                // A new silo has not touched its memory yet, nor compiled its code.
+                context.Run(NetworkSteps.Faults(context, layout, link, "store", 200_000));
+                var remote = new Remote(
+                    half,
+                    silo.MachinesFile,
+                    Text(silo.ProcessId),
+                    silo.KeyFile,
+                    context.At(silo.Kind)
+                );
+                return Sample.OfLaps([BenchContext.ToSample(Timed(context, job, remote))]);
+            });
+        })
+        {
+            Of = figure => figure == Figure(links[0]) ? null : Figure(links[0]),
+            RatioOfRates = true,
+            Missing = job.Missing,
+        };
+    }
+
+    // The run on local memory also warms up.
+    private static int MemoryKibOf(BenchContext context, Job job) =>
+        Timed(context, job, null).GetProperty("memory_kib").GetInt32();
+
+    private static Dictionary<string, Sample> RunByTurns(BenchContext context, BenchLayout layout, Job job)
+    {
+        string name = OfPrograms + job.Name;
         using BenchCluster silo = BenchCluster.Start(1, "auto", layout.ServerCpu(), memory: "1G");
-        int kib = Timed(context, silo, command(context, null), null, environment).GetProperty("memory_kib").GetInt32();
+        Remote? With(int? cache) => cache is int some ? new(some, silo.MachinesFile, silo.ProcessIds, "", []) : null;
+        int kib = MemoryKibOf(context, job);
         (string Name, int? Cache)[] turns =
         [
             (AllLocal, null),
             .. ProgramShares.Select(share => (share.Name, (int?)(kib * share.Percent / 100))),
         ];
         // A new silo hasn't touched its memory yet, nor compiled its code.
-        Timed(context, silo, command(context, turns[1].Cache), turns[1].Cache, environment);
+        Timed(context, job, With(turns[1].Cache));
         var figures = new Dictionary<string, Sample>();
         foreach ((string share, int? cache) in turns)
         {
-            JsonElement printed = Timed(context, silo, command(context, cache), cache, environment);
+            JsonElement printed = Timed(context, job, With(cache));
             Sample elapsed = BenchContext.ToSample(printed);
             double cpuUs = printed.GetProperty("cpu_us").GetDouble();
             // As a lap, so that it is compared with the run beside it.
@@ -117,18 +145,19 @@ internal static class ProgramSteps
         return figures;
     }
 
-    private static JsonElement Timed(
-        BenchContext context,
-        BenchCluster silo,
-        string[] command,
-        int? cacheKib,
-        (string Name, string Value)[] environment
-    )
+    private static JsonElement Timed(BenchContext context, Job job, Remote? remote)
     {
-        IEnumerable<(string Name, string Value)> variables = environment;
-        if (cacheKib is int cache)
+        string[] command = job.Command(context, remote?.CacheKib);
+        IEnumerable<(string Name, string Value)> variables = job.Environment;
+        if (remote is not null)
         {
-            variables = [.. variables, ("RUM_MACHINES", silo.MachinesFile), ("RUM_CACHE", $"{Text(cache)}K")];
+            variables =
+            [
+                .. variables,
+                ("RUM_MACHINES", remote.Machines),
+                ("RUM_KEY_FILE", remote.KeyFile),
+                ("RUM_CACHE", $"{Text(remote.CacheKib)}K"),
+            ];
             // rum-lua is RUM's own.
             if (command[0] != context.Server("rum-lua"))
                 variables =
@@ -140,9 +169,10 @@ internal static class ProgramSteps
         }
 
         var program = new BenchProgram([
+            .. remote?.At ?? [],
             context.Program("timed"),
             "--peers",
-            silo.ProcessIds,
+            remote?.ProcessIds ?? "0",
             "--",
             "env",
             .. variables.Select(static one => $"{one.Name}={one.Value}"),
@@ -238,4 +268,18 @@ internal static class ProgramSteps
                 .Select(line => string.Create(CultureInfo.InvariantCulture, $"{line * 7919L % keys} line {line}"))
         );
     }
+
+    /// <summary>A program. Its command gets the cache in KiB, or null on local memory.</summary>
+    private sealed record Job(
+        string Name,
+        string Program,
+        Func<BenchContext, int?, string[]> Command,
+        params (string Name, string Value)[] Environment
+    )
+    {
+        public string? Missing() => OnPath(Program) ? null : $"{Program} is not installed";
+    }
+
+    /// <summary>A run's remote memory. <paramref name="At"/> begins a command that can reach the silos.</summary>
+    private sealed record Remote(int CacheKib, string Machines, string ProcessIds, string KeyFile, string[] At);
 }

@@ -1,0 +1,84 @@
+using System.CommandLine;
+using System.Globalization;
+using Rum.Bench.Survey;
+using Rum.Cli.Output;
+using Rum.Core.Council;
+
+namespace Rum.Cli.Commands;
+
+/// <summary><c>rum bench --cluster</c>: prints each silo's figures and what limits them.</summary>
+internal static class ClusterBench
+{
+    public static async Task<int> RunAsync(ClusterOptions options, ParseResult parsed)
+    {
+        using CommandCouncil council = options.OpenCouncil(parsed, CancellationToken.None);
+        ClusterView view = (await council.AskAsync<ViewAnswer>(new GetView(0))).View!;
+        Member[] silos = [.. view.Members.Where(static silo => silo.State != MemberState.Left)];
+        await using RumClient client = await ConnectAsync(silos);
+        var survey = new ClusterSurvey(council, client);
+        var measured = new List<SiloFigures>();
+        foreach (Member silo in silos)
+        {
+            await Console.Error.WriteLineAsync($"measuring {silo.Endpoint} ({measured.Count + 1} of {silos.Length})");
+            measured.Add(await survey.MeasureAsync(silo));
+            if (parsed.GetValue(options.Json))
+                Report.Json(measured[^1], SurveyJson.Default.SiloFigures);
+        }
+        if (!parsed.GetValue(options.Json))
+            Print(measured);
+        return measured.TrueForAll(static silo => silo.Error is null) ? ExitCode.Ok : ExitCode.Failed;
+    }
+
+    // The library takes its silos from a file, whichever way the command has found them.
+    private static async Task<RumClient> ConnectAsync(Member[] silos)
+    {
+        string machines = Path.GetTempFileName();
+        try
+        {
+            await File.WriteAllLinesAsync(machines, silos.Select(static silo => silo.Endpoint));
+            var options = new RumClientOptions { Machines = machines, CacheBytes = ClusterSurvey.CacheBytes };
+            return await RumClient.ConnectAsync(options);
+        }
+        catch (RumException e)
+        {
+            throw new CommandFailedException(ExitCode.Failed, e.Message);
+        }
+        finally
+        {
+            File.Delete(machines);
+        }
+    }
+
+    private static void Print(List<SiloFigures> silos)
+    {
+        static string Number(double value, string format = "N0") =>
+            value > 0 ? value.ToString(format, CultureInfo.InvariantCulture) : "-";
+        Report.Table(
+            [">SILO", "ADDRESS", ">RTT us", ">MTU", ">PACKET OUT", ">IN", ">LOSS", ">FAULT us", ">P99", ">SCAN MiB/s"],
+            silos.Select(static silo =>
+                (string[])
+                    [
+                        $"{silo.Silo}",
+                        silo.Endpoint,
+                        Number(silo.RoundTripUs),
+                        Number(silo.RouteMtu, "F0"),
+                        Number(silo.PacketBytesOut, "F0"),
+                        Number(silo.PacketBytesIn, "F0"),
+                        silo.RoundTripUs > 0 ? FormattableString.Invariant($"{silo.LossPercent:F1}%") : "-",
+                        Number(silo.FaultP50Us),
+                        Number(silo.FaultP99Us),
+                        Number(silo.ScanMibPerSecond),
+                    ]
+            )
+        );
+        Console.WriteLine();
+        foreach (
+            IGrouping<string, int> advice in silos
+                .SelectMany(static silo => silo.Advice, static (silo, advice) => (silo.Silo, Advice: advice))
+                .GroupBy(static one => one.Advice, static one => one.Silo)
+        )
+            Console.WriteLine(
+                $"{(advice.Count() == 1 ? "silo" : "silos")} {string.Join(", ", advice)}: {advice.Key.TrimEnd('.')}."
+            );
+    }
+}

@@ -1,0 +1,81 @@
+using System.Text.Json;
+using Rum.Bench.Survey;
+using Rum.Tests;
+
+namespace Rum.Cluster.Tests.Bench;
+
+/// <summary><c>rum bench --cluster</c>.</summary>
+public sealed class SurveyTests
+{
+    private static readonly SiloFigures Healthy = new(1, "10.0.0.1:7400")
+    {
+        RoundTripUs = 20,
+        RouteMtu = 9000,
+        PacketBytesOut = 4252,
+        PacketBytesIn = 4252,
+        FaultP50Us = 40,
+        ScanMibPerSecond = 1000,
+    };
+
+    [Fact]
+    public async Task It_measures_a_running_silo_and_leaves_nothing_there()
+    {
+        Needs.Userfaultfd();
+        using var cluster = new TestCluster(1);
+        await cluster.StartAllAsync();
+        (int exit, string output, string errors) = await RumProcess.RunAsync([
+            "bench",
+            "--cluster",
+            "--machines",
+            cluster.Machines,
+            "--json",
+        ]);
+        Assert.True(exit == 0, errors + output);
+        JsonElement silo = JsonDocument.Parse(output).RootElement;
+        double Figure(string name) => silo.GetProperty(name).GetDouble();
+        Assert.Equal(cluster.Address(0).ToString(), silo.GetProperty("endpoint").GetString());
+        Assert.InRange(Figure("route_mtu"), 4252, 65_536);
+        Assert.InRange(Figure("fault_p99_us"), Figure("fault_p50_us"), 1e7);
+        Assert.All(["round_trip_us", "packet_bytes_in", "fault_p50_us", "scan_mib_per_second"], name =>
+            Assert.True(Figure(name) > 0, name)
+        );
+        Assert.NotEqual(0, silo.GetProperty("advice").GetArrayLength());
+        (_, output, _) = await RumProcess.RunAsync("segment", "list", "--machines", cluster.Machines, "--json");
+        Assert.DoesNotContain("\"id\"", output);
+    }
+
+    [Theory]
+    [InlineData("--quick cannot be combined with --cluster", "--cluster", "--quick")]
+    [InlineData("--machines needs --cluster", "--machines", "machines.csv")]
+    public async Task Options_of_the_other_mode_are_refused(string message, params string[] arguments)
+    {
+        (int exit, _, string errors) = await RumProcess.RunAsync(["bench", .. arguments]);
+        Assert.Equal(2, exit);
+        Assert.Contains(message, errors);
+    }
+
+    [Fact]
+    public void The_advice_names_what_limits_a_silo()
+    {
+        static void Expect(SiloFigures silo, params string[] beginnings) =>
+            Assert.Equal(beginnings, silo.Advice, static (beginning, advice) => advice.StartsWith(beginning));
+        const string Local = "Faults are limited by this machine",
+            Cpu = "Scans are limited by CPU time";
+        Expect(Healthy, Local, Cpu);
+        Expect(Healthy with { RouteMtu = 1500, PacketBytesIn = 1180 }, "The MTU of 1500 splits", Local, Cpu);
+        Expect(Healthy with { PacketBytesIn = 1180 }, "This machine's MTU is 9000, but only short", Local, Cpu);
+        Expect(Healthy with { LossPercent = 1.5 }, "1.5% of requests", Local, "Scans are limited by the packet loss");
+        Expect(Healthy with { LinkMbit = 10_000 }, Local, "Scans are limited by this machine's link of 10000");
+        Expect(
+            Healthy with
+            {
+                RoundTripUs = 500,
+                FaultP50Us = 520,
+                ScanMibPerSecond = 900,
+            },
+            "Faults are limited by the round trip",
+            "Scans are limited by the round trip"
+        );
+        Expect(Healthy with { Error = "It is draining" }, "It is draining");
+    }
+}

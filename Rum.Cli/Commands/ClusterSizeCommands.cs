@@ -19,6 +19,10 @@ internal static class ClusterSizeCommands
             Description = "Also wait until this many silos are up and all shards have their copies",
             HelpName = "n",
         };
+        var upgraded = new Option<bool>("--upgraded")
+        {
+            Description = "Also wait until no silo runs an older version than this command",
+        };
         Option<string> limit = WaitLimit.NewOption();
         var command = new ExampleCommand(
             "wait",
@@ -28,6 +32,7 @@ internal static class ClusterSizeCommands
         )
         {
             silos,
+            upgraded,
             limit,
         };
         ClusterOptions options = new ClusterOptions().AddTo(command);
@@ -44,7 +49,10 @@ internal static class ClusterSizeCommands
                         // Opened each time, so that host names are resolved again.
                         using CommandCouncil council = options.OpenCouncil(parsed, cancellation);
                         ClusterStatus status = (await council.AskAsync<StatusAnswer>(new Describe())).Status;
-                        missing = Missing(ReportMapper.Report(status), parsed.GetValue(silos));
+                        ClusterReport cluster = ReportMapper.Report(status);
+                        missing = Missing(cluster, parsed.GetValue(silos));
+                        if (missing.Length == 0 && parsed.GetValue(upgraded))
+                            missing = NotUpgraded(cluster.Silos);
                     }
                     catch (CommandFailedException e) when (e.ExitCode == ExitCode.NoSilo)
                     {
@@ -98,6 +106,17 @@ internal static class ClusterSizeCommands
             }
         );
         return command;
+    }
+
+    /// <summary>Says how many silos are older than this program; empty if none is.</summary>
+    internal static string NotUpgraded(IEnumerable<SiloReport> silos)
+    {
+        var own = Version.Parse(FeatureLevel.ProductVersion);
+        // A leader of version 0.1 reports no versions.
+        int older = silos.Count(silo =>
+            silo.State != "left" && !(Version.TryParse(silo.Version, out Version? its) && its >= own)
+        );
+        return older == 0 ? "" : $"{older} of the silos must still be upgraded to {own}";
     }
 
     // As an allocation counts them: a silo that is away is no reason to refuse it.

@@ -1,4 +1,5 @@
 using System.Reflection;
+using Rum.FastPath.Keys;
 
 namespace Rum.Native.Tests;
 
@@ -220,6 +221,22 @@ public sealed class NativeTests(NativePrograms programs) : IClassFixture<NativeP
     [InlineData("explains_settings")]
     [InlineData("comes_back_late")]
     public void Failures(string test) => Pass("failures", test, ("RUM_LEASE", "2"));
+
+    [Fact]
+    public async Task Pages_are_decrypted_where_they_stay()
+    {
+        using var directory = new TemporaryDirectory();
+        string key = directory.File("cluster.key");
+        ClusterKeys.Create(key);
+        using var silo = new TestCluster(1) { KeyFile = key };
+        await silo.StartAllAsync();
+        foreach (int way in (int[])[2, 3, InlineUdpWay])
+            Pass(
+                "memory",
+                "receives_pages_where_they_stay",
+                [("RUM_MACHINES", silo.Machines), ("RUM_KEY_FILE", key), .. Ways[way]]
+            );
+    }
 
     [Fact]
     public void Memory_of_a_killed_client_is_freed_with_its_lease()

@@ -46,10 +46,11 @@ spec:
         seccompProfile:
           type: Unconfined
       initContainers:
-        # The server would exit while a new cluster has fewer silos than copies.
+        # The server would exit while a new cluster has fewer silos than copies. In an upgrade it follows the silos, so
+        # that the pause of its takeover does not add to theirs.
         - name: wait
           image: localhost/rum:0.2.0
-          command: [rum, cluster, wait, --machines, /etc/rum/machines.csv]
+          command: [rum, cluster, wait, --upgraded, --machines, /etc/rum/machines.csv]
           env:
             - name: RUM_KEY_FILE
               value: /etc/rum-key/app.key

@@ -43,8 +43,8 @@ static void outgrows_the_cache(void)
 }
 
 /*
- * Over UDP, and out of a silo's own memory, a page that a thread waits for comes into the slot that it is mapped from;
- * out of a ring it is copied once.
+ * A page that a thread waits for is decrypted, or read out of a silo's own memory, into the slot that it is mapped
+ * from. Out of a ring, and out of UDP's receive buffer without keys, it is copied once.
  */
 static void receives_pages_where_they_stay(void)
 {
@@ -66,10 +66,10 @@ static void receives_pages_where_they_stay(void)
     copied = stat_of("pager", "pages_copied") - copied;
     directly = stat_of("network", "pages_read_directly") - directly;
     const char *way = getenv("RUM_TRANSPORT");
-    int lands = way != NULL && strcmp(way, "udp") == 0;
+    int udp = way != NULL && strcmp(way, "udp") == 0, lands = udp && getenv("RUM_KEY_FILE") != NULL;
     printf("%lld pages fetched, %lld of them copied\n", fetched, copied);
     CHECK(fetched > PAGES / 2, "%lld fetched", fetched);
-    CHECK(lands ? directly == 0 : directly > fetched / 2, "%lld of %lld pages out of the silo's memory", directly,
+    CHECK(udp ? directly == 0 : directly > fetched / 2, "%lld of %lld pages out of the silo's memory", directly,
           fetched);
     CHECK(copied == (lands ? 0 : fetched - directly), "%lld of %lld pages copied", copied, fetched);
     finish();

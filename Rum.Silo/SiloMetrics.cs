@@ -84,6 +84,14 @@ public sealed class SiloMetrics : IDisposable
             interval.Ticks * TimeSpan.NanosecondsPerTick
         );
 
+    internal void AddDpdk(Func<int> linksDown, PageServer server)
+    {
+        Gauge("rum.silo.dpdk.links.down", "{port}", "Ports without a link (DPDK)", () => linksDown());
+        Gauge("rum.silo.dpdk.fallbacks", "{program}", "Programs that report a failed path to this silo (DPDK)", () =>
+            server.CountFallbacks(FastPath.Linux.MonotonicClock.NowNs)
+        );
+    }
+
     internal void AddPlane(PlaneState plane)
     {
         Gauge(

@@ -113,15 +113,10 @@ public sealed partial class SiloNode
     {
         try
         {
-            Eal.Start(options.Eal);
-            ushort[] ports = Eal.Ports();
-            if (ports.Length == 0)
-                throw new DpdkException(
-                    "DPDK has no port: name a device (--vdev=...) or bind a NIC to vfio-pci. See 'rum dpdk check'."
-                );
-            foreach (ushort port in ports)
+            foreach (ushort port in Eal.StartWithPorts(options.Eal))
             {
                 DpdkDriver driver = DpdkDriver.Open(DpdkPort.Look(port), options);
+                driver.JoinLink();
                 drivers.Add(ProcessKeys.Listen(driver, () => _server?.WakeUp()));
                 LogDpdkPort(
                     driver.Port.Name,
@@ -137,6 +132,22 @@ public sealed partial class SiloNode
                 driver.Dispose();
             throw new SiloStartException(e.Message, e);
         }
+    }
+
+    // Another silo's published address, on the first of this one's ports that is on a network and has its framing.
+    private BypassRoute? BypassTo(Core.Council.Member silo)
+    {
+        if (!DpdkPeer.TryParse(silo.Mac, out PeerAddress peer))
+            return null;
+        for (int i = 0; i < _drivers.Count; i++)
+        {
+            if (
+                SealedDriver.Unwrap(_drivers[i]) is DpdkDriver { Port.InMemory: false } dpdk
+                && (dpdk.Address.High == 0) == (peer.High == 0)
+            )
+                return new BypassRoute(i, peer);
+        }
+        return null;
     }
 
     // The thread that polls a card belongs on the card's node.

@@ -42,6 +42,7 @@ public sealed partial class SiloNode : IAsyncDisposable
     private readonly OldPages? _oldPages;
     private readonly SiloMetrics _metrics;
     private readonly IReadOnlyList<IDriver> _drivers;
+    private readonly DpdkWatch _dpdk;
     private SiloHttp? _http;
     private Storage.DevelopmentKeyKeeper? _devKey;
     private OtlpSender? _otlp;
@@ -97,6 +98,7 @@ public sealed partial class SiloNode : IAsyncDisposable
             new PageServerOptions
             {
                 PeerOf = PeerOf,
+                BypassTo = BypassTo,
                 OldPages = _oldPages,
                 Security = settings.Security,
                 ShardLearned = () => _membership?.News(),
@@ -104,6 +106,7 @@ public sealed partial class SiloNode : IAsyncDisposable
             }
         );
         _thread = new PageServerThread(_server, Fail, ChooseCpu());
+        _dpdk = new DpdkWatch(_drivers, _log);
         _control.Start(_server, _council);
         _membership = new Membership(Describe(), _council, _server, _log)
         {
@@ -120,6 +123,7 @@ public sealed partial class SiloNode : IAsyncDisposable
                 _devKey?.Check();
                 RenewKeys();
             },
+            DpdkLinksDown = () => _dpdk.LinksDown,
             Secured = Obey,
             Plane = Plane,
             StartedMs = HostIdentity.ProcessStartedMs,
@@ -161,6 +165,8 @@ public sealed partial class SiloNode : IAsyncDisposable
         _metrics = new SiloMetrics(settings.Name, _server, _drivers, _control, _council);
         _metrics.AddSnapshotInterval(settings.SnapshotEvery);
         _metrics.AddPlane(Plane);
+        if (settings.Dpdk is not null)
+            _metrics.AddDpdk(() => _dpdk.LinksDown, _server);
     }
 
     /// <summary>Ready: a member that serves a view and that the council answers.</summary>
@@ -323,6 +329,7 @@ public sealed partial class SiloNode : IAsyncDisposable
         _control.Dispose();
         _council.Here?.Dispose();
         _council.Dispose();
+        _dpdk.Dispose();
         _thread.Dispose();
         _oldPages?.Dispose();
         LogStopped();
@@ -354,7 +361,7 @@ public sealed partial class SiloNode : IAsyncDisposable
             Council: false
         );
 
-    // Silos learn from each other by UDP, which is their first driver.
+    // Silos always reach each other by UDP, which is their first driver.
     private static PeerAddress? PeerOf(Member member) =>
         System.Net.IPEndPoint.TryParse(member.Endpoint, out System.Net.IPEndPoint? endpoint)
             ? UdpPeer.From(endpoint)

@@ -17,6 +17,8 @@
  * A child made by fork() has none of the parent's remote memory and may only exec or _exit; its calls fail.
  * mlock and mlockall have no effect on remote memory, and don't keep it here; rum_pin does.
  *
+ * With RUM_TRANSPORT=dpdk, pages go over UDP while a DPDK path fails, unless RUM_DPDK_FALLBACK=off.
+ *
  * Settings come from the environment: RUM_MACHINES (a machines.csv, instead of rum_init(NULL)'s local silo), RUM_CACHE
  * (local bytes, 64M), RUM_TRANSPORT (auto, shm, udp, dpdk), RUM_DPDK (EAL arguments, see docs/DPDK.md), RUM_UDP_PAYLOAD
  * (bytes per frame, 256 to 4096; by the path's MTU), RUM_PAGER (auto, move, copy), RUM_FAULT_TIMEOUT and RUM_LEASE

@@ -46,12 +46,11 @@ internal static class DpdkCommands
         try
         {
             DpdkOptions options = DpdkOptions.Parse(arguments);
-            Eal.Start(options.Eal);
-            ushort[] ids = Eal.Ports();
+            ushort[] ids = Eal.StartWithPorts(options.Eal);
             bool good = CheckLines.Print(
                 new CheckResult(
                     "start",
-                    ids.Length > 0 ? CheckState.Good : CheckState.Bad,
+                    CheckState.Good,
                     $"DPDK runs with {ids.Length} ports ({string.Join(' ', Eal.Arguments)})"
                 )
             );
@@ -59,10 +58,11 @@ internal static class DpdkCommands
             {
                 using DpdkDriver driver = DpdkDriver.Open(DpdkPort.Look(id), options);
                 DpdkPort port = driver.Port;
+                driver.JoinLink();
                 good &= CheckLines.Print(
                     new CheckResult(
                         $"port {port.Name}",
-                        CheckState.Good,
+                        port.InMemory || port.LinkUp ? CheckState.Good : CheckState.Bad,
                         $"{port.DriverName}, {DpdkPeer.Format(driver.Address)}, MTU {port.Mtu}, "
                             + $"{port.Queues} queues, link {(port.LinkUp ? "up" : "down")}, NUMA node {port.Socket}, "
                             + (driver.WaitDescriptor < 0 ? "polled" : "supports blocking waits")

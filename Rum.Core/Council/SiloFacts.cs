@@ -34,6 +34,12 @@ internal sealed record SiloFacts(string Version, int Level)
     /// <summary>Its control plane; null if it does not say.</summary>
     public PlaneFacts? Plane { get; init; }
 
+    /// <summary>How many of its DPDK ports have no link.</summary>
+    public byte DpdkLinksDown { get; init; }
+
+    /// <summary>How many programs report that they cannot reach it over DPDK.</summary>
+    public ushort DpdkFallbacks { get; init; }
+
     /// <summary>A silo of this build.</summary>
     public static SiloFacts OfThisBuild { get; } = new(FeatureLevel.ProductVersion, FeatureLevel.Supported);
 

@@ -95,7 +95,7 @@ public static unsafe class SiloDiscovery
     {
         if (driver.WaitDescriptor < 0)
         {
-            _ = Scheduling.sched_yield();
+            Thread.Sleep(1);
             return;
         }
         if (driver.PrepareWait() && waitNs > 0)

@@ -176,6 +176,10 @@ public static unsafe class FrameCodec
                 return header->Count != 1 && !run ? FrameFault.Range : CheckRange(header);
             case FrameType.WriteAnswer or FrameType.TrimAnswer:
                 return header->MessageLength != 0 ? FrameFault.Length : CheckRange(header);
+            case FrameType.Hello or FrameType.HelloAnswer when (header->Flags & FrameFlags.Probe) != 0:
+                return header->FragmentCount != 1 || header->MessageLength > Layout.PageSize
+                    ? FrameFault.Length
+                    : FrameFault.None;
             case FrameType.Fence or FrameType.FenceAnswer or FrameType.Hello or FrameType.HelloAnswer:
             case FrameType.ListSegments
             or FrameType.ListExtents

@@ -57,4 +57,10 @@ public enum FrameFlags : ushort
     /// sender, so the answer has none.
     /// </summary>
     Short = 1024,
+
+    /// <summary>
+    /// In a Hello and its answer: a test of the path, which may be padded to full size. Older silos answer without the
+    /// flag, and drop a padded Hello.
+    /// </summary>
+    Probe = 32768,
 }

@@ -10,7 +10,12 @@ internal sealed unsafe partial class Learner
     /// <summary>Takes in an answer, which <see cref="FrameCodec.Check"/> passed.</summary>
     public void Handle(ServerPort port, ref RxFrame frame, FrameHeader* header, long nowNs)
     {
-        if (port != _port || header->Slot >= Requests || _course is null || header->Session != _incarnation.Value)
+        if (
+            header->Slot >= Requests
+            || _course is null
+            || !CopyRoutes.Uses(_course.Lesson, port)
+            || header->Session != _incarnation.Value
+        )
             return;
         ref Request request = ref _requests[header->Slot];
         // Another epoch, another incarnation: the lead is ahead or behind, or is none any more. A view will say.
@@ -48,7 +53,7 @@ internal sealed unsafe partial class Learner
                 TakeVersions(ref request, frame, header);
                 break;
             case Asked.Pages when header->Type == FrameType.ReadAnswer:
-                TakePage(ref request, ref frame, header, nowNs);
+                TakePage(port, ref request, ref frame, header, nowNs);
                 break;
         }
     }
@@ -110,7 +115,7 @@ internal sealed unsafe partial class Learner
         return true;
     }
 
-    private void TakePage(ref Request request, ref RxFrame frame, FrameHeader* header, long nowNs)
+    private void TakePage(ServerPort port, ref Request request, ref RxFrame frame, FrameHeader* header, long nowNs)
     {
         ulong place = header->Page - request.Page;
         if (header->Segment != request.Segment || place >= request.Count || header->Count > request.Count - place)
@@ -142,7 +147,7 @@ internal sealed unsafe partial class Learner
                 _way.LongPassed();
             else if (!zero && request.Tries > ShortAfter)
                 _way.OnlyShortPassed(request.FirstNs, nowNs);
-            if (!Apply(header, image, ref frame))
+            if (!Apply(port, header, image, ref frame))
                 return;
             request.Pending &= ~(1UL << (int)place);
         }
@@ -163,7 +168,7 @@ internal sealed unsafe partial class Learner
     }
 
     /// <summary>False: there is no slot free at the moment; it will be asked for again.</summary>
-    private bool Apply(FrameHeader* header, byte* image, ref RxFrame from)
+    private bool Apply(ServerPort port, FrameHeader* header, byte* image, ref RxFrame from)
     {
         if (WasDropped(header->Segment, header->Page))
             return true;
@@ -180,7 +185,7 @@ internal sealed unsafe partial class Learner
             return false;
         if (status != PageStatus.Ok || admitted.Entry == null)
             return true;
-        uint slot = image != null && image == from.Payload ? _port.TakeLanded(_pool.Slots, ref from) : 0;
+        uint slot = image != null && image == from.Payload ? port.TakeLanded(_pool.Slots, ref from) : 0;
         if (image != null && slot == 0)
         {
             slot = _pool.TakeSlot();

@@ -1,5 +1,6 @@
 using System.Numerics;
 using Rum.Core;
+using Rum.FastPath.Drivers;
 using Rum.FastPath.Frames;
 using Rum.FastPath.Memory;
 
@@ -71,7 +72,7 @@ internal sealed unsafe partial class Learner : IDisposable
     private readonly Incarnation _incarnation;
     private readonly WakeEvent _wake;
     private readonly PagePool _pool;
-    private readonly ServerPort _port;
+    private readonly CopyRoutes _routes;
     private readonly PageServerOptions _options;
     private readonly BackgroundTurns _turns = new();
     private readonly Request[] _requests = new Request[Requests];
@@ -93,9 +94,9 @@ internal sealed unsafe partial class Learner : IDisposable
         _pagesLearned;
     private PathWidth _way; // from the leads
 
-    public Learner(Incarnation incarnation, WakeEvent wake, PagePool pool, ServerPort port, PageServerOptions options)
+    public Learner(Incarnation incarnation, WakeEvent wake, PagePool pool, CopyRoutes routes, PageServerOptions options)
     {
-        (_incarnation, _wake, _pool, _port, _options) = (incarnation, wake, pool, port, options);
+        (_incarnation, _wake, _pool, _routes, _options) = (incarnation, wake, pool, routes, options);
         for (int i = 0; i < Requests; i++)
             _requests[i].FirstAssembly = -1;
         _old = options.OldPages;
@@ -258,12 +259,18 @@ internal sealed unsafe partial class Learner : IDisposable
         }
         request.Short |= request.Tries >= ShortAfter;
         request.DueNs = nowNs + Math.Min(PatienceNs << Math.Min(request.Tries, 8), PatienceNsMax);
-        request.Tries++;
-        if (_port.TxFull && !_port.Flush())
+        (ServerPort port, PeerAddress peer) = _routes.Choose(
+            _course!.Lesson,
+            request.What == Asked.Pages,
+            request.Tries++,
+            nowNs
+        );
+        if (port.TxFull && !port.Flush())
             return;
         if (request.What != Asked.Pages)
         {
             FrameHeader* list = Start(
+                port,
                 index,
                 request.What switch
                 {
@@ -275,30 +282,30 @@ internal sealed unsafe partial class Learner : IDisposable
             if (request.What == Asked.Versions)
                 (list->Segment, list->Count) = (request.Segment, request.Count);
             list->Page = request.Page;
-            list->Confirmed = _course!.Since;
-            _port.Add(_course.Lesson.Peer, null);
+            list->Confirmed = _course.Since;
+            port.Add(peer, null);
             return;
         }
         // One frame for each run of pages that miss: at first that is one for all.
         for (ulong left = request.Pending; left != 0; )
         {
-            if (_port.TxFull && !_port.Flush())
+            if (port.TxFull && !port.Flush())
                 return;
             int first = BitOperations.TrailingZeroCount(left),
                 run = BitOperations.TrailingZeroCount(~(left >> first));
-            FrameHeader* read = Start(index, FrameType.Read);
+            FrameHeader* read = Start(port, index, FrameType.Read);
             read->Flags |= FrameFlags.Copy | (request.Tries > 1 ? FrameFlags.Resend : FrameFlags.None);
             read->Segment = request.Segment;
             read->Page = request.Page + (ulong)first;
             read->Count = (ushort)run;
-            _port.Add(_course!.Lesson.Peer, null);
+            port.Add(peer, null);
             left &= ~(((1UL << run) - 1) << first);
         }
     }
 
-    private FrameHeader* Start(int index, FrameType type)
+    private FrameHeader* Start(ServerPort port, int index, FrameType type)
     {
-        FrameHeader* header = _port.Begin(type);
+        FrameHeader* header = port.Begin(type);
         if (_requests[index].Short)
             header->Flags = FrameFlags.Short;
         header->Generation = _view!.Generation;

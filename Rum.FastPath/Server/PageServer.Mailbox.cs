@@ -17,7 +17,7 @@ public sealed unsafe partial class PageServer
     /// </summary>
     public Task SetViewAsync(ClusterView view)
     {
-        var laidOut = new ServerView(view, Incarnation, _options.PeerOf);
+        var laidOut = new ServerView(view, Incarnation, _options.PeerOf, _options.BypassTo);
         return RunAsync(_ =>
         {
             if (_gate.View != null && _gate.View.Decree >= laidOut.Decree)

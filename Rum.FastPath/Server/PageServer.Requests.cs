@@ -42,6 +42,9 @@ public sealed unsafe partial class PageServer
         }
         switch (header->Type)
         {
+            case FrameType.Hello when (header->Flags & FrameFlags.Probe) != 0:
+                _probes.Handle(port, frame.Peer, header);
+                break;
             case FrameType.Hello:
                 _counts.Value.Hellos++;
                 header->Count = FrameCodec.WritePagesMax;

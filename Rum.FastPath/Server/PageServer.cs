@@ -39,6 +39,7 @@ public sealed unsafe partial class PageServer : IDisposable
     private readonly WriteHandler _writes;
     private readonly ListHandler _lists;
     private readonly FrameRelay _relay;
+    private readonly ProbeHandler _probes;
     private volatile Keys.SealRule _security;
     private long _servedFrames;
     private long _cheapTrafficNs = long.MinValue / 2;
@@ -67,12 +68,13 @@ public sealed unsafe partial class PageServer : IDisposable
         _signs = new SignsOfLife(_ports[0], incarnation, controlSink);
         _relay = new FrameRelay(_ports, _options.RelayedPagesPerMs);
         _cuts = new CutHold(_pool);
-        _learner = new Learner(incarnation, _mailbox.Wake, pool, _ports[0], _options);
+        _learner = new Learner(incarnation, _mailbox.Wake, pool, new CopyRoutes(_ports), _options);
         _gate = new ViewGate(incarnation, pool, _learner, _clock, _options.ViewIsBehind);
         _responder = new Responder(_gate, _cuts, _ports, _clock, _counts, _options);
         _reads = new ReadHandler(_gate, _responder, pool, _ports, _clock, _counts);
         _writes = new WriteHandler(_gate, _responder, pool, _clock, _counts, _options.AssemblyAgeNsMax);
         _lists = new ListHandler(_gate, _responder, pool, _counts);
+        _probes = new ProbeHandler(_responder, _clock);
     }
 
     /// <summary>Shards that were learned under the view in force, for the council to put in sync. Any thread.</summary>
@@ -111,6 +113,9 @@ public sealed unsafe partial class PageServer : IDisposable
 
     /// <summary>Of those, frames of clients. Owner's thread.</summary>
     internal long ClientFrames { get; private set; }
+
+    /// <summary>Programs that report that they cannot reach this silo over DPDK. Any thread.</summary>
+    internal int CountFallbacks(long nowNs) => _probes.CountFallbacks(nowNs);
 
     /// <summary>Counters. Any thread.</summary>
     public ref readonly PageServerCounters Counters => ref _counts.Value;

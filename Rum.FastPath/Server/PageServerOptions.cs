@@ -32,6 +32,9 @@ public sealed record PageServerOptions
     /// </summary>
     public Func<Core.Council.Member, Drivers.PeerAddress?> PeerOf { get; init; } = static _ => null;
 
+    /// <summary>A faster route to another silo, for copying its pages; null: there is none.</summary>
+    internal Func<Core.Council.Member, BypassRoute?>? BypassTo { get; init; }
+
     /// <summary>
     /// What this silo had before and may take for learned where the lead has the same; null: nothing.
     /// </summary>

@@ -23,7 +23,12 @@ internal sealed class ServerView
         Learning,
     }
 
-    public ServerView(ClusterView view, Incarnation self, Func<Member, PeerAddress?> peerOf)
+    public ServerView(
+        ClusterView view,
+        Incarnation self,
+        Func<Member, PeerAddress?> peerOf,
+        Func<Member, BypassRoute?>? bypassTo = null
+    )
     {
         Generation = view.FrameGeneration;
         Decree = view.Decree;
@@ -35,6 +40,9 @@ internal sealed class ServerView
             if (member.Incarnation != self && member.Incarnation.Value != 0 && peerOf(member) is { } way)
                 ways[member.Incarnation.Value] = way;
         (_incarnations, _ways) = ([.. ways.Keys], [.. ways.Values]);
+        var bypasses = new Dictionary<Incarnation, BypassRoute?>();
+        foreach (Member member in view.Members)
+            bypasses[member.Incarnation] = bypassTo?.Invoke(member);
         var lessons = new List<Lesson>();
         for (int i = 0; i < _epochs.Length; i++)
         {
@@ -53,7 +61,7 @@ internal sealed class ServerView
                 Incarnation lead = shard.Replicas[0].Incarnation;
                 // Without a way to the lead there is nothing to learn; the next view may have one.
                 if (TryFind(lead.Value, out PeerAddress address))
-                    lessons.Add(new Lesson(new ShardId((ushort)i), shard.Epoch, lead, address));
+                    lessons.Add(new Lesson(new ShardId((ushort)i), shard.Epoch, lead, address, bypasses[lead]));
             }
         }
         Lessons = [.. lessons];
@@ -101,4 +109,10 @@ internal sealed class ServerView
 }
 
 /// <summary>A shard to be learned from its lead.</summary>
-internal readonly record struct Lesson(ShardId Shard, uint Epoch, Incarnation Lead, PeerAddress Peer);
+internal readonly record struct Lesson(
+    ShardId Shard,
+    uint Epoch,
+    Incarnation Lead,
+    PeerAddress Peer,
+    BypassRoute? Bypass
+);

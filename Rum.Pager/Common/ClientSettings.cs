@@ -38,6 +38,9 @@ internal sealed record ClientSettings
     /// <summary>RUM_DPDK: EAL arguments and, behind "--", the driver's own.</summary>
     public string Dpdk { get; private init; } = "";
 
+    /// <summary>RUM_DPDK_FALLBACK: whether pages go over UDP while their DPDK path fails.</summary>
+    public bool DpdkFallback { get; private init; } = true;
+
     /// <summary>RUM_UDP_PAYLOAD: payload bytes per UDP frame sent; zero: by the path's MTU.</summary>
     public int UdpPayload { get; private init; }
 
@@ -96,6 +99,7 @@ internal sealed record ClientSettings
             CacheBytes = Size(variable, "RUM_CACHE", CacheBytesDefault),
             Transport = OneOf(variable, "RUM_TRANSPORT", "auto", "shm", "udp", "dpdk", Floor),
             Dpdk = variable("RUM_DPDK") ?? "",
+            DpdkFallback = OneOf(variable, "RUM_DPDK_FALLBACK", "on", "off") == "on",
             UdpPayload = Payload(variable, "RUM_UDP_PAYLOAD"),
             KeyFile = variable(ProcessKeys.Variable) ?? "",
             Pager = OneOf(variable, "RUM_PAGER", "auto", "move", "copy"),

@@ -9,19 +9,21 @@ using Rum.FastPath.Drivers.Udp;
 using Rum.FastPath.Frames;
 using Rum.FastPath.Keys;
 using Rum.FastPath.Linux;
-using Rum.FastPath.Tracing;
+using Rum.Pager.Bypass;
 
 namespace Rum.Pager.Common;
 
 /// <summary>
-/// The ways to the silos: shared memory where the silo is on this machine and lets us in, else UDP over one socket.
-/// Makes the routes of each view; a way that works is kept. Used by one thread at a time (first the opener, then the
-/// control thread).
+/// The routes to the silos: shared memory where the silo is on this machine and lets us in, else a proven path that
+/// bypasses the kernel, else UDP over one socket. Makes the routes of each view; a route that works is kept. Used by
+/// one thread at a time (first the opener, then the control thread).
 /// </summary>
 /// <param name="wish">RUM_TRANSPORT.</param>
 /// <param name="datagramBytes">RUM_UDP_PAYLOAD, 0 for nothing said.</param>
-/// <param name="dpdk">The ports, where pages go over them.</param>
-internal sealed class Transports(string wish, int datagramBytes, DpdkWays? dpdk = null)
+/// <param name="bypass">
+/// The ports that bypass the kernel, if any; its owner disposes of it after the page client.
+/// </param>
+internal sealed class Transports(string wish, int datagramBytes, BypassRoutes? bypass = null)
 {
     // A silo answers at once unless the machine is very busy; one that doesn't is reached by UDP until the next routes.
     private const long GreetingNs = 1_000_000_000;
@@ -37,55 +39,55 @@ internal sealed class Transports(string wish, int datagramBytes, DpdkWays? dpdk 
     public bool UsesUdp { get; private set; }
 
     /// <summary>Whether sends should be gathered, because each burst is a system call.</summary>
-    public bool GathersSends => UsesUdp || (dpdk?.SendCostsSystemCall ?? false);
+    public bool GathersSends => UsesUdp || (bypass?.SendCostsSystemCall ?? false);
 
-    /// <summary>Where the moments of a fault are noted, or null.</summary>
-    public StageTrace? Trace => dpdk?.Trace;
-
-    /// <summary>"dpdk", "shm", "udp" or "shm+udp", as of the last routes.</summary>
+    /// <summary>The drivers of the last routes, such as "dpdk", "shm+udp" or "dpdk+udp".</summary>
     public string Names { get; private set; } = "";
 
-    /// <summary>Whether a silo hung up on a way of the last routes: they must be made again.</summary>
-    public bool Broken =>
-        _unreached || (dpdk?.Broken ?? false) || _shared.Values.Any(static way => way.Driver.Disconnected);
+    /// <summary>Silos whose DPDK path has failed. Any thread.</summary>
+    public int FailedPaths => bypass?.FailedPaths ?? 0;
 
-    /// <summary>The routes for a view; the page client disposes of drivers that are no longer in them.</summary>
+    /// <summary>Whether a path of the last routes has failed, or a better one works: they must be made again.</summary>
+    public bool Broken =>
+        _unreached || (bypass?.Changed ?? false) || _shared.Values.Any(static way => way.Driver.Disconnected);
+
+    /// <summary>
+    /// The routes for a view; the page client disposes of drivers that are no longer in them. The first call throws
+    /// <see cref="CallException"/> if DPDK is mandatory and does not work.
+    /// </summary>
     public ClientRoutes RoutesFor(ClusterView view)
     {
         var routes = new List<SiloRoute>();
+        var remote = new List<Member>();
+        foreach (Member member in view.Members.Where(static member => member.State != MemberState.Left))
+        {
+            if (TryShare(member) is not { } shared)
+            {
+                remote.Add(member);
+                continue;
+            }
+            routes.Add(
+                new SiloRoute(member.Incarnation, shared.Driver, SharedMemoryClientDriver.Silo)
+                {
+                    WritePages = shared.WritePages,
+                }
+            );
+        }
+        List<SiloRoute> bypassing = Bypass([.. remote]);
+        routes.AddRange(bypassing);
         var far = new List<(Incarnation Incarnation, IPEndPoint At)>();
         _unreached = false;
-        dpdk?.Refresh(view.Members.Count(static member => member.State != MemberState.Left));
-        foreach (Member member in view.Members)
+        foreach (Member member in remote.Where(one => !bypassing.Exists(route => route.Incarnation == one.Incarnation)))
         {
-            if (member.State == MemberState.Left)
-                continue;
-            if (dpdk is not null)
-            {
-                if (dpdk.RouteTo(member.Incarnation, member.Mac) is { } route)
-                    routes.Add(route);
-                else
-                    _unreached = true;
-            }
-            else if (TryShare(member) is { } shared)
-            {
-                routes.Add(
-                    new SiloRoute(member.Incarnation, shared.Driver, SharedMemoryClientDriver.Silo)
-                    {
-                        WritePages = shared.WritePages,
-                    }
-                );
-            }
-            else if (wish != "shm" && IPEndPoint.TryParse(member.Endpoint, out IPEndPoint? endpoint))
-            {
+            if (
+                wish != "shm"
+                && bypass is not { Mandatory: true }
+                && IPEndPoint.TryParse(member.Endpoint, out IPEndPoint? endpoint)
+            )
                 far.Add((member.Incarnation, endpoint));
-            }
             else
-            {
                 _unreached = true;
-            }
         }
-        bool shares = dpdk is null && routes.Count > 0;
         UsesUdp = far.Count > 0;
         if (UsesUdp)
             OpenSocket([.. far.Select(static silo => silo.At)]);
@@ -98,14 +100,10 @@ internal sealed class Transports(string wish, int datagramBytes, DpdkWays? dpdk 
                 .ToArray()
         )
             _shared.Remove(gone);
-        Names = dpdk is not null
-            ? DpdkDriver.Name
-            : (shares, UsesUdp) switch
-            {
-                (true, true) => "shm+udp",
-                (true, false) => "shm",
-                _ => "udp",
-            };
+        Names =
+            routes.Count > 0 ? string.Join('+', routes.Select(static route => route.Driver.Traits.Name).Distinct())
+            : wish == DpdkDriver.Name ? wish
+            : "udp";
         Volatile.Write(ref _view, view);
         return new ClientRoutes(new ShardMap(view), routes);
     }
@@ -125,6 +123,16 @@ internal sealed class Transports(string wish, int datagramBytes, DpdkWays? dpdk 
             + $"the same MTU";
     }
 
+    private List<SiloRoute> Bypass(Member[] silos)
+    {
+        if (bypass is null)
+            return [];
+        // A new cluster's first view has no member yet. Later ones are followed by a thread that must not wait.
+        if (silos.Length > 0 && _view is null or { Members.Count: 0 } && bypass.Start(silos) is { } why)
+            throw new CallException(RumError.BadConfiguration, $"{why} RUM_DPDK_FALLBACK=off forbids UDP.");
+        return bypass.RoutesTo(silos);
+    }
+
     /// <summary>One socket for all of them, IPv4 and IPv6: its frames fit the narrowest of the routes.</summary>
     private void OpenSocket(IPEndPoint[] silos)
     {
@@ -139,7 +147,7 @@ internal sealed class Transports(string wish, int datagramBytes, DpdkWays? dpdk 
 
     private (SharedMemoryClientDriver Driver, int WritePages)? TryShare(Member member)
     {
-        if (wish == "udp" || member.SharedMemory.Length == 0 || member.HostId != BootId.Value)
+        if (wish is "udp" or DpdkDriver.Name || member.SharedMemory.Length == 0 || member.HostId != BootId.Value)
             return null;
         if (
             _shared.TryGetValue(member.Incarnation, out (SharedMemoryClientDriver Driver, int WritePages) known)

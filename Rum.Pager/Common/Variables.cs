@@ -13,6 +13,7 @@ internal static class Variables
         "RUM_CACHE",
         "RUM_TRANSPORT",
         "RUM_DPDK",
+        "RUM_DPDK_FALLBACK",
         "RUM_UDP_PAYLOAD",
         "RUM_PAGER",
         "RUM_FAULT",

@@ -156,7 +156,7 @@ internal sealed partial class CouncilSession : ICouncilSession, IDisposable
     /// </summary>
     public void ViewIsStale()
     {
-        if (_course.Doubt())
+        if (_course.Doubt() && !_stopping)
             _wake.Set();
     }
 

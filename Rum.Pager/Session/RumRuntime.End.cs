@@ -67,9 +67,11 @@ internal sealed partial class RumRuntime
                 );
         }
         _pager.Dispose();
+        _bypass?.Stop();
         _session.Close();
         _session.Dispose();
         _client.Dispose();
+        _bypass?.Dispose();
         Heap.Dispose();
         if (first is not null)
             throw first;

@@ -4,10 +4,11 @@ using Rum.Core.Cache;
 using Rum.Core.Configuration;
 using Rum.Core.Council;
 using Rum.FastPath.Client;
-using Rum.FastPath.Drivers.Dpdk;
 using Rum.FastPath.Drivers.Udp;
 using Rum.FastPath.Keys;
 using Rum.FastPath.Linux;
+using Rum.FastPath.Tracing;
+using Rum.Pager.Bypass;
 using Rum.Pager.Common;
 using Rum.Pager.Floor;
 using Rum.Pager.Linux;
@@ -23,6 +24,7 @@ internal sealed partial class RumRuntime
     private readonly Workers? _workers = Workers.Current;
     private WebListener? _metrics;
     private OtlpReporter? _reporter;
+    private BypassRoutes? _bypass;
 
     /// <summary>
     /// Connects to the silos and makes everything ready. <paramref name="machines"/> null: RUM_MACHINES, else the local
@@ -61,7 +63,6 @@ internal sealed partial class RumRuntime
     {
         UseKeys(settings, addresses.Current);
         SparseAreas.Exposed = SparseAreas.CanLockMuch() && Userfaultfd.IsForUserModeOnly();
-        var transports = new Transports(settings.Transport, settings.UdpPayload, OpenDpdk(settings));
         CouncilSession? session = null;
         Pager.Paging.Pager? pager = null;
         RumRuntime? runtime = null;
@@ -69,6 +70,18 @@ internal sealed partial class RumRuntime
             relayedBefore = 0;
         var waits = new WaitNews();
         Action<string> warn = settings.Log >= LogLevel.Warn ? Host.Say : static _ => { };
+        BypassRoutes? bypass = BypassPorts.Open(
+            settings,
+            new BypassOptions
+            {
+                Mandatory = !settings.DpdkFallback,
+                StartTimeout = settings.StartTimeout,
+                Warn = warn,
+                RoutesAreStale = () => session?.ViewIsStale(),
+            },
+            out StageTrace? trace
+        );
+        var transports = new Transports(settings.Transport, settings.UdpPayload, bypass);
         OtlpReporter? reporter = settings.Otlp is { } collector ? new OtlpReporter(collector, warn) : null;
         var silos = new PageClientOptions
         {
@@ -141,7 +154,7 @@ internal sealed partial class RumRuntime
                 WindowPages = settings.PageTrace.Length > 0 ? 0 : SlotPool.Run,
                 PageTrace = OpenPageTrace(settings.PageTrace),
                 FaultSamples = reporter?.Faults,
-                Trace = transports.Trace,
+                Trace = trace,
                 Log = Host.Say,
                 ShouldReport = trouble =>
                     waits.IsDue(
@@ -169,7 +182,7 @@ internal sealed partial class RumRuntime
                 Host.Say(line);
             session.Run();
             var files = new SessionFiles(session, settings, silos, waits);
-            runtime = new RumRuntime(session, pager!, client, files, settings, transports);
+            runtime = new RumRuntime(session, pager!, client, files, settings, transports) { _bypass = bypass };
             pager!.BlockAt = runtime.Heap.BlockAt;
             // Who ended the session before this line found no heap to tell.
             Interlocked.MemoryBarrier();
@@ -202,9 +215,11 @@ internal sealed partial class RumRuntime
         catch
         {
             pager?.Dispose();
+            bypass?.Stop();
             session?.Close();
             session?.Dispose();
             client.Dispose();
+            bypass?.Dispose();
             throw;
         }
     }
@@ -245,23 +260,6 @@ internal sealed partial class RumRuntime
         catch (KeyFileException e)
         {
             throw new CallException(RumError.BadConfiguration, $"{ProcessKeys.Variable}: {e.Message}");
-        }
-    }
-
-    private static DpdkWays? OpenDpdk(ClientSettings settings)
-    {
-        if (settings.Transport != DpdkDriver.Name)
-            return null;
-        try
-        {
-            return new DpdkWays(DpdkOptions.Parse(settings.Dpdk));
-        }
-        catch (DpdkException e)
-        {
-            throw new CallException(
-                RumError.BadConfiguration,
-                $"RUM_TRANSPORT=dpdk, RUM_DPDK='{settings.Dpdk}': {e.Message}"
-            );
         }
     }
 

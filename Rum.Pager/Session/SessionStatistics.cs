@@ -29,6 +29,7 @@ internal sealed class SessionStatistics(
         text.Add("id", (long)council.Session.Value);
         text.Add("silos", council.View.Members.Count);
         text.Add("transport", transports.Names);
+        text.Add("dpdk_paths_failed", transports.FailedPaths);
         text.End();
         DescribePager(text, paging.Statistics);
         DescribeHeap(text, remoteHeap.Statistics);
@@ -88,6 +89,13 @@ internal sealed class SessionStatistics(
         [
             new("cache.limit", "cache_limit_bytes", "By", "Size limit of the cache", pager.CacheBytes),
             new("cache.usage", "cache_usage_bytes", "By", "Bytes of pages in the cache", pager.ResidentBytes),
+            new(
+                "dpdk.paths.failed",
+                "dpdk_paths_failed",
+                "{silo}",
+                "Silos that are unreachable over DPDK",
+                transports.FailedPaths
+            ),
             new("fault.p50", "fault_p50_seconds", "s", "Median page fault latency since the start", p50),
             new("fault.p99", "fault_p99_seconds", "s", "99th percentile of page fault latency", p99),
             new("faults", "faults_total", "{fault}", "Page faults resolved", pager.Faults),

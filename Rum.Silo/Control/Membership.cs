@@ -86,6 +86,9 @@ public sealed partial class Membership
     /// <summary>The way to another silo, null for none.</summary>
     public Func<Member, PeerAddress?> PeerOf { get; init; } = static _ => null;
 
+    /// <summary>How many of the silo's DPDK ports have no link.</summary>
+    internal Func<int> DpdkLinksDown { get; init; } = static () => 0;
+
     /// <summary>The seat that this silo's disk is good for, 0 for none.</summary>
     public Func<ulong>? Seat { get; init; }
 
@@ -111,6 +114,8 @@ public sealed partial class Membership
             Stopping = _stopping,
             StartedMs = StartedMs,
             Plane = Plane?.Facts,
+            DpdkLinksDown = (byte)DpdkLinksDown(),
+            DpdkFallbacks = (ushort)_server.CountFallbacks(FastPath.Linux.MonotonicClock.NowNs),
             SparseBytes = _server.SparseUse.Pages << Layout.PageShift,
         };
 

@@ -28,6 +28,7 @@ public static class Problems
         if (MixedVersions(cluster) is { Length: > 0 } mixed)
             found.Add(mixed);
         found.AddRange(cluster.Silos.Select(silo => Drain(cluster, silo)).Where(static text => text.Length > 0));
+        found.AddRange(cluster.Silos.Select(Dpdk).Where(static text => text.Length > 0));
         return found;
     }
 
@@ -95,6 +96,20 @@ public static class Problems
             : "When all programs have keys: rum cluster security require";
         return $"no security: {who} accept clients without a key, which can read, change and free all memory. "
             + $"{next}, or restrict access to that network.";
+    }
+
+    private static string Dpdk(SiloReport silo)
+    {
+        const string Effect = "Pages go over UDP, or wait in programs with RUM_DPDK_FALLBACK=off.";
+        if (silo.State is "left" or "silent")
+            return "";
+        if (silo.DpdkLinksDown > 0)
+            return $"the DPDK link of silo {silo.Name} is down. {Effect} Check its cable and switch port.";
+        if (silo.DpdkFallbacks == 0)
+            return "";
+        return $"{silo.DpdkFallbacks} program{(silo.DpdkFallbacks == 1 ? "" : "s")} cannot reach silo {silo.Name} over "
+            + $"DPDK. {Effect} "
+            + (silo.Mac.Length == 0 ? "Start the silo with --transport dpdk." : "Each program's stderr has the cause.");
     }
 
     private static string MixedVersions(ClusterReport cluster)

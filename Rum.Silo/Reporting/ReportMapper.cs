@@ -236,6 +236,8 @@ public static class ReportMapper
         )
         {
             Version = facts?.Version,
+            DpdkLinksDown = facts?.DpdkLinksDown ?? 0,
+            DpdkFallbacks = facts?.DpdkFallbacks ?? 0,
             Plane = silo.State == MemberState.Left ? null : PlaneReports.Of(facts?.Plane),
             SparseBytes = silo.State == MemberState.Left ? 0 : facts?.SparseBytes ?? 0,
         };

@@ -119,6 +119,12 @@ public sealed record SiloReport(
     /// <summary>Bytes that its pages of files and sparse segments take; allocations cannot have them.</summary>
     public long SparseBytes { get; init; }
 
+    /// <summary>How many of its DPDK ports have no link.</summary>
+    public int DpdkLinksDown { get; init; }
+
+    /// <summary>How many programs report that they cannot reach it over DPDK.</summary>
+    public int DpdkFallbacks { get; init; }
+
     /// <summary>Its control plane; null while that is not known.</summary>
     public SiloPlaneReport? Plane { get; init; }
 }

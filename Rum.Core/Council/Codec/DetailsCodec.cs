@@ -15,6 +15,8 @@ internal static class DetailsCodec
         to.U8((byte)facts.RootKeys);
         to.I64(facts.StartedMs);
         PlaneCodec.WriteFacts(ref to, facts.Plane);
+        to.U8(facts.DpdkLinksDown);
+        to.U16(facts.DpdkFallbacks);
         to.U8((byte)facts.OldKeyUsers.Count);
         foreach (string user in facts.OldKeyUsers)
             to.String(user);
@@ -30,6 +32,8 @@ internal static class DetailsCodec
             RootKeys = from.U8(),
             StartedMs = from.I64(),
             Plane = PlaneCodec.ReadFacts(ref from),
+            DpdkLinksDown = from.U8(),
+            DpdkFallbacks = from.U16(),
         };
         string[] users = new string[from.UpTo(SiloFacts.OldKeyUsersMax)];
         for (int i = 0; i < users.Length; i++)

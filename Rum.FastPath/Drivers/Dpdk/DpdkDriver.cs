@@ -17,6 +17,7 @@ public sealed class DpdkDriver : IDriver, IBufferedDriver
 
     private readonly EthernetFraming _framing;
     private readonly DpdkLink _link;
+    private readonly LinkControl _control;
     private readonly DpdkSender _sender;
     private readonly DpdkReceiver _receiver;
     private readonly bool _detaches;
@@ -32,8 +33,9 @@ public sealed class DpdkDriver : IDriver, IBufferedDriver
         _link = new DpdkLink(port);
         StageTrace? trace = options.OpenTrace();
         port.Start(options);
-        _sender = new DpdkSender(port, _link, _framing, trace, options.CopyAlways);
-        _receiver = new DpdkReceiver(port, _link, _framing, trace);
+        _control = new LinkControl(port, _framing, options);
+        _sender = new DpdkSender(port, _link, _framing, _control, trace, options.CopyAlways);
+        _receiver = new DpdkReceiver(port, _link, _framing, _control, trace);
         if (options.Wait == DpdkWait.Adaptive && (port.Interrupts || port.KernelSockets.Count > 0))
             _waiter = new DpdkWaiter(port);
         Traits = new DriverTraits(
@@ -106,6 +108,10 @@ public sealed class DpdkDriver : IDriver, IBufferedDriver
     }
 
     /// <inheritdoc/>
+    /// <remarks>The first call for a peer starts the search for its path's MTU.</remarks>
+    public int MaxPayloadTo(PeerAddress peer) => _sender.PayloadIn(_control.MtuTo(peer));
+
+    /// <inheritdoc/>
     public int Send(ReadOnlySpan<TxFrame> frames) => Enter() ? _sender.Send(frames, null) : 0;
 
     int IBufferedDriver.Send(ReadOnlySpan<TxFrame> frames, IFrameWriter writer) =>
@@ -122,9 +128,9 @@ public sealed class DpdkDriver : IDriver, IBufferedDriver
     {
         if (_disposed)
             return true;
-        _waiter?.Arm();
-        _link.Check();
-        return _receiver.IsDrained();
+        bool armed = _waiter?.Arm() ?? true;
+        _link.CheckPeer();
+        return _receiver.IsDrained() && armed;
     }
 
     /// <inheritdoc/>
@@ -144,6 +150,13 @@ public sealed class DpdkDriver : IDriver, IBufferedDriver
             Port.Detach();
         _sender.Dispose();
         _hasLeftPort = true;
+    }
+
+    /// <summary>Waits for the link, for ten seconds at most, and announces this end's address on it.</summary>
+    internal void JoinLink()
+    {
+        _link.Await();
+        _control.Announce();
     }
 
     /// <summary>

@@ -54,6 +54,12 @@ public sealed record DpdkOptions
     /// <summary>--gateway: the MAC of the router towards other networks.</summary>
     public ulong Gateway { get; init; }
 
+    /// <summary>--gateway: the router's IPv4 address, whose MAC is found by ARP; 0: none.</summary>
+    internal uint GatewayAddress { get; init; }
+
+    /// <summary>--vlan: the id in the 802.1Q tag of all packets; 0: they have none.</summary>
+    internal int Vlan { get; init; }
+
     /// <summary>--udp-port: source and destination port in UDP.</summary>
     public int UdpPort { get; init; } = 7400;
 
@@ -118,11 +124,17 @@ public sealed record DpdkOptions
             "--mtu" => this with { Mtu = Number(name, value, 512, 9216) },
             "--queues" => this with { Queues = Number(name, value, 1, 16) },
             "--ip" => WithAddress(name, value),
+            "--vlan" => this with { Vlan = Number(name, value, 1, 4094) },
+            "--gateway" when IPAddress.TryParse(value, out IPAddress? router) && DpdkPeer.Number(router, out uint ip) =>
+                this with
+                {
+                    GatewayAddress = ip,
+                },
             "--gateway" => this with
             {
                 Gateway = MacAddress.TryParse(value, out ulong mac)
                     ? mac
-                    : throw Wrong(name, value, "a MAC address such as aa:bb:cc:dd:ee:ff"),
+                    : throw Wrong(name, value, "an IPv4 address, or a MAC address such as aa:bb:cc:dd:ee:ff"),
             },
             "--udp-port" => this with { UdpPort = Number(name, value, 1, 65535) },
             "--checksum" => this with
@@ -135,7 +147,7 @@ public sealed record DpdkOptions
             _ => throw Wrong(
                 name,
                 value,
-                "--wait, --mtu, --queues, --ip, --gateway, --udp-port, --checksum, --ethertype, "
+                "--wait, --mtu, --queues, --ip, --gateway, --vlan, --udp-port, --checksum, --ethertype, "
                     + "--copy or --trace after the '--'"
             ),
         };

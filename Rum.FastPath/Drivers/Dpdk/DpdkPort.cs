@@ -1,13 +1,12 @@
-using Rum.Core;
-using Rum.FastPath.Frames;
+using System.Runtime.InteropServices;
 
 namespace Rum.FastPath.Drivers.Dpdk;
 
 /// <summary>
 /// An Ethernet port of DPDK: what it is, and its queues once <see cref="Start"/> has made them. Started again after a
-/// stop as often as wanted. Set-up only; <see cref="DpdkDriver"/> is the data path.
+/// stop as often as wanted. <see cref="DpdkDriver"/> is the data path.
 /// </summary>
-public sealed unsafe class DpdkPort
+public sealed unsafe partial class DpdkPort
 {
     /// <summary>The most ports of a process.</summary>
     public const int PortsMax = 32;
@@ -18,25 +17,12 @@ public sealed unsafe class DpdkPort
     /// <summary>Bytes of an IPv4 and a UDP header.</summary>
     internal const int IpUdpHeaders = 28;
 
-    private const int AddressFamilyPacket = 17,
-        AddressFamilyXdp = 44;
-    private const int JumboMtu = 9000;
-    private const int PlainMtu = 1500;
-    private const int PacketDataRoom = 8192;
-
-    private const uint XdpFill = 2048;
-    private const uint Descriptors = 1024;
-    private const uint PoolCache = 128;
-    private const ulong MultiSegments = 1UL << 15,
-        Scatter = 1UL << 13,
-        Ipv4Checksum = 1UL << 1,
-        UdpChecksum = 1UL << 2;
-
     private static readonly System.Collections.Concurrent.ConcurrentDictionary<ushort, DpdkPort> Known = new();
-    private static int _poolNumber;
-    private void* _receivePool,
-        _sendPool,
-        _chainPool;
+
+    // Drivers do not expect two threads to ask for the link at once.
+    private readonly Lock _linkGate = new();
+    private DpdkPools? _pools;
+    private PacketRing[] _rings = [];
 
     private DpdkPort(ushort id, in NativePortInfo info, string device)
     {
@@ -89,7 +75,10 @@ public sealed unsafe class DpdkPort
         || (DriverName == "net_vhost" && EalArguments.DeviceSetting(Device, "dmas") is null);
 
     /// <summary>Whether the kernel reads and writes its buffers in place.</summary>
-    private bool SharesBuffers => DriverName == "net_af_xdp";
+    internal bool SharesBuffers => DriverName == "net_af_xdp";
+
+    /// <summary>Whether it is a NIC.</summary>
+    private bool IsHardware => !KernelBacked && !InMemory;
 
     /// <summary>Bytes of a frame behind its Ethernet header, after <see cref="Start"/>.</summary>
     public int Mtu { get; private set; }
@@ -101,14 +90,25 @@ public sealed unsafe class DpdkPort
     public bool Interrupts { get; private set; }
 
     /// <summary>Whether the link is up.</summary>
-    public bool LinkUp => NativeMethods.rum_dpdk_link(Id) > 0;
+    public bool LinkUp
+    {
+        get
+        {
+            if (KernelSockets is [var socket, ..] && Info.InterfaceIndex != 0)
+                return NativeMethods.rum_dpdk_kernel_link(socket, Info.InterfaceIndex) > 0;
+            lock (_linkGate)
+                return NativeMethods.rum_dpdk_link(Id) > 0;
+        }
+    }
+
+    internal string LinkDownMessage => $"the link of DPDK port {Name} is down. Check its cable and switch port";
 
     /// <summary>The sockets behind a kernel-backed port: readable when frames are there.</summary>
     internal IReadOnlyList<int> KernelSockets { get; private set; } = [];
 
-    internal void* SendPool => _sendPool;
+    internal void* SendPool => _pools!.Send;
 
-    internal void* ChainPool => _chainPool;
+    internal void* ChainPool => _pools!.Chain;
 
     /// <summary>Looks at a port. The kernel's MTU is read in the calling thread's network namespace.</summary>
     public static DpdkPort Look(ushort id)
@@ -138,79 +138,26 @@ public sealed unsafe class DpdkPort
         return Known[id] = new DpdkPort(id, info, device);
     }
 
-    /// <summary>Makes pools and queues and starts the port. Throws <see cref="DpdkException"/>.</summary>
-    public void Start(DpdkOptions options)
+    /// <summary>Hands buffers to a queue; returns how many it took.</summary>
+    internal int Send(ushort queue, void** buffers, int count)
     {
-        Mtu = ChooseMtu(options);
-        int[] before = SharesBuffers ? SocketsOf(AddressFamilyXdp, 0) : [];
-        Queues = (int)Math.Min((uint)options.Queues, Math.Max(1, Math.Min(Info.ReceiveQueuesMax, Info.SendQueuesMax)));
-        int socket = Info.Socket;
-        // What the MTU lets through fits one buffer. The packet socket's driver wants room for a whole slot of its
-        // ring.
-        int frame = (EthernetHeader + MtuMost + 63) & ~63;
-        int room = DpdkLibrary.Headroom + Math.Max(frame, (int)Info.ReceiveBufferMin);
-        if (DriverName == "net_af_packet")
-            room = DpdkLibrary.Headroom + Math.Max(PacketDataRoom, FrameSize);
-        // Whole pages with their bookkeeping.
-        if (SharesBuffers)
-            room = Layout.PageSize;
-        uint count = (uint)Queues * (Descriptors + PoolCache) + (4 * DpdkDriver.BurstMax) + 511;
-        // The kernel's fill ring takes 2,048 buffers whatever is asked for.
-        if (SharesBuffers)
-            count += (uint)Queues * 2 * XdpFill;
-        if (_receivePool == null)
-        {
-            // A stopped port still holds receive buffers: its pools stay until it is taken away.
-            int number = Interlocked.Increment(ref _poolNumber);
-            _receivePool = Pool($"rum-rx-{number}", count, room, socket);
-            // What isn't of the area shared with the kernel would be copied into it once more.
-            _sendPool = SharesBuffers
-                ? _receivePool
-                : Pool($"rum-tx-{number}", count, DpdkLibrary.Headroom + frame, socket);
-            _chainPool = SendsFromPlace ? Pool($"rum-ext-{number}", count, 0, socket) : null;
-        }
-        var setup = new NativePortSetup
-        {
-            Queues = (ushort)Queues,
-            ReceiveDescriptors = (ushort)Descriptors,
-            SendDescriptors = (ushort)Descriptors,
-            // The socket-backed drivers report a limit that they don't have, and would refuse the real one.
-            Mtu = (ushort)(KernelBacked || InMemory ? 0 : Mtu),
-            ReceiveOffloads =
-                Info.ReceiveOffloads & (Scatter | (options.Address is null ? 0 : Ipv4Checksum | UdpChecksum)),
-            SendOffloads = Info.SendOffloads & MultiSegments,
-            Interrupts = (byte)(options.Wait == DpdkWait.Adaptive && !KernelBacked ? 1 : 0),
-            Promiscuous = 0,
-        };
-        int error = NativeMethods.rum_dpdk_configure(Id, &setup, _receivePool);
-        if (error < 0 && setup.Interrupts != 0)
-        {
-            // No interrupts here: then the poller polls.
-            setup.Interrupts = 0;
-            error = NativeMethods.rum_dpdk_configure(Id, &setup, _receivePool);
-        }
-        if (error < 0)
-        {
-            string why = DpdkLibrary.Words(error);
-            throw new DpdkException(
-                $"cannot start port {Name} ({DriverName}): {why} (DPDK's own messages are on stderr). "
-                    + $"{EalArguments.DeviceAdvice(Device.Length > 0 ? Device : Name)}"
-            );
-        }
-        Interrupts = setup.Interrupts != 0;
-        KernelSockets = DriverName switch
-        {
-            "net_af_packet" => SocketsOf(AddressFamilyPacket, Info.InterfaceIndex),
-            "net_af_xdp" => [.. SocketsOf(AddressFamilyXdp, 0).Except(before)],
-            _ => [],
-        };
+        if (_rings.Length == 0)
+            return NativeMethods.rum_dpdk_send(Id, queue, buffers, (ushort)count);
+        // The driver ignores this error of its socket.
+        Marshal.SetLastSystemError(0);
+        int taken = NativeMethods.rum_dpdk_send(Id, queue, buffers, (ushort)count);
+        if (Marshal.GetLastSystemError() == Linux.Errno.ENOBUFS)
+            Array.ForEach(_rings, static ring => ring.DropRefused());
+        return taken;
     }
 
     /// <summary>Stops the port; none of its buffers may be held any more.</summary>
     public void Stop()
     {
-        NativeMethods.rum_dpdk_stop(Id);
+        lock (_linkGate)
+            NativeMethods.rum_dpdk_stop(Id);
         Interrupts = false;
+        Array.ForEach(_rings, static ring => ring.Dispose());
     }
 
     /// <summary>Takes the device away, with its pools.</summary>
@@ -218,7 +165,8 @@ public sealed unsafe class DpdkPort
     {
         Known.TryRemove(Id, out _);
         Eal.Detach(Id);
-        FreePools();
+        _pools?.Free();
+        _pools = null;
     }
 
     /// <summary>DPDK's own counters of the port.</summary>
@@ -235,81 +183,5 @@ public sealed unsafe class DpdkPort
             (long)(all.Missed + all.NoBuffer),
             (long)(all.ReceiveErrors + all.SendErrors)
         );
-    }
-
-    /// <summary>The slot size of a packet socket's ring: what exceeds it is lost silently.</summary>
-    private int FrameSize => int.TryParse(EalArguments.DeviceSetting(Device, "framesz"), out int said) ? said : 2048;
-
-    private int MtuMost
-    {
-        get
-        {
-            int most = JumboMtu;
-            if (Info.KernelMtu > 0)
-                most = Math.Min(JumboMtu, (int)Info.KernelMtu);
-            else if (!KernelBacked && !InMemory)
-                most = Info.MtuMax is > 0 and < ushort.MaxValue ? Math.Min(JumboMtu, (int)Info.MtuMax) : PlainMtu;
-            // A slot holds the kernel's own header too (tpacket2_hdr and the address, rounded: 66 bytes and padding).
-            if (DriverName == "net_af_packet")
-                most = Math.Min(most, FrameSize - 96 - EthernetHeader);
-            // One chunk of the shared area holds a frame: 4 KiB without the headroom that the driver and the kernel
-            // keep.
-            return SharesBuffers ? Math.Min(most, 3000) : most;
-        }
-    }
-
-    private int ChooseMtu(DpdkOptions options)
-    {
-        if (options.Mtu == 0)
-            return MtuMost;
-        if (options.Mtu <= MtuMost)
-            return options.Mtu;
-        throw new DpdkException(
-            $"port {Name} supports frames of {MtuMost} bytes, not --mtu {options.Mtu}."
-                + (
-                    DriverName == "net_af_packet"
-                        ? " Give its device framesz=16384,blocksz=65536 and the interface the MTU: "
-                            + $"ip link set {EalArguments.DeviceSetting(Device, "iface")} mtu {options.Mtu}."
-                        : ""
-                )
-        );
-    }
-
-    private static int[] SocketsOf(int family, uint interfaceIndex)
-    {
-        var found = new List<int>();
-        for (
-            int fd = NativeMethods.rum_dpdk_socket(family, interfaceIndex, 0);
-            fd >= 0;
-            fd = NativeMethods.rum_dpdk_socket(family, interfaceIndex, fd + 1)
-        )
-            found.Add(fd);
-        return [.. found];
-    }
-
-    private void* Pool(string name, uint count, int room, int socket)
-    {
-        void* pool = SharesBuffers
-            ? NativeMethods.rum_dpdk_page_pool(name, count, PoolCache, socket)
-            : NativeMethods.rum_dpdk_pool(name, count, PoolCache, (uint)room, socket);
-        if (pool != null)
-            return pool;
-        FreePools();
-        throw new DpdkException(
-            $"port {Name} has no memory for {count} buffers of {room} bytes: give DPDK more (-m 512 "
-                + $"after --no-huge, or reserve huge pages: echo 512 > "
-                + $"/sys/kernel/mm/hugepages/hugepages-2048kB/nr_hugepages)."
-        );
-    }
-
-    internal void FreePools()
-    {
-        if (_receivePool != null)
-            NativeMethods.rum_dpdk_pool_free(_receivePool);
-        if (_sendPool != null && _sendPool != _receivePool)
-            NativeMethods.rum_dpdk_pool_free(_sendPool);
-        if (_chainPool != null)
-            NativeMethods.rum_dpdk_pool_free(_chainPool);
-        _receivePool = _sendPool = _chainPool = null;
     }
 }

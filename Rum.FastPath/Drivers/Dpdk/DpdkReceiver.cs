@@ -22,6 +22,7 @@ internal sealed unsafe class DpdkReceiver : IDisposable
     private readonly DpdkPort _port;
     private readonly DpdkLink _link;
     private readonly EthernetFraming _framing;
+    private readonly LinkControl _control;
     private readonly StageTrace? _trace;
 
     // Room to join frames of several segments, then _rx and _held. One buffer more is held where the burst before left
@@ -47,9 +48,9 @@ internal sealed unsafe class DpdkReceiver : IDisposable
     private bool _joined;
     private bool _reported;
 
-    public DpdkReceiver(DpdkPort port, DpdkLink link, EthernetFraming framing, StageTrace? trace)
+    public DpdkReceiver(DpdkPort port, DpdkLink link, EthernetFraming framing, LinkControl control, StageTrace? trace)
     {
-        (_port, _link, _framing, _trace) = (port, link, framing, trace);
+        (_port, _link, _framing, _control, _trace) = (port, link, framing, control, trace);
         _rx = (void**)(_memory.Start + (BurstMax * LinearStride));
         _held = _rx + BurstMax;
     }
@@ -124,7 +125,7 @@ internal sealed unsafe class DpdkReceiver : IDisposable
         if (_ready > 0)
             _trace?.Note(Stage.Received);
         else if ((++_emptyPolls & LinkPolls) == 0)
-            _link.Check();
+            _link.CheckPeer();
         return _ready;
     }
 
@@ -146,7 +147,10 @@ internal sealed unsafe class DpdkReceiver : IDisposable
         }
         switch (_framing.Parse(ref at, ref length, mbuf.Flags, out _from))
         {
-            case EthernetFraming.Verdict.Foreign:
+            case EthernetFraming.Verdict.Arp when _control.TakeArp(at, length):
+            case EthernetFraming.Verdict.Ours when _control.TakeProbe(_from, at, length):
+                return false;
+            case EthernetFraming.Verdict.Foreign or EthernetFraming.Verdict.Arp:
                 _counters.FramesForeign++;
                 return false;
             case EthernetFraming.Verdict.Ours when length > 0:

@@ -7,8 +7,8 @@ using Rum.FastPath.Tracing;
 namespace Rum.FastPath.Drivers.Dpdk;
 
 /// <summary>
-/// A port's sending side. Frames of a burst that go to one peer travel together as far as the MTU lets them: what an
-/// Ethernet frame costs, through the kernel above all, is then paid once for many requests, or for two pages.
+/// A port's sending side. Frames of a burst that go to one peer travel together as far as its path's MTU lets them:
+/// what an Ethernet frame costs, through the kernel above all, is then paid once for many requests, or for two pages.
 /// </summary>
 internal sealed unsafe class DpdkSender : IDisposable
 {
@@ -19,7 +19,7 @@ internal sealed unsafe class DpdkSender : IDisposable
     private readonly DpdkLink _link;
     private readonly EthernetFraming _framing;
     private readonly StageTrace? _trace;
-    private readonly int _carrierBytesMax;
+    private readonly LinkControl _control;
     private readonly bool _fromPlace;
 
     // The count of payloads that the port holds, then the arrays below. A frame that follows another one in a buffer
@@ -34,12 +34,18 @@ internal sealed unsafe class DpdkSender : IDisposable
     // Bursts go to the queues in turn; it wraps around.
     private uint _nextQueue;
 
-    public DpdkSender(DpdkPort port, DpdkLink link, EthernetFraming framing, StageTrace? trace, bool copyAlways)
+    public DpdkSender(
+        DpdkPort port,
+        DpdkLink link,
+        EthernetFraming framing,
+        LinkControl control,
+        StageTrace? trace,
+        bool copyAlways
+    )
     {
-        (_port, _link, _framing, _trace) = (port, link, framing, trace);
+        (_port, _link, _framing, _control, _trace) = (port, link, framing, control, trace);
         _fromPlace = port.SendsFromPlace && !copyAlways;
-        _carrierBytesMax = port.Mtu + DpdkPort.EthernetHeader - framing.Length;
-        MaxPayload = Math.Min(Layout.PageSize, _carrierBytesMax - FrameHeader.Size);
+        MaxPayload = PayloadIn(port.Mtu);
         Invariant.Check(MaxPayload >= DriverTraits.MaxPayloadMin);
         _shared = _memory.Start;
         _tx = (void**)(_memory.Start + SharedBytes);
@@ -51,6 +57,9 @@ internal sealed unsafe class DpdkSender : IDisposable
     public int MaxPayload { get; }
 
     public ref readonly DriverCounters Counters => ref _counters;
+
+    /// <summary>The payload of the longest frame that fits an MTU.</summary>
+    public int PayloadIn(int mtu) => Math.Min(Layout.PageSize, _control.BytesIn(mtu) - FrameHeader.Size);
 
     /// <summary>Returns how many frames the port took. Without a writer they go as they are.</summary>
     public int Send(ReadOnlySpan<TxFrame> frames, IFrameWriter? writer)
@@ -90,7 +99,7 @@ internal sealed unsafe class DpdkSender : IDisposable
             else
                 Load(new Mbuf(_tx[i]), together, offset + first, writer);
             // Last: a writer's work would wait behind a store into a buffer that is in another core's cache.
-            _framing.Write(new Mbuf(_tx[i]).Data, together[0].Peer, _carriers[i].Bytes);
+            _framing.Write(new Mbuf(_tx[i]).Data, _control.NextHop(together[0].Peer), _carriers[i].Bytes);
         }
         int handed = Transmit(carriers),
             sent = 0;
@@ -111,7 +120,8 @@ internal sealed unsafe class DpdkSender : IDisposable
     /// </summary>
     private int Plan(ReadOnlySpan<TxFrame> frames, bool fromPlace, out int segments)
     {
-        int count = 0;
+        int count = 0,
+            bytesMax = 0;
         bool chained = false;
         segments = 0;
         for (int i = 0; i < frames.Length; i++)
@@ -119,13 +129,11 @@ internal sealed unsafe class DpdkSender : IDisposable
             ref readonly TxFrame frame = ref frames[i];
             Invariant.Check((uint)frame.PayloadLength <= (uint)MaxPayload);
             int bytes = FrameHeader.Size + frame.PayloadLength;
+            bool samePeer = i > 0 && frame.Peer == frames[i - 1].Peer;
+            if (!samePeer)
+                bytesMax = _control.BytesIn(_control.Prepare(frame.Peer));
             // The receiver finds the next one by what the header of the one before says.
-            if (
-                i > 0
-                && _carriers[count - 1].Bytes + bytes <= _carrierBytesMax
-                && frame.Peer == frames[i - 1].Peer
-                && SaysItsLength(frames[i - 1])
-            )
+            if (samePeer && _carriers[count - 1].Bytes + bytes <= bytesMax && SaysItsLength(frames[i - 1]))
             {
                 _carriers[count - 1].Frames++;
                 _carriers[count - 1].Bytes += bytes;
@@ -213,7 +221,7 @@ internal sealed unsafe class DpdkSender : IDisposable
     {
         ushort queue = _port.Queues == 1 ? (ushort)0 : (ushort)(_nextQueue++ % (uint)_port.Queues);
         _trace?.Note(Stage.Sending);
-        int sent = NativeMethods.rum_dpdk_send(_port.Id, queue, _tx, (ushort)count);
+        int sent = _port.Send(queue, _tx, count);
         _trace?.Note(Stage.Sent);
         if (sent < count)
         {

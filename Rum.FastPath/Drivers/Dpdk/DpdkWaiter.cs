@@ -29,16 +29,20 @@ internal sealed unsafe class DpdkWaiter : IDisposable
     public int Descriptor => _epoll.Value;
 
     /// <summary>
-    /// What arrives from now on makes the descriptor readable; the caller polls once more afterwards.
+    /// What arrives from now on makes the descriptor readable; the caller polls once more afterwards. False: a NIC has
+    /// refused, and must be polled.
     /// </summary>
-    public void Arm()
+    public bool Arm()
     {
         // Invariant: cleared before interrupts are enabled.
         if (_linkEvent.Clear())
             WatchQueues();
         ClearEdges();
+        bool armed = true;
         for (int queue = 0; queue < _port.Queues && _port.Interrupts; queue++)
-            _ = NativeMethods.rum_dpdk_interrupt_enable(_port.Id, (ushort)queue);
+            armed &= NativeMethods.rum_dpdk_interrupt_enable(_port.Id, (ushort)queue) == 0;
+        // A vhost port refuses while it has no peer, whose arrival is an event of the link.
+        return armed || _port.InMemory;
     }
 
     public void Disarm()

@@ -40,14 +40,28 @@ public static unsafe class Eal
             }
             foreach (string device in EalArguments.Devices(complete))
                 RemoveStaleSocket(device);
+            var pci = new PciDevices(complete);
+            pci.RequireLockedMemory();
+            string? drivers = DpdkPlugins.For(complete, pci) is { } needed ? $":{string.Join(':', needed)}:" : null;
             int result = 0;
-            var thread = new Thread(() => result = Initialise(complete)) { Name = "rum-eal" };
+            var thread = new Thread(() => result = Initialise(complete, drivers)) { Name = "rum-eal" };
             thread.Start();
             thread.Join();
             if (result < 0)
                 throw Refused(complete, result);
             Volatile.Write(ref _arguments, complete);
         }
+    }
+
+    /// <summary>Starts it and returns its ports. Throws <see cref="DpdkException"/>, also if there is none.</summary>
+    internal static ushort[] StartWithPorts(IReadOnlyList<string> arguments)
+    {
+        Start(arguments);
+        return Ports() is { Length: > 0 } ports
+            ? ports
+            : throw new DpdkException(
+                $"DPDK started and has no port. {DpdkMessages.Explain(EalArguments.StartAdvice(Arguments))}"
+            );
     }
 
     /// <summary>The numbers of all ports.</summary>
@@ -68,11 +82,12 @@ public static unsafe class Eal
         {
             ushort[] before = Ports();
             RemoveStaleSocket(device);
+            Array.ForEach(DpdkPlugins.OfVirtual(device) ?? ["*"], NativeMethods.rum_dpdk_load_drivers);
             int error = NativeMethods.rum_dpdk_attach(device);
             if (error < 0)
                 throw new DpdkException(
                     $"cannot attach the device '{device}': {DpdkLibrary.Words(error)}. "
-                        + $"{EalArguments.DeviceAdvice(device)}"
+                        + DpdkMessages.Explain(EalArguments.DeviceAdvice(device))
                 );
             foreach (ushort port in Ports())
                 if (Array.IndexOf(before, port) < 0)
@@ -114,14 +129,14 @@ public static unsafe class Eal
         }
     }
 
-    private static int Initialise(string[] arguments)
+    private static int Initialise(string[] arguments, string? drivers)
     {
         // getopt reorders the array and DPDK keeps pointers into it: neither is ever freed.
         var vector = (byte**)NativeMemory.AllocZeroed((nuint)(arguments.Length + 2), (nuint)sizeof(byte*));
         vector[0] = Copy("rum");
         for (int i = 0; i < arguments.Length; i++)
             vector[i + 1] = Copy(arguments[i]);
-        return NativeMethods.rum_dpdk_init(arguments.Length + 1, vector);
+        return NativeMethods.rum_dpdk_init(arguments.Length + 1, vector, drivers);
     }
 
     private static byte* Copy(string text)
@@ -132,13 +147,9 @@ public static unsafe class Eal
         return copy;
     }
 
-    private static DpdkException Refused(string[] arguments, int error)
-    {
-        string said =
-            $"DPDK failed to start with '{string.Join(' ', arguments)}': {DpdkLibrary.Words(error)} "
-            + $"(DPDK's own messages are on stderr above).";
-        return new DpdkException(
-            $"{said} {EalArguments.StartAdvice(arguments)} Run 'rum dpdk check' for a full check."
+    private static DpdkException Refused(string[] arguments, int error) =>
+        new(
+            $"DPDK failed to start with '{string.Join(' ', arguments)}': {DpdkLibrary.Words(error)}. "
+                + DpdkMessages.Explain(EalArguments.StartAdvice(arguments))
         );
-    }
 }

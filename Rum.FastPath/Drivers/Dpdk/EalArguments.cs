@@ -12,7 +12,7 @@ public static class EalArguments
         var all = new List<string>(said);
         if (!Has(said, "--no-telemetry", "--telemetry"))
             all.Add("--no-telemetry");
-        if (!Has(said, "--log-level"))
+        if (!SetsLogLevel(said))
             all.Add("--log-level=4");
         // One EAL thread that may run anywhere: the pollers are this program's own.
         if (!Has(said, "--lcores", "-l", "-c", "--main-lcore"))
@@ -39,18 +39,7 @@ public static class EalArguments
     }
 
     /// <summary>The values of --vdev, in order.</summary>
-    public static IReadOnlyList<string> Devices(IReadOnlyList<string> arguments)
-    {
-        var devices = new List<string>();
-        for (int i = 0; i < arguments.Count; i++)
-        {
-            if (arguments[i].StartsWith("--vdev=", StringComparison.Ordinal))
-                devices.Add(arguments[i]["--vdev=".Length..]);
-            else if (arguments[i] == "--vdev" && i + 1 < arguments.Count)
-                devices.Add(arguments[++i]);
-        }
-        return devices;
-    }
+    public static IReadOnlyList<string> Devices(IReadOnlyList<string> arguments) => Values(arguments, "--vdev");
 
     /// <summary>
     /// A setting of a device: <c>path</c> of "net_virtio_user0,path=/tmp/v.sock"; null when it isn't there.
@@ -62,6 +51,16 @@ public static class EalArguments
                 return part[(key.Length + 1)..];
         return null;
     }
+
+    /// <summary>The values of -a and --allow.</summary>
+    internal static IEnumerable<string> Allowed(IReadOnlyList<string> arguments) =>
+        [.. Values(arguments, "-a"), .. Values(arguments, "--allow")];
+
+    /// <summary>Whether they name driver files or folders.</summary>
+    internal static bool NamesDrivers(IReadOnlyList<string> arguments) => Has(arguments, "-d", "--driver-path");
+
+    /// <summary>Whether they choose how much DPDK logs.</summary>
+    internal static bool SetsLogLevel(IReadOnlyList<string> arguments) => Has(arguments, "--log-level");
 
     /// <summary>What to try when a device is refused.</summary>
     internal static string DeviceAdvice(string device)
@@ -89,7 +88,21 @@ public static class EalArguments
         foreach (string device in Devices(arguments))
             if (DeviceAdvice(device) is { Length: > 0 } advice)
                 return advice;
-        return "A PCI NIC must be bound to vfio-pci: dpdk-devbind.py --bind=vfio-pci ADDRESS.";
+        return new PciDevices(arguments).Advice;
+    }
+
+    private static List<string> Values(IReadOnlyList<string> arguments, string name)
+    {
+        string joined = name.Length == 2 ? name : name + "=";
+        var values = new List<string>();
+        for (int i = 0; i < arguments.Count; i++)
+        {
+            if (arguments[i] == name && i + 1 < arguments.Count)
+                values.Add(arguments[++i]);
+            else if (arguments[i].StartsWith(joined, StringComparison.Ordinal))
+                values.Add(arguments[i][joined.Length..]);
+        }
+        return values;
     }
 
     private static bool Has(IReadOnlyList<string> arguments, params ReadOnlySpan<string> names)

@@ -5,21 +5,32 @@ using Rum.Core;
 namespace Rum.FastPath.Drivers.Dpdk;
 
 /// <summary>
-/// The bytes in front of a frame's own header. Raw: destination, source, EtherType. Encapsulated: the same with IPv4's,
-/// then 20 bytes of IPv4 (no options, never fragmented) and 8 of UDP (no checksum: the frame carries its own).
+/// The bytes in front of a frame's own header. Raw: destination, source, an optional VLAN tag, EtherType. Encapsulated:
+/// the same with IPv4's, then 20 bytes of IPv4 (no options, never fragmented) and 8 of UDP (no checksum: the frame
+/// carries its own).
 /// </summary>
 internal sealed unsafe class EthernetFraming
 {
-    private const ushort Ipv4Type = 0x0800;
-    private const int IpAt = DpdkPort.EthernetHeader,
-        UdpAt = IpAt + 20;
-    private const ulong ChecksumsBad = (1UL << 3) | (1UL << 4);
+    public const ushort ArpType = 0x0806;
+
+    private const ushort Ipv4Type = 0x0800,
+        VlanType = 0x8100;
+    private const int TypeAt = 12,
+        TagBytes = 4,
+        UdpAt = 20;
+
+    // An mbuf's flags. BAD and GOOD together mean that the NIC has not checked.
+    private const ulong UdpBad = 1UL << 3,
+        IpBad = 1UL << 4,
+        VlanStripped = 1UL << 6,
+        IpGood = 1UL << 7,
+        UdpGood = 1UL << 8;
 
     private readonly DpdkOptions _options;
     private readonly ulong _mac;
     private readonly uint _ownAddress;
     private readonly bool _encapsulated;
-    private readonly ushort _typeOnWire;
+    private readonly ushort _type;
     private ushort _identification;
 
     public EthernetFraming(ulong mac, DpdkOptions options)
@@ -27,11 +38,16 @@ internal sealed unsafe class EthernetFraming
         (_mac, _options, _encapsulated) = (mac, options, options.Address is not null);
         if (_encapsulated)
             Invariant.Check(DpdkPeer.Number(options.Address!, out _ownAddress));
-        _typeOnWire = BinaryPrimitives.ReverseEndianness(_encapsulated ? Ipv4Type : _options.EtherType);
+        _type = _encapsulated ? Ipv4Type : _options.EtherType;
+        LinkLength = DpdkPort.EthernetHeader + (options.Vlan == 0 ? 0 : TagBytes);
+        Length = LinkLength + (_encapsulated ? DpdkPort.IpUdpHeaders : 0);
     }
 
     /// <summary>Bytes of these headers.</summary>
-    public int Length => DpdkPort.EthernetHeader + (_encapsulated ? DpdkPort.IpUdpHeaders : 0);
+    public int Length { get; }
+
+    /// <summary>Bytes of Ethernet's header with the tag.</summary>
+    public int LinkLength { get; }
 
     public PeerAddress Address =>
         _encapsulated ? DpdkPeer.From(_mac, _ownAddress, (ushort)_options.UdpPort) : DpdkPeer.From(_mac);
@@ -41,23 +57,30 @@ internal sealed unsafe class EthernetFraming
             ? DpdkPeer.From(MacAddress.Broadcast, uint.MaxValue, (ushort)_options.UdpPort)
             : DpdkPeer.From(MacAddress.Broadcast);
 
-    /// <summary>Writes the headers for so many bytes behind them.</summary>
+    /// <summary>Writes the headers for so many bytes behind them. The peer's MAC is that of the next hop.</summary>
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
     public void Write(byte* at, PeerAddress peer, int bytes)
     {
-        *(ulong*)at = peer.Low & MacAddress.Broadcast;
-        *(ulong*)(at + 6) = _mac | ((ulong)_typeOnWire << 48);
+        WriteLink(at, peer.Low, _type);
         if (_encapsulated)
-            WriteIp(at, peer, bytes);
+            WriteIp(at + LinkLength, peer, bytes);
     }
 
-    private void WriteIp(byte* at, PeerAddress peer, int bytes)
+    /// <summary>Writes <see cref="LinkLength"/> bytes.</summary>
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
+    public void WriteLink(byte* at, ulong to, ushort type)
     {
-        Unsafe.InitBlockUnaligned(at + IpAt, 0, DpdkPort.IpUdpHeaders);
+        *(ulong*)at = to & MacAddress.Broadcast;
+        *(ulong*)(at + 6) = _mac;
+        if (_options.Vlan != 0)
+            *(uint*)(at + TypeAt) = BinaryPrimitives.ReverseEndianness(((uint)VlanType << 16) | (uint)_options.Vlan);
+        *(ushort*)(at + LinkLength - 2) = BinaryPrimitives.ReverseEndianness(type);
+    }
+
+    private void WriteIp(byte* ip, PeerAddress peer, int bytes)
+    {
+        Unsafe.InitBlockUnaligned(ip, 0, DpdkPort.IpUdpHeaders);
         uint to = (uint)peer.High;
-        if (_options.Gateway != 0 && to != uint.MaxValue && (to ^ _ownAddress) >> (32 - _options.PrefixLength) != 0)
-            MacAddress.Write(at, _options.Gateway);
-        byte* ip = at + IpAt;
         ip[0] = 0x45;
         ip[6] = 0x40; // Don't fragment.
         ip[8] = 64;
@@ -68,9 +91,9 @@ internal sealed unsafe class EthernetFraming
         *(uint*)(ip + 16) = BinaryPrimitives.ReverseEndianness(to);
         *(ushort*)(ip + 10) = (ushort)~Sum(ip);
         ushort port = (ushort)(peer.High >> 32);
-        *(ushort*)(at + UdpAt) = BinaryPrimitives.ReverseEndianness((ushort)_options.UdpPort);
-        *(ushort*)(at + UdpAt + 2) = BinaryPrimitives.ReverseEndianness(port == 0 ? (ushort)_options.UdpPort : port);
-        *(ushort*)(at + UdpAt + 4) = BinaryPrimitives.ReverseEndianness((ushort)(bytes + 8));
+        *(ushort*)(ip + UdpAt) = BinaryPrimitives.ReverseEndianness((ushort)_options.UdpPort);
+        *(ushort*)(ip + UdpAt + 2) = BinaryPrimitives.ReverseEndianness(port == 0 ? (ushort)_options.UdpPort : port);
+        *(ushort*)(ip + UdpAt + 4) = BinaryPrimitives.ReverseEndianness((ushort)(bytes + 8));
     }
 
     /// <summary>
@@ -84,45 +107,58 @@ internal sealed unsafe class EthernetFraming
             return Verdict.Broken;
         ulong to = MacAddress.Read(at),
             from = MacAddress.Read(at + 6);
-        if (*(ushort*)(at + 12) != _typeOnWire || (to != _mac && to != MacAddress.Broadcast))
+        int header = DpdkPort.EthernetHeader,
+            vlan = 0;
+        if (Read16(at + TypeAt) == VlanType && length >= header + TagBytes)
+            (vlan, header) = (Read16(at + header) & 0xFFF, header + TagBytes);
+        // Some NICs strip the tag unasked, after their filter has checked it.
+        else if ((flags & VlanStripped) != 0)
+            vlan = _options.Vlan;
+        ushort type = Read16(at + header - 2);
+        bool arp = _encapsulated && type == ArpType;
+        if ((type != _type && !arp) || vlan != _options.Vlan || (to != _mac && to != MacAddress.Broadcast))
             return Verdict.Foreign;
         // A frame from a group, or from ourselves, was made up.
         if ((from & 1) != 0 || from == _mac)
             return Verdict.Broken;
         peer = DpdkPeer.From(from);
-        byte* start = at;
-        at += DpdkPort.EthernetHeader;
-        length -= DpdkPort.EthernetHeader;
+        at += header;
+        length -= header;
+        if (arp)
+            return Verdict.Arp;
         if (!_encapsulated)
             return Verdict.Ours;
         if (length < DpdkPort.IpUdpHeaders || at[0] != 0x45)
             return Verdict.Foreign;
-        ushort port = BinaryPrimitives.ReverseEndianness(*(ushort*)(start + UdpAt + 2));
+        ushort port = BinaryPrimitives.ReverseEndianness(*(ushort*)(at + UdpAt + 2));
         uint destination = BinaryPrimitives.ReverseEndianness(*(uint*)(at + 16));
         if (at[9] != 17 || (destination != _ownAddress && destination != uint.MaxValue) || port != _options.UdpPort)
             return Verdict.Foreign;
         int whole = BinaryPrimitives.ReverseEndianness(*(ushort*)(at + 2));
         bool fragment = (BinaryPrimitives.ReverseEndianness(*(ushort*)(at + 6)) & 0x3FFF) != 0;
-        int datagram = BinaryPrimitives.ReverseEndianness(*(ushort*)(start + UdpAt + 4));
+        int datagram = BinaryPrimitives.ReverseEndianness(*(ushort*)(at + UdpAt + 4));
         if (
             fragment
             || whole > length
             || datagram != whole - 20
             || datagram < 8
-            || (flags & ChecksumsBad) != 0
+            || (flags & (IpBad | IpGood)) == IpBad
+            || (flags & (UdpBad | UdpGood)) == UdpBad
             || (ushort)~Sum(at) != 0
         )
             return Verdict.Broken;
         peer = DpdkPeer.From(
             from,
             BinaryPrimitives.ReverseEndianness(*(uint*)(at + 12)),
-            BinaryPrimitives.ReverseEndianness(*(ushort*)(start + UdpAt))
+            BinaryPrimitives.ReverseEndianness(*(ushort*)(at + UdpAt))
         );
         at += DpdkPort.IpUdpHeaders;
         // A short frame is padded on the wire.
         length = datagram - 8;
         return Verdict.Ours;
     }
+
+    private static ushort Read16(byte* at) => BinaryPrimitives.ReverseEndianness(*(ushort*)at);
 
     private static ushort Sum(byte* header)
     {
@@ -136,6 +172,7 @@ internal sealed unsafe class EthernetFraming
     public enum Verdict
     {
         Ours,
+        Arp,
         Foreign,
         Broken,
     }

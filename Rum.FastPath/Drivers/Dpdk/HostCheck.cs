@@ -92,7 +92,7 @@ public sealed class HostCheck(string root = "")
                 "off; a NIC can only be used without DMA protection, and virtual devices do not need it",
                 "add intel_iommu=on iommu=pt (Intel) or iommu=pt (AMD) to the kernel's command line, "
                     + "and switch VT-d or AMD-Vi on in the firmware",
-                "without an IOMMU: echo 1 > /sys/module/vfio/parameters/enable_unsafe_noiommu_mode"
+                "without an IOMMU: modprobe uio_pci_generic, and bind the NIC to that"
             );
     }
 
@@ -198,7 +198,7 @@ public sealed class HostCheck(string root = "")
         }
     }
 
-    private static string LinkName(string path)
+    internal static string LinkName(string path)
     {
         try
         {

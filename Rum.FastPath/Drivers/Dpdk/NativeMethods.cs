@@ -21,8 +21,14 @@ internal static unsafe partial class NativeMethods
     [LibraryImport(Library)]
     public static partial byte* rum_dpdk_error(int error);
 
+    [LibraryImport(Library, StringMarshalling = StringMarshalling.Utf8)]
+    public static partial int rum_dpdk_init(int argc, byte** argv, string? drivers);
+
+    [LibraryImport(Library, StringMarshalling = StringMarshalling.Utf8)]
+    public static partial void rum_dpdk_load_drivers(string pattern);
+
     [LibraryImport(Library)]
-    public static partial int rum_dpdk_init(int argc, byte** argv);
+    public static partial int rum_dpdk_messages(byte* to, int most, int takes);
 
     [LibraryImport(Library, StringMarshalling = StringMarshalling.Utf8)]
     public static partial int rum_dpdk_attach(string devargs);
@@ -46,6 +52,12 @@ internal static unsafe partial class NativeMethods
     public static partial void rum_dpdk_pool_free(void* pool);
 
     [LibraryImport(Library)]
+    public static partial uint rum_dpdk_pool_available(void* pool);
+
+    [LibraryImport(Library)]
+    public static partial int rum_dpdk_adjust(ushort port, NativePortSetup* setup);
+
+    [LibraryImport(Library)]
     public static partial int rum_dpdk_configure(ushort port, NativePortSetup* setup, void* pool);
 
     [LibraryImport(Library)]
@@ -55,8 +67,10 @@ internal static unsafe partial class NativeMethods
     public static partial void rum_dpdk_unwatch_link(ushort port, int eventDescriptor);
 
     [LibraryImport(Library)]
-    [SuppressGCTransition]
     public static partial int rum_dpdk_link(ushort port);
+
+    [LibraryImport(Library)]
+    public static partial int rum_dpdk_kernel_link(int socket, uint interfaceIndex);
 
     [LibraryImport(Library)]
     public static partial int rum_dpdk_counters(ushort port, NativePortCounters* counters);

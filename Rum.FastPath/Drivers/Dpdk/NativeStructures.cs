@@ -46,7 +46,11 @@ internal struct NativePortSetup
     public ulong ReceiveOffloads,
         SendOffloads;
     public byte Interrupts,
-        Promiscuous;
+        Isolated;
+    public ushort Vlan,
+        EtherType,
+        UdpPort;
+    public uint Address;
 }
 
 /// <summary>The shim's struct port_counters.</summary>

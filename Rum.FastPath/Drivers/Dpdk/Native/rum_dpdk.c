@@ -22,17 +22,19 @@
 #include <rte_eal.h>
 #include <rte_errno.h>
 #include <rte_ethdev.h>
+#include <rte_flow.h>
 #include <rte_interrupts.h>
 #include <rte_lcore.h>
+#include <rte_log.h>
 #include <rte_mbuf.h>
 #include <rte_mbuf_pool_ops.h>
 #include <rte_mempool.h>
 #include <rte_version.h>
 
-/* Raised when the functions or structures below change. */
-#define ABI 2
+#include "start.h"
 
-#define EXPORT __attribute__((visibility("default")))
+/* Raised when the functions or structures below change. */
+#define ABI 3
 
 struct layout {
     uint32_t abi, version;
@@ -56,7 +58,10 @@ struct port_setup {
     uint16_t queues, rx_descriptors, tx_descriptors;
     uint16_t mtu;
     uint64_t rx_offloads, tx_offloads;
-    uint8_t interrupts, promiscuous;
+    uint8_t interrupts, isolated;
+    /* What RUM's packets look like; 0 for no VLAN, and for no IPv4 address. */
+    uint16_t vlan, ether_type, udp_port;
+    uint32_t address;
 };
 
 struct port_counters {
@@ -84,12 +89,23 @@ EXPORT const char *rum_dpdk_version(void) { return rte_version(); }
 
 EXPORT const char *rum_dpdk_error(int error) { return rte_strerror(error < 0 ? -error : error); }
 
-EXPORT int rum_dpdk_init(int argc, char **argv)
+/* `drivers`: see filter_drivers; NULL loads all. */
+EXPORT int rum_dpdk_init(int argc, char **argv, const char *drivers)
 {
+    static FILE *messages;
+    if (!messages) messages = message_stream();
+    rte_openlog_stream(messages);
+    /* A failing start also writes to stderr itself. The program must not find that stream in error afterwards. */
+    int had_error = ferror(stderr);
+    filter_drivers(rte_eal_init, drivers);
     rte_errno = 0;
-    if (rte_eal_init(argc, argv) >= 0) return 0;
-    return rte_errno ? -rte_errno : -EINVAL;
+    int error = rte_eal_init(argc, argv) >= 0 ? 0 : rte_errno ? -rte_errno : -EINVAL;
+    filter_drivers(rte_eal_init, NULL);
+    if (!had_error) clearerr(stderr);
+    return error;
 }
+
+EXPORT void rum_dpdk_load_drivers(const char *pattern) { load_drivers(RTE_EAL_PMD_PATH, pattern); }
 
 EXPORT int rum_dpdk_attach(const char *devargs) { return rte_dev_probe(devargs); }
 
@@ -246,11 +262,51 @@ EXPORT void *rum_dpdk_page_pool(const char *name, uint32_t count, uint32_t cache
 
 EXPORT void rum_dpdk_pool_free(struct rte_mempool *pool) { rte_mempool_free(pool); }
 
+EXPORT uint32_t rum_dpdk_pool_available(struct rte_mempool *pool) { return rte_mempool_avail_count(pool); }
+
+/* Changes the numbers of descriptors to the nearest that the driver takes. */
+EXPORT int rum_dpdk_adjust(uint16_t port, struct port_setup *setup)
+{
+    return rte_eth_dev_adjust_nb_rx_tx_desc(port, &setup->rx_descriptors, &setup->tx_descriptors);
+}
+
+/* An isolated port receives only what a flow rule gives it, and the kernel keeps the rest. */
+static int claim_packets(uint16_t port, const struct port_setup *setup)
+{
+    const rte_be16_t type = rte_cpu_to_be_16(setup->address ? RTE_ETHER_TYPE_IPV4 : setup->ether_type);
+    const struct rte_flow_item_eth ether = { .hdr.ether_type = setup->vlan ? RTE_BE16(RTE_ETHER_TYPE_VLAN) : type },
+                                   ether_mask = { .hdr.ether_type = UINT16_MAX };
+    const struct rte_flow_item_vlan vlan = { .hdr = { .vlan_tci = rte_cpu_to_be_16(setup->vlan), .eth_proto = type } },
+                                    vlan_mask = { .hdr = { .vlan_tci = RTE_BE16(0xfff), .eth_proto = UINT16_MAX } };
+    const struct rte_flow_item_ipv4 ip = { .hdr.dst_addr = rte_cpu_to_be_32(setup->address) },
+                                    ip_mask = { .hdr.dst_addr = UINT32_MAX };
+    const struct rte_flow_item_udp udp = { .hdr.dst_port = rte_cpu_to_be_16(setup->udp_port) },
+                                   udp_mask = { .hdr.dst_port = UINT16_MAX };
+    struct rte_flow_item pattern[5] = { { RTE_FLOW_ITEM_TYPE_ETH, &ether, NULL, &ether_mask } }, *next = pattern + 1;
+    if (setup->vlan) *next++ = (struct rte_flow_item){ RTE_FLOW_ITEM_TYPE_VLAN, &vlan, NULL, &vlan_mask };
+    if (setup->address) {
+        *next++ = (struct rte_flow_item){ RTE_FLOW_ITEM_TYPE_IPV4, &ip, NULL, &ip_mask };
+        *next++ = (struct rte_flow_item){ RTE_FLOW_ITEM_TYPE_UDP, &udp, NULL, &udp_mask };
+    }
+    next->type = RTE_FLOW_ITEM_TYPE_END;
+    const struct rte_flow_action_queue queue = { .index = 0 };
+    const struct rte_flow_action actions[] = { { RTE_FLOW_ACTION_TYPE_QUEUE, &queue },
+                                               { RTE_FLOW_ACTION_TYPE_END, NULL } };
+    const struct rte_flow_attr ingress = { .ingress = 1 };
+    struct rte_flow_error why = { 0 };
+    if (rte_flow_create(port, &ingress, pattern, actions, &why)) return 0;
+    int error = rte_errno ? -rte_errno : -EINVAL;
+    rte_log(RTE_LOG_ERR, RTE_LOGTYPE_USER1, "the flow rule was refused: %s\n", why.message ? why.message : "");
+    return error;
+}
+
 EXPORT int rum_dpdk_configure(uint16_t port, const struct port_setup *setup, struct rte_mempool *pool)
 {
     struct rte_eth_dev_info info;
     int error = rte_eth_dev_info_get(port, &info);
     if (error) return error;
+    struct rte_flow_error why;
+    if (setup->isolated && (error = rte_flow_isolate(port, 1, &why))) return error;
     struct rte_eth_conf conf;
     memset(&conf, 0, sizeof conf);
     conf.rxmode.mtu = setup->mtu;
@@ -267,18 +323,20 @@ EXPORT int rum_dpdk_configure(uint16_t port, const struct port_setup *setup, str
     error = rte_eth_dev_configure(port, setup->queues, setup->queues, &conf);
     if (error) return error;
     uint16_t receive = setup->rx_descriptors, send = setup->tx_descriptors;
-    error = rte_eth_dev_adjust_nb_rx_tx_desc(port, &receive, &send);
-    if (error) return error;
     for (uint16_t queue = 0; queue < setup->queues; queue++) {
         error = rte_eth_rx_queue_setup(port, queue, receive, rte_eth_dev_socket_id(port), NULL, pool);
         if (error) return error;
         error = rte_eth_tx_queue_setup(port, queue, send, rte_eth_dev_socket_id(port), NULL);
         if (error) return error;
     }
+    /* ENA and e1000 program the MTU only here. A driver that refuses it has the configured one, or probes find less. */
+    if (setup->mtu) (void)rte_eth_dev_set_mtu(port, setup->mtu);
     error = rte_eth_dev_start(port);
     if (error) return error;
-    if (setup->promiscuous) rte_eth_promiscuous_enable(port);
-    return 0;
+    if (setup->isolated) error = claim_packets(port, setup);
+    else if (setup->rx_offloads & RTE_ETH_RX_OFFLOAD_VLAN_FILTER) error = rte_eth_dev_vlan_filter(port, setup->vlan, 1);
+    if (error) rte_eth_dev_stop(port);
+    return error;
 }
 
 /*
@@ -314,6 +372,14 @@ EXPORT int rum_dpdk_link(uint16_t port)
     struct rte_eth_link link;
     int error = rte_eth_link_get_nowait(port, &link);
     return error ? error : link.link_status;
+}
+
+/* Kernel-backed drivers always report a link, so the kernel is asked, in the network namespace of their socket. */
+EXPORT int rum_dpdk_kernel_link(int socket, uint32_t if_index)
+{
+    struct ifreq request = { .ifr_ifindex = (int)if_index };
+    if (ioctl(socket, SIOCGIFNAME, &request) || ioctl(socket, SIOCGIFFLAGS, &request)) return -errno;
+    return (request.ifr_flags & IFF_RUNNING) != 0;
 }
 
 EXPORT int rum_dpdk_counters(uint16_t port, struct port_counters *out)

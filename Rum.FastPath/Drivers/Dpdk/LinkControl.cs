@@ -1,0 +1,169 @@
+using System.Runtime.CompilerServices;
+
+namespace Rum.FastPath.Drivers.Dpdk;
+
+/// <summary>
+/// The packets that a port exchanges for itself: MTU probes and, with <c>--ip</c>, ARP. A peer is probed from the first
+/// <see cref="MtuTo"/> on, and only while frames are sent to it. Neither kind is authenticated: they choose a packet's
+/// size and next hop, which a host on the path can disturb anyway. docs/PROTOCOL.md, section 5.
+/// </summary>
+internal sealed unsafe class LinkControl(DpdkPort port, EthernetFraming framing, DpdkOptions options)
+{
+    private const ushort Magic = 0x4D52; // "RM"
+    private const int PacketBytesMin = 60,
+        MtuMin = 512;
+    private const long AskGatewayNs = 100_000_000,
+        RefreshGatewayNs = 10_000_000_000;
+
+    private readonly Neighbors _neighbors = new(port.Mtu);
+    private readonly uint _own = (uint)framing.Address.High;
+    private ulong _gatewayMac = options.Gateway;
+    private long _gatewayDueNs;
+
+    // The coarse clock: it is read for each burst.
+    private static long NowNs => Environment.TickCount64 * 1_000_000;
+
+    /// <summary>The MTU of the path to a peer, as far as it is known.</summary>
+    public int MtuTo(PeerAddress peer) => _neighbors[_neighbors.FindOrAdd(Neighbors.KeyOf(peer))].Mtu.Limit;
+
+    /// <summary>Before frames go to a peer: sends the probes that are due, and returns the path's MTU.</summary>
+    public int Prepare(PeerAddress peer)
+    {
+        if (options.GatewayAddress != 0 && IsRouted(peer) && NowNs >= _gatewayDueNs)
+        {
+            _gatewayDueNs = NowNs + AskGatewayNs;
+            Ask(options.GatewayAddress);
+        }
+        if (_neighbors.Find(Neighbors.KeyOf(peer)) is not (>= 0 and var index))
+            return port.Mtu;
+        ref Neighbor neighbor = ref _neighbors[index];
+        if (NowNs >= neighbor.Mtu.DueNs)
+            Probe(ref neighbor, peer);
+        return neighbor.Mtu.Limit;
+    }
+
+    /// <summary>
+    /// A peer with the MAC to send to. Until ARP has an answer, that is the one it published or came from.
+    /// </summary>
+    public PeerAddress NextHop(PeerAddress peer)
+    {
+        if (_own == 0)
+            return peer;
+        ulong mac =
+            IsRouted(peer) ? _gatewayMac
+            : _neighbors.Find(Neighbors.KeyOf(peer)) is >= 0 and var index ? _neighbors[index].Mac
+            : 0;
+        return mac == 0 ? peer : peer with { Low = mac };
+    }
+
+    /// <summary>Updates the ARP caches of the link, where another NIC may have had this address before.</summary>
+    public void Announce()
+    {
+        if (_own != 0)
+            Ask(_own);
+    }
+
+    /// <summary>Takes an ARP packet; false: it concerns other hosts.</summary>
+    public bool TakeArp(byte* at, int length)
+    {
+        if (ArpPacket.Read(at, length) is not { } arp || arp.Sender == _own)
+            return false;
+        if (arp.Sender != 0 && arp.Sender == options.GatewayAddress)
+            (_gatewayMac, _gatewayDueNs) = (arp.SenderMac, NowNs + RefreshGatewayNs);
+        if (_neighbors.Find(arp.Sender) is >= 0 and var index)
+            _neighbors[index].Mac = arp.SenderMac;
+        if (arp.IsRequest && arp.Target == _own)
+            Send(arp.SenderMac, new ArpPacket(IsRequest: false, port.Mac, _own, arp.SenderMac, arp.Sender));
+        return arp.Target == _own;
+    }
+
+    /// <summary>Takes a packet if it is an MTU probe or its acknowledgement.</summary>
+    public bool TakeProbe(PeerAddress from, byte* at, int length)
+    {
+        if (length < sizeof(Message) || ((Message*)at)->Magic != Magic)
+            return false;
+        Message message = *(Message*)at;
+        int index = _neighbors.Find(Neighbors.KeyOf(from));
+        if (message.Mtu == 0)
+        {
+            if (message.Size <= port.Mtu && BytesIn(message.Size) <= length)
+                Send(from, message with { Mtu = (uint)port.Mtu }, sizeof(Message));
+            if (index >= 0)
+                _neighbors[index].Mtu.Wake(NowNs);
+        }
+        else if (
+            index >= 0
+            && message.Nonce == _neighbors[index].Nonce
+            && Math.Min(message.Size, message.Mtu) >= MtuMin
+        )
+        {
+            _neighbors[index].Mtu.Acknowledge(message.Size, (ushort)Math.Min(message.Mtu, ushort.MaxValue), NowNs);
+        }
+        return true;
+    }
+
+    /// <summary>The bytes that a packet of an MTU has left after the headers.</summary>
+    public int BytesIn(int mtu) => mtu + DpdkPort.EthernetHeader - framing.Length;
+
+    private bool IsRouted(PeerAddress peer) =>
+        _own != 0 && (uint)peer.High != uint.MaxValue && ((uint)peer.High ^ _own) >> (32 - options.PrefixLength) != 0;
+
+    private void Probe(ref Neighbor neighbor, PeerAddress peer)
+    {
+        Span<int> sizes = stackalloc int[PathMtu.ProbesMax];
+        int count = neighbor.Mtu.BeginRound(NowNs, sizes);
+        // A slow peer answers a round after the next has begun, so the nonce stays until there is an answer.
+        if (!neighbor.Mtu.IsSilent)
+            neighbor.Nonce = (uint)Random.Shared.Next();
+        if (IsRouted(peer) && neighbor.Mtu.IsSilent)
+            _gatewayDueNs = 0;
+        else if (_own != 0 && !IsRouted(peer) && (neighbor.Mac == 0 || neighbor.Mtu.IsSilent))
+            Ask((uint)peer.High);
+        foreach (int size in sizes[..count])
+            Send(peer, new Message(Magic, (ushort)size, neighbor.Nonce, Mtu: 0), BytesIn(size));
+    }
+
+    private void Ask(uint address) =>
+        Send(MacAddress.Broadcast, new ArpPacket(IsRequest: true, port.Mac, _own, 0, address));
+
+    private void Send(ulong to, ArpPacket arp)
+    {
+        if (!TryAllocate(framing.LinkLength + ArpPacket.Bytes, out void* buffer))
+            return;
+        framing.WriteLink(new Mbuf(buffer).Data, to, EthernetFraming.ArpType);
+        arp.Write(new Mbuf(buffer).Data + framing.LinkLength);
+        Transmit(buffer);
+    }
+
+    private void Send(PeerAddress to, Message message, int bytes)
+    {
+        if (!TryAllocate(framing.Length + bytes, out void* buffer))
+            return;
+        framing.Write(new Mbuf(buffer).Data, NextHop(to), bytes);
+        *(Message*)(new Mbuf(buffer).Data + framing.Length) = message;
+        Transmit(buffer);
+    }
+
+    // Zeroed: a buffer still holds the pages that it carried before.
+    private bool TryAllocate(int bytes, out void* buffer)
+    {
+        void* taken = null;
+        bool has = NativeMethods.rum_dpdk_alloc(port.SendPool, &taken, 1) == 0;
+        buffer = taken;
+        if (!has)
+            return false;
+        bytes = Math.Max(bytes, PacketBytesMin);
+        Unsafe.InitBlockUnaligned(new Mbuf(buffer).Data, 0, (uint)bytes);
+        new Mbuf(buffer).SetLength(bytes);
+        return true;
+    }
+
+    private void Transmit(void* buffer)
+    {
+        if (port.Send(0, &buffer, 1) == 0)
+            NativeMethods.rum_dpdk_free(&buffer, 1);
+    }
+
+    /// <summary>A probe, padded to <paramref name="Size"/>; its acknowledgement adds the port's MTU.</summary>
+    private readonly record struct Message(ushort Magic, ushort Size, uint Nonce, uint Mtu);
+}

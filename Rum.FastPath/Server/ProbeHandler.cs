@@ -1,0 +1,38 @@
+using Rum.Core;
+using Rum.FastPath.Drivers;
+using Rum.FastPath.Frames;
+
+namespace Rum.FastPath.Server;
+
+/// <summary>Answers path probes, and counts the programs that report a failed DPDK path to this silo.</summary>
+internal sealed unsafe class ProbeHandler(Responder responder, PollClock clock)
+{
+    private const int ProgramsMax = 256;
+    private const long RememberNs = 3 * ProbeFrames.NoticeEveryNs;
+
+    private readonly (uint Program, long UntilNs)[] _notices = new (uint, long)[ProgramsMax];
+
+    /// <summary>Programs that have reported lately, up to <see cref="ProgramsMax"/>. Any thread.</summary>
+    public int CountFallbacks(long nowNs) => _notices.Count(notice => notice.UntilNs > nowNs);
+
+    public void Handle(ServerPort port, PeerAddress peer, FrameHeader* probe)
+    {
+        if (probe->Status == ProbeFrames.FallbackNotice)
+            Remember(probe->Counter);
+        // Also for an empty probe: the question starts the driver's search for the path's MTU.
+        int full = Math.Min(port.Driver.MaxPayloadTo(peer), Layout.PageSize);
+        if (!port.MakeRoom(1))
+            return;
+        FrameHeader* answer = responder.StartAnswer(port, probe);
+        port.Add(peer, ProbeFrames.Pad(answer, probe->Length == 0 ? 0 : full));
+    }
+
+    private void Remember(uint program)
+    {
+        int place = 0;
+        for (int i = 0; i < ProgramsMax && _notices[place].Program != program; i++)
+            if (_notices[i].Program == program || _notices[i].UntilNs < _notices[place].UntilNs)
+                place = i;
+        _notices[place] = (program, clock.NowNs + RememberNs);
+    }
+}

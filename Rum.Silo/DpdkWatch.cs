@@ -1,0 +1,69 @@
+using Microsoft.Extensions.Logging;
+using Rum.FastPath.Drivers;
+using Rum.FastPath.Drivers.Dpdk;
+using Rum.FastPath.Keys;
+
+namespace Rum.Silo;
+
+/// <summary>Watches the links of a silo's DPDK ports, and passes DPDK's own messages on to the log.</summary>
+internal sealed partial class DpdkWatch : IDisposable
+{
+    private readonly ILogger _log;
+    private readonly DpdkPort[] _ports;
+    private readonly HashSet<DpdkPort> _down = [];
+    private readonly Lock _gate = new();
+    private readonly Timer? _timer;
+    private volatile int _linksDown;
+    private bool _disposed;
+
+    public DpdkWatch(IEnumerable<IDriver> drivers, ILogger log)
+    {
+        _log = log;
+        _ports = [.. drivers.Select(SealedDriver.Unwrap).OfType<DpdkDriver>().Select(static driver => driver.Port)];
+        if (_ports.Length > 0)
+            _timer = new Timer(_ => CheckUnlessDisposed(), null, TimeSpan.Zero, TimeSpan.FromSeconds(1));
+    }
+
+    /// <summary>Ports without a link. Any thread.</summary>
+    public int LinksDown => _linksDown;
+
+    /// <summary>Before the ports are stopped.</summary>
+    public void Dispose()
+    {
+        lock (_gate)
+            _disposed = true;
+        _timer?.Dispose();
+    }
+
+    private void CheckUnlessDisposed()
+    {
+        lock (_gate)
+            if (!_disposed)
+                Check();
+    }
+
+    private void Check()
+    {
+        foreach (string line in DpdkMessages.Take())
+            LogMessage(line);
+        // A vhost port has a link only while a program is connected.
+        foreach (DpdkPort port in _ports.Where(static port => !port.InMemory))
+        {
+            bool up = port.LinkUp;
+            if (up && _down.Remove(port))
+                LogLinkUp(port.Name);
+            else if (!up && _down.Add(port))
+                LogLinkDown(port.LinkDownMessage);
+        }
+        _linksDown = _down.Count;
+    }
+
+    [LoggerMessage(901, LogLevel.Warning, "{Message}. Programs use UDP meanwhile")]
+    private partial void LogLinkDown(string message);
+
+    [LoggerMessage(902, LogLevel.Information, "the link of DPDK port {Port} is up again")]
+    private partial void LogLinkUp(string port);
+
+    [LoggerMessage(903, LogLevel.Information, "DPDK: {Line}")]
+    private partial void LogMessage(string line);
+}

@@ -24,8 +24,11 @@ internal static unsafe class DpdkMessages
     {
         if (lines.Length == 0)
             return advice;
-        string quoted = string.Join("; ", lines.Take(LinesQuoted).Select(static line => line.TrimEnd('.', '!')));
-        return $"DPDK reports: {quoted}. {lines.Select(AdviceFor).FirstOrDefault(static one => one != null) ?? advice}";
+        // What follows a known cause is its consequences.
+        int cause = Array.FindIndex(lines, static line => AdviceFor(line) is not null);
+        IEnumerable<string> quoted = cause < 0 ? lines.Take(LinesQuoted) : lines[..(cause + 1)].TakeLast(LinesQuoted);
+        return $"DPDK reports: {string.Join("; ", quoted.Select(static line => line.TrimEnd('.', '!')))}. "
+            + (cause < 0 ? advice : AdviceFor(lines[cause]));
     }
 
     /// <summary>

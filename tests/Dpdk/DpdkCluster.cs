@@ -52,6 +52,12 @@ internal sealed class DpdkCluster : IAsyncDisposable
     /// <summary>Their lease in seconds: short, so that what a killed one leaves is soon free again.</summary>
     public string Lease { get; set; } = "2";
 
+    /// <summary>RUM_DPDK_FALLBACK of those programs. Off, so that no test passes over UDP by mistake.</summary>
+    public string Fallback { get; set; } = "off";
+
+    /// <summary>Their RUM_START_TIMEOUT; empty for the default.</summary>
+    public string StartTimeout { get; set; } = "";
+
     private string RootKey => Path.Combine(_folder, "cluster.key");
 
     private string Machines => Path.Combine(_folder, "machines.csv");
@@ -96,8 +102,8 @@ internal sealed class DpdkCluster : IAsyncDisposable
         return $"127.0.0.1:{port}";
     }
 
-    /// <summary>Runs a command of <c>rum</c>, which must succeed.</summary>
-    public async Task CommandAsync(params string[] command)
+    /// <summary>Runs a command of <c>rum</c>, which must succeed; returns its output.</summary>
+    public async Task<string> CommandAsync(params string[] command)
     {
         using RumProcess rum = Within(() =>
             RumProcess.Start(
@@ -106,6 +112,7 @@ internal sealed class DpdkCluster : IAsyncDisposable
             )
         );
         Assert.True(await rum.ExitAsync() == 0, rum.Said);
+        return rum.Output;
     }
 
     /// <summary>Starts a program of tests/Native/programs or apps/ over the wire's other end.</summary>
@@ -120,9 +127,11 @@ internal sealed class DpdkCluster : IAsyncDisposable
                 {
                     ["RUM_MACHINES"] = Machines,
                     ["RUM_LEASE"] = Lease,
+                    ["RUM_START_TIMEOUT"] = StartTimeout,
                     ["RUM_CACHE"] = "8M",
                     ["RUM_KEY_FILE"] = _way.Sealed ? TenantKey() : "",
                     ["RUM_TRANSPORT"] = "dpdk",
+                    ["RUM_DPDK_FALLBACK"] = Fallback,
                     ["RUM_DPDK"] = string.Format(
                         CultureInfo.InvariantCulture,
                         _way.Client,
@@ -142,6 +151,9 @@ internal sealed class DpdkCluster : IAsyncDisposable
 
     /// <summary>Runs a command where the wire is.</summary>
     public bool TryRun(string command, out string said) => _namespace!.TryRun(command, out said);
+
+    /// <summary>Runs <c>ip</c> there, which must succeed.</summary>
+    public void Ip(string arguments) => Assert.True(TryRun($"ip {arguments}", out string said), said);
 
     /// <summary>Lets a bridged wire lose so many in a thousand of the frames, each way.</summary>
     public bool TryLose(int perMille, out string why) => _namespace!.TryLose(SiloFace, ClientFace, perMille, out why);

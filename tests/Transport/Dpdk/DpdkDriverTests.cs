@@ -165,6 +165,28 @@ public sealed unsafe class DpdkDriverTests
     }
 
     [Fact]
+    public void Both_ends_agree_on_the_smaller_MTU()
+    {
+        using DpdkPair pair = DpdkPair.Kernel(DpdkPair.PacketSocket, 9000, "", "--mtu 1500");
+        using var frames = new TestFrames(1);
+        frames.Fill(0, pair.ClientDriver.Address, 1, 0);
+        Assert.Equal(PageBytes, pair.Server.MaxPayloadTo(pair.ClientDriver.Address));
+        Assert.Equal(1, pair.Server.Send(frames.Tx));
+        // The probes go ahead of the frame, and are not reported.
+        Assert.Equal([1u], Receive(pair.Client, 1));
+        var rx = new RxFrame[8];
+        Assert.True(
+            SpinWait.SpinUntil(
+                () =>
+                    pair.Server.Receive(rx) == 0
+                    && pair.Server.MaxPayloadTo(pair.ClientDriver.Address) == pair.Client.Traits.MaxPayload,
+                20_000
+            ),
+            "The MTU did not fall within 20 s."
+        );
+    }
+
+    [Fact]
     public void A_peer_that_hung_up_is_noticed()
     {
         using DpdkPair pair = DpdkPair.Vhost();

@@ -7,8 +7,28 @@ namespace Rum.Transport.Tests.Dpdk;
 public sealed unsafe class EthernetFramingTests
 {
     [Theory]
+    [InlineData("--vlan 7", "--vlan 8", 0, "Foreign")]
+    [InlineData("--vlan 7", "", 0, "Foreign")]
+    [InlineData("", "--vlan 7", 0, "Foreign")]
+    [InlineData("", "--vlan 7", 0x40, "Ours")] // the NIC has stripped the tag
+    [InlineData("", "", 0x10, "Broken")] // IP_CKSUM_BAD
+    [InlineData("", "", 0x08, "Broken")] // L4_CKSUM_BAD
+    [InlineData("", "", 0x198, "Ours")] // IP_CKSUM_NONE and L4_CKSUM_NONE
+    public void The_tag_and_the_NIC_s_flags_decide(string one, string other, ulong flags, string verdict)
+    {
+        EthernetFraming sender = new(0x0102, DpdkOptions.Parse($"-- --ip 10.77.0.1 {one}")),
+            receiver = new(0x0202, DpdkOptions.Parse($"-- --ip 10.77.0.2 {other}"));
+        int length = sender.Length;
+        byte* at = stackalloc byte[length];
+        sender.Write(at, receiver.Address, 0);
+        Assert.Equal(verdict, receiver.Parse(ref at, ref length, flags, out _).ToString());
+    }
+
+    [Theory]
     [InlineData("", "")]
     [InlineData("-- --ip 10.77.0.1/24", "-- --ip 10.77.0.2/24")]
+    [InlineData("-- --vlan 7", "-- --vlan 7")]
+    [InlineData("-- --ip 10.77.0.1/24 --vlan 4094", "-- --ip 10.77.0.2/24 --vlan 4094")]
     [Trait("kind", "fuzz")]
     public void What_is_written_is_read_and_damage_never_leads_outside_the_frame(string one, string other)
     {

@@ -1,0 +1,54 @@
+using Rum.Core;
+using Rum.Pager.Bypass;
+
+namespace Rum.Unit.Pager;
+
+/// <summary>When a path counts as proven or failed, in virtual time.</summary>
+public sealed class BypassPathTests
+{
+    private readonly BypassPath _path = new(new Incarnation(1), default);
+    private long _nowNs;
+
+    [Theory]
+    [InlineData(true, true, nameof(PathState.Proven))]
+    [InlineData(true, false, nameof(PathState.LosesFullSize))]
+    [InlineData(false, false, nameof(PathState.Silent))]
+    public void Only_a_full_size_probe_proves_it(bool emptyPasses, bool fullPasses, string state)
+    {
+        Run(2, emptyPasses, fullPasses);
+        Assert.Equal(state, _path.State.ToString());
+    }
+
+    [Fact]
+    public void A_lost_request_has_it_probed_and_it_returns_after_a_failure()
+    {
+        Run(1, true, true);
+        _path.Suspect();
+        Run(2, false, false);
+        Assert.Equal(PathState.Silent, _path.State);
+        Run(1, true, true);
+        Assert.Equal(PathState.Proven, _path.State);
+    }
+
+    [Fact]
+    public void One_lost_probe_and_a_long_pause_are_no_failure()
+    {
+        Run(1, true, true);
+        _path.Probe(_nowNs += 60 * BypassPath.PatienceNs);
+        _path.Probe(_nowNs += 60 * BypassPath.PatienceNs);
+        Assert.Equal(PathState.Proven, _path.State);
+    }
+
+    private void Run(int seconds, bool emptyPasses, bool fullPasses)
+    {
+        for (long end = _nowNs + (seconds * 1_000_000_000L); _path.DueNs < end; )
+        {
+            _nowNs = Math.Max(_nowNs, _path.DueNs);
+            bool padded = _path.Probe(_nowNs);
+            if (padded && fullPasses)
+                _path.Prove(_nowNs);
+            else if (!padded && emptyPasses)
+                _path.Answered(_nowNs);
+        }
+    }
+}

@@ -36,7 +36,7 @@ Section: net
 Priority: optional
 Depends: libc6 (>= 2.36), libstdc++6, zlib1g, adduser
 Static-Built-Using: $(dpkg-query -W -f='${source:Package} (= ${source:Version})' libsodium-dev)
-Recommends: aspnetcore-runtime-10.0
+Recommends: aspnetcore-runtime-10.0$(eng/dpdk-packages.sh | sed 's/^/,/; s/,/, /g')
 Installed-Size: $(du -sk "$stage" | cut -f1)
 Description: remote memory for programs
  Memory servers (silos) store pages that programs allocate through librum.so

@@ -96,7 +96,7 @@ internal sealed class HandshakeInitiator(IDriver driver, SealPolicy policy, KeyT
     private Attempt Add(PeerAddress peer)
     {
         uint number;
-        do number = random.NextKeyNumber();
+        do number = random.NextKeyNumber(driver as IKeyNumberRange);
         while (table.FindKey(number) is not null || _byNumber.ContainsKey(number));
         ClusterKeys keys = policy.Keys;
         var attempt = new Attempt(peer, number, keys, HandshakeFrames.Start(keys.Secret, keys.Card));

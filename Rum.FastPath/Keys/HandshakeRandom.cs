@@ -1,4 +1,5 @@
 using System.Runtime.InteropServices;
+using Rum.FastPath.Drivers;
 using Rum.FastPath.Frames;
 
 namespace Rum.FastPath.Keys;
@@ -19,10 +20,12 @@ internal sealed class HandshakeRandom
 
     public RandomBytes Fill { get; }
 
-    public uint NextKeyNumber()
+    public uint NextKeyNumber(IKeyNumberRange? range = null)
     {
         Span<byte> drawn = stackalloc byte[sizeof(uint)];
         Fill(drawn);
-        return Mark.PutInto(MemoryMarshal.Read<uint>(drawn));
+        uint number = Mark.PutInto(MemoryMarshal.Read<uint>(drawn));
+        // This loses the mark, which only drivers that filter floods look for.
+        return range?.Fit(number) ?? number;
     }
 }

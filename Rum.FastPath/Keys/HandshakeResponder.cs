@@ -81,6 +81,7 @@ internal sealed class HandshakeResponder(IDriver driver, SealPolicy policy, KeyT
                 Root = ClusterKeys.RootIn(card),
                 Tenant = tenant,
                 Theirs = theirs,
+                Numbers = driver as IKeyNumberRange,
             }
         );
         return SealFault.None;

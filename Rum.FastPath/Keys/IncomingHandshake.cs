@@ -23,6 +23,9 @@ internal sealed class IncomingHandshake(Noise noise, long bornNs) : IDisposable
     /// <summary>The initiator's number for the key.</summary>
     public required uint Theirs { get; init; }
 
+    /// <summary>Where this side's number for the key must lie; null for anywhere.</summary>
+    public IKeyNumberRange? Numbers { get; init; }
+
     public byte[] Response { get; } = new byte[HandshakeFrames.ResponseBytes];
 
     /// <summary>After <see cref="Agree"/>; null where the initiator's point was of small order.</summary>
@@ -33,7 +36,7 @@ internal sealed class IncomingHandshake(Noise noise, long bornNs) : IDisposable
     {
         Span<byte> ephemeral = stackalloc byte[Noise.KeySize];
         random.Fill(ephemeral);
-        uint number = random.NextKeyNumber();
+        uint number = random.NextKeyNumber(Numbers);
         if (noise.WriteSecond(ephemeral, BitConverter.GetBytes(number), Response))
             Key = new FrameKey(noise, number, Theirs, initiated: false, Owner, bornNs) { Root = Root, Tenant = Tenant };
         ephemeral.Clear();

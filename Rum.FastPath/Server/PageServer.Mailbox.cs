@@ -159,7 +159,7 @@ public sealed unsafe partial class PageServer
                 turn = Math.Min(turn, _reads.CopiesDueNs);
         if (turn < nowNs + WaitNsMin)
             return Math.Max(0, turn - nowNs);
-        if (_learner.Active || _cuts.Cut != 0)
+        if (_learner.Active || _cuts.Cut != 0 || _options.Forwarder is { NeedsTimer: true })
             return WaitNsMin;
         long due = Math.Min(_signs.DueNs, Math.Min(_writes.DueNs, _control.DueNs));
         foreach (ServerPort port in _ports)

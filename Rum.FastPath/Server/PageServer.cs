@@ -13,7 +13,7 @@ namespace Rum.FastPath.Server;
 /// keeps nothing about a request but fragments of unfinished writes; reads and writes are idempotent by page version.
 /// Every frame is taken for hostile.
 /// </summary>
-public sealed unsafe partial class PageServer : IDisposable
+public sealed unsafe partial class PageServer : IDisposable, IPollable
 {
     /// <summary>Acknowledgements are held for a cut for so long at most, nanoseconds; then there is none.</summary>
     public const long HoldNsMax = 50_000_000;
@@ -41,6 +41,7 @@ public sealed unsafe partial class PageServer : IDisposable
     private readonly FrameRelay _relay;
     private volatile Keys.SealRule _security;
     private long _servedFrames;
+    private long _forwardedFrames;
     private long _cheapTrafficNs = long.MinValue / 2;
 
     /// <summary>A server that isn't ready until it has its first view. Takes over the pool and the drivers.</summary>
@@ -112,6 +113,10 @@ public sealed unsafe partial class PageServer : IDisposable
     /// <summary>Of those, frames of clients. Owner's thread.</summary>
     internal long ClientFrames { get; private set; }
 
+    long IPollable.PageFrames => PageFrames + _forwardedFrames;
+
+    long IPollable.ClientFrames => ClientFrames + _forwardedFrames;
+
     /// <summary>Counters. Any thread.</summary>
     public ref readonly PageServerCounters Counters => ref _counts.Value;
 
@@ -151,6 +156,11 @@ public sealed unsafe partial class PageServer : IDisposable
             if (!port.Traits.SendCostsSystemCall && here > 0)
                 _cheapTrafficNs = nowNs;
             port.SkippedPolls = here > 0 ? SkippedPollsMax : 0;
+        }
+        if (_options.Forwarder is { Forwarded: var forwarded })
+        {
+            done += (int)(forwarded - _forwardedFrames);
+            _forwardedFrames = forwarded;
         }
         // One thing done, whatever it was: the thread gives way after it where others want its CPU.
         if (_reads.AnswerCopies())

@@ -56,6 +56,9 @@ public sealed record PageServerOptions
     /// </summary>
     public Action? ViewIsBehind { get; init; }
 
+    /// <summary>The driver among the server's that also carries the frames of local programs, or null.</summary>
+    internal Drivers.IForwarder? Forwarder { get; init; }
+
     /// <summary>A planted defect for RUM's own tests. It has no effect in a release, and reads as None.</summary>
     public ReplicaDefect Defect
     {

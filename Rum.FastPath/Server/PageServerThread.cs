@@ -1,3 +1,4 @@
+using Rum.FastPath.Drivers;
 using Rum.FastPath.Linux;
 
 namespace Rum.FastPath.Server;
@@ -45,7 +46,7 @@ public sealed class PageServerThread : IDisposable
     private const long BlockNsMax = 30_000_000_000;
     private const int PollsPerYield = 16;
 
-    private readonly PageServer _server;
+    private readonly IPollable _server;
     private readonly Thread _thread;
     private readonly int _cpu;
     private readonly Action<Exception> _failed;
@@ -57,11 +58,15 @@ public sealed class PageServerThread : IDisposable
     /// can't be served any more.</param>
     /// <param name="cpu">The CPU to bind to, -1 for none.</param>
     public PageServerThread(PageServer server, Action<Exception> failed, int cpu = -1)
+        : this(server, "rum-pages", failed, cpu) { }
+
+    /// <summary>The same for any other data plane.</summary>
+    internal PageServerThread(IPollable server, string name, Action<Exception> failed, int cpu)
     {
         _server = server;
         _failed = failed;
         _cpu = cpu;
-        _thread = new Thread(Run) { IsBackground = true, Name = "rum-pages" };
+        _thread = new Thread(Run) { IsBackground = true, Name = name };
         _thread.Start();
     }
 

@@ -17,9 +17,9 @@ internal unsafe struct RingConsumer(byte* region, int direction, int entries)
     /// <summary>
     /// Takes what has arrived, up to the length of <paramref name="frames"/>. Headers are copied to
     /// <paramref name="headers"/>, one after the other; payloads stay in the ring until <see cref="Release"/> (a
-    /// hostile producer could still alter them).
+    /// hostile producer could still alter them). Without a <paramref name="peer"/>, each entry names its own.
     /// </summary>
-    public RingResult Take(Span<RxFrame> frames, byte* headers, PeerAddress peer, out int count, out long bytes)
+    public RingResult Take(Span<RxFrame> frames, byte* headers, PeerAddress? peer, out int count, out long bytes)
     {
         count = 0;
         bytes = 0;
@@ -40,7 +40,7 @@ internal unsafe struct RingConsumer(byte* region, int direction, int entries)
             byte* header = headers + count * FrameHeader.Size;
             Unsafe.CopyBlock(header, entry + RingLayout.HeaderAt, FrameHeader.Size);
             ref RxFrame frame = ref frames[count];
-            frame.Peer = peer;
+            frame.Peer = peer ?? *(PeerAddress*)(entry + RingLayout.PeerAt);
             frame.Header = header;
             frame.Payload = length == 0 ? null : entry + RingLayout.PayloadAt;
             frame.PayloadLength = (int)length;

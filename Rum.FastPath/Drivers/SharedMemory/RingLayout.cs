@@ -10,6 +10,7 @@ namespace Rum.FastPath.Drivers.SharedMemory;
 /// <code>
 ///   0     words of the ring client -> server (512 B)
 ///   512   words of the ring server -> client (512 B)
+///   1024  a greeting for the client, if the server has one (IRingHost); never read back
 ///   4096  entries client -> server, then entries server -> client
 ///
 ///   words of a ring, 128 B apart, so that neither a line nor the pair that is fetched with it has two writers:
@@ -19,6 +20,7 @@ namespace Rum.FastPath.Drivers.SharedMemory;
 ///
 ///   an entry, 67 lines (an odd number, so that entries spread over all cache sets):
 ///   0     payload length u32
+///   8     the frame's PeerAddress, 24 B; read only where the rings lead to a network
 ///   64    frame header, 128 B
 ///   192   payload, up to 4,096 B
 /// </code>
@@ -42,9 +44,11 @@ internal static class RingLayout
     public const int TailAt = 0;
     public const int HeadAt = 128;
     public const int SleepingAt = 256;
+    public const int GreetingAt = 1024;
     public const int EntriesAt = 4096;
 
     public const int LengthAt = 0;
+    public const int PeerAt = 8;
     public const int HeaderAt = 64;
     public const int PayloadAt = HeaderAt + FrameHeader.Size;
     public const int PayloadMax = Layout.PageSize;

@@ -32,6 +32,7 @@ internal unsafe struct RingProducer(byte* region, int direction, int entries)
 
         byte* entry = _entries + (_tail & _size - 1) * (long)RingLayout.EntryStride;
         *(uint*)(entry + RingLayout.LengthAt) = (uint)frame.PayloadLength;
+        *(PeerAddress*)(entry + RingLayout.PeerAt) = frame.Peer;
         Unsafe.CopyBlock(entry + RingLayout.HeaderAt, frame.Header, FrameHeader.Size);
         if (bulk && frame.PayloadLength == RingLayout.PayloadMax)
             PageCopy.Stream(frame.Payload, entry + RingLayout.PayloadAt);

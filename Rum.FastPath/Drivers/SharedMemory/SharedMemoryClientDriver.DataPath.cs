@@ -70,7 +70,7 @@ public sealed unsafe partial class SharedMemoryClientDriver
         if (_violated)
             return 0;
         Span<RxFrame> most = frames[..Math.Min(frames.Length, _entries)];
-        RingResult result = _in.Take(most, _headers, Silo, out int count, out long bytes);
+        RingResult result = _in.Take(most, _headers, _from, out int count, out long bytes);
         if (result == RingResult.Violated)
         {
             Violate();

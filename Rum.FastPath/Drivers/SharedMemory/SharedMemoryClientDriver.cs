@@ -21,11 +21,19 @@ public sealed unsafe partial class SharedMemoryClientDriver : IDriver
     private readonly MemoryMapping _headersMemory;
     private readonly byte* _headers;
     private readonly int _entries;
+    private readonly PeerAddress? _from; // null: each frame names its sender
     private RingConsumer _in;
     private RingProducer _out;
 
-    private SharedMemoryClientDriver(FileDescriptor socket, MemoryMapping region, int entries, DirectReader? direct)
+    private SharedMemoryClientDriver(
+        FileDescriptor socket,
+        MemoryMapping region,
+        int entries,
+        DirectReader? direct,
+        PeerAddress? from
+    )
     {
+        _from = from;
         Direct = direct;
         _socket = socket;
         _region = region;
@@ -45,7 +53,22 @@ public sealed unsafe partial class SharedMemoryClientDriver : IDriver
     /// Throws <see cref="IOException"/> (no silo there, another user's, another version), so that a caller can go over
     /// to UDP.
     /// </summary>
-    public static SharedMemoryClientDriver Connect(string path, int timeoutMs = 1000)
+    public static SharedMemoryClientDriver Connect(string path, int timeoutMs = 1000) =>
+        Connect(path, timeoutMs, $"silo at {path}", SharedMemoryListener.MayConnect, Silo);
+
+    /// <summary>The same for any server of rings.</summary>
+    /// <param name="path">Its socket.</param>
+    /// <param name="timeoutMs">How long to wait for its handshake.</param>
+    /// <param name="server">What messages call it.</param>
+    /// <param name="trusts">Whether the user at the other end of a socket may share memory with this process.</param>
+    /// <param name="from">The sender of all received frames; null if each frame names its own.</param>
+    internal static SharedMemoryClientDriver Connect(
+        string path,
+        int timeoutMs,
+        string server,
+        Func<int, bool> trusts,
+        PeerAddress? from
+    )
     {
         var socket = new FileDescriptor(
             Sockets.socket(Sockets.AF_UNIX, Sockets.SOCK_STREAM | Sockets.SOCK_NONBLOCK | Sockets.SOCK_CLOEXEC, 0),
@@ -55,16 +78,17 @@ public sealed unsafe partial class SharedMemoryClientDriver : IDriver
         {
             uint length = UnixSocket.WriteAddress(path, out sockaddr_un name);
             ErrnoException.Check(Sockets.connect(socket.Value, &name, length), nameof(Sockets.connect), path);
-            if (!SharedMemoryListener.MayConnect(socket.Value))
-                throw new IOException($"The silo at {path} belongs to another user; memory is not shared with it.");
+            if (!trusts(socket.Value))
+                throw new IOException($"The {server} belongs to another user; memory is not shared with it.");
             long start = Stopwatch.GetTimestamp();
-            using FileDescriptor memory = AwaitHello(socket.Value, path, timeoutMs, out int entries, out bool window);
-            MemoryMapping region = Map(memory, path, entries);
+            using FileDescriptor memory = AwaitHello(socket.Value, server, timeoutMs, out int entries, out bool window);
+            MemoryMapping region = Map(memory, server, entries);
             return new SharedMemoryClientDriver(
                 socket,
                 region,
                 entries,
-                window ? AwaitWindow(socket.Value, start, timeoutMs) : null
+                window ? AwaitWindow(socket.Value, start, timeoutMs) : null,
+                from
             );
         }
         catch
@@ -83,6 +107,9 @@ public sealed unsafe partial class SharedMemoryClientDriver : IDriver
     /// </summary>
     public bool Disconnected => Volatile.Read(ref _disconnected);
 
+    /// <summary>What <see cref="IRingHost.Greet"/> wrote, or zeros.</summary>
+    internal byte* Greeting => _region.Pointer + RingLayout.GreetingAt;
+
     /// <inheritdoc/>
     public void Dispose()
     {
@@ -95,7 +122,7 @@ public sealed unsafe partial class SharedMemoryClientDriver : IDriver
         _headersMemory.Dispose();
     }
 
-    private static FileDescriptor AwaitHello(int socket, string path, int timeoutMs, out int entries, out bool window)
+    private static FileDescriptor AwaitHello(int socket, string server, int timeoutMs, out int entries, out bool window)
     {
         long start = Stopwatch.GetTimestamp();
         SharedMemoryHello hello = default;
@@ -106,7 +133,7 @@ public sealed unsafe partial class SharedMemoryClientDriver : IDriver
             if (got > 0)
             {
                 if (descriptor < 0)
-                    throw new IOException($"The silo at {path} sent no shared memory: it uses another protocol.");
+                    throw new IOException($"The {server} sent no shared memory: it uses another protocol.");
                 var memory = new FileDescriptor(descriptor, nameof(Sockets.recvmsg));
                 string? whyNot = got == bytes.Length ? hello.WhyNot() : "its handshake is too short";
                 if (whyNot is null)
@@ -117,19 +144,19 @@ public sealed unsafe partial class SharedMemoryClientDriver : IDriver
                 }
 
                 memory.Dispose();
-                throw new IOException($"No shared memory with the silo at {path}: {whyNot}.");
+                throw new IOException($"No shared memory with the {server}: {whyNot}.");
             }
 
             int errno = Marshal.GetLastPInvokeError();
             if (got == 0 || errno == Errno.ECONNRESET)
                 throw new IOException(
-                    $"The silo at {path} refused the connection: it has reached its client limit, or is stopping."
+                    $"The {server} refused the connection: it has reached its client limit, or is stopping."
                 );
             if (errno is not (Errno.EAGAIN or Errno.EINTR))
-                throw new ErrnoException(nameof(Sockets.recvmsg), errno, path);
+                throw new ErrnoException(nameof(Sockets.recvmsg), errno, server);
             long leftNs = timeoutMs * 1_000_000L - (long)Stopwatch.GetElapsedTime(start).TotalNanoseconds;
             if (leftNs <= 0)
-                throw new IOException($"The silo at {path} sent no handshake within {timeoutMs} ms.");
+                throw new IOException($"The {server} sent no handshake within {timeoutMs} ms.");
             Polling.WaitReadable([socket], leftNs);
         }
     }
@@ -162,14 +189,14 @@ public sealed unsafe partial class SharedMemoryClientDriver : IDriver
         }
     }
 
-    private static MemoryMapping Map(FileDescriptor memory, string path, int entries)
+    private static MemoryMapping Map(FileDescriptor memory, string server, int entries)
     {
         long bytes = RingLayout.RegionBytes(entries);
         const int Needed = Descriptors.F_SEAL_SHRINK | Descriptors.F_SEAL_SEAL;
         bool sealedWell = (Descriptors.fcntl(memory.Value, Descriptors.F_GET_SEALS, 0) & Needed) == Needed;
         if (!sealedWell || Descriptors.lseek(memory.Value, 0, Descriptors.SEEK_END) != bytes)
             throw new IOException(
-                $"The silo at {path} sent memory that has the wrong size or is not sealed against shrinking."
+                $"The {server} sent memory that has the wrong size or is not sealed against shrinking."
             );
         return new MemoryMapping(
             bytes,

@@ -32,6 +32,12 @@ internal sealed unsafe class SharedMemoryConnection
     /// <summary>Set when the client broke the rules or is gone; closed as soon as no frame of it is in use.</summary>
     public bool Broken;
 
+    /// <summary>Set while the server leaves the requests in the ring: they do not keep it from blocking.</summary>
+    public bool Paused;
+
+    /// <summary>Where <see cref="IRingHost.Greet"/> writes. The client can write there too.</summary>
+    public byte* Greeting => _region.Pointer + RingLayout.GreetingAt;
+
     public int Socket { get; }
 
     public PeerAddress Address { get; }
@@ -42,7 +48,13 @@ internal sealed unsafe class SharedMemoryConnection
     /// The region is sealed: a client that could shrink it could kill the server with SIGBUS.
     /// <paramref name="window"/>: memory to read pages from, which is sent too; -1: none.
     /// </summary>
-    public static SharedMemoryConnection? Open(int socket, PeerAddress address, int entries, int window = -1)
+    public static SharedMemoryConnection? Open(
+        int socket,
+        PeerAddress address,
+        int entries,
+        int window,
+        IRingHost? host
+    )
     {
         long bytes = RingLayout.RegionBytes(entries);
         MemoryMapping? region = null;
@@ -66,12 +78,15 @@ internal sealed unsafe class SharedMemoryConnection
                 nameof(Descriptors.fcntl),
                 "F_ADD_SEALS"
             );
+            // A host serves any user, so its clients allocate the memory: that takes their time and their cgroup's.
             region = new MemoryMapping(
                 bytes,
                 Mappings.PROT_READ | Mappings.PROT_WRITE,
-                Mappings.MAP_SHARED | Mappings.MAP_POPULATE,
+                Mappings.MAP_SHARED | (host is null ? Mappings.MAP_POPULATE : 0),
                 memory.Value
             );
+            var connection = new SharedMemoryConnection(region, socket, address, entries);
+            host?.Greet(connection.Greeting);
             SharedMemoryHello hello = SharedMemoryHello.For(entries, window >= 0);
             var offer = new SharedMemoryWindow { Magic = SharedMemoryWindow.MagicValue };
             if (
@@ -89,7 +104,7 @@ internal sealed unsafe class SharedMemoryConnection
                     )
                 )
             )
-                return new SharedMemoryConnection(region, socket, address, entries);
+                return connection;
         }
         catch (ErrnoException)
         {

@@ -11,16 +11,26 @@ public sealed unsafe class SharedMemoryListener : IDisposable
     private const int Backlog = 64;
     private const UnixFileMode OwnerOnly = UnixFileMode.UserRead | UnixFileMode.UserWrite | UnixFileMode.UserExecute;
 
+    private const UnixFileMode ReadWrite = UnixFileMode.UserRead | UnixFileMode.UserWrite;
+    private const UnixFileMode OthersWrite = UnixFileMode.GroupWrite | UnixFileMode.OtherWrite;
+
+    private readonly bool _servesAllUsers;
     private readonly FileStream _lock;
     private readonly FileDescriptor _socket;
 
     /// <summary>Listens at a path. Throws <see cref="IOException"/> saying whose the path is, if not ours.</summary>
     public SharedMemoryListener(string path)
+        : this(path, servesAllUsers: false) { }
+
+    /// <summary>The same for an agent, which serves every user that can reach the directory.</summary>
+    internal SharedMemoryListener(string path, bool servesAllUsers)
     {
+        _servesAllUsers = servesAllUsers;
         Path = System.IO.Path.GetFullPath(path);
         uint length = UnixSocket.WriteAddress(Path, out sockaddr_un name);
-        ClaimDirectory(System.IO.Path.GetDirectoryName(Path)!);
-        _lock = TakeLock(Path);
+        if (!servesAllUsers)
+            ClaimDirectory(System.IO.Path.GetDirectoryName(Path)!);
+        _lock = TakeLock(Path, servesAllUsers ? "agent" : "silo");
         try
         {
             RemoveStale(Path);
@@ -29,6 +39,8 @@ public sealed unsafe class SharedMemoryListener : IDisposable
                 nameof(Sockets.socket)
             );
             ErrnoException.Check(Sockets.bind(_socket.Value, &name, length), nameof(Sockets.bind), Path);
+            if (servesAllUsers)
+                File.SetUnixFileMode(Path, ReadWrite | OthersWrite);
             ErrnoException.Check(Sockets.listen(_socket.Value, Backlog), nameof(Sockets.listen), Path);
         }
         catch
@@ -52,7 +64,7 @@ public sealed unsafe class SharedMemoryListener : IDisposable
     {
         refused = false;
         int accepted = Sockets.accept4(_socket.Value, null, null, Sockets.SOCK_NONBLOCK | Sockets.SOCK_CLOEXEC);
-        if (accepted < 0 || MayConnect(accepted))
+        if (accepted < 0 || _servesAllUsers || MayConnect(accepted))
             return accepted;
         Descriptors.close(accepted);
         refused = true;
@@ -104,15 +116,25 @@ public sealed unsafe class SharedMemoryListener : IDisposable
             : null;
     }
 
-    private static FileStream TakeLock(string path)
+    private static FileStream TakeLock(string path, string owner)
     {
         try
         {
-            return new FileStream(path + ".lock", FileMode.OpenOrCreate, FileAccess.ReadWrite, FileShare.None);
+            // Any user who could open the file could hold the lock.
+            return new FileStream(
+                path + ".lock",
+                new FileStreamOptions
+                {
+                    Mode = FileMode.OpenOrCreate,
+                    Access = FileAccess.ReadWrite,
+                    Share = FileShare.None,
+                    UnixCreateMode = ReadWrite,
+                }
+            );
         }
         catch (IOException e) when (e is not (FileNotFoundException or DirectoryNotFoundException))
         {
-            throw new IOException($"Another silo serves {path} (its lock is held).", e);
+            throw new IOException($"Another {owner} serves {path} (its lock is held).", e);
         }
     }
 

@@ -19,10 +19,10 @@ public sealed unsafe partial class SharedMemoryServerDriver
     public DriverCounters Counters => _counters;
 
     /// <inheritdoc/>
-    public int WaitDescriptor => _epoll.Value;
+    public int WaitDescriptor => _connections.WaitDescriptor;
 
     /// <inheritdoc/>
-    public bool Serves(PeerAddress peer) => Find(peer) is not null;
+    public bool Serves(PeerAddress peer) => _connections.Find(peer) is not null;
 
     /// <inheritdoc/>
     public int Send(ReadOnlySpan<TxFrame> frames)
@@ -36,7 +36,7 @@ public sealed unsafe partial class SharedMemoryServerDriver
             if (current is null || current.Address != frame.Peer)
             {
                 Publish(current);
-                current = Find(frame.Peer);
+                current = _connections.Find(frame.Peer);
             }
 
             if (current is not null && !TryPut(current, frame))
@@ -58,18 +58,19 @@ public sealed unsafe partial class SharedMemoryServerDriver
         if (++_receives >= ReceivesPerLook)
         {
             _receives = 0;
-            LookAtSockets();
+            _connections.LookAtSockets();
         }
 
         int received = 0,
             most = Math.Min(frames.Length, BurstMax);
+        ReadOnlySpan<SharedMemoryConnection> active = _connections.Active;
         // Each receive begins with the next client, so that a busy one can't starve the others.
-        if (++_turn >= _activeCount)
+        if (++_turn >= active.Length)
             _turn = 0;
-        for (int i = 0, position = _turn; i < _activeCount && received < most; i++)
+        for (int i = 0, position = _turn; i < active.Length && received < most; i++)
         {
-            SharedMemoryConnection connection = _active[position];
-            if (++position == _activeCount)
+            SharedMemoryConnection connection = active[position];
+            if (++position == active.Length)
                 position = 0;
             if (connection.Broken)
                 continue;
@@ -97,46 +98,21 @@ public sealed unsafe partial class SharedMemoryServerDriver
         if (!_held)
             return;
         _held = false;
-        for (int i = 0; i < _activeCount; i++)
-            _active[i].In.Release();
+        foreach (SharedMemoryConnection connection in _connections.Active)
+            connection.In.Release();
     }
 
     /// <inheritdoc/>
-    public bool PrepareWait()
-    {
-        for (int i = 0; i < _activeCount; i++)
-            _active[i].In.Announce();
-        Interlocked.MemoryBarrier(); // Pairs with the one in RingProducer.Publish.
-        bool more = false;
-        for (int i = 0; i < _activeCount; i++)
-            more |= _active[i].Broken || _active[i].In.HasMore;
-        if (more)
-            Withdraw();
-        return !more;
-    }
+    public bool PrepareWait() => _connections.PrepareWait();
 
     /// <inheritdoc/>
     public void FinishWait()
     {
-        Withdraw();
+        _connections.Withdraw();
         if (_held)
             return; // Rings may not be unmapped now; the next look is soon enough.
         _receives = 0;
-        LookAtSockets();
-    }
-
-    private void Withdraw()
-    {
-        for (int i = 0; i < _activeCount; i++)
-            _active[i].In.Withdraw();
-    }
-
-    private SharedMemoryConnection? Find(PeerAddress peer)
-    {
-        if (peer.Low >= (ulong)_places.Length)
-            return null;
-        SharedMemoryConnection? connection = _places[peer.Low];
-        return connection is not null && connection.Address == peer && !connection.Broken ? connection : null;
+        _connections.LookAtSockets();
     }
 
     private static void Publish(SharedMemoryConnection? connection)
@@ -164,17 +140,14 @@ public sealed unsafe partial class SharedMemoryServerDriver
                     connection.FullSinceNs = now;
                 if (now - connection.FullSinceNs < _options.StallNs)
                     return false;
-                _connections.FramesStalled++;
+                _connections.Counters.FramesStalled++;
                 return true;
         }
     }
 
     private void Violate(SharedMemoryConnection connection)
     {
-        if (connection.Broken)
-            return;
-        connection.Broken = true;
-        _counters.FramesDropped++;
-        _connections.Violations++;
+        if (_connections.Violate(connection))
+            _counters.FramesDropped++;
     }
 }

@@ -1,0 +1,112 @@
+using Rum.FastPath.Drivers;
+using Rum.FastPath.Drivers.SharedMemory;
+using Rum.FastPath.Frames;
+
+namespace Rum.FastPath.Agent;
+
+/// <summary>
+/// Puts each frame from the port into the ring of the one program whose tag it has. It never waits: a program that does
+/// not read loses its own replies. The agent's thread.
+/// </summary>
+internal sealed unsafe class AgentReplies(AgentPrograms programs, IDriver port)
+{
+    private readonly bool _checksummed = port.Traits.Checksummed;
+
+    // Each program at most once. Invariant: empty whenever connections are closed.
+    private readonly List<AgentProgram> _unpublished = new(AgentPrograms.ConnectionsMax);
+
+    public long Delivered { get; private set; }
+
+    public long Dropped { get; private set; }
+
+    /// <summary>False: the frame is for the port's owner. <see cref="Publish"/> must follow.</summary>
+    public bool TryDeliver(in RxFrame frame, long nowNs)
+    {
+        var header = (FrameHeader*)frame.Header;
+        if (header->Magic != FrameHeader.MagicValue)
+            return false;
+        if (header->Type == FrameType.KeysAnswer && frame.PayloadLength == 0)
+        {
+            DeliverNotice(frame);
+            return false;
+        }
+        bool encrypted = (header->Flags & FrameFlags.Encrypted) != 0;
+        int tag = AgentTag.In(encrypted ? header->Crc : header->Slot);
+        if (tag < 0 || (!encrypted && (header->Type & FrameType.Answer) == 0))
+            return false;
+        if (programs.WithTag(tag) is { } program && (encrypted || TryRestore(frame)))
+        {
+            program.Received(header, nowNs);
+            // Programs probe their paths by Hello. Only for a silo that answers: the question starts MTU discovery.
+            if (header->Type == FrameType.HelloAnswer)
+                ((AgentGreeting*)program.Connection.Greeting)->SetPayloadTo(frame.Peer, port.MaxPayloadTo(frame.Peer));
+            Put(program, frame);
+        }
+        else
+        {
+            Dropped++;
+        }
+        return true;
+    }
+
+    /// <summary>Shows the programs what was delivered, and wakes those that sleep.</summary>
+    public void Publish()
+    {
+        foreach (AgentProgram program in _unpublished)
+        {
+            program.HasUnpublished = false;
+            if (program.Connection.Out.Publish())
+                program.Connection.Wake();
+        }
+        _unpublished.Clear();
+    }
+
+    /// <summary>Takes the tag out of a plain reply. False: it is damaged.</summary>
+    private bool TryRestore(in RxFrame frame)
+    {
+        var header = (FrameHeader*)frame.Header;
+        // The slot of a handshake's response is the key id that the program chose.
+        if (header->Type == FrameType.KeysAnswer)
+            return true;
+        if (_checksummed && header->Crc != FrameCodec.Checksum(frame.Header, frame.Payload, frame.PayloadLength))
+            return false;
+        (header->Slot, header->Crc) = (AgentTag.TakeFrom(header->Slot), 0);
+        return true;
+    }
+
+    // It repeats the key id of a frame, or the start of an initiation.
+    private void DeliverNotice(in RxFrame frame)
+    {
+        var header = (FrameHeader*)frame.Header;
+        uint about = header->Token != 0 ? (uint)header->Token : header->Slot;
+        foreach (SharedMemoryConnection connection in programs.Connections.Active)
+        {
+            if (programs.Of(connection) is var program && program.ExpectsNotice(about))
+                Put(program, frame);
+        }
+    }
+
+    private void Put(AgentProgram program, in RxFrame frame)
+    {
+        SharedMemoryConnection connection = program.Connection;
+        var reply = new TxFrame
+        {
+            Peer = frame.Peer,
+            Header = frame.Header,
+            Payload = frame.Payload,
+            PayloadLength = frame.PayloadLength,
+        };
+        RingResult result = connection.Broken ? RingResult.Unavailable : connection.Out.TryWrite(reply);
+        if (result != RingResult.Done)
+        {
+            Dropped++;
+            if (result == RingResult.Violated)
+                programs.Connections.Violate(connection);
+            return;
+        }
+        Delivered++;
+        if (!program.HasUnpublished)
+            _unpublished.Add(program);
+        program.HasUnpublished = true;
+    }
+}

@@ -1,4 +1,5 @@
 using System.CommandLine;
+using Rum.Cli.Agent;
 using Rum.Cli.Commands;
 using Rum.Cli.Demo;
 using Rum.Cli.Doctor;
@@ -51,6 +52,7 @@ internal static class RumCommand
             DemoCommand.Build(),
             BenchCommands.Build(),
             DpdkCommands.Build(),
+            AgentCommand.Build(),
             KubernetesCommands.Build(),
         };
         root.SetAction(_ => Console.WriteLine(Commonest));

@@ -1,7 +1,7 @@
 using Microsoft.Extensions.Logging;
+using Rum.FastPath.Agent;
 using Rum.FastPath.Drivers;
 using Rum.FastPath.Drivers.Dpdk;
-using Rum.FastPath.Keys;
 
 namespace Rum.Silo;
 
@@ -19,7 +19,7 @@ internal sealed partial class DpdkWatch : IDisposable
     public DpdkWatch(IEnumerable<IDriver> drivers, ILogger log)
     {
         _log = log;
-        _ports = [.. drivers.Select(SealedDriver.Unwrap).OfType<DpdkDriver>().Select(static driver => driver.Port)];
+        _ports = [.. drivers.Select(SharedPort.PortOf).OfType<DpdkDriver>().Select(static driver => driver.Port)];
         if (_ports.Length > 0)
             _timer = new Timer(_ => CheckUnlessDisposed(), null, TimeSpan.Zero, TimeSpan.FromSeconds(1));
     }

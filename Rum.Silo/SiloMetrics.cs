@@ -1,6 +1,7 @@
 using System.Diagnostics.Metrics;
 using System.Text.RegularExpressions;
 using Rum.Core;
+using Rum.FastPath.Agent;
 using Rum.FastPath.Drivers;
 using Rum.FastPath.Drivers.Dpdk;
 using Rum.FastPath.Frames;
@@ -217,10 +218,10 @@ public sealed class SiloMetrics : IDisposable
             drivers.Sum(driver => driver.Counters.BytesCopiedReceiving)
         );
         Driver("port.missed", "{frame}", "Packets missed because the port's queue was full (DPDK)", () =>
-            drivers.Sum(driver => ((DpdkDriver)SealedDriver.Unwrap(driver)).Port.ReadCounters().Missed)
+            drivers.Sum(driver => SharedPort.PortOf(driver)!.Port.ReadCounters().Missed)
         );
         Driver("port.errors", "{frame}", "Damaged packets received (DPDK)", () =>
-            drivers.Sum(driver => ((DpdkDriver)SealedDriver.Unwrap(driver)).Port.ReadCounters().Errors)
+            drivers.Sum(driver => SharedPort.PortOf(driver)!.Port.ReadCounters().Errors)
         );
     }
 

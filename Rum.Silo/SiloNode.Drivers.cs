@@ -1,5 +1,6 @@
 using System.Net;
 using Microsoft.Extensions.Logging;
+using Rum.FastPath.Agent;
 using Rum.FastPath.Drivers;
 using Rum.FastPath.Drivers.Dpdk;
 using Rum.FastPath.Drivers.SharedMemory;
@@ -16,6 +17,7 @@ public sealed partial class SiloNode
 {
     private SharedMemoryServerDriver? _shared;
     private string _sharedPath = "";
+    private SharedPort? _sharedPort;
 
     // UDP is always there: it carries the control plane.
     private List<IDriver> BindDrivers()
@@ -117,7 +119,7 @@ public sealed partial class SiloNode
             {
                 DpdkDriver driver = DpdkDriver.Open(DpdkPort.Look(port), options);
                 driver.JoinLink();
-                drivers.Add(ProcessKeys.Listen(driver, () => _server?.WakeUp()));
+                drivers.Add(ProcessKeys.Listen(Share(driver), () => _server?.WakeUp()));
                 LogDpdkPort(
                     driver.Port.Name,
                     DpdkPeer.Format(driver.Address),
@@ -125,6 +127,8 @@ public sealed partial class SiloNode
                     driver.WaitDescriptor < 0 ? "polls" : "waits"
                 );
             }
+            if (_settings.AgentSocket is not null && _sharedPort is null)
+                throw new DpdkException("--agent needs a DPDK port on a network, but all lead to a single peer.");
         }
         catch (IOException e)
         {
@@ -142,7 +146,7 @@ public sealed partial class SiloNode
         for (int i = 0; i < _drivers.Count; i++)
         {
             if (
-                SealedDriver.Unwrap(_drivers[i]) is DpdkDriver { Port.InMemory: false } dpdk
+                SharedPort.PortOf(_drivers[i]) is { Port.InMemory: false } dpdk
                 && (dpdk.Address.High == 0) == (peer.High == 0)
             )
                 return new BypassRoute(i, peer);
@@ -150,12 +154,22 @@ public sealed partial class SiloNode
         return null;
     }
 
+    // As an agent, the silo shares its first port on a network.
+    private IDriver Share(DpdkDriver port)
+    {
+        if (_settings.AgentSocket is not { } socket || _sharedPort is not null || port.Port.InMemory)
+            return port;
+        _sharedPort = new SharedPort(port, AgentSocket.Listen(socket));
+        LogAgent(port.Port.Name, socket);
+        return _sharedPort;
+    }
+
     // The thread that polls a card belongs on the card's node.
     private int ChooseCpu()
     {
         foreach (IDriver driver in _drivers)
         {
-            if (SealedDriver.Unwrap(driver) is DpdkDriver { Port.Socket: >= 0 } dpdk)
+            if (SharedPort.PortOf(driver) is { Port.Socket: >= 0 } dpdk)
                 return NumaTopology
                     .Read()
                     .CpuFor(dpdk.Port.Socket, _settings.Cpu, Rum.FastPath.Linux.Scheduling.AllowedCpus());
@@ -166,12 +180,15 @@ public sealed partial class SiloNode
     // What clients that don't find the silo by asking go by: a port on a network before one to a single peer.
     private string PublishedMac()
     {
-        DpdkDriver[] ports = [.. _drivers.Select(SealedDriver.Unwrap).OfType<DpdkDriver>()];
+        DpdkDriver[] ports = [.. _drivers.Select(SharedPort.PortOf).OfType<DpdkDriver>()];
         DpdkDriver? best = Array.Find(ports, p => MacAddress.Format(p.Port.Mac) == _settings.Mac)
             ?? Array.Find(ports, p => !p.Port.InMemory)
             ?? ports.FirstOrDefault();
         return best is null ? _settings.Mac : DpdkPeer.Format(best.Address);
     }
+
+    [LoggerMessage(943, LogLevel.Information, "sharing DPDK port {Port} with the programs that connect to {Socket}")]
+    private partial void LogAgent(string port, string socket);
 
     [LoggerMessage(14, LogLevel.Warning, "direct reads are unavailable, so local clients read pages by request: {Why}")]
     private partial void LogNoWindow(string why);

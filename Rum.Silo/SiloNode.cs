@@ -100,6 +100,7 @@ public sealed partial class SiloNode : IAsyncDisposable
                 PeerOf = PeerOf,
                 BypassTo = BypassTo,
                 OldPages = _oldPages,
+                Forwarder = _sharedPort?.Agent,
                 Security = settings.Security,
                 ShardLearned = () => _membership?.News(),
                 ViewIsBehind = () => _membership?.News(),

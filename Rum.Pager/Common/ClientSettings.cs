@@ -1,6 +1,7 @@
 using System.Net;
 using Rum.Core;
 using Rum.Core.Configuration;
+using Rum.FastPath.Agent;
 using Rum.FastPath.Drivers.Udp;
 using Rum.FastPath.Keys;
 using Rum.Pager.Paging;
@@ -40,6 +41,9 @@ internal sealed record ClientSettings
 
     /// <summary>RUM_DPDK_FALLBACK: whether pages go over UDP while their DPDK path fails.</summary>
     public bool DpdkFallback { get; private init; } = true;
+
+    /// <summary>RUM_AGENT: where the machine's agent listens if one runs; null: it is not used.</summary>
+    public string? Agent { get; private init; }
 
     /// <summary>RUM_UDP_PAYLOAD: payload bytes per UDP frame sent; zero: by the path's MTU.</summary>
     public int UdpPayload { get; private init; }
@@ -100,6 +104,7 @@ internal sealed record ClientSettings
             Transport = OneOf(variable, "RUM_TRANSPORT", "auto", "shm", "udp", "dpdk", Floor),
             Dpdk = variable("RUM_DPDK") ?? "",
             DpdkFallback = OneOf(variable, "RUM_DPDK_FALLBACK", "on", "off") == "on",
+            Agent = AgentOf(variable("RUM_AGENT")),
             UdpPayload = Payload(variable, "RUM_UDP_PAYLOAD"),
             KeyFile = variable(ProcessKeys.Variable) ?? "",
             Pager = OneOf(variable, "RUM_PAGER", "auto", "move", "copy"),
@@ -129,6 +134,11 @@ internal sealed record ClientSettings
 
     private static Collector? CollectorOf(string? text) =>
         string.IsNullOrEmpty(text) ? null : Collector.Parse(text) ?? throw Wrong("RUM_OTLP", text, Collector.Expected);
+
+    private static string? AgentOf(string? text) =>
+        string.IsNullOrEmpty(text) ? AgentSocket.DefaultPath
+        : AgentSocket.TryParse(text, out string? path) ? path
+        : throw Wrong("RUM_AGENT", text, AgentSocket.Expected);
 
     private static byte CopiesOf(string? text)
     {

@@ -127,6 +127,9 @@ internal sealed class Transports(string wish, int datagramBytes, BypassRoutes? b
     {
         if (bypass is null)
             return [];
+        // A program that only found an agent has not asked for DPDK, so a silo without a port is no failure.
+        if (wish != DpdkDriver.Name && !bypass.Mandatory)
+            silos = Array.FindAll(silos, static silo => silo.Mac.Length > 0);
         // A new cluster's first view has no member yet. Later ones are followed by a thread that must not wait.
         if (silos.Length > 0 && _view is null or { Members.Count: 0 } && bypass.Start(silos) is { } why)
             throw new CallException(RumError.BadConfiguration, $"{why} RUM_DPDK_FALLBACK=off forbids UDP.");

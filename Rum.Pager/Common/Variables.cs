@@ -14,6 +14,7 @@ internal static class Variables
         "RUM_TRANSPORT",
         "RUM_DPDK",
         "RUM_DPDK_FALLBACK",
+        "RUM_AGENT",
         "RUM_UDP_PAYLOAD",
         "RUM_PAGER",
         "RUM_FAULT",
@@ -30,8 +31,17 @@ internal static class Variables
         "RUM_LOG",
     ];
 
-    // Silos, servers, rum-lua and librum-preload.so look after theirs themselves.
-    private static readonly string[] Others = ["RUM_SILO_", "RUM_KVS_", "RUM_S3_", "RUM_LUA_", "RUM_RUN_", "RUM_TEST_"];
+    // Silos, agents, servers, rum-lua and librum-preload.so look after theirs themselves.
+    private static readonly string[] Others =
+    [
+        "RUM_SILO_",
+        "RUM_AGENT_",
+        "RUM_KVS_",
+        "RUM_S3_",
+        "RUM_LUA_",
+        "RUM_RUN_",
+        "RUM_TEST_",
+    ];
 
     /// <summary>
     /// A line for each that looks like one of <see cref="Known"/>. One that is like none is somebody else's, or a newer

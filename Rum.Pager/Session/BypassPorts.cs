@@ -1,4 +1,5 @@
 using Rum.Core;
+using Rum.FastPath.Agent;
 using Rum.FastPath.Drivers.Dpdk;
 using Rum.FastPath.Tracing;
 using Rum.Pager.Bypass;
@@ -14,7 +15,7 @@ internal static class BypassPorts
     {
         trace = null;
         if (settings.Transport != DpdkDriver.Name)
-            return null;
+            return OpenAgent(settings, options);
         try
         {
             DpdkOptions dpdk = DpdkOptions.Parse(settings.Dpdk);
@@ -33,4 +34,13 @@ internal static class BypassPorts
             );
         }
     }
+
+    /// <summary>
+    /// The port of the machine's agent, which may be restarting. Null if no agent has run here, so that other machines
+    /// pay nothing.
+    /// </summary>
+    public static BypassRoutes? OpenAgent(ClientSettings settings, BypassOptions options) =>
+        settings is { Transport: "auto", Agent: { } socket } && Directory.Exists(Path.GetDirectoryName(socket))
+            ? new BypassRoutes([new AgentClientPort(socket)], options)
+            : null;
 }

@@ -1,5 +1,6 @@
 using Rum.Core;
 using Rum.FastPath.Client;
+using Rum.Pager.Bypass;
 using Rum.Pager.Common;
 using Rum.Pager.Files;
 
@@ -16,6 +17,7 @@ internal sealed class SessionFiles(
     private readonly Lock _gate = new();
     private readonly UseGate _calls = new();
     private volatile FileService? _service;
+    private BypassRoutes? _bypass;
 
     /// <summary>Their page client; null while no directory was opened.</summary>
     public PageClient? Client => _service?.Client;
@@ -79,22 +81,46 @@ internal sealed class SessionFiles(
         if (_service is null)
             _calls.Drained.Wait();
         if (_service is { } files)
-            Workers.Of(apart: false).Run(files.Dispose);
+            Workers
+                .Of(apart: false)
+                .Run(() =>
+                {
+                    files.Dispose();
+                    _bypass?.Dispose();
+                });
     }
 
     private FileService Begin()
     {
         // DPDK's ports are the pager's.
         string transport = settings.Transport is "udp" or "shm" ? settings.Transport : "auto";
-        return new FileService(
-            session,
-            new Transports(transport, settings.UdpPayload),
-            silos,
+        // The pager reports a path that fails, for both.
+        _bypass = BypassPorts.OpenAgent(
             settings,
-            session.ViewIsStale,
-            new ClusterNews(session, waits),
-            _calls
+            new BypassOptions
+            {
+                Mandatory = !settings.DpdkFallback,
+                StartTimeout = settings.StartTimeout,
+                RoutesAreStale = ViewChanged,
+            }
         );
+        try
+        {
+            return new FileService(
+                session,
+                new Transports(transport, settings.UdpPayload, _bypass),
+                silos,
+                settings,
+                session.ViewIsStale,
+                new ClusterNews(session, waits),
+                _calls
+            );
+        }
+        catch
+        {
+            _bypass?.Dispose();
+            throw;
+        }
     }
 
     /// <summary>What serves files, until this is disposed.</summary>

@@ -19,7 +19,7 @@ internal sealed class SessionStatistics(
     SessionFiles files
 )
 {
-    private static readonly string[] DriverNames = ["shm", "udp", "dpdk"];
+    private static readonly string[] DriverNames = ["shm", "udp", "dpdk", "agent"];
 
     /// <summary>All counters and gauges as of now, as JSON or as lines.</summary>
     public string Describe(bool json)

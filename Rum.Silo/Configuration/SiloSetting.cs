@@ -42,6 +42,12 @@ public sealed record SiloSetting(string Key, string Argument, string Help)
             "With --transport dpdk: EAL arguments, then ' -- ' and driver options; see docs/DPDK.md "
                 + "and rum dpdk check"
         ),
+        new(
+            "agent",
+            "on|off|path",
+            "With --transport dpdk: share the port with this machine's programs, as rum agent does; a path names "
+                + "another socket (default off)"
+        ),
         new("data", "directory", "Directory for the council's log; a silo without one is never a council member"),
         new("init", "", "Initialize a new cluster if the data directory is empty"),
         new(

@@ -83,6 +83,9 @@ public sealed record SiloSettings
     /// <summary>EAL arguments and, behind "--", the driver's own; for <see cref="SiloTransport.Dpdk"/>.</summary>
     public DpdkOptions? Dpdk { get; init; }
 
+    /// <summary>Where it serves this machine's programs as their agent; null for nowhere.</summary>
+    internal string? AgentSocket { get; init; }
+
     /// <summary>Where its seat of the council is; null: it has none (a development silo's is in memory).</summary>
     public string? DataDirectory { get; init; }
 

@@ -4,6 +4,7 @@ using System.Text;
 using Microsoft.Extensions.Logging;
 using Rum.Core;
 using Rum.Core.Configuration;
+using Rum.FastPath.Agent;
 using Rum.FastPath.Drivers.Dpdk;
 using Rum.FastPath.Keys;
 
@@ -58,6 +59,7 @@ public sealed partial class SiloSettingsReader(IReadOnlyDictionary<string, Setti
             ("dpdk", SiloTransport.Dpdk)
         );
         DpdkOptions? dpdk = Dpdk(transport);
+        string? agent = Agent(transport);
         int cpu = Cpu();
         TimeSpan lease = Time("lease", TimeSpan.FromSeconds(10), TimeSpan.FromMilliseconds(200), "from 200ms to 1h");
         TimeSpan grace = Time(
@@ -128,6 +130,7 @@ public sealed partial class SiloSettingsReader(IReadOnlyDictionary<string, Setti
             Transport = transport,
             DirectReads = direct,
             Dpdk = dpdk,
+            AgentSocket = agent,
             DataDirectory = data,
             Init = init,
             SnapshotDirectory = snapshots,
@@ -227,6 +230,17 @@ public sealed partial class SiloSettingsReader(IReadOnlyDictionary<string, Setti
             Add($"dpdk: {e.Message} (from {said.Origin})");
             return null;
         }
+    }
+
+    private string? Agent(SiloTransport transport)
+    {
+        if (!Values.TryGetValue("agent", out SettingValue said))
+            return null;
+        if (!AgentSocket.TryParse(said.Text, out string? path))
+            Wrong("agent", said, AgentSocket.Expected);
+        else if (path is not null && transport != SiloTransport.Dpdk)
+            Add($"agent: ({said.Origin}) requires --transport dpdk");
+        return path;
     }
 
     private int Cpu()

@@ -52,6 +52,9 @@ internal sealed class DpdkCluster : IAsyncDisposable
     /// <summary>Their lease in seconds: short, so that what a killed one leaves is soon free again.</summary>
     public string Lease { get; set; } = "2";
 
+    /// <summary>Further variables of those programs, which override all others.</summary>
+    public Dictionary<string, string> Variables { get; } = [];
+
     private string RootKey => Path.Combine(_folder, "cluster.key");
 
     private string Machines => Path.Combine(_folder, "machines.csv");
@@ -87,11 +90,11 @@ internal sealed class DpdkCluster : IAsyncDisposable
     /// <summary>
     /// Starts another silo, with arguments for DPDK as in <see cref="Way.Silo"/>; returns its address.
     /// </summary>
-    public async Task<string> AddSiloAsync(string dpdk)
+    public async Task<string> AddSiloAsync(string dpdk, params string[] more)
     {
         int port = Ports.Free();
         await File.AppendAllTextAsync(Machines, $"127.0.0.1:{port}\n");
-        _others.Add(StartSilo(port, dpdk));
+        _others.Add(StartSilo(port, dpdk, more));
         await _others[^1].JoinsAsync();
         return $"127.0.0.1:{port}";
     }
@@ -128,10 +131,24 @@ internal sealed class DpdkCluster : IAsyncDisposable
                         _way.Client,
                         _way.Mtu > 0 ? ClientFace : _folder
                     ),
-                }
+                }.Concat(Variables)
             )
         );
     }
+
+    /// <summary>Starts an agent on the programs' end of the wire.</summary>
+    public RumProcess StartAgent(string socket) =>
+        Within(() =>
+            RumProcess.Start(
+                // The reaper finds it by the folder in its environment.
+                new Dictionary<string, string> { ["RUM_MACHINES"] = Machines },
+                "agent",
+                "--socket",
+                socket,
+                "--dpdk",
+                string.Format(CultureInfo.InvariantCulture, _way.Client, ClientFace)
+            )
+        );
 
     /// <summary>Runs one to its end: exit code (128 + signal) and what was said.</summary>
     public async Task<(int Code, string Output)> RunAsync(string source, params string[] arguments)

@@ -19,6 +19,7 @@ internal static class BenchCatalog
         .. KvsSteps.All(),
         .. ProgramSteps.All(),
         .. DpdkSteps.All(),
+        .. AgentSteps.All(),
         .. CallSteps.All(),
         .. OrleansSteps.All(),
         .. PlaneSteps.All(),

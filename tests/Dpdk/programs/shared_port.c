@@ -52,7 +52,7 @@ static long long counter(const char *group, const char *driver)
     snprintf(name, sizeof name, "\"%s_bytes_received\":", driver);
     const char *at = strstr(group, name);
     if (!at) fail("the statistics do not name that driver");
-    return atoll(at + strlen(name));
+    return strtoll(at + strlen(name), NULL, 10);
 }
 
 /* The bytes received so far for a group of the statistics. */

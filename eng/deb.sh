@@ -13,9 +13,9 @@ install -d "$stage/usr/include/rum"
 mv "$stage"/usr/include/*.h "$stage/usr/include/rum/"
 sed -i 's|^includedir=.*|includedir=${prefix}/include/rum|' "$stage/usr/lib/pkgconfig/rum.pc"
 
-install -D -m 644 eng/deb/rum.service "$stage/lib/systemd/system/rum.service"
+install -D -m 644 -t "$stage/lib/systemd/system" eng/deb/rum.service eng/deb/rum-agent.service
 install -d "$stage/etc/rum" "$stage/usr/share/doc/rum" "$stage/DEBIAN"
-install -m 644 eng/deb/silo.json eng/deb/machines.csv "$stage/etc/rum/"
+install -m 644 eng/deb/silo.json eng/deb/agent.json eng/deb/machines.csv "$stage/etc/rum/"
 install -D -m 644 eng/deb/completion.bash "$stage/usr/share/bash-completion/completions/rum"
 ln -s rum "$stage/usr/share/bash-completion/completions/rum-kvs"
 ln -s rum "$stage/usr/share/bash-completion/completions/rum-s3"
@@ -26,7 +26,7 @@ cp -r docs README.md "$stage/usr/share/doc/rum/"
 cat NOTICE LICENSE > "$stage/usr/share/doc/rum/copyright"
 rm "$stage"/usr/share/doc/rum/{LICENSE,NOTICE}
 install -m 755 eng/deb/postinst eng/deb/prerm eng/deb/postrm "$stage/DEBIAN/"
-printf '%s\n' /etc/rum/silo.json /etc/rum/machines.csv > "$stage/DEBIAN/conffiles"
+printf '%s\n' /etc/rum/silo.json /etc/rum/agent.json /etc/rum/machines.csv > "$stage/DEBIAN/conffiles"
 cat > "$stage/DEBIAN/control" << CONTROL
 Package: rum
 Version: $version

@@ -12,7 +12,7 @@ internal interface IPollable : IDisposable
     /// <summary>One step; returns how much there was to do.</summary>
     int Poll(long nowNs);
 
-    /// <summary>Fills in what to block on, that of <see cref="WakeUp"/> first; returns how many, or -1 to poll.</summary>
+    /// <summary>Fills in what to block on, that of <see cref="WakeUp"/> first; returns how many, or -1.</summary>
     int WaitDescriptors(Span<int> descriptors);
 
     /// <summary>How long the thread may block, in nanoseconds.</summary>

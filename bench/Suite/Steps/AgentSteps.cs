@@ -30,7 +30,7 @@ internal static class AgentSteps
             }
         );
 
-    /// <summary>One after the other: two packet sockets on one interface would each receive the other's pages.</summary>
+    /// <summary>One after the other: two packet sockets on one interface receive each other's pages.</summary>
     private static BenchStep Scans() => new([OwnPort, Scan, CpuPerPage], SplitOnly, 1, (context, layout) =>
         {
             const int Pages = 200_000;

@@ -73,6 +73,11 @@ try-manifests: ## Validate k8s/ and compare it with the Helm chart (needs npm)
 test-kubernetes: image ## Test the manual's steps on a local three-node Kubernetes (as root); SCENARIOS="..." INSTALLS=5
 	$(if $(ONLY_LIST),@:,@eng/install.sh kubernetes && tests/Kubernetes/run.sh)
 
+test-pci: all ## Test DPDK on emulated PCI NICs in QEMU guests (as root); SCENARIOS="nics guide" NICS="..."
+	$(if $(ONLY_LIST),@:,@eng/install.sh pci && tests/Pci/run.sh)
+
+.PHONY: test-pci
+
 try-monitoring: all ## Test the alert rules and the dashboard against a real Prometheus (as root)
 	$(if $(ONLY_LIST),@:,@eng/install.sh monitoring && eng/try-monitoring.sh)
 

@@ -1,0 +1,112 @@
+#!/bin/bash
+# make test-pci: runs RUM over DPDK's drivers for emulated PCI NICs, and prints a line for each result. DPDK is
+# mandatory throughout. Needs root. Everything runs in a network namespace of its own.
+#
+#   SCENARIOS   nics: programs in a guest, on each NIC, with a silo outside (nics.sh)
+#               guide: the commands of docs/DPDK.md in two guests (guide.sh)
+#   NICS        for nics; default: virtio-net-pci e1000 e1000e vmxnet3 igb
+#
+# The logs are in artifacts/pci-logs.
+set -euo pipefail
+cd "$(dirname "$0")/../.."
+fail() { echo "FAILED: $*" >&2; exit 1; }
+
+[ "$(id -u)" = 0 ] || fail "it needs root, for its network namespace and taps"
+[ -e out/lib/librum_dpdk.so ] || fail "RUM was built without DPDK: apt-get install libdpdk-dev dpdk && make"
+if [ "${1:-}" != --inside ]; then
+    tests/Pci/guest.sh
+    exec unshare --net tests/Pci/run.sh --inside
+fi
+
+logs=$PWD/artifacts/pci-logs place=$(mktemp -d) processes=() taps=0
+read -ra nics <<< "${NICS:-virtio-net-pci e1000 e1000e vmxnet3 igb}"
+mkdir -p "$logs"
+# shellcheck disable=SC2317 # called by the trap
+stop() { [ ${#processes[@]} = 0 ] || kill "${processes[@]}" 2> /dev/null || true; wait; processes=(); }
+trap 'stop; rm -rf "$place"' EXIT
+
+ip link set lo up
+ip link add switch mtu 9000 type bridge
+ip address add 10.0.0.254/24 dev switch
+ip link set switch up
+
+# Adds a tap to the switch, and leaves its name in $tap.
+add_tap() {
+    tap=tap$((taps++))
+    ip tuntap add dev "$tap" mode tap
+    ip link set dev "$tap" mtu 9000 master switch up
+}
+
+# await WHAT PROCESS COMMAND...: until the command succeeds, while the process runs.
+await() {
+    until "${@:3}"; do
+        kill -0 "$2" 2> /dev/null || fail "$1 did not happen; see $logs"
+        sleep 0.5
+    done
+}
+
+# start_silo NAME UDP_PORT DRIVER_OPTIONS: a cluster of one silo with keys, on a packet socket at the switch.
+start_silo() {
+    local device=net_af_packet0,iface=$1,blocksz=65536,framesz=16384,framecnt=512,qpairs=1
+    ip link add "$1" mtu 9000 type veth peer name "$1-port" mtu 9000
+    ip link set "$1-port" master switch up
+    ip link set "$1" up
+    echo "10.0.0.254:$2" > "$place/$1.csv"
+    out/bin/rum silo run --machines "$place/$1.csv" --data "$place/$1" --init --plane static --memory 256M --lease 60s \
+        --http off --transport dpdk --dpdk "--no-huge -m 128 --vdev=$device -- $3" > "$logs/$1.log" 2>&1 &
+    processes+=($!)
+    await "the start of silo $1" $! grep -qs 'joined as silo' "$logs/$1.log"
+    (umask 077 && out/bin/rum key tenant test --key-file "$place/$1/cluster.key" > "$place/$1.key")
+}
+
+scenario_nics() {
+    local options=() nic
+    for nic in "${nics[@]}"; do
+        qemu-system-x86_64 -device help | grep "^name \"$nic\"" > /dev/null ||
+            fail "this QEMU has no $nic. For igb: apt-get install -t bookworm-backports qemu-system-x86"
+        add_tap
+        options+=(--nic "$nic@$tap")
+    done
+    start_silo raw 7400 ""
+    start_silo routed 7402 "--ip 10.1.0.1/24 --vlan 7"
+    add_tap
+    tests/Pci/guest.sh --seconds 1500 --control "$tap,10.0.0.3/24" "${options[@]}" -- \
+        tests/Pci/nics.sh "$place" "${nics[@]}" | tee "$logs/nics.log"
+}
+
+# guide_guest ROLE NUMBER
+guide_guest() {
+    add_tap
+    local control=$tap
+    add_tap
+    tests/Pci/guest.sh --bare --seconds 2400 --memory 2048 --number "$2" --share "$place/shared" \
+        --control "$control,10.0.0.$2/24" --nic "virtio-net-pci@$tap" -- tests/Pci/guide.sh "$1" "$place/shared" \
+        > "$logs/guide-$1.log" 2>&1 &
+    processes+=($!)
+}
+
+scenario_guide() {
+    mkdir "$place/shared"
+    guide_guest silo 1
+    await "the guide's steps on the silo" $! test -e "$place/shared/web.key"
+    guide_guest client 2
+    wait $! || fail "the guide's steps on the client; see $logs/guide-client.log"
+    grep '^ok' "$logs/guide-client.log"
+
+    local get=(curl --silent --fail --max-time 120 --retry 3 --user rum:change-this-token) site=http://10.0.0.1:7480 silo
+    silo=$("${get[@]}" $site/dashboard/DashboardCounters | jq -r '.hosts[0].siloAddress')
+    "${get[@]}" "$site/dashboard/SiloCounters/$silo" | jq -e 'any(.name == "rum.transport.dpdk")' > /dev/null ||
+        fail "Orleans' dashboard does not show the DPDK transport"
+    echo "ok: Orleans' dashboard shows the DPDK transport of $silo"
+    "${get[@]}" $site/stats > "$logs/guide-stats.json"
+    jq -er '.counters | [.["rum.silo.dpdk.bytes.sent"], .["rum.silo.udp.bytes.sent"]] | select(.[0] > 50 * .[1])
+        | "ok: the silo sent \(.[0]) bytes over DPDK and \(.[1]) over UDP"' "$logs/guide-stats.json" ||
+        fail "the silo's pages did not go over DPDK; see $logs/guide-stats.json"
+}
+
+for scenario in ${SCENARIOS:-nics guide}; do
+    declare -F "scenario_$scenario" > /dev/null || fail "there is no scenario $scenario; $0 lists them"
+    "scenario_$scenario"
+    stop
+done
+echo "test-pci: all passed"

@@ -85,20 +85,31 @@ guide_guest() {
     processes+=($!)
 }
 
+get() { curl --silent --show-error --fail --max-time 120 --user rum:change-this-token "http://10.0.0.1:7480/$1"; }
+
+dashboard_shows_dpdk() {
+    local silo
+    silo=$(get dashboard/DashboardCounters | tee "$logs/guide-dashboard.json" | jq -er '.hosts[0].siloAddress') &&
+        get "dashboard/SiloCounters/$silo" | tee -a "$logs/guide-dashboard.json" |
+        jq -e 'any(.name == "rum.transport.dpdk")' > /dev/null
+}
+
 scenario_guide() {
     mkdir "$place/shared"
     guide_guest silo 1
     await "the guide's steps on the silo" $! test -e "$place/shared/web.key"
     guide_guest client 2
     wait $! || fail "the guide's steps on the client; see $logs/guide-client.log"
-    grep '^ok' "$logs/guide-client.log"
+    grep '^ok:' "$logs/guide-client.log"
 
-    local get=(curl --silent --fail --max-time 120 --retry 3 --user rum:change-this-token) site=http://10.0.0.1:7480 silo
-    silo=$("${get[@]}" $site/dashboard/DashboardCounters | jq -r '.hosts[0].siloAddress')
-    "${get[@]}" "$site/dashboard/SiloCounters/$silo" | jq -e 'any(.name == "rum.transport.dpdk")' > /dev/null ||
-        fail "Orleans' dashboard does not show the DPDK transport"
-    echo "ok: Orleans' dashboard shows the DPDK transport of $silo"
-    "${get[@]}" $site/stats > "$logs/guide-stats.json"
+    # The dashboard starts to collect at its first request.
+    local end=$((SECONDS + 300))
+    until dashboard_shows_dpdk; do
+        [ $SECONDS -lt $end ] || fail "Orleans' dashboard does not show the DPDK transport; see $logs/guide-dashboard.json"
+        sleep 2
+    done
+    echo "ok: Orleans' dashboard shows the DPDK transport"
+    get stats > "$logs/guide-stats.json"
     jq -er '.counters | [.["rum.silo.dpdk.bytes.sent"], .["rum.silo.udp.bytes.sent"]] | select(.[0] > 50 * .[1])
         | "ok: the silo sent \(.[0]) bytes over DPDK and \(.[1]) over UDP"' "$logs/guide-stats.json" ||
         fail "the silo's pages did not go over DPDK; see $logs/guide-stats.json"

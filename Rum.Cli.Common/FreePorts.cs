@@ -16,7 +16,7 @@ internal static class FreePorts
 
     public static int[] Udp(int count) => Find(count, SocketType.Dgram, ProtocolType.Udp);
 
-    /// <summary>For silos: free for UDP, and for TCP there and where the Orleans plane's gateway stands.</summary>
+    /// <summary>For silos: free for UDP, and for TCP there and where the gateway and the shared map listen.</summary>
     public static int[] Silos(int count)
     {
         var found = new List<int>();
@@ -29,6 +29,7 @@ internal static class FreePorts
                     && !found.Contains(port)
                     && IsFree(port)
                     && IsFree(port + OrleansSettings.GatewayOffset)
+                    && IsFree(port + OrleansSettings.MapOffset)
                 )
                     found.Add(port);
             }

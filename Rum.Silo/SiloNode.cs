@@ -51,6 +51,7 @@ public sealed partial class SiloNode : IAsyncDisposable
 
     private SiloNode(SiloSettings settings, ILoggerFactory loggers, IRequestCarrier? carrier)
     {
+        ActiveSwap.RefuseSilo();
         _settings = settings = WithKey(settings);
         _log = loggers.CreateLogger("Rum.Silo");
         _loggers = loggers;
@@ -207,8 +208,25 @@ public sealed partial class SiloNode : IAsyncDisposable
     /// <param name="settings">Its settings.</param>
     /// <param name="loggers">Where it logs.</param>
     /// <param name="carrier">What carries the commands of programs; null: they go straight to the council.</param>
-    public static SiloNode Create(SiloSettings settings, ILoggerFactory loggers, IRequestCarrier? carrier = null) =>
-        new(settings, loggers, carrier);
+    public static SiloNode Create(SiloSettings settings, ILoggerFactory loggers, IRequestCarrier? carrier = null)
+    {
+        SupportedPlatform.Require("A silo");
+        if (!Cohosting.TryAddSilo())
+            throw new SiloStartException(
+                "this process accesses remote memory with plain loads (RumMemory.Span, DangerousGetSpan), which would "
+                    + "deadlock with a silo in the same process at a garbage collection. Run the silo in a process of "
+                    + "its own, or use Read, Write and pins"
+            );
+        try
+        {
+            return new(settings, loggers, carrier);
+        }
+        catch
+        {
+            Cohosting.RemoveSilo();
+            throw;
+        }
+    }
 
     /// <summary>Starts the web pages.</summary>
     public async Task StartAsync(ILoggerFactory loggers, CancellationToken stop)
@@ -332,6 +350,7 @@ public sealed partial class SiloNode : IAsyncDisposable
         _council.Dispose();
         _dpdk.Dispose();
         _thread.Dispose();
+        Cohosting.RemoveSilo();
         _oldPages?.Dispose();
         LogStopped();
     }

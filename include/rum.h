@@ -135,6 +135,16 @@ void *rum_alloc_segment_on(size_t size, const HASH_TYPE *key, const Location *lo
                            unsigned flags);
 
 /*
+ * Makes a copy-on-write clone of a segment and maps it for writing; key NULL for an anonymous clone. source is the
+ * start of a segment that is open for writing (else ReadOnly), not memory from rum_alloc (BadPointer). The clone has
+ * every store made before the call; those that other threads make meanwhile may be included. The silos share the pages
+ * until either segment is written, and either may be freed first. The clone has the source's size, copies and silos,
+ * and needs as much capacity and quota (OutOfMemory). Its key exists only once it is complete. The call waits for
+ * shards that are being re-replicated, and fails with Incompatible while any silo is older than RUM 0.2.
+ */
+void *rum_clone(const void *source, const HASH_TYPE *key);
+
+/*
  * Frees a named segment by its key; SegmentBusy while others have it open, for reading too. The pointer is where it is
  * mapped; the location is not needed to find it.
  */

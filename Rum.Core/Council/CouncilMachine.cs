@@ -50,6 +50,7 @@ public sealed partial class CouncilMachine
     private readonly RestoreState _restores;
     private readonly SiloLifecycle _siloLifecycle;
     private readonly SegmentLifecycle _segmentLifecycle;
+    private readonly CloneLifecycle _cloneLifecycle;
     private readonly SessionLifecycle _sessionLifecycle;
     private readonly RestoreLifecycle _restoreLifecycle;
     private readonly TenantLifecycle _tenantLifecycle;
@@ -97,6 +98,17 @@ public sealed partial class CouncilMachine
             _quotas,
             _restores,
             _siloLifecycle
+        );
+        _cloneLifecycle = new CloneLifecycle(
+            _decrees,
+            _segments,
+            _sessions,
+            _shards,
+            _ledger,
+            _placement,
+            _quotas,
+            _restores,
+            _segmentLifecycle
         );
         _sessionLifecycle = new SessionLifecycle(
             _decrees,
@@ -258,6 +270,7 @@ public sealed partial class CouncilMachine
                 or Close
                 or Resize
                 or ChargeExtents
+                or CloneCommand
                 or OpenRestore
                 or RestoreSegment
                 or ReportRestore
@@ -345,6 +358,8 @@ public sealed partial class CouncilMachine
             Resize it => _segmentLifecycle.Execute(it),
             ChargeExtents it => _segmentLifecycle.Execute(it),
             Free it => _segmentLifecycle.Execute(it),
+            BeginClone it => _cloneLifecycle.Execute(it),
+            CommitClone it => _cloneLifecycle.Execute(it),
             BeginSnapshot it => _snapshots.Execute(it),
             CutSnapshot it => _snapshots.Execute(it),
             SavedSnapshot it => _snapshots.Execute(it),

@@ -22,11 +22,13 @@ public static class Rights
             CommandRequest { Command: CloseSession close } => OfSession(asker, close.Session),
             CommandRequest
             {
-                Command: Allocate or Open or Close or Resize or ChargeExtents or Free,
+                Command: Allocate or Open or Close or Resize or ChargeExtents or Free or CloneCommand,
                 Command.Speaker: { Value: not 0 } speaker
             } => OfSession(asker, speaker),
             Heartbeat beat => OfSession(asker, beat.Session),
             GetView view => view.Session.Value == 0 ? null : OfSession(asker, view.Session),
+            // By number only: a name may belong to another tenant's segment.
+            ShowSegment show when show.Key == UInt128.Zero && asker.MayUse(show.Segment) => null,
             _ => $"{WhatOf(request)} is only for operators, and this is a tenant key. "
                 + "Generate an operator key with: rum key operator",
         };

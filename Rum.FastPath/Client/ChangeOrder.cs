@@ -1,3 +1,5 @@
+using Rum.Core;
+
 namespace Rum.FastPath.Client;
 
 /// <summary>
@@ -12,6 +14,7 @@ internal sealed unsafe class ChangeOrder(RequestTable slots)
     private int _unsureCount;
     private ulong _unsureFrom = ulong.MaxValue;
     private ulong _lastSequence;
+    private int _clones;
     private int _oldest = -1,
         _newest = -1;
 
@@ -20,6 +23,8 @@ internal sealed unsafe class ChangeOrder(RequestTable slots)
     {
         RequestSlot* slot = slots[index];
         slot->Sequence = ++_lastSequence;
+        if (slot->Source != 0)
+            _clones++;
         slot->PreviousWrite = _newest;
         slot->NextWrite = -1;
         if (_newest >= 0)
@@ -33,6 +38,8 @@ internal sealed unsafe class ChangeOrder(RequestTable slots)
     public void Remove(int index)
     {
         RequestSlot* slot = slots[index];
+        if (slot->Source != 0)
+            _clones--;
         if (slot->PreviousWrite >= 0)
             slots[slot->PreviousWrite]->NextWrite = slot->NextWrite;
         else
@@ -41,6 +48,26 @@ internal sealed unsafe class ChangeOrder(RequestTable slots)
             slots[slot->NextWrite]->PreviousWrite = slot->PreviousWrite;
         else
             _newest = slot->PreviousWrite;
+    }
+
+    /// <summary>
+    /// Whether a request must wait for an earlier change. A clone and the changes of its source's extent run in their
+    /// order, so that every replica shares the same pages.
+    /// </summary>
+    public bool MustWait(RequestSlot* slot)
+    {
+        if (_clones == 0 || slot->Kind is not (RequestKind.Write or RequestKind.Trim))
+            return false;
+        for (int i = slot->PreviousWrite; i >= 0; i = slots[i]->PreviousWrite)
+        {
+            RequestSlot* earlier = slots[i];
+            if (
+                (earlier->Source == slot->Segment || earlier->Segment == slot->Source)
+                && Layout.ExtentOfPage((long)earlier->Page) == Layout.ExtentOfPage((long)slot->Page)
+            )
+                return true;
+        }
+        return false;
     }
 
     /// <summary>

@@ -65,6 +65,15 @@ public unsafe interface IPageChannel
     /// <summary>Drops consecutive pages of one extent: they read as zeros from then on.</summary>
     bool TryTrim(in SegmentHandle segment, long page, int count, ulong cookie);
 
+    /// <summary>Whether <see cref="TryClone"/> may be called.</summary>
+    bool Clones => false;
+
+    /// <summary>
+    /// Gives a new segment consecutive pages of one extent of <paramref name="source"/>, which has the same token and
+    /// shards. It sees this channel's earlier changes of the source and no later one, and completes as a trim.
+    /// </summary>
+    bool TryClone(in SegmentHandle segment, SegmentId source, long page, int count, ulong cookie) => false;
+
     /// <summary>
     /// Which silo a page is at now, as a small number below <see cref="SilosMax"/>; those beyond share numbers. Only
     /// for fairness: it may be out of date a moment later.

@@ -94,6 +94,9 @@ public sealed unsafe partial class PageClient : IPageChannel, IDisposable
     /// <inheritdoc/>
     public bool TakesOver => true;
 
+    /// <inheritdoc/>
+    public bool Clones => true;
+
     /// <summary>
     /// Hands over new routes; they are in force from the next <see cref="Poll"/> on. Any thread. Drivers that earlier
     /// routes named and these don't are disposed by the owner's thread then.
@@ -159,6 +162,13 @@ public sealed unsafe partial class PageClient : IPageChannel, IDisposable
     public bool TryTrim(in SegmentHandle segment, long page, int count, ulong cookie) =>
         TryTrim(segment, page, count, cookie, loses: false);
 
+    /// <inheritdoc/>
+    public bool TryClone(in SegmentHandle segment, SegmentId source, long page, int count, ulong cookie)
+    {
+        ArgumentOutOfRangeException.ThrowIfZero(source.Value, nameof(source));
+        return TryTrim(segment, page, count, cookie, loses: false, source);
+    }
+
     /// <summary>
     /// Says that what was in an extent is lost: accesses to it fail as Lost from then on. For restores.
     /// </summary>
@@ -222,7 +232,14 @@ public sealed unsafe partial class PageClient : IPageChannel, IDisposable
         return true;
     }
 
-    private bool TryTrim(in SegmentHandle segment, long page, int count, ulong cookie, bool loses)
+    private bool TryTrim(
+        in SegmentHandle segment,
+        long page,
+        int count,
+        ulong cookie,
+        bool loses,
+        SegmentId source = default
+    )
     {
         ArgumentOutOfRangeException.ThrowIfGreaterThan(
             (uint)(count - 1),
@@ -233,6 +250,7 @@ public sealed unsafe partial class PageClient : IPageChannel, IDisposable
         if (index < 0)
             return false;
         _slots[index]->Loses = loses;
+        _slots[index]->Source = source.Value;
         _router.BeginChange(index);
         return true;
     }

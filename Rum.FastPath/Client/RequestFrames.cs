@@ -195,6 +195,11 @@ internal sealed unsafe class RequestFrames(
         header->Token = slot->Token;
         header->Sequence = slot->Sequence;
         header->Confirmed = slot->Kind == RequestKind.List ? slot->From : changes.ConfirmedBy(slot);
+        if (slot->Source != 0)
+        {
+            header->Flags |= FrameFlags.Clone;
+            header->Confirmed = slot->Source;
+        }
         header->Shard = slot->Shard;
         return header;
     }

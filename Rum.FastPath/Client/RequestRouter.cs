@@ -58,6 +58,11 @@ internal sealed unsafe partial class RequestRouter(
             RouteLeg(index);
             return;
         }
+        if (changes.MustWait(slot))
+        {
+            Park(index);
+            return;
+        }
         ShardId shard = map.ShardOfPage(new ShardId(slot->FirstShard), slot->Flags, (long)slot->Page);
         ref readonly ShardPlace place = ref map.Place(shard);
         slot->Shard = shard.Value;
@@ -185,7 +190,8 @@ internal sealed unsafe partial class RequestRouter(
         if (slots[index]->Parent >= 0)
             index = slots[index]->Parent;
         RequestSlot* slot = slots[index];
-        if (slot->Kind is RequestKind.Write or RequestKind.Trim)
+        // A clone that failed is freed, and must not hold back the mark of its source, which has the same token.
+        if (slot->Kind is RequestKind.Write or RequestKind.Trim && slot->Source == 0)
             changes.BecomesUnsure(slot);
         Detach(index);
         slot->State = RequestState.Failing;

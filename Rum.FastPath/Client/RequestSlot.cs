@@ -64,6 +64,7 @@ internal unsafe struct RequestSlot
     public byte* Image; // writes: of the first page, the others' behind it; null: zeros
     public byte* Into; // reads: where the pages may be put; null: nowhere
     public ulong Segment;
+    public ulong Source; // a trim that clones: the segment whose pages it shares; 0 for all others
     public ulong Page;
     public ulong Token;
     public ulong Sequence;

@@ -100,7 +100,7 @@ internal sealed unsafe class RequestTable : IDisposable
         slot->Frames = SlotFrames.Long;
         slot->Loses = slot->OnDemand = false;
         slot->TakesOver = slot->Unlevel = false;
-        slot->From = 0;
+        slot->From = slot->Source = 0;
         return index;
     }
 

@@ -59,6 +59,12 @@ public enum FrameFlags : ushort
     Short = 1024,
 
     /// <summary>
+    /// In a Trim: the pages become those of the segment in <c>Confirmed</c>, instead of zeros. Needs feature level 1,
+    /// because an older silo ignores the flag.
+    /// </summary>
+    Clone = 2048,
+
+    /// <summary>
     /// In a Hello and its answer: a test of the path, which may be padded to full size. Older silos answer without the
     /// flag, and drop a padded Hello.
     /// </summary>

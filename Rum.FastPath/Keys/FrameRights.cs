@@ -17,6 +17,7 @@ internal static unsafe class FrameRights
             return true;
         if (
             !owner.MayUse(new SegmentId(header->Segment))
+            || ((header->Flags & FrameFlags.Clone) != 0 && !owner.MayUse(new SegmentId(header->Confirmed)))
             || (header->Session != 0 && !owner.MaySpeakFor(new SessionId(header->Session)))
             || (header->Flags & (FrameFlags.Copy | FrameFlags.Relayed)) != 0
         )

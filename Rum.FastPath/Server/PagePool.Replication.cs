@@ -5,7 +5,7 @@ using Rum.FastPath.Server.Pool;
 
 namespace Rum.FastPath.Server;
 
-/// <content>What leaves the pool as a whole or enters it so: lists, cuts, and what a learner takes over.</content>
+/// <content>What leaves the pool as a whole or enters it so: lists, cuts, clones, and what a learner adopts.</content>
 public sealed unsafe partial class PagePool
 {
     /// <summary>The end of a list.</summary>
@@ -82,6 +82,63 @@ public sealed unsafe partial class PagePool
         Span<UnlevelPages> entries,
         out int count
     ) => _unlevel.List(segment, token, first, end, ref cursor, entries, out count);
+
+    /// <summary>
+    /// Gives a new segment the pages that <paramref name="source"/> has in a range of one extent, at
+    /// <paramref name="version"/> and without copying them. Repeating it changes nothing, or completes it after
+    /// OutOfMemory. Superseded: the source was written after this version, so the request is a delayed duplicate.
+    /// </summary>
+    internal PageStatus Clone(
+        SegmentId clone,
+        SegmentId source,
+        long page,
+        int count,
+        PageVersion version,
+        ushort shard
+    )
+    {
+        ReplicaSegment* owner = _segments.Find(clone.Value);
+        PageVersion fence = default;
+        PageStatus status = SegmentIndex.CheckFence(owner, version.Token, ref fence);
+        if (status != PageStatus.Ok)
+            return status;
+        ReplicaSegment* origin = _segments.Find(source.Value);
+        if (origin != null && origin->State == SegmentState.Gone)
+            return PageStatus.Gone;
+        ExtentRecord* from = _extents.Find(source.Value, (uint)(page / Layout.PagesPerExtent));
+        if (from == null)
+            return PageStatus.Ok;
+        if (origin == owner || from->Shard != shard)
+            return PageStatus.Malformed;
+        if (from->Lost)
+            return PageStatus.Lost;
+        if (from->Newest >= version)
+            return PageStatus.Superseded;
+        int number = (int)(page % Layout.PagesPerExtent),
+            end = number + count;
+        long start = page - number;
+        for (PageEntry* entry; (entry = _tables.Next(from->Table, ref number, end)) != null; number++)
+        {
+            if (entry->Slot == 0)
+                continue;
+            status = AdmitNewer(
+                owner,
+                (ulong)(start + number),
+                version,
+                shard,
+                true,
+                out AdmittedWrite admitted,
+                out _
+            );
+            if (status != PageStatus.Ok)
+                return status;
+            if (admitted.Entry == null)
+                continue;
+            _pages.Share(admitted.Extent, number, entry->Slot);
+            Commit(admitted, version, entry->Slot);
+        }
+        return PageStatus.Ok;
+    }
 
     /// <summary>
     /// Takes over what a lead knows of a segment. Gone: it was freed here, or is none; OutOfMemory: there is no room

@@ -100,6 +100,9 @@ public sealed unsafe partial class PageServer
                     Samples.Add(_clock.NowNs, header->Session, header->Segment, header->Count);
                 _writes.Write(port, ref frame, header);
                 break;
+            case FrameType.Trim when (header->Flags & FrameFlags.Clone) != 0:
+                _writes.Clone(port, frame.Peer, header);
+                break;
             case FrameType.Trim:
                 _writes.Trim(port, frame.Peer, header);
                 break;

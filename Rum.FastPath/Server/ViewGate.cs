@@ -56,8 +56,10 @@ internal sealed unsafe class ViewGate(
         if (!view.Learns(header->Shard))
             return PageStatus.Ok;
         // A learner acknowledges writes, but only once it knows which tokens are the segments'. It isn't read, nor
-        // learned from.
-        bool change = header->Type is FrameType.Write or FrameType.Trim or FrameType.Fence;
+        // learned from, and may lack the pages that a clone would share.
+        bool change =
+            header->Type is FrameType.Write or FrameType.Trim or FrameType.Fence
+            && (header->Flags & FrameFlags.Clone) == 0;
         return change && (learner.HasTokens(header->Shard) || pool.ForgetsTokens) ? PageStatus.Ok : PageStatus.NotReady;
     }
 

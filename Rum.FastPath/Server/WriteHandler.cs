@@ -96,6 +96,22 @@ internal sealed unsafe class WriteHandler(
         responder.Conclude(port, peer, header, status, now);
     }
 
+    public void Clone(ServerPort port, PeerAddress peer, FrameHeader* header)
+    {
+        PageStatus status = pool.Clone(
+            new SegmentId(header->Segment),
+            new SegmentId(header->Confirmed),
+            (long)header->Page,
+            header->Count,
+            header->PageVersion,
+            header->Shard
+        );
+        // The client tries again shortly, and what is already shared stays.
+        if (status == PageStatus.OutOfMemory && pool.AwaitsReservation)
+            status = PageStatus.NotReady;
+        responder.Conclude(port, peer, header, status, header->PageVersion);
+    }
+
     public void Fence(ServerPort port, in RxFrame frame, FrameHeader* header)
     {
         PageStatus status = pool.Fence(

@@ -36,6 +36,12 @@ public sealed record OrleansSettings
     /// </summary>
     public const int GatewayOffset = 40;
 
+    /// <summary>The default port of the shared map's endpoint, above the silo's own.</summary>
+    public const int MapOffset = 60;
+
+    /// <summary>Where clients of the shared map connect; null for nowhere.</summary>
+    public IPEndPoint? MapEndpoint { get; init; }
+
     /// <summary>Where it keeps its silos.</summary>
     public OrleansClustering Clustering { get; init; }
 

@@ -133,6 +133,11 @@ public sealed record SiloSetting(string Key, string Argument, string Help)
             "Connection string of Redis (host:port) or PostgreSQL (Host=...;Username=...;Database=...)"
         ),
         new(
+            "map",
+            "ip:port",
+            "Address of the shared map's endpoint on the Orleans plane, or 'off' (default: the silo's, port + 60)"
+        ),
+        new(
             "dashboard-password",
             "secret",
             "Password of user rum for the Orleans dashboard at /dashboard (default: generated at each "

@@ -78,7 +78,7 @@ public sealed partial class SiloSettingsReader(IReadOnlyDictionary<string, Setti
             ("static", SiloPlane.Static),
             ("orleans", SiloPlane.Orleans)
         );
-        OrleansSettings orleans = Orleans();
+        OrleansSettings orleans = Orleans() with { MapEndpoint = self is null ? null : Map(listens ?? self) };
         bool json = ReadLogJson();
         IPEndPoint? http = self is null ? null : Http(listens ?? self);
         bool init = Switch("init");
@@ -253,6 +253,14 @@ public sealed partial class SiloSettingsReader(IReadOnlyDictionary<string, Setti
             return cpu;
         Wrong("cpu", said, "the number of a CPU that this process may use, from 0; see: taskset -cp 1, lscpu");
         return -1;
+    }
+
+    private IPEndPoint? Map(IPEndPoint listens)
+    {
+        int port = listens.Port + OrleansSettings.MapOffset;
+        if (!Values.TryGetValue("map", out SettingValue said))
+            return port <= IPEndPoint.MaxPort ? new IPEndPoint(listens.Address, port) : null;
+        return said.Text == "off" ? null : Address("map", port);
     }
 
     private IPEndPoint? Http(IPEndPoint listens)

@@ -69,6 +69,11 @@ public sealed class CouncilJournal(TimeProvider time)
                 $"segment {made.Segment.Value} of {Core.Configuration.ByteSize.Format(made.Size)} "
                     + $"allocated by session {allocate.Session.Value}"
             ),
+            (BeginClone begin, SegmentResult made) => (
+                "segment",
+                $"segment {made.Segment.Value} allocated by session {begin.Session.Value} "
+                    + $"as a clone of segment {begin.Source.Value}"
+            ),
             (Free free, _) => (
                 "freed",
                 free.Segment.Value != 0

@@ -63,6 +63,18 @@ public static partial class CommandCodec
                 to.U8((byte)Kind.RemoveMembershipRows);
                 RecoveryCodec.WriteNumbers(ref to, it.Tags);
                 break;
+            case BeginClone it:
+                to.U8((byte)Kind.BeginClone);
+                to.U64(it.Session.Value);
+                to.U64(it.Source.Value);
+                to.U128(it.Key);
+                break;
+            case CommitClone it:
+                to.U8((byte)Kind.CommitClone);
+                to.U64(it.Session.Value);
+                to.U64(it.Segment.Value);
+                to.U128(it.Key);
+                break;
             case ImportTenants it:
                 to.U8((byte)Kind.ImportTenants);
                 to.Bytes(it.State);

@@ -68,6 +68,8 @@ public static partial class CommandCodec
                 from.Bool()
             ),
             Kind.Free => new Free(new SessionId(from.U64()), new SegmentId(from.U64()), from.U128()),
+            Kind.BeginClone => new BeginClone(new SessionId(from.U64()), new SegmentId(from.U64()), from.U128()),
+            Kind.CommitClone => new CommitClone(new SessionId(from.U64()), new SegmentId(from.U64()), from.U128()),
             Kind.OfferSeat => new OfferSeat(new SiloId(from.U16()), new Incarnation(from.U64()), from.U64()),
             Kind.ChangeCouncil => new ChangeCouncil(from.U64(), RecoveryCodec.ReadNumbers(ref from)),
             Kind.LimitCouncil => new LimitCouncil(from.U8()),

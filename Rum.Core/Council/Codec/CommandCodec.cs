@@ -45,6 +45,8 @@ public static partial class CommandCodec
         PutMembershipRow = 32,
         TouchMembershipRow = 33,
         RemoveMembershipRows = 34,
+        BeginClone = 35,
+        CommitClone = 36,
         OfferSeat = 40,
         ChangeCouncil = 41,
         LimitCouncil = 42,
@@ -162,7 +164,7 @@ public static partial class CommandCodec
                 to.U8((byte)Kind.LimitCouncil);
                 to.U8((byte)it.Seats);
                 break;
-            case TenantCommand or StopCommand or ReserveSparse or SetPlane or MembershipCommand:
+            case TenantCommand or StopCommand or ReserveSparse or SetPlane or MembershipCommand or CloneCommand:
                 WriteLevelOneCommand(ref to, command);
                 break;
             case RecoveryCommand it:

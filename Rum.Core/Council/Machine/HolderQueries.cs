@@ -132,6 +132,12 @@ internal sealed class HolderQueries(
                 spare
             ),
             RestoreSegment restore => placement.PlanOf(restore.Segment, restore.Segment.Session, restore.Owner, spare),
+            BeginClone begin when segments.TryGetValue(begin.Source.Value, out SegmentRecord? source) => ledger.Plan(
+                placement.NewClone(source, begin.Session),
+                [(0, Layout.ExtentsFor(source.Size))],
+                source.Size,
+                spare
+            ),
             Resize resize when segments.TryGetValue(resize.Segment.Value, out SegmentRecord? segment) => ledger.Plan(
                 segment,
                 [(Layout.ExtentOfPage(Layout.PagesFor(segment.Size)), Layout.ExtentsFor(resize.Size))],

@@ -218,7 +218,7 @@ internal sealed class SegmentLifecycle(
         );
 
     /// <summary>Whether a new segment may have a key.</summary>
-    private Refusal? CheckKey(UInt128 key, KeyOwner asker)
+    public Refusal? CheckKey(UInt128 key, KeyOwner asker)
     {
         if (segments.Names.Find(key, asker) is { } existing)
             return asker.MayUse(existing.Id) ? Exists(existing) : OfAnother(key);
@@ -227,7 +227,7 @@ internal sealed class SegmentLifecycle(
             : null;
     }
 
-    private Refusal? CheckWriter(SessionId session, SegmentId id, out SegmentRecord segment)
+    public Refusal? CheckWriter(SessionId session, SegmentId id, out SegmentRecord segment)
     {
         if (!segments.TryGetValue(id.Value, out segment!))
             return new Refusal(RumError.NotFound, $"{id} does not exist; it was freed.");
@@ -241,7 +241,7 @@ internal sealed class SegmentLifecycle(
             );
     }
 
-    private SegmentResult Opened(SegmentRecord segment, ulong token) =>
+    public SegmentResult Opened(SegmentRecord segment, ulong token) =>
         new(
             RumError.None,
             "",

@@ -130,6 +130,18 @@ internal sealed class SegmentPlacement(
         };
     }
 
+    /// <summary>An anonymous segment of no size yet, each of whose extents is in the shard of the source's.</summary>
+    public SegmentRecord NewClone(SegmentRecord source, SessionId owner) =>
+        new()
+        {
+            Id = new SegmentId(KeyOwner.Of(owner.Value).Mark(segments.NextNumber)),
+            Key = UInt128.Zero,
+            Copies = source.Copies,
+            Flags = source.Flags & ~SegmentName.PerTenant,
+            Owner = owner,
+            FirstShard = source.FirstShard,
+        };
+
     public Refusal? PlacePinned(SegmentRecord segment, Allocate allocate, List<(long, long)> ranges)
     {
         if (!shards.TryPinnedShard(allocate.Silos, out ShardId shard))

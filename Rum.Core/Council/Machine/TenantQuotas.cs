@@ -191,6 +191,9 @@ internal sealed class TenantQuotas(
             case Allocate allocate when CouncilLimits.CheckSize(allocate.Size) is null:
                 SegmentRecord made = placement.NewSegment(allocate, default, default);
                 return new Quota(BytesOf(made, [(0, Layout.ExtentsFor(allocate.Size))], allocate.Size), 0, 1);
+            case BeginClone begin when segments.TryGetValue(begin.Source.Value, out SegmentRecord? source):
+                SegmentRecord clone = placement.NewClone(source, begin.Session);
+                return new Quota(BytesOf(clone, [(0, Layout.ExtentsFor(source.Size))], source.Size), 0, 1);
             case Resize resize
                 when CouncilLimits.CheckSize(resize.Size) is null
                     && segments.TryGetValue(resize.Segment.Value, out SegmentRecord? segment):

@@ -4,13 +4,16 @@ using Rum.FastPath.Memory;
 namespace Rum.FastPath.Server.Pool;
 
 /// <summary>
-/// The slots that hold a pool's pages: which are free, lent to drivers, or kept until a driver has sent them.
+/// The slots that hold a pool's pages: which are free, shared by clones, lent to drivers, or kept until a driver has
+/// sent them.
 /// </summary>
 internal sealed unsafe class SlotStore : IDisposable
 {
     private readonly SlotArena _arena;
     private readonly NativeRegion _limboMemory;
     private readonly uint* _limbo;
+    private readonly NativeRegion _shareMemory;
+    private readonly uint* _shares; // by slot: its references beyond the first
     private readonly int _reserveSlots;
     private long _limboCount;
     private int _lent;
@@ -21,6 +24,8 @@ internal sealed unsafe class SlotStore : IDisposable
         (_arena, _reserveSlots) = (arena, reserveSlots);
         _limboMemory = new NativeRegion(arena.Slots * sizeof(uint));
         _limbo = (uint*)_limboMemory.Start;
+        _shareMemory = new NativeRegion((arena.Slots + 1) * sizeof(uint));
+        _shares = (uint*)_shareMemory.Start;
     }
 
     /// <summary>Whether slots are filled with zeros as they fall free.</summary>
@@ -48,6 +53,9 @@ internal sealed unsafe class SlotStore : IDisposable
 
     /// <summary>Slots that hold nothing: those lent to drivers are as good as free.</summary>
     public long Available => _arena.Free + _lent;
+
+    /// <summary>The slots that sharing saves.</summary>
+    public long Shared { get; private set; }
 
     /// <summary>The most slots that a driver may be lent: a small part of the reserve.</summary>
     public int LentMax => _reserveSlots / 16;
@@ -81,8 +89,17 @@ internal sealed unsafe class SlotStore : IDisposable
 
     public byte* Address(uint slot) => _arena.Address(slot);
 
+    /// <summary>Adds a reference to a slot in use: it takes one more <see cref="Return"/> to free it.</summary>
+    public void Share(uint slot)
+    {
+        _shares[slot]++;
+        Shared++;
+    }
+
     public void Return(uint slot)
     {
+        if (TryUnshare(slot))
+            return;
         if (_holdSlots)
             _limbo[_limboCount++] = slot;
         else
@@ -92,10 +109,26 @@ internal sealed unsafe class SlotStore : IDisposable
     /// <summary>Nothing of a tenant's pages stays where others can map them.</summary>
     public void Free(uint slot)
     {
+        if (TryUnshare(slot))
+            return;
         if (Clears)
             new Span<byte>(_arena.Address(slot), Layout.PageSize).Clear();
         _arena.Release(slot);
     }
 
-    public void Dispose() => _limboMemory.Dispose();
+    public void Dispose()
+    {
+        _limboMemory.Dispose();
+        _shareMemory.Dispose();
+    }
+
+    // A silo without clones never touches the table.
+    private bool TryUnshare(uint slot)
+    {
+        if (Shared == 0 || _shares[slot] == 0)
+            return false;
+        _shares[slot]--;
+        Shared--;
+        return true;
+    }
 }

@@ -82,6 +82,15 @@ internal sealed unsafe class StoredPages(
             SparseCount += change;
     }
 
+    /// <summary>Before <see cref="Store"/> of a slot that another segment holds.</summary>
+    public void Share(ExtentRecord* extent, int page, uint slot)
+    {
+        cut.Keep(extent);
+        // An entry and its copy in the cut hold one reference together.
+        if (!cut.IsKept(extent, page, slot))
+            slots.Share(slot);
+    }
+
     public void DiscardTable(ReplicaSegment* segment, ExtentRecord* record)
     {
         if (record->Table == 0)

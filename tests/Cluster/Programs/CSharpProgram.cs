@@ -26,7 +26,7 @@ internal static class CSharpProgram
                 .Concat(Directory.GetFiles(AppContext.BaseDirectory, "Rum.C*.dll"))
                 .Select(f => $"-r:{f}")
         );
-        // The packages that Rum.Client refers to are in this framework.
+        // The packages that Rum.Client refers to are in this framework, except System.IO.Hashing.
         File.WriteAllText(
             directory.File("program.runtimeconfig.json"),
             """{"runtimeOptions":{"framework":{"name":"Microsoft.AspNetCore.App","version":"10.0.0"} } }"""
@@ -34,6 +34,7 @@ internal static class CSharpProgram
         foreach (
             string file in Directory
                 .GetFiles(AppContext.BaseDirectory, "Rum.*.dll")
+                .Append(Path.Combine(AppContext.BaseDirectory, "System.IO.Hashing.dll"))
                 .Append(Path.Combine(AppContext.BaseDirectory, "librum.so"))
         )
             File.Copy(file, directory.File(Path.GetFileName(file)));

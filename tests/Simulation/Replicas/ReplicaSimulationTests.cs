@@ -63,11 +63,11 @@ public sealed class ReplicaSimulationTests
     public void A_successor_that_levels_nothing_is_caught() => Caught(BrokenReplica.LevelsNothing);
 
     [Fact]
-    public void A_client_that_takes_a_lower_epoch_is_caught() => Caught(BrokenReplica.TakesLowerEpoch, shows: 19);
+    public void A_client_that_takes_a_lower_epoch_is_caught() => Caught(BrokenReplica.TakesLowerEpoch, shows: 33);
 
     [Fact]
     public void A_learner_that_takes_no_token_is_caught() =>
-        Caught(BrokenReplica.LearnerTakesNoToken, shows: 15, operations: 1000);
+        Caught(BrokenReplica.LearnerTakesNoToken, shows: 2, operations: 1000);
 
     [Fact]
     public void A_relay_that_answers_itself_is_caught() => Caught(BrokenReplica.RelayAnswersItself, shows: 4);

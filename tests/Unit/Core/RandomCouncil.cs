@@ -36,7 +36,7 @@ internal sealed partial class RandomCouncil(int seed)
         };
 
     public Command Command() =>
-        _random.Next(28) switch
+        _random.Next(30) switch
         {
             0 => new Join(Member()),
             1 => new Leave(Silo(), Life()),
@@ -70,6 +70,8 @@ internal sealed partial class RandomCouncil(int seed)
             24 => new CommitRestore(Session()),
             25 => new SetQuota(Text(), Quota()),
             26 => new Secure((SecurityRule)_random.Next(4)),
+            27 => new BeginClone(Session(), Segment(), U128()),
+            28 => new CommitClone(Session(), Segment(), U128()),
             _ => new Free(Session(), Segment(), U128()),
         };
 

@@ -109,6 +109,7 @@ public sealed class RightsTests
             new Describe(),
             new GetServedView(),
             new ListGateways(),
+            new ShowSegment(default, new SegmentId(Web.Mark(7))),
         ];
         CouncilRequest[] operators =
         [
@@ -125,6 +126,8 @@ public sealed class RightsTests
             new ListSessions(default, 1),
             new ListSegments(default, 1),
             new ShowSegment(Orders, default),
+            new ShowSegment(Orders, new SegmentId(Web.Mark(7))),
+            new ShowSegment(default, new SegmentId(Shop.Mark(7))),
             new ListTenants(),
             new ReadMembership(),
             new CommandRequest(default, new SetPlane(PlaneChoice.Default)),

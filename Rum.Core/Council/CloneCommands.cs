@@ -1,0 +1,18 @@
+namespace Rum.Core.Council;
+
+/// <summary>A step of cloning a segment. The silos share its pages between the two steps.</summary>
+internal abstract record CloneCommand(SessionId Session) : Command
+{
+    public override SessionId Speaker => Session;
+
+    internal override int RequiredLevel => FeatureLevel.V02;
+}
+
+/// <summary>
+/// Creates an empty anonymous segment with the size, shards and write token of <paramref name="Source"/>, whose writer
+/// the session must be. <paramref name="Key"/> is only checked, so that a name in use fails before any work is done.
+/// </summary>
+internal sealed record BeginClone(SessionId Session, SegmentId Source, UInt128 Key) : CloneCommand(Session);
+
+/// <summary>Confirms that a clone has lost no pages, and names it unless <paramref name="Key"/> is zero.</summary>
+internal sealed record CommitClone(SessionId Session, SegmentId Segment, UInt128 Key) : CloneCommand(Session);

@@ -22,6 +22,12 @@ public interface IPager : IDisposable
     /// </summary>
     RumError Map(in RegionOptions options, out nint address, out Incarnation silent);
 
+    /// <summary>
+    /// Flushes the region at <paramref name="source"/>, has the silos share its pages with the empty segment of
+    /// <paramref name="clone"/>, and maps that. After a failure the segment may hold some of the pages.
+    /// </summary>
+    RumError Clone(nint source, in RegionOptions clone, out nint address);
+
     /// <summary>Moves the end of the accessible part of a region; what is cut off is discarded.</summary>
     RumError Resize(nint address, long bytes);
 

@@ -4,15 +4,67 @@
 #include <fcntl.h>
 #include <linux/userfaultfd.h>
 #include <sys/ioctl.h>
-#include <sys/syscall.h>
-#include <unistd.h>
 
-int faults_open(int *of_kernel)
+#include "kernel.h"
+
+/* Of Linux 6.6 and 6.8, which Debian 12's headers lack. */
+enum { FEATURE_POISON = 1 << 14, FEATURE_MOVE = 1 << 16 };
+struct move {
+    uint64_t to, from, bytes, mode;
+    int64_t moved;
+};
+#define IOCTL_MOVE _IOWR(UFFDIO, 0x05, struct move)
+
+int faults_open(int user_mode)
 {
-    int device = open("/dev/userfaultfd", O_RDWR | O_CLOEXEC);
-    int file = device < 0 ? -1 : ioctl(device, USERFAULTFD_IOC_NEW, O_CLOEXEC | O_NONBLOCK);
-    if (device >= 0) close(device);
-    if (file < 0) file = (int)syscall(SYS_userfaultfd, O_CLOEXEC | O_NONBLOCK);
-    *of_kernel = file >= 0;
-    return file >= 0 ? file : (int)syscall(SYS_userfaultfd, O_CLOEXEC | O_NONBLOCK | UFFD_USER_MODE_ONLY);
+    const int flags = O_CLOEXEC | O_NONBLOCK;
+    if (user_mode) return (int)KERNEL(userfaultfd, flags | UFFD_USER_MODE_ONLY);
+    long device = KERNEL(open, "/dev/userfaultfd", O_RDWR | O_CLOEXEC);
+    long file = device < 0 ? -1 : KERNEL(ioctl, device, USERFAULTFD_IOC_NEW, flags);
+    if (device >= 0) KERNEL(close, device);
+    return (int)(file >= 0 ? file : KERNEL(userfaultfd, flags));
+}
+
+int faults_open_following(int user_mode, int *moves)
+{
+    static const uint64_t needed = UFFD_FEATURE_EVENT_REMAP | UFFD_FEATURE_EVENT_REMOVE | UFFD_FEATURE_EVENT_UNMAP
+        | UFFD_FEATURE_PAGEFAULT_FLAG_WP | UFFD_FEATURE_THREAD_ID;
+    /* A descriptor takes one handshake, so the first only asks what there is. */
+    struct uffdio_api api = {.api = UFFD_API};
+    int file = faults_open(user_mode);
+    if (file < 0) return file;
+    KERNEL(ioctl, file, UFFDIO_API, &api);
+    KERNEL(close, file);
+    *moves = (api.features & FEATURE_MOVE) != 0;
+    api = (struct uffdio_api){.api = UFFD_API, .features = needed | (api.features & (FEATURE_POISON | FEATURE_MOVE))};
+    file = faults_open(user_mode);
+    if (file < 0 || KERNEL(ioctl, file, UFFDIO_API, &api) == 0) return file;
+    KERNEL(close, file);
+    return -ENOSYS;
+}
+
+long faults_register(int file, uint64_t start, uint64_t bytes, int protectable)
+{
+    struct uffdio_register range = {
+        .range = {start, bytes}, .mode = UFFDIO_REGISTER_MODE_MISSING | (protectable ? UFFDIO_REGISTER_MODE_WP : 0)};
+    return KERNEL(ioctl, file, UFFDIO_REGISTER, &range);
+}
+
+long faults_unregister(int file, uint64_t start, uint64_t bytes)
+{
+    struct uffdio_range range = {start, bytes};
+    return KERNEL(ioctl, file, UFFDIO_UNREGISTER, &range);
+}
+
+long faults_protect(int file, uint64_t start, uint64_t bytes, int on)
+{
+    struct uffdio_writeprotect range = {.range = {start, bytes}, .mode = on ? UFFDIO_WRITEPROTECT_MODE_WP : 0};
+    return KERNEL(ioctl, file, UFFDIO_WRITEPROTECT, &range);
+}
+
+long faults_move(int file, uint64_t to, uint64_t from, uint64_t bytes)
+{
+    struct move move = {.to = to, .from = from, .bytes = bytes};
+    long result = KERNEL(ioctl, file, IOCTL_MOVE, &move);
+    return move.moved > 0 ? move.moved : result;
 }

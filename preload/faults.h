@@ -1,10 +1,20 @@
+/* The process's userfaultfd. Results are those of kernel.h. */
 #ifndef RUM_PRELOAD_FAULTS_H
 #define RUM_PRELOAD_FAULTS_H
 
-/*
- * A userfaultfd, or -1. *of_kernel: whether it tells of the kernel's faults, too. Else system calls fail with EFAULT
- * where a page is missing.
- */
-int faults_open(int *of_kernel);
+#include <stdint.h>
+
+/* Opens one that also reports the faults of system calls, unless user_mode. */
+int faults_open(int user_mode);
+
+/* Opens one that reports unmapping, remapping and discarding too. *moves: whether the kernel has UFFDIO_MOVE. */
+int faults_open_following(int user_mode, int *moves);
+
+long faults_register(int file, uint64_t start, uint64_t bytes, int protectable);
+long faults_unregister(int file, uint64_t start, uint64_t bytes);
+long faults_protect(int file, uint64_t start, uint64_t bytes, int on);
+
+/* Returns the bytes that were moved, if there were any. */
+long faults_move(int file, uint64_t to, uint64_t from, uint64_t bytes);
 
 #endif

@@ -1,189 +1,143 @@
-/*
- * The calls on mappings. Those of the kernel's own are passed on; on remote memory they do what they promise there,
- * too: malloc's large blocks are given to madvise by some programs, and mapped memory is unmapped in parts by many.
- */
 #define _GNU_SOURCE
-#include <errno.h>
-#include <stdarg.h>
-#include <stdint.h>
+#include "mappings.h"
+
+#include <dlfcn.h>
+#include <link.h>
 #include <string.h>
 #include <sys/mman.h>
-#include <sys/syscall.h>
-#include <unistd.h>
 
-#include "areas.h"
-#include "helper.h"
-#include "pages.h"
-#include "remote.h"
+#include "growth.h"
+#include "kernel.h"
+#include "lock.h"
+#include "mover.h"
 #include "settings.h"
 
-#define EXPORT __attribute__((visibility("default")))
+extern void *__curbrk;
 
-enum { PAGE = 4096, AT_LEAST = 64 << 10 }; /* smaller ones would have no pages of their own */
-
-static size_t whole_pages(size_t length) { return (length + PAGE - 1) & -(size_t)PAGE; }
+static int is_in_library(void *code, const char *name)
+{
+    struct dl_find_object found;
+    if (_dl_find_object(code, &found) != 0) return 0;
+    const char *path = found.dlfo_link_map->l_name, *slash = strrchr(path, '/');
+    return strcmp(slash == NULL ? path : slash + 1, name) == 0;
+}
 
 /*
- * Memory to be read and written, anywhere. What is only reserved, a stack, locked or of huge pages remains the
- * kernel's.
+ * Stacks stay local, because the kernel writes to that of an exiting thread and waits for no page then. So does the
+ * memory of librum.so, which has a pager of its own.
  */
-static int may_be_remote(size_t length, int protection, int flags)
+static int stays_local(size_t length, int protection, int flags, void *caller)
 {
-    static const int asked = MAP_PRIVATE | MAP_ANONYMOUS,
-                     others = MAP_SHARED | MAP_FIXED | MAP_FIXED_NOREPLACE | MAP_GROWSDOWN | MAP_STACK | MAP_LOCKED
-        | MAP_HUGETLB | MAP_32BIT;
-    return settings.maps && length >= AT_LEAST && length >= settings.at_least && protection == (PROT_READ | PROT_WRITE)
-        && (flags & (asked | others)) == asked;
+    if ((flags & (MAP_STACK | MAP_GROWSDOWN | MAP_LOCKED | MAP_HUGETLB)) || is_in_library(caller, "librum.so"))
+        return 1;
+    return settings.user_mode
+        && (length < settings.at_least || !(protection & PROT_WRITE)
+            || !(settings.maps || is_in_library(caller, "libc.so.6")));
 }
 
-static void *fail(int error)
+/* Needs the lock. */
+static void watch(long start, size_t length)
 {
-    errno = error;
-    return MAP_FAILED;
+    struct control *control = mover_control();
+    if (control == NULL || length == 0) return;
+    control->start = (uint64_t)start;
+    control->bytes = whole_pages(length);
+    mover_request(REQUEST_WATCH);
 }
 
-static int is_range(const void *address, size_t length)
+/* For a mapping that was made without the lock, while the pager may have started to watch. */
+static void grew_unwatched(long start, size_t length, int writable)
 {
-    return (uintptr_t)address % PAGE == 0 && length > 0 && length <= remote_space.bytes
-        && is_remote((const char *)address + length - 1);
+    if (writable) growth_add(length);
+    if (!growth_is_watched()) return;
+    uint64_t signals = lock_take();
+    watch(start, length);
+    lock_release(signals);
 }
 
-/* Whether the program may map over a range. The heap would hand out any other address a second time. */
-static int claim(char *address, size_t length)
+static long change(long number, long a, long b, long c, long d, long e)
 {
-    return pages_prepare() && (areas_claim(address, length) || remote_is_allocated(address, length));
-}
-
-/* Makes the pager forget a range, so that it evicts nothing from the local mapping that is put there next. */
-static int discard_remote(char *address, size_t length)
-{
-    for (size_t done = 0, run; done < length; done += run) {
-        int local;
-        run = pages_run(address + done, length - done, PAGE_LOCAL, &local);
-        if (!local && helper_discard(address + done, run) != 0) return 0;
-    }
-    return 1;
-}
-
-/* Moves a local mapping over remote memory. */
-static void *overlay(void *from, size_t before, char *to, size_t length, int flags)
-{
-    if (!claim(to, length) || !discard_remote(to, length)) return fail(ENOMEM);
-    void *moved = (void *)syscall(SYS_mremap, from, before, length, flags, to);
-    if (moved != MAP_FAILED) pages_set(to, length, PAGE_LOCAL);
-    return moved;
-}
-
-/* MAP_FIXED on remote memory. Allocators do it to have zeros again, and that stays remote; anything else is local. */
-static void *map_fixed(char *address, size_t length, int protection, int flags, int file, off_t offset)
-{
-    static const int plain = MAP_PRIVATE | MAP_ANONYMOUS | MAP_FIXED;
-    if (!is_range(address, length)) return fail(EINVAL);
-    if ((flags & ~MAP_NORESERVE) == plain && protection == (PROT_READ | PROT_WRITE)
-        && pages_count(address, length, PAGE_LOCAL) == 0) {
-        return claim(address, length) && mprotect(address, length, protection) == 0 && discard_remote(address, length)
-            ? address
-            : fail(ENOMEM);
-    }
-    /* Elsewhere first, so that a call that the kernel refuses changes nothing. */
-    void *made = kernel_mmap(NULL, length, protection, flags & ~MAP_FIXED, file, offset);
-    if (made == MAP_FAILED) return made;
-    void *moved = overlay(made, length, address, length, MREMAP_MAYMOVE | MREMAP_FIXED);
-    if (moved == MAP_FAILED) syscall(SYS_munmap, made, length);
-    return moved;
-}
-
-EXPORT void *mmap(void *address, size_t length, int protection, int flags, int file, off_t offset)
-{
-    if (may_be_remote(length, protection, flags)) {
-        void *start = areas_map(whole_pages(length));
-        if (start != NULL) return start;
-    }
-    if ((flags & (MAP_FIXED | MAP_FIXED_NOREPLACE)) == MAP_FIXED && is_remote(address))
-        return map_fixed(address, whole_pages(length), protection, flags, file, offset);
-    return kernel_mmap(address, length, protection, flags, file, offset);
-}
-
-EXPORT void *mmap64(void *address, size_t length, int protection, int flags, int file, off_t offset)
-{
-    return mmap(address, length, protection, flags, file, offset);
-}
-
-EXPORT int munmap(void *address, size_t length)
-{
-    if (!is_remote(address)) return (int)syscall(SYS_munmap, address, length);
-    if (!is_range(address, length)) {
-        errno = EINVAL;
-        return -1;
-    }
-    areas_unmap(address, whole_pages(length));
-    return 0;
-}
-
-/* mremap of a mapping of the kernel, which may lie over remote memory or be moved there. */
-static void *move_local(void *address, size_t before, size_t length, int flags, void *wanted)
-{
-    if (!is_remote(wanted)) return (void *)syscall(SYS_mremap, address, before, length, flags, wanted);
-    if (!is_range(wanted, length) || !(flags & MREMAP_MAYMOVE)) return fail(EINVAL);
-    return overlay(address, before, wanted, whole_pages(length), flags);
-}
-
-EXPORT void *mremap(void *address, size_t before, size_t length, int flags, ...)
-{
-    va_list more;
-    va_start(more, flags);
-    void *wanted = flags & MREMAP_FIXED ? va_arg(more, void *) : NULL;
-    va_end(more);
-    if (!is_remote(address)) return move_local(address, before, length, flags, wanted);
-    if (!is_range(address, before) || length == 0) return fail(EINVAL);
-    before = whole_pages(before);
-    length = whole_pages(length);
-    if (length <= before && !(flags & (MREMAP_FIXED | MREMAP_DONTUNMAP))) {
-        if (length < before) areas_unmap((char *)address + length, before - length);
-        return address;
-    }
-    size_t local = pages_count(address, before, PAGE_LOCAL);
-    if (local > 0) {
-        void *moved = local == before ? move_local(address, before, length, flags, wanted) : fail(EFAULT);
-        if (moved != MAP_FAILED && moved != address && !(flags & MREMAP_DONTUNMAP)) areas_unmap(address, before);
-        return moved;
-    }
-    void *moved = (flags & MREMAP_MAYMOVE) && !(flags & (MREMAP_FIXED | MREMAP_DONTUNMAP))
-        ? mmap(NULL, length, PROT_READ | PROT_WRITE, MAP_PRIVATE | MAP_ANONYMOUS, -1, 0)
-        : MAP_FAILED;
-    if (moved == MAP_FAILED) return fail(ENOMEM);
-    memcpy(moved, address, before);
-    areas_unmap(address, before);
-    return moved;
-}
-
-static int advise_remote(void *address, size_t length, int advice)
-{
-    /*
-     * It allows for zeros later, which nobody would be helped by. A child has its parent's remote memory in its own
-     * way.
-     */
-    if (advice == MADV_FREE || advice == MADV_DOFORK || advice == MADV_DONTFORK) return 0;
-    return helper_madvise(address, length, advice);
-}
-
-EXPORT int madvise(void *address, size_t length, int advice)
-{
-    if (!is_remote(address)) return (int)syscall(SYS_madvise, address, length, advice);
-    if (!pages_any_local() || !is_range(address, length)) return advise_remote(address, length, advice);
-    int result = 0;
-    for (size_t done = 0, run; done < length && result == 0; done += run) {
-        int local;
-        char *at = (char *)address + done;
-        run = pages_run(at, whole_pages(length) - done, PAGE_LOCAL, &local);
-        result = local ? (int)syscall(SYS_madvise, at, run, advice) : advise_remote(at, run, advice);
-    }
+    if (!growth_is_watched()) return kernel_call(number, a, b, c, d, e, 0);
+    uint64_t signals = lock_take();
+    long result = kernel_call(number, a, b, c, d, e, 0);
+    lock_release(signals);
     return result;
 }
 
-EXPORT int posix_madvise(void *address, size_t length, int advice)
+void *mappings_mmap(void *address, size_t length, int protection, int flags, int file, off_t offset)
 {
-    /* As the C library has it: this one destroys nothing. */
-    if (advice == POSIX_MADV_DONTNEED) return 0;
-    return syscall(SYS_madvise, address, length, advice) == 0 ? 0 : errno;
+    int anonymous = (flags & (MAP_TYPE | MAP_ANONYMOUS)) == (MAP_PRIVATE | MAP_ANONYMOUS);
+    int paged = anonymous && !stays_local(length, protection, flags, __builtin_return_address(0));
+    int watched = growth_is_watched(), writable = protection & PROT_WRITE;
+    uint64_t signals = watched ? lock_take() : 0;
+    /* Populating has to wait until it is known that the pages fit. */
+    long start = KERNEL(mmap, address, length, protection, paged ? flags & ~MAP_POPULATE : flags, file, offset);
+    int made = !kernel_failed(start);
+    if (made && anonymous && paged == settings.user_mode)
+        KERNEL(madvise, start, length, paged ? MADV_SEQUENTIAL : MADV_RANDOM);
+    if (made && paged && watched) watch(start, length);
+    if (watched) lock_release(signals);
+    else if (made && paged) {
+        grew_unwatched(start, length, writable);
+        if ((flags & MAP_POPULATE) && writable && !growth_is_watched())
+            KERNEL(madvise, start, length, MADV_POPULATE_WRITE);
+    }
+    return (void *)with_errno(start);
+}
+
+int mappings_munmap(void *address, size_t length)
+{
+    return (int)with_errno(change(SYS_munmap, (long)address, (long)length, 0, 0, 0));
+}
+
+int mappings_mprotect(void *address, size_t length, int protection)
+{
+    long result = KERNEL(mprotect, address, length, protection);
+    if (result == 0 && (protection & PROT_WRITE)) growth_add(length);
+    return (int)with_errno(result);
+}
+
+/* Only a call that the kernel would accept may be split. */
+static int shrinks_and_moves(uintptr_t from, size_t before, size_t length, int flags, uintptr_t to)
+{
+    return flags == (MREMAP_MAYMOVE | MREMAP_FIXED) && length > 0 && length < before && to % PAGE == 0
+        && (from + before <= to || to + length <= from);
+}
+
+void *mappings_mremap(void *address, size_t before, size_t length, int flags, void *wanted)
+{
+    if (!(flags & (MREMAP_FIXED | MREMAP_DONTUNMAP))) wanted = NULL;
+    /* Older kernels report such a move with the length from before, which reaches into the destination's neighbours. */
+    if (shrinks_and_moves((uintptr_t)address, before, length, flags, (uintptr_t)wanted)
+        && !kernel_failed(change(SYS_mremap, (long)address, (long)before, (long)length, 0, 0)))
+        before = length;
+    long start = change(SYS_mremap, (long)address, (long)before, (long)length, flags, (long)wanted);
+    if (flags & MREMAP_DONTUNMAP) before = 0;
+    if (!kernel_failed(start) && length > before) growth_add(length - before);
+    return (void *)with_errno(start);
+}
+
+int mappings_madvise(void *address, size_t length, int advice)
+{
+    long result = advice == MADV_DONTNEED || advice == MADV_FREE
+        ? change(SYS_madvise, (long)address, (long)length, advice, 0, 0)
+        : KERNEL(madvise, address, length, advice);
+    /* The pager has forgotten these pages, so it could never evict them if they stayed. */
+    if (result == 0 && advice == MADV_FREE && growth_is_watched())
+        change(SYS_madvise, (long)address, (long)length, MADV_DONTNEED, 0, 0);
+    return (int)with_errno(result);
+}
+
+int mappings_brk(void *end)
+{
+    int watched = growth_is_watched();
+    uint64_t signals = watched ? lock_take() : 0;
+    size_t before = whole_pages((size_t)KERNEL(brk, 0)), now = (size_t)KERNEL(brk, end);
+    size_t added = now > before && !settings.user_mode ? now - before : 0;
+    __curbrk = (void *)now;
+    if (watched) {
+        watch((long)before, added);
+        lock_release(signals);
+    } else if (added > 0) grew_unwatched((long)before, added, 1);
+    return (int)with_errno(now < (size_t)end ? -ENOMEM : 0);
 }

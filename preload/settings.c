@@ -1,68 +1,102 @@
 #define _GNU_SOURCE
 #include "settings.h"
 
-#include <stdint.h>
+#include <dlfcn.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/mman.h>
+#include <sys/random.h>
 #include <unistd.h>
 
-#include "callers.h"
-#include "child.h"
-#include "family.h"
-#include "helper.h"
-#include "next.h"
-#include "remote.h"
+#include "kernel.h"
 
-enum { AT_LEAST = 128 << 10, SMALL = 32 << 10, VARIABLES_MAX = 64, EXIT_USAGE = 2 };
+enum { AT_LEAST = 128 << 10, SMALL = 16 << 20, JOB_BYTES = 48, GROWTH = 16, EXIT_USAGE = 2 };
 
-struct settings settings = {.at_least = SIZE_MAX};
+struct settings settings;
 
-static char *variables[VARIABLES_MAX];
-static int count;
-
-static int is_on(const char *name)
+static int is_set(const char *name, const char *word)
 {
     const char *value = getenv(name);
-    return value != NULL && strcmp(value, "on") == 0;
+    return value != NULL && strcasecmp(value, word) == 0;
 }
 
-/* A number of bytes, or of K, M or G with an optional i, B or iB. */
-static size_t read_size(const char *name, size_t unset)
+/* A number of bytes, or of K, M or G with an optional i, B or iB. Returns 0 if the text is none. */
+static int parse_size(const char *text, size_t *bytes)
 {
-    const char *text = getenv(name);
     char *end;
-    if (text == NULL || *text == 0) return unset;
     unsigned long long number = strtoull(text, &end, 10);
     int shift = *end == 'K' ? 10 : *end == 'M' ? 20 : *end == 'G' ? 30 : 0;
     const char *rest = shift == 0 ? end : end + 1;
     if (shift != 0 && *rest == 'i') rest++;
     if (*rest == 'B') rest++;
-    if (end != text && *rest == 0 && number <= (unsigned long long)INT64_MAX >> shift) return (size_t)number << shift;
-    fprintf(stderr, "rum: the environment variable %s is '%s'; expected bytes such as 128K\n", name, text);
-    _exit(EXIT_USAGE);
+    if (end == text || *rest != 0 || number > (unsigned long long)INT64_MAX >> shift) return 0;
+    *bytes = (size_t)number << shift;
+    return 1;
 }
 
-static void copy_variables(void)
+static void read_sizes(void)
 {
-    for (char **variable = environ; variable != NULL && *variable != NULL && count < VARIABLES_MAX; variable++) {
-        size_t bytes = strlen(*variable) + 1;
-        if (strncmp(*variable, "RUM_", 4) != 0 || strncmp(*variable, "RUM_RUN_", 8) == 0
-            || strchr(*variable, '=') == NULL)
-            continue;
-        char *copy = next()->malloc(bytes);
-        if (copy != NULL) variables[count++] = memcpy(copy, *variable, bytes);
+    const char *text = getenv("RUM_RUN_AT_LEAST");
+    settings.at_least = AT_LEAST;
+    if (text != NULL && *text != 0 && !parse_size(text, &settings.at_least)) {
+        fprintf(stderr, "rum: the environment variable RUM_RUN_AT_LEAST is '%s'; expected bytes such as 128K\n", text);
+        _exit(EXIT_USAGE);
+    }
+    /* The pager reads these too, and reports one that is invalid. */
+    static const char *const limits[] = {"RUM_CACHE", "RUM_RUN_MEMORY"};
+    settings.small = SMALL;
+    for (size_t i = 0, bytes; i < sizeof limits / sizeof *limits; i++) {
+        text = getenv(limits[i]);
+        if (text != NULL && parse_size(text, &bytes) && bytes / 4 < settings.small) settings.small = bytes / 4;
     }
 }
 
-void settings_each(void (*each)(const char *name, const char *value))
+/* The name of a job starts with the id of its first process. */
+static void name_job(void)
 {
-    for (int i = 0; i < count; i++) {
-        char *equals = strchr(variables[i], '=');
-        *equals = 0;
-        each(variables[i], equals + 1);
-        *equals = '=';
+    static char name[JOB_BYTES];
+    const char *inherited = getenv("RUM_RUN_JOB");
+    unsigned long long random = 0;
+    if (inherited != NULL && *inherited != 0) snprintf(name, sizeof name, "%s", inherited);
+    else {
+        if (getrandom(&random, sizeof random, GRND_NONBLOCK) < 0) random = (uintptr_t)&random;
+        snprintf(name, sizeof name, "%d-%llx", (int)getpid(), random);
     }
+    settings.job = name;
+    settings.first = (int)strtol(name, NULL, 10);
+    /* Not setenv, which a shell replaces with one that is not ready yet. */
+    int (*set)(const char *, const char *, int) = (int (*)(const char *, const char *, int))dlsym(RTLD_NEXT, "setenv");
+    if (inherited == NULL || *inherited == 0) set("RUM_RUN_JOB", name, 1);
+}
+
+/* The pager inherits no descriptors, so it reaches /dev/fd/N by way of this process. */
+static char *copy_variable(char *to, const char *variable)
+{
+    const char *file = strstr(variable, "=/dev/fd/");
+    if (file == NULL || strncmp(variable, "RUM_", strlen("RUM_")) != 0) return stpcpy(to, variable);
+    return to + sprintf(to, "%.*s=/proc/%d%s", (int)(file - variable), variable, (int)getpid(), file + strlen("=/dev"));
+}
+
+static int copy_environment(void)
+{
+    size_t count = 1, bytes = PATH_MAX;
+    for (char **variable = environ; *variable != NULL; variable++, count++) bytes += strlen(*variable) + GROWTH;
+    bytes += count * sizeof(char *);
+    char **copy = mmap(NULL, bytes, PROT_READ | PROT_WRITE, MAP_PRIVATE | MAP_ANONYMOUS, -1, 0);
+    Dl_info own;
+    if (copy == MAP_FAILED || dladdr(&settings, &own) == 0) return 0;
+    KERNEL(madvise, copy, bytes, MADV_RANDOM);
+    char *text = (char *)(copy + count);
+    settings.path = realpath(own.dli_fname, text);
+    settings.environment = copy;
+    text += PATH_MAX;
+    for (char **variable = environ; *variable != NULL; variable++) {
+        if (strncmp(*variable, "LD_PRELOAD=", strlen("LD_PRELOAD=")) == 0) continue;
+        *copy++ = text;
+        text = copy_variable(text, *variable) + 1;
+    }
+    return settings.path != NULL;
 }
 
 /* Takes this library out of what children inherit. */
@@ -76,23 +110,14 @@ static void leave_children_alone(void)
     if (*list == 0) unsetenv("LD_PRELOAD");
 }
 
-/* The loader has done its work now, and main and most constructors are yet to come. */
-__attribute__((constructor)) static void begin(void)
+int settings_read(void)
 {
-    settings.maps = is_on("RUM_RUN_MMAP");
-    settings.tells = is_on("RUM_RUN_STATS");
-    settings.requires = is_on("RUM_RUN_REQUIRE");
-    const char *faults = getenv("RUM_FAULT");
-    settings.chooses_faults = faults != NULL && *faults != 0;
-    size_t at_least = read_size("RUM_RUN_AT_LEAST", AT_LEAST);
-    copy_variables();
-    child_watch();
-    callers_find();
-    const char *children = getenv("RUM_RUN_CHILDREN");
-    if (children != NULL && strcmp(children, "off") == 0) leave_children_alone();
-    /* Who wants small allocations, too, has one soon, perhaps where the loader makes it: no time to begin. */
-    settings.maps_under_locks = settings.maps && !(family_serves() && is_library_c((void *)next()->malloc));
-    if (at_least < SMALL || settings.requires || settings.maps_under_locks) remote_begin();
-    if (settings.maps_under_locks) helper_begin();
-    settings.at_least = at_least;
+    settings.maps = is_set("RUM_RUN_MMAP", "on");
+    settings.statistics = is_set("RUM_RUN_STATS", "on");
+    settings.requires = is_set("RUM_RUN_REQUIRE", "on");
+    settings.copies = is_set("RUM_PAGER", "copy");
+    read_sizes();
+    name_job();
+    if (is_set("RUM_RUN_CHILDREN", "off")) leave_children_alone();
+    return copy_environment();
 }

@@ -1,25 +1,24 @@
-/* What rum run asks for, by variables: RUM_RUN_... for this library, the others for librum.so. */
+/* The environment as it was when the program started; some programs overwrite theirs. */
 #ifndef RUM_PRELOAD_SETTINGS_H
 #define RUM_PRELOAD_SETTINGS_H
 
 #include <stddef.h>
 
-struct settings {
-    /* smaller allocations stay local; SIZE_MAX until the settings are read, as long as the loader is at work */
-    size_t at_least;
-    int maps;             /* anonymous private mappings, too */
-    int maps_under_locks; /* they are asked for by an allocator other than glibc's */
-    int tells;            /* figures on stderr at the end */
-    int requires;         /* without remote memory the program ends */
-    int chooses_faults;   /* RUM_FAULT is set */
-};
+extern struct settings {
+    size_t small;       /* a process with less anonymous memory does not join the pager */
+    size_t at_least;    /* with user_mode: the smallest mapping that is paged */
+    int maps;           /* with user_mode: page the program's own mappings too, not only malloc's */
+    int user_mode;      /* system calls cannot fault, and RUM_FAULT accepts that */
+    int copies;         /* RUM_PAGER=copy */
+    int statistics;     /* print them on exit */
+    int requires;       /* exit if there is no remote memory */
+    int first;          /* the id of the job's first process */
+    const char *job;    /* names the pager's socket */
+    const char *path;   /* of this library */
+    char **environment; /* for the pager */
+} settings;
 
-extern struct settings settings;
-
-/*
- * Calls each with every variable of librum.so as it was when the program began: some programs overwrite their
- * environment.
- */
-void settings_each(void (*each)(const char *name, const char *value));
+/* Returns 0 if there is no memory for them. */
+int settings_read(void);
 
 #endif

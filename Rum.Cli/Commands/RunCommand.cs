@@ -16,18 +16,23 @@ internal static class RunCommand
     {
         var cache = new Option<string?>("--cache")
         {
-            Description = "Size of the local cache (default: RUM_CACHE, else 64M)",
+            Description = "Fixed size of the local cache (default: RUM_CACHE, else the memory that is free)",
+            HelpName = "size",
+        };
+        var memory = new Option<string?>("--memory")
+        {
+            Description = "Limit on the local anonymous memory of the whole job, where no cgroup sets one",
             HelpName = "size",
         };
         var atLeast = new Option<string?>("--at-least")
         {
-            Description = "Make allocations of at least this size remote (default: 128K)",
+            Description = "With RUM_FAULT and no /dev/userfaultfd: the smallest remote block (default: 128K)",
             HelpName = "size",
         };
-        var all = new Option<bool>("--all") { Description = "Make all allocations remote, including small ones" };
+        var all = new Option<bool>("--all") { Description = "The same as --at-least 0" };
         var maps = new Option<bool>("--mmap")
         {
-            Description = "Also make anonymous private mappings remote, for programs with their own allocator",
+            Description = "With RUM_FAULT and no /dev/userfaultfd: also make the program's own mappings remote",
         };
         var copies = new Option<int?>("--copies")
         {
@@ -38,7 +43,7 @@ internal static class RunCommand
         var stats = new Option<bool>("--stats") { Description = "Print statistics to stderr on exit" };
         var require = new Option<bool>("--require")
         {
-            Description = "Fail if no silo answers, instead of falling back to local memory",
+            Description = "Fail if remote memory is unavailable, instead of falling back to local memory",
         };
         var alone = new Option<bool>("--no-children") { Description = "Give child programs local memory" };
         var program = new Argument<string[]>("program")
@@ -49,11 +54,12 @@ internal static class RunCommand
         var command = new ExampleCommand(
             "run",
             "Run an unmodified program on remote memory",
-            "rum run --cache 1G -- sqlite3 big.db",
-            "rum run --at-least 1M --stats -- sort big.txt",
-            "rum run --mmap -- python3 script.py"
+            "rum run -- python3 script.py",
+            "rum run --memory 2G --stats -- sort -S 20G big.txt",
+            "rum run --require -- java -Xmx64g -jar job.jar"
         )
         {
+            memory,
             cache,
             atLeast,
             all,
@@ -76,10 +82,14 @@ internal static class RunCommand
                 var variables = new Dictionary<string, string?>
                 {
                     ["RUM_CACHE"] = Size(parsed, cache),
+                    [JobMemory.Variable] = Size(parsed, memory, JobMemory.BytesMin),
+                    // Empty: the program starts a job of its own, also under another rum run.
+                    ["RUM_RUN_JOB"] = "",
                     ["RUM_RUN_AT_LEAST"] = parsed.GetValue(all) ? "0" : Size(parsed, atLeast),
                     ["RUM_RUN_MMAP"] = Switch(parsed, maps),
                     ["RUM_COPIES"] = parsed.GetValue(copies)?.ToString(CultureInfo.InvariantCulture),
-                    ["RUM_MACHINES"] = parsed.GetValue(cluster.Machines) is { } file ? Path.GetFullPath(file) : null,
+                    ["RUM_MACHINES"] = FullPath(parsed.GetValue(cluster.Machines), "RUM_MACHINES"),
+                    ["RUM_KEY_FILE"] = FullPath(null, "RUM_KEY_FILE"),
                     ["RUM_RUN_STATS"] = Switch(parsed, stats),
                     ["RUM_RUN_REQUIRE"] = Switch(parsed, require),
                     ["RUM_RUN_CHILDREN"] = parsed.GetValue(alone) ? "off" : null,
@@ -89,7 +99,7 @@ internal static class RunCommand
                 };
                 string[] words = parsed.GetValue(program)!;
                 // Here, so that it is said once and not by each process that the program starts.
-                if (await WhyNoneAsync(cluster, parsed, cancellation) is { } failure)
+                if ((WhyNotPaged(words[0]) ?? await WhyNoneAsync(cluster, parsed, cancellation)) is { } failure)
                 {
                     if (parsed.GetValue(require))
                         throw failure;
@@ -101,6 +111,11 @@ internal static class RunCommand
         );
         return command;
     }
+
+    private static CommandFailedException? WhyNotPaged(string program) =>
+        ProgramFile.WhyNotPaged(program) is { } why
+            ? new(ExitCode.Failed, $"{why}, so rum run cannot page it. Use rum swap instead")
+            : null;
 
     private static async Task<CommandFailedException?> WhyNoneAsync(
         ClusterOptions cluster,
@@ -126,18 +141,24 @@ internal static class RunCommand
             $"cannot run {words[0]}: {ProcessImage.Replace(words, variables)}"
         );
 
+    // The program may change its directory before the pager starts.
+    private static string? FullPath(string? given, string variable) =>
+        (given ?? Environment.GetEnvironmentVariable(variable)) is { Length: > 0 } file ? Path.GetFullPath(file) : null;
+
     private static string? Switch(ParseResult parsed, Option<bool> option) => parsed.GetValue(option) ? "on" : null;
 
     // In bytes, which every reader of the variable understands.
-    private static string? Size(ParseResult parsed, Option<string?> option)
+    private static string? Size(ParseResult parsed, Option<string?> option, long least = 0)
     {
         if (parsed.GetValue(option) is not { } text)
             return null;
-        return ByteSize.TryParse(text, out long bytes)
+        bool isSize = ByteSize.TryParse(text, out long bytes);
+        string expected = isSize ? $"at least {ByteSize.Format(least)}" : ByteSize.Expected;
+        return isSize && bytes >= least
             ? bytes.ToString(CultureInfo.InvariantCulture)
             : throw new CommandFailedException(
                 ExitCode.Usage,
-                $"{option.Name}: '{text}' is invalid; expected {ByteSize.Expected}"
+                $"{option.Name}: '{text}' is invalid; expected {expected}"
             );
     }
 }

@@ -74,6 +74,21 @@ internal static unsafe class ClientExports
         }
     }
 
+    [UnmanagedCallersOnly(EntryPoint = "rum_client_clone")]
+    private static int ClientClone(nint source, ulong keyHigh, ulong keyLow, ClientSegment* segment)
+    {
+        try
+        {
+            RumRuntime runtime = ProcessRuntime.Current;
+            *segment = Describe(runtime.Segments.At(runtime.Segments.Clone(source, new UInt128(keyHigh, keyLow))));
+            return 0;
+        }
+        catch (Exception failure)
+        {
+            return LastError.Set(failure);
+        }
+    }
+
     [UnmanagedCallersOnly(EntryPoint = "rum_client_delete")]
     private static int ClientDelete(ulong keyHigh, ulong keyLow)
     {
@@ -118,12 +133,40 @@ internal static unsafe class ClientExports
         }
     }
 
+    [UnmanagedCallersOnly(EntryPoint = "rum_client_flush_except")]
+    private static int ClientFlushExcept(nint* skipped, int count)
+    {
+        try
+        {
+            ProcessRuntime.Current.FlushExcept(new ReadOnlySpan<nint>(skipped, count).ToArray());
+            return 0;
+        }
+        catch (Exception failure)
+        {
+            return LastError.Set(failure);
+        }
+    }
+
     [UnmanagedCallersOnly(EntryPoint = "rum_client_hold")]
     private static int ClientHold(nint address, long length)
     {
         try
         {
             ProcessRuntime.Current.Copier.Hold(address, length);
+            return 0;
+        }
+        catch (Exception failure)
+        {
+            return LastError.Set(failure);
+        }
+    }
+
+    [UnmanagedCallersOnly(EntryPoint = "rum_client_prefetch_pages")]
+    private static int ClientPrefetchPages(nint address, long length, int* pages, int count)
+    {
+        try
+        {
+            ProcessRuntime.Current.Prefetch(address, (nuint)length, new ReadOnlySpan<int>(pages, count).ToArray());
             return 0;
         }
         catch (Exception failure)

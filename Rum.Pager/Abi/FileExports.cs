@@ -24,6 +24,9 @@ internal static unsafe class FileExports
         OpenFiles.Clear();
     }
 
+    /// <summary>Makes a handle that the file functions accept.</summary>
+    public static nint Register(FileRecord file) => OpenFiles.Add(file);
+
     [UnmanagedCallersOnly(EntryPoint = "rum_managed_dir_open")]
     private static nint DirectoryOpen(byte* name, int write, uint flags, long waitMs)
     {
@@ -87,6 +90,20 @@ internal static unsafe class FileExports
                 used += 18 + name;
             }
             return used;
+        }
+        catch (Exception failure)
+        {
+            return -LastError.Set(failure);
+        }
+    }
+
+    [UnmanagedCallersOnly(EntryPoint = "rum_managed_dir_last_token")]
+    private static long DirectoryLastToken(nint directory)
+    {
+        try
+        {
+            using SessionFiles.Use files = ProcessRuntime.Current.Files.Enter();
+            return (long)files.Service.LastToken(Directories[directory]);
         }
         catch (Exception failure)
         {

@@ -38,6 +38,22 @@ internal static unsafe class SegmentExports
         }
     }
 
+    [UnmanagedCallersOnly(EntryPoint = "rum_managed_clone")]
+    private static nint Clone(nint source, byte* key)
+    {
+        try
+        {
+            return ProcessRuntime.Current.Segments.Clone(
+                source,
+                key == null ? UInt128.Zero : Arguments.ReadKey(key).Value
+            );
+        }
+        catch (Exception failure)
+        {
+            return LastError.SetAndReturnNull(failure);
+        }
+    }
+
     private static SiloId SiloAt(RumRuntime runtime, byte* location)
     {
         var ip = new ReadOnlySpan<byte>(location, IpBytes);

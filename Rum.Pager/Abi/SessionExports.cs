@@ -70,20 +70,6 @@ internal static unsafe class SessionExports
         }
     }
 
-    [UnmanagedCallersOnly(EntryPoint = "rum_managed_live")]
-    private static long Live(LiveStretch* to, long room)
-    {
-        try
-        {
-            return ProcessRuntime.IfStarted?.Heap.CopyLive(to, room) ?? 0;
-        }
-        catch (Exception failure)
-        {
-            LastError.Set(failure);
-            return 0;
-        }
-    }
-
     [UnmanagedCallersOnly(EntryPoint = "rum_managed_stats")]
     private static nuint Statistics(byte* buffer, nuint length, int json)
     {

@@ -21,4 +21,16 @@ internal interface ICouncilSession
     /// <paramref name="patience"/>, if given) or the session ended.
     /// </summary>
     Result Execute(Command command, TimeSpan? patience = null);
+
+    /// <summary>Asks the council something that changes nothing.</summary>
+    CouncilAnswer Query(CouncilRequest request);
+
+    /// <summary>Asks for a segment's state. Throws <see cref="CallException"/> if there is none.</summary>
+    SegmentDetails Show(SegmentId segment)
+    {
+        CouncilAnswer answer = Query(new ShowSegment(UInt128.Zero, segment));
+        return answer is SegmentAnswer { Details: { } details }
+            ? details
+            : throw new CallException(answer.Error, answer.Message);
+    }
 }

@@ -24,7 +24,7 @@ internal sealed unsafe class FileReads(FileRequestTable requests, IPageChannel c
         bytes = Math.Clamp(file.Length - offset, 0, length);
         if (
             bytes > DirectBytesMax
-            || file.IsTable
+            || (file.IsTable && !file.Directory.IsVolume)
             || file.Taken
             || file.State == FileState.Deleted
             || file.Directory.Closed

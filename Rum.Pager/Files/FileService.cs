@@ -9,7 +9,7 @@ namespace Rum.Pager.Files;
 /// The directories that this process has open, and what carries their pages: a client of the silos beside the pager's,
 /// in the same session, so that each segment has one client. Any thread.
 /// </summary>
-internal sealed class FileService : IDisposable
+internal sealed partial class FileService : IDisposable
 {
     // The smaller one where a tenant has no room for more: the table, and as much for files.
     private const long SegmentBytes = 1L << 30,

@@ -31,6 +31,9 @@ internal sealed class RemoteDirectory
 
     public bool Writable => Handle.Token != 0;
 
+    /// <summary>It has no table: <see cref="Pages"/> is the whole segment.</summary>
+    public bool IsVolume { get; init; }
+
     public FileTable Table { get; }
 
     /// <summary>The segment's first extent as a file.</summary>
@@ -71,7 +74,10 @@ internal sealed class RemoteDirectory
     /// <summary>The same in words. May ask the silos.</summary>
     public string Describe(PageStatus status, FileRecord file, long page)
     {
-        string what = file.IsTable ? $"the directory '{Name}'" : $"the file '{file.Name}' in the directory '{Name}'";
+        string what =
+            IsVolume ? "the disk"
+            : file.IsTable ? $"the directory '{Name}'"
+            : $"the file '{file.Name}' in the directory '{Name}'";
         return status switch
         {
             PageStatus.OutOfMemory when page < 0 => $"{what} cannot grow: "

@@ -138,9 +138,6 @@ public sealed unsafe partial class RemoteHeap : IDisposable
         return RumError.None;
     }
 
-    /// <summary>What the program has, for its children: see <see cref="PageRuns.CopyLive"/>.</summary>
-    internal long CopyLive(LiveStretch* to, long room) => _pages.CopyLive(to, room);
-
     /// <summary>Bytes that the program may use of an object in use; BadPointer for other addresses.</summary>
     public RumError UsableSize(nint address, out nuint bytes)
     {

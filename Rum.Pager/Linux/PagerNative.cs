@@ -110,6 +110,9 @@ internal static unsafe partial class PagerNative
     [LibraryImport("libc", EntryPoint = "memcpy")]
     internal static partial void* Memcpy(void* to, void* from, nuint bytes);
 
+    [LibraryImport("libc", EntryPoint = "kill")]
+    internal static partial int Kill(int process, int signal);
+
     [LibraryImport("libc", EntryPoint = "gettid")]
     internal static partial int Gettid();
 

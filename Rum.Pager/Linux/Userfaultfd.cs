@@ -31,6 +31,13 @@ internal sealed unsafe class Userfaultfd : IDisposable
         HasNoWaitRead = n == -Eagain;
     }
 
+    private Userfaultfd(int fd) => (_fd, _nonBlocking) = (fd, true);
+
+    /// <summary>
+    /// Takes over one that another process has opened as non-blocking, and has made the handshake on.
+    /// </summary>
+    internal static Userfaultfd Adopt(int fd) => new(fd);
+
     /// <summary>The file descriptor.</summary>
     internal int Descriptor => _fd;
 

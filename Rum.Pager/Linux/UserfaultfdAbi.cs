@@ -31,6 +31,9 @@ internal static class UserfaultfdAbi
     internal const ulong CopyWriteProtected = 2;
 
     internal const byte EventPagefault = 0x12;
+    internal const byte EventRemap = 0x14;
+    internal const byte EventRemove = 0x15;
+    internal const byte EventUnmap = 0x16;
     internal const ulong PagefaultFlagWp = 2;
 
     /// <summary>uffdio_api.</summary>
@@ -84,7 +87,9 @@ internal static class UserfaultfdAbi
             Mode;
     }
 
-    /// <summary>uffd_msg, as far as page faults use it.</summary>
+    /// <summary>
+    /// uffd_msg. Start, Address and Length are an event's start, its end or destination, and its length.
+    /// </summary>
     [StructLayout(LayoutKind.Explicit, Size = 32)]
     internal struct Message
     {
@@ -93,6 +98,12 @@ internal static class UserfaultfdAbi
 
         [FieldOffset(8)]
         internal ulong Flags;
+
+        [FieldOffset(8)]
+        internal ulong Start;
+
+        [FieldOffset(24)]
+        internal ulong Length;
 
         [FieldOffset(16)]
         internal ulong Address;

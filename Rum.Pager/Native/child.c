@@ -26,9 +26,7 @@ static void on_fault(int signal, siginfo_t *info, void *context)
 {
     (void)context;
     uintptr_t address = (uintptr_t)info->si_addr;
-    /* Not mapped, or reserved by librum-preload.so. */
-    if ((info->si_code == SEGV_MAPERR || info->si_code == SEGV_ACCERR) && address >= atomic_load(&lowest)
-        && address < atomic_load(&highest)) {
+    if (info->si_code == SEGV_MAPERR && address >= atomic_load(&lowest) && address < atomic_load(&highest)) {
         char line[256];
         int bytes = snprintf(line, sizeof line,
                              "rum: process %d accessed 0x%lx, which is remote memory of its parent and is not "

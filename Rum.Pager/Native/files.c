@@ -13,6 +13,7 @@
 #include "fault.h"
 #include "host.h"
 #include "shared.h"
+#include "volume.h"
 
 #define EXPORT __attribute__((visibility("default")))
 
@@ -209,4 +210,16 @@ EXPORT int64_t rum_client_dir_list(rum_dir *dir, const char *prefix, void *to, i
 {
     int error = rum_refused();
     return error ? -error : MANAGED(rum_managed_dir_list(dir, prefix, to, bytes));
+}
+
+EXPORT int64_t rum_client_dir_last_token(rum_dir *dir)
+{
+    int error = rum_refused();
+    return error ? -error : MANAGED(rum_managed_dir_last_token(dir));
+}
+
+EXPORT rum_file *rum_client_volume_open(const char *name, uint64_t bytes, unsigned flags, int64_t wait_ms,
+                                        struct rum_volume_facts *facts)
+{
+    return rum_refused() ? NULL : MANAGED(rum_managed_volume_open(name, (int64_t)bytes, flags, wait_ms, facts));
 }

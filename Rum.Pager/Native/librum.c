@@ -24,6 +24,7 @@
 #include "host.h"
 #include "share.h"
 #include "shared.h"
+#include "thread_count.h"
 
 #define EXPORT __attribute__((visibility("default")))
 #define ALIAS(name) __attribute__((visibility("default"), alias(#name)))
@@ -54,6 +55,14 @@ static void in_child(void)
 
 __attribute__((constructor)) static void watch_forks(void) { pthread_atfork(NULL, NULL, in_child); }
 
+static void *end_session(void *unused)
+{
+    rum_inside++;
+    rum_managed_exit();
+    rum_inside--;
+    return unused;
+}
+
 /*
  * A program that ends without rum_end gives its memory back at once and not only when its lease ends. The library's own
  * destructor comes after all handlers of atexit and the destructors of all that is linked to it; what comes later still
@@ -62,9 +71,10 @@ __attribute__((constructor)) static void watch_forks(void) { pthread_atfork(NULL
 __attribute__((destructor)) static void at_exit(void)
 {
     if (atomic_load(&forked) || !atomic_load(&entered)) return;
-    rum_inside++;
-    rum_managed_exit();
-    rum_inside--;
+    /* A thread that has ended cannot enter managed code. */
+    pthread_t helper;
+    if (!rum_last_thread_has_ended()) end_session(NULL);
+    else if (pthread_create(&helper, NULL, end_session, NULL) == 0) pthread_join(helper, NULL);
 }
 
 extern int __cxa_thread_atexit_impl(void (*function)(void *), void *object, void *library);
@@ -254,6 +264,13 @@ EXPORT void *rum_alloc_segment_on(size_t size, const HASH_TYPE *key, const Locat
     return alloc_segment(size, key, locations, count, flags);
 }
 
+EXPORT void *rum_clone(const void *source, const HASH_TYPE *key)
+{
+    HASH_TYPE local_key;
+    if (key != NULL) local_key = *key;
+    return rum_refused() ? NULL : MANAGED(rum_managed_clone(source, key == NULL ? NULL : &local_key));
+}
+
 EXPORT void *rum_alloc_location(size_t size, Location location) { return rum_alloc_segment(size, NULL, &location, 0); }
 
 EXPORT void *rum_alloc_hash(size_t size, HASH_TYPE key) { return rum_alloc_segment(size, &key, NULL, 0); }
@@ -358,7 +375,15 @@ EXPORT size_t rum_stats_json(char *buffer, size_t length)
     return whole;
 }
 
-/* For librum-preload.so, which tells it on stderr. */
+/* All that rum-pager does (preload/pager_main.c). Returns NULL when its job has ended, or why it cannot begin. */
+EXPORT const char *rum_client_serve_job(int listener)
+{
+    if (rum_refused()) return rum_last_error();
+    rum_managed_page_hash(rum_page_hash());
+    return MANAGED(rum_managed_serve_job(listener)) == 0 ? NULL : rum_last_error();
+}
+
+/* For rum-lua, which prints it on stderr. */
 EXPORT char *rum_client_figures(void) { return statistics(0); }
 
 EXPORT void rum_stats(void)

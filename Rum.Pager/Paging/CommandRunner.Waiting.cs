@@ -86,7 +86,7 @@ internal sealed partial class CommandRunner
     }
 
     private static bool IsFlush(PagerCommand command) =>
-        command.Kind is PagerCommandKind.Flush or PagerCommandKind.FlushAndDrop;
+        command.Kind is PagerCommandKind.Flush or PagerCommandKind.FlushAndDrop or PagerCommandKind.Clone;
 
     private static bool IsPin(PagerCommand command) => command.Kind is PagerCommandKind.Pin or PagerCommandKind.Hold;
 

@@ -21,7 +21,8 @@ internal sealed partial class CommandRunner(
     MapCommands mapping,
     FlushCommands flushing,
     DiscardCommands discarding,
-    PinCommands pinning
+    PinCommands pinning,
+    CloneCommands cloning
 )
 {
     private const int Slots = 256;
@@ -76,14 +77,14 @@ internal sealed partial class CommandRunner(
     /// <summary>Finds the region and the pages of a command.</summary>
     private RumError Locate(PagerCommand command)
     {
-        if (command.Kind is PagerCommandKind.Unmap or PagerCommandKind.Resize)
+        if (command.Kind is PagerCommandKind.Unmap or PagerCommandKind.Resize or PagerCommandKind.Clone)
         {
             Region? whole = regions.StartingAt(command.Address);
             if (whole is null)
                 return RumError.BadPointer;
             command.At = whole;
             command.End = whole.Pages;
-            if (command.Kind == PagerCommandKind.Unmap)
+            if (command.Kind != PagerCommandKind.Resize)
                 return RumError.None;
             if (command.Length < 0 || command.Length > whole.Reserved)
                 return RumError.InvalidArgument;
@@ -169,8 +170,13 @@ internal sealed partial class CommandRunner(
                 return true;
             case PagerCommandKind.Map:
                 return mapping.AdvanceMap(command);
+            case PagerCommandKind.Clone:
+                return cloning.AdvanceClone(command);
             case PagerCommandKind.Prefetch:
-                ranges.Add(command.At!, command.First, command.End);
+                if (command.Pages.IsEmpty)
+                    ranges.Add(command.At!, command.First, command.End);
+                foreach (int page in command.Pages.Span)
+                    ranges.Add(command.At!, command.First + page, Math.Min(command.First + page + 1, command.End));
                 return true;
             case PagerCommandKind.Pin:
                 return pinning.AdvancePin(command);

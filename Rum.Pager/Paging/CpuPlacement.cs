@@ -1,3 +1,4 @@
+using System.Buffers.Text;
 using Rum.FastPath.Linux;
 using Rum.Pager.Linux;
 
@@ -20,7 +21,7 @@ internal sealed unsafe class CpuPlacement(IdleClass idle) : IDisposable
     internal bool Shares => idle.IsOn;
 
     /// <summary>A fault of a thread was taken, after so many pages were fetched ahead.</summary>
-    internal void Faulted(int thread, long ahead, long nowNs)
+    internal void Faulted(Userfaultfd uffd, int thread, long ahead, long nowNs)
     {
         if (!idle.IsOn)
         {
@@ -28,7 +29,7 @@ internal sealed unsafe class CpuPlacement(IdleClass idle) : IDisposable
             if (!idle.IsReady || !_sharing.IsDue(thread, nowNs) || !IsElsewhere(thread, nowNs, out int cpu))
                 return;
             _sharing.Begin(ahead);
-            idle.Enter(cpu);
+            idle.Enter(uffd, cpu);
         }
         else if (_sharing.GoesOn(thread, ahead, nowNs))
         {
@@ -64,20 +65,19 @@ internal sealed unsafe class CpuPlacement(IdleClass idle) : IDisposable
     }
 
     /// <summary>
-    /// The CPU that a thread of this process ran on last, from /proc/self/task/N/stat; -1 when it is gone.
+    /// The CPU that a thread ran on last, from /proc/N/task/N/stat; -1 when it is gone.
     /// </summary>
     private static int CpuOf(int thread)
     {
         byte* text = stackalloc byte[512];
         int at = 0;
-        foreach (byte c in "/proc/self/task/"u8)
-            text[at++] = c;
-        int digits = 1;
-        for (int t = thread; t >= 10; t /= 10)
-            digits++;
-        for (int i = digits - 1, t = thread; i >= 0; i--, t /= 10)
-            text[at + i] = (byte)('0' + t % 10);
-        at += digits;
+        for (int part = 0; part < 2; part++)
+        {
+            foreach (byte c in part == 0 ? "/proc/"u8 : "/task/"u8)
+                text[at++] = c;
+            _ = Utf8Formatter.TryFormat(thread, new Span<byte>(text + at, 16), out int digits);
+            at += digits;
+        }
         foreach (byte c in "/stat\0"u8)
             text[at++] = c;
         int fd = PagerNative.OpenRaw(text, PagerNative.OpenCloseOnExec);

@@ -32,7 +32,8 @@ internal sealed unsafe class FlushCommands(
                 command.Phase = 0;
             }
 
-            if (!command.At.Closed && !FlushAndMaybeDrop(command, drop))
+            bool skipped = command.Skipped.AsSpan().BinarySearch(command.At.Address) >= 0;
+            if (!command.At.Closed && !skipped && !FlushAndMaybeDrop(command, drop))
                 return false;
             command.RegionCursor = NextRegion(command.At);
             command.At = null;

@@ -26,10 +26,10 @@ internal sealed unsafe class IdleClass : IDisposable
     private volatile bool _isRefused;
     private volatile bool _stop;
 
-    private IdleClass(Userfaultfd uffd, Action stranded)
+    private IdleClass(Action stranded)
     {
         _stranded = stranded;
-        (_watch->Call, _watch->Uffd) = (_call.Descriptor, uffd.Descriptor);
+        _watch->Call = _call.Descriptor;
         _ = Scheduling.sched_getaffinity(0, MaskBytes, _watch->Cpus);
         _watchdog = new Thread(Watch, StackBytes) { IsBackground = true, Name = "rum-watchdog" };
     }
@@ -45,11 +45,11 @@ internal sealed unsafe class IdleClass : IDisposable
     /// <paramref name="stranded"/> is called, on the watchdog, where that right is lost later, as by a daemon that
     /// changes its user.
     /// </summary>
-    internal static IdleClass? Open(Userfaultfd uffd, Action stranded)
+    internal static IdleClass? Open(Action stranded)
     {
         if (!Host.IsThere || Scheduling.AllowedCpus().Length < 2 || !ProcessRights.MayLeaveIdleClass())
             return null;
-        var idle = new IdleClass(uffd, stranded);
+        var idle = new IdleClass(stranded);
         try
         {
             idle._watchdog.Start();
@@ -63,11 +63,11 @@ internal sealed unsafe class IdleClass : IDisposable
     }
 
     /// <summary>Pager thread: goes to a CPU, if it may run there, and enters the idle class in a moment.</summary>
-    internal void Enter(int cpu)
+    internal void Enter(Userfaultfd uffd, int cpu)
     {
         if (!TryPin(cpu))
             return;
-        _watch->Pager = Scheduling.gettid();
+        (_watch->Pager, _watch->Uffd) = (Scheduling.gettid(), uffd.Descriptor);
         Volatile.Write(ref _watch->On, 1);
         _call.Set();
     }

@@ -82,7 +82,7 @@ internal sealed class MapCommands(
         return true;
     }
 
-    private RumError MapRegion(PagerCommand command)
+    internal RumError MapRegion(PagerCommand command)
     {
         RegionOptions options = command.Region;
         RumError error = mapper.OpenRegion(

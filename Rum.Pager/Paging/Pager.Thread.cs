@@ -200,7 +200,7 @@ public sealed partial class Pager
                 Execute(command);
             else if (!isCommand && !IsLocking(page))
             {
-                _placement?.Faulted((int)messages[i].Thread, _engine.Prefetched, now);
+                _placement?.Faulted(_uffd, (int)messages[i].Thread, _engine.Prefetched, now);
                 _engine.OnFault(address, (messages[i].Flags & UserfaultfdAbi.PagefaultFlagWp) != 0, now);
             }
         }

@@ -78,7 +78,7 @@ public sealed partial class Pager : IPager, IResidentAccess
         else
         {
             _mapper.SelfFaultHandler = _selfFaults = new SelfFaultHandler(uffd, _mapper);
-            if (options.FollowFaults && uffd.HasThreadId && IdleClass.Open(uffd, TakeOverThread) is { } idle)
+            if (options.FollowFaults && uffd.HasThreadId && IdleClass.Open(TakeOverThread) is { } idle)
                 _placement = new CpuPlacement(idle);
         }
 
@@ -156,6 +156,14 @@ public sealed partial class Pager : IPager, IResidentAccess
     }
 
     /// <inheritdoc/>
+    public RumError Clone(nint source, in RegionOptions clone, out nint address)
+    {
+        PagerCommand command = _commands.Claim(PagerCommandKind.Clone);
+        (command.Address, command.Region) = (source, clone);
+        return _commands.Call(command, out address);
+    }
+
+    /// <inheritdoc/>
     public RumError Resize(nint address, long bytes) => Do(PagerCommandKind.Resize, address, bytes);
 
     /// <inheritdoc/>
@@ -173,8 +181,18 @@ public sealed partial class Pager : IPager, IResidentAccess
     /// <inheritdoc/>
     public RumError Prefetch(nint address, long length) => Do(PagerCommandKind.Prefetch, address, length);
 
+    /// <summary>Starts fetching some pages of a range, which are numbered from its start.</summary>
+    internal RumError Prefetch(nint address, long length, ReadOnlyMemory<int> pages) =>
+        Do(PagerCommandKind.Prefetch, address, length, pages);
+
     /// <inheritdoc/>
     public RumError Flush(nint address, long length) => Do(PagerCommandKind.Flush, address, length);
+
+    /// <summary>Flushes every region but those at these sorted addresses.</summary>
+    internal RumError FlushExcept(nint[] skipped) => Do(PagerCommandKind.Flush, 0, 0, skipped: skipped);
+
+    /// <inheritdoc cref="ResidentPins.MayFault"/>
+    internal bool MayFault(nint address, long length) => _engine.MayFault(address, length);
 
     /// <inheritdoc/>
     public RumError FlushAndDrop(nint address, long length) => Do(PagerCommandKind.FlushAndDrop, address, length);
@@ -272,9 +290,16 @@ public sealed partial class Pager : IPager, IResidentAccess
         _placement?.Dispose();
     }
 
-    private RumError Do(PagerCommandKind kind, nint address, long length)
+    private RumError Do(
+        PagerCommandKind kind,
+        nint address,
+        long length,
+        ReadOnlyMemory<int> pages = default,
+        nint[]? skipped = null
+    )
     {
         PagerCommand command = _commands.Claim(kind);
+        (command.Pages, command.Skipped) = (pages, skipped);
         command.Address = address;
         command.Length = length;
         return _commands.Call(command, out _);

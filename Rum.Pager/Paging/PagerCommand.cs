@@ -17,7 +17,7 @@ public sealed class PagerCommand
     /// <summary>Its length in bytes, or the new length.</summary>
     public long Length;
 
-    /// <summary>For Map.</summary>
+    /// <summary>For Map and Clone.</summary>
     public RegionOptions Region;
 
     /// <summary>For Unmap: write dirty pages back first. For Revoke: unused.</summary>
@@ -29,7 +29,7 @@ public sealed class PagerCommand
     /// <summary>How it ended.</summary>
     public RumError Result;
 
-    /// <summary>For Map: where.</summary>
+    /// <summary>For Map and Clone: where.</summary>
     public nint ResultAddress;
 
     /// <summary>For Map that ended with Timeout: the silo that didn't answer; 0 for none.</summary>
@@ -37,6 +37,12 @@ public sealed class PagerCommand
 
     /// <summary>For the owner: which of its command slots this is.</summary>
     public int Tag;
+
+    /// <summary>For Prefetch: if not empty, only these pages of the range.</summary>
+    internal ReadOnlyMemory<int> Pages;
+
+    /// <summary>For a Flush of everything: the sorted addresses of regions that are left out.</summary>
+    internal nint[]? Skipped;
 
     internal Region? At;
     internal long First;
@@ -50,6 +56,9 @@ public sealed class PagerCommand
     internal bool Active;
     internal ulong Cookie;
     internal long StartNs;
+
+    /// <summary>For Clone: the source's <see cref="Paging.Region.RefusedWrites"/> at the start.</summary>
+    internal long RefusedWrites;
 
     /// <summary>When it came on last, and how far it was then.</summary>
     internal long ProgressNs;
@@ -105,4 +114,7 @@ public enum PagerCommandKind
 
     /// <summary>Ends the pager thread.</summary>
     Stop,
+
+    /// <summary><see cref="IPager.Clone"/>.</summary>
+    Clone,
 }

@@ -99,6 +99,18 @@ public sealed class PagerEngine : IDisposable
         _faults = new(mapper, options, regions, _fetcher, _prefetcher, _rescues, zeros, _evictor, _waiters);
         _closer = new(mapper, regions, _cache, _residents, _pins, _fetcher, _prefetcher, _writeBacks);
         var trims = new TrimTable(channel, mapper, events, regions, _alarm);
+        var mapping = new MapCommands(mapper, channel, options, regions);
+        var flushing = new FlushCommands(
+            mapper,
+            regions,
+            _cache,
+            _residents,
+            writes,
+            _sender,
+            _evictor,
+            _fetcher,
+            hash
+        );
         _commands = new(
             mapper,
             channel,
@@ -113,10 +125,11 @@ public sealed class PagerEngine : IDisposable
             _ranges,
             _closer,
             _alarm,
-            new MapCommands(mapper, channel, options, regions),
-            new FlushCommands(mapper, regions, _cache, _residents, writes, _sender, _evictor, _fetcher, hash),
+            mapping,
+            flushing,
             new DiscardCommands(mapper, _cache, _residents, trims, _fetcher, _counts, _alarm),
-            new PinCommands(_pins, _residents, _faults, _evictor)
+            new PinCommands(_pins, _residents, _faults, _evictor),
+            new CloneCommands(channel, trims, flushing, mapping)
         );
         _waiters.Failed += _commands.FailPins;
         _writeBacks.Fenced += region => _commands.Abandon(region, RumError.Fenced);
@@ -218,6 +231,9 @@ public sealed class PagerEngine : IDisposable
 
     /// <inheritdoc cref="IResidentAccess.EndHold"/>
     public void EndHold(nint address, long length) => _pins.EndHold(address, length);
+
+    /// <inheritdoc cref="ResidentPins.MayFault"/>
+    internal bool MayFault(nint address, long length) => _pins.MayFault(address, length);
 
     /// <inheritdoc cref="IResidentAccess.TryCopy"/>
     public RumError TryCopy(nint remote, nint local, long length, bool write) =>

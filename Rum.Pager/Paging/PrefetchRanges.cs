@@ -5,7 +5,7 @@ namespace Rum.Pager.Paging;
 /// <summary>Ranges that the program asked for (rum_prefetch), fetched a window at a time, the newest first.</summary>
 internal sealed class PrefetchRanges(Prefetcher prefetcher, IPageChannel channel, int cachePages)
 {
-    private readonly (Region Region, long Page, long End)[] _ranges = new (Region, long, long)[16];
+    private readonly (Region Region, long Page, long End)[] _ranges = new (Region, long, long)[64];
 
     internal int Count { get; private set; }
 

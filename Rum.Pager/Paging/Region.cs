@@ -59,6 +59,9 @@ internal sealed unsafe partial class Region
 
     internal bool Fresh { get; }
 
+    /// <summary>How often a replica had no capacity for a page, which the others may have stored.</summary>
+    internal long RefusedWrites { get; set; }
+
     /// <summary>Pages come by copy and go by drop, not by move: MOVE works only between writable mappings.</summary>
     internal bool Copies { get; }
 

@@ -112,6 +112,17 @@ internal sealed unsafe class ResidentPins(RegionTable regions, CacheMemory cache
         return error;
     }
 
+    /// <summary>Whether a range is remote memory of which a page is not pinned.</summary>
+    internal bool MayFault(nint address, long length)
+    {
+        if (Enter(address, length, out Region? region, out long page, out long end) != RumError.None)
+            return length > 0 && region is not null;
+        while (page < end && (region![page].Pins > 0 || region.IsHeld(page)))
+            page++;
+        region!.EndUse();
+        return page < end;
+    }
+
     /// <summary>Finds the region of a range and enters it; its user leaves it.</summary>
     private RumError Enter(nint address, long length, out Region? region, out long first, out long end)
     {

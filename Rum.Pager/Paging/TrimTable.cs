@@ -3,7 +3,7 @@ using Rum.FastPath.Client;
 
 namespace Rum.Pager.Paging;
 
-/// <summary>What silos are asked to drop, for commands that wait for it.</summary>
+/// <summary>What silos are asked to drop or to clone, for commands that wait for it.</summary>
 internal sealed class TrimTable(
     IPageChannel channel,
     IPageMapper mapper,
@@ -20,7 +20,7 @@ internal sealed class TrimTable(
     /// <summary>One that is unused; -1: there is none.</summary>
     internal int Free => Array.FindIndex(_trims, static trim => trim.Region is null);
 
-    /// <summary>Asks for a run of pages in one extent of the command's region to be dropped.</summary>
+    /// <summary>Asks for a run of pages in one extent of the command's region to be dropped or cloned.</summary>
     internal void Begin(int trim, PagerCommand command, long first, int count)
     {
         _trims[trim] = new Trim
@@ -71,7 +71,12 @@ internal sealed class TrimTable(
             ref Trim trim = ref _trims[t];
             if (trim.Region is null || trim.Sent || trim.Command != command || trim.RetryNs > mapper.NowNs)
                 continue;
-            if (!channel.TryTrim(trim.Region.Segment, trim.First, trim.Count, (ulong)t))
+            SegmentHandle segment = trim.Region.Segment;
+            bool taken =
+                command.Kind == PagerCommandKind.Clone
+                    ? channel.TryClone(command.Region.Segment, segment.Segment, trim.First, trim.Count, (ulong)t)
+                    : channel.TryTrim(segment, trim.First, trim.Count, (ulong)t);
+            if (!taken)
                 return;
             trim.Sent = true;
         }
@@ -82,6 +87,14 @@ internal sealed class TrimTable(
     {
         ref Trim trim = ref _trims[(int)c.Cookie];
         RumError hopeless = c.Status == PageStatus.Fenced ? RumError.Fenced : Refusals.Hopeless(c.Status);
+        // Pages that are gone or newer count as dropped, but not as cloned.
+        if (hopeless == RumError.None && c.Status != PageStatus.Ok && trim.Command?.Kind == PagerCommandKind.Clone)
+            hopeless = c.Status switch
+            {
+                PageStatus.Gone => RumError.SessionExpired,
+                PageStatus.Superseded => RumError.Fenced,
+                _ => RumError.Internal,
+            };
         if (
             hopeless == RumError.None
             && trim.Command is not null

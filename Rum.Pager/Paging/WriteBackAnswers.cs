@@ -83,6 +83,8 @@ internal sealed class WriteBackAnswers(
     {
         ref WriteBack w = ref writes[write];
         w.Status = status;
+        if (status == PageStatus.OutOfMemory)
+            region.RefusedWrites++;
         w.RetryNs = nowNs + Refusals.RetryDelayNs(status);
         if (w.StartNs == 0)
         {

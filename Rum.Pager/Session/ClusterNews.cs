@@ -45,7 +45,7 @@ internal sealed class ClusterNews(ICouncilSession council, WaitNews waits) : ICl
         if (!waits.IsDue(PageLocations.SilosOf(view, segment, page), waitedNs, MonotonicClock.NowNs))
             return;
         Host.Say(
-            $"rum: page {page} of {segment.Segment}, a directory of files, is unavailable since "
+            $"rum: page {page} of {segment.Segment}, a directory of files or a disk, is unavailable since "
                 + $"{waitedNs / 1e9:F1} s ago ({PageLocations.Describe(view, segment, page)})"
         );
     }

@@ -46,6 +46,26 @@ internal sealed partial class CouncilSession
         }
     }
 
+    /// <inheritdoc/>
+    public CouncilAnswer Query(CouncilRequest request)
+    {
+        CommandLines.Line line = _lines.Take(Session, null, out RequestId id, out bool settles)
+            ?? throw (_ended || _stopping ? Ended() : NoAnswer(incompatible: false));
+        try
+        {
+            line.Client.Generation = _generation;
+            if (_gateway is null)
+                line.Client.Follow(_silos);
+            return line.Ask(Session, request, Patience, _over.Token, out bool incompatible)
+                ?? throw NoAnswer(incompatible);
+        }
+        finally
+        {
+            // No command was sent, so the slot stays as settled or unsettled as it was.
+            _lines.Give(id, answered: !settles);
+        }
+    }
+
     // Pauses before the command is sent again, and shows the progress. False: the wait has taken too long.
     private bool AwaitRecovery(string progress, long beganNs)
     {

@@ -11,9 +11,31 @@ internal sealed partial class CouncilSession
 {
     private bool _wholeView;
     private long _renewedNs;
+    private int _probeWanted;
 
     /// <summary>Whether the council renewed the lease less than a lease ago. Any thread.</summary>
     public bool IsFresh => MonotonicClock.NowNs - Volatile.Read(ref _renewedNs) < _leaseMs * 1_000_000L;
+
+    /// <summary>
+    /// Has heartbeats sent until the council answers one. Any other thread. Throws <see cref="CallException"/>.
+    /// </summary>
+    public void Probe(TimeSpan patience)
+    {
+        long asked = MonotonicClock.NowNs;
+        lock (_viewGate)
+        {
+            while (Volatile.Read(ref _renewedNs) < asked)
+            {
+                if (_ended || _stopping)
+                    throw Ended();
+                if (MonotonicClock.NowNs - asked >= patience.TotalNanoseconds)
+                    throw NoAnswer(incompatible: false);
+                Volatile.Write(ref _probeWanted, 1);
+                _wake.Set();
+                Monitor.Wait(_viewGate, RecoveryPause);
+            }
+        }
+    }
 
     private void Loop()
     {
@@ -30,12 +52,16 @@ internal sealed partial class CouncilSession
     /// <summary>What is due.</summary>
     private void Upkeep()
     {
-        if (CheckKey() | _course.TryBeat(MonotonicClock.NowNs))
+        if (CheckKey() | _course.TryBeat(MonotonicClock.NowNs) | Interlocked.Exchange(ref _probeWanted, 0) != 0)
         {
             long asked = MonotonicClock.NowNs;
             CouncilAnswer? answer = TryAsk(new Heartbeat(Session), _course.CallTimeout);
             if (answer is { Error: RumError.None })
+            {
                 Volatile.Write(ref _renewedNs, asked);
+                lock (_viewGate)
+                    Monitor.PulseAll(_viewGate);
+            }
             JudgeRefusal(answered: answer is not null);
             if (_routesBroken())
                 _viewChanged(_view);

@@ -53,8 +53,7 @@ internal sealed partial class RumRuntime
     {
         CallException? first = null;
         _files.End();
-        _metrics?.Dispose();
-        _reporter?.Dispose();
+        _silos.StopTelemetry();
         _upkeep.Dispose();
         Segments.ReportShrinks();
         foreach (MappedSegment segment in Segments.NamedAndWritable())
@@ -67,11 +66,7 @@ internal sealed partial class RumRuntime
                 );
         }
         _pager.Dispose();
-        _bypass?.Stop();
-        _session.Close();
-        _session.Dispose();
-        _client.Dispose();
-        _bypass?.Dispose();
+        _silos.Dispose();
         Heap.Dispose();
         if (first is not null)
             throw first;

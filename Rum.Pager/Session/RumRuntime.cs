@@ -19,28 +19,22 @@ internal sealed partial class RumRuntime
     private const long HeapReservedBytes = 1L << 40;
 
     private readonly CouncilSession _session;
-    private readonly PageClient _client;
+    private readonly SiloConnection _silos;
     private readonly SessionFiles _files;
-    private readonly IPager _pager;
+    private readonly Paging.Pager _pager;
     private readonly AnonymousSpace _space;
     private readonly Upkeep _upkeep;
 
-    private RumRuntime(
-        CouncilSession session,
-        IPager pager,
-        PageClient client,
-        SessionFiles files,
-        ClientSettings settings,
-        Transports transports
-    )
+    private RumRuntime(SiloConnection silos, Paging.Pager pager, SessionFiles files)
     {
-        (_session, _pager, _client, _files, Settings) = (session, pager, client, files, settings);
+        (CouncilSession session, ClientSettings settings) = (silos.Session, silos.Settings);
+        (_silos, _session, _pager, _files, Settings) = (silos, session, pager, files, settings);
         _space = new AnonymousSpace(session, pager, HeapReservedBytes, settings.Copies);
         Heap = new RemoteHeap(_space);
         Resident = (IResidentAccess)pager;
         Copier = new RemoteCopier(Resident);
         Segments = new SegmentMapper(session, pager, Copier, settings.Copies);
-        Statistics = new SessionStatistics(session, pager, Heap, client, transports, files);
+        Statistics = new SessionStatistics(silos, () => pager.Statistics, Heap, files);
         _upkeep = new Upkeep(Heap, Segments.ReportShrinks);
     }
 
@@ -131,6 +125,10 @@ internal sealed partial class RumRuntime
     /// <summary>Starts fetching a range.</summary>
     public void Prefetch(nint address, nuint length) => OnRange(address, length, "prefetched", _pager.Prefetch);
 
+    /// <summary>Starts fetching some pages of a range, which are numbered from its start.</summary>
+    internal void Prefetch(nint address, nuint length, int[] pages) =>
+        OnRange(address, length, "prefetched", (at, bytes) => _pager.Prefetch(at, bytes, pages));
+
     /// <summary>Makes a range stay local.</summary>
     public void Pin(nint address, nuint length)
     {
@@ -168,6 +166,12 @@ internal sealed partial class RumRuntime
         else
             OnRange(address, length, "flushed", _pager.Flush);
     }
+
+    /// <summary>Flushes all but the segments at these sorted addresses.</summary>
+    internal void FlushExcept(nint[] skipped) => Failures.Check(_pager.FlushExcept(skipped), "the flush failed");
+
+    /// <summary>Whether a range is remote memory of which a page is not pinned.</summary>
+    internal bool MayFault(nint address, long length) => _pager.MayFault(address, length);
 
     /// <summary>Flushes all and empties the cache.</summary>
     public void FlushCache() => Failures.Check(_pager.FlushAndDrop(0, 0), "the cache could not be flushed");

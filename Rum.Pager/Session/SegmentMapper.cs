@@ -175,14 +175,8 @@ internal sealed partial class SegmentMapper(
 
     private nint Map(SegmentResult segment, bool fresh)
     {
-        bool writable = segment.Token != 0;
-        long reserved = Math.Min(Math.Max(segment.Size * 2, segment.Size + ReservedMin), Layout.MaxSegmentSize);
-        var handle = new SegmentHandle(segment.Segment, segment.Token, segment.FirstShard, segment.Flags);
-        RumError error = pager.Map(
-            new RegionOptions(handle, reserved, segment.Size, !writable, fresh),
-            out nint address,
-            out Incarnation silent
-        );
+        RegionOptions region = RegionOf(segment, fresh);
+        RumError error = pager.Map(region, out nint address, out Incarnation silent);
         if (error == RumError.Timeout && silent.Value != 0)
         {
             throw new CallException(
@@ -202,15 +196,27 @@ internal sealed partial class SegmentMapper(
                     : Failures.Explain(error);
             throw new CallException(error, $"{segment.Segment} of {segment.Size} bytes could not be mapped: {why}");
         }
-        Host.Remember(address, reserved);
+        return Add(segment, region, address);
+    }
+
+    private static RegionOptions RegionOf(SegmentResult segment, bool fresh)
+    {
+        long reserved = Math.Min(Math.Max(segment.Size * 2, segment.Size + ReservedMin), Layout.MaxSegmentSize);
+        var handle = new SegmentHandle(segment.Segment, segment.Token, segment.FirstShard, segment.Flags);
+        return new RegionOptions(handle, reserved, segment.Size, ReadOnly: segment.Token == 0, fresh);
+    }
+
+    private nint Add(SegmentResult segment, in RegionOptions region, nint address)
+    {
+        Host.Remember(address, region.ReservedBytes);
         _segments.Add(
             new MappedSegment
             {
                 Address = address,
                 Segment = segment.Segment,
                 Key = segment.Key,
-                Writable = writable,
-                ReservedBytes = reserved,
+                Writable = !region.ReadOnly,
+                ReservedBytes = region.ReservedBytes,
                 Bytes = segment.Size,
             }
         );

@@ -10,13 +10,12 @@ namespace Rum.Pager.Session;
 /// <summary>
 /// The counters of a session, for rum_stats, the .NET API and metrics. The names are part of the C ABI.
 /// </summary>
+/// <remarks>The pager of a job has neither a heap nor files.</remarks>
 internal sealed class SessionStatistics(
-    ICouncilSession council,
-    IPager paging,
-    RemoteHeap remoteHeap,
-    PageClient pages,
-    Transports transports,
-    SessionFiles files
+    SiloConnection silos,
+    Func<PagerStatistics> paging,
+    RemoteHeap? remoteHeap,
+    SessionFiles? files
 )
 {
     private static readonly string[] DriverNames = ["shm", "udp", "dpdk", "agent"];
@@ -26,15 +25,16 @@ internal sealed class SessionStatistics(
     {
         var text = new StatisticsText(json);
         text.Begin("session");
-        text.Add("id", (long)council.Session.Value);
-        text.Add("silos", council.View.Members.Count);
-        text.Add("transport", transports.Names);
-        text.Add("dpdk_paths_failed", transports.FailedPaths);
+        text.Add("id", (long)silos.Session.Session.Value);
+        text.Add("silos", silos.Session.View.Members.Count);
+        text.Add("transport", silos.Transports.Names);
+        text.Add("dpdk_paths_failed", silos.Transports.FailedPaths);
         text.End();
-        DescribePager(text, paging.Statistics);
-        DescribeHeap(text, remoteHeap.Statistics);
-        DescribeClient(text, "network", pages);
-        if (files.Client is { } ofFiles)
+        DescribePager(text, paging());
+        if (remoteHeap is not null)
+            DescribeHeap(text, remoteHeap.Statistics);
+        DescribeClient(text, "network", silos.Client);
+        if (files?.Client is { } ofFiles)
             DescribeClient(text, "files", ofFiles);
         return text.ToString();
     }
@@ -42,8 +42,8 @@ internal sealed class SessionStatistics(
     /// <summary>The same for the .NET API.</summary>
     public void Count(out ClientCounters counters)
     {
-        PagerStatistics pager = paging.Statistics;
-        HeapStatistics heap = remoteHeap.Statistics;
+        PagerStatistics pager = paging();
+        HeapStatistics heap = remoteHeap!.Statistics;
         counters = new ClientCounters
         {
             Faults = pager.Faults,
@@ -73,12 +73,12 @@ internal sealed class SessionStatistics(
     /// </summary>
     public IEnumerable<ClientMetric> Measure()
     {
-        PagerStatistics pager = paging.Statistics;
-        PageClientCounters client = pages.Counters;
+        PagerStatistics pager = paging();
+        PageClientCounters client = silos.Client.Counters;
         (long sent, long received) = (0, 0);
         foreach (string driver in DriverNames)
         {
-            (long its, long back) = pages.BytesOver(driver);
+            (long its, long back) = silos.Client.BytesOver(driver);
             (sent, received) = (sent + its, received + back);
         }
         (double p50, double p99) = (
@@ -101,7 +101,7 @@ internal sealed class SessionStatistics(
                 "dpdk_paths_failed",
                 "{silo}",
                 "Silos that are unreachable over DPDK",
-                transports.FailedPaths
+                silos.Transports.FailedPaths
             ),
             new("fault.p50", "fault_p50_seconds", "s", "Median page fault latency since the start", p50),
             new("fault.p99", "fault_p99_seconds", "s", "99th percentile of page fault latency", p99),

@@ -69,11 +69,17 @@ public sealed class NativePrograms : IAsyncLifetime
         return program;
     }
 
-    /// <summary>Compiles SQLite's extension and returns its path.</summary>
+    /// <summary>Compiles SQLite's extension once and returns its path; skips the test where that can't be.</summary>
     public string CompileSqlite()
     {
+        Needs.Installed(
+            File.Exists("/usr/bin/sqlite3") && File.Exists("/usr/include/sqlite3ext.h"),
+            "sqlite3 or libsqlite3-dev"
+        );
         string library = Path.Combine(_folder, "librum_sqlite.so");
-        Compile(library, false, "-shared", "-fPIC", Path.Combine(Root, "sqlite/rum.c"));
+        string[] sources = Directory.GetFiles(Path.Combine(Root, "sqlite"), "*.c");
+        if (!File.Exists(library))
+            Compile(library, false, ["-shared", "-fPIC", "-fvisibility=hidden", .. sources]);
         return library;
     }
 
@@ -85,6 +91,10 @@ public sealed class NativePrograms : IAsyncLifetime
             "sh",
             [Source($"scripts/{script}.sh"), .. arguments]
         );
+
+    /// <summary>The same with Debian's Python.</summary>
+    public (int Code, string Output) RunPython(string script, params string[] arguments) =>
+        Run([("RUM_MACHINES", Machines)], Patience, "/usr/bin/python3", [Source($"scripts/{script}.py"), .. arguments]);
 
     /// <summary>Runs a program against the silo; returns its exit code (128 + signal) and what it printed.</summary>
     public (int Code, string Output) RunTest(string program, string test, params (string Name, string Value)[] settings)
@@ -119,6 +129,8 @@ public sealed class NativePrograms : IAsyncLifetime
         foreach (string library in (string[])["librum.so", "librum-preload.so"])
             File.Copy(Path.Combine(Libraries, library), Path.Combine(_folder, library), overwrite: true);
         File.SetUnixFileMode(_folder, (UnixFileMode)0x1ED);
+        foreach ((_, string machines) in settings.Where(static setting => setting.Name == "RUM_MACHINES"))
+            File.SetUnixFileMode(Path.GetDirectoryName(machines)!, (UnixFileMode)0x1ED);
         return Run(
             [.. settings, ("LD_LIBRARY_PATH", _folder)],
             Patience,

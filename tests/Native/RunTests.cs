@@ -104,19 +104,6 @@ public sealed partial class RunTests(NativePrograms programs) : IClassFixture<Na
     }
 
     [Fact]
-    public void A_limit_of_memory_ends_no_program_for_its_childs_copy()
-    {
-        using var group = new LimitedGroup(48 << 20);
-        (int code, string output) = programs.Run(
-            [("RUM_MACHINES", programs.Machines), ("RUM_CACHE", "2M"), ("RUM_START_TIMEOUT", "60s")],
-            ["/bin/sh", "-c", $"echo $$ > {group.Processes}; LD_PRELOAD=librum-preload.so exec \"$@\"", "sh"],
-            "preload",
-            "outlives_a_child_that_has_no_room"
-        );
-        Assert.True(code == 0 && output.Contains("the child had no room"), $"It ended with {code}:\n{output}");
-    }
-
-    [Fact]
     public async Task An_allocator_of_the_programs_own_may_map_memory_while_it_holds_its_lock()
     {
         using RumProcess remote = RumProcess.Start(
@@ -173,13 +160,30 @@ public sealed partial class RunTests(NativePrograms programs) : IClassFixture<Na
     public void Where_system_calls_would_fail_a_program_has_local_memory_and_says_why()
     {
         (int code, string output) = programs.Run(
-            [("RUM_MACHINES", programs.Machines), ("RUM_RUN_AT_LEAST", "4K")],
+            [("RUM_MACHINES", programs.Machines), ("RUM_CACHE", "2M")],
             [.. OtherUser.OfUserModeOnly(), "/usr/bin/env", "LD_PRELOAD=librum-preload.so"],
             "preload",
             "gives_its_memory_to_system_calls"
         );
         Assert.True(code == 0, output);
         Assert.Contains("falls back to local memory: userfaultfd is permitted here for user mode only", output);
+    }
+
+    [Fact]
+    public void With_RUM_FAULT_such_a_user_has_remote_memory_for_large_blocks()
+    {
+        (int code, string output) = programs.Run(
+            [
+                ("RUM_MACHINES", programs.Machines),
+                ("RUM_CACHE", "2M"),
+                ("RUM_FAULT", "inline"),
+                ("RUM_RUN_STATS", "on"),
+            ],
+            [.. OtherUser.OfUserModeOnly(), "/usr/bin/env", "LD_PRELOAD=librum-preload.so"],
+            "preload",
+            "gives_children_a_copy"
+        );
+        Assert.True(code == 0 && Evictions().Match(output).Groups[1].Value.Length > 3, output);
     }
 
     [Fact]

@@ -3,8 +3,10 @@ namespace Rum.Cluster.Tests.Processes;
 /// <summary>Whichever thread or descriptor is refused, a process goes on or exits with the name of the limit.</summary>
 public sealed class ResourceLimitTests
 {
-    // The limit on threads counts those of a user, and does not apply to root.
-    private static readonly string AsOtherUser = $"setpriv --reuid={3_000_000 + Environment.ProcessId} --clear-groups";
+    private static int s_user = 5_000_000 + Environment.ProcessId * 128;
+
+    // The limit on threads does not apply to root. It counts all of a user's, also of a pager that is not yet reaped.
+    private static string AsOtherUser => $"setpriv --reuid={Interlocked.Increment(ref s_user)} --clear-groups";
 
     [Fact]
     public async Task The_client_library_names_the_limit()

@@ -23,7 +23,7 @@ public sealed class RelaySettingTests
     [InlineData(2, 0, "all silos are directly reachable again")]
     public void What_changes_is_said_once(long before, long now, string? news)
     {
-        string? said = RumRuntime.RelayNews(before, now);
+        string? said = SiloConnection.RelayNews(before, now);
         if (news is null)
             Assert.Null(said);
         else

@@ -1,0 +1,274 @@
+using Rum.Core;
+using Rum.FastPath.Linux;
+using Rum.Pager.Linux;
+
+namespace Rum.Pager.Jobs;
+
+/// <summary>
+/// The processes of a job as they join, grow, fork and exit. The job runs unwatched, at the kernel's speed, until its
+/// mappings would no longer fit; from then on all its processes are watched.
+/// </summary>
+internal sealed unsafe class JobMembers
+{
+    private const int EventBatch = 32,
+        StrangersMax = 64;
+    private const ulong OtherEvent = ulong.MaxValue,
+        FaultsBit = 1UL << 32;
+
+    // A process is searched for new mappings when this many more of its pages are unaccounted for.
+    private const long SearchAfterPages = 1024;
+
+    private readonly Dictionary<int, Link> _links = [];
+    private readonly List<JobProcess> _processes;
+    private readonly int _listener;
+    private readonly SlotTable _slots;
+    private readonly JobBudget _budget;
+    private readonly ClockEvictor _clock;
+    private readonly MappingAdopter _adopter;
+    private readonly JobReports _reports;
+    private bool _watched;
+    private bool _looks;
+
+    internal JobMembers(
+        int listener,
+        List<JobProcess> processes,
+        SlotTable slots,
+        JobBudget budget,
+        ClockEvictor clock,
+        MappingAdopter adopter,
+        JobReports reports
+    )
+    {
+        (_listener, _processes, _slots, _budget) = (listener, processes, slots, budget);
+        (_clock, _adopter, _reports) = (clock, adopter, reports);
+        if (Descriptor < 0)
+            throw new CallException(RumError.BadConfiguration, "the limit on open files is too low (ulimit -n)");
+        PagerNative.Fcntl(listener, PagerNative.SetFileFlags, PagerNative.OpenNonBlocking);
+        Listen(listener, OtherEvent);
+    }
+
+    /// <summary>Becomes readable when <see cref="Poll"/> has work.</summary>
+    internal int Descriptor { get; } = Polling.epoll_create1(Polling.EPOLL_CLOEXEC);
+
+    /// <summary>Whether any process of the job is connected, or is being forked.</summary>
+    internal bool Any => _processes.Count > 0 || _links.Values.Any(static link => !link.IsStranger);
+
+    /// <summary>Whether pages may have to be evicted.</summary>
+    internal bool IsWatched => _watched;
+
+    /// <summary>Takes connections and messages, and notes whose userfaultfd is readable.</summary>
+    internal bool Poll(long nowNs)
+    {
+        epoll_event* events = stackalloc epoll_event[EventBatch];
+        int count = Polling.epoll_wait(Descriptor, events, EventBatch, 0);
+        for (int i = 0; i < count; i++)
+        {
+            ulong data = events[i].data;
+            if (data == OtherEvent)
+                Accept();
+            else if (!_links.TryGetValue((int)data, out Link? link))
+                continue;
+            else if ((data & FaultsBit) == 0)
+                Receive(link, nowNs);
+            else
+                link.Process?.IsReadable = true;
+        }
+        return count > 0;
+    }
+
+    /// <summary>Does what processes wait for, as far as no batch of theirs is under way.</summary>
+    internal void Serve(long nowNs)
+    {
+        if (!_looks)
+            return;
+        _looks = false;
+        foreach (Link link in _links.Values)
+        {
+            if (link.Parent is { } parent && link.Inheritance is null)
+                _looks |= !TryPrepareFork(link, parent);
+            else if (link.Process is { } process)
+                _looks |= !TryServe(process, nowNs);
+        }
+    }
+
+    /// <summary>Looks for memory pressure from outside the job, and for mappings that nobody has reported.</summary>
+    internal void Check()
+    {
+        if (!_watched && _budget.Unpromised() < 0)
+            _watched = _looks = true;
+        foreach (JobProcess process in _processes)
+        {
+            if (process is not { IsWatched: true, BatchPages: 0, IsForking: false })
+                continue;
+            long unpaged = process.AnonymousPages - process.Table.Local;
+            if (unpaged > process.UnpagedPages + Math.Max(SearchAfterPages, process.UnpagedPages / 8))
+                _adopter.Search(process);
+            else
+                process.UnpagedPages = Math.Min(process.UnpagedPages, Math.Max(unpaged, 0));
+        }
+    }
+
+    private bool TryServe(JobProcess process, long nowNs)
+    {
+        ControlArea control = process.Control;
+        RequestKind request = control.Request;
+        if (request == RequestKind.Grow && !_watched)
+        {
+            _budget.Measure(nowNs);
+            _looks = _watched = !_budget.TryAllow(process, Math.Max(control.GrowthBytes, 0) >> Layout.PageShift);
+            control.GrowthBytes = process.Allowance << Layout.PageShift;
+        }
+        else if (request == RequestKind.Forked && process.IsForking)
+        {
+            process.IsForking = false;
+            _adopter.ProtectShared(process);
+        }
+        else if (request == RequestKind.Statistics)
+        {
+            _budget.Measure(nowNs);
+            _reports.WriteStatistics(process);
+        }
+        if (_watched && !process.IsWatched && !process.IsForking)
+        {
+            _adopter.Search(process);
+            _budget.Measure(nowNs);
+        }
+        if (request is RequestKind.Grow or RequestKind.Forked or RequestKind.Statistics)
+            control.Answer();
+        return !_looks;
+    }
+
+    private static bool TryPrepareFork(Link link, JobProcess parent)
+    {
+        if (!parent.IsGone && parent.BatchPages > 0)
+            return false;
+        parent.IsForking = true;
+        link.Inheritance = new(parent.Table.Fork(), parent.IsWatched);
+        parent.Family.Members++;
+        link.Socket.Reply();
+        return true;
+    }
+
+    private void Accept()
+    {
+        while (JobSocket.Accept(_listener) is { } socket)
+        {
+            // Another user's connection counts only as the child of a process that has changed its user.
+            if (!socket.IsSameUser && _links.Values.Count(static link => link.IsStranger) >= StrangersMax)
+                Drop(_links.Values.First(static link => link.IsStranger));
+            _links[socket.Descriptor] = new Link(socket);
+            Listen(socket.Descriptor, (ulong)socket.Descriptor);
+        }
+    }
+
+    private void Receive(Link link, long nowNs)
+    {
+        Span<int> files = stackalloc int[(int)JoinFile.Count];
+        bool closed;
+        while (link.Socket.TryReceive(out JobMessage message, files, out int count, out closed))
+        {
+            _looks = true;
+            string? refusal = message switch
+            {
+                { Version: not JobMessage.CurrentVersion } => "the versions of librum.so and librum-preload.so differ",
+                { Kind: MessageKind.Join } when link is { Process: null, IsStranger: false } => Join(
+                    link,
+                    (JoinFlags)message.Argument,
+                    files,
+                    ref count,
+                    nowNs
+                ),
+                { Kind: MessageKind.Fork } when link is { Process: null, Parent: null } => Fork(link, message.Argument),
+                { Kind: MessageKind.Look } => null,
+                _ => "the pager belongs to another user",
+            };
+            foreach (int file in files[..count])
+                PagerNative.Close(file);
+            if (refusal is not null || message.Kind == MessageKind.Join)
+                link.Socket.Reply(refusal);
+        }
+        if (closed)
+            Drop(link);
+    }
+
+    private string? Fork(Link link, ulong secret)
+    {
+        foreach (JobProcess process in _processes)
+            if (process.Control.Secret == secret)
+                link.Parent = process;
+        return link.Parent is null ? "the parent is not a process of this job" : null;
+    }
+
+    // The count becomes 0 where the descriptors were taken over.
+    private string? Join(Link link, JoinFlags flags, Span<int> files, ref int count, long nowNs)
+    {
+        if (count < (int)JoinFile.Stderr || ControlArea.Map(files[(int)JoinFile.Control]) is not { } control)
+            return "the pager has too many open files (ulimit -n), or no address space left (ulimit -v)";
+        (JobProcess? parent, Inheritance? inherited) = (link.Parent, link.Inheritance);
+        var process = new JobProcess(
+            files[..count],
+            control,
+            flags,
+            inherited?.Table ?? new(_slots),
+            parent?.Family ?? new()
+        )
+        {
+            Allowance = parent?.Allowance ?? 0,
+        };
+        if (inherited is not null)
+            process.Family.Members--;
+        (count, link.Process, link.Parent, link.Inheritance) = (0, process, null, null);
+        _processes.Add(process);
+        _reports.Add(process);
+        Listen(process.Faults.Descriptor, (uint)link.Socket.Descriptor | FaultsBit);
+        if (inherited is { IsWatched: true })
+            return _adopter.TryInherit(process) ? null : "its mappings cannot be registered (vm.max_map_count)";
+        _budget.Measure(nowNs);
+        _watched |= flags.HasFlag(JoinFlags.MarkedOnly) || _budget.Unpromised() < 0;
+        if (_watched)
+            _adopter.Search(process);
+        return null;
+    }
+
+    private void Drop(Link link)
+    {
+        _links.Remove(link.Socket.Descriptor);
+        if (link.Inheritance is { } unclaimed)
+        {
+            unclaimed.Table.Dispose();
+            link.Parent!.Family.Members--;
+        }
+        if (link.Process is { } process)
+        {
+            _reports.Remove(process);
+            _processes.Remove(process);
+            _clock.Forget(process);
+            _ = Polling.epoll_ctl(Descriptor, Polling.EPOLL_CTL_DEL, process.Faults.Descriptor, null);
+            process.Dispose();
+        }
+        link.Socket.Dispose();
+    }
+
+    private void Listen(int file, ulong data)
+    {
+        epoll_event wanted = new() { events = Polling.EPOLLIN | Polling.EPOLLET, data = data };
+        Invariant.Check(Polling.epoll_ctl(Descriptor, Polling.EPOLL_CTL_ADD, file, &wanted) == 0);
+    }
+
+    /// <summary>A parent's table at the moment of a fork.</summary>
+    private sealed record Inheritance(PageTable Table, bool IsWatched);
+
+    /// <summary>A connection: that of a process, or one that a parent has made for its child.</summary>
+    private sealed class Link(JobSocket socket)
+    {
+        internal JobSocket Socket => socket;
+
+        internal JobProcess? Process { get; set; }
+
+        internal JobProcess? Parent { get; set; }
+
+        internal Inheritance? Inheritance { get; set; }
+
+        internal bool IsStranger => !socket.IsSameUser && Process is null && Inheritance is null;
+    }
+}

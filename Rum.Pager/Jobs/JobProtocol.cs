@@ -1,0 +1,87 @@
+using System.Runtime.InteropServices;
+
+namespace Rum.Pager.Jobs;
+
+// What a process exchanges with its job's pager. preload/protocol.h is the other end and explains the values.
+
+internal enum MessageKind : uint
+{
+    Join = 1,
+    Fork,
+    Look,
+}
+
+[Flags]
+internal enum JoinFlags : ulong
+{
+    MarkedOnly = 1,
+    KeepStderr = 2,
+}
+
+internal enum JoinFile
+{
+    Faults,
+    Control,
+    PageMap,
+    Smaps,
+    Statm,
+    Stderr,
+    Count,
+}
+
+internal enum RequestKind : uint
+{
+    None,
+    Watch,
+    Grow,
+    Forked,
+    Statistics,
+}
+
+internal enum BatchState : uint
+{
+    Idle,
+    Asked,
+    Moved,
+    Dropping,
+    Dropped,
+}
+
+internal enum PageOutcome : byte
+{
+    Busy,
+    Kept,
+    Missing,
+    Moved,
+    Copied,
+}
+
+/// <summary>struct message.</summary>
+[StructLayout(LayoutKind.Sequential)]
+internal struct JobMessage
+{
+    internal const uint CurrentVersion = 1;
+
+    internal uint Version;
+    internal MessageKind Kind;
+    internal ulong Argument;
+}
+
+/// <summary>The first page of struct control; the pages of a batch follow it.</summary>
+[StructLayout(LayoutKind.Sequential)]
+internal unsafe struct ControlHeader
+{
+    internal const int BatchPagesMax = 128;
+
+    internal uint Bell;
+    internal volatile RequestKind Request;
+    internal volatile BatchState Batch;
+    internal volatile uint Watched;
+    internal volatile uint Evicted;
+    internal uint BatchPages;
+    internal ulong Secret;
+    internal long Start;
+    internal long Bytes;
+    internal fixed long Addresses[BatchPagesMax];
+    internal fixed byte Outcomes[BatchPagesMax];
+}

@@ -1,0 +1,88 @@
+using Rum.Core;
+using Rum.Core.Configuration;
+
+namespace Rum.Pager.Jobs;
+
+/// <summary>What the user is told about a job, on the stderr of its oldest process that has one.</summary>
+internal sealed class JobReports(FreeMemory free, JobBudget budget, JobSegment segment, Func<string> statistics)
+{
+    // The first check after a job is watched comes before its pages are counted.
+    private const int UnpagedChecksMin = 3;
+
+    private JobProcess[] _processes = [];
+    private string[] _postponed = [];
+    private bool _saidFull;
+    private int _unpagedChecks;
+
+    /// <summary>Why pages cannot be written now; null if they can.</summary>
+    internal string? Outage { get; set; }
+
+    /// <summary>Any thread.</summary>
+    internal void Say(string line)
+    {
+        foreach (JobProcess process in Volatile.Read(ref _processes))
+            if (process.Stderr.TryWriteLine(line))
+                return;
+    }
+
+    /// <summary>Lines for the first process that joins.</summary>
+    internal void Postpone(IEnumerable<string> lines) => _postponed = [.. lines];
+
+    internal void Add(JobProcess process)
+    {
+        Volatile.Write(ref _processes, [.. _processes, process]);
+        Array.ForEach(_postponed, Say);
+        _postponed = [];
+    }
+
+    /// <summary>A process has exited or called exec.</summary>
+    internal void Remove(JobProcess process)
+    {
+        if (free.TakeKills())
+        {
+            string line =
+                $"rum: the kernel killed a process for lack of memory, probably process {process.Id}. "
+                + $"The limit is {ByteSize.Format(budget.LimitBytes)}, and {WhyShort(process)}";
+            if (!process.Stderr.TryWriteLine(line))
+                Say(line);
+        }
+        Volatile.Write(ref _processes, Array.FindAll(_processes, other => other != process));
+    }
+
+    internal void WriteStatistics(JobProcess process) => process.Stderr.TryWriteLine(statistics().TrimEnd('\n'));
+
+    /// <summary>A fault went ahead although there was no room for its page.</summary>
+    internal void Overdrawn()
+    {
+        if (segment.IsFull && !_saidFull)
+            Say($"rum: the program's memory stays local from here on: {segment.Explain()}");
+        _saidFull = segment.IsFull;
+    }
+
+    /// <summary>Called now and then.</summary>
+    internal void Check(bool watched)
+    {
+        foreach (JobProcess process in _processes)
+        {
+            if (!process.Flags.HasFlag(JoinFlags.KeepStderr))
+                process.Stderr.Follow();
+        }
+        if (_unpagedChecks == UnpagedChecksMin)
+            return;
+        bool unpaged = watched && budget.IsLimitedByMemory && budget.Size << Layout.PageShift <= budget.LimitBytes / 8;
+        _unpagedChecks = unpaged ? _unpagedChecks + 1 : 0;
+        if (_unpagedChecks < UnpagedChecksMin)
+            return;
+        Say(
+            $"rum: most of the {ByteSize.Format(budget.LimitBytes)} that the job may use cannot be made remote, which "
+                + $"leaves {ByteSize.Format(budget.Size << Layout.PageShift)} for its cache. Stacks, shared or locked "
+                + "memory, files in tmpfs and other programs stay local; raise the limit, or use rum swap"
+        );
+    }
+
+    private string WhyShort(JobProcess process) =>
+        segment.IsFull ? $"{segment.Explain()}. Add silos, or free memory on them"
+        : Outage is { } outage ? $"{outage}. See rum status"
+        : $"{ByteSize.Format(process.Table.Local << Layout.PageShift)} of its local memory could be paged. Stacks, "
+            + "shared or locked memory and files in tmpfs cannot; raise the limit, or use rum swap";
+}

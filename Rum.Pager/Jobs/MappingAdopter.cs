@@ -1,0 +1,138 @@
+using System.Runtime.InteropServices;
+using Rum.Core;
+using Rum.FastPath.Linux;
+using Rum.Pager.Linux;
+
+namespace Rum.Pager.Jobs;
+
+/// <summary>
+/// Registers the mappings that a process has not registered itself: those from before it was watched, those made by
+/// direct system calls, and all that a child inherits.
+/// </summary>
+/// <param name="readEvents">Lets a process finish a change of its mappings.</param>
+internal sealed class MappingAdopter(Action<JobProcess> readEvents)
+{
+    // The page map of a larger mapping is read only if smaps has counted a page in it.
+    private const long SmallPages = 1L << (30 - Layout.PageShift);
+    private const int ProtectTriesMax = 10_000;
+
+    // Of an entry of the page map (Documentation/admin-guide/mm/pagemap.rst).
+    private const ulong PresentOrSwapped = 3UL << 62,
+        WriteProtected = 1UL << 57;
+
+    private readonly MappingList _list = new();
+    private readonly ulong[] _pageMap = new ulong[8192];
+
+    /// <summary>Registers the mappings that are new, and enters their pages. No batch may be under way.</summary>
+    internal void Search(JobProcess process)
+    {
+        process.Control.MarkWatched();
+        process.IsWatched = true;
+        foreach (Mapping mapping in _list.Read(process.Smaps))
+        {
+            if (mapping.IsRegistered || !IsPaged(process, mapping) || !TryRegister(process, mapping))
+                continue;
+            if (mapping.HasPages || mapping.End - mapping.First <= SmallPages)
+                EnterPages(process, mapping);
+        }
+        process.UnpagedPages = process.AnonymousPages - process.Table.Local;
+    }
+
+    /// <summary>
+    /// Registers the mappings of a watched process's child, and drops from its table what it has not inherited. False:
+    /// it would read zeros in place of some pages.
+    /// </summary>
+    internal bool TryInherit(JobProcess child)
+    {
+        child.Control.MarkWatched();
+        child.Control.MarkEvicted();
+        child.IsWatched = true;
+        long end = 0;
+        foreach (Mapping mapping in _list.Read(child.Smaps))
+        {
+            child.Table.Clear(end, mapping.IsWipedOnFork ? mapping.End : mapping.First);
+            end = mapping.End;
+            bool used = child.Table.NextUsed(mapping.First, end) < end;
+            if (!used && !IsPaged(child, mapping))
+                continue;
+            if (TryRegister(child, mapping))
+                Protect(child, mapping.First, end, true);
+            else if (used)
+                return false;
+        }
+        child.Table.Clear(end, long.MaxValue);
+        child.UnpagedPages = child.AnonymousPages - child.Table.Local;
+        return end > 0;
+    }
+
+    /// <summary>
+    /// After a fork, a store makes the kernel copy the page, which takes memory. Write protection lets the pager make
+    /// room first.
+    /// </summary>
+    internal void ProtectShared(JobProcess parent)
+    {
+        PageTable table = parent.Table;
+        for (long page = table.NextLocal(0, long.MaxValue); page < long.MaxValue; )
+        {
+            long end = (page | (PageTable.LeafPages - 1)) + 1;
+            // The rest of the 2 MiB may belong to other mappings.
+            bool whole = Protect(parent, page, end, true);
+            while (!whole && page < end)
+            {
+                long last = page;
+                while (last + 1 < end && table[last + 1].IsLocal)
+                    last++;
+                Protect(parent, page, last + 1, true);
+                page = table.NextLocal(last + 1, end);
+            }
+            page = table.NextLocal(end, long.MaxValue);
+        }
+    }
+
+    private static bool IsPaged(JobProcess process, Mapping mapping) =>
+        !mapping.StaysLocal && (mapping.IsMarked || !process.Flags.HasFlag(JoinFlags.MarkedOnly));
+
+    private static bool TryRegister(JobProcess process, Mapping mapping) =>
+        process.Faults.RegisterRange(
+            (nint)(mapping.First << Layout.PageShift),
+            (mapping.End - mapping.First) << Layout.PageShift,
+            writeProtect: true
+        ) == 0;
+
+    // Only a page of a registered mapping gets write-protected, whatever the program has mapped here meanwhile.
+    private void EnterPages(JobProcess process, Mapping mapping)
+    {
+        if (!Protect(process, mapping.First, mapping.End, true))
+            return;
+        for (long first = mapping.First; first < mapping.End; first += _pageMap.Length)
+        {
+            Span<ulong> entries = _pageMap.AsSpan(0, (int)Math.Min(mapping.End - first, _pageMap.Length));
+            int count = ProcFile.Read(process.PageMap, MemoryMarshal.AsBytes(entries), first * sizeof(ulong)).Length;
+            for (int i = 0; i < count / sizeof(ulong); i++)
+            {
+                bool there = (entries[i] & PresentOrSwapped) != 0 && (entries[i] & WriteProtected) != 0;
+                if (there && process.Table[first + i] == default)
+                    process.Table[first + i] = PageEntry.Resident(PageEntry.NoSlot, 0);
+            }
+        }
+        if (!process.Family.Shares)
+            Protect(process, mapping.First, mapping.End, false);
+    }
+
+    private bool Protect(JobProcess process, long first, long end, bool on)
+    {
+        for (int tries = 0; tries < ProtectTriesMax; tries++)
+        {
+            int error = process.Faults.ProtectPages(
+                (nint)(first << Layout.PageShift),
+                (end - first) << Layout.PageShift,
+                on
+            );
+            if (error != -PagerNative.Eagain)
+                return error == 0;
+            readEvents(process);
+            _ = Scheduling.sched_yield();
+        }
+        return false;
+    }
+}

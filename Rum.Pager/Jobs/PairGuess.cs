@@ -1,0 +1,33 @@
+namespace Rum.Pager.Jobs;
+
+/// <summary>
+/// Whether single faults are usually followed by one on the next page, as when objects of 4 KiB are not aligned. A page
+/// that was fetched ahead never faults, so some faults go without it to keep the estimate current.
+/// </summary>
+internal sealed class PairGuess
+{
+    private const int Certain = 1024,
+        Weight = 16,
+        SampleEvery = 16;
+
+    private int _likelihood;
+    private int _singles;
+    private long _expected = -1;
+
+    /// <summary>Notes any fault on a remote page.</summary>
+    internal void Faulted(long page)
+    {
+        if (_expected >= 0)
+            _likelihood += ((page == _expected ? Certain : 0) - _likelihood) / Weight;
+        _expected = -1;
+    }
+
+    /// <summary>How many pages to fetch for a fault that belongs to no stream, and whose next page is remote.</summary>
+    internal int PagesFor(long page)
+    {
+        if (_likelihood > Certain / 4 && ++_singles % SampleEvery != 0)
+            return 2;
+        _expected = page + 1;
+        return 1;
+    }
+}

@@ -1,0 +1,102 @@
+/*
+ * O_DIRECT reads where pages are evicted by copying (before Linux 6.8). The kernel does not say which pages a device is
+ * about to write to, so such a read goes through a buffer that stays local.
+ */
+#define _GNU_SOURCE
+#undef _FORTIFY_SOURCE
+#include <fcntl.h>
+#include <string.h>
+#include <sys/mman.h>
+#include <sys/uio.h>
+#include <unistd.h>
+
+#include "faults.h"
+#include "kernel.h"
+#include "next.h"
+#include "settings.h"
+
+enum { SECTOR = 512, BUFFER_BYTES = 1 << 20, OWN_OFFSET = -1 };
+
+static int evicts_by_copying(void)
+{
+    static _Atomic int copies = -1;
+    int moves = 0, file = copies < 0 ? faults_open_following(1, &moves) : -1;
+    if (file >= 0) KERNEL(close, file);
+    if (copies < 0) copies = settings.copies || !moves;
+    return copies;
+}
+
+static int needs_buffer(int file, const struct iovec *parts, int count)
+{
+    if (count <= 0 || parts == NULL || ((uintptr_t)parts->iov_base | parts->iov_len) % SECTOR != 0) return 0;
+    long flags = evicts_by_copying() ? KERNEL(fcntl, file, F_GETFL) : 0;
+    return flags >= 0 && (flags & O_DIRECT);
+}
+
+static long read_part(int file, char *buffer, struct iovec part, off_t offset, int flags)
+{
+    size_t done = 0;
+    while (done < part.iov_len) {
+        struct iovec step = {buffer, part.iov_len - done < BUFFER_BYTES ? part.iov_len - done : BUFFER_BYTES};
+        long bytes = KERNEL(preadv2, file, &step, 1, offset == OWN_OFFSET ? offset : offset + (off_t)done, 0, flags);
+        if (bytes < 0) return done > 0 ? (long)done : bytes;
+        memcpy((char *)part.iov_base + done, buffer, (size_t)bytes);
+        done += (size_t)bytes;
+        if ((size_t)bytes < step.iov_len) break;
+    }
+    return (long)done;
+}
+
+static ssize_t read_buffered(int file, const struct iovec *parts, int count, off_t offset, int flags)
+{
+    /* Shared memory is never paged. */
+    long buffer = KERNEL(mmap, NULL, BUFFER_BYTES, PROT_READ | PROT_WRITE, MAP_SHARED | MAP_ANONYMOUS, -1, 0);
+    if (kernel_failed(buffer)) return with_errno(buffer);
+    long done = 0, bytes = 0;
+    for (int i = 0; i < count && (i == 0 || bytes == (long)parts[i - 1].iov_len); i++) {
+        bytes = read_part(file, (char *)buffer, parts[i], offset == OWN_OFFSET ? offset : offset + done, flags);
+        done += bytes > 0 ? bytes : 0;
+    }
+    KERNEL(munmap, buffer, BUFFER_BYTES);
+    return with_errno(done > 0 ? done : bytes);
+}
+
+EXPORT ssize_t read(int file, void *to, size_t bytes)
+{
+    NEXT(read);
+    struct iovec part = {to, bytes};
+    return needs_buffer(file, &part, 1) ? read_buffered(file, &part, 1, OWN_OFFSET, 0) : next(file, to, bytes);
+}
+
+EXPORT ssize_t pread(int file, void *to, size_t bytes, off_t offset)
+{
+    NEXT(pread);
+    struct iovec part = {to, bytes};
+    return offset >= 0 && needs_buffer(file, &part, 1) ? read_buffered(file, &part, 1, offset, 0)
+                                                       : next(file, to, bytes, offset);
+}
+
+EXPORT ssize_t readv(int file, const struct iovec *parts, int count)
+{
+    NEXT(readv);
+    return needs_buffer(file, parts, count) ? read_buffered(file, parts, count, OWN_OFFSET, 0)
+                                            : next(file, parts, count);
+}
+
+EXPORT ssize_t preadv(int file, const struct iovec *parts, int count, off_t offset)
+{
+    NEXT(preadv);
+    return offset >= 0 && needs_buffer(file, parts, count) ? read_buffered(file, parts, count, offset, 0)
+                                                           : next(file, parts, count, offset);
+}
+
+EXPORT ssize_t preadv2(int file, const struct iovec *parts, int count, off_t offset, int flags)
+{
+    NEXT(preadv2);
+    return needs_buffer(file, parts, count) ? read_buffered(file, parts, count, offset, flags)
+                                            : next(file, parts, count, offset, flags);
+}
+
+EXPORT __typeof__(pread) pread64 __attribute__((alias("pread")));
+EXPORT __typeof__(preadv) preadv64 __attribute__((alias("preadv")));
+EXPORT __typeof__(preadv2) preadv64v2 __attribute__((alias("preadv2")));

@@ -1,0 +1,24 @@
+/*
+ * Follows how much anonymous memory the process has mapped. A small process runs without RUM. A larger one joins the
+ * pager, which allows it to grow unwatched for as long as everything that the job has mapped would fit.
+ */
+#ifndef RUM_PRELOAD_GROWTH_H
+#define RUM_PRELOAD_GROWTH_H
+
+#include <stddef.h>
+
+void growth_begin(void);
+
+/* Whether the pager watches this process: mappings change under their lock then, and new ones are registered. */
+int growth_is_watched(void);
+
+/* So many more bytes are writable. Call it before the program can touch them, without the lock. */
+void growth_add(size_t bytes);
+
+/* The process goes on with local memory and says so, or exits if remote memory is required. */
+void growth_give_up(const char *why);
+
+/* Joins the pager now, however small the process is. */
+void growth_join(void);
+
+#endif

@@ -1,0 +1,36 @@
+#include "lock.h"
+
+#include <signal.h>
+#include <stdatomic.h>
+
+#include "kernel.h"
+
+enum { FREE, TAKEN, CONTENDED };
+
+static _Atomic uint32_t state;
+
+int lock_try(void)
+{
+    uint32_t expected = FREE;
+    return atomic_compare_exchange_strong(&state, &expected, TAKEN);
+}
+
+void lock_end_try(void)
+{
+    if (atomic_exchange(&state, FREE) == CONTENDED) KERNEL(futex, &state, FUTEX_WAKE, 1);
+}
+
+uint64_t lock_take(void)
+{
+    uint64_t all = UINT64_MAX, before = 0;
+    KERNEL(rt_sigprocmask, SIG_SETMASK, &all, &before, sizeof all);
+    if (!lock_try())
+        while (atomic_exchange(&state, CONTENDED) != FREE) futex_wait(&state, CONTENDED);
+    return before;
+}
+
+void lock_release(uint64_t signals)
+{
+    lock_end_try();
+    KERNEL(rt_sigprocmask, SIG_SETMASK, &signals, NULL, sizeof signals);
+}

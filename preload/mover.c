@@ -1,0 +1,221 @@
+#define _GNU_SOURCE
+#include "mover.h"
+
+#include <fcntl.h>
+#include <poll.h>
+#include <sched.h>
+#include <signal.h>
+#include <sys/mman.h>
+#include <sys/prctl.h>
+#include <unistd.h>
+
+#include "batch.h"
+#include "confine.h"
+#include "connection.h"
+#include "faults.h"
+#include "kernel.h"
+#include "lock.h"
+#include "report.h"
+#include "settings.h"
+
+enum { STACK_BYTES = 64 << 10, OWN_BYTES = STACK_BYTES + BATCH_PAGES * PAGE, JOIN_TRIES = 3 };
+enum { STOPPED, STARTING, RUNNING };
+
+static _Atomic uint32_t state;
+static struct batch_tools tools;
+static int pager, process;
+static const char *failure;
+static struct reply reply;
+
+static const char *explain_faults(int error)
+{
+    if (error == -ENOSYS) return "this kernel has no userfaultfd with write protection; Linux 5.15 or newer is needed";
+    int file = faults_open(1);
+    if (file < 0)
+        return "userfaultfd is not permitted here. Permit /dev/userfaultfd (setfacl -m u:NAME:rw /dev/userfaultfd); in "
+               "a container, pass --device /dev/userfaultfd";
+    return "userfaultfd is permitted here for user mode only, and system calls (read, write) on remote memory would "
+           "fail. Permit /dev/userfaultfd (setfacl -m u:NAME:rw /dev/userfaultfd), or set RUM_FAULT=inline if the "
+           "program passes no large block to a system call";
+}
+
+static int open_control(void)
+{
+    long file = KERNEL(memfd_create, "rum-run", MFD_CLOEXEC | MFD_ALLOW_SEALING);
+    if (file < 0 || KERNEL(ftruncate, file, sizeof(struct control)) != 0) return -1;
+    KERNEL(fcntl, file, F_ADD_SEALS, F_SEAL_SHRINK);
+    long start = KERNEL(mmap, NULL, sizeof(struct control), PROT_READ | PROT_WRITE, MAP_SHARED, file, 0);
+    if (kernel_failed(start)) return -1;
+    KERNEL(madvise, start, sizeof(struct control), MADV_DONTFORK);
+    tools.control = (struct control *)start;
+    return (int)file;
+}
+
+/* Leaves stderr and the socket of a forked child in this thread's table. Returns whether there is a stderr. */
+static int close_inherited(void)
+{
+    if (pager >= 0) {
+        KERNEL(dup2, pager, STDIN_FILENO);
+        if (pager == STDERR_FILENO) KERNEL(close, pager);
+        pager = STDIN_FILENO;
+    } else KERNEL(close, STDIN_FILENO);
+    KERNEL(close, STDOUT_FILENO);
+    if (KERNEL(close_range, STDERR_FILENO + 1, ~0u, 0) != 0) return -1;
+    return KERNEL(fcntl, STDERR_FILENO, F_GETFD) >= 0;
+}
+
+static const char *introduce(const int *files, int count)
+{
+    uint64_t flags = (settings.user_mode ? JOIN_MARKED_ONLY : 0) | (settings.statistics ? JOIN_KEEP_STDERR : 0);
+    /* A pager exits with its last process, and may just be doing so. */
+    for (int tries = pager >= 0 ? 1 : JOIN_TRIES; tries > 0; tries--) {
+        if (pager < 0) pager = connection_open();
+        if (pager < 0) return "the pager cannot be started or reached; check the limits (ulimit -u, ulimit -n)";
+        connection_send(pager, MESSAGE_JOIN, flags, files, count);
+        if (connection_receive(pager, &reply)) return reply.refused ? reply.reason : NULL;
+        KERNEL(close, pager);
+        pager = -1;
+    }
+    return "the pager exited; check the limits on memory (ulimit -v), processes (ulimit -u) and open files (ulimit -n)";
+}
+
+static const char *join(void)
+{
+    int has_stderr = close_inherited();
+    if (has_stderr < 0) return "close_range is not permitted here; Linux 5.15 or newer is needed";
+    tools.faults = faults_open_following(settings.user_mode, &tools.moves);
+    if (tools.faults < 0 && tools.faults != -EMFILE) return explain_faults(tools.faults);
+    tools.moves &= !settings.copies;
+    int files[FILES] = {
+        [FILE_FAULTS] = tools.faults,
+        [FILE_CONTROL] = open_control(),
+        [FILE_PAGEMAP] = (int)KERNEL(open, "/proc/thread-self/pagemap", O_RDONLY),
+        [FILE_SMAPS] = (int)KERNEL(open, "/proc/thread-self/smaps", O_RDONLY),
+        [FILE_STATM] = (int)KERNEL(open, "/proc/thread-self/statm", O_RDONLY),
+        [FILE_STDERR] = STDERR_FILENO,
+    };
+    tools.memory = (int)KERNEL(open, "/proc/thread-self/mem", O_RDONLY);
+    process = (int)KERNEL(pidfd_open, KERNEL(getpid, 0), 0);
+    for (int i = 0; i < FILES; i++)
+        if (files[i] < 0 || tools.memory < 0)
+            return "/proc/self is not readable (as after a change of user), or the limit on open files is too low "
+                   "(ulimit -n)";
+    int count = has_stderr ? FILES : FILE_STDERR;
+    const char *why = introduce(files, count);
+    for (int i = FILE_CONTROL; i < count; i++) KERNEL(close, files[i]);
+    return why;
+}
+
+static void notify_pager(void)
+{
+    static const struct message look = {PROTOCOL_VERSION, MESSAGE_LOOK, 0};
+    KERNEL(write, pager, &look, sizeof look);
+}
+
+/* Sleeps while a word has a value. Returns 0 if the pager is gone. */
+static int await(_Atomic uint32_t *word, uint32_t value)
+{
+    struct pollfd hangup = {.fd = pager};
+    return futex_wait(word, value) != -ETIMEDOUT || KERNEL(poll, &hangup, 1, 0) != 1;
+}
+
+static int evict(struct control *control)
+{
+    int copies = batch_move(&tools);
+    if (!copies || !lock_try()) {
+        if (copies) batch_postpone(&tools);
+        control->batch = BATCH_MOVED;
+        notify_pager();
+        return 1;
+    }
+    /* The lock is held until the pager has the results, so that it takes no event of the program for one of these. */
+    batch_copy(&tools);
+    control->batch = BATCH_DROPPING;
+    notify_pager();
+    batch_drop(&tools);
+    control->batch = BATCH_DROPPED;
+    notify_pager();
+    while (control->batch == BATCH_DROPPED)
+        if (!await(&control->batch, BATCH_DROPPED)) return 0;
+    lock_end_try();
+    return 1;
+}
+
+static void serve(struct control *control)
+{
+    for (;;) {
+        uint32_t bell = control->bell, request = control->request;
+        if (request == REQUEST_WATCH) {
+            faults_register(tools.faults, control->start, control->bytes, 1);
+            control->request = REQUEST_NONE;
+            futex_wake(&control->request);
+        } else if (request != REQUEST_NONE) notify_pager();
+        if (control->batch == BATCH_ASKED && !evict(control)) return;
+        if (!await(&control->bell, bell)) return;
+    }
+}
+
+/* Closing the userfaultfd would turn evicted pages into zeros. */
+static void lose_pager(struct control *control)
+{
+    int errors = (int)KERNEL(pidfd_getfd, process, STDERR_FILENO, 0);
+    if (!control->evicted) {
+        report(errors, "the program falls back to local memory: ", "its pager (rum-pager) was killed");
+        return;
+    }
+    report(errors, "killing the program: ", "its pager (rum-pager) was killed, so its remote memory is lost");
+    KERNEL(pidfd_send_signal, process, SIGKILL, NULL, 0);
+    KERNEL(exit_group, 128 + SIGKILL);
+}
+
+static int run(void *unused)
+{
+    (void)unused;
+    KERNEL(prctl, PR_SET_NAME, "rum-mover");
+    ask_for_short_slices();
+    failure = join();
+    if (failure == NULL && KERNEL(geteuid, 0) == 0) confine_mover();
+    int joined = failure == NULL;
+    state = joined ? RUNNING : STOPPED;
+    futex_wake(&state);
+    if (!joined) return 0;
+    serve(tools.control);
+    lose_pager(tools.control);
+    state = STOPPED;
+    futex_wake(&tools.control->request);
+    return 0;
+}
+
+const char *mover_start(int socket)
+{
+    static const unsigned long flags =
+        CLONE_VM | CLONE_FS | CLONE_SIGHAND | CLONE_THREAD | CLONE_SYSVSEM | CLONE_UNTRACED;
+    long own = KERNEL(mmap, NULL, OWN_BYTES, PROT_READ | PROT_WRITE, MAP_PRIVATE | MAP_ANONYMOUS | MAP_STACK, -1, 0);
+    if (kernel_failed(own)) return "there is no address space left (ulimit -v)";
+    KERNEL(madvise, own, OWN_BYTES, MADV_RANDOM);
+    /* A forked child starts no pager. Any other process may fork one on this stack while it joins. */
+    if (socket >= 0) KERNEL(madvise, own, OWN_BYTES, MADV_DONTFORK);
+    tools.staging = (char *)own + STACK_BYTES;
+    pager = socket;
+    state = STARTING;
+    if (kernel_clone(flags, tools.staging, run, NULL) < 0) {
+        state = STOPPED;
+        return "the operating system refused a thread; raise the limit on threads (ulimit -u, pids.max, TasksMax)";
+    }
+    while (state == STARTING) futex_wait(&state, STARTING);
+    KERNEL(madvise, own, OWN_BYTES, MADV_DONTFORK);
+    return failure;
+}
+
+struct control *mover_control(void) { return state == RUNNING ? tools.control : NULL; }
+
+void mover_request(uint32_t request)
+{
+    struct control *control = tools.control;
+    control->request = request;
+    control->bell++;
+    futex_wake(&control->bell);
+    while (control->request != REQUEST_NONE && state == RUNNING) futex_wait(&control->request, request);
+}
+
+void mover_forget(void) { state = STOPPED; }

@@ -1,0 +1,23 @@
+/*
+ * The mover: RUM's only thread in a program. The pager is another process and cannot take pages out of this one, so
+ * the mover does that for it. The C library does not know the thread, so the process exits when its own threads have.
+ * It blocks all signals, no tracer follows it, and its file descriptors are in a table of its own.
+ */
+#ifndef RUM_PRELOAD_MOVER_H
+#define RUM_PRELOAD_MOVER_H
+
+#include "protocol.h"
+
+/* Signals must be blocked. socket: one that the parent has prepared for its child, or -1. Returns NULL, or why not. */
+const char *mover_start(int socket);
+
+/* NULL while there is no mover or no pager. */
+struct control *mover_control(void);
+
+/* Has a request carried out, and waits for that. Needs the lock on the mappings. */
+void mover_request(uint32_t request);
+
+/* In a forked child, which has neither the thread nor its memory. */
+void mover_forget(void);
+
+#endif

@@ -1,0 +1,57 @@
+/* What a process exchanges with the pager of its job. The other end is Rum.Pager/Jobs/JobProtocol.cs. */
+#ifndef RUM_PRELOAD_PROTOCOL_H
+#define RUM_PRELOAD_PROTOCOL_H
+
+#include <stdatomic.h>
+#include <stddef.h>
+#include <stdint.h>
+
+enum { PROTOCOL_VERSION = 1, BATCH_PAGES = 128, REASON_BYTES = 1000 };
+
+/* Messages on the socket. JOIN carries the descriptors below; the pager replies to JOIN and FORK. */
+enum { MESSAGE_JOIN = 1, MESSAGE_FORK, MESSAGE_LOOK };
+enum { FILE_FAULTS, FILE_CONTROL, FILE_PAGEMAP, FILE_SMAPS, FILE_STATM, FILE_STDERR, FILES };
+
+/* MARKED_ONLY: page only mappings with MADV_SEQUENTIAL. Otherwise: all but those with MADV_RANDOM. */
+enum { JOIN_MARKED_ONLY = 1, JOIN_KEEP_STDERR = 2 };
+
+struct message {
+    uint32_t version, kind;
+    uint64_t argument; /* JOIN: its flags; FORK: the parent's secret */
+};
+
+struct reply {
+    uint32_t refused;
+    char reason[REASON_BYTES];
+};
+
+/* The mover carries out WATCH itself, and sends MESSAGE_LOOK for the others. */
+enum { REQUEST_NONE, REQUEST_WATCH, REQUEST_GROW, REQUEST_FORKED, REQUEST_STATISTICS };
+
+/*
+ * The pager reads no userfaultfd events while a batch is ASKED, so the kernel refuses to move pages of a mapping that
+ * has changed since the batch was chosen. DROPPING and DROPPED are for pages that had to be copied.
+ */
+enum { BATCH_IDLE, BATCH_ASKED, BATCH_MOVED, BATCH_DROPPING, BATCH_DROPPED };
+
+/* What became of a page of a batch. The contents of MOVED and COPIED pages are in the control area. */
+enum { PAGE_BUSY, PAGE_KEPT, PAGE_MISSING, PAGE_MOVED, PAGE_COPIED };
+
+/* Shared memory. The pager trusts none of it beyond this process's own data. */
+struct control {
+    _Atomic uint32_t bell;    /* incremented to wake the mover */
+    _Atomic uint32_t request; /* reset by whoever answers it */
+    _Atomic uint32_t batch;
+    _Atomic uint32_t watched; /* whether new mappings must be registered */
+    _Atomic uint32_t evicted; /* whether a page has ever left this process */
+    uint32_t batch_pages;
+    uint64_t secret;
+    uint64_t start, bytes; /* WATCH: the range; GROW: bytes that are mapped, and then bytes that may be */
+    uint64_t addresses[BATCH_PAGES];
+    uint8_t outcomes[BATCH_PAGES];
+    _Alignas(4096) char pages[BATCH_PAGES][4096];
+};
+
+_Static_assert(offsetof(struct control, addresses) == 48 && offsetof(struct control, pages) == 4096, "JobProtocol.cs");
+
+#endif

@@ -1,0 +1,8 @@
+/* Messages on stderr, without the C library's locks or memory. */
+#ifndef RUM_PRELOAD_REPORT_H
+#define RUM_PRELOAD_REPORT_H
+
+/* Writes "rum: ", both texts and a newline. */
+void report(int file, const char *what, const char *why);
+
+#endif

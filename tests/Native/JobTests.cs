@@ -1,0 +1,164 @@
+using System.Globalization;
+using System.Text.RegularExpressions;
+
+namespace Rum.Native.Tests;
+
+/// <summary>Jobs under <c>rum run</c>, of an ordinary user who has only /dev/userfaultfd.</summary>
+public sealed partial class JobTests(NativePrograms programs) : IClassFixture<NativePrograms>
+{
+    private const string EveryKind = "uses_memory_of_every_kind";
+    private const long LimitBytes = 48 << 20;
+
+    private static readonly (string, string) TinyCache = ("RUM_CACHE", "4M"),
+        Statistics = ("RUM_RUN_STATS", "on");
+
+    [Theory]
+    [InlineData(1, "auto")]
+    [InlineData(2, "copy")]
+    public void Mappings_threads_and_forks_give_the_same_results_as_without_RUM(int firstSeed, string pager)
+    {
+        for (int seed = firstSeed; seed <= Soak.Or(2, 200); seed += 2)
+        {
+            string[] words = [seed.ToString(CultureInfo.InvariantCulture), "150"];
+            (int code, string expected) = programs.Run([], "mappings", words);
+            Assert.True(code == 0, expected);
+            (code, string output) = Run([TinyCache, Statistics, ("RUM_PAGER", pager)], null, "mappings", words);
+            Assert.True(code == 0 && output.StartsWith(expected, StringComparison.Ordinal), $"seed {seed}: {output}");
+            Assert.True(Figure(output, "evictions") > 1000, output[expected.Length..]);
+        }
+    }
+
+    [Fact]
+    public void The_cache_follows_the_cgroup_and_a_reservation_needs_no_capacity()
+    {
+        using var group = new LimitedGroup(LimitBytes);
+        Passes(EveryKind, [], group);
+    }
+
+    [Fact]
+    public void A_job_keeps_to_the_memory_that_it_is_given() =>
+        Assert.InRange(Figure(Passes(EveryKind, [("RUM_RUN_MEMORY", "48M")]), "peak"), 24, 52);
+
+    [Fact]
+    public void A_program_that_fits_sends_nothing_away()
+    {
+        string output = Passes(EveryKind, [Statistics]);
+        Assert.Equal((0, 0), (Figure(output, "faults"), Figure(output, "evictions")));
+    }
+
+    [Fact]
+    public void A_child_keeps_more_memory_than_fits_after_its_parent_has_changed_it_and_exited()
+    {
+        using var group = new LimitedGroup(LimitBytes);
+        Passes("leaves_its_memory_to_a_child", [], group);
+    }
+
+    [Fact]
+    public void A_process_exits_with_its_last_thread()
+    {
+        (int, string) expected = (0, "the last thread ends\n");
+        Assert.Equal(expected, Run([TinyCache], null, "job", "ends_with_its_last_thread"));
+        Assert.Equal(expected, programs.RunTest("job", "ends_with_its_last_thread"));
+    }
+
+    [Fact]
+    public void A_server_that_gives_up_root_keeps_remote_memory()
+    {
+        Assert.SkipUnless(Environment.IsPrivilegedProcess, "changing the user needs root");
+        (int code, string output) = programs.Run(
+            [("RUM_MACHINES", programs.Machines), ("RUM_START_TIMEOUT", "60s"), ("RUM_CACHE", "8M")],
+            ["/usr/bin/env", "LD_PRELOAD=librum-preload.so"],
+            "job",
+            "changes_its_user"
+        );
+        Assert.Equal((0, "ok changes_its_user\n"), (code, output));
+    }
+
+    [Fact]
+    public void The_pager_is_no_child_that_a_containers_first_process_waits_for() =>
+        Passes("adopts_orphans_and_finds_no_child", [("RUM_CACHE", "8M"), ("RUM_RUN_REQUIRE", "off")]);
+
+    [Fact]
+    public async Task Statistics_are_printed_once_for_a_job()
+    {
+        string[] words = ["--stats", "--cache", "8M", "--", "sh", "-c", "seq 300000 | sort -S 50M | wc -l; true"];
+        (_, string output, string errors) = await RumProcess.RunAsync([
+            "run",
+            "--machines",
+            programs.Machines,
+            .. words,
+        ]);
+        Assert.Equal(("300000", 1), (output, errors.Split("evictions").Length - 1));
+        Assert.True(Figure(errors, "evictions") > 0, errors);
+    }
+
+    [Fact]
+    public void A_kill_for_lack_of_memory_is_explained()
+    {
+        using var group = new LimitedGroup(LimitBytes);
+        (int code, string output) = Run([], group, "job", "fills_shared_memory");
+        Assert.Equal(137, code);
+        Assert.Contains("raise the limit, or use rum swap", output);
+    }
+
+    [Fact]
+    public void A_program_whose_pager_is_killed_never_reads_wrong_data()
+    {
+        (int code, string output) = Run([TinyCache], null, "job", "loses_its_pager");
+        Assert.Equal(
+            (137, "rum: killing the program: its pager (rum-pager) was killed, so its remote memory is lost\n"),
+            (code, output)
+        );
+    }
+
+    [Fact]
+    public async Task Full_silos_are_reported_and_the_program_goes_on()
+    {
+        using var small = new TestCluster(1) { CouncilMemory = "32M" };
+        await small.StartAllAsync();
+        Assert.Contains(
+            "the program's memory stays local from here on",
+            Passes(EveryKind, [TinyCache, ("RUM_MACHINES", small.Machines)])
+        );
+    }
+
+    [Fact]
+    public async Task A_static_program_is_named_and_not_run_with_require()
+    {
+        string[] run = ["run", "--machines", programs.Machines],
+            program = ["--", "/sbin/ldconfig", "--version"];
+        (int code, string output, string errors) = await RumProcess.RunAsync([.. run, .. program]);
+        Assert.True(code == 0 && output.StartsWith("ldconfig", StringComparison.Ordinal), errors);
+        Assert.Contains("falls back to local memory: the program is linked statically", errors);
+        (code, output, errors) = await RumProcess.RunAsync([.. run, "--require", .. program]);
+        Assert.Equal((1, ""), (code, output));
+        Assert.Contains("rum swap", errors);
+    }
+
+    private static int Figure(string output, string name) =>
+        int.Parse(
+            Figures().Matches(output).First(match => match.Groups[1].Value == name).Groups[2].Value,
+            CultureInfo.InvariantCulture
+        );
+
+    private string Passes(string test, (string, string)[] settings, LimitedGroup? group = null)
+    {
+        (int code, string output) = Run(settings, group, "job", test);
+        Assert.True(code == 0 && output.Contains($"ok {test}"), $"It exited with {code}:\n{output}");
+        return output;
+    }
+
+    private (int, string) Run((string, string)[] settings, LimitedGroup? group, string program, params string[] words)
+    {
+        string[] limit = group is null ? [] : ["/bin/sh", "-c", "echo $$ > \"$0\" && exec \"$@\"", group.Processes];
+        return programs.Run(
+            [("RUM_MACHINES", programs.Machines), ("RUM_START_TIMEOUT", "60s"), ("RUM_RUN_REQUIRE", "on"), .. settings],
+            [.. limit, .. OtherUser.WithFaultDevice(), "/usr/bin/env", "LD_PRELOAD=librum-preload.so"],
+            program,
+            words
+        );
+    }
+
+    [GeneratedRegex(@"^ *(\w+) +(\d+)", RegexOptions.Multiline)]
+    private static partial Regex Figures();
+}

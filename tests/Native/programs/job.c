@@ -1,0 +1,156 @@
+/* Programs for rum run whose surroundings matter: JobTests.cs gives each its limits and reads its stderr. */
+#include "check.h"
+
+#include <dirent.h>
+#include <pthread.h>
+#include <sys/mman.h>
+#include <sys/prctl.h>
+#include <sys/socket.h>
+#include <sys/syscall.h>
+
+enum { MIB = 1 << 20, LARGE = 96 * MIB, RW = PROT_READ | PROT_WRITE, ANONYMOUS = MAP_PRIVATE | MAP_ANONYMOUS };
+
+/* As tcmalloc does. It runs before the constructor of any library. */
+static void map_early(void) { syscall(SYS_mmap, NULL, MIB, RW, ANONYMOUS, -1, 0); }
+
+__attribute__((used, section(".preinit_array"))) static void (*const early)(void) = map_early;
+
+static long status_mib(const char *label)
+{
+    char line[256];
+    long kib = -1;
+    FILE *status = fopen("/proc/self/status", "r");
+    while (fgets(line, sizeof line, status) != NULL)
+        if (strncmp(line, label, strlen(label)) == 0) kib = strtol(line + strlen(label), NULL, 10);
+    CHECK(fclose(status) == 0 && kib >= 0, "no %s", label);
+    return kib >> 10;
+}
+
+static char *filled(size_t bytes, uint64_t seed)
+{
+    char *memory = mmap(NULL, bytes, RW, ANONYMOUS, -1, 0);
+    fill(memory, bytes, seed);
+    return memory;
+}
+
+static void uses_memory_of_every_kind(void)
+{
+    enum { PART = LARGE / 3, SMALL = 256 };
+    static uint64_t array[PART / sizeof(uint64_t)];
+    static char *blocks[PART / SMALL];
+    char *reserved = mmap(NULL, (size_t)8 << 30, PROT_NONE, ANONYMOUS | MAP_NORESERVE, -1, 0);
+    fill(array, PART, 1);
+    for (size_t i = 0; i < PART / SMALL; i++) fill(blocks[i] = malloc(SMALL), SMALL, i);
+    for (size_t i = 0; i < PART / MIB; i++) {
+        CHECK(mprotect(reserved + (i << 28), MIB, RW) == 0, "mprotect");
+        fill(reserved + (i << 28), MIB, i);
+    }
+    verify(array, PART, 1);
+    for (size_t i = 0; i < PART / SMALL; i++) verify(blocks[i], SMALL, i);
+    for (size_t i = 0; i < PART / MIB; i++) verify(reserved + (i << 28), MIB, i);
+    printf("peak %ld MiB\n", status_mib("VmHWM:"));
+}
+
+/* Only the pager holds keys and counts packets, so a fork cannot repeat a key and a packet number. */
+static void check_that_no_silo_is_connected(void)
+{
+    for (int file = 0; file < 64; file++) {
+        struct sockaddr address = {0};
+        socklen_t bytes = sizeof address;
+        CHECK(getsockname(file, &address, &bytes) != 0 || address.sa_family == AF_UNIX, "descriptor %d", file);
+    }
+    char json[256];
+    rum_stats_json(json, sizeof json);
+    CHECK(strstr(json, "\"session\"") == NULL, "%s", json);
+}
+
+static void leaves_its_memory_to_a_child(void)
+{
+    int parent_alive[2];
+    char byte, *memory = filled(LARGE, 1);
+    CHECK(pipe(parent_alive) == 0, "pipe");
+    if (fork() != 0) {
+        fill(memory, LARGE, 2);
+        verify(memory, LARGE, 2);
+        _exit(0);
+    }
+    CHECK(close(parent_alive[1]) == 0 && read(parent_alive[0], &byte, 1) == 0, "the parent's exit");
+    verify(memory, LARGE, 1);
+    fill(memory, LARGE, 3);
+    verify(memory, LARGE, 3);
+    check_that_no_silo_is_connected();
+}
+
+static void *work_and_end(void *unused)
+{
+    verify(filled(LARGE / 4, 1), LARGE / 4, 1);
+    if (getenv("LD_PRELOAD") == NULL) {
+        begin();
+        finish();
+    }
+    puts("the last thread ends");
+    return unused;
+}
+
+static void ends_with_its_last_thread(void)
+{
+    pthread_t worker;
+    CHECK(pthread_create(&worker, NULL, work_and_end, NULL) == 0, "pthread_create");
+    pthread_exit(NULL);
+}
+
+static void changes_its_user(void)
+{
+    CHECK(setuid(65534) == 0, "setuid");
+    verify(filled(LARGE / 4, 1), LARGE / 4, 1);
+}
+
+static void adopts_orphans_and_finds_no_child(void)
+{
+    CHECK(prctl(PR_SET_CHILD_SUBREAPER, 1) == 0, "prctl");
+    verify(filled(LARGE / 4, 1), LARGE / 4, 1);
+    CHECK(status_mib("VmHWM:") < 16 && wait(NULL) == -1, "wait");
+}
+
+static void fills_shared_memory(void)
+{
+    (void)filled(LARGE / 4, 1);
+    memset(mmap(NULL, LARGE, RW, MAP_SHARED | MAP_ANONYMOUS, -1, 0), 1, LARGE);
+}
+
+static int is_own_pager(const char *process)
+{
+    static char text[1 << 16];
+    char path[300], job[100];
+    (void)snprintf(path, sizeof path, "/proc/%s/environ", process);
+    (void)snprintf(job, sizeof job, "RUM_RUN_JOB=%s", getenv("RUM_RUN_JOB"));
+    FILE *file = fopen(path, "r");
+    if (file == NULL) return 0;
+    size_t bytes = fread(text, 1, sizeof text, file);
+    return fclose(file) == 0 && memmem(text, bytes, job, strlen(job) + 1) != NULL
+        && memmem(text, bytes, "LD_PRELOAD=", strlen("LD_PRELOAD=")) == NULL;
+}
+
+static void loses_its_pager(void)
+{
+    char *memory = filled(LARGE / 4, 1);
+    DIR *processes = opendir("/proc");
+    for (struct dirent *entry; (entry = readdir(processes)) != NULL;) {
+        pid_t process = (pid_t)strtol(entry->d_name, NULL, 10);
+        if (process > 0 && is_own_pager(entry->d_name)) kill(process, SIGKILL);
+    }
+    closedir(processes);
+    for (;;) verify(memory, LARGE / 4, 1);
+}
+
+static const struct test tests[] = {
+    {"uses_memory_of_every_kind", uses_memory_of_every_kind},
+    {"leaves_its_memory_to_a_child", leaves_its_memory_to_a_child},
+    {"ends_with_its_last_thread", ends_with_its_last_thread},
+    {"changes_its_user", changes_its_user},
+    {"adopts_orphans_and_finds_no_child", adopts_orphans_and_finds_no_child},
+    {"fills_shared_memory", fills_shared_memory},
+    {"loses_its_pager", loses_its_pager},
+};
+
+int main(int argc, char **argv) { return RUN(tests); }

@@ -1,0 +1,68 @@
+using Rum.Pager.Jobs;
+
+namespace Rum.Unit.Tests.Pager;
+
+public sealed class FreeMemoryTests : IDisposable
+{
+    private const long Mib = 1 << 20;
+
+    private readonly string _root = Directory.CreateTempSubdirectory("rum-test-").FullName;
+
+    public FreeMemoryTests() =>
+        Write("proc/meminfo", "MemTotal:  2048000 kB\nMemFree:  1 kB\nMemAvailable:  1024000 kB");
+
+    [Fact]
+    public void Without_a_cgroup_the_machine_decides()
+    {
+        using var free = new FreeMemory(_root);
+        Assert.Equal((900 * Mib, 2000 * Mib), (free.Measure(), free.Limit));
+    }
+
+    [Theory]
+    [InlineData("0::/jobs/one", "jobs", "memory.max", "memory.current", "")]
+    [InlineData("0::/jobs/one", "jobs/one", "memory.max", "memory.current", "")]
+    [InlineData("0::/of/the/host", "", "memory.max", "memory.current", "")]
+    [InlineData("5:cpu:/x\n4:memory:/one", "memory/one", "memory.limit_in_bytes", "memory.usage_in_bytes", "total_")]
+    public void A_limit_of_the_group_or_an_ancestor_is_followed_as_it_changes(
+        string membership,
+        string group,
+        string limit,
+        string usage,
+        string prefix
+    )
+    {
+        Write("proc/self/cgroup", membership);
+        group = Path.Join("sys/fs/cgroup", group);
+        Write($"{group}/{limit}", $"{200 * Mib}");
+        Write($"{group}/{usage}", $"{100 * Mib}");
+        Write($"{group}/memory.stat", $"anon 1\n{prefix}inactive_file {20 * Mib}");
+        using var free = new FreeMemory(_root);
+        Assert.Equal((110 * Mib, 200 * Mib), (free.Measure(), free.Limit));
+        Write($"{group}/{limit}", $"{80 * Mib}");
+        Assert.Equal(-4 * Mib, free.Measure());
+        Write($"{group}/{limit}", "max");
+        Assert.Equal(900 * Mib, free.Measure());
+    }
+
+    [Fact]
+    public void The_soft_limit_of_cgroup_v2_counts_and_each_kill_is_reported_once()
+    {
+        Write("proc/self/cgroup", "0::/");
+        Write("sys/fs/cgroup/memory.max", "max");
+        Write("sys/fs/cgroup/memory.high", $"{200 * Mib}");
+        Write("sys/fs/cgroup/memory.events", "oom 1\noom_kill 1");
+        using var free = new FreeMemory(_root);
+        Assert.Equal((190 * Mib, false), (free.Measure(), free.TakeKills()));
+        Write("sys/fs/cgroup/memory.events", "oom 2\noom_kill 2");
+        Assert.Equal((true, false), (free.TakeKills(), free.TakeKills()));
+    }
+
+    public void Dispose() => Directory.Delete(_root, recursive: true);
+
+    private void Write(string file, string text)
+    {
+        string path = Path.Join(_root, file);
+        Directory.CreateDirectory(Path.GetDirectoryName(path)!);
+        File.WriteAllText(path, text + "\n");
+    }
+}

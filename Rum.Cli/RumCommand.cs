@@ -2,7 +2,9 @@ using System.CommandLine;
 using Rum.Cli.Agent;
 using Rum.Cli.Commands;
 using Rum.Cli.Demo;
+using Rum.Cli.Disks;
 using Rum.Cli.Doctor;
+using Rum.Cli.Files;
 using Rum.Cli.Kubernetes;
 using Rum.Cli.Output;
 using Rum.Cli.Snapshots;
@@ -48,7 +50,10 @@ internal static class RumCommand
             SegmentCommands.Build(),
             SessionCommands.Build(),
             SnapshotCommands.Build(),
+            FileCommands.Build(),
             RunCommand.Build(),
+            DiskCommands.Build(),
+            SwapCommands.Build(),
             DemoCommand.Build(),
             BenchCommands.Build(),
             DpdkCommands.Build(),

@@ -5,9 +5,9 @@ namespace Rum.Sqlite;
 
 /// <summary>
 /// SQLite databases in a directory on remote memory: while it is registered, connections with <c>Data
-/// Source=app.db;Vfs=rum</c> use its files. A transaction that was committed with <c>PRAGMA synchronous=FULL</c> is on
-/// the silos, and there after any crash. Many connections of this process can be open, also with a write-ahead log;
-/// other processes can't write the directory meanwhile. SQLite's temporary files stay on this machine.
+/// Source=app.db;Vfs=rum</c> use its files. A committed transaction is on the silos, and outlives this process. Many
+/// connections of this process can be open, also with a write-ahead log. A directory that is open read-only gives
+/// SQLITE_BUSY while another process has it open for writing. SQLite's temporary files stay on this machine.
 /// </summary>
 public sealed class RumSqlite : IDisposable
 {

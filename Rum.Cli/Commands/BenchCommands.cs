@@ -202,16 +202,19 @@ internal static partial class BenchCommands
         var mib = new Option<int>("--mib") { Description = "Remote memory, MiB", DefaultValueFactory = _ => 64 };
         var cache = new Option<int>("--cache-mib") { Description = "Local cache, MiB", DefaultValueFactory = _ => 8 };
         Option<string> peers = PeersOption();
-        foreach (Option option in new Option[] { machines, mib, cache, peers })
+        var dictionary = new Option<bool>("--dictionary") { Description = "Measure RumDictionary, with fixed sizes" };
+        foreach (Option option in new Option[] { machines, mib, cache, dictionary, peers })
             command.Options.Add(option);
         command.SetAction(
             (parsed, _) =>
-                ClientCalls.RunAsync(
-                    parsed.GetValue(machines)!,
-                    parsed.GetValue(mib),
-                    parsed.GetValue(cache),
-                    parsed.GetValue(peers)!
-                )
+                parsed.GetValue(dictionary)
+                    ? DictionaryCalls.RunAsync(parsed.GetValue(machines)!, parsed.GetValue(peers)!)
+                    : ClientCalls.RunAsync(
+                        parsed.GetValue(machines)!,
+                        parsed.GetValue(mib),
+                        parsed.GetValue(cache),
+                        parsed.GetValue(peers)!
+                    )
         );
         return command;
     }

@@ -9,8 +9,8 @@ internal sealed class FileHandle(OpenFiles files, SharedFile file, bool deleteOn
     /// <summary>What all connections share.</summary>
     public SharedFile File => file;
 
-    /// <summary>Which of this connection's writes commit.</summary>
-    public CommitWrites Commits { get; } = new(file.Name);
+    /// <summary>Takes this connection's writes.</summary>
+    public CommitWrites Commits { get; } = new(file);
 
     /// <summary>Whether it goes with its last connection.</summary>
     public bool DeleteOnClose => deleteOnClose;

@@ -1,7 +1,7 @@
 namespace Rum.Sqlite.Files;
 
 /// <summary>Who of this process has a database file locked, and how. The directory keeps other processes out.</summary>
-internal sealed class FileLocks
+internal sealed class FileLocks(IStoredFile stored)
 {
     private readonly Lock _gate = new();
     private int _readers;
@@ -30,6 +30,8 @@ internal sealed class FileLocks
             {
                 if (_writer is { Level: >= LockLevel.Pending })
                     return false;
+                if (_readers == 0)
+                    stored.BeginReading();
                 _readers++;
                 handle.Level = LockLevel.Shared;
                 return true;

@@ -8,11 +8,15 @@ internal sealed class GatheredWrites
     /// <summary>The most bytes that are kept.</summary>
     public const int BytesMax = 1 << 20;
 
-    private const int PiecesMax = 256;
+    private const int PiecesMax = 256,
+        PageBytes = 4096;
 
     private readonly List<WrittenPiece> _pieces = [];
     private byte[] _buffer = [];
     private int _bytes;
+
+    /// <summary>Whether they go page by page, in the order in which they came.</summary>
+    public bool IsInOrder { get; set; }
 
     /// <summary>Whether there are none.</summary>
     public bool IsEmpty => _pieces.Count == 0;
@@ -79,8 +83,23 @@ internal sealed class GatheredWrites
     {
         if (IsEmpty)
             return;
-        file.Write(System.Runtime.InteropServices.CollectionsMarshal.AsSpan(_pieces), _buffer);
+        if (IsInOrder)
+        {
+            foreach (WrittenPiece piece in _pieces)
+                SendByPages(file, piece);
+        }
+        else
+            file.Write(System.Runtime.InteropServices.CollectionsMarshal.AsSpan(_pieces), _buffer);
         _pieces.Clear();
         _bytes = 0;
+    }
+
+    private void SendByPages(IStoredFile file, WrittenPiece piece)
+    {
+        for (int done = 0, bytes; done < piece.Bytes; done += bytes)
+        {
+            bytes = Math.Min(piece.Bytes - done, PageBytes - (int)((piece.Offset + done) % PageBytes));
+            file.Write(piece.Offset + done, _buffer.AsSpan(piece.Start + done, bytes));
+        }
     }
 }

@@ -19,6 +19,9 @@ internal interface IStoredFile : IDisposable
     /// <summary>Bytes; after a crash those up to the last that isn't zero, but no fewer than were flushed.</summary>
     long Length { get; }
 
+    /// <summary>A transaction begins while no other is open, so it may see what another process has written.</summary>
+    void BeginReading() { }
+
     /// <summary>Returns how many bytes, fewer only at the end.</summary>
     int Read(long offset, Span<byte> to);
 

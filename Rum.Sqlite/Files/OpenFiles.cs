@@ -53,8 +53,8 @@ internal sealed class OpenFiles(IStoredFiles stored)
             SharedFile file = handle.File;
             if (--file.Opens > 0)
                 return;
-            _open.Remove(file.Name);
-            DatabaseOf(file.Name)?.Journal = null;
+            if (!file.IsDeleted)
+                Forget(file.Name);
             try
             {
                 file.Dispose();
@@ -68,7 +68,21 @@ internal sealed class OpenFiles(IStoredFiles stored)
     }
 
     /// <summary>False: there was none.</summary>
-    public bool Delete(string name) => stored.Delete(name);
+    public bool Delete(string name)
+    {
+        lock (_open)
+        {
+            Forget(name)?.IsDeleted = true;
+            return stored.Delete(name);
+        }
+    }
+
+    private SharedFile? Forget(string name)
+    {
+        DatabaseOf(name)?.Journal = null;
+        _open.Remove(name, out SharedFile? file);
+        return file;
+    }
 
     private SharedFile? DatabaseOf(string journal) =>
         journal.EndsWith(CommitWrites.JournalSuffix, StringComparison.Ordinal)

@@ -20,8 +20,17 @@ internal sealed class SharedFile(string name, IStoredFile stored) : IDisposable
     /// <summary>Its rollback journal while that is open. The journal is stored before this file changes.</summary>
     public SharedFile? Journal { get; set; }
 
+    /// <summary>Whether a crash must leave a prefix of what was written.</summary>
+    public bool IsInOrder
+    {
+        set => _gathered.IsInOrder = value;
+    }
+
+    /// <summary>Whether it is deleted. A reader may still look at a journal that a writer's rollback deletes.</summary>
+    public bool IsDeleted { get; set; }
+
     /// <summary>Locks of the whole file.</summary>
-    public FileLocks Locks { get; } = new();
+    public FileLocks Locks { get; } = new(stored);
 
     /// <summary>The index of its write-ahead log.</summary>
     public LogIndex Index { get; } = new();
@@ -39,12 +48,19 @@ internal sealed class SharedFile(string name, IStoredFile stored) : IDisposable
     /// <summary>Returns how many bytes, fewer only at the end.</summary>
     public int Read(long offset, Span<byte> to)
     {
-        lock (_gate)
+        try
         {
-            if (_gathered.Has(offset, to.Length))
-                _gathered.Send(stored);
+            lock (_gate)
+            {
+                if (_gathered.Has(offset, to.Length))
+                    _gathered.Send(stored);
+            }
+            return stored.Read(offset, to);
         }
-        return stored.Read(offset, to);
+        catch (SegmentNotFoundException) when (IsDeleted)
+        {
+            return 0;
+        }
     }
 
     /// <summary>Writes; it is safe after <see cref="Sync"/>.</summary>
@@ -93,7 +109,10 @@ internal sealed class SharedFile(string name, IStoredFile stored) : IDisposable
         try
         {
             lock (_gate)
-                _gathered.Send(stored);
+            {
+                if (!IsDeleted)
+                    _gathered.Send(stored);
+            }
         }
         finally
         {

@@ -11,7 +11,9 @@ internal sealed class SiloFiles(RumDirectory directory) : IStoredFiles
     {
         try
         {
-            return new SiloFile(directory.OpenFileAsync(name, create).AsTask().GetAwaiter().GetResult());
+            long token = directory.LastToken();
+            var file = new SiloFile(directory.OpenFileAsync(name, create).AsTask().GetAwaiter().GetResult());
+            return directory.Access == RumAccess.Write ? file : new ReadOnlyFile(file, directory, token);
         }
         catch (SegmentNotFoundException)
         {

@@ -45,7 +45,12 @@ internal static unsafe class FileMethods
     public static int Failed(OpenFiles files, Exception error, int code)
     {
         files.LastFailure = error;
-        return error is OutOfRemoteMemoryException ? Full : code;
+        return error switch
+        {
+            OutOfRemoteMemoryException => Full,
+            SegmentBusyException => Busy,
+            _ => code,
+        };
     }
 
     private static FileHandle HandleOf(OpenFile* file) => (FileHandle)GCHandle.FromIntPtr(file->Handle).Target!;
@@ -98,11 +103,7 @@ internal static unsafe class FileMethods
         FileHandle handle = HandleOf(file);
         try
         {
-            var all = new ReadOnlySpan<byte>(from, bytes);
-            bool commits = handle.Commits.IsCommit(offset, all);
-            handle.File.Write(offset, all);
-            if (commits)
-                handle.File.Sync();
+            handle.Commits.Write(offset, new ReadOnlySpan<byte>(from, bytes));
             return Ok;
         }
         catch (Exception e)
@@ -161,7 +162,14 @@ internal static unsafe class FileMethods
     private static int Lock(OpenFile* file, int level)
     {
         FileHandle handle = HandleOf(file);
-        return handle.File.Locks.TryLock(handle, (LockLevel)level) ? Ok : Busy;
+        try
+        {
+            return handle.File.Locks.TryLock(handle, (LockLevel)level) ? Ok : Busy;
+        }
+        catch (Exception e)
+        {
+            return Failed(handle.Files, e, IoError);
+        }
     }
 
     [UnmanagedCallersOnly]

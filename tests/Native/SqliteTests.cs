@@ -1,15 +1,11 @@
 namespace Rum.Native.Tests;
 
-/// <summary>SQLite's extension (sqlite/rum.c) in Debian's sqlite3.</summary>
+/// <summary>SQLite's extension (sqlite/) in Debian's sqlite3 and Python.</summary>
 public sealed class SqliteTests(NativePrograms programs) : IClassFixture<NativePrograms>
 {
     [Fact]
     public void The_sqlite3_shell_keeps_databases_in_the_silos()
     {
-        Needs.Installed(
-            File.Exists("/usr/bin/sqlite3") && File.Exists("/usr/include/sqlite3ext.h"),
-            "sqlite3 or libsqlite3-dev"
-        );
         (_, string output) = programs.RunScript("sqlite-files", programs.CompileSqlite());
         Assert.Equal("wal\n20000\nis open for writing by\n20000|4000000\nok\ndelete\n5\n", output);
     }
@@ -17,11 +13,27 @@ public sealed class SqliteTests(NativePrograms programs) : IClassFixture<NativeP
     [Fact]
     public void A_killed_program_loses_no_commit_whatever_synchronous_is()
     {
-        Needs.Installed(
-            File.Exists("/usr/bin/sqlite3") && File.Exists("/usr/include/sqlite3ext.h"),
-            "sqlite3 or libsqlite3-dev"
-        );
         (_, string output) = programs.RunScript("sqlite-killed", programs.CompileSqlite());
         Assert.Equal("ok 50\nok 50\nok 50\nok 50\n", output);
+    }
+
+    [Fact]
+    public void A_kill_at_a_random_moment_leaves_what_it_would_on_a_local_file() =>
+        Assert.Equal("12 settings keep their commits\n", Try("kills", $"{Soak.Or(1, 8)}"));
+
+    [Theory]
+    [InlineData("wal")]
+    [InlineData("delete")]
+    public void Connections_of_one_process_see_whole_transactions(string journal) =>
+        Assert.Equal("ok\n", Try("connections", journal));
+
+    [Fact]
+    public void Another_process_finds_the_database_busy_until_its_writer_is_gone() =>
+        Assert.Equal("SQLITE_BUSY\nSQLITE_BUSY\nSQLITE_BUSY\nTrue\n", Try("other_process"));
+
+    private string Try(params string[] trial)
+    {
+        Needs.Installed(File.Exists("/usr/bin/python3"), "python3");
+        return programs.RunPython("sqlite_trials", [programs.CompileSqlite(), .. trial]).Output;
     }
 }

@@ -21,6 +21,10 @@ public sealed class PowerCutTests
     [InlineData("delete", "synchronous=OFF; PRAGMA cache_size=1")]
     [InlineData("truncate", "synchronous=OFF")]
     [InlineData("delete", "synchronous=OFF; PRAGMA locking_mode=EXCLUSIVE")]
+    [InlineData("wal", "synchronous=OFF")]
+    [InlineData("persist", "synchronous=OFF; PRAGMA cache_size=1")]
+    [InlineData("persist", "synchronous=NORMAL; PRAGMA page_size=16384")]
+    [InlineData("delete", "synchronous=OFF; PRAGMA page_size=16384")]
     public void A_cut_anywhere_leaves_the_last_commit(string journal, string settings)
     {
         Run run = Work(journal, seed: 7, transactions: Soak.Or(25, 300), settings);

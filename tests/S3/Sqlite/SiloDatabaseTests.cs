@@ -1,4 +1,7 @@
 using Microsoft.Data.Sqlite;
+using Rum.Core;
+using Rum.Core.Council;
+using Rum.Silo.Council;
 using Rum.Sqlite;
 
 namespace Rum.Tests.Sqlite;
@@ -44,6 +47,56 @@ public sealed class SiloDatabaseTests
             Assert.Equal("ok", Ask(writer, "PRAGMA integrity_check"));
             Assert.Null(sqlite.LastFailure);
         }
+    }
+
+    [Fact]
+    public async Task A_read_only_directory_is_busy_for_a_transaction_that_meets_a_writer()
+    {
+        const int Busy = 5;
+        using var cluster = new TestCluster(1);
+        using var local = new TemporaryDirectory();
+        await cluster.StartAllAsync();
+        string file = local.File("app.db");
+        await using (var first = new SqliteConnection($"Data Source={file};Pooling=False"))
+        {
+            first.Open();
+            Ask(first, "CREATE TABLE t AS SELECT 1 AS a; CREATE TABLE u AS SELECT 2 AS a");
+        }
+        await WriteAsync("app.db");
+        await using RumClient client = await RumClient.ConnectAsync(
+            new RumClientOptions { Machines = cluster.Machines, CacheBytes = RumClientOptions.MinCacheBytes }
+        );
+        await using RumDirectory directory = await client.OpenDirectoryAsync("databases", RumAccess.Read);
+        using RumSqlite sqlite = RumSqlite.Register(directory);
+        await using SqliteConnection reader = Open();
+        reader.DefaultTimeout = 1;
+        Assert.Equal(1L, Ask(reader, "BEGIN; SELECT a FROM t"));
+
+        await WriteAsync("other.db");
+        Assert.Equal(Busy, Assert.Throws<SqliteException>(() => Ask(reader, "SELECT a FROM u")).SqliteErrorCode);
+        Assert.Equal(2L, Ask(reader, "ROLLBACK; SELECT a FROM u"));
+
+        using RemoteCouncil council = cluster.Council();
+        SessionId writer = await TestCluster.OpenSessionAsync(council, leaseMs: 60_000);
+        var open = new Open(writer, SegmentKey.FromDirectory("databases").Value, OpenMode.Write);
+        await TestCluster.DecideAsync(council, new RequestId(writer, 0, 1), open);
+        Assert.Equal(Busy, Assert.Throws<SqliteException>(() => Ask(reader, "SELECT a FROM u")).SqliteErrorCode);
+        Assert.Contains("is open for writing", sqlite.LastFailure?.Message);
+
+        async Task WriteAsync(string name) =>
+            Assert.Equal(
+                0,
+                (
+                    await RumProcess.RunAsync(
+                        "file",
+                        "cp",
+                        file,
+                        $"rum:databases/{name}",
+                        "--machines",
+                        cluster.Machines
+                    )
+                ).Exit
+            );
     }
 
     private static int Read(CancellationToken ended)

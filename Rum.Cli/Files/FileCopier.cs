@@ -1,0 +1,165 @@
+using Microsoft.Win32.SafeHandles;
+using Rum.Core;
+using Rum.Silo.Snapshots.Files;
+
+namespace Rum.Cli.Files;
+
+/// <summary>
+/// Copies a file to or from the silos. The journal or write-ahead log of an SQLite database goes with it, because it
+/// holds committed data, and one that the destination had would damage the copy.
+/// </summary>
+internal sealed class FileCopier(RumClient client, ByteProgress progress, bool replaces, CancellationToken stop)
+{
+    private const int ChunkBytes = 1 << 20,
+        BrokenPipe = 32;
+
+    private readonly byte[] _buffer = GC.AllocateUninitializedArray<byte>(ChunkBytes, pinned: true);
+
+    /// <summary>A copy that fails leaves no file under the name.</summary>
+    public async Task CopyInAsync(string from, RemotePath to)
+    {
+        await using FileStream main = OpenLocal(from);
+        await using RumDirectory directory = await client.OpenDirectoryAsync(to.Directory, cancellationToken: stop);
+        if (!replaces && Has(directory, to.File))
+            throw Exists(to.ToString());
+        int read = await main.ReadAtLeastAsync(_buffer.AsMemory(0, Layout.PageSize), Layout.PageSize, false, stop);
+        byte[] head = _buffer[..read];
+        string[] logs = LogsOf(head);
+        progress.Begin("copied", main.CanSeek ? main.Length : 0);
+        await DeleteAsync();
+        try
+        {
+            await using RumFile file = await directory.OpenFileAsync(to.File, cancellationToken: stop);
+            await SendAsync(main, file, head.Length);
+            foreach (string log in logs.Where(log => File.Exists(from + log)))
+            {
+                await using FileStream source = OpenLocal(from + log);
+                await using RumFile target = await directory.OpenFileAsync(to.File + log, cancellationToken: stop);
+                await SendAsync(source, target, 0);
+            }
+            // Last, so that a copy that is killed does not pass for a database.
+            await file.WriteAsync(0, head, stop);
+            await file.FlushAsync(stop);
+        }
+        catch (Exception e) when (e is IOException or OperationCanceledException)
+        {
+            await DeleteAsync();
+            throw;
+        }
+
+        async Task DeleteAsync()
+        {
+            foreach (string suffix in logs.Prepend(""))
+                await directory.DeleteFileAsync(to.File + suffix, CancellationToken.None);
+        }
+    }
+
+    /// <summary>A copy that fails changes nothing.</summary>
+    public async Task CopyOutAsync(RemotePath from, string to)
+    {
+        if (!replaces && Path.Exists(to))
+            throw Exists(to);
+        if (Path.GetDirectoryName(Path.GetFullPath(to)) is var place && !Directory.Exists(place))
+            throw new IOException($"the local directory {place} does not exist");
+        await using RumDirectory directory = await client.OpenDirectoryAsync(
+            from.Directory,
+            RumAccess.Read,
+            null,
+            stop
+        );
+        long token = directory.LastToken();
+        await using RumFile main = await directory.OpenFileAsync(from.File, create: false, stop);
+        string[] logs = await LogsOfAsync(main),
+            suffixes = [.. logs.Where(log => Has(directory, from.File + log)), ""];
+        string temporary = $"{to}.{Environment.ProcessId}.part";
+        progress.Begin("copied", main.Length);
+        try
+        {
+            foreach (string suffix in suffixes)
+            {
+                await using RumFile source = await directory.OpenFileAsync(from.File + suffix, create: false, stop);
+                await using var target = new FileStream(temporary + suffix, FileMode.CreateNew, FileAccess.Write);
+                await ReceiveAsync(source, target);
+                target.Flush(flushToDisk: true);
+            }
+            if (directory.LastToken() != token)
+                throw new IOException($"the directory '{from.Directory}' was written during the copy; copy it again");
+            foreach (string log in logs)
+                File.Delete(to + log);
+            foreach (string suffix in suffixes)
+                File.Move(temporary + suffix, to + suffix, overwrite: true);
+        }
+        finally
+        {
+            foreach (string left in suffixes.Select(suffix => temporary + suffix).Where(File.Exists))
+                File.Delete(left);
+        }
+    }
+
+    /// <summary>Writes a file to standard output, also while it is being written.</summary>
+    public async Task PrintAsync(RemotePath from)
+    {
+        await using RumDirectory directory = await client.OpenDirectoryAsync(
+            from.Directory,
+            RumAccess.Read,
+            null,
+            stop
+        );
+        await using RumFile file = await directory.OpenFileAsync(from.File, create: false, stop);
+        progress.Begin("read", file.Length);
+        // Not the console's stream, which ignores a closed pipe.
+        await using var output = new FileStream(new SafeFileHandle(1, ownsHandle: false), FileAccess.Write, 0);
+        try
+        {
+            await ReceiveAsync(file, output);
+            // The stream keeps its own offset. Asking for the handle stores that, for the next writer of the file.
+            _ = output.SafeFileHandle;
+        }
+        catch (IOException e) when (e.HResult == BrokenPipe)
+        {
+            // The reader, such as head, has all that it wants.
+        }
+    }
+
+    /// <summary>The suffixes of a file's journal and log; none unless it is a database.</summary>
+    public static async Task<string[]> LogsOfAsync(RumFile file)
+    {
+        byte[] head = new byte[Layout.PageSize];
+        await file.ReadAsync(0, head);
+        return LogsOf(head);
+    }
+
+    private static string[] LogsOf(byte[] head) =>
+        head.AsSpan().StartsWith("SQLite format 3\0"u8) ? ["-wal", "-journal"] : [];
+
+    private static bool Has(RumDirectory directory, string name) =>
+        directory.ListFiles(name).Any(file => file.Name == name);
+
+    private static IOException Exists(string name) => new($"{name} exists; add --force to replace it");
+
+    private static FileStream OpenLocal(string path) =>
+        Directory.Exists(path) ? throw new IOException($"{path} is a directory; copy its files one by one")
+        : path == "-" ? new(new SafeFileHandle(0, ownsHandle: false), FileAccess.Read, 0)
+        : new(path, FileMode.Open, FileAccess.Read, FileShare.ReadWrite, 0);
+
+    private async Task SendAsync(FileStream from, RumFile to, long offset)
+    {
+        progress.Add(offset);
+        for (int read; (read = await from.ReadAtLeastAsync(_buffer, ChunkBytes, false, stop)) > 0; offset += read)
+        {
+            await to.WriteAsync(offset, _buffer.AsMemory(0, read), stop);
+            progress.Add(read);
+        }
+        await to.FlushAsync(stop);
+    }
+
+    private async Task ReceiveAsync(RumFile from, FileStream to)
+    {
+        long offset = 0;
+        for (int read; (read = await from.ReadAsync(offset, _buffer, stop)) > 0; offset += read)
+        {
+            await to.WriteAsync(_buffer.AsMemory(0, read), stop);
+            progress.Add(read);
+        }
+    }
+}

@@ -117,7 +117,8 @@ internal sealed class CommandGateway : IControlSink, IAsyncDisposable
 
     private async Task<CouncilAnswer?> TryGrainsAsync(CommandRequest command)
     {
-        if (Environment.TickCount64 < Volatile.Read(ref _bypassUntilMs))
+        // Cloning has no grain call.
+        if (command.Command is CloneCommand || Environment.TickCount64 < Volatile.Read(ref _bypassUntilMs))
             return null;
         using var patience = CancellationTokenSource.CreateLinkedTokenSource(_stop.Token);
         patience.CancelAfter(GrainPatience);

@@ -52,6 +52,8 @@ internal sealed class CouncilAsker(SiloAddresses silos) : IDisposable
         CancellationToken cancellation
     )
     {
+        // A development silo may come back with another key.
+        ProcessKeys.Watch?.TryReload(out _);
         _client ??= new ControlClient(
             ProcessKeys.Seal(UdpDriver.Toward(silos.Current)),
             [.. silos.Current.Select(UdpPeer.From)],

@@ -6,6 +6,7 @@ using Rum.Core.Configuration;
 using Rum.Core.Council;
 using Rum.FastPath.Keys;
 using Rum.FastPath.Linux;
+using Rum.Session;
 
 namespace Rum;
 
@@ -21,7 +22,9 @@ internal sealed class CouncilGateways : IGatewayListProvider, IDisposable
     public CouncilGateways(IOptions<RumClientOptions> options)
     {
         _options = options.Value;
-        _silos = ReadSilos(_options.Machines ?? Environment.GetEnvironmentVariable("RUM_MACHINES"));
+        SupportedPlatform.Require("UseRumClustering");
+        using var machines = new MachinesPath(_options);
+        _silos = ReadSilos(machines.Path ?? Environment.GetEnvironmentVariable("RUM_MACHINES"));
         _council = new CouncilAsker(_silos);
     }
 

@@ -56,6 +56,7 @@ public sealed class OrleansControlPlane : IRumControlPlane
         CancellationToken cancellationToken = default
     )
     {
+        SupportedPlatform.Require("Remote memory");
         await _gate.WaitAsync(cancellationToken).ConfigureAwait(false);
         try
         {
@@ -79,6 +80,7 @@ public sealed class OrleansControlPlane : IRumControlPlane
             return options with
             {
                 Machines = _usesCouncilGateways ? options.Machines : Path.Combine(_directory!, "machines.csv"),
+                Silos = _usesCouncilGateways ? options.Silos : null,
                 Commands = gateway?.Address.ToString(),
             };
         }

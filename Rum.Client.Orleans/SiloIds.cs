@@ -58,6 +58,9 @@ internal sealed class SiloIds(IOptions<StaticGatewayListProviderOptions> gateway
 
     private bool IsRum()
     {
+        // Elsewhere the silos cannot be asked, and a program sets its ClusterId itself.
+        if (!SupportedPlatform.IsCurrent)
+            return false;
         // Silos with keys are silent to who has none, and this program may have its own from its options alone.
         IPEndPoint[] silos = SilosOfGateways(gateways.Value.Gateways);
         ProcessKeys.Use(ClientKey.FileOf(client.Value, silos));

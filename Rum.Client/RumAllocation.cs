@@ -1,3 +1,4 @@
+using System.Collections.ObjectModel;
 using Rum.Core;
 
 namespace Rum;
@@ -7,7 +8,7 @@ namespace Rum;
 /// </summary>
 public readonly record struct RumAllocation
 {
-    private readonly ushort[]? _silos;
+    private readonly ReadOnlyCollection<ushort>? _silos;
 
     /// <summary>
     /// The key under which it stays until it is deleted; the zero key: anonymous, freed when it is disposed or the
@@ -28,15 +29,16 @@ public readonly record struct RumAllocation
     /// <exception cref="ArgumentException">More than 5, or a silo 0.</exception>
     public IReadOnlyList<ushort> Silos
     {
-        get => _silos ?? [];
+        get => _silos ?? (IReadOnlyList<ushort>)[];
         init
         {
+            ArgumentNullException.ThrowIfNull(value);
             if (value.Count > SiloSet.Max || value.Contains((ushort)0))
                 throw new ArgumentException(
                     $"an allocation can name at most {SiloSet.Max} silos, whose numbers start at 1.",
                     nameof(value)
                 );
-            _silos = [.. value];
+            _silos = Array.AsReadOnly(value.ToArray());
         }
     }
 
@@ -60,6 +62,15 @@ public readonly record struct RumAllocation
 
     /// <summary>A named segment; the name is hashed to its key.</summary>
     public static RumAllocation Named(string name) => new() { Key = SegmentKey.FromName(name) };
+
+    /// <summary>Compares all properties, and <see cref="Silos"/> by its elements.</summary>
+    public bool Equals(RumAllocation other) =>
+        (Key, Silo, Sparse, Copies, AcrossRacks)
+            == (other.Key, other.Silo, other.Sparse, other.Copies, other.AcrossRacks)
+        && Silos.SequenceEqual(other.Silos);
+
+    /// <inheritdoc/>
+    public override int GetHashCode() => HashCode.Combine(Key, SiloAt(0), Sparse, Copies, AcrossRacks);
 
     internal ushort SiloAt(int index) =>
         Silos.Count > 0 ? (index < Silos.Count ? Silos[index] : (ushort)0)

@@ -1,4 +1,3 @@
-using System.Diagnostics;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Logging.Abstractions;
 using Rum.Core;
@@ -21,41 +20,34 @@ namespace Rum;
 /// </remarks>
 public sealed class RumClient : IAsyncDisposable
 {
-    private readonly NativeSession _session;
-    private readonly ILogger _logger;
-    private readonly CancellationTokenRegistration _lostRegistration;
-    private readonly HashSet<RumSegment> _segments = [];
-    private readonly HashSet<RumDirectory> _directories = [];
-    private int _disposed;
+    // How long a call that met the end of its session waits for the client to notice it too.
+    private static readonly TimeSpan LossPatience = TimeSpan.FromSeconds(2);
 
-    private RumClient(NativeSession session, RumClientOptions options, ILogger logger)
-    {
-        _session = session;
-        _logger = logger;
-        Options = options;
-        _lostRegistration = session.Lost.UnsafeRegister(
-            static state => RumClientLog.SessionLost((ILogger)state!),
-            logger
-        );
-        RumClientMetrics.Started();
-    }
+    private readonly ClientSession _first;
+    private readonly SessionKeeper? _keeper;
+    private readonly ILogger _logger;
+    private readonly Disposal _disposal = new();
+
+    internal RumClient(ClientSession first, ILogger logger, SessionKeeper? keeper = null) =>
+        (_first, _logger, _keeper) = (first, logger, keeper);
 
     /// <summary>The settings it was made with.</summary>
-    public RumClientOptions Options { get; }
+    public RumClientOptions Options => Session.Options;
 
     /// <summary>
-    /// Cancelled when the silos ended the session because its heartbeats stopped for the lease: anonymous memory is
-    /// freed, every page is unmapped and each further call throws <see cref="SessionExpiredException"/>.
+    /// Cancelled when the silos ended the session because they restarted or its heartbeats stopped for the lease:
+    /// anonymous memory is freed, every page is unmapped and each further call throws
+    /// <see cref="SessionExpiredException"/>. A client of <c>AddRumClient</c> then reconnects by itself: only what it
+    /// had opened keeps throwing, and this property returns the new session's token.
     /// </summary>
-    public CancellationToken SessionLost => _session.Lost;
+    public CancellationToken SessionLost => Session.Native.Lost;
 
     /// <summary>Whether it can be used: neither disposed nor its session lost.</summary>
-    public bool IsConnected => Volatile.Read(ref _disposed) == 0 && !SessionLost.IsCancellationRequested;
+    public bool IsConnected => !_disposal.HasBegun && !Session.IsLost;
 
-    internal WaitThreads Waiters => _session.Waiters;
+    internal WaitThreads Waiters => Session.Waiters;
 
-    /// <summary>Calls of the control plane that are under way: the session ends only after them.</summary>
-    internal UseGate UnderWay { get; } = new();
+    private ClientSession Session => _keeper?.Current ?? _first;
 
     /// <summary>Connects to the silos, or shares the session that this process has.</summary>
     /// <param name="options">Null: the environment's settings, else the local dev silo.</param>
@@ -65,6 +57,7 @@ public sealed class RumClient : IAsyncDisposable
     /// settings.</exception>
     /// <exception cref="UserfaultfdUnavailableException">This machine doesn't permit user-space page
     /// faults.</exception>
+    /// <exception cref="PlatformNotSupportedException">This is not x86-64 Linux.</exception>
     public static ValueTask<RumClient> ConnectAsync(
         RumClientOptions? options = null,
         CancellationToken cancellationToken = default
@@ -77,40 +70,11 @@ public sealed class RumClient : IAsyncDisposable
         CancellationToken cancellationToken = default
     )
     {
-        cancellationToken.ThrowIfCancellationRequested();
-        // A copy: whoever made the options may change them.
-        RumClientOptions settings = (options ?? new RumClientOptions()) with { };
         logger ??= NullLogger.Instance;
-        using RumOperation operation = RumOperation.Start("connect");
-        Task<NativeSession> connecting = Task.Factory.StartNew(
-            static state => NativeSession.Acquire((RumClientOptions)state!),
-            settings,
-            CancellationToken.None,
-            TaskCreationOptions.LongRunning,
-            TaskScheduler.Default
+        return new(
+            await ClientSession.OpenAsync(options ?? new(), null, logger, cancellationToken).ConfigureAwait(false),
+            logger
         );
-        try
-        {
-            NativeSession session = await connecting.WaitAsync(cancellationToken).ConfigureAwait(false);
-            RumClientLog.Connected(logger, settings.Machines ?? "local dev silo");
-            return new RumClient(session, settings, logger);
-        }
-        catch (OperationCanceledException)
-        {
-            _ = connecting.ContinueWith(
-                static late => late.Result.Release(),
-                CancellationToken.None,
-                TaskContinuationOptions.OnlyOnRanToCompletion,
-                TaskScheduler.Default
-            );
-            throw;
-        }
-        catch (Exception failure)
-        {
-            operation.Failed(failure);
-            RumClientLog.ConnectFailed(logger, failure.Message);
-            throw;
-        }
     }
 
     /// <summary>
@@ -131,16 +95,13 @@ public sealed class RumClient : IAsyncDisposable
     {
         ArgumentOutOfRangeException.ThrowIfLessThan(bytes, 1);
         ArgumentOutOfRangeException.ThrowIfGreaterThan(bytes, Layout.MaxSegmentSize);
-        NativeSegment mapped = default;
-        await ControlAsync(
-                "allocate",
-                () => Calls.Allocate(bytes, allocation, out mapped),
-                () => Abandon(mapped.Address, allocation.Key),
+        RumSegment segment = await CallAsync(
+                session => RumSegment.AllocateAsync(session, bytes, allocation, cancellationToken),
                 cancellationToken
             )
             .ConfigureAwait(false);
-        RumClientLog.Allocated(_logger, bytes, mapped.Id);
-        return Add(new RumSegment(this, mapped, allocation.Key, RumAccess.Write));
+        RumClientLog.Allocated(_logger, bytes, segment.Id.Value);
+        return segment;
     }
 
     /// <summary>Opens a named segment.</summary>
@@ -154,16 +115,13 @@ public sealed class RumClient : IAsyncDisposable
     {
         if (key.IsAnonymous)
             throw new ArgumentException("A segment key must not be zero.", nameof(key));
-        NativeSegment mapped = default;
-        await ControlAsync(
-                "open",
-                () => Calls.Open(key, access, out mapped),
-                () => _ = LibRum.rum_close(mapped.Address),
+        RumSegment segment = await CallAsync(
+                session => RumSegment.OpenAsync(session, key, access, cancellationToken),
                 cancellationToken
             )
             .ConfigureAwait(false);
-        RumClientLog.Opened(_logger, key, access, mapped.Id);
-        return Add(new RumSegment(this, mapped, key, access));
+        RumClientLog.Opened(_logger, key, access, segment.Id.Value);
+        return segment;
     }
 
     /// <summary>Opens the segment of a name.</summary>
@@ -179,24 +137,17 @@ public sealed class RumClient : IAsyncDisposable
     {
         if (key.IsAnonymous)
             throw new ArgumentException("A segment key must not be zero.", nameof(key));
-        lock (_segments)
-        {
-            if (_segments.Any(segment => segment.Key == key))
-                throw RumErrors.Create(
-                    RumError.SegmentBusy,
-                    $"This client has the segment {key} open. Dispose it first."
-                );
-        }
-
-        try
-        {
-            await ControlAsync("delete", () => Calls.Delete(key), null, cancellationToken).ConfigureAwait(false);
-            return true;
-        }
-        catch (SegmentNotFoundException)
-        {
-            return false;
-        }
+        return await CallAsync(
+                session =>
+                    session.HasSegment(segment => segment.Key == key)
+                        ? throw RumErrors.Create(
+                            RumError.SegmentBusy,
+                            $"This client has the segment {key} open. Dispose it first."
+                        )
+                        : DeleteAsync(session, "delete", () => Calls.Delete(key), cancellationToken),
+                cancellationToken
+            )
+            .ConfigureAwait(false);
     }
 
     /// <summary>Deletes the segment of a name. False: there was none.</summary>
@@ -223,18 +174,11 @@ public sealed class RumClient : IAsyncDisposable
         RumDirectory.CheckName(name);
         options ??= new RumDirectoryOptions();
         options.Check();
-        nint handle = 0;
-        await ControlAsync(
-                "open directory",
-                () => OpenDirectory(name, access, options, cancellationToken, out handle),
-                () => _ = LibRum.rum_dir_close(handle),
+        return await CallAsync(
+                session => RumDirectory.OpenAsync(session, name, access, options, cancellationToken),
                 cancellationToken
             )
             .ConfigureAwait(false);
-        var directory = new RumDirectory(this, handle, name, access);
-        lock (_directories)
-            _directories.Add(directory);
-        return directory;
     }
 
     /// <summary>Deletes a directory with all its files. False: there was none.</summary>
@@ -242,10 +186,72 @@ public sealed class RumClient : IAsyncDisposable
     public async ValueTask<bool> DeleteDirectoryAsync(string name, CancellationToken cancellationToken = default)
     {
         RumDirectory.CheckName(name);
+        return await CallAsync(
+                session =>
+                    DeleteAsync(session, "delete directory", () => LibRum.rum_dir_delete(name), cancellationToken),
+                cancellationToken
+            )
+            .ConfigureAwait(false);
+    }
+
+    /// <summary>
+    /// Returns when every store made before the call, to any segment, is on the silos. The only ordering tool; not
+    /// atomic across pages.
+    /// </summary>
+    /// <exception cref="SessionExpiredException">The session is lost. After a reconnection the first flush throws it
+    /// too, if a named segment was open for writing.</exception>
+    public async ValueTask FlushAsync(CancellationToken cancellationToken = default)
+    {
+        ClientSession session = await SessionAsync(cancellationToken).ConfigureAwait(false);
+        if (_keeper?.TakeLostWrites() == true)
+            throw ClientSession.Expired("A segment that was open for writing");
+        nint[] flushed = await SegmentContents.FlushAsync(session.Native, cancellationToken).ConfigureAwait(false);
+        await session
+            .ControlAsync(
+                "flush",
+                () => LibRum.rum_client_flush_except(flushed, flushed.Length),
+                null,
+                cancellationToken
+            )
+            .ConfigureAwait(false);
+    }
+
+    /// <summary>Counters since the session's start, and gauges as of now.</summary>
+    public RumStatistics GetStatistics()
+    {
+        ObjectDisposedException.ThrowIf(_disposal.HasBegun, this);
+        return Session.GetStatistics();
+    }
+
+    /// <summary>
+    /// Disposes its segments (named: flushed and closed; anonymous: freed) and, as the session's last user, ends the
+    /// session. Throws what the first failing flush threw, after everything was ended.
+    /// </summary>
+    public ValueTask DisposeAsync() =>
+        _disposal.RunAsync(async () =>
+        {
+            if (_keeper is not null)
+                await _keeper.StopAsync().ConfigureAwait(false);
+            await Session.CloseAsync().ConfigureAwait(false);
+        });
+
+    /// <inheritdoc cref="ClientSession.ProbeAsync"/>
+    internal Task<(int Serving, int Dead)> ProbeAsync()
+    {
+        ObjectDisposedException.ThrowIf(_disposal.HasBegun, this);
+        return Session.ProbeAsync();
+    }
+
+    private static async ValueTask<bool> DeleteAsync(
+        ClientSession session,
+        string name,
+        Func<int> delete,
+        CancellationToken cancellationToken
+    )
+    {
         try
         {
-            await ControlAsync("delete directory", () => LibRum.rum_dir_delete(name), null, cancellationToken)
-                .ConfigureAwait(false);
+            await session.ControlAsync(name, delete, null, cancellationToken).ConfigureAwait(false);
             return true;
         }
         catch (SegmentNotFoundException)
@@ -254,143 +260,27 @@ public sealed class RumClient : IAsyncDisposable
         }
     }
 
-    /// <summary>
-    /// Returns when every store made before the call, to any segment, is on the silos. The only ordering tool; not
-    /// atomic across pages.
-    /// </summary>
-    public ValueTask FlushAsync(CancellationToken cancellationToken = default) =>
-        ControlAsync("flush", static () => LibRum.rum_flush(0, 0), null, cancellationToken);
-
-    /// <summary>Counters since the session's start, and gauges as of now.</summary>
-    public RumStatistics GetStatistics()
+    private ValueTask<ClientSession> SessionAsync(CancellationToken cancellationToken)
     {
-        ObjectDisposedException.ThrowIf(Volatile.Read(ref _disposed) != 0, this);
-        return new RumStatistics(Calls.Statistics());
+        ObjectDisposedException.ThrowIf(_disposal.HasBegun, this);
+        ClientSession session = Session;
+        return _keeper is not null && session.IsLost
+            ? new(_keeper.RenewAsync().WaitAsync(cancellationToken))
+            : new(session);
     }
 
-    /// <summary>
-    /// Disposes its segments (named: flushed and closed; anonymous: freed) and, as the session's last user, ends the
-    /// session. Throws what the first failing flush threw, after everything was ended.
-    /// </summary>
-    public async ValueTask DisposeAsync()
+    // The first call after a restart of the silos is often what reveals it.
+    private async ValueTask<T> CallAsync<T>(Func<ClientSession, ValueTask<T>> call, CancellationToken cancellationToken)
     {
-        if (Interlocked.Exchange(ref _disposed, 1) != 0)
-            return;
-        List<IAsyncDisposable> open;
-        lock (_segments)
-            open = [.. _segments];
-        lock (_directories)
-            open.AddRange(_directories);
-        Exception? first = null;
-        foreach (IAsyncDisposable segment in open)
-        {
-            try
-            {
-                await segment.DisposeAsync().ConfigureAwait(false);
-            }
-            catch (Exception failure)
-            {
-                first ??= failure;
-            }
-        }
-
-        UnderWay.Close();
-        await UnderWay.Drained.ConfigureAwait(false);
-        _lostRegistration.Dispose();
-        RumClientMetrics.Ended();
-        await Task
-            .Factory.StartNew(
-                _session.Release,
-                CancellationToken.None,
-                TaskCreationOptions.LongRunning,
-                TaskScheduler.Default
-            )
-            .ConfigureAwait(false);
-        RumClientLog.Disposed(_logger);
-        if (first is not null)
-            System.Runtime.ExceptionServices.ExceptionDispatchInfo.Throw(first);
-    }
-
-    /// <summary><paramref name="entered"/> is left when the call has ended, or isn't made.</summary>
-    internal async ValueTask ControlAsync(
-        string name,
-        Func<int> call,
-        Action? undo,
-        CancellationToken cancellationToken,
-        UseGate? entered = null
-    )
-    {
-        if (Volatile.Read(ref _disposed) != 0 || !UnderWay.TryEnter())
-        {
-            entered?.Exit();
-            throw new ObjectDisposedException(GetType().FullName);
-        }
-        var control = new ControlCall(call, undo, () =>
-        {
-            entered?.Exit();
-            UnderWay.Exit();
-        });
-        using RumOperation operation = RumOperation.Start(name);
+        ClientSession session = await SessionAsync(cancellationToken).ConfigureAwait(false);
         try
         {
-            await Waiters.RunAsync(control, cancellationToken).ConfigureAwait(false);
+            return await call(session).ConfigureAwait(false);
         }
-        catch (Exception failure) when (operation.Failed(failure))
+        catch (RumException failure) when (_keeper is not null && failure.Error == RumError.SessionExpired)
         {
-            throw;
+            await session.WhenLostAsync(LossPatience, cancellationToken).ConfigureAwait(false);
+            return await call(await SessionAsync(cancellationToken).ConfigureAwait(false)).ConfigureAwait(false);
         }
-    }
-
-    internal void Remove(RumSegment segment)
-    {
-        lock (_segments)
-            _segments.Remove(segment);
-    }
-
-    internal void Remove(RumDirectory directory)
-    {
-        lock (_directories)
-            _directories.Remove(directory);
-    }
-
-    // Another writer is waited for in slices: a call that nobody wants any more must not keep the client from ending.
-    private int OpenDirectory(
-        string name,
-        RumAccess access,
-        RumDirectoryOptions options,
-        CancellationToken cancellationToken,
-        out nint handle
-    )
-    {
-        const double SliceSeconds = 0.5;
-        double left = options.Wait == Timeout.InfiniteTimeSpan ? double.MaxValue : options.Wait.TotalSeconds;
-        long begun = Stopwatch.GetTimestamp();
-        while (true)
-        {
-            double wait = Math.Clamp(left - Stopwatch.GetElapsedTime(begun).TotalSeconds, 0, SliceSeconds);
-            handle = LibRum.rum_dir_open(name, access == RumAccess.Write ? 1 : 0, (uint)options.Copies << 8, wait);
-            int code = Calls.Handle(handle);
-            if (
-                code != (int)RumError.SegmentBusy
-                || wait < SliceSeconds
-                || UnderWay.IsClosed
-                || cancellationToken.IsCancellationRequested
-            )
-                return code;
-        }
-    }
-
-    private RumSegment Add(RumSegment segment)
-    {
-        lock (_segments)
-            _segments.Add(segment);
-        return segment;
-    }
-
-    private static void Abandon(nint address, SegmentKey key)
-    {
-        _ = LibRum.rum_close(address);
-        if (!key.IsAnonymous)
-            _ = Calls.Delete(key);
     }
 }

@@ -1,3 +1,8 @@
+using System.Net;
+using System.Text;
+using Rum.Core.Configuration;
+using Rum.Hosting;
+
 namespace Rum;
 
 /// <summary>
@@ -18,6 +23,11 @@ public sealed record RumClientOptions
     /// Path of the machines file (<c>RUM_MACHINES</c>); default: the local dev silo at 127.0.0.1:7400.
     /// </summary>
     public string? Machines { get; set; }
+
+    /// <summary>
+    /// Addresses of silos instead of <see cref="Machines"/>, as host or host:port and separated by commas.
+    /// </summary>
+    public string? Silos { get; set; }
 
     /// <summary>
     /// Who carries this process's commands to the council, as ip:port (<c>RUM_COMMANDS</c>); default: the silos do. A
@@ -78,12 +88,37 @@ public sealed record RumClientOptions
     /// </summary>
     public int WaitThreads { get; set; } = 64;
 
+    /// <summary><see cref="Silos"/> as the text of a machines file.</summary>
+    internal string? SiloLines =>
+        Silos is null ? null : string.Join('\n', Silos.Split(',', StringSplitOptions.TrimEntries));
+
+    /// <summary>
+    /// Reads a connection string such as <c>Silos=a:7400,b:7400;CacheBytes=512M;Lease=30s</c>. Its keys are the names
+    /// of these properties, in any case.
+    /// </summary>
+    /// <exception cref="RumConfigurationException">A key is unknown, or a value cannot be read.</exception>
+    public static RumClientOptions Parse(string connectionString)
+    {
+        ArgumentNullException.ThrowIfNull(connectionString);
+        var options = new RumClientOptions();
+        RumClientOptionsReader.Read(options, connectionString);
+        return options;
+    }
+
     /// <summary>What is wrong, for a person; empty when nothing is.</summary>
     internal IEnumerable<string> Problems()
     {
         if (Machines is "")
             yield return "Machines is empty: leave it null for the local dev silo, or name a machines file.";
-        if (Commands is not null && !System.Net.IPEndPoint.TryParse(Commands, out _))
+        if (Silos is not null && Machines is not null)
+            yield return "Silos and Machines are both set: set only one of them.";
+        // Names are resolved when the client connects.
+        if (
+            SiloLines is { } lines
+            && !MachinesFile.TryParse("entry", Encoding.UTF8.GetBytes(lines), static _ => [], out _, out string why)
+        )
+            yield return $"Silos is '{Silos}': it must list host or host:port, separated by commas ({why}).";
+        if (Commands is not null && !IPEndPoint.TryParse(Commands, out _))
             yield return $"Commands is '{Commands}': it must be ip:port, or null.";
         if (CacheBytes is < MinCacheBytes or > MaxCacheBytes)
             yield return $"CacheBytes is {CacheBytes}: "

@@ -14,7 +14,8 @@ namespace Rum;
 /// A load or store that misses the local cache is a page fault. In managed code it holds up every garbage collection of
 /// the process, and with it every thread, until the page is there: tens of microseconds on a healthy network.
 /// <see cref="Read"/>, <see cref="Write"/> and <see cref="Pin"/> don't. Freed or ended memory must not be used: that
-/// ends the process.
+/// ends the process. In a process that runs a silo, spans and references of memory that is not pinned are refused with
+/// <see cref="RumConfigurationException"/>.
 /// </remarks>
 public static class RumMemory
 {
@@ -31,6 +32,7 @@ public static class RumMemory
     /// <summary>Connects with settings.</summary>
     public static void Init(RumClientOptions options)
     {
+        ArgumentNullException.ThrowIfNull(options);
         lock (Gate)
         {
             if (s_session is not null)
@@ -120,17 +122,22 @@ public static class RumMemory
     }
 
     /// <summary>The bytes at an address. Neither the address nor the length is checked.</summary>
-    public static Span<byte> Span(nint address, int length) => NativeMemoryView.Bytes(address, length);
+    public static Span<byte> Span(nint address, int length) =>
+        NativeMemoryView.Bytes(PlainLoads.Checked(address, length), length);
 
     /// <summary>The values at an address. Neither the address nor the count is checked.</summary>
     public static Span<T> Span<T>(nint address, int count)
-        where T : unmanaged => NativeMemoryView.Of<T>(address, count);
+        where T : unmanaged =>
+        NativeMemoryView.Of<T>(PlainLoads.Checked(address, (long)count * Unsafe.SizeOf<T>()), count);
 
     /// <summary>
     /// Value <paramref name="index"/> of those at an address; for arrays longer than a span can be. Not checked.
     /// </summary>
     public static ref T At<T>(nint address, long index)
-        where T : unmanaged => ref NativeMemoryView.Ref<T>(address + (nint)(index * Unsafe.SizeOf<T>()));
+        where T : unmanaged =>
+        ref NativeMemoryView.Ref<T>(
+            PlainLoads.Checked(address + (nint)(index * Unsafe.SizeOf<T>()), Unsafe.SizeOf<T>())
+        );
 
     /// <summary>Copies out of remote memory; missing pages make only this thread wait.</summary>
     public static void Read(nint address, Span<byte> to) => RumErrors.ThrowOnFailure(Calls.Read(address, to));

@@ -1,5 +1,4 @@
 using System.Buffers;
-using Rum.Core;
 using Rum.Native;
 using Rum.Session;
 
@@ -12,45 +11,70 @@ namespace Rum;
 /// </summary>
 public sealed class RumPin : MemoryManager<byte>
 {
+    private const int Disposed = 1 << 30;
+
     private readonly RumSegment _segment;
-    private readonly UseGate _gate;
+    private readonly SegmentCut _cut;
     private readonly nint _address;
+    private readonly long _offset;
     private readonly int _length;
     private readonly bool _tried;
-    private int _disposed;
 
-    internal RumPin(RumSegment segment, UseGate gate, nint address, int length, bool tried)
-    {
-        _segment = segment;
-        _gate = gate;
-        _address = address;
-        _length = length;
-        _tried = tried;
-    }
+    // The handles of Pin, and Disposed. Whoever makes it exactly Disposed releases the pages.
+    private int _state;
+
+    internal RumPin(RumSegment segment, SegmentCut cut, nint start, long offset, int length, bool tried) =>
+        (_segment, _cut, _address, _offset, _length, _tried) = (
+            segment,
+            cut,
+            start + (nint)offset,
+            offset,
+            length,
+            tried
+        );
 
     /// <summary>Bytes.</summary>
     public int Length => _length;
 
     /// <inheritdoc/>
-    /// <exception cref="ObjectDisposedException">The pin or its segment was disposed, or the segment was
-    /// resized.</exception>
+    /// <exception cref="ObjectDisposedException">The pin or its segment was disposed, or the range was cut
+    /// off.</exception>
     public override Span<byte> GetSpan()
     {
-        ObjectDisposedException.ThrowIf(Volatile.Read(ref _disposed) != 0, this);
-        ObjectDisposedException.ThrowIf(_gate.IsClosed, _segment);
+        ObjectDisposedException.ThrowIf(Volatile.Read(ref _state) >= Disposed || _offset + _length > _cut.Kept, this);
+        _segment.CheckOpen();
         return NativeMemoryView.Bytes(_address, _length);
     }
 
-    /// <summary>The address of an element; the memory doesn't move, so there is nothing to release.</summary>
+    /// <summary>
+    /// The address of an element. The pages stay resident until the handle is disposed, even if this is disposed
+    /// first, as during a cancelled socket operation.
+    /// </summary>
     public override unsafe MemoryHandle Pin(int elementIndex = 0)
     {
         ArgumentOutOfRangeException.ThrowIfGreaterThan((uint)elementIndex, (uint)_length, nameof(elementIndex));
-        _ = GetSpan();
+        int state;
+        do
+        {
+            state = Volatile.Read(ref _state);
+            _ = GetSpan();
+        } while (Interlocked.CompareExchange(ref _state, state + 1, state) != state);
         return new MemoryHandle(NativeMemoryView.Pointer(_address + elementIndex), default, this);
     }
 
-    /// <summary>Does nothing: see <see cref="Pin"/>.</summary>
-    public override void Unpin() { }
+    /// <summary>Ends one <see cref="Pin"/>.</summary>
+    public override void Unpin()
+    {
+        int state;
+        do
+        {
+            state = Volatile.Read(ref _state);
+            if ((state & ~Disposed) == 0)
+                return;
+        } while (Interlocked.CompareExchange(ref _state, state - 1, state) != state);
+        if (state - 1 == Disposed)
+            _segment.Unpin(_cut, _offset, _length, _tried);
+    }
 
     /// <summary>Ends the pin. May be called again.</summary>
     public void Dispose() => Dispose(true);
@@ -58,7 +82,7 @@ public sealed class RumPin : MemoryManager<byte>
     /// <inheritdoc/>
     protected override void Dispose(bool disposing)
     {
-        if (Interlocked.Exchange(ref _disposed, 1) == 0)
-            RumSegment.Unpin(_gate, _address, _length, _tried);
+        if (Interlocked.Or(ref _state, Disposed) == 0)
+            _segment.Unpin(_cut, _offset, _length, _tried);
     }
 }

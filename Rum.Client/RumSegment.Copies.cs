@@ -27,24 +27,7 @@ public sealed partial class RumSegment
 
     /// <summary>Copies values out of the segment; <paramref name="offset"/> in bytes.</summary>
     public ValueTask ReadAsync<T>(long offset, Memory<T> to, CancellationToken cancellationToken = default)
-        where T : unmanaged
-    {
-        if (cancellationToken.IsCancellationRequested)
-            return ValueTask.FromCanceled(cancellationToken);
-        long bytes = (long)to.Length * Unsafe.SizeOf<T>();
-        CheckRange(offset, bytes);
-        if (bytes > CopyChunk)
-            return CopyAsync(offset, to, bytes, false, cancellationToken);
-        UseGate gate = Enter();
-        int code = Calls.TryRead(_address + (nint)offset, MemoryMarshal.AsBytes(to.Span));
-        if (code == 0)
-        {
-            gate.Exit();
-            return default;
-        }
-
-        return Unfinished(gate, code) ?? CopyAsync(offset, to, bytes, false, cancellationToken);
-    }
+        where T : unmanaged => BeginCopy(offset, to, write: false, cancellationToken);
 
     /// <summary>
     /// Copies into the segment. Completes synchronously when the pages are resident; else it waits without holding up
@@ -60,34 +43,14 @@ public sealed partial class RumSegment
 
     /// <summary>Copies values into the segment; <paramref name="offset"/> in bytes.</summary>
     public ValueTask WriteAsync<T>(long offset, ReadOnlyMemory<T> from, CancellationToken cancellationToken = default)
-        where T : unmanaged
-    {
-        if (cancellationToken.IsCancellationRequested)
-            return ValueTask.FromCanceled(cancellationToken);
-        long bytes = (long)from.Length * Unsafe.SizeOf<T>();
-        CheckRange(offset, bytes);
-        CheckWritable();
-        if (bytes > CopyChunk)
-            return CopyAsync(offset, MemoryMarshal.AsMemory(from), bytes, true, cancellationToken);
-        UseGate gate = Enter();
-        int code = Calls.TryWrite(_address + (nint)offset, MemoryMarshal.AsBytes(from.Span));
-        if (code == 0)
-        {
-            gate.Exit();
-            return default;
-        }
-
-        return Unfinished(gate, code)
-            ?? CopyAsync(offset, MemoryMarshal.AsMemory(from), bytes, true, cancellationToken);
-    }
+        where T : unmanaged => BeginCopy(offset, MemoryMarshal.AsMemory(from), write: true, cancellationToken);
 
     /// <summary>
     /// Copies out of the segment, blocking this thread while pages are absent; the garbage collector runs on.
     /// </summary>
     public void Read(long offset, Span<byte> to)
     {
-        CheckRange(offset, to.Length);
-        UseGate gate = Enter();
+        UseGate gate = Enter(offset, to.Length);
         try
         {
             RumErrors.ThrowOnFailure(Calls.Read(_address + (nint)offset, to));
@@ -103,9 +66,8 @@ public sealed partial class RumSegment
     /// </summary>
     public void Write(long offset, ReadOnlySpan<byte> from)
     {
-        CheckRange(offset, from.Length);
         CheckWritable();
-        UseGate gate = Enter();
+        UseGate gate = Enter(offset, from.Length);
         try
         {
             RumErrors.ThrowOnFailure(Calls.Write(_address + (nint)offset, from));
@@ -134,14 +96,36 @@ public sealed partial class RumSegment
     /// garbage collection of the process, and with it every thread, until the page is there. Not checked against
     /// disposal: using it afterwards ends the process.
     /// </summary>
+    /// <exception cref="RumConfigurationException">This process runs a silo; the range is not pinned.</exception>
     public Span<byte> DangerousGetSpan(long offset, int length)
     {
         ArgumentOutOfRangeException.ThrowIfNegative(length);
-        CheckRange(offset, length);
-        UseGate gate = Enter();
+        UseGate gate = Enter(offset, length);
         nint address = _address + (nint)offset;
         gate.Exit();
-        return NativeMemoryView.Bytes(address, length);
+        return NativeMemoryView.Bytes(PlainLoads.Checked(address, length), length);
+    }
+
+    private ValueTask BeginCopy<T>(long offset, Memory<T> buffer, bool write, CancellationToken cancellationToken)
+        where T : unmanaged
+    {
+        if (cancellationToken.IsCancellationRequested)
+            return ValueTask.FromCanceled(cancellationToken);
+        if (write)
+            CheckWritable();
+        long bytes = (long)buffer.Length * Unsafe.SizeOf<T>();
+        try
+        {
+            if (bytes > CopyChunk)
+                Enter(offset, bytes).Exit();
+            else if (TryCopy(offset, MemoryMarshal.AsBytes(buffer.Span), write))
+                return default;
+        }
+        catch (RumException failure)
+        {
+            return ValueTask.FromException(failure);
+        }
+        return CopyAsync(offset, buffer, bytes, write, cancellationToken);
     }
 
     private async ValueTask CopyAsync<T>(
@@ -153,21 +137,26 @@ public sealed partial class RumSegment
     )
         where T : unmanaged
     {
-        long done = 0;
-        while (done < bytes)
+        for (long done = 0; done < bytes; )
         {
-            int chunk = (int)Math.Min(bytes - done, CopyChunk - ((offset + done) & (Layout.PageSize - 1)));
-            if (!TryCopy(offset + done, buffer, done, chunk, write))
+            long at = offset + done;
+            int chunk = (int)Math.Min(bytes - done, CopyChunk - (at & (Layout.PageSize - 1)));
+            if (!TryCopy(at, Part(buffer, done, chunk), write))
             {
-                chunk = await FetchAsync(offset + done, chunk, cancellationToken).ConfigureAwait(false);
+                // Until the hold has ended, so that the range is not cut off with it.
+                UseGate gate = Enter(at, chunk);
+                int held = 0;
                 try
                 {
-                    if (!TryCopy(offset + done, buffer, done, chunk, write))
+                    held = chunk = await FetchAsync(at, chunk, cancellationToken).ConfigureAwait(false);
+                    if (!TryCopy(at, Part(buffer, done, chunk), write))
                         throw RumErrors.Create(RumError.Internal, "A pinned page is not resident.");
                 }
                 finally
                 {
-                    EndHold(offset + done, chunk);
+                    if (held > 0)
+                        _ = LibRum.rum_client_end_hold(_address + (nint)at, held);
+                    gate.Exit();
                 }
             }
 
@@ -177,25 +166,12 @@ public sealed partial class RumSegment
     }
 
     /// <summary>False: a page is absent, and nothing was copied.</summary>
-    private bool TryCopy<T>(long offset, Memory<T> buffer, long done, int count, bool write)
-        where T : unmanaged
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
+    private bool TryCopy(long offset, Span<byte> bytes, bool write)
     {
-        Span<byte> part = Part(buffer, done, count);
-        UseGate gate = Enter();
-        try
-        {
-            int code = write
-                ? Calls.TryWrite(_address + (nint)offset, part)
-                : Calls.TryRead(_address + (nint)offset, part);
-            if (code == Calls.Absent)
-                return false;
-            RumErrors.ThrowOnFailure(code);
-            return true;
-        }
-        finally
-        {
-            gate.Exit();
-        }
+        UseGate gate = Enter(offset, bytes.Length);
+        nint address = _address + (nint)offset;
+        return Leave(gate, write ? Calls.TryWrite(address, bytes) : Calls.TryRead(address, bytes));
     }
 
     /// <summary>
@@ -209,9 +185,9 @@ public sealed partial class RumSegment
         {
             try
             {
-                await _client
+                await _session
                     .Waiters.RunAsync(
-                        new RangeCall(Enter(), SegmentOperation.Hold, _address + (nint)offset, length),
+                        new RangeCall(Enter(offset, length), SegmentOperation.Hold, _address + (nint)offset, length),
                         cancellationToken
                     )
                     .ConfigureAwait(false);
@@ -242,15 +218,14 @@ public sealed partial class RumSegment
         return MemoryMarshal.AsBytes(buffer.Span.Slice(first, values)).Slice(within, count);
     }
 
-    /// <summary>Null: a page is absent. Leaves the gate.</summary>
-    private static ValueTask? Unfinished(UseGate gate, int code)
+    /// <summary>Leaves the gate after a call that does not wait. False: a page is absent.</summary>
+    private static bool Leave(UseGate gate, int code)
     {
-        Exception? failure = code == Calls.Absent ? null : RumErrors.LastFailure(code);
         gate.Exit();
-        return failure is null ? null : ValueTask.FromException(failure);
+        return code is 0 or Calls.Absent ? code == 0 : throw RumErrors.LastFailure(code);
     }
 
-    private void CheckWritable()
+    internal void CheckWritable()
     {
         if (Access == RumAccess.Read)
             throw RumErrors.Create(RumError.ReadOnly, $"{Id} is open read-only.");

@@ -16,15 +16,17 @@ public sealed partial class RumSegment
     public async ValueTask<RumPin> PinAsync(long offset, int length, CancellationToken cancellationToken = default)
     {
         cancellationToken.ThrowIfCancellationRequested();
-        CheckPin(offset, length);
         if (TryPin(offset, length, out RumPin? pin))
             return pin;
-        nint address = _address + (nint)offset;
-        UseGate gate = Enter();
-        await _client
-            .Waiters.RunAsync(new RangeCall(gate, SegmentOperation.Pin, address, length), cancellationToken)
+        UseGate gate = Enter(offset, length);
+        pin = new RumPin(this, _nextCut, _address, offset, length, tried: false);
+        await _session
+            .Waiters.RunAsync(
+                new RangeCall(gate, SegmentOperation.Pin, _address + (nint)offset, length),
+                cancellationToken
+            )
             .ConfigureAwait(false);
-        return new RumPin(this, gate, address, length, tried: false);
+        return pin;
     }
 
     /// <summary>
@@ -32,39 +34,44 @@ public sealed partial class RumSegment
     /// </summary>
     public bool TryPin(long offset, int length, [NotNullWhen(true)] out RumPin? pin)
     {
-        CheckPin(offset, length);
-        UseGate gate = Enter();
-        nint address = _address + (nint)offset;
-        int code = LibRum.rum_client_try_pin(address, length);
-        pin = code == 0 ? new RumPin(this, gate, address, length, tried: true) : null;
-        Exception? failure = code is 0 or Calls.Absent ? null : RumErrors.LastFailure(code);
-        gate.Exit();
-        if (failure is not null)
-            throw failure;
-        return code == 0;
-    }
-
-    /// <summary>Ends a pin; nothing is left to do when the mapping it belonged to is gone.</summary>
-    internal static void Unpin(UseGate gate, nint address, int length, bool tried)
-    {
-        if (!gate.TryEnter())
-            return;
-        _ = tried ? LibRum.rum_client_try_unpin(address, length) : LibRum.rum_unpin(address, (nuint)length);
-        gate.Exit();
-    }
-
-    private void EndHold(long offset, int length)
-    {
-        UseGate gate = Volatile.Read(ref _gate);
-        if (!gate.TryEnter())
-            return;
-        _ = LibRum.rum_client_end_hold(_address + (nint)offset, length);
-        gate.Exit();
-    }
-
-    private void CheckPin(long offset, int length)
-    {
         ArgumentOutOfRangeException.ThrowIfLessThan(length, 1);
-        CheckRange(offset, length);
+        UseGate gate = Enter(offset, length);
+        (nint address, SegmentCut cut) = (_address, _nextCut);
+        bool resident = Leave(gate, LibRum.rum_client_try_pin(address + (nint)offset, length));
+        pin = resident ? new RumPin(this, cut, address, offset, length, tried: true) : null;
+        return resident;
+    }
+
+    /// <summary>Ends a pin. Nothing is left to do for pages that were cut off or unmapped.</summary>
+    internal void Unpin(SegmentCut cut, long offset, int length, bool tried)
+    {
+        UseGate gate = _gate;
+        if (gate.TryEnter())
+        {
+            bool untouched = offset + length <= Math.Min(Length, cut.Kept);
+            if (untouched)
+                EndPin(offset, length, tried);
+            gate.Exit();
+            if (untouched)
+                return;
+        }
+        if (!_closed)
+            _ = UnpinRemainderAsync(cut, offset, length, tried);
+    }
+
+    // After a resize that may be under way, which may also fail.
+    private async Task UnpinRemainderAsync(SegmentCut cut, long offset, int length, bool tried)
+    {
+        await _changing.WaitAsync().ConfigureAwait(false);
+        long end = Math.Min(offset + length, Layout.PagesFor(Math.Min(Length, cut.Kept)) << Layout.PageShift);
+        if (!_closed && end > offset)
+            EndPin(offset, (int)(end - offset), tried);
+        _changing.Release();
+    }
+
+    private void EndPin(long offset, int length, bool tried)
+    {
+        nint address = _address + (nint)offset;
+        _ = tried ? LibRum.rum_client_try_unpin(address, length) : LibRum.rum_unpin(address, (nuint)length);
     }
 }

@@ -10,18 +10,25 @@ namespace Rum;
 /// bytes at once is theirs to order. It has no finalizer: dispose it, else it is held until its client or the process
 /// ends.
 /// </summary>
-public sealed partial class RumSegment : IAsyncDisposable
+public sealed partial class RumSegment : IAsyncDisposable, ISessionHandle
 {
-    private readonly RumClient _client;
-    private UseGate _gate = new();
+    private readonly ClientSession _session;
+    private readonly Disposal _disposal = new();
+
+    // Held to replace or close the gate, and to change the address, the length or the cuts.
+    private readonly SemaphoreSlim _changing = new(1);
+    private volatile UseGate _gate = new();
+    private volatile SegmentCut _nextCut = new();
     private nint _address;
     private long _length;
-    private volatile bool _resizing;
-    private int _disposed;
+    private volatile bool _closed;
 
-    internal RumSegment(RumClient client, in NativeSegment mapped, SegmentKey key, RumAccess access)
+    // Why closing it for a lost session failed, until its owner disposes it.
+    private Exception? _unreported;
+
+    private RumSegment(ClientSession session, in NativeSegment mapped, SegmentKey key, RumAccess access)
     {
-        _client = client;
+        _session = session;
         _address = mapped.Address;
         _length = mapped.Length;
         Id = new SegmentId(mapped.Id);
@@ -43,7 +50,7 @@ public sealed partial class RumSegment : IAsyncDisposable
 
     /// <summary>Returns when every store to it made before the call is on the silos.</summary>
     public ValueTask FlushAsync(CancellationToken cancellationToken = default) =>
-        FlushAsync(0, Length, cancellationToken);
+        Content?.FlushAsync(cancellationToken) ?? RangeAsync(SegmentOperation.Flush, 0, null, cancellationToken);
 
     /// <summary>Returns when every store to a range made before the call is on the silos.</summary>
     /// <exception cref="OutOfRemoteMemoryException">A sparse segment, and the silos have no room for what it holds
@@ -55,7 +62,9 @@ public sealed partial class RumSegment : IAsyncDisposable
     /// For readers: afterwards pages are at least as fresh as the writer's last flush before the call.
     /// </summary>
     public ValueTask RefreshAsync(CancellationToken cancellationToken = default) =>
-        RangeAsync(SegmentOperation.Refresh, 0, Length, cancellationToken);
+        Content is { } content
+            ? new(Task.Run(content.Refresh, cancellationToken).WaitAsync(cancellationToken))
+            : RangeAsync(SegmentOperation.Refresh, 0, null, cancellationToken);
 
     /// <summary>Starts fetching a range, as far as the cache allows, and doesn't wait for it.</summary>
     public ValueTask PrefetchAsync(long offset, long length, CancellationToken cancellationToken = default) =>
@@ -66,9 +75,8 @@ public sealed partial class RumSegment : IAsyncDisposable
         RangeAsync(SegmentOperation.Discard, offset, length, cancellationToken);
 
     /// <summary>
-    /// Changes the length; new bytes are zeros. It waits for the calls that are under way, and calls made meanwhile
-    /// throw
-    /// <see cref="InvalidOperationException"/>. Pins and spans from before are void.
+    /// Changes the length in place; new bytes are zeros. Other threads may go on using the bytes that remain. Pins and
+    /// spans that reach beyond the new length are void.
     /// </summary>
     /// <exception cref="OutOfRemoteMemoryException">The silos have no room for what is added; the segment is
     /// unchanged.</exception>
@@ -77,32 +85,62 @@ public sealed partial class RumSegment : IAsyncDisposable
     {
         ArgumentOutOfRangeException.ThrowIfLessThan(bytes, 1);
         ArgumentOutOfRangeException.ThrowIfGreaterThan(bytes, Layout.MaxSegmentSize);
-        cancellationToken.ThrowIfCancellationRequested();
-        if (Access == RumAccess.Read)
-            throw RumErrors.Create(RumError.ReadOnly, "");
-        UseGate gate = Volatile.Read(ref _gate);
-        _resizing = true;
-        if (!gate.Close())
-        {
-            throw Unusable();
-        }
-
-        await gate.Drained.ConfigureAwait(false);
+        CheckWritable();
+        await _changing.WaitAsync(cancellationToken).ConfigureAwait(false);
+        long before = Length,
+            after = before;
         try
         {
-            NativeSegment mapped = default;
-            // Not cancelled half way: whether the segment moved must be known.
-            await _client
-                .ControlAsync("resize", () => Calls.Resize(_address, bytes, out mapped), null, CancellationToken.None)
+            CheckOpen();
+            if (bytes < before)
+            {
+                // Calls that enter the new gate see the new length. Those in the old one may still use more.
+                Volatile.Write(ref _length, bytes);
+                UseGate old = Interlocked.Exchange(ref _gate, new UseGate());
+                old.Close();
+                await old.Drained.ConfigureAwait(false);
+            }
+            // Not cancelled half way: the length must be known.
+            await _session
+                .ControlAsync("resize", () => Calls.Resize(_address, bytes, out _), null, CancellationToken.None)
                 .ConfigureAwait(false);
-            _address = mapped.Address;
-            Volatile.Write(ref _length, mapped.Length);
+            after = bytes;
+            if (bytes < before)
+                _nextCut = _nextCut.Make(bytes);
         }
         finally
         {
-            Volatile.Write(ref _gate, new UseGate());
-            _resizing = false;
+            Volatile.Write(ref _length, after);
+            _changing.Release();
         }
+    }
+
+    /// <summary>
+    /// Makes a copy-on-write clone, open for writing, with every store made before the call; stores that other threads
+    /// make meanwhile may be included. The silos share the pages until either segment is written, and either may be
+    /// freed first. The clone has this segment's length, copies and silos, and needs as much capacity and quota.
+    /// </summary>
+    /// <param name="key">The clone's key, which exists only once the clone is complete; default: anonymous.</param>
+    /// <param name="cancellationToken">Ends the waiting; a clone that is completed afterwards is freed again.</param>
+    /// <exception cref="SegmentReadOnlyException">This segment is not open for writing.</exception>
+    /// <exception cref="SegmentExistsException">There is a segment with that key.</exception>
+    /// <exception cref="OutOfRemoteMemoryException">It exceeds the silos' capacity or the quota.</exception>
+    /// <exception cref="RumException">A silo is older than RUM 0.2.</exception>
+    public async ValueTask<RumSegment> CloneAsync(
+        SegmentKey key = default,
+        CancellationToken cancellationToken = default
+    )
+    {
+        cancellationToken.ThrowIfCancellationRequested();
+        if (Access == RumAccess.Read)
+            throw RumErrors.Create(RumError.ReadOnly, $"{Id} is open read-only. Open it for writing to clone it.");
+        if (Content is { } content)
+            await content.FlushAsync(cancellationToken).ConfigureAwait(false);
+        CheckOpen();
+        return await MapAsync(_session, "clone", Clone, key, RumAccess.Write, cancellationToken, source: this)
+            .ConfigureAwait(false);
+
+        int Clone(out NativeSegment mapped) => Calls.Clone(_address, key, out mapped);
     }
 
     /// <summary>
@@ -113,77 +151,115 @@ public sealed partial class RumSegment : IAsyncDisposable
     /// lost.</exception>
     public async ValueTask DisposeAsync()
     {
-        if (Interlocked.Exchange(ref _disposed, 1) != 0)
-            return;
-        UseGate? underWay = _client.UnderWay.TryEnter() ? _client.UnderWay : null;
-        UseGate gate;
-        do
-        {
-            gate = Volatile.Read(ref _gate);
-            gate.Close();
-            await gate.Drained.ConfigureAwait(false);
-            // A resize that was under way opens a new gate when it is done: wait for that one.
-            if (_resizing)
-                await Task.Yield();
-        } while (_resizing || gate != Volatile.Read(ref _gate));
+        await _disposal.RunAsync(CloseAsync).ConfigureAwait(false);
+        if (Interlocked.Exchange(ref _unreported, null) is { } failure)
+            throw failure;
+    }
 
-        _client.Remove(this);
-        nint address = _address;
+    ValueTask ISessionHandle.ExpireAsync() =>
+        _disposal.RunAsync(async () =>
+        {
+            if (!Key.IsAnonymous && Access == RumAccess.Write)
+                _unreported = ClientSession.Expired($"{Id}");
+            await CloseAsync().ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        });
+
+    private async Task CloseAsync()
+    {
         try
         {
-            await _client
-                .Waiters.RunAsync(
-                    new ControlCall(() => LibRum.rum_close(address), null, () => underWay?.Exit()),
-                    CancellationToken.None
-                )
-                .ConfigureAwait(false);
+            if (Content is { } content && !_closed)
+                await CloseContentAsync(content).ConfigureAwait(false);
+        }
+        finally
+        {
+            await UnmapAsync().ConfigureAwait(false);
+        }
+    }
+
+    private async Task UnmapAsync()
+    {
+        await _changing.WaitAsync().ConfigureAwait(false);
+        bool mapped = !_closed;
+        _closed = true;
+        _gate.Close();
+        _changing.Release();
+        try
+        {
+            await _gate.Drained.ConfigureAwait(false);
+            if (mapped)
+                await _session
+                    .Waiters.RunAsync(new ControlCall(() => LibRum.rum_close(_address)), CancellationToken.None)
+                    .ConfigureAwait(false);
         }
         catch (RumException) when (Key.IsAnonymous || Access == RumAccess.Read)
         {
             // Nothing is lost that anyone could still want: the session's end frees it.
         }
+        finally
+        {
+            _session.Remove(this);
+        }
     }
 
+    // Without a length: the whole segment, however another thread resizes it.
     private async ValueTask RangeAsync(
         SegmentOperation operation,
         long offset,
-        long length,
+        long? length,
         CancellationToken cancellationToken
     )
     {
         cancellationToken.ThrowIfCancellationRequested();
-        CheckRange(offset, length);
-        if (length == 0)
+        if (operation == SegmentOperation.Discard)
+            CheckWritable();
+        UseGate gate = Enter(offset, length ?? 0);
+        long bytes = length ?? Length;
+        if (bytes == 0)
+        {
+            gate.Exit();
             return;
-        await _client
-            .Waiters.RunAsync(new RangeCall(Enter(), operation, _address + (nint)offset, length), cancellationToken)
+        }
+        await _session
+            .Waiters.RunAsync(new RangeCall(gate, operation, _address + (nint)offset, bytes), cancellationToken)
             .ConfigureAwait(false);
     }
 
-    /// <summary>Enters the gate; whoever called leaves it.</summary>
+    /// <summary>Enters the gate; whoever called leaves it. Until then the address and the bytes stay.</summary>
     private UseGate Enter()
     {
-        UseGate gate = Volatile.Read(ref _gate);
-        if (!gate.TryEnter())
-            throw Unusable();
+        while (true)
+        {
+            UseGate gate = _gate;
+            if (gate.TryEnter())
+                return gate;
+            if (gate == _gate)
+                throw Unusable();
+        }
+    }
+
+    /// <summary>The same for a range, which must be within the length as of then.</summary>
+    private UseGate Enter(long offset, long length)
+    {
+        UseGate gate = Enter();
+        long bytes = Length;
+        if ((ulong)offset > (ulong)bytes || (ulong)length > (ulong)(bytes - offset))
+            ThrowRange(gate, offset, length, bytes);
         return gate;
     }
 
-    private void CheckRange(long offset, long length)
-    {
-        if ((ulong)offset > (ulong)Length || (ulong)length > (ulong)(Length - offset))
-            ThrowRange(offset, length);
-    }
-
     [DoesNotReturn]
-    private void ThrowRange(long offset, long length) =>
+    private static void ThrowRange(UseGate gate, long offset, long length, long bytes)
+    {
+        gate.Exit();
         throw new ArgumentOutOfRangeException(
             nameof(offset),
-            $"{length} bytes at offset {offset} exceed the segment's length of {Length} bytes."
+            $"{length} bytes at offset {offset} exceed the segment's length of {bytes} bytes."
         );
+    }
 
     private Exception Unusable() =>
-        Volatile.Read(ref _disposed) == 0 && _resizing
-            ? new InvalidOperationException($"{Id} is being resized: wait for that first.")
-            : new ObjectDisposedException(nameof(RumSegment), $"{Id} was disposed.");
+        !_closed ? new InvalidOperationException($"{Id} is being mapped again: wait for that first.")
+        : _session.IsExpired ? ClientSession.Expired($"{Id}")
+        : new ObjectDisposedException(nameof(RumSegment), $"{Id} was disposed.");
 }

@@ -16,14 +16,13 @@ public sealed class RumArray<T>
 
     /// <summary>All of a segment from <paramref name="offset"/> (in bytes) on.</summary>
     public RumArray(RumSegment segment, long offset = 0)
-        : this(segment, offset, (segment.Length - offset) / Unsafe.SizeOf<T>()) { }
+        : this(segment, offset, LengthFrom(segment, offset)) { }
 
     /// <summary><paramref name="length"/> values from <paramref name="offset"/> (in bytes) on.</summary>
     public RumArray(RumSegment segment, long offset, long length)
     {
-        ArgumentOutOfRangeException.ThrowIfNegative(offset);
         ArgumentOutOfRangeException.ThrowIfNegative(length);
-        ArgumentOutOfRangeException.ThrowIfGreaterThan(length, (segment.Length - offset) / Unsafe.SizeOf<T>());
+        ArgumentOutOfRangeException.ThrowIfGreaterThan(length, LengthFrom(segment, offset));
         (_segment, _offset, Length) = (segment, offset, length);
     }
 
@@ -57,6 +56,16 @@ public sealed class RumArray<T>
     /// </summary>
     public ref T DangerousGetReference(long index) =>
         ref NativeMemoryView.First<T>(_segment.DangerousGetSpan(OffsetOf(index, 1), Unsafe.SizeOf<T>()));
+
+    private static long LengthFrom(RumSegment segment, long offset)
+    {
+        ArgumentNullException.ThrowIfNull(segment);
+        segment.CheckOpen();
+        long bytes = segment.Length;
+        ArgumentOutOfRangeException.ThrowIfNegative(offset);
+        ArgumentOutOfRangeException.ThrowIfGreaterThan(offset, bytes);
+        return (bytes - offset) / Unsafe.SizeOf<T>();
+    }
 
     private long OffsetOf(long index, long count)
     {

@@ -1,43 +1,57 @@
 using System.Diagnostics.CodeAnalysis;
-using System.Runtime.CompilerServices;
-using Rum.Core;
+using Rum.Collections;
 
 namespace Rum;
 
 /// <summary>
-/// A hash table in a segment: it outlives the program if its segment is named. Keys and values are unmanaged types,
-/// stored as their bytes; keys are compared by their bytes, so that a key type with padding must keep it zero. Any
-/// number of threads may read at the same time while none writes; a writer needs exclusive access.
-/// Each call blocks its thread while a page is absent, and lets the garbage collector run on.
+/// A hash table in a segment, which outlives the program if the segment is named. Any number of threads may read and
+/// write, as with <c>ConcurrentDictionary</c>. Each flush is atomic: after a kill the dictionary opens as of the last
+/// one, and so do readers in other processes. A call blocks its thread while a page is absent, and lets the garbage
+/// collector run on.
 /// </summary>
-/// <remarks>
-/// Layout: a page with the header, then the slots: open addressing with linear probing, home slot = the hash's upper
-/// bits. So doubling the table moves each entry from around slot s to around slot 2s, in place. A lookup reads a window
-/// of slots, mostly within one page.
-/// </remarks>
+/// <typeparam name="TKey">
+/// Unmanaged keys are compared field by field, as the default equality of a struct does; an <c>Equals</c> of one's own
+/// needs a comparer. Strings are compared ordinally, and byte arrays and other objects by their stored bytes.
+/// </typeparam>
+/// <typeparam name="TValue">Values are copies, so changing an object does not change the dictionary.</typeparam>
 public sealed partial class RumDictionary<TKey, TValue> : IAsyncDisposable
-    where TKey : unmanaged
-    where TValue : unmanaged
 {
-    private const int WindowBytes = 512;
-    private const int MinCapacityLog2 = 6;
-
     private readonly RumSegment _segment;
     private readonly bool _ownsSegment;
-    private Header _header;
+    private readonly Table<TKey, TValue> _table;
+    private readonly ValueCodec<TValue> _values;
 
-    private RumDictionary(RumSegment segment, bool ownsSegment, in Header header)
+    private RumDictionary(
+        RumSegment segment,
+        bool ownsSegment,
+        RumDictionaryOptions<TKey> options,
+        DictionaryHeader? fresh = null
+    )
     {
-        _segment = segment;
-        _ownsSegment = ownsSegment;
-        _header = header;
+        (_segment, _ownsSegment, _values) = (segment, ownsSegment, new(options.Serializer));
+        _table = TableOpener<TKey, TValue>.Open(segment, options, fresh);
     }
 
     /// <summary>Entries.</summary>
-    public long Count => _header.Count;
+    public long Count => _table.Count;
 
-    /// <summary>Entries that fit before the table doubles.</summary>
-    public long Capacity => LimitOf(_header.CapacityLog2);
+    /// <summary>About how many entries fit before it grows.</summary>
+    public long Capacity => _table.Capacity;
+
+    /// <summary>
+    /// Whether RUM 0.1 stored it. It then compares keys by their bytes, and its flushes are not atomic.
+    /// </summary>
+    public bool NeedsMigration => _table is FirstFormatTable<TKey, TValue>;
+
+    private Table<TKey, TValue> Writable
+    {
+        get
+        {
+            _segment.CheckOpen();
+            _segment.CheckWritable();
+            return _table;
+        }
+    }
 
     /// <summary>
     /// Reads or sets the value of a key; reading an absent one throws <see cref="KeyNotFoundException"/>.
@@ -45,115 +59,14 @@ public sealed partial class RumDictionary<TKey, TValue> : IAsyncDisposable
     public TValue this[TKey key]
     {
         get =>
-            TryGetValue(key, out TValue value)
+            TryGetValue(key, out TValue? value)
                 ? value
                 : throw new KeyNotFoundException($"The key {key} is not in the dictionary.");
-        set => Set(key, value, replace: true);
-    }
-
-    /// <summary>Makes an empty dictionary in a segment of its own.</summary>
-    /// <param name="client">The client.</param>
-    /// <param name="capacity">Entries expected; it grows beyond.</param>
-    /// <param name="allocation">Name, place and charging of the segment.</param>
-    /// <param name="cancellationToken">Ends the waiting.</param>
-    public static async ValueTask<RumDictionary<TKey, TValue>> CreateAsync(
-        RumClient client,
-        long capacity = 0,
-        RumAllocation allocation = default,
-        CancellationToken cancellationToken = default
-    )
-    {
-        ArgumentOutOfRangeException.ThrowIfNegative(capacity);
-        int log2 = MinCapacityLog2;
-        while (LimitOf(log2) < capacity)
-            log2++;
-        RumSegment segment = await client
-            .AllocateAsync(BytesOf(log2), allocation, cancellationToken)
-            .ConfigureAwait(false);
-        Header header = new()
-        {
-            Magic = Magic,
-            KeyBytes = Unsafe.SizeOf<TKey>(),
-            ValueBytes = Unsafe.SizeOf<TValue>(),
-            CapacityLog2 = log2,
-        };
-        segment.Write(0, header);
-        return new RumDictionary<TKey, TValue>(segment, true, header);
-    }
-
-    /// <summary>Uses the dictionary in a segment, which stays its owner's.</summary>
-    /// <exception cref="InvalidDataException">The segment holds none, or one of other types.</exception>
-    public static RumDictionary<TKey, TValue> Open(RumSegment segment) => new(segment, false, ReadHeader(segment));
-
-    /// <summary>Opens the dictionary of a named segment.</summary>
-    public static async ValueTask<RumDictionary<TKey, TValue>> OpenAsync(
-        RumClient client,
-        string name,
-        RumAccess access = RumAccess.Write,
-        CancellationToken cancellationToken = default
-    )
-    {
-        RumSegment segment = await client.OpenAsync(name, access, cancellationToken).ConfigureAwait(false);
-        try
-        {
-            return new RumDictionary<TKey, TValue>(segment, true, ReadHeader(segment));
-        }
-        catch
-        {
-            await segment.DisposeAsync().ConfigureAwait(false);
-            throw;
-        }
-    }
-
-    /// <summary>
-    /// Opens the dictionary of a named segment for writing, or makes an empty one where there is none.
-    /// </summary>
-    /// <param name="client">The client.</param>
-    /// <param name="name">The segment's name.</param>
-    /// <param name="capacity">Entries expected in a new one; it grows beyond.</param>
-    /// <param name="allocation">Place and charging of a new one.</param>
-    /// <param name="cancellationToken">Ends the waiting.</param>
-    public static async ValueTask<RumDictionary<TKey, TValue>> OpenOrCreateAsync(
-        RumClient client,
-        string name,
-        long capacity = 0,
-        RumAllocation allocation = default,
-        CancellationToken cancellationToken = default
-    )
-    {
-        while (true)
-        {
-            try
-            {
-                return await OpenAsync(client, name, RumAccess.Write, cancellationToken).ConfigureAwait(false);
-            }
-            catch (SegmentNotFoundException)
-            {
-                // It is made.
-            }
-
-            try
-            {
-                return await CreateAsync(
-                        client,
-                        capacity,
-                        allocation with
-                        {
-                            Key = SegmentKey.FromName(name),
-                        },
-                        cancellationToken
-                    )
-                    .ConfigureAwait(false);
-            }
-            catch (SegmentExistsException)
-            {
-                // Somebody else was quicker.
-            }
-        }
+        set => Writable.Set(NotNull(key), value, replaces: true);
     }
 
     /// <summary>Adds an entry, or changes nothing and returns false when the key is there.</summary>
-    public bool TryAdd(TKey key, TValue value) => Set(key, value, replace: false);
+    public bool TryAdd(TKey key, TValue value) => Writable.Set(NotNull(key), value, replaces: false);
 
     /// <summary>Adds an entry; throws <see cref="ArgumentException"/> when the key is there.</summary>
     public void Add(TKey key, TValue value)
@@ -166,43 +79,43 @@ public sealed partial class RumDictionary<TKey, TValue> : IAsyncDisposable
     public bool ContainsKey(TKey key) => TryGetValue(key, out _);
 
     /// <summary>The value of a key.</summary>
-    public bool TryGetValue(TKey key, [MaybeNullWhen(false)] out TValue value) =>
-        Find(key, HashOf(key), out value, out _) >= 0;
-
-    /// <summary>Removes an entry. False: it wasn't there.</summary>
-    public bool Remove(TKey key)
+    public bool TryGetValue(TKey key, [MaybeNullWhen(false)] out TValue value)
     {
-        long at = Find(key, HashOf(key), out _, out _);
-        if (at < 0)
-            return false;
-        CloseGap(at);
-        _header.Count--;
-        WriteHeader();
-        return true;
+        _segment.CheckOpen();
+        var fetch = new Fetch(waits: true);
+        return _table.TryGet(NotNull(key), out value, ref fetch) == true;
     }
 
+    /// <summary>Removes an entry. False: it wasn't there.</summary>
+    public bool Remove(TKey key) => Writable.Remove(NotNull(key));
+
+    /// <summary>Removes all entries. The segment keeps its length.</summary>
+    public void Clear() => Writable.Clear();
+
     /// <summary>
-    /// The entries, in no order that means anything. Changing the dictionary meanwhile makes some appear twice or not
-    /// at all.
+    /// The entries, in no particular order. Those that are neither added nor removed meanwhile appear once. A reader in
+    /// another process gets <see cref="InvalidOperationException"/> if it has to move on to a later flush.
     /// </summary>
     public IEnumerable<KeyValuePair<TKey, TValue>> Entries()
     {
-        Slot[] chunk = new Slot[1024];
-        long slots = SlotsOf(_header.CapacityLog2);
-        for (long first = 0; first < slots; first += chunk.Length)
-        {
-            int count = (int)Math.Min(chunk.Length, slots - first);
-            ReadSlots(first, chunk.AsSpan(0, count));
-            for (int i = 0; i < count; i++)
-                if (chunk[i].Hash != 0)
-                    yield return new(chunk[i].Key, chunk[i].Value);
-        }
+        _segment.CheckOpen();
+        return _table.Entries();
     }
 
-    /// <summary>Returns when everything is on the silos.</summary>
+    /// <summary>Returns when all changes made before the call are on the silos.</summary>
     public ValueTask FlushAsync(CancellationToken cancellationToken = default) =>
         _segment.FlushAsync(cancellationToken);
 
-    /// <summary>Disposes the segment, unless it was given to <see cref="Open(RumSegment)"/>.</summary>
+    /// <summary>
+    /// For readers: moves on to the writer's last flush. A reader also does so by itself when the writer has reused a
+    /// page that it needs.
+    /// </summary>
+    public ValueTask RefreshAsync(CancellationToken cancellationToken = default) =>
+        _segment.RefreshAsync(cancellationToken);
+
+    /// <summary>Flushes and disposes the segment, unless it was given to <see cref="Open(RumSegment)"/>.</summary>
     public ValueTask DisposeAsync() => _ownsSegment ? _segment.DisposeAsync() : default;
+
+    private static TKey NotNull(TKey key) =>
+        ValueCodec<TKey>.FixedBytes == 0 && key is null ? throw new ArgumentNullException(nameof(key)) : key;
 }

@@ -22,6 +22,9 @@ internal static partial class RumClientLog
     [LoggerMessage(7003, LogLevel.Information, "Disconnected.")]
     internal static partial void Disposed(ILogger logger);
 
+    [LoggerMessage(7004, LogLevel.Warning, "Reconnected. Segments, files and collections must be opened again.")]
+    internal static partial void Reconnected(ILogger logger);
+
     [LoggerMessage(7010, LogLevel.Debug, "Allocated {Bytes} bytes as segment {Id}.")]
     internal static partial void Allocated(ILogger logger, long bytes, ulong id);
 

@@ -102,11 +102,13 @@ internal static class RumErrors
             RumError.OutOfMemory when !cause.Contains("Free ") =>
                 "Free segments or add a silo; 'rum status' shows the free capacity.",
             // Files and directories have names, which say all.
-            RumError.NotFound when !file => "'rum segment list' shows the existing keys.",
+            RumError.NotFound when !file && !cause.Contains("directory '") =>
+                "'rum segment list' shows the existing keys.",
             RumError.AlreadyExists when !cause.Contains("open it") => "Open it, or delete it first.",
             RumError.SegmentBusy when !cause.Contains("close") && !cause.Contains("can be opened") =>
                 "Open it with RumAccess.Read, or wait until the other session closes it or its lease ends.",
-            RumError.SessionExpired or RumError.Fenced => "Dispose the client and reconnect.",
+            RumError.SessionExpired or RumError.Fenced =>
+                "Dispose the client and reconnect; with AddRumClient, only open the segment again.",
             RumError.ShardLost => "See 'rum status'; restore the segment from a snapshot, or delete it.",
             RumError.PinBudgetExceeded => "Dispose other pins, pin less at once, or raise CacheBytes.",
             RumError.ReadOnly => "Open it with RumAccess.Write.",

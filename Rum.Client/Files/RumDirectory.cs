@@ -1,4 +1,5 @@
 using System.Buffers.Binary;
+using System.Diagnostics;
 using System.Text;
 using Rum.Core;
 using Rum.Native;
@@ -11,16 +12,16 @@ namespace Rum;
 /// program's buffers, without page faults and without the local cache. One session at a time may write a directory. All
 /// members may be called from any thread. Thousands of files cost the cluster no more than one segment.
 /// </summary>
-public sealed class RumDirectory : IAsyncDisposable
+public sealed class RumDirectory : IAsyncDisposable, ISessionHandle
 {
     private const int ListBytes = 64 << 10;
 
-    private readonly RumClient _client;
+    private readonly ClientSession _session;
     private readonly nint _handle;
-    private int _disposed;
+    private readonly Disposal _disposal = new();
 
-    internal RumDirectory(RumClient client, nint handle, string name, RumAccess access) =>
-        (_client, _handle, Name, Access) = (client, handle, name, access);
+    private RumDirectory(ClientSession session, nint handle, string name, RumAccess access) =>
+        (_session, _handle, Name, Access) = (session, handle, name, access);
 
     /// <summary>Its name.</summary>
     public string Name { get; }
@@ -42,7 +43,7 @@ public sealed class RumDirectory : IAsyncDisposable
         CheckName(name);
         Check();
         nint file = 0;
-        await _client
+        await _session
             .ControlAsync(
                 "open file",
                 () => Calls.Handle(file = LibRum.rum_file_open(_handle, name, create ? 1 : 0)),
@@ -50,7 +51,7 @@ public sealed class RumDirectory : IAsyncDisposable
                 cancellationToken
             )
             .ConfigureAwait(false);
-        return new RumFile(_client, file, name);
+        return new RumFile(_session, file, name);
     }
 
     /// <summary>Deletes a file, also while it is open: what is asked of it then fails. False: there was none.</summary>
@@ -60,7 +61,7 @@ public sealed class RumDirectory : IAsyncDisposable
         Check();
         try
         {
-            await _client
+            await _session
                 .ControlAsync("delete file", () => LibRum.rum_file_delete(_handle, name), null, cancellationToken)
                 .ConfigureAwait(false);
             return true;
@@ -99,14 +100,59 @@ public sealed class RumDirectory : IAsyncDisposable
     }
 
     /// <summary>Stores the lengths of its files and lets others write it. Dispose its files first.</summary>
-    public async ValueTask DisposeAsync()
+    public ValueTask DisposeAsync() => _disposal.RunAsync(CloseAsync);
+
+    ValueTask ISessionHandle.ExpireAsync() => DisposeAsync();
+
+    internal static ValueTask<RumDirectory> OpenAsync(
+        ClientSession session,
+        string name,
+        RumAccess access,
+        RumDirectoryOptions options,
+        CancellationToken cancellationToken
+    )
     {
-        if (Interlocked.Exchange(ref _disposed, 1) != 0)
-            return;
-        _client.Remove(this);
-        await _client
-            .Waiters.RunAsync(new ControlCall(() => LibRum.rum_dir_close(_handle)), CancellationToken.None)
-            .ConfigureAwait(false);
+        const double SliceSeconds = 0.5;
+        nint handle = 0;
+        return session.AddAsync(async () =>
+        {
+            await session
+                .ControlAsync("open directory", Open, () => _ = LibRum.rum_dir_close(handle), cancellationToken)
+                .ConfigureAwait(false);
+            return new RumDirectory(session, handle, name, access);
+        });
+
+        // Another writer is waited for in slices: a call that nobody wants any more must not keep the client from
+        // ending.
+        int Open()
+        {
+            double left = options.Wait == Timeout.InfiniteTimeSpan ? double.MaxValue : options.Wait.TotalSeconds;
+            long begun = Stopwatch.GetTimestamp();
+            while (true)
+            {
+                double wait = Math.Clamp(left - Stopwatch.GetElapsedTime(begun).TotalSeconds, 0, SliceSeconds);
+                handle = LibRum.rum_dir_open(name, access == RumAccess.Write ? 1 : 0, (uint)options.Copies << 8, wait);
+                int code = Calls.Handle(handle);
+                if (
+                    code != (int)RumError.SegmentBusy
+                    || wait < SliceSeconds
+                    || session.IsEnding
+                    || cancellationToken.IsCancellationRequested
+                )
+                    return code;
+            }
+        }
+    }
+
+    /// <summary>The token of its last writer. What is read between two equal results is consistent. Blocks.</summary>
+    /// <exception cref="SegmentBusyException">Another session has it open for writing.</exception>
+    internal long LastToken()
+    {
+        Check();
+        long token = LibRum.rum_client_dir_last_token(_handle);
+        if (token < 0)
+            RumErrors.Throw((RumError)(-token), file: true);
+        return token;
     }
 
     internal static void CheckName(string name)
@@ -116,5 +162,24 @@ public sealed class RumDirectory : IAsyncDisposable
             throw new ArgumentException("A name must not contain U+0000.", nameof(name));
     }
 
-    private void Check() => ObjectDisposedException.ThrowIf(Volatile.Read(ref _disposed) != 0, this);
+    private async Task CloseAsync()
+    {
+        try
+        {
+            await _session
+                .Waiters.RunAsync(new ControlCall(() => LibRum.rum_dir_close(_handle)), CancellationToken.None)
+                .ConfigureAwait(false);
+        }
+        finally
+        {
+            _session.Remove(this);
+        }
+    }
+
+    private void Check()
+    {
+        if (_session.IsExpired)
+            throw ClientSession.Expired($"The directory '{Name}'");
+        ObjectDisposedException.ThrowIf(_disposal.HasBegun, this);
+    }
 }

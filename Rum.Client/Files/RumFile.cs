@@ -11,11 +11,13 @@ namespace Rum;
 /// </summary>
 public sealed class RumFile : IAsyncDisposable
 {
-    private readonly RumClient _client;
+    private readonly ClientSession _session;
     private readonly nint _handle;
     private readonly UseGate _gate = new();
+    private readonly Disposal _disposal = new();
 
-    internal RumFile(RumClient client, nint handle, string name) => (_client, _handle, Name) = (client, handle, name);
+    internal RumFile(ClientSession session, nint handle, string name) =>
+        (_session, _handle, Name) = (session, handle, name);
 
     /// <summary>Its name.</summary>
     public string Name { get; }
@@ -64,18 +66,12 @@ public sealed class RumFile : IAsyncDisposable
     /// For buffers that the caller keeps in place, local memory, until <paramref name="done"/> was called. May be
     /// called out of a completion.
     /// </summary>
-    public void Read(long offset, nint to, int length, RumFileCompletion done, object? state)
-    {
-        Enter();
-        FileCall.Start(_gate, _handle, offset, to, length, write: false, done, state);
-    }
+    public void Read(long offset, nint to, int length, RumFileCompletion done, object? state) =>
+        Start(offset, to, length, write: false, done, state);
 
     /// <summary>The same for writing.</summary>
-    public void Write(long offset, nint from, int length, RumFileCompletion done, object? state)
-    {
-        Enter();
-        FileCall.Start(_gate, _handle, offset, from, length, write: true, done, state);
-    }
+    public void Write(long offset, nint from, int length, RumFileCompletion done, object? state) =>
+        Start(offset, from, length, write: true, done, state);
 
     /// <summary>
     /// Puts the length of what was written on the silos, too, exactly. After the end of a program that didn't, a file
@@ -110,14 +106,35 @@ public sealed class RumFile : IAsyncDisposable
     }
 
     /// <summary>Waits for what is under way, and stores the length.</summary>
-    public async ValueTask DisposeAsync()
+    public ValueTask DisposeAsync() => _disposal.RunAsync(CloseAsync);
+
+    private async Task CloseAsync()
     {
-        if (!_gate.Close())
-            return;
+        _gate.Close();
         await _gate.Drained.ConfigureAwait(false);
-        await _client
-            .Waiters.RunAsync(new ControlCall(() => LibRum.rum_file_close(_handle)), CancellationToken.None)
-            .ConfigureAwait(false);
+        try
+        {
+            await _session
+                .Waiters.RunAsync(new ControlCall(() => LibRum.rum_file_close(_handle)), CancellationToken.None)
+                .ConfigureAwait(false);
+        }
+        catch (RumException) when (_session.IsEnding)
+        {
+            // Its directory was closed with its client, which has reported what that lost.
+        }
+    }
+
+    // Every RumException goes to the completion.
+    private void Start(long offset, nint buffer, int length, bool write, RumFileCompletion done, object? state)
+    {
+        ArgumentNullException.ThrowIfNull(done);
+        if (_session.IsExpired)
+        {
+            done(state, 0, ClientSession.Expired($"The file '{Name}'"));
+            return;
+        }
+        EnterGate();
+        FileCall.Start(_gate, _handle, offset, buffer, length, write, done, state);
     }
 
     private nint Entered()
@@ -137,10 +154,18 @@ public sealed class RumFile : IAsyncDisposable
     {
         Enter();
         // The call may outlive a cancelled wait, and the file must outlive the call.
-        await _client.ControlAsync(name, call, null, cancellationToken, _gate).ConfigureAwait(false);
+        await _session.ControlAsync(name, call, null, cancellationToken, _gate).ConfigureAwait(false);
     }
 
     private void Enter()
+    {
+        if (_session.IsExpired)
+            throw ClientSession.Expired($"The file '{Name}'");
+        ObjectDisposedException.ThrowIf(_session.HasEnded, typeof(RumClient));
+        EnterGate();
+    }
+
+    private void EnterGate()
     {
         if (!_gate.TryEnter())
             throw new ObjectDisposedException(nameof(RumFile), $"The file '{Name}' was disposed.");

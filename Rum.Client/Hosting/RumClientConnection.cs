@@ -1,14 +1,17 @@
 using Microsoft.Extensions.Logging;
+using Microsoft.Extensions.Logging.Abstractions;
+using Rum.Session;
 
 namespace Rum.Hosting;
 
 /// <summary>
-/// The one connection behind a registration: made once, by the host's start or by whoever resolves the client first.
+/// The one client behind a registration: made once, by the host's start or by whoever resolves the client first.
 /// </summary>
 internal sealed class RumClientConnection(RumClientOptions options, IRumControlPlane? plane, ILogger? logger)
     : IAsyncDisposable
 {
     private readonly Lock _gate = new();
+    private readonly ILogger _logger = logger ?? NullLogger.Instance;
     private Task<RumClient>? _connecting;
 
     /// <summary>The client, if it is connected.</summary>
@@ -31,11 +34,12 @@ internal sealed class RumClientConnection(RumClientOptions options, IRumControlP
 
     private async Task<RumClient> StartAsync(CancellationToken cancellationToken)
     {
-        RumClientOptions prepared = plane is null
-            ? options
-            : await plane.PrepareAsync(options, cancellationToken).ConfigureAwait(false);
-        return await RumClient.ConnectAsync(prepared, logger, cancellationToken).ConfigureAwait(false);
+        ClientSession first = await OpenAsync(cancellationToken).ConfigureAwait(false);
+        return new RumClient(first, _logger, new SessionKeeper(first, OpenAsync, _logger));
     }
+
+    private Task<ClientSession> OpenAsync(CancellationToken cancellationToken) =>
+        ClientSession.OpenAsync(options, plane, _logger, cancellationToken);
 
     /// <inheritdoc/>
     public async ValueTask DisposeAsync()

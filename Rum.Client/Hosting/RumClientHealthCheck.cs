@@ -2,33 +2,48 @@ using Microsoft.Extensions.Diagnostics.HealthChecks;
 
 namespace Rum.Hosting;
 
-/// <summary>Whether a client is connected and its session lives.</summary>
+/// <summary>Whether a client has a session, and the silos answer it now.</summary>
 internal sealed class RumClientHealthCheck(RumClientConnection connection) : IHealthCheck
 {
     /// <inheritdoc/>
-    public Task<HealthCheckResult> CheckHealthAsync(
+    public async Task<HealthCheckResult> CheckHealthAsync(
         HealthCheckContext context,
         CancellationToken cancellationToken = default
     )
     {
         HealthStatus failure = context.Registration.FailureStatus;
         if (connection.Current is not { } client)
-            return Task.FromResult(new HealthCheckResult(failure, "RUM is not connected."));
-        if (client.SessionLost.IsCancellationRequested)
-            return Task.FromResult(new HealthCheckResult(failure, "The RUM session has expired: reconnect."));
-        if (!client.IsConnected)
-            return Task.FromResult(new HealthCheckResult(failure, "The RUM client was disposed."));
-        RumStatistics statistics = client.GetStatistics();
-        return Task.FromResult(
-            HealthCheckResult.Healthy(
-                "RUM is connected.",
-                new Dictionary<string, object>
-                {
-                    ["residentBytes"] = statistics.ResidentBytes,
-                    ["cacheBytes"] = statistics.CacheBytes,
-                    ["faultsWaiting"] = statistics.FaultsWaiting,
-                }
-            )
-        );
+            return new(failure, "RUM is not connected.");
+        try
+        {
+            (int serving, int dead) = await client.ProbeAsync().WaitAsync(cancellationToken).ConfigureAwait(false);
+            RumStatistics statistics = client.GetStatistics();
+            var data = new Dictionary<string, object>
+            {
+                ["residentBytes"] = statistics.ResidentBytes,
+                ["cacheBytes"] = statistics.CacheBytes,
+                ["faultsWaiting"] = statistics.FaultsWaiting,
+                ["silos"] = serving,
+                ["deadSilos"] = dead,
+            };
+            return dead == 0
+                ? HealthCheckResult.Healthy("RUM is connected.", data)
+                : HealthCheckResult.Degraded(
+                    $"{dead} of {serving + dead} silos are marked dead; see 'rum status'.",
+                    data: data
+                );
+        }
+        catch (SessionExpiredException)
+        {
+            return new(failure, "The RUM session has expired, and the client is reconnecting.");
+        }
+        catch (RumException unavailable)
+        {
+            return new(failure, unavailable.Message);
+        }
+        catch (ObjectDisposedException)
+        {
+            return new(failure, "The RUM client was disposed.");
+        }
     }
 }

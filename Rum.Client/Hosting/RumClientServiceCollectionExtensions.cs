@@ -1,3 +1,5 @@
+using System.Runtime.CompilerServices;
+using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.DependencyInjection.Extensions;
 using Microsoft.Extensions.Diagnostics.HealthChecks;
 using Microsoft.Extensions.Hosting;
@@ -8,6 +10,8 @@ using Rum.Hosting;
 
 namespace Microsoft.Extensions.DependencyInjection;
 
+// The priorities keep calls that pass null unambiguous.
+
 /// <summary>Registers <see cref="RumClient"/> with a host.</summary>
 public static class RumClientServiceCollectionExtensions
 {
@@ -15,17 +19,30 @@ public static class RumClientServiceCollectionExtensions
     /// Adds a <see cref="RumClient"/> that connects when the host starts and is disposed when it stops. Options are
     /// validated at the start. Hosts stop services in the reverse order of registration: what uses the client until its
     /// own stop is registered after it.
-    /// Resolved before the start it connects then, blocking.
+    /// Resolved before the start it connects then, blocking. When the silos end its session it reconnects by itself.
     /// </summary>
+    [OverloadResolutionPriority(1)]
     public static IServiceCollection AddRumClient(
         this IServiceCollection services,
         Action<RumClientOptions>? configure = null
     ) => Add(services, null, configure);
 
     /// <summary>
+    /// The same with options from a section, whose keys are the properties of <see cref="RumClientOptions"/> and
+    /// <c>ConnectionString</c>. An unknown key fails the host's start.
+    /// </summary>
+    public static IServiceCollection AddRumClient(this IServiceCollection services, IConfiguration configuration) =>
+        Add(services, null, From(configuration));
+
+    /// <summary>The same with options from a connection string; see <see cref="RumClientOptions.Parse"/>.</summary>
+    public static IServiceCollection AddRumClient(this IServiceCollection services, string connectionString) =>
+        Add(services, null, From(connectionString));
+
+    /// <summary>
     /// As <see cref="AddRumClient(IServiceCollection, Action{RumClientOptions}?)"/> under a key; its options have the
     /// key's text as their name.
     /// </summary>
+    [OverloadResolutionPriority(1)]
     public static IServiceCollection AddKeyedRumClient(
         this IServiceCollection services,
         object key,
@@ -36,8 +53,23 @@ public static class RumClientServiceCollectionExtensions
         return Add(services, key, configure);
     }
 
+    /// <summary>The same with options from a section.</summary>
+    public static IServiceCollection AddKeyedRumClient(
+        this IServiceCollection services,
+        object key,
+        IConfiguration configuration
+    ) => services.AddKeyedRumClient(key, From(configuration));
+
+    /// <summary>The same with options from a connection string.</summary>
+    public static IServiceCollection AddKeyedRumClient(
+        this IServiceCollection services,
+        object key,
+        string connectionString
+    ) => services.AddKeyedRumClient(key, From(connectionString));
+
     /// <summary>
-    /// Adds a health check of the client (of a key): unhealthy when it isn't connected or its session was lost.
+    /// Adds a health check of the client (of a key). It fails unless the silos answer a heartbeat within two seconds,
+    /// and is degraded while a silo is marked dead.
     /// </summary>
     public static IHealthChecksBuilder AddRumClient(
         this IHealthChecksBuilder builder,
@@ -83,6 +115,18 @@ public static class RumClientServiceCollectionExtensions
                 provider.GetRequiredKeyedService<RumClientConnection>(KeyOf(key)).Client
             );
         return services;
+    }
+
+    private static Action<RumClientOptions> From(IConfiguration configuration)
+    {
+        ArgumentNullException.ThrowIfNull(configuration);
+        return options => RumClientOptionsReader.Read(options, configuration);
+    }
+
+    private static Action<RumClientOptions> From(string connectionString)
+    {
+        ArgumentNullException.ThrowIfNull(connectionString);
+        return options => RumClientOptionsReader.Read(options, connectionString);
     }
 
     private static object KeyOf(object? key) => key ?? typeof(RumClientConnection);

@@ -25,7 +25,7 @@ internal static unsafe class Calls
                         null => 0,
                     }
                 )
-                | (Math.Clamp(allocation.Copies, 0, 15) << 8),
+                | ((int)Math.Min((uint)allocation.Copies, 15) << 8),
             Silo0 = allocation.SiloAt(0),
             Silo1 = allocation.SiloAt(1),
             Silo2 = allocation.SiloAt(2),
@@ -47,6 +47,12 @@ internal static unsafe class Calls
                 result
             );
         }
+    }
+
+    internal static int Clone(nint source, SegmentKey key, out NativeSegment segment)
+    {
+        fixed (NativeSegment* result = &segment)
+            return LibRum.rum_client_clone(source, (ulong)(key.Value >> 64), (ulong)key.Value, result);
     }
 
     internal static int Delete(SegmentKey key) => LibRum.rum_client_delete((ulong)(key.Value >> 64), (ulong)key.Value);

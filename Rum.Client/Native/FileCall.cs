@@ -35,8 +35,7 @@ internal sealed unsafe class FileCall : IValueTaskSource<int>, IValueTaskSource
     /// <summary>Reads. The gate, which was entered for it, is left at its end.</summary>
     internal static ValueTask<int> Read(UseGate gate, nint file, long offset, Memory<byte> to)
     {
-        FileCall call = Take(gate);
-        call._pin = to.Pin();
+        FileCall call = Take(gate, to);
         int code = call.Begin(file, offset, call._pin.Pointer, to.Length, write: false, out long bytes);
         if (code == (int)RumError.Pending)
             return new ValueTask<int>(call, call._task.Version);
@@ -48,8 +47,7 @@ internal sealed unsafe class FileCall : IValueTaskSource<int>, IValueTaskSource
     /// <summary>Writes, else the same.</summary>
     internal static ValueTask Write(UseGate gate, nint file, long offset, ReadOnlyMemory<byte> from)
     {
-        FileCall call = Take(gate);
-        call._pin = from.Pin();
+        FileCall call = Take(gate, from);
         int code = call.Begin(file, offset, call._pin.Pointer, from.Length, write: true, out _);
         if (code == (int)RumError.Pending)
             return new ValueTask(call, call._task.Version);
@@ -107,6 +105,23 @@ internal sealed unsafe class FileCall : IValueTaskSource<int>, IValueTaskSource
         short token,
         ValueTaskSourceOnCompletedFlags flags
     ) => _task.OnCompleted(continuation, state, token, flags);
+
+    private static FileCall Take(UseGate gate, ReadOnlyMemory<byte> buffer)
+    {
+        MemoryHandle pin;
+        try
+        {
+            pin = buffer.Pin();
+        }
+        catch
+        {
+            gate.Exit();
+            throw;
+        }
+        FileCall call = Take(gate);
+        call._pin = pin;
+        return call;
+    }
 
     private static FileCall Take(UseGate gate)
     {

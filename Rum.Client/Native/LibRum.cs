@@ -14,6 +14,8 @@ internal static unsafe partial class LibRum
 {
     private const string Library = "rum";
 
+    static LibRum() => LibraryLoader.Register(Library);
+
     /// <summary>
     /// Sets one of the settings that <see cref="rum_init"/> else takes from the environment, under the environment's
     /// name; null unsets it.
@@ -33,6 +35,14 @@ internal static unsafe partial class LibRum
     [LibraryImport(Library)]
     internal static partial int rum_client_state();
 
+    /// <summary>Waits for the council to answer a heartbeat, and counts the silos of the view. Blocks.</summary>
+    [LibraryImport(Library)]
+    internal static partial int rum_client_probe(int patienceMs, out int serving, out int dead);
+
+    /// <summary>1 if a range is remote memory of which a page is not pinned, else 0.</summary>
+    [LibraryImport(Library)]
+    internal static partial int rum_client_may_fault(nint address, long length);
+
     /// <summary>Makes a segment of its own and maps it. Blocks.</summary>
     [LibraryImport(Library)]
     internal static partial int rum_client_allocate(AllocateRequest* request, NativeSegment* segment);
@@ -40,6 +50,10 @@ internal static unsafe partial class LibRum
     /// <summary>Opens a named segment and maps it. Blocks.</summary>
     [LibraryImport(Library)]
     internal static partial int rum_client_open(ulong keyHigh, ulong keyLow, int write, NativeSegment* segment);
+
+    /// <summary>Clones the segment at an address and maps the clone; key 0 for an anonymous one. Blocks.</summary>
+    [LibraryImport(Library)]
+    internal static partial int rum_client_clone(nint source, ulong keyHigh, ulong keyLow, NativeSegment* segment);
 
     /// <summary>Frees a named segment. Blocks. NotFound: there is none.</summary>
     [LibraryImport(Library)]
@@ -49,10 +63,7 @@ internal static unsafe partial class LibRum
     [LibraryImport(Library)]
     internal static partial int rum_close(nint address);
 
-    /// <summary>
-    /// Changes the length; the segment may stand elsewhere afterwards. Blocks. No other call may use the segment
-    /// meanwhile.
-    /// </summary>
+    /// <summary>Changes the length in place. Blocks. No other call may use what is cut off meanwhile.</summary>
     [LibraryImport(Library)]
     internal static partial int rum_client_resize(nint address, long bytes, NativeSegment* segment);
 
@@ -67,6 +78,10 @@ internal static unsafe partial class LibRum
     /// </summary>
     [LibraryImport(Library)]
     internal static partial int rum_flush(nint address, nuint length);
+
+    /// <summary>Flushes everything but the segments at these sorted addresses. Blocks.</summary>
+    [LibraryImport(Library)]
+    internal static partial int rum_client_flush_except(ReadOnlySpan<nint> skipped, int count);
 
     /// <summary>Flushes everything and empties the cache. Blocks.</summary>
     [LibraryImport(Library)]
@@ -97,6 +112,15 @@ internal static unsafe partial class LibRum
     /// </summary>
     [LibraryImport(Library)]
     internal static partial int rum_client_hold(nint address, long length);
+
+    /// <summary>Starts fetching some pages of a range, which are numbered from its start.</summary>
+    [LibraryImport(Library)]
+    internal static partial int rum_client_prefetch_pages(
+        nint address,
+        long length,
+        ReadOnlySpan<int> pages,
+        int count
+    );
 
     /// <summary>Ends a <see cref="rum_client_hold"/>; without the pager.</summary>
     [LibraryImport(Library)]
@@ -178,6 +202,10 @@ internal static unsafe partial class LibRum
     /// <summary>Closes it. Blocks.</summary>
     [LibraryImport(Library)]
     internal static partial int rum_dir_close(nint directory);
+
+    /// <summary>The token of its last writer, or less than 0: an error with the sign turned. Blocks.</summary>
+    [LibraryImport(Library)]
+    internal static partial long rum_client_dir_last_token(nint directory);
 
     /// <summary>Deletes a directory with all its files. Blocks.</summary>
     [LibraryImport(Library, StringMarshalling = StringMarshalling.Utf8)]

@@ -16,10 +16,11 @@ internal sealed class NativeSession
     private const int WatchMs = 250;
 
     private static readonly Lock Gate = new();
-    private static NativeSession? s_current;
+    private static volatile NativeSession? s_current;
 
     private readonly RumClientOptions _options;
     private readonly CancellationTokenSource _lost = new();
+    private readonly TaskCompletionSource _ended = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private readonly Timer _watch;
     private int _users = 1;
 
@@ -29,6 +30,12 @@ internal sealed class NativeSession
         Waiters = new WaitThreads(options.WaitThreads);
         _watch = new Timer(static state => ((NativeSession)state!).Watch(), this, WatchMs, WatchMs);
     }
+
+    /// <summary>Whether this process has a session.</summary>
+    internal static bool Exists => s_current is not null;
+
+    /// <summary>Completes when its last user has released it.</summary>
+    internal Task Ended => _ended.Task;
 
     /// <summary>Where blocking calls of asynchronous methods run.</summary>
     internal WaitThreads Waiters { get; }
@@ -59,7 +66,11 @@ internal sealed class NativeSession
                 }
 
                 if (current.Lost.IsCancellationRequested)
-                    throw RumErrors.Create(RumError.SessionExpired, "");
+                    throw new SessionExpiredException(
+                        RumError.SessionExpired,
+                        "This process's RUM session has expired and is still in use. Dispose the clients of "
+                            + "RumClient.ConnectAsync, and call RumMemory.End after RumMemory.Init."
+                    );
                 current._users++;
                 return current;
             }
@@ -82,6 +93,8 @@ internal sealed class NativeSession
             s_current = null;
             _watch.Dispose();
             int code = LibRum.rum_end();
+            Cohosting.EndPlainLoads();
+            _ended.SetResult();
             if (code is not (0 or (int)RumError.SessionExpired or (int)RumError.NotInitialized))
                 RumErrors.ThrowOnFailure(code);
         }
@@ -135,7 +148,8 @@ internal sealed class NativeSession
         );
         Configure("RUM_KEY_FILE", options.KeyFile);
         Configure("RUM_OTLP", options.Collector);
-        RumErrors.ThrowOnFailure(LibRum.rum_init(options.Machines));
+        using var machines = new MachinesPath(options);
+        RumErrors.ThrowOnFailure(LibRum.rum_init(machines.Path));
     }
 
     private static void Configure(string name, string? value) =>

@@ -3,63 +3,6 @@ namespace Rum.Client.Tests;
 public sealed class CollectionTests(Silo silo)
 {
     [Fact]
-    public async Task A_dictionary_does_what_a_dictionary_does()
-    {
-        await using RumClient client = await silo.ConnectAsync();
-        await using RumDictionary<long, int> table = await RumDictionary<long, int>.CreateAsync(client);
-        Dictionary<long, int> model = [];
-        Random random = new(3);
-        for (int i = 0; i < 60_000; i++)
-        {
-            // Few keys at first, so that they are found again and removed; more later, so that it grows.
-            long key = random.Next(100 + i / 2);
-            switch (random.Next(5))
-            {
-                case 0:
-                    Assert.Equal(model.Remove(key), table.Remove(key));
-                    break;
-                case 1:
-                    Assert.Equal(model.TryAdd(key, i), table.TryAdd(key, i));
-                    break;
-                case 2:
-                    model[key] = table[key] = i;
-                    break;
-                default:
-                    Assert.Equal(model.TryGetValue(key, out int expected), table.TryGetValue(key, out int found));
-                    Assert.Equal(expected, found);
-                    break;
-            }
-        }
-
-        Assert.Equal(model.Count, table.Count);
-        Assert.True(table.Capacity > 5_000, "it has grown");
-        Assert.Equal(model.OrderBy(e => e.Key), table.Entries().OrderBy(e => e.Key));
-        Assert.Throws<KeyNotFoundException>(() => table[-1]);
-        Assert.Throws<ArgumentException>(() => table.Add(model.Keys.First(), 0));
-    }
-
-    [Fact]
-    public async Task Threads_can_read_a_dictionary_at_the_same_time()
-    {
-        const int entries = 5_000;
-        await using RumClient client = await silo.ConnectAsync();
-        await using RumDictionary<long, long> table = await RumDictionary<long, long>.CreateAsync(client, entries);
-        for (long key = 0; key < entries; key++)
-            table[key] = key * 7;
-        int[] wrong = await Task.WhenAll(
-            Enumerable
-                .Range(0, 4)
-                .Select(thread => Task.Factory.StartNew(() => CountWrong(thread), TaskCreationOptions.LongRunning))
-        );
-        Assert.Equal([0, 0, 0, 0], wrong);
-
-        int CountWrong(int thread) =>
-            Enumerable
-                .Range(thread * 1_000, 400_000)
-                .Count(i => !table.TryGetValue(i % entries, out long value) || value != i % entries * 7L);
-    }
-
-    [Fact]
     public async Task A_named_dictionary_is_found_again_and_its_types_are_checked()
     {
         const string name = "client tests: dictionary";

@@ -25,6 +25,42 @@ public sealed class SegmentTests(Silo silo)
         Assert.Equal(0, statistics.PinnedBytes);
     }
 
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task A_clone_has_unflushed_stores_and_outlives_its_source(bool sparse)
+    {
+        await using RumClient client = await silo.ConnectAsync();
+        SegmentKey key = SegmentKey.FromName($"clone-{Guid.NewGuid()}");
+        byte[] written = new byte[6 << 20],
+            read = new byte[written.Length];
+        new Random(2).NextBytes(written);
+        await using (
+            RumSegment source = await client.AllocateAsync(written.Length, new RumAllocation { Sparse = sparse })
+        )
+        {
+            await source.WriteAsync(0, written);
+            long fetched = client.GetStatistics().PagesFetched;
+            await using RumSegment clone = await source.CloneAsync(key);
+            Assert.Equal((fetched, source.Length), (client.GetStatistics().PagesFetched, clone.Length));
+            await Assert.ThrowsAsync<SegmentExistsException>(async () => await source.CloneAsync(key));
+            source.Write(0, "source"u8);
+            clone.Write(8192, "clone"u8);
+            await client.FlushAsync();
+            await source.RefreshAsync();
+            Assert.Equal(written[8192..8200], source.DangerousGetSpan(8192, 8).ToArray());
+            await clone.ResizeAsync(written.Length + 1);
+        }
+        "clone"u8.CopyTo(written.AsSpan(8192));
+        await using (RumSegment opened = await client.OpenAsync(key, RumAccess.Read))
+        {
+            await opened.ReadAsync(0, read);
+            Assert.True(written.AsSpan().SequenceEqual(read));
+            await Assert.ThrowsAsync<SegmentReadOnlyException>(async () => await opened.CloneAsync());
+        }
+        Assert.True(await client.DeleteAsync(key));
+    }
+
     [Fact]
     public async Task Silos_are_named_by_number()
     {

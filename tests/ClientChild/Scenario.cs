@@ -18,6 +18,8 @@ internal static class Scenario
         ["busy"] = Sessions.Busy,
         ["journal"] = Journal.Write,
         ["read-journal"] = Journal.Read,
+        ["write-ledger"] = Ledger.Write,
+        ["check-ledger"] = Ledger.Check,
         ["replace"] = Journal.Replace,
     };
 

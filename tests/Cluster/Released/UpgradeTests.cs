@@ -33,6 +33,7 @@ public sealed class UpgradeTests
         Assert.Equal(0, (await RumProcess.RunAsync("key", "init", root)).Exit);
         File.WriteAllText(own, (await RumProcess.RunAsync("key", "tenant", "web", "--key-file", root)).Output);
         string writes = NativeProgram.CompileOwn("replicas", directory),
+            clones = NativeProgram.CompileOwn("clones", directory),
             small = NativeProgram.CompileOwn("leftovers", directory);
         var environment = new Dictionary<string, string>
         {
@@ -56,6 +57,8 @@ public sealed class UpgradeTests
             await writer.WaitForAsync("filled");
             for (int silo = 0; silo < Silos; silo++)
             {
+                using (NativeProgram cloner = NativeProgram.Start(clones, environment, "too_old"))
+                    Assert.True(await cloner.ExitAsync() == 0, cloner.Output);
                 await _silos[silo]!.KillAsync();
                 Start(silo, Path.Combine(AppContext.BaseDirectory, "rum.dll"), directory, after);
                 // Until then the cluster looks whole: nobody has missed the silo yet.

@@ -1,9 +1,9 @@
 using System.Runtime.InteropServices;
 
-namespace Rum;
+namespace Rum.Collections;
 
 // Finding, filling and moving slots.
-public sealed partial class RumDictionary<TKey, TValue>
+internal sealed partial class FirstFormatTable<TKey, TValue>
 {
     // Entries taken into local memory at once while the table doubles. Invariant: > 2 * SpareSlots, see Grow.
     private const int GrowChunk = 16 * SpareSlots;
@@ -12,7 +12,7 @@ public sealed partial class RumDictionary<TKey, TValue>
     private long Find(in TKey key, ulong hash, out TValue value, out long free)
     {
         long at = HomeOf(hash, _header.CapacityLog2);
-        Span<Slot> buffer = stackalloc Slot[Math.Max(1, WindowBytes / SlotBytes)];
+        Span<Slot> buffer = _window;
         while (true)
         {
             Span<Slot> window = Window(at, buffer);
@@ -21,7 +21,7 @@ public sealed partial class RumDictionary<TKey, TValue>
                 ref Slot slot = ref window[i];
                 if (slot.Hash == 0)
                 {
-                    value = default;
+                    value = default!;
                     free = at + i;
                     return -1;
                 }
@@ -37,7 +37,7 @@ public sealed partial class RumDictionary<TKey, TValue>
         }
     }
 
-    private bool Set(in TKey key, in TValue value, bool replace)
+    private bool SetSlot(in TKey key, in TValue value, bool replace)
     {
         ulong hash = HashOf(key);
         long at = Find(key, hash, out _, out long free);
@@ -93,7 +93,8 @@ public sealed partial class RumDictionary<TKey, TValue>
     {
         for (long at = gap + 1; ; at++)
         {
-            Slot slot = _segment.Read<Slot>(OffsetOf(at));
+            Slot slot = default;
+            ReadSlots(at, new(ref slot));
             if (slot.Hash == 0)
                 break;
             if (HomeOf(slot.Hash, _header.CapacityLog2) > gap)
@@ -114,6 +115,9 @@ public sealed partial class RumDictionary<TKey, TValue>
     private void Grow()
     {
         int before = _header.CapacityLog2;
+        // A migration that was killed has left its pages behind the table.
+        if (_segment.Length > BytesOf(before))
+            _segment.ResizeAsync(BytesOf(before)).AsTask().GetAwaiter().GetResult();
         _segment.ResizeAsync(BytesOf(before + 1)).AsTask().GetAwaiter().GetResult();
         _header.Growing = 1;
         _header.CapacityLog2 = before + 1;
@@ -161,5 +165,6 @@ public sealed partial class RumDictionary<TKey, TValue>
 
     private void ReadSlots(long first, Span<Slot> to) => _segment.Read(OffsetOf(first), MemoryMarshal.AsBytes(to));
 
-    private void WriteSlot(long at, in Slot slot) => _segment.Write(OffsetOf(at), slot);
+    private void WriteSlot(long at, in Slot slot) =>
+        _segment.Write(OffsetOf(at), MemoryMarshal.AsBytes(new ReadOnlySpan<Slot>(in slot)));
 }

@@ -2,10 +2,10 @@ using System.Runtime.CompilerServices;
 using System.Runtime.InteropServices;
 using Rum.Core.Ring;
 
-namespace Rum;
+namespace Rum.Collections;
 
 // What stands where in the segment.
-public sealed partial class RumDictionary<TKey, TValue>
+internal sealed partial class FirstFormatTable<TKey, TValue>
 {
     private const ulong Magic = 0x52554D2D44494354; // "RUM-DICT"
     private const int HeaderBytes = 4096;
@@ -20,11 +20,11 @@ public sealed partial class RumDictionary<TKey, TValue>
         Header header = segment.Length >= HeaderBytes ? segment.Read<Header>(0) : default;
         if (header.Magic != Magic)
             throw new InvalidDataException($"{segment.Id} holds no RumDictionary.");
-        if (header.KeyBytes != Unsafe.SizeOf<TKey>() || header.ValueBytes != Unsafe.SizeOf<TValue>())
+        if (header.KeyBytes != ValueCodec<TKey>.FixedBytes || header.ValueBytes != ValueCodec<TValue>.FixedBytes)
         {
             throw new InvalidDataException(
                 $"The dictionary in {segment.Id} has keys of {header.KeyBytes} bytes and values of "
-                    + $"{header.ValueBytes}, not {Unsafe.SizeOf<TKey>()} and {Unsafe.SizeOf<TValue>()}."
+                    + $"{header.ValueBytes}, not {ValueCodec<TKey>.Name} and {ValueCodec<TValue>.Name}."
             );
         }
 
@@ -43,7 +43,7 @@ public sealed partial class RumDictionary<TKey, TValue>
     /// </summary>
     private static ulong HashOf(TKey key)
     {
-        ReadOnlySpan<byte> bytes = MemoryMarshal.AsBytes(new ReadOnlySpan<TKey>(in key));
+        ReadOnlySpan<byte> bytes = ValueCodec<TKey>.BytesOf(ref key);
         ulong hash = (ulong)bytes.Length;
         for (; bytes.Length >= 8; bytes = bytes[8..])
             hash = StableHash.Mix(hash, MemoryMarshal.Read<ulong>(bytes));
@@ -54,10 +54,8 @@ public sealed partial class RumDictionary<TKey, TValue>
         return hash == 0 ? 1 : hash;
     }
 
-    private static bool SameKey(in TKey left, in TKey right) =>
-        MemoryMarshal
-            .AsBytes(new ReadOnlySpan<TKey>(in left))
-            .SequenceEqual(MemoryMarshal.AsBytes(new ReadOnlySpan<TKey>(in right)));
+    private static bool SameKey(TKey left, TKey right) =>
+        ValueCodec<TKey>.BytesOf(ref left).SequenceEqual(ValueCodec<TKey>.BytesOf(ref right));
 
     private static long HomeOf(ulong hash, int capacityLog2) => (long)(hash >> (64 - capacityLog2));
 

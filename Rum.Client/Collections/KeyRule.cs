@@ -1,0 +1,76 @@
+using System.IO.Hashing;
+using System.Runtime.InteropServices;
+using Rum.Core.Ring;
+
+namespace Rum.Collections;
+
+/// <summary>How a dictionary hashes and compares its keys, the same in every process.</summary>
+internal sealed class KeyRule<TKey>(DictionaryHeader header, RumDictionaryOptions<TKey> options)
+{
+    private readonly long _seed = header.Fields.Seed;
+    private readonly byte[] _plan = header.KeyPlan;
+    private readonly KeyComparison _comparison = header.Fields.Comparison;
+    private readonly IEqualityComparer<TKey>? _comparer = options.Comparer;
+
+    internal ValueCodec<TKey> Codec { get; } = new(options.Serializer);
+
+    /// <summary>Whether equal keys have the same stored form.</summary>
+    internal bool IsExact => _comparison == KeyComparison.Default && _plan.Length == 0;
+
+    internal static KeyComparison ComparisonOf(IEqualityComparer<TKey>? comparer)
+    {
+        if (comparer is null || ReferenceEquals(comparer, EqualityComparer<TKey>.Default))
+            return KeyComparison.Default;
+        var strings = comparer as IEqualityComparer<string?>;
+        if (typeof(TKey) == typeof(string) && StringComparer.IsWellKnownOrdinalComparer(strings, out bool ignoresCase))
+            return ignoresCase ? KeyComparison.IgnoreCase : KeyComparison.Default;
+        return StringComparer.IsWellKnownCultureAwareComparer(strings, out _, out _)
+            ? throw new ArgumentException(
+                "A culture's hash codes differ between processes. Use StringComparer.Ordinal or OrdinalIgnoreCase.",
+                nameof(comparer)
+            )
+            : KeyComparison.Comparer;
+    }
+
+    /// <summary>The upper half of the hash, and never 0. <paramref name="bytes"/> is the key's stored form.</summary>
+    internal uint TagOf(TKey key, ReadOnlySpan<byte> bytes)
+    {
+        if (_comparison == KeyComparison.IgnoreCase)
+            bytes = MemoryMarshal.AsBytes(((string)(object)key!).ToUpperInvariant().AsSpan());
+        ulong hash =
+            _comparison == KeyComparison.Comparer ? StableHash.Mix((ulong)_seed, (uint)_comparer!.GetHashCode(key!))
+            : _plan.Length > 0 ? XxHash3.HashToUInt64(Canonical(ref key), _seed)
+            : XxHash3.HashToUInt64(bytes, _seed);
+        return Math.Max((uint)(hash >> 32), 1);
+    }
+
+    /// <summary>Throws if a key with an equality of its own differs from what its stored form yields.</summary>
+    internal void RequireStorable(TKey key, ReadOnlySpan<byte> bytes)
+    {
+        if (ValueCodec<TKey>.FixedBytes > 0 || key is string || key is not IEquatable<TKey>)
+            return;
+        if (!(_comparer ?? EqualityComparer<TKey>.Default).Equals(key, Codec.Decode(bytes)))
+            throw new ArgumentException(
+                $"A key of {typeof(TKey).Name} does not equal itself after serialization, so different keys could "
+                    + "collide. Make its state public, or set RumDictionaryOptions.Serializer or Comparer.",
+                nameof(key)
+            );
+    }
+
+    internal bool Matches(TKey key, ReadOnlySpan<byte> bytes, ReadOnlySpan<byte> stored)
+    {
+        if (IsExact)
+            return bytes.SequenceEqual(stored);
+        TKey other = Codec.Decode(stored);
+        return _plan.Length > 0
+            ? Canonical(ref key).SequenceEqual(Canonical(ref other))
+            : _comparer!.Equals(key, other);
+    }
+
+    private Span<byte> Canonical(ref TKey copy)
+    {
+        Span<byte> bytes = ValueCodec<TKey>.BytesOf(ref copy);
+        KeyPlan.Apply(_plan, bytes);
+        return bytes;
+    }
+}

@@ -1,0 +1,16 @@
+namespace Rum;
+
+/// <summary>
+/// How a <see cref="RumDictionary{TKey, TValue}"/> compares and serializes. Every opener needs the same.
+/// </summary>
+public sealed record RumDictionaryOptions<TKey>
+{
+    /// <summary>
+    /// Compares keys. Its hash codes must be the same in every process, which those of <see cref="string"/> and
+    /// <see cref="HashCode"/> are not; <see cref="StringComparer.OrdinalIgnoreCase"/> may be used all the same.
+    /// </summary>
+    public IEqualityComparer<TKey>? Comparer { get; init; }
+
+    /// <summary>For keys and values that are neither unmanaged, strings nor byte arrays. Default: JSON.</summary>
+    public IRumSerializer? Serializer { get; init; }
+}

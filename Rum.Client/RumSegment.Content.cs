@@ -1,0 +1,181 @@
+using Rum.Core;
+using Rum.Native;
+using Rum.Session;
+
+namespace Rum;
+
+// How a segment is mapped, and what a structure in it needs beyond the public members.
+public sealed partial class RumSegment
+{
+    private delegate int MapCall(out NativeSegment mapped);
+
+    /// <summary>Takes over flushing and refreshing the whole segment.</summary>
+    internal ISegmentContent? Content { get; set; }
+
+    /// <summary>The same for all segments of a session.</summary>
+    internal object Session => _session.Native;
+
+    internal nint Address => _address;
+
+    internal static ValueTask<RumSegment> AllocateAsync(
+        ClientSession session,
+        long bytes,
+        RumAllocation allocation,
+        CancellationToken cancellationToken
+    )
+    {
+        return MapAsync(session, "allocate", Allocate, allocation.Key, RumAccess.Write, cancellationToken);
+
+        int Allocate(out NativeSegment mapped) => Calls.Allocate(bytes, allocation, out mapped);
+    }
+
+    internal static ValueTask<RumSegment> OpenAsync(
+        ClientSession session,
+        SegmentKey key,
+        RumAccess access,
+        CancellationToken cancellationToken
+    )
+    {
+        return MapAsync(session, "open", Open, key, access, cancellationToken, creates: false);
+
+        int Open(out NativeSegment mapped) => Calls.Open(key, access, out mapped);
+    }
+
+    internal void CheckOpen()
+    {
+        if (_closed)
+            throw Unusable();
+    }
+
+    /// <summary>False: a page is absent, and nothing was copied.</summary>
+    internal bool TryRead(long offset, Span<byte> to) => TryCopy(offset, to, write: false);
+
+    /// <summary>Fetches these pages together, and returns when each has been resident.</summary>
+    internal async ValueTask FetchAsync(int[] pages, CancellationToken cancellationToken)
+    {
+        UseGate gate = Enter();
+        nint address = _address;
+        await _session
+            .Waiters.RunAsync(new ControlCall(Fetch, null, gate.Exit), cancellationToken)
+            .ConfigureAwait(false);
+
+        int Fetch()
+        {
+            int code = pages.Length > 1 ? LibRum.rum_client_prefetch_pages(address, Length, pages, pages.Length) : 0;
+            Span<byte> unused = stackalloc byte[1];
+            for (int i = 0; i < pages.Length && code == 0; i++)
+                code = Calls.Read(address + (nint)pages[i] * Layout.PageSize, unused);
+            return code;
+        }
+    }
+
+    /// <summary>Blocks. Afterwards pages are at least as fresh as the writer's last flush before the call.</summary>
+    internal void DropCachedPages()
+    {
+        UseGate gate = Enter();
+        try
+        {
+            RumErrors.ThrowOnFailure(LibRum.rum_client_refresh(_address));
+        }
+        finally
+        {
+            gate.Exit();
+        }
+    }
+
+    /// <summary>
+    /// Blocks while a reader maps the segment again, because its writer has made it at least this long.
+    /// </summary>
+    internal void Reopen(long bytes)
+    {
+        NativeSegment mapped = default;
+        bool closed = false;
+        _changing.Wait();
+        try
+        {
+            CheckOpen();
+            _gate.Close();
+            _gate.Drained.Wait();
+            _session.ControlAsync("open", CloseAndOpen, null, CancellationToken.None).AsTask().GetAwaiter().GetResult();
+            if (mapped.Address != _address)
+                _nextCut = _nextCut.Make(0);
+            _address = mapped.Address;
+            Volatile.Write(ref _length, mapped.Length);
+        }
+        catch (RumException) when (closed)
+        {
+            Abandon();
+            throw;
+        }
+        finally
+        {
+            if (!_closed)
+                _gate = new UseGate();
+            _changing.Release();
+        }
+        if (Length < bytes)
+            throw RumErrors.Create(
+                RumError.SegmentBusy,
+                $"{Id} has grown, and this process has it open more than once. Dispose the other handles."
+            );
+
+        int CloseAndOpen()
+        {
+            closed = LibRum.rum_close(_address) == 0;
+            int code = Calls.Open(Key, Access, out mapped);
+            if (code != 0 || mapped.Id == Id.Value)
+                return code;
+            _ = LibRum.rum_close(mapped.Address);
+            return (int)RumError.NotFound;
+        }
+    }
+
+    // A call that succeeds after it was cancelled is taken back. A source stays mapped until the call has ended.
+    private static ValueTask<RumSegment> MapAsync(
+        ClientSession session,
+        string name,
+        MapCall call,
+        SegmentKey key,
+        RumAccess access,
+        CancellationToken cancellationToken,
+        bool creates = true,
+        RumSegment? source = null
+    ) =>
+        session.AddAsync(async () =>
+        {
+            NativeSegment mapped = default;
+            await session
+                .ControlAsync(name, () => call(out mapped), Undo, cancellationToken, source?.Enter())
+                .ConfigureAwait(false);
+            return new RumSegment(session, mapped, key, access);
+
+            void Undo()
+            {
+                _ = LibRum.rum_close(mapped.Address);
+                if (creates && !key.IsAnonymous)
+                    _ = Calls.Delete(key);
+            }
+        });
+
+    // Its mapping is gone, and the address may be another segment's.
+    private void Abandon()
+    {
+        _closed = true;
+        _session.Remove(this);
+        if (Content is { } content)
+            _ = Task.Run(() => SegmentContents.Release(this, content));
+    }
+
+    private async ValueTask CloseContentAsync(ISegmentContent content)
+    {
+        try
+        {
+            if (!Key.IsAnonymous && Access == RumAccess.Write)
+                await content.FlushAsync(CancellationToken.None).ConfigureAwait(false);
+        }
+        finally
+        {
+            SegmentContents.Release(this, content);
+        }
+    }
+}

@@ -1,0 +1,8 @@
+namespace Rum.Session;
+
+/// <summary>What a <see cref="ClientSession"/> closes before it ends.</summary>
+internal interface ISessionHandle : IAsyncDisposable
+{
+    /// <summary>Closes it because its session is lost, which its owner is yet to learn.</summary>
+    ValueTask ExpireAsync();
+}

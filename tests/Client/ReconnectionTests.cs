@@ -1,0 +1,88 @@
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Diagnostics.HealthChecks;
+using Microsoft.Extensions.Hosting;
+
+namespace Rum.Client.Tests;
+
+public sealed class ReconnectionTests
+{
+    [Fact]
+    public async Task Injected_clients_survive_restarts_and_their_old_handles_throw()
+    {
+        Needs.Userfaultfd();
+        using var silo = new DevelopmentSilo();
+        await silo.StartAsync(newKey: true);
+        HostApplicationBuilder builder = Host.CreateEmptyApplicationBuilder(null);
+        string settings = $"Silos={silo.Address};CacheBytes=4M;Lease=3s";
+        builder.Services.AddRumClient(settings).AddKeyedRumClient("second", settings);
+        builder.Services.AddHealthChecks().AddRumClient().AddRumClient("second", "second");
+        using IHost host = builder.Build();
+        await host.StartAsync();
+        RumClient client = host.Services.GetRequiredService<RumClient>();
+        CancellationToken firstSession = client.SessionLost;
+        RumSegment anonymous = await client.AllocateAsync(1 << 20);
+        RumPin pin = await anonymous.PinAsync(0, 8);
+        var table = await RumDictionary<int, int>.OpenOrCreateAsync(client, "table");
+        table[1] = 1;
+        RumDirectory directory = await client.OpenDirectoryAsync("directory");
+        RumFile file = await directory.OpenFileAsync("file");
+        await BecomesAsync(HealthStatus.Healthy);
+
+        await silo.KillAsync();
+        Assert.Equal(HealthStatus.Unhealthy, await HealthAsync());
+        await silo.StartAsync(newKey: true);
+        // No call of the program's is needed.
+        await BecomesAsync(HealthStatus.Healthy);
+
+        Assert.True(firstSession.IsCancellationRequested && client.IsConnected);
+        Assert.False(client.SessionLost.IsCancellationRequested);
+        await using RumSegment fresh = await client.AllocateAsync(1 << 20);
+        fresh.Write(0, 7L);
+        Assert.Throws<SessionExpiredException>(() => anonymous.Write(0, 1L));
+        Assert.Throws<SessionExpiredException>(() => pin.GetSpan().Length);
+        Assert.Throws<SessionExpiredException>(() => table[1]);
+        Assert.Throws<SessionExpiredException>(() => directory.ListFiles());
+        await Assert.ThrowsAsync<SessionExpiredException>(async () => await file.ReadAsync(0, new byte[1]));
+        // The entry that was not flushed is reported, once each way.
+        await Assert.ThrowsAsync<SessionExpiredException>(async () => await client.FlushAsync());
+        await Assert.ThrowsAsync<SessionExpiredException>(async () => await table.DisposeAsync());
+        await client.FlushAsync();
+        pin.Dispose();
+        foreach (IAsyncDisposable old in (IAsyncDisposable[])[table, anonymous, file, directory])
+            await old.DisposeAsync();
+        Assert.Equal(7, fresh.Read<long>(0));
+        await host.StopAsync();
+
+        async Task<HealthStatus> HealthAsync() =>
+            (await host.Services.GetRequiredService<HealthCheckService>().CheckHealthAsync()).Status;
+
+        Task BecomesAsync(HealthStatus status) =>
+            Eventually.Async(async () => await HealthAsync() == status, $"the health is {status}");
+    }
+
+    [Fact]
+    public async Task A_call_that_reveals_the_restart_succeeds_once_no_other_client_keeps_the_old_session()
+    {
+        Needs.Userfaultfd();
+        using var silo = new DevelopmentSilo();
+        await silo.StartAsync();
+        HostApplicationBuilder builder = Host.CreateEmptyApplicationBuilder(null);
+        builder.Services.AddRumClient($"Silos={silo.Address};Lease=1h");
+        using IHost host = builder.Build();
+        await host.StartAsync();
+        RumClient client = host.Services.GetRequiredService<RumClient>();
+        await silo.StartAsync();
+        await using (RumSegment segment = await client.AllocateAsync(1))
+            Assert.Equal(0, segment.Read<byte>(0));
+
+        await using (RumClient plain = await RumClient.ConnectAsync(client.Options))
+        {
+            await silo.StartAsync();
+            var kept = await Assert.ThrowsAsync<SessionExpiredException>(async () => await client.AllocateAsync(1));
+            Assert.Contains("Dispose the clients of RumClient.ConnectAsync", kept.Message);
+            Assert.False(plain.IsConnected);
+        }
+        await Eventually.Async(() => client.IsConnected, "the client has reconnected");
+        await host.StopAsync();
+    }
+}

@@ -36,6 +36,9 @@ public sealed class TlsLink
     /// <summary>The other end.</summary>
     public VouchedPeer Peer { get; }
 
+    /// <summary>This process's certificate, which no authority has signed.</summary>
+    internal static SslStreamCertificateContext OwnCertificate => Certificate.Value;
+
     private static byte[] OwnFingerprint => FingerprintOf(Certificate.Value.TargetCertificate);
 
     // Chains count for nothing here: the platform is to load no authorities, and fetch nothing that a peer names.

@@ -3,6 +3,7 @@ using Microsoft.Extensions.Options;
 using Orleans.Configuration;
 using Orleans.Metadata;
 using Orleans.Serialization.Configuration;
+using Rum.Grains.Maps;
 using Rum.Grains.Segments;
 using Rum.Grains.Sessions;
 
@@ -14,7 +15,13 @@ namespace Rum.Grains.Hosting;
 /// </summary>
 internal sealed class GrainClasses(IOptions<GrainTypeOptions> types) : IGrainTypeProvider
 {
-    private static readonly Type[] s_classes = [typeof(SegmentGrain), typeof(SessionGrain), typeof(ClusterGrain)];
+    private static readonly Type[] s_classes =
+    [
+        typeof(SegmentGrain),
+        typeof(SessionGrain),
+        typeof(ClusterGrain),
+        typeof(MapPartitionGrain),
+    ];
 
     public static void AddTo(IServiceCollection services)
     {

@@ -10,6 +10,8 @@ using Rum.Grains;
 using Rum.Grains.Clustering;
 using Rum.Grains.Dashboard;
 using Rum.Grains.Hosting;
+using Rum.Grains.Maps;
+using Rum.Grains.Maps.Endpoint;
 using Rum.Grains.Placement;
 using Rum.Grains.Sessions;
 using Rum.Silo;
@@ -74,6 +76,9 @@ public static class RumSiloBuilderExtensions
         builder.Services.AddSingleton<ILifecycleParticipant<ISiloLifecycle>, MembershipReaper>();
         builder.Services.AddSingleton<IHostedService, GrainRebalancer>();
         builder.Services.AddSingleton<ILifecycleParticipant<ISiloLifecycle>, GatewayOpener>();
+        builder.Services.AddSingleton<MapStorage>();
+        builder.Services.AddSingleton<LocalPartitions>();
+        builder.Services.AddSingleton<ILifecycleParticipant<ISiloLifecycle>, MapEndpoint>();
         return builder.AddPlacementDirector<RingPlacement, RingPlacementDirector>();
     }
 }

@@ -19,6 +19,7 @@ internal sealed class RingPlacementResolver : IPlacementStrategyResolver
     [
         typeof(Segments.SegmentGrain).FullName!,
         typeof(Sessions.SessionGrain).FullName!,
+        typeof(Maps.MapPartitionGrain).FullName!,
     ];
 
     /// <inheritdoc/>

@@ -19,7 +19,7 @@ const string name = "hash_table";
 await using RumClient client = await RumClient.ConnectAsync();
 await client.DeleteAsync(name);
 
-// Made small on purpose: it doubles as it fills.
+// Made small on purpose: it grows as it fills.
 Stopwatch clock = Stopwatch.StartNew();
 await using (var table = await RumDictionary<long, Account>.CreateAsync(client, allocation: RumAllocation.Named(name)))
 {
@@ -30,7 +30,7 @@ await using (var table = await RumDictionary<long, Account>.CreateAsync(client, 
             Say($"{id, 12:N0} added");
     }
 
-    Say($"{table.Count, 12:N0} entries in {table.Capacity / 0.7 * 32 / (1 << 20):N0} MiB");
+    Say($"{table.Count, 12:N0} entries, with room for about {table.Capacity:N0}");
 }
 
 // Disposing flushed and closed it; the segment stays under its name, for this program or another.

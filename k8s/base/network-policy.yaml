@@ -22,6 +22,9 @@ spec:
         # Orleans' gateway, for .NET clients.
         - port: gateway
           protocol: TCP
+        # The shared map, its cache and its grain storage.
+        - port: map
+          protocol: TCP
     - from:
         - podSelector:
             matchLabels:

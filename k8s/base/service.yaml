@@ -17,6 +17,9 @@ spec:
     - name: gateway
       port: 7440
       protocol: TCP
+    - name: map
+      port: 7460
+      protocol: TCP
     - name: http
       port: 7480
       protocol: TCP

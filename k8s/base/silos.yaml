@@ -139,6 +139,9 @@ spec:
             - name: gateway
               containerPort: 7440
               protocol: TCP
+            - name: map
+              containerPort: 7460
+              protocol: TCP
             - name: http
               containerPort: 7480
               protocol: TCP

@@ -46,6 +46,8 @@ public sealed class CohostTests(ThreeSilos shared)
                 .Select(s => s.Id)
                 .Single();
         await using RumSegment segment = await client.AllocateAsync(16 << 20, new RumAllocation { Silo = silo });
+        // Spans are refused beside a silo, but nothing can refuse a pointer.
+        nint address = segment.Address;
         byte[] sevens = new byte[1 << 20];
         sevens.AsSpan().Fill(7);
         for (long at = 0; at < segment.Length; at += sevens.Length)
@@ -65,7 +67,7 @@ public sealed class CohostTests(ThreeSilos shared)
             )
         )
         {
-            Thread reader = new(() => read = segment.DangerousGetSpan(0, 1)[0]);
+            Thread reader = new(() => read = Native.NativeMemoryView.Bytes(address, 1)[0]);
             reader.Start();
             while (!reader.Join(0))
             {

@@ -1,0 +1,111 @@
+using System.Globalization;
+using System.Security.Cryptography;
+using System.Text;
+using Orleans;
+using Orleans.Runtime;
+using Orleans.Serialization.Serializers;
+using Orleans.Storage;
+
+namespace Rum;
+
+/// <summary>Grain state in a shared map. An ETag is the version of the entry. Any thread.</summary>
+internal sealed class RumGrainStorage(
+    string provider,
+    string serviceId,
+    RumGrainStorageOptions options,
+    IActivatorProvider activators
+) : IGrainStorage, IDisposable
+{
+    // An interrupted write is safe to make again: at most one attempt finds the expected version.
+    private const int AttemptsMax = 3;
+
+    private readonly RumSharedMap _map = new(options.Map);
+
+    public async Task ReadStateAsync<T>(string stateName, GrainId grainId, IGrainState<T> grainState)
+    {
+        if (await _map.GetAsync(KeyOf(stateName, grainId)).ConfigureAwait(false) is not { } entry)
+        {
+            Reset(grainState);
+            return;
+        }
+        grainState.State = options.GrainStorageSerializer.Deserialize<T>(new BinaryData(entry.Value))!;
+        (grainState.ETag, grainState.RecordExists) = (ETagOf(entry.Version), true);
+    }
+
+    public async Task WriteStateAsync<T>(string stateName, GrainId grainId, IGrainState<T> grainState)
+    {
+        string key = KeyOf(stateName, grainId);
+        ReadOnlyMemory<byte> value = options.GrainStorageSerializer.Serialize(grainState.State).ToMemory();
+        long expected = VersionOf(grainState.ETag);
+        long? stored = await RepeatAsync(() => _map.CompareAndSwapAsync(key, expected, value)).ConfigureAwait(false);
+        if (stored is not { } version)
+            throw Conflict(stateName, grainId, grainState.ETag, await _map.GetAsync(key).ConfigureAwait(false));
+        (grainState.ETag, grainState.RecordExists) = (ETagOf(version), true);
+    }
+
+    public async Task ClearStateAsync<T>(string stateName, GrainId grainId, IGrainState<T> grainState)
+    {
+        string key = KeyOf(stateName, grainId);
+        long expected = VersionOf(grainState.ETag);
+        if (
+            !await RepeatAsync(() => _map.CompareAndRemoveAsync(key, expected)).ConfigureAwait(false)
+            && await _map.GetAsync(key).ConfigureAwait(false) is { } other
+        )
+            throw Conflict(stateName, grainId, grainState.ETag, other);
+        Reset(grainState);
+    }
+
+    public void Dispose() => _map.Dispose();
+
+    private static async ValueTask<T> RepeatAsync<T>(Func<ValueTask<T>> write)
+    {
+        for (int attempt = 1; ; attempt++)
+        {
+            try
+            {
+                return await write().ConfigureAwait(false);
+            }
+            catch (RumSharedMapException e) when (e.Error == RumSharedMapError.OutcomeUnknown && attempt < AttemptsMax)
+            { }
+        }
+    }
+
+    private static string ETagOf(long version) => version.ToString("x", CultureInfo.InvariantCulture);
+
+    // No entry has version -1, so an ETag of another provider conflicts.
+    private static long VersionOf(string? etag) =>
+        string.IsNullOrEmpty(etag) ? 0
+        : long.TryParse(etag, NumberStyles.AllowHexSpecifier, CultureInfo.InvariantCulture, out long version) ? version
+        : -1;
+
+    private static InconsistentStateException Conflict(
+        string state,
+        GrainId grain,
+        string? etag,
+        RumMapEntry? stored
+    ) =>
+        new(
+            $"Another writer has changed state {state} of grain {grain}; read it again.",
+            stored is { } entry ? ETagOf(entry.Version) : "",
+            etag ?? ""
+        );
+
+    // A stored format. The lengths keep the parts apart, whatever characters they contain.
+    private string KeyOf(string stateName, GrainId grainId)
+    {
+        string type = grainId.Type.ToString()!;
+        string key =
+            $"{serviceId.Length}:{serviceId}/{provider.Length}:{provider}/{stateName.Length}:{stateName}/"
+            + $"{type.Length}:{type}/{grainId.Key}";
+        return Encoding.UTF8.GetByteCount(key) <= RumSharedMap.MaxKeyBytes
+            ? key
+            : $"#{Convert.ToHexString(SHA256.HashData(Encoding.UTF8.GetBytes(key)))}";
+    }
+
+    private void Reset<T>(IGrainState<T> grainState) =>
+        (grainState.State, grainState.ETag, grainState.RecordExists) = (
+            activators.GetActivator<T>().Create(),
+            null,
+            false
+        );
+}

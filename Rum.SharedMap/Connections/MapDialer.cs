@@ -1,0 +1,171 @@
+using System.Globalization;
+using System.Net;
+using System.Net.Security;
+using System.Net.Sockets;
+using System.Security.Authentication;
+using System.Security.Cryptography;
+using System.Text;
+using Rum.SharedMap.Wire;
+
+namespace Rum.SharedMap.Connections;
+
+/// <summary>Opens an authenticated connection to any of a map's endpoints. One call at a time.</summary>
+internal sealed class MapDialer
+{
+    private const int DefaultPort = 7400 + MapLimits.PortOffset;
+    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(4);
+
+    private readonly DnsEndPoint[] _endpoints;
+    private readonly string _map;
+    private readonly string? _keyFile;
+    private IPEndPoint? _last;
+
+    /// <exception cref="ArgumentException">An option is invalid.</exception>
+    public MapDialer(RumSharedMapOptions options)
+    {
+        if (!MapLimits.IsName(options.Name ?? ""))
+            throw new ArgumentException(
+                $"'{options.Name}' is not a valid map name: use 1 to {MapLimits.NameLengthMax} letters, digits, "
+                    + "'-', '_' and '.'.",
+                nameof(options)
+            );
+        (_map, _keyFile) = (options.Name!, options.KeyFile);
+        _endpoints = [.. (options.Endpoints ?? "").Split(',', StringSplitOptions.TrimEntries).Select(Parse)];
+    }
+
+    /// <summary>Tries each address once.</summary>
+    /// <exception cref="IOException">None is available now.</exception>
+    /// <exception cref="RumSharedMapException">The silos that answered all refuse this client.</exception>
+    public async Task<MapConnection> ConnectAsync()
+    {
+        var failures = new List<string>();
+        IPEndPoint[] addresses = await ResolveAsync(failures).ConfigureAwait(false);
+        Random.Shared.Shuffle(addresses);
+        RumSharedMapException? refusal = null;
+        // The silo of the connection that has just failed comes last.
+        foreach (IPEndPoint address in addresses.OrderBy(address => address.Equals(_last)).ToArray())
+        {
+            try
+            {
+                MapConnection connection = await ConnectAsync(address).ConfigureAwait(false);
+                _last = address;
+                return connection;
+            }
+            catch (RumSharedMapException e)
+            {
+                refusal = e;
+            }
+            catch (Exception e) when (Explain(e) is { } why)
+            {
+                failures.Add($"{address}: {why}");
+            }
+        }
+        throw (Exception?)refusal ?? new IOException(string.Join("; ", failures));
+    }
+
+    private static string? Explain(Exception failure) =>
+        failure switch
+        {
+            SocketException { SocketErrorCode: SocketError.ConnectionRefused } =>
+                "connection refused. A silo serves maps at its port + 60 (--map), and only on the Orleans plane "
+                    + "(rum cluster plane orleans)",
+            OperationCanceledException => $"no answer within {Patience.TotalSeconds} s",
+            SocketException or IOException or AuthenticationException or InvalidDataException => failure.Message,
+            _ => null,
+        };
+
+    private static DnsEndPoint Parse(string text)
+    {
+        if (IPEndPoint.TryParse(text, out IPEndPoint? address))
+            return new(address.Address.ToString(), address.Port == 0 ? DefaultPort : address.Port);
+        string[] parts = text.Split(':');
+        ushort port = DefaultPort;
+        bool valid =
+            Uri.CheckHostName(parts[0]) == UriHostNameType.Dns
+            && (
+                parts.Length == 1
+                || (parts.Length == 2 && ushort.TryParse(parts[1], CultureInfo.InvariantCulture, out port))
+            );
+        return valid
+            ? new(parts[0], port)
+            : throw new ArgumentException($"'{text}' is not a valid endpoint: use host or host:port.", "options");
+    }
+
+    private async Task<IPEndPoint[]> ResolveAsync(List<string> failures)
+    {
+        var addresses = new List<IPEndPoint>();
+        foreach (DnsEndPoint endpoint in _endpoints)
+        {
+            try
+            {
+                IPAddress[] found = await Dns.GetHostAddressesAsync(endpoint.Host)
+                    .WaitAsync(Patience)
+                    .ConfigureAwait(false);
+                addresses.AddRange(found.Select(address => new IPEndPoint(address, endpoint.Port)));
+            }
+            catch (Exception e) when (e is SocketException or TimeoutException or ArgumentException)
+            {
+                failures.Add($"{endpoint.Host}: {e.Message}");
+            }
+        }
+        return [.. addresses];
+    }
+
+    private async Task<MapConnection> ConnectAsync(IPEndPoint address)
+    {
+        // Read each time, so that a replaced key file takes effect.
+        MapKey? key = MapKey.Find(_keyFile, address);
+        using var patience = new CancellationTokenSource(Patience);
+        var socket = new Socket(address.AddressFamily, SocketType.Stream, ProtocolType.Tcp) { NoDelay = true };
+        SslStream? tls = null;
+        try
+        {
+            await socket.ConnectAsync(address, patience.Token).ConfigureAwait(false);
+            tls = new SslStream(new NetworkStream(socket, ownsSocket: true));
+            var options = new SslClientAuthenticationOptions
+            {
+                TargetHost = "rum",
+                AllowTlsResume = false,
+                CertificateChainPolicy = MapHandshake.NoChain,
+                // The silo proves with the key that this certificate is its own.
+                RemoteCertificateValidationCallback = static (_, certificate, _, _) => certificate is not null,
+            };
+            await tls.AuthenticateAsClientAsync(options, patience.Token).ConfigureAwait(false);
+            await ProveAsync(tls, key, address, patience.Token).ConfigureAwait(false);
+            return new MapConnection(tls, address);
+        }
+        catch
+        {
+            tls?.Dispose();
+            socket.Dispose();
+            throw;
+        }
+    }
+
+    private async Task ProveAsync(SslStream tls, MapKey? key, IPEndPoint address, CancellationToken patience)
+    {
+        byte[] greeting = new byte[MapHandshake.GreetingBytes];
+        await tls.ReadExactlyAsync(greeting, patience).ConfigureAwait(false);
+        if (!greeting.AsSpan().StartsWith(MapHandshake.Magic))
+            throw new IOException("it is not a map endpoint of this version of RUM");
+        byte[] hello = MapHandshake.Begin(MapHandshake.HelloBytes);
+        key?.Card.CopyTo(hello, MapHandshake.CardAt);
+        Encoding.ASCII.GetBytes(_map, hello.AsSpan(MapHandshake.NameAt));
+        (byte[] own, byte[] expected) = MapHandshake.Proofs(key?.Secret, tls.RemoteCertificate!, greeting, hello);
+        own.CopyTo(hello, MapHandshake.ProofAt);
+        await tls.WriteAsync(hello, patience).ConfigureAwait(false);
+        // Only heartbeats can follow the verdict before the first request, and each is a write of its own.
+        ReadOnlyMemory<byte> frames = await new FrameReader(tls)
+            .ReadAsync()
+            .AsTask()
+            .WaitAsync(patience)
+            .ConfigureAwait(false);
+        MapReply verdict = MapReply.Take(ref frames);
+        if (verdict.Status == MapStatus.Unavailable)
+            throw new IOException(verdict.Reason);
+        if (verdict.Status != MapStatus.Ok)
+            throw new RumSharedMapException(RumSharedMapError.Forbidden, $"Silo {address} refused: {verdict.Reason}");
+        if (!CryptographicOperations.FixedTimeEquals(verdict.Payload.Span, expected))
+            throw new AuthenticationException("it could not prove that it belongs to the key's cluster");
+    }
+}

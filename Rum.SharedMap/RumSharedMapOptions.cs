@@ -1,0 +1,28 @@
+namespace Rum;
+
+/// <summary>Which map to use, and how to reach it.</summary>
+public sealed class RumSharedMapOptions
+{
+    /// <summary>The map's name within the tenant: 1 to 100 letters, digits, '-', '_' and '.'.</summary>
+    public string Name { get; set; } = "default";
+
+    /// <summary>
+    /// The map endpoints of some silos, as <c>host[:port]</c> separated by commas. Any one serves the whole map.
+    /// A name may have several addresses. The default is the local development silo.
+    /// </summary>
+    public string Endpoints { get; set; } = "127.0.0.1:7460";
+
+    /// <summary>
+    /// The file from <c>rum key tenant</c>. The default is RUM_KEY_FILE, or the key of the user's development silo.
+    /// </summary>
+    public string? KeyFile { get; set; }
+
+    /// <summary>How long an operation waits for the silos, including a failover. The default is 30 seconds.</summary>
+    public TimeSpan Timeout { get; set; } = TimeSpan.FromSeconds(30);
+
+    /// <summary>
+    /// Whether a part of the map that has lost every copy of a page starts again empty, as suits a cache. By default
+    /// its keys fail with <see cref="RumSharedMapError.DataLost"/>.
+    /// </summary>
+    public bool DiscardLostData { get; set; }
+}

@@ -1,0 +1,48 @@
+using Microsoft.Extensions.Caching.Distributed;
+using Microsoft.Extensions.DependencyInjection.Extensions;
+using Microsoft.Extensions.Options;
+using Rum;
+using Rum.SharedMap.Caching;
+
+namespace Microsoft.Extensions.DependencyInjection;
+
+/// <summary>Adds shared maps to a host.</summary>
+public static class RumSharedMapServiceCollectionExtensions
+{
+    private const string CacheOptions = "Rum.SharedCache";
+
+    /// <summary>Adds a <see cref="RumSharedMap"/>.</summary>
+    public static IServiceCollection AddRumSharedMap(
+        this IServiceCollection services,
+        Action<RumSharedMapOptions>? configure = null
+    )
+    {
+        services.AddOptions<RumSharedMapOptions>().Configure(options => configure?.Invoke(options));
+        services.TryAddSingleton(static provider => Open(provider, Options.Options.DefaultName));
+        return services;
+    }
+
+    /// <summary>
+    /// Adds an <see cref="IDistributedCache"/> that all instances of an application share. It is also an
+    /// <see cref="IBufferDistributedCache"/>. By default its map is named "cache", and discards lost data.
+    /// </summary>
+    public static IServiceCollection AddRumSharedCache(
+        this IServiceCollection services,
+        Action<RumSharedMapOptions>? configure = null
+    )
+    {
+        services
+            .AddOptions<RumSharedMapOptions>(CacheOptions)
+            .Configure(static options => (options.Name, options.DiscardLostData) = ("cache", true))
+            .Configure(options => configure?.Invoke(options));
+        services.AddSingleton<IBufferDistributedCache>(static provider => new SharedCache(
+            Open(provider, CacheOptions)
+        ));
+        return services.AddSingleton<IDistributedCache>(static provider =>
+            provider.GetRequiredService<IBufferDistributedCache>()
+        );
+    }
+
+    private static RumSharedMap Open(IServiceProvider provider, string optionsName) =>
+        new(provider.GetRequiredService<IOptionsMonitor<RumSharedMapOptions>>().Get(optionsName));
+}

@@ -1,0 +1,88 @@
+using static System.Buffers.Binary.BinaryPrimitives;
+
+namespace Rum.SharedMap.Wire;
+
+/// <summary>
+/// A request frame, little-endian:
+/// <code>
+/// length:4 id:4 operation:1 flags:1 keyLength:2 expected:8 version:8 lifetimeMs:8 slidingMs:8 key value
+/// </code>
+/// </summary>
+internal readonly record struct MapRequest(MapOperation Operation, ReadOnlyMemory<byte> Key)
+{
+    public const int HeaderBytes = 44;
+    public const int BytesMax = HeaderBytes + MapLimits.KeyBytesMax + MapLimits.ValueBytesMax;
+
+    public uint Id { get; init; }
+
+    public MapFlags Flags { get; init; }
+
+    /// <summary>The version that a conditional write requires, 0 for an absent key; or a partition's number.</summary>
+    public long Expected { get; init; }
+
+    /// <summary>The version that a set stores. The client draws it, so that a repetition can recognize it.</summary>
+    public long Version { get; init; }
+
+    /// <summary>0 for none.</summary>
+    public long LifetimeMs { get; init; }
+
+    /// <summary>0 for none.</summary>
+    public long SlidingMs { get; init; }
+
+    public ReadOnlyMemory<byte> Value { get; init; }
+
+    public int Bytes => HeaderBytes + Key.Length + Value.Length;
+
+    public bool Writes => Operation is not (MapOperation.Get or MapOperation.Refresh);
+
+    /// <summary>Reads the first of some complete frames, and removes it from them.</summary>
+    /// <exception cref="InvalidDataException">It is not a valid request.</exception>
+    public static MapRequest Take(ref ReadOnlyMemory<byte> frames)
+    {
+        ReadOnlySpan<byte> frame = frames.Span;
+        int length = ReadInt32LittleEndian(frame);
+        int keyLength = length < HeaderBytes ? 0 : ReadUInt16LittleEndian(frame[10..]);
+        if (length < HeaderBytes + keyLength)
+            throw new InvalidDataException("a request is shorter than its header and key");
+        var request = new MapRequest((MapOperation)frame[8], frames.Slice(HeaderBytes, keyLength))
+        {
+            Id = ReadUInt32LittleEndian(frame[4..]),
+            Flags = (MapFlags)frame[9],
+            Expected = ReadInt64LittleEndian(frame[12..]),
+            Version = ReadInt64LittleEndian(frame[20..]),
+            LifetimeMs = ReadInt64LittleEndian(frame[28..]),
+            SlidingMs = ReadInt64LittleEndian(frame[36..]),
+            Value = frames[(HeaderBytes + keyLength)..length],
+        };
+        frames = frames[length..];
+        return request.IsValid() ? request : throw new InvalidDataException("a request has a field out of range");
+    }
+
+    public void WriteTo(Span<byte> frame)
+    {
+        WriteInt32LittleEndian(frame, Bytes);
+        WriteUInt32LittleEndian(frame[4..], Id);
+        (frame[8], frame[9]) = ((byte)Operation, (byte)Flags);
+        WriteUInt16LittleEndian(frame[10..], (ushort)Key.Length);
+        WriteInt64LittleEndian(frame[12..], Expected);
+        WriteInt64LittleEndian(frame[20..], Version);
+        WriteInt64LittleEndian(frame[28..], LifetimeMs);
+        WriteInt64LittleEndian(frame[36..], SlidingMs);
+        Key.Span.CopyTo(frame[HeaderBytes..]);
+        Value.Span.CopyTo(frame[(HeaderBytes + Key.Length)..]);
+    }
+
+    private bool IsValid() =>
+        Key.Length <= MapLimits.KeyBytesMax
+        && Value.Length <= MapLimits.ValueBytesMax
+        && Flags <= (MapFlags.Conditional | MapFlags.Repeated | MapFlags.DiscardsLost)
+        && LifetimeMs is >= 0 and <= MapLimits.LifetimeMsMax
+        && SlidingMs is >= 0 and <= MapLimits.LifetimeMsMax
+        && Operation switch
+        {
+            MapOperation.Get or MapOperation.Refresh or MapOperation.Remove => Value.IsEmpty,
+            MapOperation.Set => Version != 0,
+            MapOperation.DeletePartition => Expected is >= 0 and < MapLimits.Partitions,
+            _ => false,
+        };
+}

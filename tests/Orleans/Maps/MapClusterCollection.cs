@@ -1,0 +1,4 @@
+namespace Rum.Grains.Tests.Maps;
+
+[CollectionDefinition(MapCluster.Collection)]
+public sealed class MapClusterCollection : ICollectionFixture<MapCluster>;

@@ -1,0 +1,65 @@
+using Rum.FastPath.Keys;
+using Rum.Grains.Maps.Store;
+
+namespace Rum.Grains.Tests.Maps;
+
+/// <summary>Maps on silos without keys, or without Orleans.</summary>
+public sealed class MapSetupTests(Client.Tests.Silo silo)
+{
+    private RumSharedMapOptions Options =>
+        new() { Endpoints = MapCluster.EndpointOf(silo.Processes.Cluster, 0), Timeout = Eventually.Patience };
+
+    [Fact]
+    public async Task A_silo_without_keys_serves_only_clients_without_one()
+    {
+        using var map = new RumSharedMap(Options);
+        long version = await map.SetAsync("key", new byte[1]);
+        Assert.Equal(version, (await map.GetAsync("key"))?.Version);
+        await map.DeleteAsync();
+
+        using var directory = new TemporaryDirectory();
+        RumSharedMapOptions keyed = Options;
+        ClusterKeys.Create(keyed.KeyFile = directory.File("key"));
+        Assert.Contains("runs without keys", await FailureAsync(keyed, RumSharedMapError.Forbidden));
+    }
+
+    [Fact]
+    public async Task A_segment_that_is_not_a_map_is_refused_and_stays_as_it_was()
+    {
+        string name = $"map/default/{KeyHash.Of("key"u8) >> KeyHash.BucketBits}";
+        await using RumClient rum = await silo.ConnectAsync();
+        await using (RumSegment other = await rum.AllocateAsync(1 << 20, RumAllocation.Named(name)))
+            other.Write(0, 42L);
+        Assert.Contains("holds something else", await FailureAsync(Options, RumSharedMapError.Incompatible));
+        await using (RumSegment other = await rum.OpenAsync(name))
+            Assert.Equal(42L, other.Read<long>(0));
+        Assert.True(await rum.DeleteAsync(name));
+    }
+
+    [Fact]
+    public async Task On_the_static_plane_the_error_names_the_next_step()
+    {
+        using var cluster = new TestCluster(1);
+        await cluster.StartAllAsync();
+        var options = new RumSharedMapOptions
+        {
+            Endpoints = MapCluster.EndpointOf(cluster, 0),
+            Timeout = TimeSpan.FromMilliseconds(300),
+        };
+        await Eventually.Async(
+            async () =>
+                (await FailureAsync(options, RumSharedMapError.Unavailable)).Contains("rum cluster plane orleans"),
+            "the error names the plane"
+        );
+    }
+
+    internal static async Task<string> FailureAsync(RumSharedMapOptions options, RumSharedMapError error)
+    {
+        using var map = new RumSharedMap(options);
+        RumSharedMapException failure = await Assert.ThrowsAsync<RumSharedMapException>(() =>
+            map.SetAsync("key", new byte[1]).AsTask()
+        );
+        Assert.True(failure.Error == error, $"{failure.Error}: {failure.Message}");
+        return failure.Message;
+    }
+}

@@ -1,0 +1,55 @@
+using System.Buffers;
+using Microsoft.Extensions.Caching.Distributed;
+using Microsoft.Extensions.Caching.Hybrid;
+using Microsoft.Extensions.DependencyInjection;
+
+namespace Rum.Grains.Tests.Maps;
+
+[Collection(MapCluster.Collection)]
+public sealed class SharedCacheTests(MapCluster cluster)
+{
+    [Fact]
+    public async Task Instances_share_entries_and_their_expiry()
+    {
+        await using ServiceProvider first = Instance(0),
+            second = Instance(1);
+        IDistributedCache one = first.GetRequiredService<IDistributedCache>();
+        var other = Assert.IsAssignableFrom<IBufferDistributedCache>(second.GetRequiredService<IDistributedCache>());
+        one.SetString("text", "hello");
+        Assert.Equal("hello", other.GetString("text"));
+        other.Set("text", new ReadOnlySequence<byte>([1, 2]), new() { SlidingExpiration = TimeSpan.FromHours(1) });
+        one.Refresh("text");
+        var buffer = new ArrayBufferWriter<byte>();
+        Assert.True(other.TryGet("text", buffer));
+        Assert.Equal([1, 2], buffer.WrittenSpan.ToArray());
+        one.Remove("text");
+        Assert.False(await other.TryGetAsync("text", buffer));
+
+        await one.SetAsync("brief", [1], new() { AbsoluteExpirationRelativeToNow = TimeSpan.FromMilliseconds(50) });
+        await Eventually.Async(async () => await other.GetAsync("brief") is null, "the entry expires");
+        await Assert.ThrowsAsync<ArgumentOutOfRangeException>(() =>
+            one.SetAsync("past", [1], new() { AbsoluteExpiration = DateTimeOffset.UnixEpoch })
+        );
+    }
+
+    [Fact]
+    public async Task HybridCache_finds_what_another_instance_has_computed()
+    {
+        await using ServiceProvider first = Instance(0),
+            second = Instance(1);
+        await first.GetRequiredService<HybridCache>().SetAsync("answer", "first");
+        Assert.Equal(
+            "first",
+            await second
+                .GetRequiredService<HybridCache>()
+                .GetOrCreateAsync("answer", static _ => ValueTask.FromResult("second"))
+        );
+    }
+
+    private ServiceProvider Instance(int silo)
+    {
+        IServiceCollection services = new ServiceCollection().AddLogging();
+        services.AddRumSharedCache(options => cluster.Configure(options, silo: silo)).AddHybridCache();
+        return services.BuildServiceProvider();
+    }
+}

@@ -1,0 +1,101 @@
+using System.Net;
+using System.Net.Sockets;
+using System.Reflection;
+using System.Text;
+
+namespace Rum.Grains.Tests.Maps;
+
+[Collection(MapCluster.Collection)]
+public sealed class SharedMapTests(MapCluster cluster)
+{
+    [Fact]
+    public async Task Clients_of_different_silos_share_entries_and_versions()
+    {
+        using RumSharedMap one = cluster.Open("shared", silo: 0),
+            other = cluster.Open("shared", silo: 1);
+        Assert.Null(await one.GetAsync("key"));
+        long first = await one.SetAsync("key", "a"u8.ToArray());
+        Assert.Null(await other.CompareAndSwapAsync("key", 0, "b"u8.ToArray()));
+        long second = (await other.CompareAndSwapAsync("key", first, "c"u8.ToArray()))!.Value;
+        RumMapEntry entry = (await one.GetAsync("key"))!.Value;
+        Assert.Equal(("c", second), (Encoding.UTF8.GetString(entry.Value), entry.Version));
+        Assert.False(await one.CompareAndRemoveAsync("key", first));
+        Assert.True(await one.CompareAndRemoveAsync("key", second));
+        Assert.False(await other.RemoveAsync("key"));
+
+        await one.SetAsync("", Array.Empty<byte>(), new RumMapExpiry(TimeSpan.MaxValue, TimeSpan.MaxValue));
+        Assert.Empty((await other.GetAsync(""))!.Value.Value);
+        await one.SetAsync("brief", new byte[1], new RumMapExpiry(TimeSpan.FromMilliseconds(50)));
+        await Eventually.Async(async () => await other.GetAsync("brief") is null, "the entry expires");
+    }
+
+    [Fact]
+    public async Task Keys_and_values_work_up_to_their_limits_and_are_refused_beyond()
+    {
+        using RumSharedMap map = cluster.Open("shared");
+        string key = new('é', RumSharedMap.MaxKeyBytes / 2);
+        byte[] value = new byte[RumSharedMap.MaxValueBytes];
+        Random.Shared.NextBytes(value);
+        await map.SetAsync(key, value);
+        Assert.Contains("1025 bytes; the limit is 1024", await RefusalAsync(key + "x", []));
+        Assert.Contains("8388609 bytes; the limit is 8388608", await RefusalAsync(key, [.. value, 0]));
+        Assert.Contains("D800", await RefusalAsync("\ud800", []));
+        Assert.Contains("future", await RefusalAsync(key, [], new RumMapExpiry(TimeSpan.Zero)));
+        foreach (
+            RumMapEntry? read in await Task.WhenAll(Enumerable.Range(0, 3).Select(_ => map.GetAsync(key).AsTask()))
+        )
+            Assert.True(value.AsSpan().SequenceEqual(read!.Value.Value));
+
+        async Task<string> RefusalAsync(string name, byte[] bytes, RumMapExpiry expiry = default) =>
+            (await Assert.ThrowsAnyAsync<ArgumentException>(() => map.SetAsync(name, bytes, expiry).AsTask())).Message;
+    }
+
+    [Theory]
+    [InlineData("a/b", "localhost", "map name")]
+    [InlineData("map", "", "endpoint")]
+    [InlineData("map", "host:99999", "endpoint")]
+    public void Invalid_options_are_refused(string name, string endpoints, string cause) =>
+        Assert.Contains(
+            cause,
+            Assert
+                .Throws<ArgumentException>(() => new RumSharedMap(new() { Name = name, Endpoints = endpoints }))
+                .Message
+        );
+
+    [Fact]
+    public async Task More_requests_than_a_connection_holds_all_complete()
+    {
+        using RumSharedMap map = cluster.Open("shared");
+        int[] keys = [.. Enumerable.Range(0, 6000)];
+        await Task.WhenAll(keys.Select(key => map.SetAsync($"many {key}", BitConverter.GetBytes(key)).AsTask()));
+        RumMapEntry?[] read = await Task.WhenAll(keys.Select(key => map.GetAsync($"many {key}").AsTask()));
+        Assert.Equal(keys, read.Select(static entry => BitConverter.ToInt32(entry!.Value.Value)));
+    }
+
+    [Fact]
+    public async Task A_peer_that_speaks_another_protocol_is_disconnected()
+    {
+        using var peer = new TcpClient();
+        await peer.ConnectAsync(IPEndPoint.Parse(MapCluster.EndpointOf(cluster.Silos, 0)));
+        await peer.GetStream().WriteAsync("GET / HTTP/1.1\r\nHost: rum\r\n\r\n"u8.ToArray());
+        Task closed = peer.GetStream().CopyToAsync(Stream.Null);
+        await Eventually.Async(() => closed.IsCompleted, "the silo closes the connection");
+        using RumSharedMap map = cluster.Open("shared", silo: 0);
+        Assert.Null(await map.GetAsync("never set"));
+    }
+
+    [Theory]
+    [InlineData(typeof(RumSharedMap))]
+    [InlineData(typeof(RumGrainStorageOptions))]
+    public void The_client_is_purely_managed_and_platform_neutral(Type type)
+    {
+        type.Module.GetPEKind(out PortableExecutableKinds kind, out ImageFileMachine machine);
+        Assert.Equal((PortableExecutableKinds.ILOnly, ImageFileMachine.I386), (kind, machine));
+        Assert.DoesNotContain(type.Assembly.GetReferencedAssemblies(), static other =>
+            other.Name!.StartsWith("Rum.", StringComparison.Ordinal) && other.Name != "Rum.SharedMap"
+        );
+        Assert.DoesNotContain(type.Assembly.DefinedTypes.SelectMany(static one => one.DeclaredMethods), static method =>
+            method.Attributes.HasFlag(MethodAttributes.PinvokeImpl)
+        );
+    }
+}

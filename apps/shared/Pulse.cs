@@ -50,9 +50,12 @@ internal sealed class Pulse : IAsyncDisposable
         new(await directory.OpenFileAsync(Name).ConfigureAwait(false), lease, lost);
 
     /// <summary>Returns when it is fresh. Where the files are lost it doesn't: the process ends.</summary>
-    public void Wait()
+    public void Wait() => Wait(CancellationToken.None);
+
+    /// <summary>The same, but it also returns when the token is cancelled.</summary>
+    public void Wait(CancellationToken until)
     {
-        while (!IsFresh)
+        while (!IsFresh && !until.IsCancellationRequested)
             Thread.Sleep(1);
     }
 

@@ -69,6 +69,7 @@ internal static class ClientProgram
                     ("AWS_SECRET_ACCESS_KEY", S3Process.Secret),
                     ("AWS_DEFAULT_REGION", "us-east-1"),
                     ("AWS_CONFIG_FILE", "/dev/null"),
+                    ("AWS_EC2_METADATA_DISABLED", "true"),
                     ("LC_ALL", "C.UTF-8"),
                     ("S3_URL", server.Url),
                     .. environment,

@@ -1,6 +1,7 @@
 using System.Text;
 using System.Xml.Linq;
 using Microsoft.Extensions.Logging.Abstractions;
+using Rum.S3.Http;
 using Rum.S3.Operations;
 using Rum.S3.Store;
 using Rum.Servers;
@@ -60,7 +61,7 @@ public sealed class ExpiryTests
     }
 
     [Fact]
-    public async Task Kept_versions_and_objects_outside_the_prefix_stay()
+    public async Task Kept_and_locked_versions_and_objects_outside_the_prefix_stay()
     {
         using var cluster = new TestCluster(1);
         await cluster.StartAllAsync();
@@ -73,6 +74,14 @@ public sealed class ExpiryTests
         const string keepThree =
             "<NoncurrentVersionExpiration><NoncurrentDays>1</NoncurrentDays>"
             + "<NewerNoncurrentVersions>3</NewerNoncurrentVersions></NoncurrentVersionExpiration>";
+        ObjectLock[] locks =
+        [
+            new(null, null, "ON"),
+            new(ObjectLock.Governance, Begun.AddDays(6), null),
+            new(ObjectLock.Compliance, Begun.AddDays(4), "OFF"),
+            default,
+            default,
+        ];
         // The versions of one object span more than one batch.
         (string Bucket, string Rule, int Versions, int Left)[] cases =
         [
@@ -81,6 +90,12 @@ public sealed class ExpiryTests
             ("many", keepThree, 1100, 4),
             ("marker", "<Expiration><ExpiredObjectDeleteMarker>true</ExpiredObjectDeleteMarker></Expiration>", 0, 0),
             ("marked", "<Expiration><ExpiredObjectDeleteMarker>true</ExpiredObjectDeleteMarker></Expiration>", 1, 2),
+            (
+                "locked",
+                "<NoncurrentVersionExpiration><NoncurrentDays>1</NoncurrentDays></NoncurrentVersionExpiration>",
+                5,
+                3
+            ),
             ("space", "<Filter><Prefix> </Prefix></Filter><Expiration><Days>1</Days></Expiration>", 1, 1),
         ];
         await store.CommitAsync(change =>
@@ -90,10 +105,20 @@ public sealed class ExpiryTests
                 change.Set(change.CreateBucket(name, "me", Begun), Versioning.Enabled);
                 Bucket bucket = change.Bucket(name);
                 byte[] sent = Encoding.UTF8.GetBytes($"<L><Rule><Status>Enabled</Status>{rule}</Rule></L>");
-                string stored = Rum.S3.Http.BodyOf.Xml(sent, "L").ToString(SaveOptions.DisableFormatting);
-                change.Set(bucket, SettingOperations.Lifecycle, stored);
+                change.Set(bucket, SettingOperations.Lifecycle, XmlText.Write(XmlText.Read(sent)));
                 for (int i = 0; i < versions; i++)
-                    change.Put(bucket, new StoredObject { Key = [(byte)'k'], Created = Begun });
+                {
+                    string headers = name == "locked" ? locks[i].WriteTo("") : "";
+                    change.Put(
+                        bucket,
+                        new StoredObject
+                        {
+                            Key = [(byte)'k'],
+                            Created = Begun,
+                            Headers = headers,
+                        }
+                    );
+                }
                 if (name.StartsWith("marke", StringComparison.Ordinal))
                     change.Delete(bucket, [(byte)'k'], Begun);
             }
@@ -110,7 +135,7 @@ public sealed class ExpiryTests
         Assert.Equal(
             "NotImplemented",
             Assert
-                .Throws<Rum.S3.Http.S3Error>(() =>
+                .Throws<S3Error>(() =>
                     LifecycleRule.Parse(XElement.Parse("<L><Rule><Status>Enabled</Status><Transition/></Rule></L>"))
                 )
                 .Code

@@ -18,7 +18,7 @@ public sealed class HostileTests(ServerFixture fixture) : IClassFixture<ServerFi
     [InlineData("GET /?X-Amz-Signature=1 HTTP/1.1\r\nHost: a\r\n\r\n", "400", "AuthorizationQueryParametersError")]
     [InlineData("GET / HTTP/1.1\r\nHost: a\r\nAuthorization: Bearer x\r\n\r\n", "400", "InvalidRequest")]
     [InlineData("GET /b/%zz HTTP/1.1\r\nHost: a\r\n\r\n", "400", "")]
-    [InlineData("GET /secret/key HTTP/1.1\r\nHost: a\r\n\r\n", "403", "AccessDenied")]
+    [InlineData("GET /secret/key HTTP/1.1\r\nHost: a\r\n\r\n", "404", "NoSuchBucket")]
     [InlineData("BREW /pot HTTP/1.1\r\nHost: a\r\n\r\n", "405", "MethodNotAllowed")]
     [InlineData("nonsense\r\n\r\n", "400", "")]
     public async Task Broken_requests_are_refused(string request, string status, string code)

@@ -38,7 +38,7 @@ internal sealed class BodyChecks : IDisposable
     }
 
     /// <summary>
-    /// For a request's body. Where the request names no algorithm it may be one that is <paramref name="wanted"/> here.
+    /// For a request's body. Its checksum must be of the <paramref name="wanted"/> algorithm, if there is one.
     /// </summary>
     public BodyChecks(S3Request request, string? wanted = null)
     {
@@ -65,16 +65,23 @@ internal sealed class BodyChecks : IDisposable
             KeyValuePair<string, Microsoft.Extensions.Primitives.StringValues> header in request.Http.Request.Headers
         )
         {
-            if (areBodys && BodyChecksum.Of(header.Key) is { } name)
-                (_algorithm, _said) = (name, header.Value.ToString());
+            if (!areBodys || BodyChecksum.Of(header.Key) is not { } name)
+                continue;
+            if (_said is not null)
+                throw SeveralChecksums();
+            (_algorithm, _said) = (name, header.Value.ToString());
         }
-        if (request.Header("x-amz-trailer") is { } trailer && BodyChecksum.Of(trailer.Trim()) is { } behind)
+        if (request.Header("x-amz-trailer") is { } trailer)
+        {
+            string behind = BodyChecksum.Of(trailer.Trim()) ?? throw S3Error.NotImplemented($"The trailer {trailer}");
+            if ((_algorithm ?? behind) != behind)
+                throw SeveralChecksums();
             (_algorithm, _isTrailerAnnounced) = (behind, true);
-        if (_algorithm is null && request.Header("x-amz-sdk-checksum-algorithm") is { } asked)
-            _algorithm = BodyChecksum.Names.FirstOrDefault(name =>
-                name.Equals(asked, StringComparison.OrdinalIgnoreCase)
-            );
-        _algorithm ??= wanted;
+        }
+        string? asked = BodyChecksum.AlgorithmIn(request, "x-amz-sdk-checksum-algorithm");
+        if (wanted is not null && (_algorithm ?? wanted) != wanted)
+            throw S3Error.InvalidRequest($"The checksum must be a {wanted}, not a {_algorithm}.");
+        _algorithm ??= wanted ?? asked;
         if (_algorithm is not null)
             _checksum = BodyChecksum.Create(_algorithm);
     }
@@ -161,4 +168,7 @@ internal sealed class BodyChecks : IDisposable
         _sha256?.Dispose();
         _checksum?.Dispose();
     }
+
+    private static S3Error SeveralChecksums() =>
+        S3Error.InvalidRequest("A request can have only one x-amz-checksum- value.");
 }

@@ -1,5 +1,6 @@
 using System.IO.Hashing;
 using System.Security.Cryptography;
+using Rum.S3.Http;
 
 namespace Rum.S3.Bodies;
 
@@ -21,6 +22,22 @@ internal abstract class BodyChecksum : IDisposable
                 header.AsSpan(Prefix.Length).Equals(name, StringComparison.OrdinalIgnoreCase)
             )
             : null;
+
+    /// <summary>The algorithm that a header's value names; null: there is no such header.</summary>
+    public static string? AlgorithmIn(S3Request request, string header) =>
+        request.Header(header)?.ToUpperInvariant() is not { } name ? null
+        : Names.Contains(name) ? name
+        : throw S3Error.NotImplemented($"The checksum algorithm {name}");
+
+    /// <summary>Whether a header is a checksum, and that of no bytes.</summary>
+    public static bool IsOfEmptyBody(string header, string value)
+    {
+        using BodyChecksum? checksum = Of(header) is { } name ? Create(name) : null;
+        return checksum?.End() == value;
+    }
+
+    /// <summary>The type of a stored checksum. A composite one ends with its number of parts.</summary>
+    public static string TypeOf(string checksum) => checksum.Contains('-') ? "COMPOSITE" : "FULL_OBJECT";
 
     /// <summary>Begins one.</summary>
     public static BodyChecksum Create(string name) =>

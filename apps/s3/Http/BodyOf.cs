@@ -1,8 +1,8 @@
 using System.Globalization;
 using System.Text;
-using System.Xml;
 using System.Xml.Linq;
 using Rum.S3.Bodies;
+using Rum.S3.Routing;
 
 namespace Rum.S3.Http;
 
@@ -12,17 +12,7 @@ internal static class BodyOf
     /// <summary>The most bytes that come at once.</summary>
     public const long ObjectMax = 5L << 30;
 
-    private const int XmlMax = 2 << 20,
-        XmlDepthMax = 32;
-
-    private static readonly XmlReaderSettings XmlSettings = new()
-    {
-        DtdProcessing = DtdProcessing.Prohibit,
-        XmlResolver = null,
-        IgnoreComments = true,
-        // A key or a prefix may consist of spaces, and the empty prefix means every object.
-        IgnoreWhitespace = false,
-    };
+    private const int XmlMax = 2 << 20;
 
     /// <summary>The bytes, unwrapped and with their signatures checked while they are read.</summary>
     public static Payload Payload(S3Request request)
@@ -50,6 +40,10 @@ internal static class BodyOf
                 signed ? request.Caller!.Chain : null
             );
         }
+        if (kind is not ("" or "UNSIGNED-PAYLOAD") && !(kind.Length == 64 && kind.All(char.IsAsciiHexDigit)))
+            throw S3Error.InvalidArgument(
+                "x-amz-content-sha256 must be UNSIGNED-PAYLOAD, a STREAMING- value or a hexadecimal SHA-256 hash."
+            );
         long length = request.Http.Request.ContentLength
             ?? (request.Http.Request.Headers.TransferEncoding.Count == 0 ? 0 : throw Missing("Content-Length"));
         return new PlainPayload(request.Http.Request.Body, Check(length));
@@ -77,34 +71,22 @@ internal static class BodyOf
         return bytes;
     }
 
-    /// <summary>The root of an XML document of this name, without namespaces, which clients use or don't.</summary>
-    public static async Task<XElement> XmlAsync(S3Request request, string root) => Xml(await BytesAsync(request), root);
+    /// <summary>The document that the request's operation takes.</summary>
+    public static async Task<XElement> XmlAsync(S3Request request) =>
+        Xml(await BytesAsync(request), request.Operation.Document!);
 
-    /// <summary>The same from its bytes.</summary>
-    public static XElement Xml(byte[] bytes, string root)
+    /// <summary>The same; null: the body is empty.</summary>
+    public static async Task<XElement?> OptionalXmlAsync(S3Request request) =>
+        await BytesAsync(request) is { Length: > 0 } bytes ? Xml(bytes, request.Operation.Document!) : null;
+
+    /// <summary>A document of this shape.</summary>
+    public static XElement Xml(byte[] bytes, XmlShape shape)
     {
-        try
-        {
-            // What is made of a document costs the square of its depth.
-            using (var first = XmlReader.Create(new MemoryStream(bytes), XmlSettings))
-            {
-                while (first.Read())
-                    if (first.Depth > XmlDepthMax)
-                        throw S3Error.MalformedXml($"The XML is nested more than {XmlDepthMax} levels deep.");
-            }
-            using var reader = XmlReader.Create(new MemoryStream(bytes), XmlSettings);
-            XElement all = XElement.Load(reader);
-            foreach (XElement element in all.DescendantsAndSelf())
-            {
-                element.Attributes().Where(static one => one.IsNamespaceDeclaration).Remove();
-                element.Name = element.Name.LocalName;
-            }
-            return all.Name == root ? all : throw S3Error.MalformedXml($"The body must be <{root}>, not <{all.Name}>.");
-        }
-        catch (XmlException e)
-        {
-            throw S3Error.MalformedXml($"The body is not well-formed XML: {e.Message}");
-        }
+        XElement root = XmlText.Read(bytes);
+        if (root.Name != shape.Name)
+            throw S3Error.MalformedXml($"The body must be <{shape.Name}>, not <{root.Name}>.");
+        shape.Check(root);
+        return root;
     }
 
     /// <summary>A body's text.</summary>

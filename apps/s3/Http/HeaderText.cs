@@ -1,4 +1,5 @@
 using System.Buffers;
+using System.Text;
 
 namespace Rum.S3.Http;
 
@@ -12,6 +13,9 @@ internal static class HeaderText
     private static readonly SearchValues<char> Controls = SearchValues.Create([
         .. Enumerable.Range(0, ' ').Append(0x7F).Where(static code => code != '\t').Select(static code => (char)code),
     ]);
+
+    /// <summary>A text as a header holds it: one character for each byte of its UTF-8.</summary>
+    public static string Encode(string text) => Encoding.Latin1.GetString(Encoding.UTF8.GetBytes(text));
 
     public static bool IsName(ReadOnlySpan<char> text) => !text.IsEmpty && !text.ContainsAnyExcept(NameLetters);
 

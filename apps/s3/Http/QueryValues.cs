@@ -39,6 +39,9 @@ internal sealed class QueryValues
     /// <summary>Whether a name is there, with a value or without.</summary>
     public bool Has(string name) => this[name] is not null;
 
+    /// <summary>Removes all but the wanted names.</summary>
+    public void Retain(Func<string, bool> isWanted) => _all.RemoveAll(one => !isWanted(one.Name));
+
     /// <summary>A whole number within bounds.</summary>
     public int Number(string name, int otherwise, int min, int max) => Number(name, this[name], otherwise, min, max);
 

@@ -2,6 +2,8 @@ using System.Text;
 using System.Text.Unicode;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Http.Features;
+using Rum.S3.Bodies;
+using Rum.S3.Routing;
 using Rum.S3.Signing;
 
 namespace Rum.S3.Http;
@@ -9,8 +11,7 @@ namespace Rum.S3.Http;
 /// <summary>What a client asks for: a bucket, or an object in it, by path or by the host's name.</summary>
 internal sealed class S3Request
 {
-    /// <summary>The longest name of an object, in bytes.</summary>
-    public const int KeyBytesMax = 1024;
+    private const int KeyBytesMax = 1024;
 
     private static readonly string[] OfSignature =
     [
@@ -59,12 +60,7 @@ internal sealed class S3Request
             rest = end < 0 ? [] : rest[(end + 1)..];
         }
         Key = rest.ToArray();
-        if (Key.Length > KeyBytesMax)
-            throw new S3Error(
-                400,
-                "KeyTooLongError",
-                $"The object key has {Key.Length} bytes; the limit is {KeyBytesMax}."
-            );
+        CheckLength(Key);
     }
 
     /// <summary>The request and its answer.</summary>
@@ -97,13 +93,39 @@ internal sealed class S3Request
     /// <summary>Who asks, once the signature was checked; null: anybody.</summary>
     public Caller? Caller { get; set; }
 
+    /// <summary>What it asks for, once it was routed.</summary>
+    public Operation Operation { get; set; } = null!;
+
+    /// <summary>The grant in an object's ACL on which its authorization depends; null: none.</summary>
+    public string? ObjectGrant { get; set; }
+
+    /// <summary>Refuses an object key that is too long.</summary>
+    public static void CheckLength(byte[] key)
+    {
+        if (key.Length > KeyBytesMax)
+            throw new S3Error(
+                400,
+                "KeyTooLongError",
+                $"The object key has {key.Length} bytes; the limit is {KeyBytesMax}."
+            );
+    }
+
+    /// <summary>The truth value of a header; false if it is absent.</summary>
+    public bool Flag(string name) =>
+        Header(name) is { } text
+        && (
+            bool.TryParse(text, out bool value)
+                ? value
+                : throw S3Error.InvalidArgument($"{name} must be true or false.")
+        );
+
     /// <summary>A header's value; null: there is none.</summary>
     public string? Header(string name) =>
         Http.Request.Headers.TryGetValue(name, out var values) ? values.ToString() : null;
 
     /// <summary>
     /// Makes the query's x-amz- parameters headers: SDKs move them there when they presign a URL. The signature's own
-    /// parameters stay, and so do checksums, which the SDKs compute before the body is known.
+    /// parameters stay, and so does the checksum of an empty body, which SDKs add before the body is known.
     /// </summary>
     public void TakeHeadersFromQuery()
     {
@@ -111,10 +133,10 @@ internal sealed class S3Request
         {
             if (
                 name.StartsWith("x-amz-", StringComparison.OrdinalIgnoreCase)
-                && !name.Contains("checksum", StringComparison.OrdinalIgnoreCase)
+                && !BodyChecksum.IsOfEmptyBody(name, value)
                 && !OfSignature.Contains(name["x-amz-".Length..], StringComparer.OrdinalIgnoreCase)
             )
-                Http.Request.Headers.TryAdd(name, Encoding.Latin1.GetString(Encoding.UTF8.GetBytes(value)));
+                Http.Request.Headers.TryAdd(name, HeaderText.Encode(value));
         }
     }
 

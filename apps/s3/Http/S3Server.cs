@@ -1,7 +1,6 @@
 using System.Net;
 using System.Security.Cryptography.X509Certificates;
 using System.Text;
-using System.Xml.Linq;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Connections;
 using Microsoft.AspNetCore.Hosting;
@@ -13,7 +12,9 @@ using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.DependencyInjection.Extensions;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Options;
+using Rum.S3.Authorization;
 using Rum.S3.Operations;
+using Rum.S3.Routing;
 using Rum.S3.Signing;
 using Rum.S3.Store;
 using Rum.Silo.Http;
@@ -56,7 +57,17 @@ internal sealed class S3Server : IAsyncDisposable
         _oldSignatures = new SignatureV2(keys.Find, TimeProvider.System);
         _access = new Access(store);
         _users = new UserOperations(store, keys);
-        _operations = new OperationTable(store, _access, _signatures, _oldSignatures, region, TimeProvider.System);
+        TimeProvider time = TimeProvider.System;
+        var objects = new ObjectOperations(store, _access, time);
+        var forms = new FormOperations(objects, _access, _signatures, _oldSignatures, time);
+        _operations = new OperationTable([
+            .. ObjectRoutes.Of(objects, forms, new PartOperations(store, time)),
+            .. BucketRoutes.Of(
+                new BucketOperations(store, region, time),
+                new ListOperations(store),
+                new SettingOperations(store)
+            ),
+        ]);
         WebApplicationBuilder builder = WebApplication.CreateEmptyBuilder(new WebApplicationOptions());
         builder.Services.AddSingleton(loggers);
         builder
@@ -142,13 +153,15 @@ internal sealed class S3Server : IAsyncDisposable
             bool allowed =
                 rules is not null
                 && CorsRules
-                    .Parse(XElement.Parse(rules))
+                    .Parse(XmlText.Read(rules))
                     .TryAllow(http.Response.Headers, origin, method, http.Request.Headers.AccessControlRequestHeaders);
             if (isQuestion)
                 _ = allowed ? true : throw S3Error.AccessDenied("CORSResponse: This CORS request is not allowed.");
             if (isQuestion)
                 return;
         }
+        if (request.Method == "OPTIONS" && request.Bucket.Length > 0)
+            throw new S3Error(400, "BadRequest", "A CORS preflight request needs an Origin header.");
         // Version 4 signs such parameters with the query, version 2 with the headers.
         bool isV4 = SignatureV4.IsInHeader(request) || SignatureV4.IsInQuery(request);
         if (!isV4)
@@ -164,37 +177,22 @@ internal sealed class S3Server : IAsyncDisposable
             );
         if (isV4)
             request.TakeHeadersFromQuery();
-        if (request.Bucket.Length == 0)
-        {
-            if (request.Method != "GET")
-                throw new S3Error(405, "MethodNotAllowed", "Only GET (ListBuckets) is allowed without a bucket.");
-            if (request.Caller is null)
-                throw S3Error.AccessDenied();
-            await _operations.Buckets.RunAsync(request);
-            return;
-        }
         if (request.Bucket == UserOperations.Place)
         {
             await _users.RunAsync(request);
             return;
         }
-        Operation operation = _operations.Find(request);
+        Operation operation = request.Operation = _operations.Find(request);
         if (
             SignatureV2.IsInQuery(request)
-            && operation.Subresource is { Length: > 0 } word
-            && !SignatureV2.Covers(word)
+            && operation.Subresource is not ("" or OperationTable.ListType)
+            && !SignatureV2.Covers(operation.Subresource)
         )
-            throw S3Error.AccessDenied($"Signature version 2 does not sign ?{word}. Use signature version 4.");
-        _access.Check(
-            request,
-            request.Bucket,
-            request.Key,
-            request.Query["versionId"],
-            operation.Need,
-            operation.Action
-        );
-        if (ObjectOperations.SourceOf(request) is { } source)
-            _access.Check(request, source.Bucket, source.Key, source.Version, Need.Read, "s3:GetObject");
+            throw S3Error.AccessDenied(
+                $"Signature version 2 does not sign ?{operation.Subresource}. Use signature version 4."
+            );
+        RequestFilter.Apply(request);
+        _access.Authorize(request, request.Key, operation.Permission);
         await operation.RunAsync(request);
     }
 

@@ -1,4 +1,3 @@
-using System.Text;
 using System.Xml;
 using Microsoft.AspNetCore.Http;
 
@@ -9,20 +8,13 @@ internal sealed class XmlAnswer : IDisposable
 {
     private const string Namespace = "http://s3.amazonaws.com/doc/2006-03-01/";
 
-    // Characters that XML hasn't, which names may have, are written as references, as S3 does.
-    private static readonly XmlWriterSettings Settings = new()
-    {
-        Encoding = new UTF8Encoding(false),
-        CheckCharacters = false,
-    };
-
     private readonly MemoryStream _bytes = new();
     private readonly XmlWriter _writer;
 
     /// <summary>Begins a document.</summary>
     public XmlAnswer(string root, bool plain = false)
     {
-        _writer = XmlWriter.Create(_bytes, Settings);
+        _writer = XmlWriter.Create(_bytes, XmlText.Writing);
         _writer.WriteStartElement(root, plain ? "" : Namespace);
     }
 

@@ -1,5 +1,6 @@
 using System.Xml.Linq;
 using Rum.S3.Http;
+using Rum.S3.Routing;
 using Rum.S3.Signing;
 using Rum.S3.Store;
 
@@ -11,12 +12,20 @@ namespace Rum.S3.Operations;
 /// </summary>
 internal static class Acl
 {
-    private const string Everybody = "http://acs.amazonaws.com/groups/global/AllUsers",
-        WithKey = "http://acs.amazonaws.com/groups/global/AuthenticatedUsers";
-    private const string Read = "READ",
+    public const string Read = "READ",
         Write = "WRITE",
+        ReadAcl = "READ_ACP",
+        WriteAcl = "WRITE_ACP";
+
+    private const string Everybody = "http://acs.amazonaws.com/groups/global/AllUsers",
+        WithKey = "http://acs.amazonaws.com/groups/global/AuthenticatedUsers",
         Full = "FULL_CONTROL",
         HeaderPrefix = "x-amz-grant-";
+
+    public static readonly XmlShape Shape = new(
+        "AccessControlPolicy(Owner(ID DisplayName) "
+            + "AccessControlList(Grant*(Grantee(ID DisplayName EmailAddress URI) Permission)))"
+    );
 
     private static readonly Dictionary<string, Grant[]> Canned = new()
     {
@@ -35,22 +44,30 @@ internal static class Acl
         "log-delivery-write",
     ];
 
-    /// <summary>Whether it lets a caller read or write; null: who has no key.</summary>
-    public static bool Allows(string? acl, AccessKey? caller, bool writes) =>
+    /// <summary>Whether it grants a permission to a caller, which is null for an anonymous request.</summary>
+    public static bool Allows(string? acl, AccessKey? caller, string permission) =>
         Parse(acl)
             .Any(grant =>
-                (grant.Permission == Full || grant.Permission == (writes ? Write : Read))
+                (grant.Permission == Full || grant.Permission == permission)
                 && (
                     grant.Grantee == Everybody
                     || (caller is not null && (grant.Grantee == WithKey || grant.Grantee == caller.Id))
                 )
             );
 
-    /// <summary>What a request says, in its headers or, where it is about an ACL, in its body.</summary>
-    public static async Task<string?> FromAsync(S3Request request) =>
-        request.Http.Request.ContentLength > 0 && !request.Http.Request.Headers.Keys.Any(IsHeader)
-            ? FromXml(await BodyOf.XmlAsync(request, "AccessControlPolicy"))
-            : FromHeader(request);
+    /// <summary>The ACL that a request sets in a bucket of this owner, by its headers or by its body.</summary>
+    public static async Task<string?> FromAsync(S3Request request, string owner) =>
+        (await DocumentAsync(request), request.Http.Request.Headers.Keys.Any(IsHeader)) switch
+        {
+            (null, true) => FromHeader(request),
+            ({ } document, false) => FromXml(document, owner),
+            (null, false) => throw new S3Error(
+                400,
+                "MissingSecurityHeader",
+                "Specify the ACL in headers or in the body."
+            ),
+            _ => throw new S3Error(400, "UnexpectedContent", "Specify the ACL in headers or in the body, not in both."),
+        };
 
     /// <summary>What a request's headers say.</summary>
     public static string? FromHeader(S3Request request)
@@ -83,8 +100,7 @@ internal static class Acl
             : throw S3Error.InvalidRequest("Specifying both Canned ACLs and Header Grants is not allowed");
     }
 
-    /// <summary>A canned one.</summary>
-    public static string? FromName(string? name) =>
+    private static string? FromName(string? name) =>
         name is null || Private.Contains(name) ? null
         : Canned.ContainsKey(name) ? name
         : throw S3Error.InvalidArgument($"There is no canned ACL '{name}'.");
@@ -114,21 +130,37 @@ internal static class Acl
                 }
             });
 
+    // S3 has a separate error code for this document.
+    private static async Task<XElement?> DocumentAsync(S3Request request)
+    {
+        try
+        {
+            return await BodyOf.OptionalXmlAsync(request);
+        }
+        catch (S3Error e) when (e.Code == "MalformedXML")
+        {
+            throw Malformed(e.Message);
+        }
+    }
+
+    private static S3Error Malformed(string why) => new(400, "MalformedACLError", why);
+
     private static bool IsHeader(string name) =>
         name.Equals("x-amz-acl", StringComparison.OrdinalIgnoreCase)
         || name.StartsWith(HeaderPrefix, StringComparison.OrdinalIgnoreCase);
 
-    private static string? FromXml(XElement document)
+    private static string? FromXml(XElement document, string owner)
     {
         var grants = new List<Grant>();
-        string? owner = document.Element("Owner")?.Element("ID")?.Value;
+        if (document.Element("Owner")?.Element("ID")?.Value is { Length: > 0 } named && named != owner)
+            throw S3Error.AccessDenied($"An ACL cannot change the owner, which is '{owner}'.");
         foreach (XElement grant in document.Elements("AccessControlList").Elements("Grant"))
         {
             XElement? grantee = grant.Element("Grantee");
             XElement who = grantee?.Element("URI")
                 ?? grantee?.Element("ID")
                 ?? grantee?.Element("EmailAddress")
-                ?? throw S3Error.MalformedXml("A Grant has no Grantee with an ID or a URI.");
+                ?? throw Malformed("A Grant has no Grantee with an ID or a URI.");
             // The owner may do everything anyway.
             if (who.Value != owner)
                 grants.Add(NewGrant(grant.Element("Permission")?.Value ?? "", who.Name.LocalName, who.Value));
@@ -138,11 +170,9 @@ internal static class Acl
 
     private static Grant NewGrant(string permission, string kind, string grantee)
     {
-        if (permission is "READ_ACP" or "WRITE_ACP")
-            throw S3Error.NotImplemented($"A grant of {permission}");
-        if (permission is not (Read or Write or Full))
+        if (permission is not (Read or Write or ReadAcl or WriteAcl or Full))
             throw S3Error.InvalidArgument(
-                $"'{permission}' is not a valid permission. Use READ, WRITE or FULL_CONTROL."
+                $"'{permission}' is not a valid permission. Use READ, WRITE, READ_ACP, WRITE_ACP or FULL_CONTROL."
             );
         switch (kind.ToUpperInvariant())
         {

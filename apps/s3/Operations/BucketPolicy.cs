@@ -1,4 +1,5 @@
 using System.Text.Json;
+using Rum.S3.Authorization;
 using Rum.S3.Http;
 
 namespace Rum.S3.Operations;
@@ -78,6 +79,26 @@ internal sealed class BucketPolicy
     }
 
     /// <summary>
+    /// Refuses a new policy with a statement that can never apply to its bucket: a misspelt Deny protects nothing.
+    /// </summary>
+    public static void Check(string text, string bucket)
+    {
+        const string Arn = "arn:aws:s3:::";
+        List<Statement> statements = Parse(text)._statements;
+        if (statements.Count == 0)
+            throw Malformed("it has no statement");
+        foreach (Statement one in statements)
+        {
+            if (one.Principals.IsAmbiguous || one.Actions.IsAmbiguous || one.Resources.IsAmbiguous)
+                throw Malformed("a statement has an element together with its Not form");
+            if (Array.Find(one.Actions.All, static pattern => !PolicyActions.Has(pattern)) is { } action)
+                throw Malformed($"'{action}' is not an action of S3");
+            if (Array.Find(one.Resources.All, pattern => !Matches(pattern.Split('/')[0], Arn + bucket)) is { } resource)
+                throw Malformed($"the resource '{resource}' is not {Arn}{bucket} or an object in it");
+        }
+    }
+
+    /// <summary>
     /// Whether it lets everybody do something, from wherever they are:
     /// docs.aws.amazon.com/AmazonS3/latest/userguide/access-control-block-public-access.html.
     /// </summary>
@@ -143,19 +164,20 @@ internal sealed class BucketPolicy
     );
 
     // What a statement is about, or, behind "Not", everything else.
-    private sealed record Patterns(string[] All, bool IsNegated)
+    private sealed record Patterns(string[] All, bool IsNegated, bool IsAmbiguous)
     {
         public static Patterns Of(JsonElement statement, string name)
         {
             bool isNegated = !statement.TryGetProperty(name, out JsonElement value);
+            bool isAmbiguous = !isNegated && statement.TryGetProperty("Not" + name, out _);
             if (isNegated)
                 value = statement.GetProperty("Not" + name);
             if (value.ValueKind != JsonValueKind.Object)
-                return new Patterns(Texts(value), isNegated);
+                return new Patterns(Texts(value), isNegated, isAmbiguous);
             // {"AWS": ..., "Service": ...}: all of them are meant.
             JsonProperty[] kinds = [.. value.EnumerateObject()];
             return kinds.Length > 0
-                ? new Patterns([.. kinds.SelectMany(static kind => Texts(kind.Value))], isNegated)
+                ? new Patterns([.. kinds.SelectMany(static kind => Texts(kind.Value))], isNegated, isAmbiguous)
                 : throw new FormatException($"{name} is empty");
         }
 

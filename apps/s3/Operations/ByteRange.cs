@@ -6,13 +6,14 @@ namespace Rum.S3.Operations;
 /// <summary>The bytes of an object that are asked for.</summary>
 internal readonly record struct ByteRange(long Start, long Length)
 {
+    private const string Unit = "bytes=";
+
     /// <summary>
     /// Reads a Range header; null: it isn't one that is understood, and all is sent. Throws where there are no such
     /// bytes.
     /// </summary>
     public static ByteRange? Parse(string? text, long size)
     {
-        const string Unit = "bytes=";
         if (text is null || !text.StartsWith(Unit, StringComparison.Ordinal) || text.Contains(','))
             return null;
         string[] ends = text[Unit.Length..].Split('-');
@@ -41,6 +42,24 @@ internal readonly record struct ByteRange(long Start, long Length)
             }
         }
         return start < size ? new ByteRange(start, end - start + 1) : throw Unsatisfiable(size);
+    }
+
+    /// <summary>Reads x-amz-copy-source-range, which must name both ends within the source; null: all of it.</summary>
+    public static ByteRange OfSource(string? text, long size)
+    {
+        if (text is null)
+            return new ByteRange(0, size);
+        if (
+            !text.StartsWith(Unit, StringComparison.Ordinal)
+            || text[Unit.Length..].Split('-') is not [string from, string to]
+            || !Number(from, out long first)
+            || !Number(to, out long last)
+            || last < first
+        )
+            throw S3Error.InvalidArgument("x-amz-copy-source-range must be bytes=FIRST-LAST, counted from 0.");
+        return last < size
+            ? new ByteRange(first, last - first + 1)
+            : throw S3Error.InvalidArgument($"The range {text} is not valid for a source object of {size} bytes.");
     }
 
     private static S3Error Unsatisfiable(long size) => new(416, "InvalidRange", $"The object has {size} bytes.");

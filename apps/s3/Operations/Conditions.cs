@@ -29,6 +29,10 @@ internal static class Conditions
             : Time(headers[prefix + "If-Modified-Since"].ToString()) is { } modified && created <= modified;
     }
 
+    /// <summary>Whether Range applies. If If-Range names another version, the whole object is sent.</summary>
+    public static bool AllowsRange(string? ifRange, StoredObject there) =>
+        ifRange is null || ifRange.Trim('"') == there.ETag || Time(ifRange) == there.Created.ToUnixTimeSeconds();
+
     /// <summary>Refuses a write where what is there isn't what its client expects.</summary>
     public static void CheckWrite(string? match, string? noneMatch, StoredObject? there)
     {

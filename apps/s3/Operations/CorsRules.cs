@@ -2,12 +2,17 @@ using System.IO.Enumeration;
 using System.Xml.Linq;
 using Microsoft.AspNetCore.Http;
 using Rum.S3.Http;
+using Rum.S3.Routing;
 
 namespace Rum.S3.Operations;
 
 /// <summary>Which web pages may use a bucket from a browser.</summary>
 internal sealed class CorsRules
 {
+    public static readonly XmlShape Shape = new(
+        "CORSConfiguration(CORSRule*(ID AllowedOrigin* AllowedMethod* AllowedHeader* ExposeHeader* MaxAgeSeconds))"
+    );
+
     private static readonly string[] Methods = ["GET", "PUT", "POST", "DELETE", "HEAD"];
 
     private readonly List<Rule> _rules = [];
@@ -36,6 +41,18 @@ internal sealed class CorsRules
             rules._rules.Add(rule);
         }
         return rules._rules.Count > 0 ? rules : throw S3Error.MalformedXml("There must be at least one CORSRule.");
+    }
+
+    /// <summary>Refuses a new CORSConfiguration that S3 would refuse. Stored ones may be less strict.</summary>
+    public static void Check(XElement document)
+    {
+        foreach (Rule rule in Parse(document)._rules)
+        {
+            if (rule.MaxAge is not null && !int.TryParse(rule.MaxAge, out _))
+                throw S3Error.MalformedXml("MaxAgeSeconds must be a number.");
+            if (rule.Origins.Concat(rule.Headers).Any(static pattern => pattern.Count('*') > 1))
+                throw S3Error.InvalidRequest("An AllowedOrigin or AllowedHeader can have only one wildcard.");
+        }
     }
 
     /// <summary>Adds what lets the page of an origin see the answer; false: it may not.</summary>

@@ -1,4 +1,3 @@
-using System.Xml.Linq;
 using Microsoft.Extensions.Logging;
 using Rum.S3.Http;
 using Rum.S3.Store;
@@ -49,7 +48,7 @@ internal sealed class Expiry(ObjectStore store, TimeProvider time, ILogger logge
     {
         try
         {
-            return LifecycleRule.Parse(XElement.Parse(document, LoadOptions.PreserveWhitespace));
+            return LifecycleRule.Parse(XmlText.Read(document));
         }
         catch (S3Error e)
         {
@@ -101,12 +100,12 @@ internal sealed class Expiry(ObjectStore store, TimeProvider time, ILogger logge
                             // It may have been replaced meanwhile.
                             if (isNewest && change.Newest(found, one.Key)?.Version != one.Version)
                                 continue;
-                            if (!isNewest && !IsRemovable(change, found, rule, one))
+                            if (!isNewest && !IsRemovable(change, found, rule, one, now))
                                 continue;
                             if (isNewest)
                                 change.Delete(found, one.Key, now);
                             else
-                                change.Delete(found, one);
+                                change.Delete(found, one, now);
                             count++;
                         }
                         return count;
@@ -120,10 +119,20 @@ internal sealed class Expiry(ObjectStore store, TimeProvider time, ILogger logge
         return rule.UploadDays is { } days ? deleted + await AbortAsync(bucket, prefix, now, days) : deleted;
     }
 
-    // Decided inside the transaction: a client may have deleted newer versions, to make this one current again.
-    private static bool IsRemovable(Tables tables, Bucket bucket, LifecycleRule rule, StoredObject version)
+    // Decided inside the transaction: a client may have locked this version, or deleted newer ones to make it current.
+    private static bool IsRemovable(
+        Tables tables,
+        Bucket bucket,
+        LifecycleRule rule,
+        StoredObject version,
+        DateTimeOffset now
+    )
     {
-        if (tables.Version(bucket, version.Key, version.VersionName)?.Version != version.Version)
+        if (
+            tables.Version(bucket, version.Key, version.VersionName) is not { } fresh
+            || fresh.Version != version.Version
+            || ObjectLock.Of(fresh.Headers).Protection(now) is not null
+        )
             return false;
         IEnumerable<StoredObject> all = tables
             .From(bucket, version.Key)

@@ -3,8 +3,10 @@ using System.Text;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.WebUtilities;
 using Microsoft.Net.Http.Headers;
+using Rum.S3.Authorization;
 using Rum.S3.Bodies;
 using Rum.S3.Http;
+using Rum.S3.Routing;
 using Rum.S3.Signing;
 using Rum.S3.Store;
 
@@ -105,17 +107,24 @@ internal sealed class FormOperations(
             );
     }
 
-    // A form's signature covers its fields and no header, so the bucket policy's conditions must judge the fields.
-    private static void ReplaceHeaders(IHeaderDictionary headers, Dictionary<string, string> fields)
+    // A form's signature covers its fields and no header, so the fields take the place of an upload's headers.
+    private static void ReplaceHeaders(IHeaderDictionary headers, Dictionary<string, string> fields, string? type)
     {
-        foreach (string name in headers.Keys.Where(IsAmz).ToArray())
+        foreach (string name in headers.Keys.Where(Describes).ToArray())
             headers.Remove(name);
-        foreach (string name in fields.Keys.Where(IsAmz))
-            headers[name] = fields[name];
-        headers["x-amz-acl"] = fields.GetValueOrDefault("acl");
-        headers["x-amz-tagging"] = fields.GetValueOrDefault("tagging");
+        headers.ContentType = type;
+        foreach (string name in fields.Keys.Where(Describes))
+            headers[name] = HeaderText.Encode(fields[name]);
+        if (fields.TryGetValue("acl", out string? acl))
+            headers["x-amz-acl"] = acl;
+        if (fields.TryGetValue("tagging", out string? tags))
+            headers["x-amz-tagging"] = Tagging.FromXml(
+                BodyOf.Xml(Encoding.UTF8.GetBytes(tags), Tagging.Shape),
+                Tagging.ObjectMax
+            );
 
-        static bool IsAmz(string name) => name.StartsWith("x-amz-", StringComparison.OrdinalIgnoreCase);
+        static bool Describes(string name) =>
+            HeaderGroups.Has(["x-amz-", "content-md5", .. StoredHeaders.Standard], name);
     }
 
     private async Task PutAsync(
@@ -134,12 +143,7 @@ internal sealed class FormOperations(
                 "Bucket POST must contain a field named 'key'. "
                     + "If it is specified, please check the order of the fields."
             );
-        if (key.Length > S3Request.KeyBytesMax)
-            throw new S3Error(
-                400,
-                "KeyTooLongError",
-                $"The object key has {key.Length} bytes; the limit is {S3Request.KeyBytesMax}."
-            );
+        S3Request.CheckLength(key);
         (long min, long max) = (0, BodyOf.ObjectMax);
         if (fields.TryGetValue("policy", out string? policy))
         {
@@ -151,27 +155,11 @@ internal sealed class FormOperations(
             fields["bucket"] = request.Bucket;
             (min, max) = PostPolicy.Check(policy, fields, time.GetUtcNow());
         }
-        ReplaceHeaders(request.Http.Request.Headers, fields);
-        Unsupported.RefuseHeaders(request);
-        access.Check(request, request.Bucket, key, null, Need.Write, "s3:PutObject");
-
-        // The fields are what other uploads have as headers.
-        IHeaderDictionary headers = new HeaderDictionary();
-        foreach ((string name, string value) in fields)
-            if (!value.AsSpan().ContainsAny('\r', '\n'))
-                headers[name] = Encoding.Latin1.GetString(Encoding.UTF8.GetBytes(value));
-        if (headers.ContentType.Count == 0 && section.ContentType is { } type)
-            headers.ContentType = type;
-        using var checks = new BodyChecks();
-        StoredObject put = new()
-        {
-            Key = key,
-            Headers = StoredHeaders.From(headers),
-            Tags = fields.TryGetValue("tagging", out string? tags)
-                ? Tagging.FromXml(BodyOf.Xml(Encoding.UTF8.GetBytes(tags), "Tagging"), 10)
-                : null,
-            Acl = Acl.FromName(fields.GetValueOrDefault("acl")),
-        };
+        ReplaceHeaders(request.Http.Request.Headers, fields, section.ContentType);
+        RequestFilter.ApplyToHeaders(request);
+        access.Authorize(request, key, Permission.PutObject);
+        StoredObject put = NewObject.Of(request, time.GetUtcNow()) with { Key = key };
+        using var checks = new BodyChecks(request, BodyChecksum.AlgorithmIn(request, "x-amz-checksum-algorithm"));
         (Bucket bucket, StoredObject version) = await objects.KeepAsync(
             request,
             put,

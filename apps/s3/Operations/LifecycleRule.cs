@@ -1,6 +1,7 @@
 using System.Globalization;
 using System.Xml.Linq;
 using Rum.S3.Http;
+using Rum.S3.Routing;
 
 namespace Rum.S3.Operations;
 
@@ -22,51 +23,49 @@ internal sealed record LifecycleRule(
     bool DeletesLoneMarkers
 )
 {
-    // The elements that each element may contain, once each. Any other could narrow what the rule deletes.
-    private static readonly Dictionary<string, string[]> Children = new()
+    private const int RulesMax = 1000,
+        IdMax = 255;
+
+    /// <summary>Any other element could narrow what a rule deletes.</summary>
+    public static readonly XmlShape Shape = new(
+        "LifecycleConfiguration(Rule*(ID Status Prefix Filter(Prefix) Expiration(Days Date ExpiredObjectDeleteMarker) "
+            + "NoncurrentVersionExpiration(NoncurrentDays NewerNoncurrentVersions) "
+            + "AbortIncompleteMultipartUpload(DaysAfterInitiation)))"
+    );
+
+    /// <summary>Refuses a new LifecycleConfiguration that S3 would refuse. Stored ones may be less strict.</summary>
+    public static void Check(XElement document)
     {
-        ["Rule"] =
+        Parse(document);
+        if (document.Elements().Count() > RulesMax)
+            throw S3Error.MalformedXml($"There can be at most {RulesMax} rules.");
+        string[] ids =
         [
-            "ID",
-            "Status",
-            "Prefix",
-            "Filter",
-            "Expiration",
-            "NoncurrentVersionExpiration",
-            "AbortIncompleteMultipartUpload",
-        ],
-        ["Filter"] = ["Prefix"],
-        ["Expiration"] = ["Days", "Date", "ExpiredObjectDeleteMarker"],
-        ["NoncurrentVersionExpiration"] = ["NoncurrentDays", "NewerNoncurrentVersions"],
-        ["AbortIncompleteMultipartUpload"] = ["DaysAfterInitiation"],
-    };
+            .. document.Elements().Elements("ID").Select(static id => id.Value).Where(static id => id != ""),
+        ];
+        if (ids.Distinct().Count() < ids.Length || ids.Any(static id => id.Length > IdMax))
+            throw S3Error.InvalidArgument($"A rule's ID must be unique and have at most {IdMax} characters.");
+        foreach (XElement rule in document.Elements())
+            CheckRule(rule);
+    }
 
     /// <summary>The rules of a LifecycleConfiguration that are on.</summary>
     public static IReadOnlyList<LifecycleRule> Parse(XElement document)
     {
+        Shape.Check(document);
         var rules = new List<LifecycleRule>();
         if (!document.Elements("Rule").Any())
             throw S3Error.MalformedXml("There must be at least one Rule.");
         foreach (XElement rule in document.Elements("Rule"))
         {
-            CheckElements(rule);
-            string? date = rule.Element("Expiration")?.Element("Date")?.Value;
             var one = new LifecycleRule(
                 rule.Element("Filter")?.Element("Prefix")?.Value ?? rule.Element("Prefix")?.Value ?? "",
                 DaysOf(rule.Element("Expiration")?.Element("Days")),
-                date is null ? null
-                    : DateTimeOffset.TryParse(
-                        date,
-                        CultureInfo.InvariantCulture,
-                        DateTimeStyles.AssumeUniversal,
-                        out DateTimeOffset day
-                    )
-                        ? day
-                    : throw S3Error.MalformedXml("The Date of an Expiration is not a valid date."),
+                DateOf(rule),
                 DaysOf(rule.Element("NoncurrentVersionExpiration")?.Element("NoncurrentDays")),
                 DaysOf(rule.Element("AbortIncompleteMultipartUpload")?.Element("DaysAfterInitiation")),
                 DaysOf(rule.Element("NoncurrentVersionExpiration")?.Element("NewerNoncurrentVersions")) ?? 0,
-                rule.Element("Expiration")?.Element("ExpiredObjectDeleteMarker")?.Value == "true"
+                XmlText.IsTrue(rule.Element("Expiration")?.Element("ExpiredObjectDeleteMarker"))
             );
             string? status = rule.Element("Status")?.Value;
             if (status is not ("Enabled" or "Disabled"))
@@ -77,17 +76,38 @@ internal sealed record LifecycleRule(
         return rules;
     }
 
-    private static void CheckElements(XElement rule)
+    private static void CheckRule(XElement rule)
     {
-        foreach (XElement element in rule.Descendants())
-        {
-            XElement parent = element.Parent!;
-            if (!Children.GetValueOrDefault(parent.Name.LocalName, []).Contains(element.Name.LocalName))
-                throw S3Error.NotImplemented($"{element.Name} in a lifecycle {parent.Name}");
-            if (parent.Element(element.Name) != element)
-                throw S3Error.MalformedXml($"{parent.Name} has more than one {element.Name}.");
-        }
+        XElement? current = rule.Element("Expiration"),
+            old = rule.Element("NoncurrentVersionExpiration"),
+            uploads = rule.Element("AbortIncompleteMultipartUpload");
+        if ((current ?? old ?? uploads) is null)
+            throw S3Error.InvalidRequest("At least one action needs to be specified in a rule.");
+        if (rule.Element("Prefix") is not null && rule.Element("Filter") is not null)
+            throw S3Error.MalformedXml("A rule can have a Prefix or a Filter, not both.");
+        // Some clients always send ExpiredObjectDeleteMarker, with the value false.
+        if (
+            current is { HasElements: false }
+            || current?.Elements().Count(static one => one.Name != "ExpiredObjectDeleteMarker" || XmlText.IsTrue(one))
+                > 1
+        )
+            throw S3Error.MalformedXml("An Expiration needs one of Days, Date and ExpiredObjectDeleteMarker.");
+        if ((old is not null && old.Element("NoncurrentDays") is null) || uploads is { HasElements: false })
+            throw S3Error.MalformedXml("NoncurrentDays or DaysAfterInitiation is missing.");
+        if (DateOf(rule)?.UtcDateTime.TimeOfDay > TimeSpan.Zero)
+            throw S3Error.InvalidArgument("The Date of an Expiration must be at midnight UTC.");
     }
+
+    private static DateTimeOffset? DateOf(XElement rule) =>
+        rule.Element("Expiration")?.Element("Date")?.Value is not { } text ? null
+        : DateTimeOffset.TryParse(
+            text,
+            CultureInfo.InvariantCulture,
+            DateTimeStyles.AssumeUniversal,
+            out DateTimeOffset day
+        )
+            ? day
+        : throw S3Error.MalformedXml("The Date of an Expiration is not a valid date.");
 
     private static int? DaysOf(XElement? days) =>
         days is null ? null

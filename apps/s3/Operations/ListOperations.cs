@@ -1,39 +1,26 @@
 using System.Text;
+using Rum.S3.Bodies;
 using Rum.S3.Http;
+using Rum.S3.Routing;
 using Rum.S3.Store;
 
 namespace Rum.S3.Operations;
 
-/// <summary>Lists of buckets, objects and versions.</summary>
+/// <summary>Lists of objects, versions and uploads.</summary>
 internal sealed class ListOperations(ObjectStore store)
 {
     private const int Most = 1000;
-
-    /// <summary>The buckets that a caller may see.</summary>
-    public Task BucketsAsync(S3Request request)
-    {
-        string owner = request.Caller!.Key.Id;
-        using var xml = new XmlAnswer("ListAllMyBucketsResult");
-        xml.AddOwner("Owner", owner)
-            .Add("Buckets", all =>
-            {
-                foreach (Bucket bucket in store.Metadata.Read(static tables => tables.Buckets()))
-                {
-                    if (request.Caller.Key.For(bucket.Name) != Signing.BucketRight.None)
-                        all.Add("Bucket", one => one.Add("Name", bucket.Name).Add("CreationDate", bucket.Created));
-                }
-            });
-        return xml.SendAsync(request.Http.Response);
-    }
 
     /// <summary>ListObjects and ListObjectsV2.</summary>
     public Task ObjectsAsync(S3Request request)
     {
         QueryValues query = request.Query;
-        bool isV2 = query["list-type"] == "2";
+        bool isV2 = query.Has(OperationTable.ListType);
+        if (isV2 && query[OperationTable.ListType] != "2")
+            throw S3Error.InvalidArgument("list-type must be 2.");
         string? token = query["continuation-token"],
             after = isV2 ? query["start-after"] : query["marker"];
-        byte[] marker = isV2 && token is not null ? Token(token) : Listing.Bytes(after);
+        byte[] marker = string.IsNullOrEmpty(token) ? Listing.Bytes(after) : Listing.FromToken(token);
         int max = query.Number("max-keys", Most, 0, Most);
         bool more = false;
         (Bucket bucket, List<Listed> all) = store.Metadata.Read(tables =>
@@ -51,7 +38,7 @@ internal sealed class ListOperations(ObjectStore store)
         {
             xml.Add("KeyCount", all.Count).Add("ContinuationToken", token).Add("StartAfter", names.Text(after));
             if (more)
-                xml.Add("NextContinuationToken", Convert.ToBase64String(all[^1].Name));
+                xml.Add("NextContinuationToken", Listing.ToToken(all[^1].Name));
         }
         else
         {
@@ -68,7 +55,7 @@ internal sealed class ListOperations(ObjectStore store)
             {
                 content.Add("Key", names.Text(version.Key));
                 Describe(content, version);
-                if (!isV2 || query["fetch-owner"] == "true")
+                if (!isV2 || "true".Equals(query["fetch-owner"], StringComparison.OrdinalIgnoreCase))
                     content.AddOwner("Owner", bucket.Owner);
             });
         }
@@ -88,20 +75,17 @@ internal sealed class ListOperations(ObjectStore store)
         {
             Bucket found = tables.Bucket(request.Bucket);
             byte[] key = Listing.Bytes(marker);
-            long after = string.IsNullOrEmpty(versionMarker)
-                ? 0
-                : tables.Version(found, key, versionMarker)?.Version ?? 0;
-            return (
-                found,
-                max == 0 ? [] : ListingOf(tables, found, query).After(key, max, versions: true, after, out more)
-            );
+            Listing listing = ListingOf(tables, found, query);
+            long after = listing.Position(key, versionMarker);
+            return (found, max == 0 ? [] : listing.After(key, max, versions: true, after, out more));
         });
 
         using var xml = new XmlAnswer("ListVersionsResult");
         Names names = Begin(xml, request, max);
         xml.Add("KeyMarker", names.Text(marker ?? "")).Add("VersionIdMarker", versionMarker ?? "");
         if (more)
-            xml.Add("NextKeyMarker", names.Text(all[^1].Name)).Add("NextVersionIdMarker", all[^1].Version?.VersionName);
+            xml.Add("NextKeyMarker", names.Text(all[^1].Name))
+                .Add("NextVersionIdMarker", MarkerOf(bucket, all[^1].Version));
         xml.Add("IsTruncated", more);
         foreach (Listed one in all)
         {
@@ -128,64 +112,56 @@ internal sealed class ListOperations(ObjectStore store)
     public Task UploadsAsync(S3Request request)
     {
         QueryValues query = request.Query;
-        byte[] marker = Listing.Bytes(query["key-marker"]),
-            prefix = Listing.Bytes(query["prefix"]);
+        byte[] marker = Listing.Bytes(query["key-marker"]);
         string idMarker = query["upload-id-marker"] ?? "";
         int max = query.Number("max-uploads", Most, 1, Most);
-        List<Upload> all = store.Metadata.Read(tables => tables.Uploads(tables.Bucket(request.Bucket)));
-        // Those of the marker's own name follow when the last one of them is named, too.
-        long last = all.Find(one => one.Name == idMarker)?.Id ?? long.MaxValue;
-        all =
-        [
-            .. all.Where(one =>
-                    one.Key.AsSpan().StartsWith(prefix)
-                    && (
-                        marker.Length == 0
-                        || Listing.Compare(one.Key, marker) > 0
-                        || (Listing.Compare(one.Key, marker) == 0 && one.Id > last)
-                    )
-                )
-                .Take(max + 1),
-        ];
+        (Bucket bucket, List<(Upload? Upload, byte[] Name)> all) = store.Metadata.Read(tables =>
+        {
+            Bucket found = tables.Bucket(request.Bucket);
+            return (found, ListingOf(tables, found, query).UploadsAfter(marker, idMarker).Take(max + 1).ToList());
+        });
         bool more = all.Count > max;
         if (more)
             all.RemoveAt(max);
 
         using var xml = new XmlAnswer("ListMultipartUploadsResult");
-        var names = new Names(query["encoding-type"] == "url");
-        xml.Add("Bucket", request.Bucket)
-            .Add("KeyMarker", names.Text(marker))
-            .Add("UploadIdMarker", idMarker)
-            .Add("Prefix", names.Text(prefix))
-            .Add("MaxUploads", max)
-            .Add("EncodingType", query["encoding-type"]);
+        Names names = AddFilter(xml.Add("Bucket", request.Bucket), query);
+        xml.Add("KeyMarker", names.Text(marker)).Add("UploadIdMarker", idMarker).Add("MaxUploads", max);
         if (more)
-            xml.Add("NextKeyMarker", names.Text(all[^1].Key)).Add("NextUploadIdMarker", all[^1].Name);
+            xml.Add("NextKeyMarker", names.Text(all[^1].Name)).Add("NextUploadIdMarker", all[^1].Upload?.Name ?? "");
         xml.Add("IsTruncated", more);
-        foreach (Upload upload in all)
+        foreach (Upload upload in all.Select(static one => one.Upload).OfType<Upload>())
             xml.Add("Upload", one =>
                 one.Add("Key", names.Text(upload.Key))
                     .Add("UploadId", upload.Name)
+                    .AddOwner("Owner", bucket.Owner)
                     .Add("Initiated", upload.Created)
-                    .Add("StorageClass", "STANDARD")
+                    .Add("StorageClass", StorageClass.Of(upload.Headers))
             );
+        foreach ((_, byte[] common) in all.Where(static one => one.Upload is null))
+            xml.Add("CommonPrefixes", prefix => prefix.Add("Prefix", names.Text(common)));
         return xml.SendAsync(request.Http.Response);
     }
+
+    // Among several versions, "null" would lose its place once that version is deleted. Its number keeps it.
+    private static string? MarkerOf(Bucket bucket, StoredObject? version) =>
+        version is null || bucket.Versioning == Versioning.Off
+            ? version?.VersionName
+            : StoredObject.NameOf(version.Version);
 
     private static Listing ListingOf(Tables tables, Bucket bucket, QueryValues query) =>
         new(tables, bucket, Listing.Bytes(query["prefix"]), Listing.Bytes(query["delimiter"]));
 
-    private static Names Begin(XmlAnswer xml, S3Request request, int max)
+    private static Names Begin(XmlAnswer xml, S3Request request, int max) =>
+        AddFilter(xml.Add("Name", request.Bucket).Add("MaxKeys", max), request.Query);
+
+    private static Names AddFilter(XmlAnswer xml, QueryValues query)
     {
-        QueryValues query = request.Query;
         string? encoding = query["encoding-type"];
         if (encoding is not (null or "" or "url"))
             throw S3Error.InvalidArgument("encoding-type must be url.");
         var names = new Names(encoding == "url");
-        xml.Add("Name", request.Bucket)
-            .Add("Prefix", names.Text(query["prefix"] ?? ""))
-            .Add("MaxKeys", max)
-            .Add("EncodingType", encoding);
+        xml.Add("Prefix", names.Text(query["prefix"] ?? "")).Add("EncodingType", encoding);
         if (query["delimiter"] is { Length: > 0 } delimiter)
             xml.Add("Delimiter", names.Text(delimiter));
         return names;
@@ -197,9 +173,11 @@ internal sealed class ListOperations(ObjectStore store)
             .Add("LastModified", version.Created)
             .Add("ETag", $"\"{version.ETag}\"")
             .Add("Size", version.Size)
-            .Add("StorageClass", "STANDARD");
+            .Add("StorageClass", StorageClass.Of(version.Headers));
         if (version.Checksum is { } checksum)
-            content.Add("ChecksumAlgorithm", checksum[..checksum.IndexOf(':')]);
+            content
+                .Add("ChecksumAlgorithm", checksum[..checksum.IndexOf(':')])
+                .Add("ChecksumType", BodyChecksum.TypeOf(checksum));
     }
 
     private static void AddPrefixes(XmlAnswer xml, List<Listed> all, Names names)
@@ -207,18 +185,6 @@ internal sealed class ListOperations(ObjectStore store)
         foreach (Listed one in all)
             if (one.Version is null)
                 xml.Add("CommonPrefixes", prefix => prefix.Add("Prefix", names.Text(one.Prefix)));
-    }
-
-    private static byte[] Token(string token)
-    {
-        try
-        {
-            return Convert.FromBase64String(token);
-        }
-        catch (FormatException)
-        {
-            throw S3Error.InvalidArgument("The continuation token provided is incorrect");
-        }
     }
 
     // Names as they are, or percent-encoded, since XML has no way to write some letters.

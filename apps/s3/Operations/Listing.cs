@@ -1,4 +1,5 @@
 using System.Text;
+using Rum.S3.Http;
 using Rum.S3.Store;
 
 namespace Rum.S3.Operations;
@@ -29,10 +30,11 @@ internal sealed class Listing(Tables tables, Bucket bucket, byte[] prefix, byte[
             : markerVersion == 0 ? Next(marker)
             : marker;
         long fromVersion = from == marker ? markerVersion : long.MinValue;
-        // A marker that is such a beginning stands for all its names.
-        if (Common(marker) is { } passed && passed.AsSpan().SequenceEqual(marker))
-            from = Behind(passed);
-        byte[]? last = from == marker ? marker : null;
+        // As in S3, a common prefix is listed only if it comes after the marker.
+        if (Common(marker) is { } passed)
+            (from, fromVersion) = (Behind(passed), long.MinValue);
+        // The marker's own version may be gone by now, and an older one be the newest.
+        byte[]? last = from == marker && tables.Newest(bucket, marker)?.Version <= markerVersion ? marker : null;
         while (from is not null)
         {
             byte[]? jump = null;
@@ -63,6 +65,58 @@ internal sealed class Listing(Tables tables, Bucket bucket, byte[] prefix, byte[
             (from, fromVersion) = (jump, long.MinValue);
         }
         return all;
+    }
+
+    /// <summary>
+    /// The number of the version after which a page begins; 0: after all of them. The version need not exist any more.
+    /// </summary>
+    public long Position(byte[] key, string? version) =>
+        string.IsNullOrEmpty(version) ? 0
+        : key.Length == 0 ? throw S3Error.InvalidArgument("A version-id-marker requires a key-marker.")
+        // A deleted null version has no known place: repeating the key's versions is safer than skipping them.
+        : version == "null" ? tables.Version(bucket, key, version)?.Version ?? long.MinValue
+        : StoredObject.NumberOf(version);
+
+    /// <summary>The uploads after one, by key and upload ID. A common prefix has a name and no upload.</summary>
+    public IEnumerable<(Upload? Upload, byte[] Name)> UploadsAfter(byte[] marker, string id)
+    {
+        byte[]? from =
+            Common(marker) is { } passed ? Behind(passed)
+            : Compare(marker, prefix) < 0 ? prefix
+            : id.Length == 0 ? Next(marker)
+            : marker;
+        while (from is not null)
+        {
+            IEnumerable<Upload> rest = tables.UploadsFrom(bucket, from, from == marker ? id : "");
+            from = null;
+            foreach (Upload one in rest.TakeWhile(one => one.Key.AsSpan().StartsWith(prefix)))
+            {
+                if (Common(one.Key) is { } common)
+                {
+                    yield return (null, common);
+                    from = Behind(common);
+                    break;
+                }
+                yield return (one, one.Key);
+            }
+        }
+    }
+
+    /// <summary>The continuation token for the page after a name.</summary>
+    public static string ToToken(byte[] name) => Convert.ToBase64String(name);
+
+    /// <summary>The name in a continuation token.</summary>
+    public static byte[] FromToken(string token)
+    {
+        try
+        {
+            byte[] name = Convert.FromBase64String(token);
+            return System.Text.Unicode.Utf8.IsValid(name) ? name : throw new FormatException();
+        }
+        catch (FormatException)
+        {
+            throw S3Error.InvalidArgument("The continuation token provided is incorrect");
+        }
     }
 
     /// <summary>The order of names.</summary>

@@ -1,4 +1,4 @@
-using System.Text;
+using Rum.S3.Authorization;
 using Rum.S3.Bodies;
 using Rum.S3.Http;
 using Rum.S3.Store;
@@ -8,56 +8,41 @@ namespace Rum.S3.Operations;
 // Objects that are made of others.
 internal sealed partial class ObjectOperations
 {
-    private const string Source = "x-amz-copy-source",
-        SourceIf = "x-amz-copy-source-";
-
-    /// <summary>What a request copies; null: nothing, it brings bytes.</summary>
-    public static (string Bucket, byte[] Key, string? Version)? SourceOf(S3Request request)
-    {
-        if (request.Header(Source) is not { } text)
-            return null;
-        string? version = null;
-        int question = text.IndexOf("?versionId=", StringComparison.Ordinal);
-        if (question >= 0)
-            (version, text) = (text[(question + 11)..], text[..question]);
-        if (!PercentCode.TryDecode(text.AsSpan().TrimStart('/'), plusIsSpace: false, out byte[] name))
-            throw S3Error.InvalidArgument($"{Source} has a malformed percent-encoding.");
-        // Some clients encode the slash behind the bucket, too.
-        int slash = name.AsSpan().IndexOf((byte)'/');
-        if (slash <= 0 || slash == name.Length - 1)
-            throw S3Error.InvalidArgument($"{Source} must be BUCKET/KEY.");
-        return (Encoding.UTF8.GetString(name, 0, slash), name[(slash + 1)..], version);
-    }
+    private const string SourceIf = "x-amz-copy-source-";
 
     /// <summary>CopyObject.</summary>
     public async Task CopyAsync(S3Request request)
     {
-        (string sourceBucket, byte[] sourceKey, string? sourceVersion) = SourceOf(request)!.Value;
-        bool replaces = Directive(request, "x-amz-metadata-directive"),
-            replacesTags = Directive(request, "x-amz-tagging-directive");
+        CopySource source = CopySource.Of(request)!;
+        bool replaces = Directive(request, "x-amz-metadata-directive", "REPLACE"),
+            replacesTags = Directive(request, "x-amz-tagging-directive", "REPLACE");
+        // No object has annotations, so both values mean the same.
+        Directive(request, "x-amz-object-annotation-directive", "EXCLUDE");
+        string? algorithm = BodyChecksum.AlgorithmIn(request, "x-amz-checksum-algorithm");
         if (
             !replaces
-            && sourceVersion is null
-            && sourceBucket == request.Bucket
-            && sourceKey.AsSpan().SequenceEqual(request.Key)
+            && source.Version is null
+            && source.Bucket == request.Bucket
+            && source.Key.AsSpan().SequenceEqual(request.Key)
+            && (request.Header(StorageClass.Header) ?? request.Header(StoredHeaders.Redirect) ?? algorithm) is null
         )
             throw S3Error.InvalidRequest(
                 "This copy request is illegal because it is trying to copy an object to itself without changing "
                     + "the object's metadata, storage class, website redirect location or encryption attributes."
             );
-        StoredObject described = Described(request);
-        StoredObject from = Hold(request, sourceBucket, sourceKey, sourceVersion);
+        StoredObject described = NewObject.Of(request, time.GetUtcNow());
+        StoredObject from = Hold(request, source);
         StoredObject version;
         Bucket bucket;
         try
         {
+            if (!replacesTags && from.Tags is not null)
+            {
+                access.Check(request, source.Bucket, source.Key, source.Version, Permission.GetTags);
+                access.Check(request, request.Bucket, request.Key, null, Permission.PutTags);
+            }
             // Copies keep the checksum; one that is made of others' gets one of its own bytes.
-            using var checks = new BodyChecks(
-                request.Header("x-amz-checksum-algorithm")?.ToUpperInvariant() is { } asked
-                && BodyChecksum.Names.Contains(asked)
-                    ? asked
-                    : from.Checksum?.Split(':')[0]
-            );
+            using var checks = new BodyChecks(algorithm ?? from.Checksum?.Split(':')[0]);
             IReadOnlyList<Run> stored = await store.StoreAsync(
                 new StoredPayload(store, from, 0, from.Size),
                 checks,
@@ -68,7 +53,7 @@ internal sealed partial class ObjectOperations
                 Size = from.Size,
                 ETag = Convert.ToHexStringLower(checks.Md5),
                 Runs = stored,
-                Headers = replaces ? described.Headers : from.Headers,
+                Headers = replaces ? described.Headers : StoredHeaders.Copy(from.Headers, described.Headers),
                 Tags = replacesTags ? described.Tags : from.Tags,
                 Checksum = checks.Other,
                 Created = time.GetUtcNow(),
@@ -81,7 +66,7 @@ internal sealed partial class ObjectOperations
                     request.Header("If-None-Match"),
                     change.Newest(found, request.Key)
                 );
-                return (found, change.Put(found, put));
+                return (found, change.Put(found, BucketLock.Apply(change, found, put)));
             });
         }
         finally
@@ -89,10 +74,9 @@ internal sealed partial class ObjectOperations
             store.Release(from);
         }
         AddVersion(request.Http.Response.Headers, bucket, version);
-        if (sourceVersion is not null)
-            request.Http.Response.Headers["x-amz-copy-source-version-id"] = sourceVersion;
         using var xml = new XmlAnswer("CopyObjectResult");
-        await xml.Add("LastModified", version.Created)
+        await AddChecksum(xml, version.Checksum)
+            .Add("LastModified", version.Created)
             .Add("ETag", $"\"{version.ETag}\"")
             .SendAsync(request.Http.Response);
     }
@@ -100,12 +84,10 @@ internal sealed partial class ObjectOperations
     /// <summary>UploadPartCopy.</summary>
     public async Task CopyPartAsync(S3Request request, PartOperations parts)
     {
-        (string sourceBucket, byte[] sourceKey, string? sourceVersion) = SourceOf(request)!.Value;
-        StoredObject from = Hold(request, sourceBucket, sourceKey, sourceVersion);
+        StoredObject from = Hold(request, CopySource.Of(request)!);
         try
         {
-            ByteRange range = ByteRange.Parse(request.Header("x-amz-copy-source-range"), from.Size)
-                ?? new ByteRange(0, from.Size);
+            ByteRange range = ByteRange.OfSource(request.Header("x-amz-copy-source-range"), from.Size);
             using var checks = new BodyChecks(parts.AlgorithmOf(request));
             Part part = await parts.KeepAsync(
                 request,
@@ -114,7 +96,8 @@ internal sealed partial class ObjectOperations
                 request.Http.RequestAborted
             );
             using var xml = new XmlAnswer("CopyPartResult");
-            await xml.Add("LastModified", part.Created)
+            await AddChecksum(xml, part.Checksum, withType: false)
+                .Add("LastModified", part.Created)
                 .Add("ETag", $"\"{part.ETag}\"")
                 .SendAsync(request.Http.Response);
         }
@@ -124,26 +107,29 @@ internal sealed partial class ObjectOperations
         }
     }
 
-    private static bool Directive(S3Request request, string name) =>
-        request.Header(name) switch
-        {
-            null or "COPY" => false,
-            "REPLACE" => true,
-            _ => throw S3Error.InvalidArgument($"{name} must be COPY or REPLACE."),
-        };
+    private static bool Directive(S3Request request, string name, string other) =>
+        request.Header(name) is { } value and not "COPY"
+        && (value == other ? true : throw S3Error.InvalidArgument($"{name} must be COPY or {other}."));
 
-    private StoredObject Hold(S3Request request, string bucket, byte[] key, string? name)
+    private StoredObject Hold(S3Request request, CopySource source)
     {
-        StoredObject version = store.Hold(tables =>
+        (Bucket bucket, StoredObject? version) = store.Hold(tables =>
         {
-            Bucket found = tables.Bucket(bucket);
-            StoredObject? one = name is null ? tables.Newest(found, key) : tables.Version(found, key, name);
-            return (one, one);
-        }) ?? throw (name is null ? S3Error.NoSuchKey() : S3Error.NoSuchVersion());
+            Bucket found = tables.Bucket(source.Bucket);
+            StoredObject? one = tables.Find(found, source.Key, source.Version);
+            return (one, (found, one));
+        });
+        if (version is null)
+            throw source.Version is null ? S3Error.NoSuchKey() : S3Error.NoSuchVersion();
         try
         {
             if (version.IsDeleteMarker)
-                throw S3Error.NoSuchKey();
+                throw source.Version is null
+                    ? S3Error.NoSuchKey()
+                    : S3Error.InvalidRequest("The source of a copy cannot be a delete marker.");
+            Access.Confirm(request, version);
+            if (bucket.Versioning != Versioning.Off)
+                request.Http.Response.Headers["x-amz-copy-source-version-id"] = version.VersionName;
             if (Conditions.IsNotModified(request.Http.Request.Headers, version, SourceIf))
                 throw S3Error.PreconditionFailed("x-amz-copy-source-if-none-match or -if-modified-since");
             return version;

@@ -1,117 +1,16 @@
-using System.Text;
-using System.Xml.Linq;
 using Microsoft.AspNetCore.Http;
+using Rum.S3.Authorization;
 using Rum.S3.Http;
 using Rum.S3.Store;
 
 namespace Rum.S3.Operations;
 
-// What is known about objects besides their bytes, and many deletions at once.
+// What is known about objects besides their bytes.
 internal sealed partial class ObjectOperations
 {
-    private const int DeletedMax = 1000,
-        PartsListedMax = 1000;
+    private const int PartsListedMax = 1000;
 
-    /// <summary>DeleteObjects.</summary>
-    public async Task DeleteManyAsync(S3Request request)
-    {
-        XElement document = await BodyOf.XmlAsync(request, "Delete");
-        bool quiet = document.Element("Quiet")?.Value == "true";
-        List<(string Key, string? Version)> wanted =
-        [
-            .. document
-                .Elements("Object")
-                .Select(static one =>
-                    (
-                        one.Element("Key")?.Value ?? throw S3Error.MalformedXml("An Object has no Key."),
-                        one.Element("VersionId")?.Value
-                    )
-                ),
-        ];
-        if (wanted.Count is 0 or > DeletedMax)
-            throw S3Error.MalformedXml($"There must be 1 to {DeletedMax} objects.");
-        // ETag, LastModifiedTime and Size make a deletion conditional.
-        if (
-            document
-                .Elements("Object")
-                .Elements()
-                .FirstOrDefault(static one => one.Name.LocalName is not ("Key" or "VersionId")) is
-            { } condition
-        )
-            throw S3Error.NotImplemented($"{condition.Name} in DeleteObjects");
-        Dictionary<(string, string?), S3Error> denied = Denied(request, wanted);
-        List<(string Key, string? Version, StoredObject? Deleted, S3Error? Error)> all = await store.CommitAsync(
-            change =>
-            {
-                Bucket bucket = change.Bucket(request.Bucket);
-                var done = new List<(string, string?, StoredObject?, S3Error?)>();
-                foreach ((string key, string? version) in wanted)
-                {
-                    if (denied.TryGetValue((key, version), out S3Error? refusal))
-                    {
-                        done.Add((key, version, null, refusal));
-                        continue;
-                    }
-                    try
-                    {
-                        done.Add((key, version, Delete(change, bucket, Encoding.UTF8.GetBytes(key), version), null));
-                    }
-                    catch (S3Error e)
-                    {
-                        done.Add((key, version, null, e));
-                    }
-                }
-                return done;
-            },
-            frees: true
-        );
-        using var xml = new XmlAnswer("DeleteResult");
-        foreach ((string key, string? version, StoredObject? deleted, S3Error? error) in all)
-        {
-            if (error is not null)
-            {
-                xml.Add("Error", one =>
-                    one.Add("Key", key).Add("VersionId", version).Add("Code", error.Code).Add("Message", error.Message)
-                );
-            }
-            else if (!quiet)
-            {
-                xml.Add("Deleted", one =>
-                {
-                    one.Add("Key", key).Add("VersionId", version);
-                    if (deleted is { IsDeleteMarker: true })
-                        one.Add("DeleteMarker", true).Add("DeleteMarkerVersionId", deleted.VersionName);
-                });
-            }
-        }
-        await xml.SendAsync(request.Http.Response);
-    }
-
-    private Dictionary<(string, string?), S3Error> Denied(S3Request request, List<(string, string?)> objects)
-    {
-        var denied = new Dictionary<(string, string?), S3Error>();
-        if (request.Caller is { Key.IsOwner: true })
-            return denied;
-        foreach ((string key, string? version) in objects)
-        {
-            try
-            {
-                access.Check(
-                    request,
-                    request.Bucket,
-                    Encoding.UTF8.GetBytes(key),
-                    version,
-                    Need.Write,
-                    "s3:DeleteObject"
-                );
-            }
-            catch (S3Error e) when (e.Code == "AccessDenied")
-            {
-                denied[(key, version)] = e;
-            }
-        }
-        return denied;
-    }
+    private static readonly string[] Attributes = ["ETag", "Checksum", "ObjectParts", "StorageClass", "ObjectSize"];
 
     /// <summary>GetObjectTagging.</summary>
     public async Task GetTagsAsync(S3Request request)
@@ -123,7 +22,7 @@ internal sealed partial class ObjectOperations
     /// <summary>PutObjectTagging.</summary>
     public async Task PutTagsAsync(S3Request request)
     {
-        string? tags = Tagging.FromXml(await BodyOf.XmlAsync(request, "Tagging"), 10);
+        string? tags = Tagging.FromXml(await BodyOf.XmlAsync(request), Tagging.ObjectMax);
         await UpdateAsync(request, version => version with { Tags = tags });
     }
 
@@ -145,19 +44,67 @@ internal sealed partial class ObjectOperations
     /// <summary>PutObjectAcl.</summary>
     public async Task PutAclAsync(S3Request request)
     {
-        string? acl = await Acl.FromAsync(request);
+        string? acl = await Acl.FromAsync(request, store.Metadata.Read(tables => tables.Bucket(request.Bucket)).Owner);
         await UpdateAsync(request, version => version with { Acl = acl });
+    }
+
+    /// <summary>GetObjectRetention.</summary>
+    public async Task GetRetentionAsync(S3Request request)
+    {
+        if (ObjectLock.Of(Find(request).Version.Headers) is not { Mode: { } mode, Until: { } until })
+            throw NoLock("retention");
+        using var xml = new XmlAnswer("Retention");
+        await xml.Add("Mode", mode).Add("RetainUntilDate", until).SendAsync(request.Http.Response);
+    }
+
+    /// <summary>PutObjectRetention. A retention in force can only be extended, in the same mode.</summary>
+    public async Task PutRetentionAsync(S3Request request)
+    {
+        ObjectLock wanted = LockRequest.FromRetention(await BodyOf.XmlAsync(request), time.GetUtcNow());
+        bool bypasses = access.Bypasses(request, request.Key, request.Query["versionId"]);
+        await UpdateAsync(request, version =>
+        {
+            ObjectLock old = ObjectLock.Of(version.Headers);
+            if (old.Retains(time.GetUtcNow(), bypasses) && (wanted.Mode != old.Mode || wanted.Until < old.Until))
+                throw S3Error.AccessDenied(
+                    $"Access denied: the {old.Mode} retention until {old.Until:u} can only be extended."
+                );
+            return version with { Headers = (wanted with { Hold = old.Hold }).WriteTo(version.Headers) };
+        });
+    }
+
+    /// <summary>GetObjectLegalHold.</summary>
+    public async Task GetLegalHoldAsync(S3Request request)
+    {
+        string status = ObjectLock.Of(Find(request).Version.Headers).Hold ?? throw NoLock("legal hold");
+        using var xml = new XmlAnswer("LegalHold");
+        await xml.Add("Status", status).SendAsync(request.Http.Response);
+    }
+
+    /// <summary>PutObjectLegalHold.</summary>
+    public async Task PutLegalHoldAsync(S3Request request)
+    {
+        string status = LockRequest.FromLegalHold(await BodyOf.XmlAsync(request));
+        await UpdateAsync(request, version =>
+            version with
+            {
+                Headers = HeaderLines.With(version.Headers, ObjectLock.HoldHeader, status),
+            }
+        );
     }
 
     /// <summary>GetObjectAttributes.</summary>
     public async Task GetAttributesAsync(S3Request request)
     {
-        (Bucket bucket, StoredObject version) = Find(request);
+        StoredObject version = Find(request).Version;
         string[] wanted = (
             request.Header("x-amz-object-attributes")
             ?? throw S3Error.InvalidArgument("The x-amz-object-attributes header is required.")
         ).Split(',', StringSplitOptions.TrimEntries);
-        AddVersion(request.Http.Response.Headers, bucket, version);
+        if (wanted.Except(Attributes).FirstOrDefault() is { } unknown)
+            throw S3Error.InvalidArgument(
+                $"'{unknown}' is not an object attribute. Use {string.Join(", ", Attributes)}."
+            );
         request.Http.Response.Headers.LastModified = version.Created.ToString(
             "r",
             System.Globalization.CultureInfo.InvariantCulture
@@ -165,15 +112,12 @@ internal sealed partial class ObjectOperations
         using var xml = new XmlAnswer("GetObjectAttributesResponse");
         if (wanted.Contains("ETag"))
             xml.Add("ETag", version.ETag);
-        if (wanted.Contains("Checksum") && version.Checksum?.Split(':') is { } checksum)
-            xml.Add("Checksum", one =>
-                one.Add("Checksum" + checksum[0], checksum[1])
-                    .Add("ChecksumType", checksum[1].Contains('-') ? "COMPOSITE" : "FULL_OBJECT")
-            );
+        if (wanted.Contains("Checksum") && version.Checksum is not null)
+            xml.Add("Checksum", one => AddChecksum(one, version.Checksum));
         if (wanted.Contains("ObjectParts") && version.Parts is { } parts)
             AddParts(request, xml, parts);
         if (wanted.Contains("StorageClass"))
-            xml.Add("StorageClass", "STANDARD");
+            xml.Add("StorageClass", StorageClass.Of(version.Headers));
         if (wanted.Contains("ObjectSize"))
             xml.Add("ObjectSize", version.Size);
         await xml.SendAsync(request.Http.Response);
@@ -203,25 +147,36 @@ internal sealed partial class ObjectOperations
             QueryValues.Number(header, request.Header(header), otherwise, 0, max);
     }
 
+    private static S3Error NoLock(string kind) =>
+        new(404, "NoSuchObjectLockConfiguration", $"The version has no {kind}.");
+
     private static StoredObject There(Tables tables, Bucket bucket, S3Request request)
     {
+        if (request.Operation.Subresource is "retention" or "legal-hold")
+            BucketLock.Require(tables, bucket);
         string? name = request.Query["versionId"];
-        StoredObject? version = name is null
-            ? tables.Newest(bucket, request.Key)
-            : tables.Version(bucket, request.Key, name);
+        StoredObject? version = tables.Find(bucket, request.Key, name);
+        if (name is null && version is null or { IsDeleteMarker: true })
+            throw S3Error.NoSuchKey();
         if (version is null)
-            throw name is null ? S3Error.NoSuchKey() : S3Error.NoSuchVersion();
-        return !version.IsDeleteMarker
-            ? version
-            : throw new S3Error(405, "MethodNotAllowed", "This version is a delete marker.");
+            throw S3Error.NoSuchVersion();
+        if (version.IsDeleteMarker)
+            throw new S3Error(405, "MethodNotAllowed", "This version is a delete marker.");
+        Access.Confirm(request, version);
+        return version;
     }
 
-    private (Bucket Bucket, StoredObject Version) Find(S3Request request) =>
-        store.Metadata.Read(tables =>
+    // Also names the version in the response.
+    private (Bucket Bucket, StoredObject Version) Find(S3Request request)
+    {
+        (Bucket bucket, StoredObject version) = store.Metadata.Read(tables =>
         {
-            Bucket bucket = tables.Bucket(request.Bucket);
-            return (bucket, There(tables, bucket, request));
+            Bucket found = tables.Bucket(request.Bucket);
+            return (found, There(tables, found, request));
         });
+        AddVersion(request.Http.Response.Headers, bucket, version);
+        return (bucket, version);
+    }
 
     private async Task UpdateAsync(S3Request request, Func<StoredObject, StoredObject> update)
     {

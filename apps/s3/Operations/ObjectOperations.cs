@@ -1,6 +1,7 @@
 using System.Globalization;
 using System.IO.Pipelines;
 using Microsoft.AspNetCore.Http;
+using Rum.S3.Authorization;
 using Rum.S3.Bodies;
 using Rum.S3.Http;
 using Rum.S3.Store;
@@ -17,16 +18,17 @@ internal sealed partial class ObjectOperations(ObjectStore store, Access access,
     {
         string? match = request.Header("If-Match"),
             noneMatch = request.Header("If-None-Match");
-        StoredObject put = Described(request);
+        StoredObject put = NewObject.Of(request, time.GetUtcNow());
         // What would be refused is refused before its bytes come.
         store.Metadata.Read(tables =>
         {
             Bucket bucket = tables.Bucket(request.Bucket);
+            BucketLock.Check(tables, bucket, put.Headers);
             if (match is not null || noneMatch is not null)
                 Conditions.CheckWrite(match, noneMatch, tables.Newest(bucket, request.Key));
             return true;
         });
-        using var checks = new BodyChecks(request);
+        using var checks = new BodyChecks(request, BodyChecksum.AlgorithmIn(request, "x-amz-checksum-algorithm"));
         (Bucket bucket, StoredObject version) = await KeepAsync(request, put, BodyOf.Payload(request), checks);
         IHeaderDictionary answer = request.Http.Response.Headers;
         answer.ETag = $"\"{version.ETag}\"";
@@ -61,7 +63,7 @@ internal sealed partial class ObjectOperations(ObjectStore store, Access access,
             Bucket found = change.Bucket(request.Bucket);
             if (match is not null || noneMatch is not null)
                 Conditions.CheckWrite(match, noneMatch, change.Newest(found, put.Key));
-            return (found, change.Put(found, put));
+            return (found, change.Put(found, BucketLock.Apply(change, found, put)));
         });
     }
 
@@ -69,12 +71,12 @@ internal sealed partial class ObjectOperations(ObjectStore store, Access access,
     public async Task GetAsync(S3Request request)
     {
         string? name = request.Query["versionId"];
+        if (request.Caller is null && StoredHeaders.Overrides.Any(request.Query.Has))
+            throw S3Error.InvalidRequest("The response- parameters cannot be used in an anonymous request.");
         (Bucket bucket, StoredObject? version) = store.Hold(tables =>
         {
             Bucket found = tables.Bucket(request.Bucket);
-            StoredObject? one = name is null
-                ? tables.Newest(found, request.Key)
-                : tables.Version(found, request.Key, name);
+            StoredObject? one = tables.Find(found, request.Key, name);
             return (one, (found, one));
         });
         if (version is null)
@@ -87,33 +89,6 @@ internal sealed partial class ObjectOperations(ObjectStore store, Access access,
         {
             store.Release(version);
         }
-    }
-
-    /// <summary>DeleteObject.</summary>
-    public async Task DeleteAsync(S3Request request)
-    {
-        string? name = request.Query["versionId"];
-        (Bucket bucket, StoredObject? marker) = await store.CommitAsync(
-            change =>
-            {
-                Bucket found = change.Bucket(request.Bucket);
-                Conditions.CheckWrite(
-                    request.Header("If-Match"),
-                    null,
-                    request.Header("If-Match") is null ? null : change.Newest(found, request.Key)
-                );
-                return (found, Delete(change, found, request.Key, name));
-            },
-            frees: true
-        );
-        IHeaderDictionary answer = request.Http.Response.Headers;
-        if (marker is not null)
-        {
-            AddVersion(answer, bucket, marker);
-            if (marker.IsDeleteMarker)
-                answer["x-amz-delete-marker"] = "true";
-        }
-        request.Http.Response.StatusCode = StatusCodes.Status204NoContent;
     }
 
     /// <summary>Says which version an answer is about, where there can be several.</summary>
@@ -129,29 +104,31 @@ internal sealed partial class ObjectOperations(ObjectStore store, Access access,
         if (checksum?.Split(':') is not { } parts)
             return;
         answer[BodyChecksum.Header(parts[0])] = parts[1];
-        answer["x-amz-checksum-type"] = parts[1].Contains('-') ? "COMPOSITE" : "FULL_OBJECT";
+        answer["x-amz-checksum-type"] = BodyChecksum.TypeOf(checksum);
     }
 
-    // What the request's headers say about a new object.
-    private StoredObject Described(S3Request request) =>
-        new()
-        {
-            Key = request.Key,
-            Created = time.GetUtcNow(),
-            Headers = StoredHeaders.From(request.Http.Request.Headers),
-            Tags = Tagging.FromHeader(request.Header("x-amz-tagging")),
-            Acl = Acl.FromHeader(request),
-        };
+    /// <summary>The same in a document.</summary>
+    internal static XmlAnswer AddChecksum(XmlAnswer xml, string? checksum, bool withType = true) =>
+        checksum?.Split(':') is [string algorithm, string value]
+            ? xml.Add("Checksum" + algorithm, value).Add("ChecksumType", withType ? BodyChecksum.TypeOf(value) : null)
+            : xml;
 
-    // The version that was deleted, or the marker that says it.
-    private StoredObject? Delete(Change change, Bucket bucket, byte[] key, string? name)
+    // Tags and locks are shown only to a caller who may ask for them.
+    private void AddDetails(S3Request request, StoredObject version)
     {
-        if (name is null)
-            return change.Delete(bucket, key, time.GetUtcNow());
-        if (change.Version(bucket, key, name) is not { } version)
-            return null;
-        change.Delete(bucket, version);
-        return version;
+        IHeaderDictionary answer = request.Http.Response.Headers;
+        if (Tagging.Count(version.Tags) is > 0 and int tags && Allows(Permission.GetTags))
+            answer["x-amz-tagging-count"] = tags.ToString(CultureInfo.InvariantCulture);
+        if (answer.ContainsKey(ObjectLock.ModeHeader) && !Allows(Permission.GetRetention))
+        {
+            answer.Remove(ObjectLock.ModeHeader);
+            answer.Remove(ObjectLock.UntilHeader);
+        }
+        if (answer.ContainsKey(ObjectLock.HoldHeader) && !Allows(Permission.GetLegalHold))
+            answer.Remove(ObjectLock.HoldHeader);
+
+        bool Allows(Permission permission) =>
+            access.Allows(request, request.Bucket, request.Key, request.Query["versionId"], permission);
     }
 
     private async Task SendAsync(S3Request request, Bucket bucket, StoredObject version, bool isNamed)
@@ -165,6 +142,7 @@ internal sealed partial class ObjectOperations(ObjectStore store, Access access,
                 ? new S3Error(405, "MethodNotAllowed", "This version is a delete marker.")
                 : S3Error.NoSuchKey();
         }
+        Access.Confirm(request, version);
         response.Headers.ETag = $"\"{version.ETag}\"";
         response.Headers.LastModified = version.Created.ToString("r", CultureInfo.InvariantCulture);
         if (Conditions.IsNotModified(request.Http.Request.Headers, version))
@@ -172,13 +150,13 @@ internal sealed partial class ObjectOperations(ObjectStore store, Access access,
             response.StatusCode = StatusCodes.Status304NotModified;
             return;
         }
+        ByteRange? range = PartRange(request, version);
+        if (range is null && Conditions.AllowsRange(request.Header("If-Range"), version))
+            range = ByteRange.Parse(request.Header("Range"), version.Size);
         StoredHeaders.To(response.Headers, version.Headers, request.Query);
         response.Headers.AcceptRanges = "bytes";
         response.Headers.ContentSecurityPolicy = Page.ObjectPolicy;
-        if (Tagging.Count(version.Tags) is > 0 and int tags)
-            response.Headers["x-amz-tagging-count"] = tags.ToString(CultureInfo.InvariantCulture);
-
-        ByteRange? range = PartRange(request, version) ?? ByteRange.Parse(request.Header("Range"), version.Size);
+        AddDetails(request, version);
         if (range is { } part)
         {
             response.StatusCode = StatusCodes.Status206PartialContent;
@@ -197,9 +175,11 @@ internal sealed partial class ObjectOperations(ObjectStore store, Access access,
     // A part of an object that was uploaded in parts.
     private static ByteRange? PartRange(S3Request request, StoredObject version)
     {
-        int number = request.Query.Number("partNumber", 0, 1, 10_000);
-        if (number == 0)
+        if (!request.Query.Has("partNumber"))
             return null;
+        int number = PartOperations.NumberOf(request);
+        if (request.Header("Range") is not null)
+            throw S3Error.InvalidRequest("A request cannot have both a Range header and a partNumber.");
         IReadOnlyList<long> parts = version.Parts ?? [version.Size];
         if (number > parts.Count)
             throw new S3Error(416, "InvalidPartNumber", $"The object has {parts.Count} parts.");

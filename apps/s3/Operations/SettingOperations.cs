@@ -11,64 +11,51 @@ internal sealed class SettingOperations(ObjectStore store)
 {
     public const string Cors = "cors",
         Lifecycle = "lifecycle",
+        Ownership = "ownershipControls",
         Policy = "policy",
         Tags = "tagging";
 
+    /// <summary>A header of lifecycle configurations. It concerns transitions only, so it is just kept.</summary>
+    public const string TransitionMinimum = "x-amz-transition-default-minimum-object-size";
+
     private const string QuotaTag = "rum-quota";
 
-    // What S3 answers where such a thing was never set; none of these can be.
-    private static readonly Dictionary<string, (string Root, string? Missing)> Defaults = new()
+    private static readonly Dictionary<string, string> NotFound = new()
     {
-        ["accelerate"] = ("AccelerateConfiguration", null),
-        ["logging"] = ("BucketLoggingStatus", null),
-        ["notification"] = ("NotificationConfiguration", null),
-        ["requestPayment"] = ("RequestPaymentConfiguration", null),
-        ["encryption"] = ("", "ServerSideEncryptionConfigurationNotFoundError"),
-        ["object-lock"] = ("", "ObjectLockConfigurationNotFoundError"),
-        ["ownershipControls"] = ("", "OwnershipControlsNotFoundError"),
-        ["publicAccessBlock"] = ("", "NoSuchPublicAccessBlockConfiguration"),
-        ["replication"] = ("", "ReplicationConfigurationNotFoundError"),
-        ["website"] = ("", "NoSuchWebsiteConfiguration"),
+        [Cors] = "NoSuchCORSConfiguration",
+        [Lifecycle] = "NoSuchLifecycleConfiguration",
+        [Ownership] = "OwnershipControlsNotFoundError",
+        [Policy] = "NoSuchBucketPolicy",
+        [Tags] = "NoSuchTagSet",
     };
 
-    /// <summary>The settings that S3 has and this server hasn't.</summary>
-    public static IEnumerable<string> Unset => Defaults.Keys;
+    /// <summary>Sets one of a bucket's settings; null deletes it.</summary>
+    public static void Set(Change change, Bucket bucket, string name, string? value)
+    {
+        change.Set(bucket, name, value);
+        if (name == Tags)
+            change.SetQuota(bucket, QuotaOf(value));
+    }
 
-    /// <summary>
-    /// Those among them that clients put back to what they are by a document, and those that they delete.
-    /// </summary>
-    public static IEnumerable<string> Emptied => Unset.Where(static name => Defaults[name].Missing is null);
-
-    public static IEnumerable<string> Deleted => Unset.Except(Emptied).Where(static name => name != "object-lock");
-
-    /// <summary>Answers for one of those.</summary>
-    public async Task GetUnsetAsync(S3Request request, string name)
+    /// <summary>Reports that a feature is off.</summary>
+    public async Task GetAbsentAsync(S3Request request, AbsentFeature feature)
     {
         store.Metadata.Read(tables => tables.Bucket(request.Bucket));
-        (string root, string? missing) = Defaults[name];
-        if (missing is not null)
-            throw new S3Error(404, missing, $"The bucket has no {name}.");
-        using var xml = new XmlAnswer(root);
-        if (name == "requestPayment")
+        if (feature.Off is null)
+            throw new S3Error(404, feature.NotFound, $"The bucket has no {feature.Subresource}.");
+        using var xml = new XmlAnswer(feature.Off.Name);
+        if (feature.Subresource == "requestPayment")
             xml.Add("Payer", "BucketOwner");
         await xml.SendAsync(request.Http.Response);
     }
 
-    /// <summary>Takes what says that such a thing stays as it is.</summary>
-    public async Task PutUnsetAsync(S3Request request, string name)
+    /// <summary>Accepts a document that leaves such a feature off.</summary>
+    public async Task PutAbsentAsync(S3Request request)
     {
-        XElement document = await BodyOf.XmlAsync(request, Defaults[name].Root);
+        XElement document = await BodyOf.XmlAsync(request);
         store.Metadata.Read(tables => tables.Bucket(request.Bucket));
-        if (document.Elements().Any(static one => !IsUnset(one)))
-            throw S3Error.NotImplemented($"A bucket's {name}");
-    }
-
-    /// <summary>Deletes what isn't there.</summary>
-    public Task DeleteUnsetAsync(S3Request request)
-    {
-        store.Metadata.Read(tables => tables.Bucket(request.Bucket));
-        request.Http.Response.StatusCode = StatusCodes.Status204NoContent;
-        return Task.CompletedTask;
+        if (!document.Elements().All(IsOff))
+            throw S3Error.NotImplemented($"A bucket's {request.Operation.Subresource}");
     }
 
     /// <summary>GetBucketAcl.</summary>
@@ -86,21 +73,22 @@ internal sealed class SettingOperations(ObjectStore store)
     /// <summary>PutBucketAcl.</summary>
     public async Task PutAclAsync(S3Request request)
     {
-        string? acl = await Acl.FromAsync(request);
+        string owner = store.Metadata.Read(tables => tables.Bucket(request.Bucket)).Owner;
+        string? acl = await Acl.FromAsync(request, owner);
         await SetAsync(request, BucketOperations.AclSetting, acl);
     }
 
     /// <summary>GetBucketTagging.</summary>
     public async Task GetTagsAsync(S3Request request)
     {
-        using XmlAnswer xml = Tagging.ToXml(Get(request, Tags, "NoSuchTagSet"));
+        using XmlAnswer xml = Tagging.ToXml(Get(request, Tags));
         await xml.SendAsync(request.Http.Response);
     }
 
     /// <summary>PutBucketTagging.</summary>
     public async Task PutTagsAsync(S3Request request)
     {
-        string? tags = Tagging.FromXml(await BodyOf.XmlAsync(request, "Tagging"), 50);
+        string? tags = Tagging.FromXml(await BodyOf.XmlAsync(request), Tagging.BucketMax);
         await SetAsync(request, Tags, tags);
         request.Http.Response.StatusCode = StatusCodes.Status204NoContent;
     }
@@ -108,7 +96,7 @@ internal sealed class SettingOperations(ObjectStore store)
     /// <summary>GetBucketPolicy.</summary>
     public Task GetPolicyAsync(S3Request request)
     {
-        string policy = Get(request, Policy, "NoSuchBucketPolicy");
+        string policy = Get(request, Policy);
         request.Http.Response.ContentType = "application/json";
         return request.Http.Response.WriteAsync(policy);
     }
@@ -116,7 +104,7 @@ internal sealed class SettingOperations(ObjectStore store)
     /// <summary>GetBucketPolicyStatus.</summary>
     public async Task GetPolicyStatusAsync(S3Request request)
     {
-        bool isPublic = BucketPolicy.Parse(Get(request, Policy, "NoSuchBucketPolicy")).IsPublic;
+        bool isPublic = BucketPolicy.Parse(Get(request, Policy)).IsPublic;
         using var xml = new XmlAnswer("PolicyStatus");
         await xml.Add("IsPublic", isPublic).SendAsync(request.Http.Response);
     }
@@ -125,59 +113,71 @@ internal sealed class SettingOperations(ObjectStore store)
     public async Task PutPolicyAsync(S3Request request)
     {
         string text = await BodyOf.TextAsync(request);
-        BucketPolicy.Parse(text);
+        store.Metadata.Read(tables => tables.Bucket(request.Bucket));
+        BucketPolicy.Check(text, request.Bucket);
         await SetAsync(request, Policy, text);
         request.Http.Response.StatusCode = StatusCodes.Status204NoContent;
     }
 
-    /// <summary>GetBucketCors and GetBucketLifecycleConfiguration.</summary>
-    public async Task GetDocumentAsync(S3Request request, string name)
+    /// <summary>GetBucketCors, GetBucketLifecycleConfiguration and GetBucketOwnershipControls.</summary>
+    public async Task GetDocumentAsync(S3Request request)
     {
-        string document = Get(request, name, name == Cors ? "NoSuchCORSConfiguration" : "NoSuchLifecycleConfiguration");
+        string document = Get(request, request.Operation.Subresource);
+        if (request.Operation.Subresource == Lifecycle)
+            request.Http.Response.Headers[TransitionMinimum] = store.Metadata.Read(tables =>
+                tables.Setting(tables.Bucket(request.Bucket), TransitionMinimum)
+            );
         request.Http.Response.ContentType = "application/xml";
         await request.Http.Response.WriteAsync(document);
     }
 
-    /// <summary>PutBucketCors and PutBucketLifecycleConfiguration.</summary>
-    public async Task PutDocumentAsync(S3Request request, string name)
+    /// <summary>PutBucketCors, PutBucketLifecycleConfiguration and PutBucketOwnershipControls.</summary>
+    public async Task PutDocumentAsync(S3Request request)
     {
-        XElement document = await BodyOf.XmlAsync(
-            request,
-            name == Cors ? "CORSConfiguration" : "LifecycleConfiguration"
-        );
-        if (name == Cors)
-            CorsRules.Parse(document);
-        else
-            LifecycleRule.Parse(document);
-        await SetAsync(request, name, document.ToString(SaveOptions.DisableFormatting));
+        string name = request.Operation.Subresource;
+        XElement document = await BodyOf.XmlAsync(request);
+        Action<XElement> check = name switch
+        {
+            Cors => CorsRules.Check,
+            Lifecycle => LifecycleRule.Check,
+            _ => Operations.Ownership.Check,
+        };
+        check(document);
+        string? minimum = request.Header(TransitionMinimum);
+        if (minimum is not (null or "varies_by_storage_class" or "all_storage_classes_128K"))
+            throw S3Error.InvalidRequest($"'{minimum}' is not a valid {TransitionMinimum}.");
+        string text = XmlText.Write(document);
+        await store.CommitAsync(change =>
+        {
+            Bucket bucket = change.Bucket(request.Bucket);
+            change.Set(bucket, name, text);
+            if (name == Lifecycle)
+                change.Set(bucket, TransitionMinimum, minimum);
+            return true;
+        });
+        request.Http.Response.Headers[TransitionMinimum] = minimum;
     }
 
     /// <summary>DeleteBucketPolicy and the like.</summary>
-    public async Task DeleteAsync(S3Request request, string name)
+    public async Task DeleteAsync(S3Request request)
     {
-        await SetAsync(request, name, null);
+        await SetAsync(request, request.Operation.Subresource, null);
         request.Http.Response.StatusCode = StatusCodes.Status204NoContent;
     }
 
-    private static bool IsUnset(XElement one) =>
+    private static bool IsOff(XElement one) =>
         (one.Name.LocalName, one.Value) is ("Payer", "BucketOwner") or ("Status", "Suspended");
 
-    private string Get(S3Request request, string name, string missing) =>
+    private string Get(S3Request request, string name) =>
         store.Metadata.Read(tables => tables.Setting(tables.Bucket(request.Bucket), name))
-        ?? throw new S3Error(404, missing, $"The bucket has no {name}.");
+        ?? throw new S3Error(404, NotFound[name], $"The bucket has no {name}.");
 
-    private Task SetAsync(S3Request request, string name, string? value)
-    {
-        long? quota = name == Tags ? QuotaOf(value) : null;
-        return store.CommitAsync(change =>
+    private Task<bool> SetAsync(S3Request request, string name, string? value) =>
+        store.CommitAsync(change =>
         {
-            Bucket bucket = change.Bucket(request.Bucket);
-            change.Set(bucket, name, value);
-            if (name == Tags)
-                change.SetQuota(bucket, quota);
+            Set(change, change.Bucket(request.Bucket), name, value);
             return true;
         });
-    }
 
     // S3 has no quotas; a tag can be set by every client.
     private static long? QuotaOf(string? tags) =>

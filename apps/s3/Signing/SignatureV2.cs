@@ -142,7 +142,7 @@ internal sealed class SignatureV2(Func<string, AccessKey?> keys, TimeProvider ti
         {
             text.Append(mark).Append(name);
             if (value.Length > 0)
-                text.Append('=').Append(value);
+                text.Append('=').Append(HeaderText.Encode(value));
             mark = '&';
         }
         return Check(key, text.ToString(), signature);

@@ -1,3 +1,5 @@
+using Rum.S3.Http;
+
 namespace Rum.S3.Store;
 
 // Objects and their versions.
@@ -11,7 +13,7 @@ internal sealed partial class Change
         bool keeps = bucket.Versioning == Versioning.Enabled;
         StoredObject? replaced = keeps ? null : Version(bucket, put.Key, "null");
         if (replaced is not null)
-            Delete(bucket, replaced);
+            Delete(bucket, replaced, put.Created);
         if (takes)
             CheckQuota(bucket, put.Size - (replaced?.Size ?? 0));
         StoredObject stored = put with
@@ -45,13 +47,17 @@ internal sealed partial class Change
                 }
             );
         if (Newest(bucket, key) is { } there)
-            Delete(bucket, there);
+            Delete(bucket, there, now);
         return null;
     }
 
-    /// <summary>Deletes a version for good.</summary>
-    public void Delete(Bucket bucket, StoredObject version)
+    /// <summary>Deletes a version for good, unless it is locked. Every deletion and overwrite passes here.</summary>
+    public void Delete(Bucket bucket, StoredObject version, DateTimeOffset now, bool bypassesGovernance = false)
     {
+        if (ObjectLock.Of(version.Headers).Protection(now, bypassesGovernance) is { } why)
+            throw S3Error.AccessDenied($"Access denied: the version is protected by object lock; {why}.");
+        if (version.Parts is not null)
+            Database.Do("DELETE FROM completion WHERE version = ?1", version.Version);
         Database.Do(
             "DELETE FROM object WHERE bucket = ?1 AND key = ?2 AND version = ?3",
             bucket.Id,
@@ -65,12 +71,13 @@ internal sealed partial class Change
     /// <summary>Changes what is known about a version, not its bytes.</summary>
     public void Update(Bucket bucket, StoredObject version) =>
         Database.Do(
-            "UPDATE object SET tags = ?4, acl = ?5 WHERE bucket = ?1 AND key = ?2 AND version = ?3",
+            "UPDATE object SET tags = ?4, acl = ?5, headers = ?6 WHERE bucket = ?1 AND key = ?2 AND version = ?3",
             bucket.Id,
             version.Key,
             version.Version,
             version.Tags,
-            version.Acl
+            version.Acl,
+            version.Headers
         );
 
     private void Insert(Bucket bucket, StoredObject one) =>

@@ -51,7 +51,9 @@ internal sealed partial class Change
         Count(bucket.Id, -parts.Sum(static part => part.Size), -parts.Count);
         Database.Do("DELETE FROM part WHERE upload = ?1", upload.Id);
         Database.Do("DELETE FROM upload WHERE id = ?1", upload.Id);
-        return Put(bucket, whole with { Runs = [.. parts.SelectMany(static part => part.Runs)] }, takes: false);
+        whole = Put(bucket, whole with { Runs = [.. parts.SelectMany(static part => part.Runs)] }, takes: false);
+        Database.Do("INSERT INTO completion VALUES (?1, ?2)", whole.Version, upload.Name);
+        return whole;
     }
 
     /// <summary>Deletes an upload with its parts.</summary>

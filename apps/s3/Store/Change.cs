@@ -37,6 +37,9 @@ internal sealed partial class Change(Database database) : Tables(database)
     /// </summary>
     public void Supersede() => _counter++;
 
+    /// <summary>Makes servers that do not know this format refuse the store.</summary>
+    public void RequireFormat(int format) => Database.Do($"PRAGMA user_version = {format}");
+
     /// <summary>Keeps a key.</summary>
     public void Add(AccessKey key) => Database.Do("INSERT INTO access VALUES (?1, ?2)", key.Id, key.Secret);
 

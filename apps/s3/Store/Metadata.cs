@@ -43,15 +43,15 @@ internal sealed class Metadata : IAsyncDisposable
         _source = source;
         _database = new Database(source, Schema.Connection + WriterCacheKib);
         long version = (long)_database.Value("PRAGMA user_version")!;
-        if (version > Schema.Version)
+        if (version > Schema.WithLocks)
             throw new InvalidOperationException(
-                $"The store has format {version}, but this server supports {Schema.Version}. Upgrade rum-s3."
+                $"The store has format {version}, but this server supports {Schema.WithLocks}. Upgrade rum-s3."
             );
         if (version == 0)
         {
             _database.Do("BEGIN IMMEDIATE");
             _database.Do(Schema.Tables);
-            _database.Do($"PRAGMA user_version = {Schema.Version}");
+            _database.Do($"PRAGMA user_version = {Schema.First}");
             _change = new Change(_database);
             first(_change);
             _database.Do("COMMIT");

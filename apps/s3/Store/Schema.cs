@@ -10,8 +10,11 @@ internal static class Schema
         "PRAGMA journal_mode=wal; PRAGMA synchronous=full; PRAGMA temp_store=memory; "
         + "PRAGMA busy_timeout=10000; PRAGMA foreign_keys=off; PRAGMA cache_size=";
 
-    /// <summary>Its version, kept as user_version.</summary>
-    public const int Version = 1;
+    /// <summary>The format of a new store, kept as user_version.</summary>
+    public const int First = 1;
+
+    /// <summary>The format once a bucket has object lock: an older server would delete locked versions.</summary>
+    public const int WithLocks = 2;
 
     /// <summary>
     /// Versions of an object are numbered downwards, so that the newest comes first. A bucket's bytes and objects count
@@ -40,9 +43,10 @@ internal static class Schema
 
     /// <summary>
     /// What came after the first stores. Older programs don't look at it, so that they know none of these keys, and
-    /// would else think that each may everything.
+    /// would else think that each may everything. A "completion" names the upload that made a version.
     /// </summary>
-    public const string Later =
-        "CREATE TABLE IF NOT EXISTS user (id TEXT PRIMARY KEY, secret TEXT NOT NULL, "
-        + "rights TEXT NOT NULL) WITHOUT ROWID";
+    public const string Later = """
+        CREATE TABLE IF NOT EXISTS user (id TEXT PRIMARY KEY, secret TEXT NOT NULL, rights TEXT NOT NULL) WITHOUT ROWID;
+        CREATE TABLE IF NOT EXISTS completion (version INTEGER PRIMARY KEY, upload TEXT NOT NULL UNIQUE);
+        """;
 }

@@ -1,3 +1,6 @@
+using System.Globalization;
+using Rum.S3.Http;
+
 namespace Rum.S3.Store;
 
 /// <summary>What a version of an object is.</summary>
@@ -55,6 +58,12 @@ internal sealed record StoredObject
     public string VersionName => (Kind & ObjectKind.Null) != 0 ? "null" : NameOf(Version);
 
     /// <summary>The name of a version's number.</summary>
-    public static string NameOf(long version) =>
-        (-version).ToString("x16", System.Globalization.CultureInfo.InvariantCulture);
+    public static string NameOf(long version) => (-version).ToString("x16", CultureInfo.InvariantCulture);
+
+    /// <summary>The number in such a name.</summary>
+    public static long NumberOf(string name) =>
+        name.Length == 16
+        && long.TryParse(name, NumberStyles.AllowHexSpecifier, CultureInfo.InvariantCulture, out long number)
+            ? -number
+            : throw S3Error.InvalidArgument("Invalid version id specified");
 }

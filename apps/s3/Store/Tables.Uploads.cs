@@ -21,6 +21,31 @@ internal partial class Tables
     public List<Upload> Uploads(Bucket bucket) =>
         Database.All($"SELECT {UploadColumns} FROM upload WHERE bucket = ?1 ORDER BY key, id", ReadUpload, bucket.Id);
 
+    /// <summary>Uploads by key and name, after a name of this key; read as far as they are wanted.</summary>
+    public IEnumerable<Upload> UploadsFrom(Bucket bucket, byte[] key, string afterName)
+    {
+        using SqliteDataReader rows = Database.Rows(
+            $"SELECT {UploadColumns} FROM upload WHERE bucket = ?1 AND key >= ?2 AND (key > ?2 OR name > ?3) "
+                + "ORDER BY key, name",
+            bucket.Id,
+            key,
+            afterName
+        );
+        while (rows.Read())
+            yield return ReadUpload(rows);
+    }
+
+    /// <summary>The version that an upload became; null: it is not complete, or the version is gone.</summary>
+    public StoredObject? Completed(Bucket bucket, byte[] key, string name) =>
+        Database.First(
+            $"SELECT {ObjectColumns} FROM object WHERE bucket = ?1 AND key = ?2 "
+                + "AND version = (SELECT version FROM completion WHERE upload = ?3)",
+            ReadObject,
+            bucket.Id,
+            key,
+            name
+        );
+
     /// <summary>An upload's parts by number.</summary>
     public List<Part> Parts(Upload upload) =>
         Database.All(

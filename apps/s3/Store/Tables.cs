@@ -53,6 +53,10 @@ internal partial class Tables(Database database)
             key
         );
 
+    /// <summary>The named version, or the newest if the name is null; null: there is none.</summary>
+    public StoredObject? Find(Bucket bucket, byte[] key, string? name) =>
+        name is null ? Newest(bucket, key) : Version(bucket, key, name);
+
     /// <summary>A version by what clients call it; null: there is none.</summary>
     public StoredObject? Version(Bucket bucket, byte[] key, string name)
     {
@@ -63,22 +67,12 @@ internal partial class Tables(Database database)
                 bucket.Id,
                 key
             );
-        if (
-            name.Length != 16
-            || !long.TryParse(
-                name,
-                System.Globalization.NumberStyles.AllowHexSpecifier,
-                System.Globalization.CultureInfo.InvariantCulture,
-                out long number
-            )
-        )
-            throw S3Error.InvalidArgument("Invalid version id specified");
         return database.First(
             $"SELECT {ObjectColumns} FROM object WHERE bucket = ?1 AND key = ?2 AND version = ?3 AND kind & 1 = 0",
             ReadObject,
             bucket.Id,
             key,
-            -number
+            StoredObject.NumberOf(name)
         );
     }
 

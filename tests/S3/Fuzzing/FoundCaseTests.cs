@@ -49,12 +49,18 @@ public sealed class FoundCaseTests(ServerFixture fixture) : IClassFixture<Server
         Refuses(new RawRequest("PUT", _bucket, "cors", Cors("a&#10;b")).Signed(), "MalformedXML");
 
     [Fact]
-    public void A_header_that_cannot_be_sent_is_left_out_of_the_answer()
+    public void A_header_that_cannot_be_sent_is_refused_or_left_out_of_the_answer()
     {
         Do(new("PUT", _bucket));
         Do(new("PUT", _bucket, "cors", Cors("ETag")));
         Do(new("PUT", $"{_bucket}/o"));
-        Do(new("GET", $"{_bucket}/o", "response-content-type=\u0001"));
+        Assert.Equal(
+            400,
+            new RawRequest("GET", $"{_bucket}/o", "response-content-type=\u0001")
+                .Signed()
+                .Ask(fixture.Server.Port)
+                .Status
+        );
         Do(new RawRequest("GET", $"{_bucket}/o").With("origin", "http://\u0001"));
     }
 

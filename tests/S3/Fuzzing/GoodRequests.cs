@@ -62,7 +62,8 @@ internal static class GoodRequests
                 bucket,
                 "lifecycle",
                 "<LifecycleConfiguration><Rule><Status>Enabled</Status><Filter><Prefix>none</Prefix></Filter>"
-                    + "<Expiration><Days>30</Days><Date>2100-01-01T00:00:00Z</Date></Expiration>"
+                    + "<Expiration><Date>2100-01-01T00:00:00Z</Date></Expiration>"
+                    + "<NoncurrentVersionExpiration><NoncurrentDays>30</NoncurrentDays></NoncurrentVersionExpiration>"
                     + "</Rule></LifecycleConfiguration>"
             ),
             new(
@@ -93,6 +94,19 @@ internal static class GoodRequests
                 bucket,
                 "versioning",
                 "<VersioningConfiguration><Status>Enabled</Status></VersioningConfiguration>"
+            ),
+            new(
+                "PUT",
+                bucket,
+                "object-lock",
+                "<ObjectLockConfiguration><ObjectLockEnabled>Enabled</ObjectLockEnabled><Rule><DefaultRetention>"
+                    + "<Mode>GOVERNANCE</Mode><Days>1</Days></DefaultRetention></Rule></ObjectLockConfiguration>"
+            ),
+            new(
+                "PUT",
+                $"{bucket}/o",
+                "retention",
+                "<Retention><Mode>GOVERNANCE</Mode><RetainUntilDate>2099-01-01T00:00:00Z</RetainUntilDate></Retention>"
             ),
         ];
 

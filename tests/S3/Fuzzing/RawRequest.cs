@@ -115,6 +115,13 @@ internal sealed record RawRequest(string Method, string Path, string Query = "",
     /// <summary>Status and body of the answer; 0: there was none.</summary>
     public (int Status, string Body) Ask(int port)
     {
+        (int status, _, string body) = Send(port);
+        return (status, body);
+    }
+
+    /// <summary>The same with the lines before the body.</summary>
+    public (int Status, string Head, string Body) Send(int port)
+    {
         using var socket = new Socket(AddressFamily.InterNetwork, SocketType.Stream, ProtocolType.Tcp);
         socket.ReceiveTimeout = (int)Eventually.Patience.TotalMilliseconds;
         socket.Connect(IPAddress.Loopback, port);
@@ -131,7 +138,9 @@ internal sealed record RawRequest(string Method, string Path, string Query = "",
             // Refused before all was read.
         }
         string[] answer = said.ToString().Split("\r\n\r\n", 2);
-        return answer.Length < 2 ? (0, "") : (int.Parse(answer[0].AsSpan("HTTP/1.1 ".Length, 3)), answer[1]);
+        return answer.Length < 2
+            ? (0, "", "")
+            : (int.Parse(answer[0].AsSpan("HTTP/1.1 ".Length, 3)), answer[0] + "\r\n", answer[1]);
     }
 
     public override string ToString() =>

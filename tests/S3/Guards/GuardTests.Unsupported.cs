@@ -14,6 +14,8 @@ public sealed partial class GuardTests
     [InlineData("DELETE", "UploadId=1", 501)]
     [InlineData("DELETE", "tagging&uploadId=1", 501)]
     [InlineData("GET", "annotation", 501)]
+    [InlineData("DELETE", "acl", 405)]
+    [InlineData("POST", "", 405)]
     public void An_unknown_operation_is_not_taken_for_the_plain_one(string method, string query, int status)
     {
         Assert.Equal(status, _bucket.Ask(new RawRequest(method, _bucket.Object, query, "new").Signed()).Status);
@@ -63,8 +65,12 @@ public sealed partial class GuardTests
     [InlineData("PUT", "x-amz-server-side-encryption-customer-algorithm", "AES256")]
     [InlineData("GET", "x-amz-server-side-encryption-customer-algorithm", "AES256")]
     [InlineData("PUT", "x-amz-copy-source-server-side-encryption-customer-key", "key")]
-    [InlineData("PUT", "x-amz-object-lock-mode", "COMPLIANCE")]
-    [InlineData("PUT", "x-amz-object-lock-legal-hold", "ON")]
+    [InlineData("PUT", "x-amz-checksum-sha512", "AAAA")]
+    [InlineData("PUT", "x-amz-trailer", "x-amz-checksum-xxhash64")]
+    [InlineData("PUT", "x-amz-sdk-checksum-algorithm", "XXHASH3")]
+    [InlineData("PUT", "x-amz-copy-source-range", "bytes=0-1")]
+    [InlineData("PUT", "if-unmodified-since", "Wed, 01 Jan 2020 00:00:00 GMT")]
+    [InlineData("DELETE", "if-none-match", "*")]
     [InlineData("PUT", "x-amz-feature-of-next-year", "on")]
     [InlineData("DELETE", "x-amz-if-match-size", "1")]
     [InlineData("PUT", "content-range", "bytes 8-10/11")]

@@ -6,7 +6,7 @@ namespace Rum.Tests.Guards;
 /// <summary>A request does only what was signed, allowed and implemented. This part: what was signed.</summary>
 public sealed partial class GuardTests(ServerFixture fixture) : IClassFixture<ServerFixture>
 {
-    private readonly TestBucket _bucket = new(fixture);
+    private readonly TestBucket _bucket = new(fixture.Server);
 
     [Theory]
     [InlineData("x-amz-copy-source", "/other/secret")]

@@ -91,7 +91,7 @@ internal sealed class KeyValueServer : IAsyncDisposable
     public long Scan(long cursor, int count, KeyVisitor visitor)
     {
         using Call entered = new(_calls);
-        _context.WaitForPulse();
+        _context.Silos?.WaitUnlessLost();
         return _engine.ScanOf(0).Step(cursor, count, visitor);
     }
 
@@ -106,7 +106,7 @@ internal sealed class KeyValueServer : IAsyncDisposable
     public T Run<T>(Func<EngineSession, T> call)
     {
         using Call entered = new(_calls);
-        _context.WaitForPulse();
+        _context.Silos?.WaitUnlessLost();
         EngineSession session = _engine.Borrow(0);
         T result = call(session);
         _engine.Return(session, 0);
@@ -133,7 +133,8 @@ internal sealed class KeyValueServer : IAsyncDisposable
         await _engine.StopCountingAsync().ConfigureAwait(false);
         await _housekeeper.DisposeAsync().ConfigureAwait(false);
         _context.Dispose();
-        _engine.Commit();
+        if (_context.Silos is not { Lost.IsCancellationRequested: true })
+            _engine.Commit();
         await OutwaitWritesAsync().ConfigureAwait(false);
         _engine.Dispose();
     }

@@ -24,8 +24,11 @@ public sealed class RumKeyValueStore : IAsyncDisposable
     private RumKeyValueStore(RumDirectory directory, SiloStore files, KeyValueServer engine) =>
         (_directory, _files, _engine) = (directory, files, engine);
 
-    /// <summary>Cancelled when the silos gave the store to another process; calls fail from then on.</summary>
+    /// <summary>Cancelled when another process has the store, or its session or pages are lost.</summary>
     public CancellationToken Lost => _files.Lost;
+
+    /// <summary>The error that cancelled <see cref="Lost"/>.</summary>
+    internal RumException? LostBecause => _files.LostBecause;
 
     /// <summary>How many keys there are; for a large store as of some seconds ago.</summary>
     public long Count => _engine.CountKeys();
@@ -46,30 +49,46 @@ public sealed class RumKeyValueStore : IAsyncDisposable
         loggers ??= NullLoggerFactory.Instance;
         RumDirectory directory = await client
             .OpenDirectoryAsync(
-                "store/" + options.Name,
+                options.Directory,
                 RumAccess.Write,
                 new RumDirectoryOptions { Copies = options.Copies, Wait = options.Wait },
                 cancellationToken
             )
             .ConfigureAwait(false);
-        SiloStore files = await SiloStore
-            .OpenAsync(
-                directory,
-                client.Options.Lease ?? TimeSpan.FromSeconds(10),
-                loggers.CreateLogger("Rum.KeyValue")
-            )
-            .ConfigureAwait(false);
-        var engine = new KeyValueServer(
-            new KeyValueServerOptions
-            {
-                Memory = options.Memory,
-                Commit = options.Commit,
-                Devices = files,
-            },
-            loggers
-        );
-        await Task.Run(engine.Start, CancellationToken.None).ConfigureAwait(false);
-        return new RumKeyValueStore(directory, files, engine);
+        SiloStore? files = null;
+        try
+        {
+            files = await SiloStore
+                .OpenAsync(
+                    directory,
+                    client.Options.Lease ?? TimeSpan.FromSeconds(10),
+                    loggers.CreateLogger("Rum.KeyValue")
+                )
+                .ConfigureAwait(false);
+            files.IsEmbedded = true;
+            var engine = new KeyValueServer(
+                new KeyValueServerOptions
+                {
+                    Memory = options.Memory,
+                    Commit = options.Commit,
+                    Devices = files,
+                },
+                loggers
+            );
+            await Task.Run(engine.Start, CancellationToken.None).ConfigureAwait(false);
+            if (files.LostBecause is not { } lost)
+                return new RumKeyValueStore(directory, files, engine);
+            await engine.DisposeAsync().ConfigureAwait(false);
+            throw lost;
+        }
+        catch
+        {
+            await CloseAsync(files, directory).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            // The engine has its own words for a read that failed.
+            if (files?.LostBecause is { } lost)
+                throw lost;
+            throw;
+        }
     }
 
     /// <summary>A key's value, or null.</summary>
@@ -163,8 +182,9 @@ public sealed class RumKeyValueStore : IAsyncDisposable
         long cursor = 0;
         do
         {
-            ThrowIfLost();
+            _files.ThrowIfLost();
             List<byte[]> keys = await Task.Run(Step, cancellationToken).ConfigureAwait(false);
+            _files.ThrowIfLost();
             foreach (byte[] key in keys)
                 yield return key;
         } while (cursor != 0);
@@ -172,7 +192,7 @@ public sealed class RumKeyValueStore : IAsyncDisposable
         List<byte[]> Step()
         {
             List<byte[]> keys = [];
-            cursor = _engine.Scan(cursor, 1000, (key, _) =>
+            cursor = _engine.Scan(cursor, 1000, (key, _, _) =>
             {
                 keys.Add(key.ToArray());
                 return true;
@@ -182,14 +202,38 @@ public sealed class RumKeyValueStore : IAsyncDisposable
     }
 
     /// <summary>Returns when all that was written so far is in the silos.</summary>
-    public ValueTask FlushAsync() => new(Task.Run(_engine.Commit));
+    public ValueTask FlushAsync() =>
+        new(
+            Task.Run(() =>
+            {
+                _engine.Commit();
+                _files.ThrowIfLost();
+            })
+        );
 
     /// <summary>Stores what was written, and lets others have the store.</summary>
     public async ValueTask DisposeAsync()
     {
-        await _engine.DisposeAsync().ConfigureAwait(false);
-        await _files.DisposeAsync().ConfigureAwait(false);
-        await _directory.DisposeAsync().ConfigureAwait(false);
+        bool wasLost = Lost.IsCancellationRequested;
+        try
+        {
+            await _engine.DisposeAsync().ConfigureAwait(false);
+            if (!wasLost && _files.LostBecause is { } lastCommit)
+                throw lastCommit;
+        }
+        finally
+        {
+            await CloseAsync(_files, _directory).ConfigureAwait(false);
+        }
+    }
+
+    private static async Task CloseAsync(SiloStore? files, RumDirectory directory)
+    {
+        await using (directory.ConfigureAwait(false))
+        {
+            if (files is not null)
+                await files.DisposeAsync().ConfigureAwait(false);
+        }
     }
 
     private static byte[]? Bytes(Reply reply) =>
@@ -220,16 +264,14 @@ public sealed class RumKeyValueStore : IAsyncDisposable
 
     private ValueTask<T> Run<T>(Func<EngineSession, T> call)
     {
-        ThrowIfLost();
-        return ValueTask.FromResult(_engine.Run(call));
-    }
-
-    private void ThrowIfLost()
-    {
-        if (_files.Lost.IsCancellationRequested)
-            throw new ObjectDisposedException(
-                nameof(RumKeyValueStore),
-                "Another process has taken over the store. Dispose this instance and open it again."
-            );
+        _files.ThrowIfLost();
+        try
+        {
+            return ValueTask.FromResult(_engine.Run(call));
+        }
+        finally
+        {
+            _files.ThrowIfLost();
+        }
     }
 }

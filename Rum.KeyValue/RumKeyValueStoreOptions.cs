@@ -19,4 +19,6 @@ public sealed record RumKeyValueStoreOptions
 
     /// <summary>How long to wait for another process that has the store; default 10 s.</summary>
     public TimeSpan Wait { get; set; } = TimeSpan.FromSeconds(10);
+
+    internal string Directory => "store/" + Name;
 }

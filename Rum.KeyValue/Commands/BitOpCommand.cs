@@ -22,7 +22,7 @@ internal static class BitOpCommand
         byte[][] words = command.ToArrays();
         string operation = Encoding.ASCII.GetString(words[1]).ToUpperInvariant();
         if (operation is not ("AND" or "OR" or "XOR" or "NOT"))
-            reply.Error("ERR syntax error");
+            reply.Error(ErrorTexts.Syntax);
         else if (operation == "NOT" && words.Length != 4)
             reply.Error("ERR BITOP NOT must be called with a single source key.");
         else if (words.Length - 3 > SourcesMax)

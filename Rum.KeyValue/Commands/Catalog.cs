@@ -47,6 +47,12 @@ internal static class Catalog
                     .. BitOpCommand.All,
                     .. TrimCommand.All,
                     .. PopCommand.All,
+                    .. RandomMembers.All,
+                    .. CollectionScans.All,
+                    .. RangeCommands.All,
+                    .. BitCommands.All,
+                    .. DumpCommands.All,
+                    .. MigrateCommand.All,
                     .. ScriptHost.Commands,
                 ]
         )

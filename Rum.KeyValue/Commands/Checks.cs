@@ -1,19 +1,37 @@
+using Rum.KeyValue.Dumps;
 using Rum.KeyValue.Protocol;
+using static Rum.KeyValue.Commands.ErrorTexts;
 
 namespace Rum.KeyValue.Commands;
 
 /// <summary>Options that Redis refuses, while the engine passes over them or takes them for others.</summary>
 internal static class Checks
 {
-    private const string Syntax = "ERR syntax error";
-
     public static IEnumerable<(string Name, CommandCheck Check)> All =>
         [
             ("linsert", static command => command[2].Is("BEFORE") || command[2].Is("AFTER") ? null : Syntax),
             ("zrange", static command => Options(command, 4, ["BYSCORE", "BYLEX", "REV", "WITHSCORES"], "LIMIT", 2)),
             ("scan", static command => Options(command, 2, [], "MATCH COUNT TYPE", 1)),
             ("bitcount", static command => command.Count == 3 ? Syntax : null),
+            ("zadd", ScoresAndMembers),
         ];
+
+    // The engine would add the members before the first wrong one.
+    private static string? ScoresAndMembers(CommandFrame command)
+    {
+        int at = 0,
+            first = 2;
+        string? fault = null;
+        foreach (ReadOnlySpan<byte> word in command)
+        {
+            if (at == first && word is [>= (byte)'A', ..] && IsAny(word, ["NX", "XX", "GT", "LT", "CH", "INCR"]))
+                first++;
+            else if (at >= first && (at - first) % 2 == 0 && !Scores.TryRead(word, out _))
+                fault = "ERR value is not a valid float";
+            at++;
+        }
+        return at == first || (at - first) % 2 != 0 ? Syntax : fault;
+    }
 
     // Words from a place on: options that stand alone, and others with so many values.
     private static string? Options(

@@ -41,7 +41,7 @@ internal static class ConnectionCommands
     private static void Wait(ClientSession session, CommandFrame command, ReplyWriter reply)
     {
         if (!Numbers.TryRead(command[1], out _))
-            reply.Error("ERR value is not an integer or out of range");
+            reply.Error(ErrorTexts.NoInteger);
         else if (!Numbers.TryRead(command[2], out long timeout))
             reply.Error("ERR timeout is not an integer or out of range");
         else if (timeout < 0)
@@ -58,7 +58,7 @@ internal static class ConnectionCommands
     {
         if (!Numbers.TryRead(command[1], out long database))
         {
-            reply.Error("ERR value is not an integer or out of range");
+            reply.Error(ErrorTexts.NoInteger);
             return;
         }
         if (database >= 0 && database < session.Server.Engine.DatabasesMax)

@@ -11,11 +11,14 @@ internal static class ErrorTexts
     /// <summary>For a command that needs room while there is none.</summary>
     public const string NoRoom = "OOM command not allowed when used memory > 'maxmemory'.";
 
+    public const string Syntax = "ERR syntax error",
+        NoInteger = "ERR value is not an integer or out of range";
+
     private const string WrongNumber = "ERR wrong number of arguments for '";
 
     private static readonly FrozenDictionary<string, string> s_texts = new Dictionary<string, string>
     {
-        ["ERR value is not an integer or out of range."] = "ERR value is not an integer or out of range",
+        ["ERR value is not an integer or out of range."] = NoInteger,
         ["ERR value is out of range, must be positive."] = "ERR value is out of range, must be positive",
         ["ERR hash value is not an integer."] = "ERR hash value is not an integer",
         ["ERR hash value is not a float."] = "ERR hash value is not a float",
@@ -28,7 +31,7 @@ internal static class ErrorTexts
         ["ERR Invalid bitfield type. Use something like i16 u8. Note that u64 is not supported but i64 is"] =
             "ERR Invalid bitfield type. Use something like i16 u8. Note that u64 is not supported but i64 is.",
         // Commands that there aren't never get to the engine: it means an option.
-        ["ERR unknown command"] = "ERR syntax error",
+        ["ERR unknown command"] = Syntax,
         ["WRONGTYPE Operation against a key holding the wrong kind of value."] =
             "WRONGTYPE Operation against a key holding the wrong kind of value",
         ["WRONGPASS Invalid password"] = "WRONGPASS invalid username-password pair or user is disabled.",

@@ -28,7 +28,7 @@ internal static class FlushDbCommands
     {
         if (command.Count > 2 || (command.Count == 2 && !command[1].Is("SYNC") && !command[1].Is("ASYNC")))
         {
-            reply.Error("ERR syntax error");
+            reply.Error(ErrorTexts.Syntax);
             return;
         }
         if (!session.MayRun(command[0], reply, "?"u8))

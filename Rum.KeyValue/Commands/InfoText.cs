@@ -92,7 +92,7 @@ internal sealed class InfoText(ServerContext server)
             "connected_clients",
             server.Engine.Databases.Servers.OfType<GarnetServerBase>().Sum(static one => one.get_conn_active())
         );
-        Add("blocked_clients", 0);
+        Add("blocked_clients", server.Gate.Waiting);
     }
 
     private void AddMemory()
@@ -134,7 +134,6 @@ internal sealed class InfoText(ServerContext server)
                 ]
         )
             Add(name, engine.GetValueOrDefault(name));
-        Add("expired_keys", 0);
         Add("evicted_keys", 0);
         Add("keyspace_hits", engine.GetValueOrDefault("total_found"));
         Add("keyspace_misses", engine.GetValueOrDefault("total_notfound"));
@@ -146,8 +145,8 @@ internal sealed class InfoText(ServerContext server)
             GarnetDatabase database in server.Engine.Databases.GetDatabasesSnapshot().OrderBy(static one => one.Id)
         )
         {
-            if (server.Engine.CountKeys(database.Id) is var keys and > 0)
-                Add($"db{database.Id}", $"keys={keys},expires=0,avg_ttl=0");
+            if (server.Engine.FiguresOf(database.Id) is { Keys: > 0 } it)
+                Add($"db{database.Id}", $"keys={it.Keys},expires={it.Expiring},avg_ttl={it.MeanTtlMs}");
         }
     }
 
@@ -162,7 +161,11 @@ internal sealed class InfoText(ServerContext server)
             .DistinctBy(static item => item.Name)
             .ToDictionary(static item => item.Name, static item => item.Value);
 
-    private void Add(string name, string? value) => _text.Append($"{name}:{value ?? "0"}\r\n");
+    private void Add(string name, string? value)
+    {
+        if (value is not null)
+            _text.Append($"{name}:{value}\r\n");
+    }
 
     private void Add(string name, long value) => Add(name, value.ToString(CultureInfo.InvariantCulture));
 }

@@ -43,7 +43,7 @@ internal static class KeyspaceCommands
             }
             else
             {
-                reply.Error("ERR syntax error");
+                reply.Error(ErrorTexts.Syntax);
                 return;
             }
         }
@@ -92,7 +92,7 @@ internal static class KeyspaceCommands
         bool isNumber = Numbers.TryRead(text, out long number);
         bool isRight = isNumber && number >= 0 && number < session.Server.Engine.DatabasesMax;
         if (!isRight)
-            reply.Error(isNumber ? "ERR DB index is out of range" : "ERR value is not an integer or out of range");
+            reply.Error(isNumber ? "ERR DB index is out of range" : ErrorTexts.NoInteger);
         database = isRight ? (int)number : 0;
         return isRight;
     }

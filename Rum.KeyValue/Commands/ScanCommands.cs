@@ -54,7 +54,7 @@ internal static class ScanCommands
                 type = words[i + 1];
             else if (Numbers.TryRead(words[i + 1], out count) is var isNumber && (!isNumber || count < 1))
             {
-                reply.Error(isNumber ? "ERR syntax error" : "ERR value is not an integer or out of range");
+                reply.Error(isNumber ? ErrorTexts.Syntax : ErrorTexts.NoInteger);
                 return;
             }
         }
@@ -101,7 +101,7 @@ internal static class ScanCommands
         ScanOf(session)
             .Until(
                 () => found.Count >= most,
-                (key, _) => HashSlotUtils.HashSlot(key) == slot && gather(key, null),
+                (key, _, _) => HashSlotUtils.HashSlot(key) == slot && gather(key, null, 0),
                 most
             );
         found = Distinct(found);
@@ -130,7 +130,7 @@ internal static class ScanCommands
     private static KeyScan ScanOf(ClientSession session) => session.Server.Engine.ScanOf(session.Database);
 
     private static KeyVisitor Gather(List<byte[]> found, byte[]? pattern = null, byte[]? type = null) =>
-        (key, collection) =>
+        (key, collection, _) =>
         {
             bool fits =
                 (pattern is null || KeyRules.Matches(pattern, key)) && (type is null || type.Is(TypeOf(collection)));

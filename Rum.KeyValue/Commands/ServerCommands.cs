@@ -43,7 +43,7 @@ internal static class ServerCommands
         {
             if (Encoding.UTF8.GetString(word).ToUpperInvariant() is "SAVE" or "NOSAVE" or "NOW" or "FORCE")
                 continue;
-            reply.Error("ERR syntax error");
+            reply.Error(ErrorTexts.Syntax);
             return;
         }
         if (!session.MayRun("SAVE"u8, reply, "?"u8))
@@ -91,10 +91,23 @@ internal static class ServerCommands
             Reply answer = session.Engine.Ask(command);
             if (answer.Text.StartsWith("ERR unknown subcommand"u8))
                 reply.Error($"ERR unknown subcommand '{Encoding.UTF8.GetString(command[1])}'. Try CLIENT HELP.");
+            else if (what is "LIST" or "INFO" && !answer.IsError)
+                reply.Bulk(WithNames(answer));
             else
                 reply.Raw(answer.Bytes);
         }
     }
+
+    // Clients expect the field of every connection, and the engine leaves an empty one out.
+    private static string WithNames(Reply answer) =>
+        string.Concat(
+            answer
+                .ToString()[(answer.Kind == '=' ? "txt:".Length : 0)..]
+                .Split('\n', StringSplitOptions.RemoveEmptyEntries)
+                .Select(static line =>
+                    line.Contains(" name=", StringComparison.Ordinal) ? $"{line}\n" : $"{line} name=\n"
+                )
+        );
 
     private static void Authenticate(ClientSession session, CommandFrame command, ReplyWriter reply)
     {

@@ -31,7 +31,7 @@ internal sealed class SortOptions
     {
         byte[][] words = command.ToArrays();
         options = new SortOptions { Key = words[1] };
-        error = "ERR syntax error";
+        error = ErrorTexts.Syntax;
         bool mayStore = words[0].Length == "sort".Length;
         for (int i = 2; i < words.Length; i++)
         {
@@ -52,7 +52,7 @@ internal sealed class SortOptions
             {
                 if (!Numbers.TryRead(words[++i], out long offset) || !Numbers.TryRead(words[++i], out long count))
                 {
-                    error = "ERR value is not an integer or out of range";
+                    error = ErrorTexts.NoInteger;
                     return false;
                 }
                 (options.Offset, options.Count) = (offset, count);

@@ -12,6 +12,7 @@ internal static class TransactionCommands
             new("exec", 1, Exec, Immediate: true),
             new("discard", 1, Discard, Immediate: true),
             new("watch", -2, Watch, Immediate: true) { LastKey = -1 },
+            new("unwatch", 1, static (session, _, reply) => reply.Raw(session.Unwatch().Bytes)),
         ];
 
     private static void Multi(ClientSession session, CommandFrame command, ReplyWriter reply)
@@ -55,7 +56,7 @@ internal static class TransactionCommands
         if (!session.MayRun("DISCARD"u8, reply))
             return;
         foreach (byte[] key in command.ToArrays().Skip(1))
-            session.Server.Engine.Watch(session.Engine, session.Database, key);
+            session.Watch(key);
         reply.Ok();
     }
 }

@@ -14,8 +14,7 @@ internal static class TrimCommand
     private static bool TrimsBothEnds(CommandFrame command) =>
         Numbers.TryRead(command[2], out long start)
         && Numbers.TryRead(command[3], out long end)
-        && start != 0
-        && end != -1;
+        && ((start != 0 && end != -1) || RangeCommands.HasLarge(command, 2, 3));
 
     private static void Run(ClientSession session, CommandFrame command, ReplyWriter reply)
     {

@@ -68,6 +68,12 @@ internal sealed unsafe class DeviceRequest
     /// <summary>Sends it, for the first time or again.</summary>
     public void Send()
     {
+        // What follows a write that was dropped must not reach the silos.
+        if (_device!.Store is { IsEmbedded: true, LostBecause: { } lost })
+        {
+            Fail(lost);
+            return;
+        }
         // Pages of one write reach the silos in any order. A start gets to the middle through the first page, and
         // believes all that lies before the commit in the last.
         (int skip, int length) = _partsLeft switch
@@ -120,11 +126,18 @@ internal sealed unsafe class DeviceRequest
 
     private void Fail(RumException error)
     {
-        if (error.Error is RumError.SessionExpired or RumError.Fenced)
-            _device!.Store.Lose(error);
+        SiloStore store = _device!.Store;
+        if (
+            error.Error is RumError.SessionExpired or RumError.Fenced
+            || (store.IsEmbedded && (_writes || error is ShardLostException))
+        )
+            store.Lose(error);
         else
-            _device!.Store.Report(_writes, _device.File.Name, _offset, _length, error);
-        End(InputOutputError, 0, error);
+            store.Report(_writes, _device.File.Name, _offset, _length, error);
+        if (_writes && store.IsEmbedded)
+            End(0, (uint)_length, null);
+        else
+            End(InputOutputError, 0, error);
     }
 
     private void End(uint code, uint bytes, Exception? error)

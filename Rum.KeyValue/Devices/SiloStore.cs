@@ -37,6 +37,13 @@ internal sealed class SiloStore : INamedDeviceFactoryCreator, IAsyncDisposable
     /// <summary>In which order the databases' logs and their objects are read and written.</summary>
     public WriteOrder OrderOfLogs { get; } = new();
 
+    /// <summary>
+    /// Whether its process outlives it. After a failed write the engine would block its callers for good. So the store
+    /// is lost then, the engine's writes are dropped as if they had succeeded, and every call ends with
+    /// <see cref="ThrowIfLost"/>.
+    /// </summary>
+    public bool IsEmbedded { get; set; }
+
     /// <summary>Whether there are collections or large values in the silos, or were.</summary>
     public bool HasObjects { get; set; }
 
@@ -117,6 +124,24 @@ internal sealed class SiloStore : INamedDeviceFactoryCreator, IAsyncDisposable
         if (!_lost.IsCancellationRequested && error is not ShardLostException)
             DeviceLog.Lost(_logger, error.Message);
         _lost.Cancel();
+    }
+
+    /// <summary>Returns when no other process can have the data, and throws once it is lost.</summary>
+    public void WaitUnlessLost()
+    {
+        Pulse.Wait(Lost);
+        ThrowIfLost();
+    }
+
+    /// <summary>For calls of this process itself.</summary>
+    public void ThrowIfLost()
+    {
+        if (Lost.IsCancellationRequested)
+            throw new ObjectDisposedException(
+                nameof(RumKeyValueStore),
+                "The store was taken over by another process, or lost with its session or its silos. Dispose this "
+                    + $"instance and open it again. Cause: {LostBecause?.Message}"
+            );
     }
 
     /// <summary>Tells of a read or write that failed for good.</summary>

@@ -32,19 +32,17 @@ internal sealed class EngineGate : IDisposable
 
     // The thread that is alone, or 0.
     private volatile int _alone;
-    private long _aloneSince;
     private int _waiting,
         _heldUp;
 
     /// <summary>Whether the calling thread is alone in the engine.</summary>
     public bool IsAlone => _alone == Environment.CurrentManagedThreadId;
 
-    /// <summary>Within a call: for how long somebody has been alone by now.</summary>
-    public static TimeSpan AloneFor =>
-        t_current is { _alone: not 0 } gate ? Stopwatch.GetElapsedTime(gate._aloneSince) : TimeSpan.Zero;
-
     /// <summary>Whether a call is in the engine that may wait for other clients, and go on at any time.</summary>
-    public bool HasWaiting => Volatile.Read(ref _waiting) > 0;
+    public bool HasWaiting => Waiting > 0;
+
+    /// <summary>How many there are.</summary>
+    public int Waiting => Volatile.Read(ref _waiting);
 
     private static int Counter => (1 + (Environment.CurrentManagedThreadId % Counters)) * Stride;
 
@@ -95,7 +93,7 @@ internal sealed class EngineGate : IDisposable
                 spin.SpinOnce(SpinsMax);
             Enter(waits: false);
             _shared.Reset();
-            (_aloneSince, _alone) = (Stopwatch.GetTimestamp(), Environment.CurrentManagedThreadId);
+            _alone = Environment.CurrentManagedThreadId;
             if (TryDrain(AlonePatience, Counter))
                 return new Alone(this);
             Share();

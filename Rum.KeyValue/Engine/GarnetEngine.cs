@@ -179,7 +179,11 @@ internal sealed class GarnetEngine : GarnetServer
     public KeyScan ScanOf(int database) => _counts[database].Scan;
 
     /// <summary>How many keys a database has.</summary>
-    public long CountKeys(int database) => _counts.TryGetValue(database, out KeyCount? count) ? count.Read() : 0;
+    public long CountKeys(int database) => FiguresOf(database).Keys;
+
+    /// <summary>The same with those that expire.</summary>
+    public KeyFigures FiguresOf(int database) =>
+        _counts.TryGetValue(database, out KeyCount? count) ? count.Read() : default;
 
     /// <summary>Ends the counts in the background, when nobody asks for any more.</summary>
     public Task StopCountingAsync() => Task.WhenAll(_counts.Values.Select(static count => count.StopAsync()));
@@ -203,6 +207,7 @@ internal sealed class GarnetEngine : GarnetServer
         do FlushOnce(session, database, version = flushed.Store.CurrentVersion);
         while (version != flushed.Store.CurrentVersion);
         _counts[database].Flushed();
+        Watches.ChangeAll(flushed);
     }
 
     /// <summary>Whether it has only a part of the keys.</summary>

@@ -13,8 +13,8 @@ internal sealed class KeyCount(GarnetDatabase database, KeyScan scan)
     private const int RestFactor = 20;
 
     private readonly Lock _gate = new();
-    private long _counted = -1,
-        _entriesThen,
+    private KeyFigures _counted;
+    private long _entriesThen,
         _nextMs;
     private Task _counting = Task.CompletedTask;
     private volatile bool _stops;
@@ -24,7 +24,7 @@ internal sealed class KeyCount(GarnetDatabase database, KeyScan scan)
     public KeyScan Scan => scan;
 
     /// <summary>The number: exact for a short log, else as of some seconds ago for keys that were deleted.</summary>
-    public long Read()
+    public KeyFigures Read()
     {
         var log = database.Store.Log;
         if (log.TailAddress - log.BeginAddress <= ShortMax)
@@ -32,7 +32,7 @@ internal sealed class KeyCount(GarnetDatabase database, KeyScan scan)
         CountLater();
         long entries = database.Store.EntryCount;
         lock (_gate)
-            return _counted < 0 ? entries : Math.Max(0, _counted + entries - _entriesThen);
+            return _counted with { Keys = Math.Max(0, _counted.Keys + entries - _entriesThen) };
     }
 
     /// <summary>Called when all keys were deleted: what was counted doesn't hold any more.</summary>
@@ -40,7 +40,7 @@ internal sealed class KeyCount(GarnetDatabase database, KeyScan scan)
     {
         lock (_gate)
         {
-            (_counted, _entriesThen, _nextMs) = (0, database.Store.EntryCount, 0);
+            (_counted, _entriesThen, _nextMs) = (default, database.Store.EntryCount, 0);
             _flushes++;
         }
     }
@@ -52,11 +52,25 @@ internal sealed class KeyCount(GarnetDatabase database, KeyScan scan)
         await _counting.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
     }
 
-    private long Count()
+    private KeyFigures Count()
     {
-        long keys = 0;
-        scan.Until(() => _stops, (_, _) => ++keys > 0);
-        return keys;
+        long keys = 0,
+            expiring = 0,
+            now = DateTimeOffset.UtcNow.Ticks;
+        double leftMs = 0;
+        scan.Until(
+            () => _stops,
+            (_, _, expiresTicks) =>
+            {
+                if (expiresTicks > 0)
+                    (expiring, leftMs) = (
+                        expiring + 1,
+                        leftMs + TimeSpan.FromTicks(expiresTicks - now).TotalMilliseconds
+                    );
+                return ++keys > 0;
+            }
+        );
+        return new(keys, expiring, (long)(leftMs / Math.Max(1, expiring)));
     }
 
     private void CountLater()
@@ -72,8 +86,8 @@ internal sealed class KeyCount(GarnetDatabase database, KeyScan scan)
     private void CountSince(int flushes)
     {
         long begun = Environment.TickCount64,
-            entries = database.Store.EntryCount,
-            keys = Count();
+            entries = database.Store.EntryCount;
+        KeyFigures keys = Count();
         lock (_gate)
         {
             if (flushes != _flushes)

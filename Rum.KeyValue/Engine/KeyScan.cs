@@ -3,8 +3,10 @@ using Tsavorite.core;
 
 namespace Rum.KeyValue.Engine;
 
-/// <summary>Is shown a key, and its value if that is a collection. True: it counts as found.</summary>
-internal delegate bool KeyVisitor(ReadOnlySpan<byte> key, IHeapObject? collection);
+/// <summary>
+/// Is shown a key, its value if that is a collection, and when it expires, or 0. True: it counts as found.
+/// </summary>
+internal delegate bool KeyVisitor(ReadOnlySpan<byte> key, IHeapObject? collection, long expiresTicks);
 
 /// <summary>
 /// Goes through the keys of a database, step by step; a cursor is an address of its log. The scans of Garnet 2.2.13 run
@@ -86,7 +88,11 @@ internal sealed class KeyScan(GarnetDatabase database, EngineGate gate)
             bool isFound =
                 !logRecord.HasNamespace
                 && !LogCopy.IsExpired(in logRecord)
-                && visitor(logRecord.Key, logRecord.DataHeader.ValueIsObject ? logRecord.ValueObject : null);
+                && visitor(
+                    logRecord.Key,
+                    logRecord.DataHeader.ValueIsObject ? logRecord.ValueObject : null,
+                    logRecord.DataHeader.HasExpiration ? logRecord.Expiration : 0
+                );
             cursorRecordResult = isFound ? CursorRecordResult.Accept : CursorRecordResult.Skip;
             if (++_shown >= shownMax)
                 cursorRecordResult |= CursorRecordResult.EndBatch;

@@ -40,6 +40,18 @@ internal static unsafe class Watches
             session.Ask(session.Question(2).Add("WATCH"u8).Add(key));
     }
 
+    /// <summary>Fails the next transaction of every session that watches a key of a database.</summary>
+    public static void ChangeAll(GarnetDatabase database)
+    {
+        // The engine keeps so many versions, by the low bits of a key's hash.
+        const int Versions = 1 << 16;
+        for (int hash = 0; hash < Versions; hash++)
+            IncrementVersion(database.VersionMap, hash);
+    }
+
+    [UnsafeAccessor(UnsafeAccessorKind.Method)]
+    private static extern void IncrementVersion(WatchVersionMap versions, long keyHash);
+
     [UnsafeAccessor(UnsafeAccessorKind.Field, Name = "txnManager")]
     private static extern ref TransactionManager TransactionsOf([UnsafeAccessorType(Session)] object session);
 

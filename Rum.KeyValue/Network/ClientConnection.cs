@@ -5,7 +5,6 @@ using System.Runtime.InteropServices;
 using Garnet.networking;
 using Microsoft.Extensions.Logging;
 using Rum.FastPath.Linux;
-using Rum.KeyValue.Engine;
 
 namespace Rum.KeyValue.Network;
 
@@ -16,8 +15,8 @@ namespace Rum.KeyValue.Network;
 /// </summary>
 internal sealed unsafe class ClientConnection : INetworkHandler, INetworkSender
 {
-    /// <summary>What it is told of: once for what came since it was last received from.</summary>
-    public const uint Events = Polling.EPOLLIN | Polling.EPOLLRDHUP | Polling.EPOLLET;
+    /// <summary>What it is told of: once for what came, and once for room after a send that found none.</summary>
+    public const uint Events = Polling.EPOLLIN | (uint)Polling.POLLOUT | Polling.EPOLLRDHUP | Polling.EPOLLET;
 
     // Nobody serves it; somebody does, or will; the same, and more came since; it is closed.
     private const int Idle = 0,
@@ -28,12 +27,13 @@ internal sealed unsafe class ClientConnection : INetworkHandler, INetworkSender
     // The most that is kept of a partial command's buffer for others.
     private const int PooledMax = 1 << 20;
 
-    // How long a client may read nothing while a script runs.
+    // How long a message for a client waits behind replies that the client does not read.
     private const int UnreadMsMax = 5000;
 
     private static readonly byte[] s_anything = new byte[sizeof(int)];
 
     private readonly Socket _socket;
+    private readonly ClientSocket _bytes;
     private readonly IServerHook _server;
     private readonly ServingThreads _threads;
     private readonly ILogger _logger;
@@ -46,6 +46,7 @@ internal sealed unsafe class ClientConnection : INetworkHandler, INetworkSender
     private byte[] _rest = [];
     private int _restLength;
     private int _state,
+        _servedBy,
         _ended;
     private volatile bool _isOver,
         _hungUp,
@@ -56,6 +57,7 @@ internal sealed unsafe class ClientConnection : INetworkHandler, INetworkSender
     {
         (_socket, _server, _threads, _logger) = (socket, server, threads, logger);
         Descriptor = (int)socket.SafeHandle.DangerousGetHandle();
+        _bytes = new ClientSocket(Descriptor);
         RemoteEndpointName = $"{socket.RemoteEndPoint}";
         LocalEndpointName = $"{socket.LocalEndPoint}";
         _isLocal = socket.RemoteEndPoint is not IPEndPoint peer || IPAddress.IsLoopback(peer.Address);
@@ -108,8 +110,13 @@ internal sealed unsafe class ClientConnection : INetworkHandler, INetworkSender
     public bool Serve(byte* buffer)
     {
         bool isMore = false;
+        _servedBy = Environment.CurrentManagedThreadId;
         try
         {
+            if (_bytes.HasUnsent)
+                lock (_sending)
+                    if (!_bytes.Flush())
+                        _isOver = true;
             isMore = Receive(buffer);
         }
         // Without room for one client's huge command there may be enough for all else.
@@ -118,6 +125,7 @@ internal sealed unsafe class ClientConnection : INetworkHandler, INetworkSender
             NetworkLog.ConnectionFailed(_logger, RemoteEndpointName, e);
             _isOver = true;
         }
+        _servedBy = 0;
         if (_isOver)
         {
             Close();
@@ -186,7 +194,12 @@ internal sealed unsafe class ClientConnection : INetworkHandler, INetworkSender
     }
 
     /// <inheritdoc/>
-    public void Enter() => _sending.Enter();
+    public void Enter()
+    {
+        while (!_sending.TryEnter(UnreadMsMax))
+            if (_bytes.WaitsForClient)
+                Fail($"its replies for {UnreadMsMax / 1000} s while a message waited");
+    }
 
     /// <inheritdoc/>
     public void Exit() => _sending.Exit();
@@ -194,7 +207,7 @@ internal sealed unsafe class ClientConnection : INetworkHandler, INetworkSender
     /// <inheritdoc/>
     public void EnterAndGetResponseObject(out byte* head, out byte* tail)
     {
-        _sending.Enter();
+        Enter();
         GetResponseObject();
         head = _block!.Start;
         tail = _block.End;
@@ -228,7 +241,9 @@ internal sealed unsafe class ClientConnection : INetworkHandler, INetworkSender
     {
         if (_block is not { } block)
             return false;
-        Send(block.Start + offset, size);
+        bool isReply = _servedBy == Environment.CurrentManagedThreadId;
+        if (!_isClosed && !_bytes.Send(new ReadOnlySpan<byte>(block.Start + offset, size), isReply))
+            Fail(_bytes.Excess);
         return true;
     }
 
@@ -250,13 +265,14 @@ internal sealed unsafe class ClientConnection : INetworkHandler, INetworkSender
         int held = _restLength,
             room,
             received;
+        bool wasAside = _bytes.HasReceived;
         if (held > 0 && held == _rest.Length)
             Grow();
         fixed (byte* rest = _rest)
         {
             byte* start = held > 0 ? rest : buffer;
             room = (held > 0 ? _rest.Length : ServingThread.BufferSize) - held;
-            received = (int)Sockets.recv(Descriptor, start + held, (nuint)room, Sockets.MSG_DONTWAIT);
+            received = _bytes.Receive(start + held, room);
             if (received <= 0)
             {
                 int error = received == 0 ? 0 : Marshal.GetLastPInvokeError();
@@ -270,7 +286,7 @@ internal sealed unsafe class ClientConnection : INetworkHandler, INetworkSender
                 used = _session.TryConsumeMessages(start, length);
             Keep(start + used, length - used);
         }
-        return received == room || _hungUp;
+        return received == room || _hungUp || wasAside || _bytes.HasReceived;
     }
 
     // What a command still lacks comes behind it.
@@ -312,34 +328,10 @@ internal sealed unsafe class ClientConnection : INetworkHandler, INetworkSender
             ArrayPool<byte>.Shared.Return(old);
     }
 
-    private void Send(byte* from, int length)
+    private void Fail(string? unread)
     {
-        while (length > 0 && !_isClosed)
-        {
-            int sent = (int)Sockets.send(Descriptor, from, (nuint)length, Sockets.MSG_DONTWAIT | Sockets.MSG_NOSIGNAL);
-            if (sent >= 0)
-            {
-                from += sent;
-                length -= sent;
-                continue;
-            }
-            int error = Marshal.GetLastPInvokeError();
-            if (error == Errno.EAGAIN)
-            {
-                // The client reads nothing; the others go on.
-                ServingThread.MayBlock();
-                EngineGate.StepOut();
-                var wanted = new pollfd { fd = Descriptor, events = Polling.POLLOUT };
-                // A script may have a message for it, and all others wait for the script.
-                if (Polling.poll(&wanted, 1, UnreadMsMax) == 0 && EngineGate.AloneFor.TotalMilliseconds >= UnreadMsMax)
-                    DisposeNetworkSender(waitForSendCompletion: false);
-                EngineGate.StepIn();
-            }
-            else if (error != Errno.EINTR)
-            {
-                _isOver = true;
-                return;
-            }
-        }
+        if (unread is not null && !_isOver)
+            NetworkLog.Unread(_logger, RemoteEndpointName, unread);
+        DisposeNetworkSender(waitForSendCompletion: false);
     }
 }

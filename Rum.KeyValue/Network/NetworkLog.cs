@@ -7,6 +7,9 @@ internal static partial class NetworkLog
     [LoggerMessage(Level = LogLevel.Error, Message = "closed the connection of {Client} after an error")]
     public static partial void ConnectionFailed(ILogger logger, string client, Exception failure);
 
+    [LoggerMessage(Level = LogLevel.Warning, Message = "closed the connection of {Client}, which did not read {What}")]
+    public static partial void Unread(ILogger logger, string client, string what);
+
     [LoggerMessage(Level = LogLevel.Warning, Message = "failed to accept a connection: {Reason}")]
     public static partial void NotAccepted(ILogger logger, string reason);
 }

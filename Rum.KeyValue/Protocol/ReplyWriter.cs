@@ -49,6 +49,15 @@ internal sealed class ReplyWriter
 
     public void Bulk(string text) => Bulk(Encoding.UTF8.GetBytes(text));
 
+    /// <summary>A floating-point number, given as text.</summary>
+    public void Score(ReadOnlySpan<byte> text)
+    {
+        if (IsResp3)
+            Line((byte)',', Encoding.ASCII.GetString(text));
+        else
+            Bulk(text);
+    }
+
     // A line break would end the reply before its end.
     private void Line(byte kind, string text)
     {

@@ -6,6 +6,9 @@ namespace Rum.KeyValue.Sessions;
 /// <summary>MULTI, EXEC, DISCARD.</summary>
 internal sealed partial class ClientSession
 {
+    // When the first watched key expires, which the engine does not take for a change.
+    private long _watchExpiresMs = long.MaxValue;
+
     /// <summary>Whether commands are queued.</summary>
     public bool InTransaction => _transaction is not null;
 
@@ -16,7 +19,22 @@ internal sealed partial class ClientSession
     public void DropTransaction()
     {
         _transaction = null;
-        Engine.Ask(Engine.Question(1).Add("UNWATCH"u8));
+        Unwatch();
+    }
+
+    /// <summary>Makes the next transaction fail if a key changes or expires.</summary>
+    public void Watch(byte[] key)
+    {
+        Server.Engine.Watch(Engine, Database, key);
+        if (Server.Engine.ExpiresAt(Database, key) is > 0 and long expiresMs)
+            _watchExpiresMs = Math.Min(_watchExpiresMs, expiresMs);
+    }
+
+    /// <summary>Forgets the watched keys.</summary>
+    public Reply Unwatch()
+    {
+        _watchExpiresMs = long.MaxValue;
+        return Engine.Ask(Engine.Question(1).Add("UNWATCH"u8));
     }
 
     /// <summary>Carries them out and replies with an array, or with null when a watched key has changed.</summary>
@@ -29,7 +47,13 @@ internal sealed partial class ClientSession
             reply.Error("EXECABORT Transaction discarded because of previous errors.");
             return;
         }
-        _transaction = null;
+        if (DateTimeOffset.UtcNow.ToUnixTimeMilliseconds() >= _watchExpiresMs)
+        {
+            DropTransaction();
+            reply.NullArray();
+            return;
+        }
+        (_transaction, _watchExpiresMs) = (null, long.MaxValue);
         if (Enumerable.Range(0, transaction.Count).All(at => IsEngines(transaction, at)))
         {
             Run(transaction, reply);

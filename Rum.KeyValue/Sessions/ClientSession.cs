@@ -147,6 +147,7 @@ internal sealed unsafe partial class ClientSession : IMessageConsumer
     public void StartOver()
     {
         _transaction = null;
+        _watchExpiresMs = long.MaxValue;
         IsResp3 = false;
         Database = 0;
         Engine.Dispose();
@@ -181,7 +182,8 @@ internal sealed unsafe partial class ClientSession : IMessageConsumer
         }
         catch (Exception e) when (e is not OutOfMemoryException)
         {
-            SessionLog.CommandFailed(Server.Logger, entry.Name, e);
+            if (e is not NotSupportedException)
+                SessionLog.CommandFailed(Server.Logger, entry.Name, e);
             if (reply.Written.Length == before)
                 reply.Error($"ERR {entry.Name} failed: {e.Message}");
             else
@@ -237,13 +239,18 @@ internal sealed unsafe partial class ClientSession : IMessageConsumer
     {
         if (length == 0 || _ended)
             return;
-        _sender.Send(_reply.Written);
-        _reply.Clear();
+        SendReplies();
         if (_waits || _commits)
             ServingThread.MayBlock();
         bool waits = _waits;
         _waits = _commits = false;
         Engine.Pass(commands, length, waits);
+    }
+
+    private void SendReplies()
+    {
+        _sender.Send(_reply.Written);
+        _reply.Clear();
     }
 
     private void Refuse(string fault)
@@ -295,6 +302,9 @@ internal sealed unsafe partial class ClientSession : IMessageConsumer
         }
         else
         {
+            // Earlier replies must not wait with it, nor pile up.
+            if (entry.Waits || _reply.Written.Length > ServingThread.BufferSize)
+                SendReplies();
             RunOwn(entry, command, _reply);
         }
     }

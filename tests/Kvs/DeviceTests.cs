@@ -117,7 +117,7 @@ public sealed class DeviceTests(SharedSilo silo)
             () =>
             {
                 for (long cursor = 0; ; scans.TrySetResult())
-                    cursor = hosted.Server.Scan(cursor, 10_000, static (_, _) => true);
+                    cursor = hosted.Server.Scan(cursor, 10_000, static (_, _, _) => true);
             },
             TestContext.Current.CancellationToken
         );

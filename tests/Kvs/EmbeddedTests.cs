@@ -76,6 +76,21 @@ public sealed class EmbeddedTests(SharedSilo silo)
         Assert.Equal("Ada", await cache.GetStringAsync("session"));
         await cache.RemoveAsync("session");
         Assert.Null(await cache.GetAsync("session"));
+
+        await cache.SetStringAsync("\ud800", "one");
+        Assert.Null(await cache.GetAsync("\ud801"));
+        await cache.SetAsync("past", [1], new() { AbsoluteExpiration = DateTimeOffset.UnixEpoch });
+        Assert.Null(await cache.GetAsync("past"));
+        await cache.SetAsync("brief", [1], new() { SlidingExpiration = TimeSpan.FromTicks(1) });
+        await Eventually.Async(async () => await cache.GetAsync("brief") is null, "the brief entry has expired");
+        await cache.SetAsync(
+            "lasting",
+            [1],
+            new() { SlidingExpiration = TimeSpan.MaxValue, AbsoluteExpirationRelativeToNow = TimeSpan.MaxValue }
+        );
+        await Assert.ThrowsAnyAsync<OperationCanceledException>(() => cache.RemoveAsync("lasting", new(true)));
+        Assert.Equal([1], await cache.GetAsync("lasting"));
+        await Assert.ThrowsAsync<ArgumentNullException>("key", () => cache.GetAsync(null!));
         await host.StopAsync();
     }
 }

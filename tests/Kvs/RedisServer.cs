@@ -5,20 +5,32 @@ internal sealed class RedisServer : TestProcess
 {
     private const string Program = "/usr/bin/redis-server";
 
-    private RedisServer(int port, string directory)
+    private RedisServer(int port, string directory, string[] more)
         : base(
             Program,
-            ["--port", $"{port}", "--bind", "127.0.0.1", "--save", "", "--appendonly", "no", "--dir", directory],
+            [
+                "--port",
+                $"{port}",
+                "--bind",
+                "127.0.0.1",
+                "--save",
+                "",
+                "--appendonly",
+                "no",
+                "--dir",
+                directory,
+                .. more,
+            ],
             new Dictionary<string, string>()
         ) => Port = port;
 
     public int Port { get; }
 
     /// <summary>Starts one, or skips the test where there is none.</summary>
-    public static async Task<RedisServer> StartAsync(string directory)
+    public static async Task<RedisServer> StartAsync(string directory, params string[] more)
     {
         Needs.Installed(File.Exists(Program), "redis-server");
-        var server = new RedisServer(Ports.Free(), directory);
+        var server = new RedisServer(Ports.Free(), directory, more);
         await server.SaysAsync("Ready to accept connections");
         return server;
     }

@@ -83,7 +83,7 @@ public sealed class ComparisonTests(ComparisonTests.Servers servers) : IClassFix
     }
 
     /// <summary>Both servers, for all tables.</summary>
-    public sealed class Servers(SharedSilo silo) : IAsyncLifetime
+    public class Servers(SharedSilo silo) : IAsyncLifetime
     {
         private readonly TemporaryDirectory _directory = new();
 
@@ -91,10 +91,12 @@ public sealed class ComparisonTests(ComparisonTests.Servers servers) : IClassFix
 
         internal KvsProcess Ours { get; private set; } = null!;
 
+        protected virtual string[] RedisOptions => [];
+
         public async ValueTask InitializeAsync()
         {
-            Redis = await RedisServer.StartAsync(_directory.Path);
-            Ours = await silo.ServeAsync("compared");
+            Redis = await RedisServer.StartAsync(_directory.Path, RedisOptions);
+            Ours = await silo.ServeAsync($"compared {Guid.NewGuid()}");
         }
 
         public ValueTask DisposeAsync()
@@ -102,6 +104,7 @@ public sealed class ComparisonTests(ComparisonTests.Servers servers) : IClassFix
             Ours?.Dispose();
             Redis?.Dispose();
             _directory.Dispose();
+            GC.SuppressFinalize(this);
             return ValueTask.CompletedTask;
         }
     }

@@ -62,10 +62,11 @@ static void measure(const char *name, size_t size, int each, double seconds, con
 static void measure_stall(pid_t silo, const char *peers) {
     const uint64_t second = 1000000000;
     struct cpu_use before = cpu_now(peers);
-    uint64_t begun = now_ns(), last = begun, longest = 0, done = 0;
+    uint64_t begun = now_ns(), last = begun, longest = 0, done = 0, silo_ticks = 0;
     int killed = 0;
     while (last < begun + 8 * second) {
         if (!killed && last >= begun + 2 * second) {
+            silo_ticks = process_ticks(silo);
             if (kill(silo, SIGKILL) != 0) exit(2);
             killed = 1;
         }
@@ -77,7 +78,7 @@ static void measure_stall(pid_t silo, const char *peers) {
     }
     printf("{\"name\":\"alloc.stall\",\"p50_us\":%.0f,\"p99_us\":0,\"ops_per_s\":%.0f,", (double)longest / 1e3,
            (double)done * 1e9 / (double)(last - begun));
-    print_disturbance(before, cpu_now(peers));
+    print_disturbance(before, cpu_after_kill(peers, silo, silo_ticks));
 }
 
 enum { THREADS = 16 };

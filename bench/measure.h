@@ -141,6 +141,13 @@ static inline struct cpu_use cpu_now(const char *peers) {
     return use;
 }
 
+// The same after one of the peers was killed. Its ticks vanish with it, so the caller reads them before the kill.
+static inline struct cpu_use cpu_after_kill(const char *peers, long victim, uint64_t victim_ticks) {
+    struct cpu_use use = cpu_now(peers);
+    if (process_ticks(victim) == 0) use.ours += victim_ticks;
+    return use;
+}
+
 // Whether there is a lap to measure: one, or where others take turns (--laps) one for each line that comes.
 static inline int next_lap(int by_turns, int *laps) {
     char line[16];

@@ -84,6 +84,7 @@ int main(int argc, char **argv) {
     }
     sleep(1);
     atomic_store(&killed, 1);
+    uint64_t victim_ticks = process_ticks(victim);
     if (kill(victim, SIGKILL) != 0) return 2;
     sleep(seconds);
     atomic_store(&over, 1);
@@ -92,7 +93,7 @@ int main(int argc, char **argv) {
         printf("{\"name\":\"stall.%s\",\"p50_us\":%.4f,\"p99_us\":%.4f,\"longest_us\":%.0f,\"ops_per_s\":%.0f,",
                i == 0 ? "read" : "write", percentile_us(&workers[i].times, 0.5), percentile_us(&workers[i].times, 0.99),
                (double)workers[i].longest / 1000, (double)workers[i].times.total / (seconds + 1));
-        print_disturbance(before, cpu_now(peers));
+        print_disturbance(before, cpu_after_kill(peers, victim, victim_ticks));
     }
     rum_end();
     return 0;

@@ -56,6 +56,8 @@ internal sealed partial class BenchPage(string text, IReadOnlyList<BenchStep> st
         (BenchStep step, BenchLayout chosen) = Find(name, layout);
         if (figures.FirstOrDefault(one => one.Name == name && one.Layout == chosen.Name()) is not { } figure)
             return $"| `{name}` | | | | not measured |";
+        if (figure.Failure is not null)
+            return $"| `{name}` | | | | {figure.Failure} |";
         figure = BenchRunner.Compared(figure, step, figures);
         string kind =
             figure.Mib is not null ? "size"

@@ -58,6 +58,8 @@ internal sealed class BenchRunner(BenchContext context, int repeats, int extraRu
     /// </summary>
     public static Figure Compared(Figure figure, BenchStep step, IReadOnlyList<Figure> figures)
     {
+        if (figure.Failure is not null)
+            return figure;
         if (figure.Ratio is not null && figure.Of is string beside && step.Names.Contains(beside))
             return figure;
         Figure[] references = step.Of(figure.Name) is string name
@@ -91,7 +93,9 @@ internal sealed class BenchRunner(BenchContext context, int repeats, int extraRu
                 runs.Add(disturbed);
                 throw;
             }
-            if (extra < extraRunsMax && run.Values.Any(sample => sample.Disturbed))
+            // Repeating a run must not hide its failure.
+            bool failed = run.Values.Any(sample => sample.Failure is not null);
+            if (!failed && extra < extraRunsMax && run.Values.Any(sample => sample.Disturbed))
             {
                 extra++;
                 disturbed = run;
@@ -109,6 +113,11 @@ internal sealed class BenchRunner(BenchContext context, int repeats, int extraRu
     )
     {
         Sample[] samples = [.. runs.Select(run => run[name])];
+        if (samples.Select(sample => sample.Failure).FirstOrDefault(why => why is not null) is { } failure)
+            return new Figure(name, layout.Name(), step.Threads, 0, 0, 0, null, null, 0, 0, samples.Length, false)
+            {
+                Failure = failure,
+            };
         double? beside = RatioOfLaps(step, name, runs);
         var figure = new Figure(
             name,

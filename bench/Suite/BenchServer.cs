@@ -78,7 +78,7 @@ internal sealed class BenchServer : IDisposable
         string rum = Path.Combine(outDirectory, "bin", "rum");
         List<string> command = kind switch
         {
-            "silo" or "silo.sealed" or "orleans" =>
+            "silo" or "silo.sealed" or "silo.sealed.large" or "orleans" =>
             [
                 rum,
                 "silo",
@@ -92,7 +92,7 @@ internal sealed class BenchServer : IDisposable
                 "--data",
                 Path.Combine(directory, "data"),
                 "--memory",
-                kind == "orleans" ? "4G" : "2G",
+                kind is "orleans" or "silo.sealed.large" ? "4G" : "2G",
                 "--http",
                 http,
                 "--plane",

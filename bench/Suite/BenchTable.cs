@@ -44,7 +44,7 @@ internal static class BenchTable
             figure.Of ?? "",
             figure.StealPct.ToString("F1", CultureInfo.InvariantCulture),
             figure.ForeignPct.ToString("F1", CultureInfo.InvariantCulture),
-            figure.Disturbed ? "disturbed" : "",
+            figure.Failure ?? (figure.Disturbed ? "disturbed" : ""),
         ]);
 
     /// <summary>The machine in one line.</summary>

@@ -49,15 +49,16 @@ internal static class ClientCalls
         return ExitCode.Ok;
     }
 
-    private static void Measure(string name, int each, string peers, Action<int> call)
+    /// <summary>Prints the times of one call, from laps of <paramref name="each"/> calls.</summary>
+    internal static void Measure(string name, int each, string peers, Action<int> call, int count = Laps)
     {
-        for (int i = 0; i < Laps / 4; i++)
+        for (int i = 0; i < count / 4; i++)
             call(i); // the just-in-time compiler's share, not counted
-        var laps = new long[Laps];
+        var laps = new long[count];
         CpuAccount before = CpuAccount.Now(peers);
         long begun = Stopwatch.GetTimestamp(),
             last = begun;
-        for (int i = 0; i < Laps; i++)
+        for (int i = 0; i < count; i++)
         {
             for (int j = 0; j < each; j++)
                 call(i);
@@ -67,8 +68,8 @@ internal static class ClientCalls
         }
         (double steal, double foreign) = CpuAccount.Now(peers).Since(before);
         Array.Sort(laps);
-        double Us(double fraction) => laps[(int)(Laps * fraction)] * 1e6 / Stopwatch.Frequency / each;
-        double rate = Laps * each / ((last - begun) / (double)Stopwatch.Frequency);
+        double Us(double fraction) => laps[(int)(count * fraction)] * 1e6 / Stopwatch.Frequency / each;
+        double rate = count * each / ((last - begun) / (double)Stopwatch.Frequency);
         Console.WriteLine(
             string.Create(
                 CultureInfo.InvariantCulture,

@@ -7,10 +7,15 @@ namespace Rum.Bench;
 /// </summary>
 internal readonly record struct CpuAccount(long Busy, long Steal, long All, long Ours)
 {
+    // Of a process's stat file, counted from its state: user time, which system time follows.
+    private const int OwnField = 11,
+        ChildrenField = 13;
+
     /// <summary>
     /// As of now; <paramref name="peers"/> are the process ids that serve the measurement, separated by commas.
+    /// <paramref name="withChildren"/> also counts the children of this process that have exited.
     /// </summary>
-    public static CpuAccount Now(string peers)
+    public static CpuAccount Now(string peers, bool withChildren = false)
     {
         long[] v =
         [
@@ -21,7 +26,7 @@ internal readonly record struct CpuAccount(long Busy, long Steal, long All, long
                 .Take(8)
                 .Select(field => long.Parse(field, CultureInfo.InvariantCulture)),
         ];
-        long ours = Ticks("self");
+        long ours = Ticks("self") + (withChildren ? Ticks("self", ChildrenField) : 0);
         foreach (string peer in peers.Split(',', StringSplitOptions.RemoveEmptyEntries))
             ours += Ticks(peer);
         return new CpuAccount(v[0] + v[1] + v[2] + v[5] + v[6], v[7], v.Sum(), ours);
@@ -38,13 +43,13 @@ internal readonly record struct CpuAccount(long Busy, long Steal, long All, long
         return (100 * (Steal - before.Steal) / all, 100 * Math.Max(0, Busy - before.Busy - (Ours - before.Ours)) / all);
     }
 
-    private static long Ticks(string process)
+    private static long Ticks(string process, int field = OwnField)
     {
         string path = $"/proc/{process}/stat";
         if (!File.Exists(path))
             return 0;
         string[] fields = File.ReadAllText(path).Split(')')[^1].Split(' ', StringSplitOptions.RemoveEmptyEntries);
-        return long.Parse(fields[11], CultureInfo.InvariantCulture)
-            + long.Parse(fields[12], CultureInfo.InvariantCulture);
+        return long.Parse(fields[field], CultureInfo.InvariantCulture)
+            + long.Parse(fields[field + 1], CultureInfo.InvariantCulture);
     }
 }

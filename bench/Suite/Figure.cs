@@ -23,6 +23,12 @@ public sealed record Figure(
     [JsonPropertyName("mib")]
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     internal double? Mib { get; set; }
+
+    /// <summary>Why the figure has no result: one of its runs failed.</summary>
+    [JsonInclude]
+    [JsonPropertyName("failure")]
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    internal string? Failure { get; set; }
 }
 
 [JsonSerializable(typeof(Figure))]

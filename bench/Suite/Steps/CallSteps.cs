@@ -18,6 +18,18 @@ internal static class CallSteps
 
     private static readonly string[] ClientNames = ["client.tryPin", "client.read", "client.read.far"];
 
+    private static readonly Dictionary<string, string?> DictionaryBaselines = new()
+    {
+        ["dictionary.concurrent"] = null,
+        ["dictionary.get.1m"] = "dictionary.concurrent",
+        ["dictionary.get.10m"] = "dictionary.get.1m",
+        ["dictionary.add.1m"] = null,
+        ["dictionary.add.10m"] = "dictionary.add.1m",
+        ["dictionary.far.single"] = null,
+        ["dictionary.far.pages"] = null,
+        ["dictionary.far.batch"] = "dictionary.far.single",
+    };
+
     public static IEnumerable<BenchStep> All() =>
         [
             new(HeapNames, OneOnly, 1, Heap)
@@ -43,6 +55,7 @@ internal static class CallSteps
                     },
                 Quick = SplitOnly,
             },
+            new([.. DictionaryBaselines.Keys], FreeOnly, 1, DictionaryCalls) { Of = name => DictionaryBaselines[name] },
             new(["idle.cpu_us_per_s"], SplitOnly, 1, Idle),
         ];
 
@@ -79,6 +92,13 @@ internal static class CallSteps
                 ]
             )
         );
+    }
+
+    private static Dictionary<string, Sample> DictionaryCalls(BenchContext context, BenchLayout layout)
+    {
+        BenchServer silo = context.Server("silo", layout);
+        string[] words = ["bench", "client", "--dictionary", "--machines", silo.MachinesFile];
+        return ByName(context.RunRum(layout, [.. words, "--peers", Text(silo.ProcessId)]));
     }
 
     private static Dictionary<string, Sample> Idle(BenchContext context, BenchLayout layout)

@@ -76,7 +76,13 @@ test-kubernetes: image ## Test the manual's steps on a local three-node Kubernet
 test-pci: all ## Test DPDK on emulated PCI NICs in QEMU guests (as root); SCENARIOS="nics guide" NICS="..."
 	$(if $(ONLY_LIST),@:,@eng/install.sh pci && tests/Pci/run.sh)
 
-.PHONY: test-pci
+test-disk: all ## Test rum disk with the kernel's client, and rum swap, in a QEMU guest (as root); SCENARIOS="..."
+	$(if $(ONLY_LIST),@:,@eng/install.sh disk && tests/Disk/run.sh)
+
+test-s3-peer: dotnet ## Compare the statuses and error codes of rum-s3 with those of Ceph's radosgw
+	$(if $(ONLY_LIST),@:,@eng/install.sh s3-peer && tests/S3/Scripts/peer.sh)
+
+.PHONY: test-pci test-disk test-s3-peer
 
 try-monitoring: all ## Test the alert rules and the dashboard against a real Prometheus (as root)
 	$(if $(ONLY_LIST),@:,@eng/install.sh monitoring && eng/try-monitoring.sh)
@@ -119,9 +125,9 @@ $(OUT)/bin/rum-lua: $(wildcard apps/lua/*) Rum.Pager/Native/share.h $(HEADERS) |
 	$(CC) -std=c11 -D_GNU_SOURCE $(CFLAGS) $(WARNINGS) -I$(OUT)/include $$(pkg-config --cflags lua5.4) -o $@ $(wildcard apps/lua/*.c) $(LINK) $$(pkg-config --libs lua5.4)
 
 # SQLite's extension finds librum.so beside it.
-$(OUT)/lib/librum_sqlite.so: sqlite/rum.c $(HEADERS) | native
+$(OUT)/lib/librum_sqlite.so: $(wildcard sqlite/*) $(HEADERS) | native
 	$(CC) -std=c11 -D_GNU_SOURCE $(CFLAGS) $(WARNINGS) -I$(OUT)/include -shared -fPIC -fvisibility=hidden \
-	    -Wl,-soname,librum_sqlite.so -o $@ $< -L$(OUT)/lib -Wl,-rpath,'$$ORIGIN' -lrum -lpthread
+	    -Wl,-soname,librum_sqlite.so -o $@ $(wildcard sqlite/*.c) -L$(OUT)/lib -Wl,-rpath,'$$ORIGIN' -lrum -lpthread
 
 .SECONDEXPANSION:
 $(OUT)/bin/%: $$(wildcard apps/%/*.c apps/%/*.cpp apps/%/*.h) $(HEADERS) | native

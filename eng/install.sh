@@ -1,12 +1,12 @@
 #!/bin/bash
 # Installs the Debian packages that the build needs and that are absent. INSTALL=no only lists them.
-# usage: eng/install.sh [bench] [deb] [helm] [image] [kubernetes] [kvs] [lua] [monitoring] [pci] [s3] [tests]   also what these use where it is there; that it can't be had is no error
+# usage: eng/install.sh [bench] [deb] [disk] [helm] [image] [kubernetes] [kvs] [lua] [monitoring] [pci] [s3] [s3-peer] [tests]   also what these use where it is there; that it can't be had is no error
 set -euo pipefail
 
 # gcc, libc6-dev: the linker step of librum.so and the C programs; g++: the C++ tests; zlib1g-dev: the AOT runtime links libz.
 # ca-certificates: NuGet talks TLS; libicu: the SDK doesn't start without it.
-# libsodium-dev: X25519, linked statically.
-PACKAGES=(gcc g++ libc6-dev zlib1g-dev libsodium-dev make pkg-config ca-certificates libicu)
+# libsodium-dev: X25519, linked statically. libssl-dev: the cipher of rum swap.
+PACKAGES=(gcc g++ libc6-dev zlib1g-dev libsodium-dev libssl-dev make pkg-config ca-certificates libicu)
 
 # What rum bench compares RUM with; what checks the types of the web page's script, its browser, what the tests of Orleans' clustering start, and
 # DPDK with what makes its virtual wires.
@@ -15,8 +15,9 @@ OPTIONAL=()
 VECTORS=(python3-cryptography-vectors golang-github-cloudflare-circl-dev)
 for group in "$@"; do
     case $group in
-        bench) OPTIONAL+=(redis-server memcached sqlite3 iproute2 ethtool) ;;
+        bench) OPTIONAL+=(redis-server memcached sqlite3 iproute2 ethtool python3-pandas default-jdk-headless fio nbdkit) ;;
         deb) OPTIONAL+=(mmdebstrap systemd-container) ;;
+        disk) OPTIONAL+=(qemu-system-x86 busybox-static cpio kmod iproute2 jq nbd-client e2fsprogs golang-go postgresql systemd) ;;
         helm) OPTIONAL+=(nodejs npm) ;;
         kubernetes) OPTIONAL+=(containerd runc containernetworking-plugins nftables iptables iproute2 jq openssl curl git python3) ;;
         image) OPTIONAL+=(mmdebstrap umoci runc jq) ;;
@@ -24,10 +25,11 @@ for group in "$@"; do
         pci) OPTIONAL+=(qemu-system-x86 busybox-static cpio kmod iproute2 pciutils curl jq) ;;
         power-cut) OPTIONAL+=(redis-tools s3cmd sqlite3 libsqlite3-dev) ;;
         s3) OPTIONAL+=(s3cmd awscli) ;;
+        s3-peer) OPTIONAL+=(radosgw ceph-mon ceph-osd python3 curl) ;;
         lua) OPTIONAL+=(lua5.4 liblua5.4-dev) ;;
         monitoring) OPTIONAL+=(prometheus jq curl) ;;
-        tests) OPTIONAL+=(sqlite3 libsqlite3-dev lua5.4 liblua5.4-dev xz-utils python3 s3cmd awscli python3-boto3 nodejs npm chromium redis-server postgresql libdpdk-dev dpdk iproute2 ethtool nftables python3-redis redis-tools curl shellcheck clang-tidy flake8 "${VECTORS[@]}") ;;
-        *) echo "eng/install.sh: unknown group \"$group\"; the groups are bench, deb, helm, image, kubernetes, kvs, lua, monitoring, pci, power-cut, s3, tests" >&2; exit 2 ;;
+        tests) OPTIONAL+=(sqlite3 libsqlite3-dev lua5.4 liblua5.4-dev xz-utils python3 s3cmd awscli python3-boto3 nodejs npm chromium redis-server postgresql libdpdk-dev dpdk iproute2 ethtool nftables python3-redis redis-tools curl libnbd-bin qemu-utils fio shellcheck clang-tidy flake8 "${VECTORS[@]}") ;;
+        *) echo "eng/install.sh: unknown group \"$group\"; the groups are bench, deb, disk, helm, image, kubernetes, kvs, lua, monitoring, pci, power-cut, s3, s3-peer, tests" >&2; exit 2 ;;
     esac
 done
 
@@ -56,6 +58,7 @@ if command -v dpkg-query > /dev/null; then
 else
     for tool in gcc g++ make pkg-config; do command -v "$tool" > /dev/null || missing+=("$tool"); done
     [[ $(gcc -print-file-name=libsodium.a 2> /dev/null) == /* ]] || missing+=("libsodium's static library")
+    [[ $(gcc -print-file-name=libcrypto.so 2> /dev/null) == /* ]] || missing+=("OpenSSL's headers and libcrypto")
     if [ ${#missing[@]} -gt 0 ]; then
         echo "This is not Debian; install these yourself: ${missing[*]}" >&2
         exit 1
@@ -70,6 +73,15 @@ if [[ " $* " == *" tests "* && ! -d $vectors/lib ]] && command -v micromamba > /
     [ "${INSTALL:-yes}" = no ] ||
         micromamba create -q -y -p "$vectors" -c conda-forge --no-deps 'pycryptodome=3.9.9=py39*' ||
         echo "Continuing without pycryptodome." >&2
+fi
+
+# S3's service model. Debian's botocore lacks the newer operations; nothing of this one is run.
+botocore=$(dirname "$vectors")/botocore
+if [[ " $* " == *" tests "* && ! -d $botocore/botocore ]] && command -v micromamba > /dev/null; then
+    echo "From conda-forge, into artifacts/: botocore 1.43.107, for its model of S3"
+    [ "${INSTALL:-yes}" = no ] ||
+        micromamba create -q -y -p "$botocore" -c conda-forge --no-deps botocore=1.43.107 ||
+        echo "Continuing without botocore." >&2
 fi
 
 # Debian's kubectl is too old for kustomize's components. eng/test.sh puts this one on the PATH.

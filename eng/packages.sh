@@ -1,5 +1,5 @@
 #!/bin/bash
-# Packs what is built into out/packages, and tries that as somebody would who has only this folder and the public feed: a console program on a silo that came as a tool.
+# Packs what is built into out/packages, and tries that as somebody would who has only this folder and the public feed: the samples, also trimmed and with Native AOT, on a silo that came as a tool.
 set -euo pipefail
 cd "$(dirname "$0")/.."
 root=$PWD
@@ -23,21 +23,64 @@ cat > nuget.config << XML
 XML
 dotnet tool install rum --tool-path "$place/tools" --configfile nuget.config > tool.log || { cat tool.log; exit 1; }
 
-dotnet new console -o first --no-restore > /dev/null
-sed -n '/^```csharp$/,/^```$/{/^```/!p}' "$root/docs/PACKAGES.md" > first/Program.cs
-dotnet add first package Rum.Client --no-restore > /dev/null
-dotnet build first -nologo -v:quiet -clp:NoSummary
-! grep AspNetCore first/bin/Debug/net10.0/first.runtimeconfig.json || { echo "A console program would need the ASP.NET runtime" >&2; exit 1; }
+# A compiler for another processor warns of an assembly that is not platform-neutral (CS8012).
+dotnet new classlib -o neutral --no-restore > /dev/null
+for package in Rum.Client Rum.Sqlite Rum.Client.Orleans Rum.Grains; do
+    dotnet add neutral package $package --no-restore > /dev/null
+done
+dotnet build neutral -nologo -v:quiet -clp:NoSummary -warnaserror:CS8012 -p:PlatformTarget=arm64
+
+# The first C# block of a page.
+sample() { awk '/^```/ && inside { exit } inside; /^```csharp$/ { inside = 1 }' "$root/$1"; }
+# A function of the one program, so that each form is compiled once. Types follow the last sample.
+entry() { echo "async Task<int> $1(string[] args) {"; grep -v '^using [A-Z][A-Za-z.]*;$'; }
+
+dotnet new console -o samples --no-restore > /dev/null
+{
+    echo 'using System.Diagnostics; using Rum;'
+    echo 'return await (args[0] switch { "packages" => Packages(args), "readme" => Readme(args), "guide" => Guide(args), "host" => Hosted.RunAsync(args[1]), _ => Table(args[1..]) });'
+    sample docs/PACKAGES.md | entry Packages; echo 'return 0; }'
+    sample README.md | entry Readme; echo 'return 0; }'
+    sample docs/DOTNET.md | entry Guide; echo 'Console.WriteLine(table[42]); return 0; }'
+    sed 's|^/// <summary>A value|}\n&|' "$root/apps/hash_table/Program.cs" | entry Table
+} > samples/Program.cs
+cp "$root/eng/Hosted.cs" samples
+for package in Rum.Client Microsoft.Extensions.Hosting; do
+    dotnet add samples package $package --no-restore > /dev/null
+done
+publish() {
+    dotnet publish samples -o "$1" -nologo -v:quiet -clp:NoSummary -p:TreatWarningsAsErrors=true -p:TrimmerSingleWarn=false -p:InvariantGlobalization=true "${@:2}"
+    rm -r samples/bin samples/obj
+}
+publish plain
+! grep AspNetCore plain/samples.runtimeconfig.json || { echo "A console program would need the ASP.NET runtime" >&2; exit 1; }
+publish trimmed -r linux-x64 -p:PublishTrimmed=true
+publish aot -r linux-x64 -p:PublishAot=true
 
 port=$((20000 + RANDOM % 10000))
 echo "127.0.0.1:$port" > machines.csv
-DOTNET_ROOT=${DOTNET_ROOT:-$(dirname "$(readlink -f "$(command -v dotnet)")")} tools/rum silo run --dev --self "127.0.0.1:$port" --memory 512M > silo.log 2>&1 &
+export DOTNET_ROOT=${DOTNET_ROOT:-$(dirname "$(readlink -f "$(command -v dotnet)")")}
+tools/rum silo run --dev --self "127.0.0.1:$port" --memory 512M > silo.log 2>&1 &
 silo=$!
 for _ in $(seq 600); do
     ! grep -qs "The silo runs" silo.log || break
     kill -0 "$silo" 2> /dev/null || { cat silo.log >&2; exit 1; }
     sleep 0.1
 done
-said=$(RUM_MACHINES=machines.csv dotnet first/bin/Debug/net10.0/first.dll)
-[ "$said" = 42 ] || { echo "The program printed '$said' instead of 42" >&2; cat silo.log >&2; exit 1; }
+# prints PATTERN PROGRAM...
+prints() {
+    said=$(RUM_MACHINES=machines.csv timeout 120 "${@:2}") && grep -qx "$1" <<< "$said" && return
+    echo "${*:2} printed '$said' instead of '$1'" >&2
+    cat silo.log >&2
+    exit 1
+}
+for form in plain trimmed aot; do
+    prints 42 $form/samples packages
+    prints 42 $form/samples readme
+    tools/rum segment delete hello --silo "127.0.0.1:$port" > /dev/null
+    prints 9.99 $form/samples guide
+    prints '0 wrong;.*' $form/samples table 50000
+    prints 'Healthy Ada' $form/samples host "Machines=machines.csv;CacheBytes=8M"
+done
+"$root/eng/try-map-packages.sh"
 echo "Packed and tried: $(cd "$root/out/packages" && echo *.nupkg)"

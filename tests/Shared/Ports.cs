@@ -4,9 +4,9 @@ using System.Net.Sockets;
 namespace Rum.Tests;
 
 /// <summary>
-/// Ports of the loopback that are free for UDP and TCP and, 40 and 80 above, for TCP. They lie below those that the
-/// kernel gives to sockets that ask for any, so that no client takes one while its silo is about to start, or between
-/// two lives of it; and names held until the process ends keep them from the
+/// Ports of the loopback that are free for UDP and TCP and, 40, 60 and 80 above, for TCP. They lie below those that
+/// the kernel gives to sockets that ask for any, so that no client takes one while its silo is about to start, or
+/// between two lives of it; and names held until the process ends keep them from the
 /// other test processes.
 /// </summary>
 internal static class Ports
@@ -14,6 +14,7 @@ internal static class Ports
     private const int First = 10_000,
         Last = 32_000,
         GatewayAbove = 40,
+        MapAbove = 60,
         HttpAbove = 80;
 
     private static readonly List<Socket> s_held = [];
@@ -29,7 +30,7 @@ internal static class Ports
                 try
                 {
                     // All of them: what listens above one port may be another test's own.
-                    foreach (int one in (int[])[port, port + GatewayAbove, port + HttpAbove])
+                    foreach (int one in (int[])[port, port + GatewayAbove, port + MapAbove, port + HttpAbove])
                     {
                         // A name without a file: it ends with the process, however that ends.
                         names.Add(new Socket(AddressFamily.Unix, SocketType.Dgram, ProtocolType.Unspecified));

@@ -36,6 +36,9 @@ static __thread struct rum_thread *self __attribute__((tls_model("initial-exec")
 static atomic_int entered;
 static atomic_int forked;
 
+/* Whether the last attempt to start the runtime was refused a thread. */
+static atomic_int starved;
+
 /* Whether the thread ends: compiled managed code can't be entered from what runs after its own end there. */
 static __thread int ending __attribute__((tls_model("initial-exec")));
 
@@ -90,7 +93,9 @@ static struct rum_thread *thread(void)
     if (self == NULL && !atomic_load_explicit(&forked, memory_order_relaxed)) {
         static char library;
         atomic_store(&entered, 1);
-        if (rum_host_begin() != 0) {
+        int refused = rum_host_begin() != 0;
+        atomic_store(&starved, refused);
+        if (refused) {
             atomic_store(&entered, 0);
             return NULL;
         }
@@ -395,15 +400,18 @@ EXPORT void rum_stats(void)
     free(text);
 }
 
+/* Another attempt to start the runtime might succeed, and the caller would then learn of no error. */
+static struct rum_thread *failed_thread(void) { return self == NULL && atomic_load(&starved) ? NULL : thread(); }
+
 EXPORT const char *rum_last_error(void)
 {
-    struct rum_thread *t = thread();
+    struct rum_thread *t = failed_thread();
     return t != NULL ? t->message : atomic_load(&forked) ? Forked : NoThreads;
 }
 
 EXPORT int rum_last_error_code(void)
 {
-    struct rum_thread *t = thread();
+    struct rum_thread *t = failed_thread();
     return t == NULL ? RUM_ERROR_NOT_INITIALIZED : t->error;
 }
 

@@ -63,7 +63,15 @@ internal sealed unsafe class ServingThreads : IDisposable
     }
 
     /// <summary>Whether all threads are held up, because the operating system refused another.</summary>
-    public bool IsStarved => _looking == 0;
+    public bool IsStarved
+    {
+        get
+        {
+            // The count is also zero for a moment while a successor is found.
+            lock (_gate)
+                return _looking == 0;
+        }
+    }
 
     /// <summary>Serves a connection from now on.</summary>
     public void Add(ClientConnection connection)

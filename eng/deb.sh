@@ -35,7 +35,7 @@ Maintainer: The RUM authors <rum@localhost>
 Section: net
 Priority: optional
 Depends: libc6 (>= 2.36), libssl3, libstdc++6, zlib1g, adduser
-Static-Built-Using: $(dpkg-query -W -f='${source:Package} (= ${source:Version})' libsodium-dev)
+Static-Built-Using: $(dpkg-query -W -f='${source:Package} (= ${source:Version}), ' libsodium-dev liblua5.1-0-dev lua-cjson-dev lua-bitop-dev | sed 's/, $//')
 Recommends: aspnetcore-runtime-10.0$(eng/dpdk-packages.sh | sed 's/^/,/; s/,/, /g')
 Installed-Size: $(du -sk "$stage" | cut -f1)
 Description: remote memory for programs

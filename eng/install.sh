@@ -6,7 +6,8 @@ set -euo pipefail
 # gcc, libc6-dev: the linker step of librum.so and the C programs; g++: the C++ tests; zlib1g-dev: the AOT runtime links libz.
 # ca-certificates: NuGet talks TLS; libicu: the SDK doesn't start without it.
 # libsodium-dev: X25519, linked statically. libssl-dev: the cipher of rum swap.
-PACKAGES=(gcc g++ libc6-dev zlib1g-dev libsodium-dev libssl-dev make pkg-config ca-certificates libicu)
+# liblua5.1-0-dev, lua-cjson-dev, lua-bitop-dev: the scripts of rum-kvs, linked statically.
+PACKAGES=(gcc g++ libc6-dev zlib1g-dev libsodium-dev libssl-dev liblua5.1-0-dev lua-cjson-dev lua-bitop-dev make pkg-config ca-certificates libicu)
 
 # What rum bench compares RUM with; what checks the types of the web page's script, its browser, what the tests of Orleans' clustering start, and
 # DPDK with what makes its virtual wires.
@@ -58,6 +59,9 @@ if command -v dpkg-query > /dev/null; then
 else
     for tool in gcc g++ make pkg-config; do command -v "$tool" > /dev/null || missing+=("$tool"); done
     [[ $(gcc -print-file-name=libsodium.a 2> /dev/null) == /* ]] || missing+=("libsodium's static library")
+    for library in liblua5.1{,-cjson,-bitop}.a; do
+        [[ $(gcc -print-file-name="$library" 2> /dev/null) == /* ]] || missing+=("$library")
+    done
     [[ $(gcc -print-file-name=libcrypto.so 2> /dev/null) == /* ]] || missing+=("OpenSSL's headers and libcrypto")
     if [ ${#missing[@]} -gt 0 ]; then
         echo "This is not Debian; install these yourself: ${missing[*]}" >&2

@@ -53,7 +53,7 @@ internal static class Catalog
                     .. BitCommands.All,
                     .. DumpCommands.All,
                     .. MigrateCommand.All,
-                    .. ScriptHost.Commands,
+                    .. ScriptCommands.All,
                 ]
         )
         {

@@ -1,7 +1,6 @@
 using System.Globalization;
 using Garnet.server;
 using Microsoft.Extensions.Logging;
-using Rum.KeyValue.Scripts;
 using Tsavorite.core;
 
 namespace Rum.KeyValue.Engine;
@@ -67,14 +66,6 @@ internal static class EngineOptions
             ObjectLogSegmentSize = Size(ObjectSegments.Bytes),
             // Each read of a collection takes a buffer of 4 MiB; where none is kept, making it is most of the cost.
             BufferPoolMemoryBudget = Size(Math.Max(options.Memory / 8, 64L << 20)),
-            EnableLua = true,
-            LuaOptions = new LuaOptions(
-                LuaMemoryManagementMode.Native,
-                "",
-                ScriptHost.TimeMax,
-                LuaLoggingMode.Enable,
-                []
-            ),
             EnableCluster = options.ClusterAddress is not null,
             ClusterAnnounceEndpoint = options.ClusterAddress,
             ClusterPassword = options.Password.Length > 0 ? options.Password : null,

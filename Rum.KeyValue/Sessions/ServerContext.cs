@@ -96,6 +96,7 @@ internal sealed class ServerContext(CommandTable table, SiloStore? silos, string
     /// <inheritdoc/>
     public void Dispose()
     {
+        Scripts.Dispose();
         HangUps.Dispose();
         Events.Dispose();
         Limit.Dispose();

@@ -36,7 +36,7 @@ public sealed class AclTests(SharedServer server, SharedSilo silo) : IClassFixtu
         Assert.StartsWith("-EXECABORT", user.Ask("EXEC"));
 
         Assert.Matches(
-            "NOPERM|not allowed from script",
+            "executing the script can't|not allowed from script",
             user.Ask(["EVAL", "return redis.call(unpack(ARGV))", "0", .. command])
         );
     }

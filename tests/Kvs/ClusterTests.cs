@@ -117,6 +117,12 @@ public sealed class ClusterTests
             Assert.Equal(Value(moved[0]), client.Ask("EVAL", get, "1", moved[0]));
             Assert.StartsWith("-MOVED", client.Ask("EVAL", get, "1", elsewhere), StringComparison.Ordinal);
             Assert.Equal(":1\n", client.Ask("EVAL", "return #ARGV", "0", elsewhere));
+            const string getOther = "return redis.call('GET', ARGV[1])";
+            Assert.Contains("non local key", client.Ask("EVAL", getOther, "0", elsewhere));
+            string otherSlot = moved.First(key => Slot(key) != Slot(moved[0]));
+            Assert.Equal(Value(otherSlot), client.Ask("EVAL", getOther, "1", moved[0], otherSlot));
+            Assert.Contains("same slot", client.Ask("EVAL", $"#!lua\n{getOther}", "1", moved[0], otherSlot));
+            Assert.Contains("no-cluster", client.Ask("EVAL", "#!lua flags=no-cluster\nreturn 1", "0"));
         }
 
         static string Value(string key) => $"${key.Length + 3}\nof {key}\n";

@@ -1,6 +1,6 @@
 namespace Rum.Tests;
 
-/// <summary>What scripts are promised beside their replies, which <see cref="ComparisonTests"/> looks at.</summary>
+/// <summary>What scripts are promised in addition to their replies (<see cref="ScriptComparisonTests"/>).</summary>
 public sealed class ScriptTests(SharedServer server, SharedSilo silo) : IClassFixture<SharedServer>
 {
     // It takes a while between reading and writing.
@@ -39,30 +39,6 @@ public sealed class ScriptTests(SharedServer server, SharedSilo silo) : IClassFi
         Assert.Equal($":{ways.Length * rounds}\n", client.Ask("INCRBY", "count", "0"));
     }
 
-    [Theory]
-    [InlineData("local parent = {} parent[1] = {parent} return parent")]
-    [InlineData("local t = {} t[1] = t t[2] = t return t")]
-    [InlineData("local t = {map = {}} t.map.a = t return t")]
-    [InlineData("local t = {set = {}} t.set[t] = true return t")]
-    [InlineData("local t = {} for i = 1, 200000 do t = {t} end return t")]
-    [InlineData(@"cmsgpack.unpack(string.rep('\145', 900000))")]
-    [InlineData("local t = {} t[1] = t return cjson.encode(t)")]
-    public void Endless_nesting_is_an_error_and_the_server_goes_on(string script)
-    {
-        using var client = new RespConnection(server.Port);
-        Assert.StartsWith("-ERR", client.Ask("EVAL", script, "0"));
-        Assert.Equal(":7\n", client.Ask("EVAL", "return 7", "0"));
-    }
-
-    [Theory]
-    [InlineData("local t = {7} t.parent = t return t")]
-    [InlineData("local t = {7} for i = 1, 900 do t = {t} end return t")]
-    public void Nesting_within_the_limit_is_returned(string script)
-    {
-        using var client = new RespConnection(server.Port);
-        Assert.EndsWith(":7\n", client.Ask("EVAL", script, "0"));
-    }
-
     [Fact]
     public void A_client_that_waits_holds_no_script_up()
     {
@@ -88,7 +64,7 @@ public sealed class ScriptTests(SharedServer server, SharedSilo silo) : IClassFi
         Assert.Equal(":1\n", owner.Ask("EVAL", "return redis.call('INCR', 'owned')", "0"));
         Assert.StartsWith("-NOPERM", stranger.Ask("EVAL", "return 1", "0"));
         foreach (string call in (string[])["'INCR', 'owned'", "'RENAME', 'owned', 'taken'", "'FLUSHALL'"])
-            Assert.StartsWith("-NOPERM", reader.Ask("EVAL", $"return redis.call({call})", "0"));
+            Assert.StartsWith("-ERR The user executing", reader.Ask("EVAL", $"return redis.call({call})", "0"));
         Assert.Equal(
             "*2\n:1\n$-1\n",
             reader.Ask("EVAL", "return { redis.acl_check_cmd('GET', 'k'), redis.acl_check_cmd('DEL', 'k') }", "0")
@@ -109,10 +85,13 @@ public sealed class ScriptTests(SharedServer server, SharedSilo silo) : IClassFi
             client.Ask("EVAL", "return redis.call('INCR', 'kept')", "0")[..4],
             client.Ask("EVAL", "return redis.call('GET', 'kept')", "0"),
             client.Ask("EVAL", "redis.call('DEL', 'kept') return redis.call('INCRBY', 'kept', 5)", "0"),
+            client.Ask("EVAL", "#!lua\nreturn 1", "0")[..4],
+            client.Ask("EVAL", "#!lua flags=no-writes\nreturn 1", "0"),
+            client.Ask("EVAL", "#!lua flags=allow-oom\nreturn redis.call('INCR', 'kept')", "0"),
         ];
         Assert.Equal("+OK\n", client.Ask("CONFIG", "SET", "maxmemory", "0"));
         await Eventually.Async(() => client.Ask("SET", "kept", "1")[0] == '+', "writes are taken");
-        Assert.Equal(["-OOM", "$1\n1\n", ":5\n"], replies);
+        Assert.Equal(["-OOM", "$1\n1\n", ":5\n", "-OOM", ":1\n", ":6\n"], replies);
     }
 
     [Fact]

@@ -1,4 +1,5 @@
 using System.Runtime.CompilerServices;
+using Rum.Collections;
 
 namespace Rum.Client.Tests;
 
@@ -132,21 +133,31 @@ public sealed class DictionaryTests(Silo silo)
     public async Task A_lookup_fetches_one_page_and_allocates_nothing()
     {
         const int entries = 400_000,
-            lookups = 2_000;
+            lookups = 500;
         await using RumClient client = await silo.ConnectAsync();
-        await using var table = await RumDictionary<long, long>.CreateAsync(client);
+        // With a fixed seed, each run puts a key on the same page.
+        DictionaryHeader header = HashTable<long, long>.NewHeader(new(), 0);
+        await using RumSegment segment = await client.AllocateAsync(HashTable<long, long>.BytesFor(header));
+        (header with { Fields = header.Fields with { Seed = 1 } }).Write(segment);
+        var table = RumDictionary<long, long>.Open(segment);
         for (long key = 0; key < entries; key++)
             table[key] = -key;
-        long[] keys = [.. Enumerable.Range(0, lookups).Select(static i => i * 211L)];
+        long[] keys = [.. Enumerable.Range(0, lookups).Select(static i => i * 853L)];
         (bool, long)[] expected = [.. keys.Select(static key => key < entries ? (true, -key) : (false, 0))];
         Assert.Equal(expected, await table.GetManyAsync(keys));
         Assert.Equal(expected[5], await table.TryGetValueAsync(keys[5]));
         long fetched = client.GetStatistics().PagesFetched,
-            allocated = GC.GetAllocatedBytesForCurrentThread();
+            allocated = 0;
         foreach (long key in keys)
-            table.ContainsKey(key);
-        Assert.Equal(allocated, GC.GetAllocatedBytesForCurrentThread());
-        Assert.InRange(client.GetStatistics().PagesFetched - fetched, lookups / 2, lookups * 12 / 10);
+        {
+            // Which pages the cache keeps depends on timing. Without any, every lookup misses.
+            segment.DropCachedPages();
+            long before = GC.GetAllocatedBytesForCurrentThread();
+            table.ContainsKey(key + 1);
+            allocated += GC.GetAllocatedBytesForCurrentThread() - before;
+        }
+        Assert.Equal(0, allocated);
+        Assert.InRange(client.GetStatistics().PagesFetched - fetched, lookups, lookups * 12 / 10);
     }
 
     [Fact]

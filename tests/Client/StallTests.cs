@@ -7,10 +7,6 @@ public sealed class StallTests(Silo silo)
 {
     private const int StallMs = 4_000;
 
-    // A fault that holds up a collection does so until the stall ends: that, and no machine's load, is told from half a
-    // stall.
-    private const int PauseMsMax = StallMs / 2;
-
     // Over shared memory a silo that stands still is read from all the same.
     private static RumClientOptions Stalls(RumClientOptions options) =>
         options with
@@ -25,7 +21,6 @@ public sealed class StallTests(Silo silo)
         await using RumClient client = await silo.ConnectAsync(Stalls);
         await using RumSegment segment = await FilledAsync(client);
         List<Task> waiting = [];
-        double longest = 0;
         int collections = 0;
         using (silo.Stall())
         {
@@ -45,9 +40,8 @@ public sealed class StallTests(Silo silo)
             blocked.Start();
             while (clock.ElapsedMilliseconds < StallMs)
             {
-                long start = Stopwatch.GetTimestamp();
+                // Only this thread ends the stall, so a collection that waited for a fault would never return.
                 GC.Collect(collections++ % 3);
-                longest = Math.Max(longest, Stopwatch.GetElapsedTime(start).TotalMilliseconds);
                 // The pool answers too: nobody blocks in it.
                 Assert.Equal(1, await Task.Run(() => 1));
                 Assert.DoesNotContain(waiting, task => task.IsFaulted);
@@ -61,7 +55,6 @@ public sealed class StallTests(Silo silo)
         await Task.WhenAll(waiting).WaitAsync(Eventually.Patience);
         Assert.False(client.SessionLost.IsCancellationRequested);
         Assert.Equal(7, segment.Read<byte>(1_000_000 - 1));
-        Assert.True(longest < PauseMsMax, $"the longest of {collections} collections took {longest:F1} ms");
     }
 
     [Fact]
@@ -96,7 +89,7 @@ public sealed class StallTests(Silo silo)
         );
     }
 
-    /// <summary>A segment four times the cache, all 7, of which the first part is absent.</summary>
+    /// <summary>A segment four times the cache, all 7, of which no page is resident.</summary>
     private static async Task<RumSegment> FilledAsync(RumClient client)
     {
         RumSegment segment = await client.AllocateAsync(16 << 20);
@@ -105,7 +98,7 @@ public sealed class StallTests(Silo silo)
         for (long at = 0; at < segment.Length; at += sevens.Length)
             await segment.WriteAsync(at, sevens);
         await segment.FlushAsync();
-        await segment.ReadAsync(8 << 20, new byte[6 << 20]);
+        await segment.RefreshAsync();
         Assert.False(segment.TryPin(0, 1, out _));
         return segment;
     }

@@ -29,9 +29,13 @@ public sealed class RumSharedMap : IDisposable
     /// <summary>Uses a map, which exists from its first operation on.</summary>
     /// <exception cref="ArgumentException">An option is invalid.</exception>
     public RumSharedMap(RumSharedMapOptions options)
+        : this(options, blocks: false) { }
+
+    /// <inheritdoc cref="MapClient(RumSharedMapOptions, bool)"/>
+    internal RumSharedMap(RumSharedMapOptions options, bool blocks)
     {
         ArgumentNullException.ThrowIfNull(options);
-        _client = new MapClient(options);
+        _client = new MapClient(options, blocks);
     }
 
     /// <summary>The entry of a key, or null. Extends a sliding expiry.</summary>

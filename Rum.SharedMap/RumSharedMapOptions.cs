@@ -21,6 +21,12 @@ public sealed class RumSharedMapOptions
     public TimeSpan Timeout { get; set; } = TimeSpan.FromSeconds(30);
 
     /// <summary>
+    /// Once every endpoint has failed and none has answered for this long, operations fail at once until one does.
+    /// Null: each operation waits for its <see cref="Timeout"/>. The default is null, and one second for the cache.
+    /// </summary>
+    public TimeSpan? ConnectTimeout { get; set; }
+
+    /// <summary>
     /// Whether a part of the map that has lost every copy of a page starts again empty, as suits a cache. By default
     /// its keys fail with <see cref="RumSharedMapError.DataLost"/>.
     /// </summary>

@@ -18,13 +18,14 @@ public static class RumSharedMapServiceCollectionExtensions
     )
     {
         services.AddOptions<RumSharedMapOptions>().Configure(options => configure?.Invoke(options));
-        services.TryAddSingleton(static provider => Open(provider, Options.Options.DefaultName));
+        services.TryAddSingleton(static provider => new RumSharedMap(OptionsOf(provider, Options.Options.DefaultName)));
         return services;
     }
 
     /// <summary>
     /// Adds an <see cref="IDistributedCache"/> that all instances of an application share. It is also an
-    /// <see cref="IBufferDistributedCache"/>. By default its map is named "cache", and discards lost data.
+    /// <see cref="IBufferDistributedCache"/>. By default its map is named "cache", discards lost data, and fails
+    /// quickly while no silo answers.
     /// </summary>
     public static IServiceCollection AddRumSharedCache(
         this IServiceCollection services,
@@ -33,16 +34,22 @@ public static class RumSharedMapServiceCollectionExtensions
     {
         services
             .AddOptions<RumSharedMapOptions>(CacheOptions)
-            .Configure(static options => (options.Name, options.DiscardLostData) = ("cache", true))
+            .Configure(static options =>
+                (options.Name, options.DiscardLostData, options.ConnectTimeout) = (
+                    "cache",
+                    true,
+                    TimeSpan.FromSeconds(1)
+                )
+            )
             .Configure(options => configure?.Invoke(options));
         services.AddSingleton<IBufferDistributedCache>(static provider => new SharedCache(
-            Open(provider, CacheOptions)
+            OptionsOf(provider, CacheOptions)
         ));
         return services.AddSingleton<IDistributedCache>(static provider =>
             provider.GetRequiredService<IBufferDistributedCache>()
         );
     }
 
-    private static RumSharedMap Open(IServiceProvider provider, string optionsName) =>
-        new(provider.GetRequiredService<IOptionsMonitor<RumSharedMapOptions>>().Get(optionsName));
+    private static RumSharedMapOptions OptionsOf(IServiceProvider provider, string optionsName) =>
+        provider.GetRequiredService<IOptionsMonitor<RumSharedMapOptions>>().Get(optionsName);
 }

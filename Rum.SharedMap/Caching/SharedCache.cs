@@ -3,34 +3,31 @@ using Microsoft.Extensions.Caching.Distributed;
 
 namespace Rum.SharedMap.Caching;
 
-/// <summary>ASP.NET Core's distributed cache on a shared map, which it owns. Any thread.</summary>
-internal sealed class SharedCache(RumSharedMap map) : IBufferDistributedCache, IDisposable
+/// <summary>ASP.NET Core's distributed cache on a shared map. Any thread.</summary>
+internal sealed class SharedCache(RumSharedMapOptions settings) : IBufferDistributedCache, IDisposable
 {
     // A cache promises no exactly-once writes, so an interrupted one is simply made again.
     private const int AttemptsMax = 3;
 
-    public byte[]? Get(string key) => GetAsync(key).GetAwaiter().GetResult();
+    private readonly RumSharedMap _map = new(settings);
 
-    public async Task<byte[]?> GetAsync(string key, CancellationToken token = default) =>
-        (await map.GetAsync(key, token).ConfigureAwait(false))?.Value;
+    // Synchronous callers may occupy the thread pool, so they have a connection that does not need it.
+    private readonly RumSharedMap _blocking = new(settings, blocks: true);
 
-    public bool TryGet(string key, IBufferWriter<byte> destination) =>
-        TryGetAsync(key, destination).AsTask().GetAwaiter().GetResult();
+    public byte[]? Get(string key) => GetAsync(_blocking, key, default).GetAwaiter().GetResult();
+
+    public Task<byte[]?> GetAsync(string key, CancellationToken token = default) => GetAsync(_map, key, token);
+
+    public bool TryGet(string key, IBufferWriter<byte> destination) => TryCopy(Get(key), destination);
 
     public async ValueTask<bool> TryGetAsync(
         string key,
         IBufferWriter<byte> destination,
         CancellationToken token = default
-    )
-    {
-        if (await map.GetAsync(key, token).ConfigureAwait(false) is not { } entry)
-            return false;
-        destination.Write(entry.Value);
-        return true;
-    }
+    ) => TryCopy((await _map.GetAsync(key, token).ConfigureAwait(false))?.Value, destination);
 
     public void Set(string key, byte[] value, DistributedCacheEntryOptions options) =>
-        SetAsync(key, value, options).GetAwaiter().GetResult();
+        Set(key, new ReadOnlySequence<byte>(value ?? throw new ArgumentNullException(nameof(value))), options);
 
     public Task SetAsync(
         string key,
@@ -40,17 +37,49 @@ internal sealed class SharedCache(RumSharedMap map) : IBufferDistributedCache, I
     )
     {
         ArgumentNullException.ThrowIfNull(value);
-        return SetAsync(key, new ReadOnlySequence<byte>(value), options, token).AsTask();
+        return SetAsync(_map, key, new ReadOnlySequence<byte>(value), options, token);
     }
 
     public void Set(string key, ReadOnlySequence<byte> value, DistributedCacheEntryOptions options) =>
-        SetAsync(key, value, options).AsTask().GetAwaiter().GetResult();
+        SetAsync(_blocking, key, value, options, default).GetAwaiter().GetResult();
 
-    public async ValueTask SetAsync(
+    public ValueTask SetAsync(
         string key,
         ReadOnlySequence<byte> value,
         DistributedCacheEntryOptions options,
         CancellationToken token = default
+    ) => new(SetAsync(_map, key, value, options, token));
+
+    public void Refresh(string key) => _blocking.RefreshAsync(key).AsTask().GetAwaiter().GetResult();
+
+    public Task RefreshAsync(string key, CancellationToken token = default) => _map.RefreshAsync(key, token).AsTask();
+
+    public void Remove(string key) => RemoveAsync(_blocking, key, default).GetAwaiter().GetResult();
+
+    public Task RemoveAsync(string key, CancellationToken token = default) => RemoveAsync(_map, key, token);
+
+    public void Dispose()
+    {
+        _map.Dispose();
+        _blocking.Dispose();
+    }
+
+    private static bool TryCopy(byte[]? value, IBufferWriter<byte> destination)
+    {
+        if (value is not null)
+            destination.Write(value);
+        return value is not null;
+    }
+
+    private static async Task<byte[]?> GetAsync(RumSharedMap map, string key, CancellationToken token) =>
+        (await map.GetAsync(key, token).ConfigureAwait(false))?.Value;
+
+    private static async Task SetAsync(
+        RumSharedMap map,
+        string key,
+        ReadOnlySequence<byte> value,
+        DistributedCacheEntryOptions options,
+        CancellationToken token
     )
     {
         ArgumentNullException.ThrowIfNull(options);
@@ -70,13 +99,7 @@ internal sealed class SharedCache(RumSharedMap map) : IBufferDistributedCache, I
         }
     }
 
-    public void Refresh(string key) => RefreshAsync(key).GetAwaiter().GetResult();
-
-    public Task RefreshAsync(string key, CancellationToken token = default) => map.RefreshAsync(key, token).AsTask();
-
-    public void Remove(string key) => RemoveAsync(key).GetAwaiter().GetResult();
-
-    public async Task RemoveAsync(string key, CancellationToken token = default)
+    private static async Task RemoveAsync(RumSharedMap map, string key, CancellationToken token)
     {
         for (int attempt = 1; ; attempt++)
         {
@@ -88,8 +111,6 @@ internal sealed class SharedCache(RumSharedMap map) : IBufferDistributedCache, I
             catch (RumSharedMapException e) when (Repeats(e, attempt)) { }
         }
     }
-
-    public void Dispose() => map.Dispose();
 
     private static bool Repeats(RumSharedMapException failure, int attempt) =>
         failure.Error == RumSharedMapError.OutcomeUnknown && attempt < AttemptsMax;

@@ -2,24 +2,36 @@ using Rum.SharedMap.Wire;
 
 namespace Rum.SharedMap.Connections;
 
-/// <summary>Keeps a connection, and repeats a request until it has an outcome or times out. Any thread.</summary>
-internal sealed class MapClient(RumSharedMapOptions options) : IDisposable
+/// <summary>Repeats a request until it has an outcome or times out. Any thread.</summary>
+internal sealed class MapClient : IDisposable
 {
     private const int PauseMsMin = 10,
         PauseMsMax = 200;
 
-    private readonly MapDialer _dialer = new(options);
-    private readonly string _map = options.Name;
-    private readonly MapFlags _flags = options.DiscardLostData ? MapFlags.DiscardsLost : MapFlags.None;
-    private readonly long _timeoutMs =
-        options.Timeout > TimeSpan.Zero && options.Timeout <= TimeSpan.FromDays(1)
-            ? (long)Math.Ceiling(options.Timeout.TotalMilliseconds)
-            : throw new ArgumentException("Timeout must be positive and at most one day.", nameof(options));
+    private readonly MapLink _link;
+    private readonly string _map;
+    private readonly MapFlags _flags;
+    private readonly int _timeoutMs;
+    private readonly bool _blocks;
 
-    private readonly Lock _lock = new();
-    private Task<MapConnection>? _connecting;
-    private volatile MapConnection? _connection;
-    private volatile bool _disposed;
+    /// <summary>If it <paramref name="blocks"/>, each call completes synchronously, without the thread pool.</summary>
+    public MapClient(RumSharedMapOptions options, bool blocks)
+    {
+        if (options.Timeout <= TimeSpan.Zero || options.Timeout > TimeSpan.FromDays(1))
+            throw new ArgumentException("Timeout must be positive and at most one day.", nameof(options));
+        if (options.ConnectTimeout < TimeSpan.Zero)
+            throw new ArgumentException("ConnectTimeout must not be negative.", nameof(options));
+        (_map, _blocks, _timeoutMs) = (options.Name, blocks, (int)Math.Ceiling(options.Timeout.TotalMilliseconds));
+        _flags = options.DiscardLostData ? MapFlags.DiscardsLost : MapFlags.None;
+        var dialer = new MapDialer(options, (socket, stream, silo) =>
+            blocks ? new BlockingConnection(stream, silo, _timeoutMs) : new AsyncConnection(socket, stream, silo)
+        );
+        _link = new MapLink(dialer, _map, options.ConnectTimeout);
+    }
+
+    /// <summary>The time that is left before a deadline in <see cref="Environment.TickCount64"/>.</summary>
+    public static TimeSpan Until(long deadlineMs) =>
+        TimeSpan.FromMilliseconds(Math.Max(0, deadlineMs - Environment.TickCount64));
 
     /// <summary>The reply is Ok, Absent or Conflict; every other outcome throws.</summary>
     public async ValueTask<MapReply> SendAsync(MapRequest request, CancellationToken cancellation)
@@ -33,13 +45,13 @@ internal sealed class MapClient(RumSharedMapOptions options) : IDisposable
             MapReply reply;
             try
             {
-                if (_connection is not { IsOpen: true, Capacity.IsCompleted: true } connection)
+                if (_link.Connection is not { IsOpen: true, Capacity.IsCompleted: true } connection)
                     connection = await AwaitConnectionAsync(deadlineMs, cancellation).ConfigureAwait(false);
                 reply = await connection.SendAsync(request, deadlineMs).WaitAsync(cancellation).ConfigureAwait(false);
             }
-            catch (Exception e) when (e is IOException or TimeoutException)
+            catch (TimeoutException)
             {
-                reply = MapReply.Failure(0, MapStatus.Unavailable, e is IOException ? e.Message : reason);
+                reply = MapReply.Failure(0, MapStatus.Unavailable, _link.Reason ?? reason);
             }
             // What was refused this time may have been applied before.
             catch (RumSharedMapException e) when (request.Flags.HasFlag(MapFlags.Repeated))
@@ -54,52 +66,31 @@ internal sealed class MapClient(RumSharedMapOptions options) : IDisposable
             if (reply.Status > MapStatus.Interrupted || Environment.TickCount64 >= deadlineMs)
                 throw Failure(request, reply.Status, reason);
             if (reply.Status != MapStatus.Deferred)
-                await Task.Delay(Random.Shared.Next(pauseMs / 2, pauseMs), cancellation).ConfigureAwait(false);
+                await PauseAsync(Random.Shared.Next(pauseMs / 2, pauseMs), cancellation).ConfigureAwait(false);
             if (Environment.TickCount64 >= deadlineMs)
                 throw Failure(request, reply.Status, reason);
         }
     }
 
-    public void Dispose()
-    {
-        lock (_lock)
-            _disposed = true;
-        _connection?.Dispose();
-    }
+    public void Dispose() => _link.Dispose();
 
     private async Task<MapConnection> AwaitConnectionAsync(long deadlineMs, CancellationToken cancellation)
     {
-        Task<MapConnection> connecting;
-        lock (_lock)
-        {
-            ObjectDisposedException.ThrowIf(_disposed, typeof(RumSharedMap));
-            if (_connecting is null || (_connecting.IsCompleted && _connection is not { IsOpen: true }))
-            {
-                // The connection outlives this caller, and must not keep its AsyncLocal values.
-                using (ExecutionContext.SuppressFlow())
-                    _connecting = Task.Run(ConnectAsync, CancellationToken.None);
-            }
-            connecting = _connecting;
-        }
+        Task<MapConnection> connecting = _link.ConnectAsync();
+        if (_blocks && Task.WaitAny([connecting], Until(deadlineMs)) < 0)
+            throw new TimeoutException();
         MapConnection connection = await connecting.WaitAsync(Until(deadlineMs), cancellation).ConfigureAwait(false);
         while (connection.Capacity is { IsCompleted: false } capacity)
             await capacity.WaitAsync(Until(deadlineMs), cancellation).ConfigureAwait(false);
         return connection;
     }
 
-    private static TimeSpan Until(long deadlineMs) =>
-        TimeSpan.FromMilliseconds(Math.Max(0, deadlineMs - Environment.TickCount64));
-
-    private async Task<MapConnection> ConnectAsync()
+    private Task PauseAsync(int ms, CancellationToken cancellation)
     {
-        MapConnection connection = await _dialer.ConnectAsync().ConfigureAwait(false);
-        lock (_lock)
-        {
-            _connection = connection;
-            if (_disposed)
-                connection.Dispose();
-        }
-        return connection;
+        if (!_blocks)
+            return Task.Delay(ms, cancellation);
+        Thread.Sleep(ms);
+        return Task.CompletedTask;
     }
 
     private RumSharedMapException Failure(in MapRequest request, MapStatus status, string reason)

@@ -9,19 +9,20 @@ using Rum.SharedMap.Wire;
 
 namespace Rum.SharedMap.Connections;
 
-/// <summary>Opens an authenticated connection to any of a map's endpoints. One call at a time.</summary>
+/// <summary>Opens an authenticated connection to any of a map's endpoints. One call at a time, which blocks.</summary>
 internal sealed class MapDialer
 {
     private const int DefaultPort = 7400 + MapLimits.PortOffset;
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(4);
+    private const int PatienceMs = 4000;
 
     private readonly DnsEndPoint[] _endpoints;
     private readonly string _map;
     private readonly string? _keyFile;
+    private readonly Func<Socket, Stream, IPEndPoint, MapConnection> _wrap;
     private IPEndPoint? _last;
 
     /// <exception cref="ArgumentException">An option is invalid.</exception>
-    public MapDialer(RumSharedMapOptions options)
+    public MapDialer(RumSharedMapOptions options, Func<Socket, Stream, IPEndPoint, MapConnection> wrap)
     {
         if (!MapLimits.IsName(options.Name ?? ""))
             throw new ArgumentException(
@@ -29,17 +30,17 @@ internal sealed class MapDialer
                     + "'-', '_' and '.'.",
                 nameof(options)
             );
-        (_map, _keyFile) = (options.Name!, options.KeyFile);
+        (_map, _keyFile, _wrap) = (options.Name!, options.KeyFile, wrap);
         _endpoints = [.. (options.Endpoints ?? "").Split(',', StringSplitOptions.TrimEntries).Select(Parse)];
     }
 
     /// <summary>Tries each address once.</summary>
     /// <exception cref="IOException">None is available now.</exception>
     /// <exception cref="RumSharedMapException">The silos that answered all refuse this client.</exception>
-    public async Task<MapConnection> ConnectAsync()
+    public MapConnection Connect()
     {
         var failures = new List<string>();
-        IPEndPoint[] addresses = await ResolveAsync(failures).ConfigureAwait(false);
+        IPEndPoint[] addresses = Resolve(failures);
         Random.Shared.Shuffle(addresses);
         RumSharedMapException? refusal = null;
         // The silo of the connection that has just failed comes last.
@@ -47,7 +48,7 @@ internal sealed class MapDialer
         {
             try
             {
-                MapConnection connection = await ConnectAsync(address).ConfigureAwait(false);
+                MapConnection connection = Connect(address);
                 _last = address;
                 return connection;
             }
@@ -57,7 +58,7 @@ internal sealed class MapDialer
             }
             catch (Exception e) when (Explain(e) is { } why)
             {
-                failures.Add($"{address}: {why}");
+                failures.Add($"{address}: {why}{PortHint(address.Port)}");
             }
         }
         throw (Exception?)refusal ?? new IOException(string.Join("; ", failures));
@@ -69,10 +70,40 @@ internal sealed class MapDialer
             SocketException { SocketErrorCode: SocketError.ConnectionRefused } =>
                 "connection refused. A silo serves maps at its port + 60 (--map), and only on the Orleans plane "
                     + "(rum cluster plane orleans)",
-            OperationCanceledException => $"no answer within {Patience.TotalSeconds} s",
-            SocketException or IOException or AuthenticationException or InvalidDataException => failure.Message,
+            SocketException { SocketErrorCode: SocketError.TimedOut }
+            or { InnerException: SocketException { SocketErrorCode: SocketError.TimedOut } } =>
+                $"no answer within {PatienceMs / 1000} s",
+            SocketException or IOException or AuthenticationException or InvalidDataException =>
+                failure.Message.TrimEnd('.'),
             _ => null,
         };
+
+    // Depending on its plane, a silo's own port refuses the connection, or accepts it and speaks another protocol.
+    private static string PortHint(int port) =>
+        port == DefaultPort || port + MapLimits.PortOffset > IPEndPoint.MaxPort
+            ? ""
+            : $". If {port} is the silo's own port, use the map's port, by default {port + MapLimits.PortOffset}";
+
+    // Socket.Connect has no timeout.
+    private static void Open(Socket socket, IPEndPoint address)
+    {
+        socket.Blocking = false;
+        try
+        {
+            socket.Connect(address);
+        }
+        catch (SocketException e) when (e.SocketErrorCode is SocketError.WouldBlock or SocketError.InProgress)
+        {
+            List<Socket> writable = [socket],
+                failed = [socket];
+            Socket.Select(null, writable, failed, TimeSpan.FromMilliseconds(PatienceMs));
+            int error = (int)socket.GetSocketOption(SocketOptionLevel.Socket, SocketOptionName.Error)!;
+            if (error != 0 || writable.Count == 0 || !socket.Connected)
+                throw new SocketException(error != 0 ? error : (int)SocketError.TimedOut);
+        }
+        socket.Blocking = true;
+        socket.ReceiveTimeout = socket.SendTimeout = PatienceMs;
+    }
 
     private static DnsEndPoint Parse(string text)
     {
@@ -91,19 +122,17 @@ internal sealed class MapDialer
             : throw new ArgumentException($"'{text}' is not a valid endpoint: use host or host:port.", "options");
     }
 
-    private async Task<IPEndPoint[]> ResolveAsync(List<string> failures)
+    private IPEndPoint[] Resolve(List<string> failures)
     {
         var addresses = new List<IPEndPoint>();
         foreach (DnsEndPoint endpoint in _endpoints)
         {
             try
             {
-                IPAddress[] found = await Dns.GetHostAddressesAsync(endpoint.Host)
-                    .WaitAsync(Patience)
-                    .ConfigureAwait(false);
+                IPAddress[] found = Dns.GetHostAddresses(endpoint.Host);
                 addresses.AddRange(found.Select(address => new IPEndPoint(address, endpoint.Port)));
             }
-            catch (Exception e) when (e is SocketException or TimeoutException or ArgumentException)
+            catch (Exception e) when (e is SocketException or ArgumentException)
             {
                 failures.Add($"{endpoint.Host}: {e.Message}");
             }
@@ -111,16 +140,15 @@ internal sealed class MapDialer
         return [.. addresses];
     }
 
-    private async Task<MapConnection> ConnectAsync(IPEndPoint address)
+    private MapConnection Connect(IPEndPoint address)
     {
         // Read each time, so that a replaced key file takes effect.
         MapKey? key = MapKey.Find(_keyFile, address);
-        using var patience = new CancellationTokenSource(Patience);
         var socket = new Socket(address.AddressFamily, SocketType.Stream, ProtocolType.Tcp) { NoDelay = true };
         SslStream? tls = null;
         try
         {
-            await socket.ConnectAsync(address, patience.Token).ConfigureAwait(false);
+            Open(socket, address);
             tls = new SslStream(new NetworkStream(socket, ownsSocket: true));
             var options = new SslClientAuthenticationOptions
             {
@@ -130,9 +158,9 @@ internal sealed class MapDialer
                 // The silo proves with the key that this certificate is its own.
                 RemoteCertificateValidationCallback = static (_, certificate, _, _) => certificate is not null,
             };
-            await tls.AuthenticateAsClientAsync(options, patience.Token).ConfigureAwait(false);
-            await ProveAsync(tls, key, address, patience.Token).ConfigureAwait(false);
-            return new MapConnection(tls, address);
+            tls.AuthenticateAsClient(options);
+            Prove(tls, key, address);
+            return _wrap(socket, tls, address);
         }
         catch
         {
@@ -142,10 +170,10 @@ internal sealed class MapDialer
         }
     }
 
-    private async Task ProveAsync(SslStream tls, MapKey? key, IPEndPoint address, CancellationToken patience)
+    private void Prove(SslStream tls, MapKey? key, IPEndPoint address)
     {
         byte[] greeting = new byte[MapHandshake.GreetingBytes];
-        await tls.ReadExactlyAsync(greeting, patience).ConfigureAwait(false);
+        tls.ReadExactly(greeting);
         if (!greeting.AsSpan().StartsWith(MapHandshake.Magic))
             throw new IOException("it is not a map endpoint of this version of RUM");
         byte[] hello = MapHandshake.Begin(MapHandshake.HelloBytes);
@@ -153,13 +181,9 @@ internal sealed class MapDialer
         Encoding.ASCII.GetBytes(_map, hello.AsSpan(MapHandshake.NameAt));
         (byte[] own, byte[] expected) = MapHandshake.Proofs(key?.Secret, tls.RemoteCertificate!, greeting, hello);
         own.CopyTo(hello, MapHandshake.ProofAt);
-        await tls.WriteAsync(hello, patience).ConfigureAwait(false);
+        tls.Write(hello);
         // Only heartbeats can follow the verdict before the first request, and each is a write of its own.
-        ReadOnlyMemory<byte> frames = await new FrameReader(tls)
-            .ReadAsync()
-            .AsTask()
-            .WaitAsync(patience)
-            .ConfigureAwait(false);
+        ReadOnlyMemory<byte> frames = new FrameReader(tls).Read();
         MapReply verdict = MapReply.Take(ref frames);
         if (verdict.Status == MapStatus.Unavailable)
             throw new IOException(verdict.Reason);

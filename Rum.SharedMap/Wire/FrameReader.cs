@@ -20,21 +20,44 @@ internal sealed class FrameReader(Stream stream)
     /// <exception cref="InvalidDataException">A length is out of range.</exception>
     public async ValueTask<ReadOnlyMemory<byte>> ReadAsync()
     {
+        DropReturned();
+        while (NeedsBytes())
+            Advance(await stream.ReadAsync(_buffer.AsMemory(_filled)).ConfigureAwait(false));
+        return _buffer.AsMemory(0, _returned);
+    }
+
+    /// <inheritdoc cref="ReadAsync"/>
+    public ReadOnlyMemory<byte> Read()
+    {
+        DropReturned();
+        while (NeedsBytes())
+            Advance(stream.Read(_buffer.AsSpan(_filled)));
+        return _buffer.AsMemory(0, _returned);
+    }
+
+    private void DropReturned()
+    {
         _filled -= _returned;
         byte[] kept = _buffer.Length > BufferBytes && _filled < BufferBytes ? new byte[BufferBytes] : _buffer;
         _buffer.AsSpan(_returned, _filled).CopyTo(kept);
         _buffer = kept;
-        while ((_returned = CompleteBytes(out int nextLength)) == 0)
-        {
-            if (nextLength > _buffer.Length)
-                Array.Resize(ref _buffer, nextLength);
-            int read = await stream.ReadAsync(_buffer.AsMemory(_filled)).ConfigureAwait(false);
-            if (read == 0)
-                throw new EndOfStreamException("the peer closed the connection");
-            _filled += read;
-            Volatile.Write(ref _reads, _reads + 1);
-        }
-        return _buffer.AsMemory(0, _returned);
+    }
+
+    private bool NeedsBytes()
+    {
+        if ((_returned = CompleteBytes(out int nextLength)) > 0)
+            return false;
+        if (nextLength > _buffer.Length)
+            Array.Resize(ref _buffer, nextLength);
+        return true;
+    }
+
+    private void Advance(int read)
+    {
+        if (read == 0)
+            throw new EndOfStreamException("the peer closed the connection");
+        _filled += read;
+        Volatile.Write(ref _reads, _reads + 1);
     }
 
     private int CompleteBytes(out int nextLength)

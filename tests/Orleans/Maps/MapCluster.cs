@@ -60,10 +60,11 @@ public sealed class MapCluster : IAsyncLifetime
     }
 
     public void Configure(RumSharedMapOptions options, string tenant = "web", int? silo = null) =>
-        (options.Endpoints, options.KeyFile, options.Timeout) = (
+        (options.Endpoints, options.KeyFile, options.Timeout, options.ConnectTimeout) = (
             silo is { } one ? EndpointOf(Silos, one) : Endpoints,
             Key(tenant),
-            Eventually.Patience
+            Eventually.Patience,
+            null
         );
 
     /// <summary>Waits until any one silo may fail.</summary>

@@ -1,3 +1,6 @@
+using Microsoft.Extensions.Caching.Distributed;
+using Microsoft.Extensions.Caching.Hybrid;
+using Microsoft.Extensions.DependencyInjection;
 using Rum.FastPath.Keys;
 using Rum.Grains.Maps.Store;
 
@@ -50,6 +53,47 @@ public sealed class MapSetupTests(Client.Tests.Silo silo)
             async () =>
                 (await FailureAsync(options, RumSharedMapError.Unavailable)).Contains("rum cluster plane orleans"),
             "the error names the plane"
+        );
+    }
+
+    [Fact]
+    public async Task Given_the_port_of_a_silo_the_error_names_that_of_its_map()
+    {
+        RumSharedMapOptions options = Options;
+        (options.Endpoints, options.ConnectTimeout) = ($"{silo.Processes.Cluster.Address(0)}", TimeSpan.Zero);
+        Assert.EndsWith(Options.Endpoints.Split(':')[1], await FailureAsync(options, RumSharedMapError.Unavailable));
+    }
+
+    [Fact]
+    public async Task While_no_silo_answers_the_cache_fails_at_once_and_then_recovers()
+    {
+        using var cluster = new TestCluster(1, "--plane", "orleans");
+        IServiceCollection services = new ServiceCollection().AddLogging();
+        services
+            .AddRumSharedCache(options =>
+                (options.Endpoints, options.Timeout) = (MapCluster.EndpointOf(cluster, 0), TimeSpan.FromDays(1))
+            )
+            .AddHybridCache();
+        await using ServiceProvider provider = services.BuildServiceProvider();
+        ValueTask<int> computing = provider
+            .GetRequiredService<HybridCache>()
+            .GetOrCreateAsync("key", static _ => ValueTask.FromResult(7));
+        Assert.Equal(7, await computing.AsTask().WaitAsync(Eventually.Patience));
+        IDistributedCache cache = provider.GetRequiredService<IDistributedCache>();
+        Task<byte[]?> later = cache.GetAsync("other");
+        Assert.True(later.IsFaulted);
+        Assert.Equal(
+            RumSharedMapError.Unavailable,
+            (await Assert.ThrowsAsync<RumSharedMapException>(() => later)).Error
+        );
+        Assert.Throws<RumSharedMapException>(() => cache.Get("other"));
+
+        await cluster.StartAllAsync();
+        await Eventually.Async(
+            async () =>
+                await Record.ExceptionAsync(() => cache.GetAsync("other")) is null
+                && Record.Exception(() => cache.Get("other")) is null,
+            "the cache answers"
         );
     }
 

@@ -46,6 +46,18 @@ public sealed class SharedCacheTests(MapCluster cluster)
         );
     }
 
+    [Fact]
+    public async Task Synchronous_calls_need_no_thread_pool()
+    {
+        // A process whose pool has no free thread.
+        using var child = new Client.Tests.Child(
+            new Dictionary<string, string> { ["RUM_KEY_FILE"] = cluster.Key("web") },
+            "starved-cache",
+            cluster.Endpoints
+        );
+        Assert.True(await child.ExitAsync() == 0, child.Said);
+    }
+
     private ServiceProvider Instance(int silo)
     {
         IServiceCollection services = new ServiceCollection().AddLogging();

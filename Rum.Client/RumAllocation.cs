@@ -9,6 +9,7 @@ namespace Rum;
 public readonly record struct RumAllocation
 {
     private readonly ReadOnlyCollection<ushort>? _silos;
+    private readonly string? _name;
 
     /// <summary>
     /// The key under which it stays until it is deleted; the zero key: anonymous, freed when it is disposed or the
@@ -60,8 +61,15 @@ public readonly record struct RumAllocation
     /// </summary>
     public bool? AcrossRacks { get; init; }
 
+    /// <summary>For messages; null unless <see cref="Key"/> was made from it.</summary>
+    internal string? Name
+    {
+        get => _name is not null && SegmentKey.FromName(_name) == Key ? _name : null;
+        init => _name = value;
+    }
+
     /// <summary>A named segment; the name is hashed to its key.</summary>
-    public static RumAllocation Named(string name) => new() { Key = SegmentKey.FromName(name) };
+    public static RumAllocation Named(string name) => new() { Key = SegmentKey.FromName(name), Name = name };
 
     /// <summary>Compares all properties, and <see cref="Silos"/> by its elements.</summary>
     public bool Equals(RumAllocation other) =>

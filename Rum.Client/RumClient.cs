@@ -72,7 +72,9 @@ public sealed class RumClient : IAsyncDisposable
     {
         logger ??= NullLogger.Instance;
         return new(
-            await ClientSession.OpenAsync(options ?? new(), null, logger, cancellationToken).ConfigureAwait(false),
+            await ClientSession
+                .OpenAsync(options ?? new(), null, logger, null, cancellationToken)
+                .ConfigureAwait(false),
             logger
         );
     }
@@ -95,11 +97,11 @@ public sealed class RumClient : IAsyncDisposable
     {
         ArgumentOutOfRangeException.ThrowIfLessThan(bytes, 1);
         ArgumentOutOfRangeException.ThrowIfGreaterThan(bytes, Layout.MaxSegmentSize);
-        RumSegment segment = await CallAsync(
-                session => RumSegment.AllocateAsync(session, bytes, allocation, cancellationToken),
-                cancellationToken
-            )
-            .ConfigureAwait(false);
+        ValueTask<RumSegment> allocating = CallAsync(
+            session => RumSegment.AllocateAsync(session, bytes, allocation, cancellationToken),
+            cancellationToken
+        );
+        RumSegment segment = await NamingAsync(allocation.Name, allocating).ConfigureAwait(false);
         RumClientLog.Allocated(_logger, bytes, segment.Id.Value);
         return segment;
     }
@@ -129,7 +131,7 @@ public sealed class RumClient : IAsyncDisposable
         string name,
         RumAccess access = RumAccess.Write,
         CancellationToken cancellationToken = default
-    ) => OpenAsync(SegmentKey.FromName(name), access, cancellationToken);
+    ) => NamingAsync(name, OpenAsync(SegmentKey.FromName(name), access, cancellationToken));
 
     /// <summary>Deletes a named segment and its bytes. False: there was none.</summary>
     /// <exception cref="SegmentBusyException">A session has it open.</exception>
@@ -152,7 +154,7 @@ public sealed class RumClient : IAsyncDisposable
 
     /// <summary>Deletes the segment of a name. False: there was none.</summary>
     public ValueTask<bool> DeleteAsync(string name, CancellationToken cancellationToken = default) =>
-        DeleteAsync(SegmentKey.FromName(name), cancellationToken);
+        NamingAsync(name, DeleteAsync(SegmentKey.FromName(name), cancellationToken));
 
     /// <summary>
     /// Opens a directory of files, and creates it where it is to be written and there is none. See
@@ -225,15 +227,14 @@ public sealed class RumClient : IAsyncDisposable
 
     /// <summary>
     /// Disposes its segments (named: flushed and closed; anonymous: freed) and, as the session's last user, ends the
-    /// session. Throws what the first failing flush threw, after everything was ended.
+    /// session. Throws what the first failing flush threw, after everything was ended. A client of <c>AddRumClient</c>
+    /// waits only for the host's shutdown timeout, or 30 seconds if no host stops it.
     /// </summary>
-    public ValueTask DisposeAsync() =>
-        _disposal.RunAsync(async () =>
-        {
-            if (_keeper is not null)
-                await _keeper.StopAsync().ConfigureAwait(false);
-            await Session.CloseAsync().ConfigureAwait(false);
-        });
+    public ValueTask DisposeAsync()
+    {
+        Session.Deadline?.SetDefault();
+        return Session.AwaitAsync(_disposal.RunAsync(CloseAsync));
+    }
 
     /// <inheritdoc cref="ClientSession.ProbeAsync"/>
     internal Task<(int Serving, int Dead)> ProbeAsync()
@@ -258,6 +259,26 @@ public sealed class RumClient : IAsyncDisposable
         {
             return false;
         }
+    }
+
+    // The silos know only the key that a name is hashed to.
+    private static async ValueTask<T> NamingAsync<T>(string? name, ValueTask<T> call)
+    {
+        try
+        {
+            return await call.ConfigureAwait(false);
+        }
+        catch (RumException failure) when (name is not null)
+        {
+            throw RumErrors.Of(failure.Error, $"Segment '{name}': {failure.Message}");
+        }
+    }
+
+    private async Task CloseAsync()
+    {
+        if (_keeper is not null)
+            await _keeper.StopAsync().ConfigureAwait(false);
+        await Session.CloseAsync().ConfigureAwait(false);
     }
 
     private ValueTask<ClientSession> SessionAsync(CancellationToken cancellationToken)

@@ -29,14 +29,22 @@ public sealed partial class RumSegment
         int Allocate(out NativeSegment mapped) => Calls.Allocate(bytes, allocation, out mapped);
     }
 
-    internal static ValueTask<RumSegment> OpenAsync(
+    internal static async ValueTask<RumSegment> OpenAsync(
         ClientSession session,
         SegmentKey key,
         RumAccess access,
         CancellationToken cancellationToken
     )
     {
-        return MapAsync(session, "open", Open, key, access, cancellationToken, creates: false);
+        try
+        {
+            return await MapAsync(session, "open", Open, key, access, cancellationToken, creates: false)
+                .ConfigureAwait(false);
+        }
+        catch (SegmentNotFoundException absent)
+        {
+            throw RumErrors.Create(absent.Error, absent.Message, "'rum segment list' shows the existing keys.");
+        }
 
         int Open(out NativeSegment mapped) => Calls.Open(key, access, out mapped);
     }
@@ -83,10 +91,18 @@ public sealed partial class RumSegment
         }
     }
 
+    /// <summary>The mapping has at least this length. Only <see cref="SharedLengths"/> calls it.</summary>
+    internal void Extend(long bytes)
+    {
+        for (long now; (now = Length) < bytes; )
+            Interlocked.CompareExchange(ref _length, bytes, now);
+    }
+
     /// <summary>
-    /// Blocks while a reader maps the segment again, because its writer has made it at least this long.
+    /// Blocks while a reader maps the segment again, to see how far its writer has grown it. A mapping lasts until its
+    /// last handle is closed, so <paramref name="others"/> are reopened too.
     /// </summary>
-    internal void Reopen(long bytes)
+    internal void Reopen(ReadOnlySpan<RumSegment> others)
     {
         NativeSegment mapped = default;
         bool closed = false;
@@ -96,13 +112,16 @@ public sealed partial class RumSegment
             CheckOpen();
             _gate.Close();
             _gate.Drained.Wait();
-            _session.ControlAsync("open", CloseAndOpen, null, CancellationToken.None).AsTask().GetAwaiter().GetResult();
+            Control("close", Close);
+            if (others is [var next, .. var rest])
+                next.Reopen(rest);
+            Control("open", Open);
             if (mapped.Address != _address)
                 _nextCut = _nextCut.Make(0);
             _address = mapped.Address;
             Volatile.Write(ref _length, mapped.Length);
         }
-        catch (RumException) when (closed)
+        catch when (closed)
         {
             Abandon();
             throw;
@@ -113,15 +132,18 @@ public sealed partial class RumSegment
                 _gate = new UseGate();
             _changing.Release();
         }
-        if (Length < bytes)
-            throw RumErrors.Create(
-                RumError.SegmentBusy,
-                $"{Id} has grown, and this process has it open more than once. Dispose the other handles."
-            );
 
-        int CloseAndOpen()
+        void Control(string name, Func<int> call) =>
+            _session.ControlAsync(name, call, null, CancellationToken.None).AsTask().GetAwaiter().GetResult();
+
+        int Close()
         {
             closed = LibRum.rum_close(_address) == 0;
+            return 0;
+        }
+
+        int Open()
+        {
             int code = Calls.Open(Key, Access, out mapped);
             if (code != 0 || mapped.Id == Id.Value)
                 return code;
@@ -147,7 +169,7 @@ public sealed partial class RumSegment
             await session
                 .ControlAsync(name, () => call(out mapped), Undo, cancellationToken, source?.Enter())
                 .ConfigureAwait(false);
-            return new RumSegment(session, mapped, key, access);
+            return SharedLengths.Add(new RumSegment(session, mapped, key, access));
 
             void Undo()
             {
@@ -161,12 +183,13 @@ public sealed partial class RumSegment
     private void Abandon()
     {
         _closed = true;
+        SharedLengths.Remove(this);
         _session.Remove(this);
         if (Content is { } content)
             _ = Task.Run(() => SegmentContents.Release(this, content));
     }
 
-    private async ValueTask CloseContentAsync(ISegmentContent content)
+    private async Task CloseContentAsync(ISegmentContent content)
     {
         try
         {

@@ -80,7 +80,7 @@ public sealed partial class RumSegment : IAsyncDisposable, ISessionHandle
     /// </summary>
     /// <exception cref="OutOfRemoteMemoryException">The silos have no room for what is added; the segment is
     /// unchanged.</exception>
-    /// <exception cref="SegmentBusyException">Another <see cref="RumSegment"/> of this process has it open.</exception>
+    /// <exception cref="SegmentBusyException">It would shrink, and this process has it open twice.</exception>
     public async ValueTask ResizeAsync(long bytes, CancellationToken cancellationToken = default)
     {
         ArgumentOutOfRangeException.ThrowIfLessThan(bytes, 1);
@@ -110,7 +110,7 @@ public sealed partial class RumSegment : IAsyncDisposable, ISessionHandle
         }
         finally
         {
-            Volatile.Write(ref _length, after);
+            SharedLengths.Extend(this, after);
             _changing.Release();
         }
     }
@@ -133,7 +133,7 @@ public sealed partial class RumSegment : IAsyncDisposable, ISessionHandle
     {
         cancellationToken.ThrowIfCancellationRequested();
         if (Access == RumAccess.Read)
-            throw RumErrors.Create(RumError.ReadOnly, $"{Id} is open read-only. Open it for writing to clone it.");
+            throw RumErrors.Create(RumError.ReadOnly, $"{Id} is open read-only and cannot be cloned.");
         if (Content is { } content)
             await content.FlushAsync(cancellationToken).ConfigureAwait(false);
         CheckOpen();
@@ -149,7 +149,9 @@ public sealed partial class RumSegment : IAsyncDisposable, ISessionHandle
     /// </summary>
     /// <exception cref="RumException">The flush of a named segment failed: what was stored since the last flush may be
     /// lost.</exception>
-    public async ValueTask DisposeAsync()
+    public ValueTask DisposeAsync() => _session.AwaitAsync(((ISessionHandle)this).EndAsync());
+
+    async ValueTask ISessionHandle.EndAsync()
     {
         await _disposal.RunAsync(CloseAsync).ConfigureAwait(false);
         if (Interlocked.Exchange(ref _unreported, null) is { } failure)
@@ -169,7 +171,8 @@ public sealed partial class RumSegment : IAsyncDisposable, ISessionHandle
         try
         {
             if (Content is { } content && !_closed)
-                await CloseContentAsync(content).ConfigureAwait(false);
+                // On another thread, because a writer may hold the content's lock while a silo is away.
+                await Task.Run(() => CloseContentAsync(content)).ConfigureAwait(false);
         }
         finally
         {
@@ -184,6 +187,7 @@ public sealed partial class RumSegment : IAsyncDisposable, ISessionHandle
         _closed = true;
         _gate.Close();
         _changing.Release();
+        SharedLengths.Remove(this);
         try
         {
             await _gate.Drained.ConfigureAwait(false);

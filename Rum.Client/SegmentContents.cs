@@ -1,4 +1,5 @@
 using Rum.Core;
+using Rum.Native;
 
 namespace Rum;
 
@@ -22,7 +23,10 @@ internal interface ISegmentContent
 /// <summary>The contents that all handles of a segment in this process share. They are flushed when it exits.</summary>
 internal static class SegmentContents
 {
-    private static readonly TimeSpan ExitPatience = TimeSpan.FromSeconds(3);
+    private const int ExitWaitMs = 3_000,
+        ExitWaitsMax = 10,
+        ExitProbeMs = 1_000;
+
     private static readonly Dictionary<(object Session, SegmentId Id), Shared> All = [];
 
     static SegmentContents() => AppDomain.CurrentDomain.ProcessExit += static (_, _) => FlushAtExit();
@@ -63,8 +67,8 @@ internal static class SegmentContents
     }
 
     /// <summary>
-    /// Flushes those of a session; null: of any. Returns the sorted addresses of their segments, which need no other
-    /// flush.
+    /// Flushes those of a session; null: all named ones. Returns the sorted addresses of their segments, which need
+    /// no other flush.
     /// </summary>
     internal static async Task<nint[]> FlushAsync(object? session, CancellationToken cancellationToken)
     {
@@ -72,7 +76,9 @@ internal static class SegmentContents
         lock (All)
             contents =
             [
-                .. All.Where(it => (session ?? it.Key.Session) == it.Key.Session && it.Value.IsValueCreated)
+                .. All.Where(it =>
+                        (session is null ? it.Value.IsNamed : session == it.Key.Session) && it.Value.IsValueCreated
+                    )
                     .Select(static it => it.Value),
             ];
         await Task.WhenAll(contents.Select(FlushUnlessClosedAsync)).ConfigureAwait(false);
@@ -107,13 +113,26 @@ internal static class SegmentContents
 
     private static (object, SegmentId) KeyOf(RumSegment handle) => (handle.Session, handle.Id);
 
-    // On another thread, because a writer may hold its lock while a silo is away. Failures leave the last flush.
-    private static void FlushAtExit() =>
-        Task.WaitAny([Task.Run(static () => FlushAsync(null, CancellationToken.None))], ExitPatience);
+    // On another thread, because a writer may hold its lock while a silo is away. A long flush is waited for only
+    // while the council answers.
+    private static void FlushAtExit()
+    {
+        Task flush = Task.Run(static () => FlushAsync(null, CancellationToken.None));
+        for (int waits = 1; Task.WaitAny([flush], ExitWaitMs) < 0 && waits < ExitWaitsMax; waits++)
+            if (!NativeSession.Exists || LibRum.rum_client_probe(ExitProbeMs, out _, out _) != 0)
+                break;
+        if (!flush.IsCompletedSuccessfully)
+            Console.Error.WriteLine(
+                "rum: a dictionary could not be flushed at exit, and may open as of its last flush: "
+                    + (flush.Exception?.InnerException?.Message ?? "the silos did not answer in time.")
+            );
+    }
 
     // Only a reader's segment is ever mapped again, and that has nothing to flush.
     private sealed class Shared(RumSegment first, Func<ISegmentContent> open) : Lazy<ISegmentContent>(open)
     {
         internal nint Address { get; } = first.Address;
+
+        internal bool IsNamed { get; } = !first.Key.IsAnonymous;
     }
 }

@@ -5,6 +5,7 @@ using Orleans;
 using Orleans.Runtime;
 using Orleans.Serialization.Serializers;
 using Orleans.Storage;
+using Rum.Collections;
 
 namespace Rum;
 
@@ -35,7 +36,7 @@ internal sealed class RumGrainStorage(
     public async Task WriteStateAsync<T>(string stateName, GrainId grainId, IGrainState<T> grainState)
     {
         string key = KeyOf(stateName, grainId);
-        ReadOnlyMemory<byte> value = options.GrainStorageSerializer.Serialize(grainState.State).ToMemory();
+        ReadOnlyMemory<byte> value = Serialize(stateName, grainId, grainState.State).ToMemory();
         long expected = VersionOf(grainState.ETag);
         long? stored = await RepeatAsync(() => _map.CompareAndSwapAsync(key, expected, value)).ConfigureAwait(false);
         if (stored is not { } version)
@@ -100,6 +101,22 @@ internal sealed class RumGrainStorage(
         return Encoding.UTF8.GetByteCount(key) <= RumSharedMap.MaxKeyBytes
             ? key
             : $"#{Convert.ToHexString(SHA256.HashData(Encoding.UTF8.GetBytes(key)))}";
+    }
+
+    private BinaryData Serialize<T>(string stateName, GrainId grainId, T state)
+    {
+        IGrainStorageSerializer serializer = options.GrainStorageSerializer;
+        BinaryData bytes = serializer.Serialize(state);
+        if (
+            (options.VerifyState ?? serializer is not OrleansGrainStorageSerializer)
+            && RoundTrip.FindLoss(state, serializer.Deserialize<T>(bytes)) is { } member
+        )
+            throw new InvalidOperationException(
+                $"State {stateName} of grain {grainId} was not written, because {serializer.GetType().Name} would not "
+                    + $"restore {member}. Make it public and settable, mark it [JsonIgnore], or set "
+                    + "RumGrainStorageOptions.GrainStorageSerializer or VerifyState."
+            );
+        return bytes;
     }
 
     private void Reset<T>(IGrainState<T> grainState) =>

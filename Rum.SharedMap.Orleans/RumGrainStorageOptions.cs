@@ -10,4 +10,10 @@ public sealed class RumGrainStorageOptions : IStorageProviderSerializerOptions
 
     /// <summary>Turns state into bytes. The default is the silo's.</summary>
     public IGrainStorageSerializer GrainStorageSerializer { get; set; } = null!;
+
+    /// <summary>
+    /// Whether a write first deserializes the state again, and throws if that has lost anything, as JSON does with
+    /// private members. The default is true, except for Orleans' binary serializer, whose members are explicit.
+    /// </summary>
+    public bool? VerifyState { get; set; }
 }

@@ -36,7 +36,7 @@ internal sealed partial class FirstFormatTable<TKey, TValue>
         return header;
     }
 
-    private void WriteHeader() => _segment.Write(0, _header);
+    private void WriteHeader() => Segment.Write(0, _header);
 
     /// <summary>
     /// Never 0, which marks an empty slot. Stable across runs and machines, since segments outlive both.

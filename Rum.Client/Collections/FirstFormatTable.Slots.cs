@@ -116,9 +116,9 @@ internal sealed partial class FirstFormatTable<TKey, TValue>
     {
         int before = _header.CapacityLog2;
         // A migration that was killed has left its pages behind the table.
-        if (_segment.Length > BytesOf(before))
-            _segment.ResizeAsync(BytesOf(before)).AsTask().GetAwaiter().GetResult();
-        _segment.ResizeAsync(BytesOf(before + 1)).AsTask().GetAwaiter().GetResult();
+        if (Segment.Length > BytesOf(before))
+            Segment.ResizeAsync(BytesOf(before)).AsTask().GetAwaiter().GetResult();
+        Segment.ResizeAsync(BytesOf(before + 1)).AsTask().GetAwaiter().GetResult();
         _header.Growing = 1;
         _header.CapacityLog2 = before + 1;
         WriteHeader();
@@ -150,7 +150,7 @@ internal sealed partial class FirstFormatTable<TKey, TValue>
         for (int done = 0; done < count; done += empty.Length)
         {
             ReadOnlySpan<Slot> part = empty.AsSpan(0, Math.Min(empty.Length, count - done));
-            _segment.Write(OffsetOf(first + done), MemoryMarshal.AsBytes(part));
+            Segment.Write(OffsetOf(first + done), MemoryMarshal.AsBytes(part));
         }
     }
 
@@ -158,13 +158,13 @@ internal sealed partial class FirstFormatTable<TKey, TValue>
     {
         Span<Slot> window = buffer[..(int)Math.Min(buffer.Length, SlotsOf(_header.CapacityLog2) - at)];
         if (window.Length == 0)
-            throw new InvalidDataException($"{_segment.Id}: a probe ran past the end of the table, which is corrupt.");
+            throw new InvalidDataException($"{Segment.Id}: a probe ran past the end of the table, which is corrupt.");
         ReadSlots(at, window);
         return window;
     }
 
-    private void ReadSlots(long first, Span<Slot> to) => _segment.Read(OffsetOf(first), MemoryMarshal.AsBytes(to));
+    private void ReadSlots(long first, Span<Slot> to) => Segment.Read(OffsetOf(first), MemoryMarshal.AsBytes(to));
 
     private void WriteSlot(long at, in Slot slot) =>
-        _segment.Write(OffsetOf(at), MemoryMarshal.AsBytes(new ReadOnlySpan<Slot>(in slot)));
+        Segment.Write(OffsetOf(at), MemoryMarshal.AsBytes(new ReadOnlySpan<Slot>(in slot)));
 }

@@ -12,7 +12,7 @@ internal sealed partial class FirstFormatTable<TKey, TValue>(RumSegment segment)
 {
     private const int WindowBytes = 512;
 
-    private readonly RumSegment _segment = segment;
+    private readonly SegmentPages _pages = new(segment);
     private readonly Slot[] _window = new Slot[Math.Max(1, WindowBytes / SlotBytes)];
     private Header _header = ReadHeader(segment);
 
@@ -25,24 +25,34 @@ internal sealed partial class FirstFormatTable<TKey, TValue>(RumSegment segment)
     /// <summary>The part of the segment that it uses.</summary>
     internal long Bytes => BytesOf(_header.CapacityLog2);
 
-    public void Attach(RumSegment handle) { }
+    private RumSegment Segment => _pages.Segment;
 
-    public bool Detach(RumSegment handle) => false;
+    public void Attach(RumSegment handle)
+    {
+        lock (Lock)
+            _pages.Attach(handle);
+    }
+
+    public bool Detach(RumSegment handle)
+    {
+        lock (Lock)
+            return _pages.Detach(handle);
+    }
 
     public ValueTask FlushAsync(CancellationToken cancellationToken)
     {
         lock (Lock)
-            return _segment.FlushAsync(0, _segment.Length, cancellationToken);
+            return Segment.FlushAsync(0, Segment.Length, cancellationToken);
     }
 
     public void Refresh()
     {
         lock (Lock)
         {
-            _segment.DropCachedPages();
-            _header = ReadHeader(_segment);
-            if (Bytes > _segment.Length)
-                _segment.Reopen(Bytes);
+            Segment.DropCachedPages();
+            _header = ReadHeader(Segment);
+            if (Bytes > Segment.Length)
+                _pages.Reopen(Bytes);
         }
     }
 
@@ -81,7 +91,7 @@ internal sealed partial class FirstFormatTable<TKey, TValue>(RumSegment segment)
     {
         lock (Lock)
         {
-            _segment.DiscardAsync(HeaderBytes, Bytes - HeaderBytes).AsTask().GetAwaiter().GetResult();
+            Segment.DiscardAsync(HeaderBytes, Bytes - HeaderBytes).AsTask().GetAwaiter().GetResult();
             _header.Count = 0;
             WriteHeader();
         }

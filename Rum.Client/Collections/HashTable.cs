@@ -23,10 +23,18 @@ internal sealed class HashTable<TKey, TValue> : Table<TKey, TValue>
     {
         DictionaryHeader header = store.Header;
         (_store, _keys, _values) = (store, new(header, options), new(options.Serializer));
-        if (header.KeyType != ValueCodec<TKey>.Name || header.ValueType != ValueCodec<TValue>.Name)
+        if (
+            !ValueCodec<TKey>.Opens(header.KeyType, options.AllowRenamedTypes)
+            || !ValueCodec<TValue>.Opens(header.ValueType, options.AllowRenamedTypes)
+        )
             throw new InvalidDataException(
                 $"The dictionary in {segment.Id} maps {header.KeyType} to {header.ValueType}, not "
                     + $"{ValueCodec<TKey>.Name} to {ValueCodec<TValue>.Name}."
+                    + (
+                        ValueCodec<TKey>.Opens(header.KeyType, true) && ValueCodec<TValue>.Opens(header.ValueType, true)
+                            ? " If a type was renamed, set RumDictionaryOptions.AllowRenamedTypes."
+                            : ""
+                    )
             );
         KeyComparison comparison = header.Fields.Comparison;
         if (comparison != KeyRule<TKey>.ComparisonOf(options.Comparer))
@@ -40,6 +48,7 @@ internal sealed class HashTable<TKey, TValue> : Table<TKey, TValue>
                     }
                     + ". Open it with the same."
             );
+        KeyRule<TKey>.Require(options);
         if (
             comparison == KeyComparison.Comparer
             && !Tagged().Take(KeysChecked).All(it => TagOf(it.Entry.Key) == it.Tag)
@@ -59,6 +68,7 @@ internal sealed class HashTable<TKey, TValue> : Table<TKey, TValue>
     /// <summary>The header of a new dictionary with room for so many entries.</summary>
     internal static DictionaryHeader NewHeader(RumDictionaryOptions<TKey> options, long capacity, int firstRoot = 1)
     {
+        KeyRule<TKey>.Require(options);
         (int keyBytes, int valueBytes) = (ValueCodec<TKey>.FixedBytes, ValueCodec<TValue>.FixedBytes);
         if (keyBytes == 0 || valueBytes == 0 || keyBytes + valueBytes > SlotEntryBytesMax)
             (keyBytes, valueBytes) = (0, 0);
@@ -85,7 +95,7 @@ internal sealed class HashTable<TKey, TValue> : Table<TKey, TValue>
 
     internal override bool? TryGet(TKey key, out TValue value, ref Fetch fetch)
     {
-        ReadOnlySpan<byte> bytes = _keys.Codec.Encode(ref key);
+        ReadOnlySpan<byte> bytes = _keys.Encode(ref key);
         var finder = new Finder(this, key, bytes, Wanted.Value);
         bool? found = _store.Find(_keys.TagOf(key, bytes), ref finder, ref fetch);
         value = finder.Value;
@@ -97,9 +107,8 @@ internal sealed class HashTable<TKey, TValue> : Table<TKey, TValue>
 
     internal override bool Set(TKey key, TValue value, bool replaces)
     {
-        ReadOnlySpan<byte> keyBytes = Limited(_keys.Codec.Encode(ref key), KeyBytesMax, nameof(key)),
+        ReadOnlySpan<byte> keyBytes = Limited(_keys.Encode(ref key), KeyBytesMax, nameof(key)),
             valueBytes = Limited(_values.Encode(ref value), ValueBytesMax, nameof(value));
-        _keys.RequireStorable(key, keyBytes);
         uint tag = _keys.TagOf(key, keyBytes);
         var finder = new Finder(this, key, keyBytes, Wanted.Nothing);
         if (!replaces || _keys.IsExact || _store.Header.Fields.KeyBytes > 0)
@@ -115,7 +124,7 @@ internal sealed class HashTable<TKey, TValue> : Table<TKey, TValue>
     /// <summary>Finds the stored key that equals one.</summary>
     internal bool TryGetKey(TKey key, out TKey stored)
     {
-        ReadOnlySpan<byte> bytes = _keys.Codec.Encode(ref key);
+        ReadOnlySpan<byte> bytes = _keys.Encode(ref key);
         var finder = new Finder(this, key, bytes, Wanted.Key);
         var fetch = new Fetch(waits: true);
         bool found = _store.Find(_keys.TagOf(key, bytes), ref finder, ref fetch) == true;
@@ -125,7 +134,7 @@ internal sealed class HashTable<TKey, TValue> : Table<TKey, TValue>
 
     internal override bool Remove(TKey key)
     {
-        ReadOnlySpan<byte> bytes = _keys.Codec.Encode(ref key);
+        ReadOnlySpan<byte> bytes = _keys.Encode(ref key);
         var finder = new Finder(this, key, bytes, Wanted.Nothing);
         return _store.Remove(_keys.TagOf(key, bytes), ref finder);
     }
@@ -159,7 +168,7 @@ internal sealed class HashTable<TKey, TValue> : Table<TKey, TValue>
             );
     }
 
-    private uint TagOf(TKey key) => _keys.TagOf(key, _keys.Codec.Encode(ref key));
+    private uint TagOf(TKey key) => _keys.TagOf(key, _keys.Encode(ref key));
 
     private IEnumerable<(uint Tag, KeyValuePair<TKey, TValue> Entry)> Tagged()
     {

@@ -75,7 +75,7 @@ internal static class KeyPlan
         return Unsafe.SizeOf<T>();
     }
 
-    private static decimal WithoutTrailingZeros(decimal number)
+    internal static decimal WithoutTrailingZeros(decimal number)
     {
         while (number.Scale > 0 && decimal.Round(number, number.Scale - 1) is var shorter && shorter == number)
             number = shorter;

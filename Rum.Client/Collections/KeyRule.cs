@@ -11,11 +11,12 @@ internal sealed class KeyRule<TKey>(DictionaryHeader header, RumDictionaryOption
     private readonly byte[] _plan = header.KeyPlan;
     private readonly KeyComparison _comparison = header.Fields.Comparison;
     private readonly IEqualityComparer<TKey>? _comparer = options.Comparer;
+    private readonly RumJsonSerializer? _json = JsonOf(options);
 
     internal ValueCodec<TKey> Codec { get; } = new(options.Serializer);
 
     /// <summary>Whether equal keys have the same stored form.</summary>
-    internal bool IsExact => _comparison == KeyComparison.Default && _plan.Length == 0;
+    internal bool IsExact => _comparison == KeyComparison.Default && _plan.Length == 0 && _json is null;
 
     internal static KeyComparison ComparisonOf(IEqualityComparer<TKey>? comparer)
     {
@@ -32,11 +33,29 @@ internal sealed class KeyRule<TKey>(DictionaryHeader header, RumDictionaryOption
             : KeyComparison.Comparer;
     }
 
+    /// <summary>Throws unless equal keys can be recognized.</summary>
+    internal static void Require(RumDictionaryOptions<TKey> options)
+    {
+        if (ValueCodec<TKey>.IsSerialized && ComparisonOf(options.Comparer) == KeyComparison.Default)
+            KeyEquality.Require(typeof(TKey), JsonOf(options) is not null);
+    }
+
+    /// <summary>The stored form. Throws if a key with an equality differs from what that yields.</summary>
+    internal ReadOnlySpan<byte> Encode(ref TKey key)
+    {
+        ReadOnlySpan<byte> bytes = Codec.Encode(ref key);
+        if (ValueCodec<TKey>.FixedBytes == 0 && ValueCodec<TKey>.IsSerialized)
+            RequireStorable(key, bytes);
+        return bytes;
+    }
+
     /// <summary>The upper half of the hash, and never 0. <paramref name="bytes"/> is the key's stored form.</summary>
     internal uint TagOf(TKey key, ReadOnlySpan<byte> bytes)
     {
         if (_comparison == KeyComparison.IgnoreCase)
             bytes = MemoryMarshal.AsBytes(((string)(object)key!).ToUpperInvariant().AsSpan());
+        else if (_json is not null)
+            bytes = _json.Canonical(key);
         ulong hash =
             _comparison == KeyComparison.Comparer ? StableHash.Mix((ulong)_seed, (uint)_comparer!.GetHashCode(key!))
             : _plan.Length > 0 ? XxHash3.HashToUInt64(Canonical(ref key), _seed)
@@ -44,27 +63,34 @@ internal sealed class KeyRule<TKey>(DictionaryHeader header, RumDictionaryOption
         return Math.Max((uint)(hash >> 32), 1);
     }
 
-    /// <summary>Throws if a key with an equality of its own differs from what its stored form yields.</summary>
-    internal void RequireStorable(TKey key, ReadOnlySpan<byte> bytes)
-    {
-        if (ValueCodec<TKey>.FixedBytes > 0 || key is string || key is not IEquatable<TKey>)
-            return;
-        if (!(_comparer ?? EqualityComparer<TKey>.Default).Equals(key, Codec.Decode(bytes)))
-            throw new ArgumentException(
-                $"A key of {typeof(TKey).Name} does not equal itself after serialization, so different keys could "
-                    + "collide. Make its state public, or set RumDictionaryOptions.Serializer or Comparer.",
-                nameof(key)
-            );
-    }
-
     internal bool Matches(TKey key, ReadOnlySpan<byte> bytes, ReadOnlySpan<byte> stored)
     {
         if (IsExact)
             return bytes.SequenceEqual(stored);
         TKey other = Codec.Decode(stored);
+        if (_json is not null)
+            return bytes.SequenceEqual(stored) || _json.Canonical(key).AsSpan().SequenceEqual(_json.Canonical(other));
         return _plan.Length > 0
             ? Canonical(ref key).SequenceEqual(Canonical(ref other))
             : _comparer!.Equals(key, other);
+    }
+
+    // Null unless keys are compared by their canonical JSON.
+    private static RumJsonSerializer? JsonOf(RumDictionaryOptions<TKey> options) =>
+        ValueCodec<TKey>.IsSerialized && ComparisonOf(options.Comparer) == KeyComparison.Default
+            ? (options.Serializer ?? RumJsonSerializer.Default) as RumJsonSerializer
+            : null;
+
+    private void RequireStorable(TKey key, ReadOnlySpan<byte> bytes)
+    {
+        if (_comparison != KeyComparison.Comparer && key is not IEquatable<TKey>)
+            return;
+        if (!(_comparer ?? EqualityComparer<TKey>.Default).Equals(key, Codec.Decode(bytes)))
+            throw new ArgumentException(
+                $"A key of {typeof(TKey).Name} does not equal itself after serialization, so different keys could "
+                    + "collide. Set RumDictionaryOptions.Serializer or Comparer.",
+                nameof(key)
+            );
     }
 
     private Span<byte> Canonical(ref TKey copy)

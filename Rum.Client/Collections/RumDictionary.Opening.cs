@@ -92,7 +92,7 @@ public sealed partial class RumDictionary<TKey, TValue>
         CancellationToken cancellationToken = default
     )
     {
-        allocation = allocation with { Key = SegmentKey.FromName(name) };
+        allocation = allocation with { Key = SegmentKey.FromName(name), Name = name };
         while (true)
         {
             try

@@ -11,7 +11,7 @@ namespace Rum;
 /// </summary>
 /// <typeparam name="TKey">
 /// Unmanaged keys are compared field by field, as the default equality of a struct does; an <c>Equals</c> of one's own
-/// needs a comparer. Strings are compared ordinally, and byte arrays and other objects by their stored bytes.
+/// needs a comparer. Strings are compared ordinally, and byte arrays and other objects by their contents.
 /// </typeparam>
 /// <typeparam name="TValue">Values are copies, so changing an object does not change the dictionary.</typeparam>
 public sealed partial class RumDictionary<TKey, TValue> : IAsyncDisposable

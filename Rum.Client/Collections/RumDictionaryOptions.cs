@@ -13,4 +13,7 @@ public sealed record RumDictionaryOptions<TKey>
 
     /// <summary>For keys and values that are neither unmanaged, strings nor byte arrays. Default: JSON.</summary>
     public IRumSerializer? Serializer { get; init; }
+
+    /// <summary>Opens a dictionary whose objects were stored under other type names.</summary>
+    public bool AllowRenamedTypes { get; init; }
 }

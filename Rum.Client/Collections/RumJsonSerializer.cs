@@ -1,33 +1,82 @@
 using System.Diagnostics.CodeAnalysis;
+using System.Reflection;
 using System.Text.Json;
+using System.Text.Json.Serialization;
 using System.Text.Json.Serialization.Metadata;
+using Rum.Collections;
 
 namespace Rum;
 
-/// <summary>Serializes with System.Text.Json.</summary>
+/// <summary>Serializes with System.Text.Json, and refuses an object that would not come back as it is.</summary>
 /// <param name="options">With a type info resolver, such as the options of a <c>JsonSerializerContext</c>.</param>
 public sealed class RumJsonSerializer(JsonSerializerOptions options) : IRumSerializer
 {
     internal static RumJsonSerializer Default => field ??= new(ByReflection());
 
-    /// <inheritdoc/>
-    public byte[] Serialize<T>(T value) => JsonSerializer.SerializeToUtf8Bytes(value, InfoOf<T>());
+    private JsonSerializerOptions CanonicalOptions => field ??= CanonicalJson.Derive(options);
 
     /// <inheritdoc/>
-    public T Deserialize<T>(ReadOnlySpan<byte> bytes) => JsonSerializer.Deserialize(bytes, InfoOf<T>())!;
+    /// <exception cref="ArgumentException">Some of its state would be lost.</exception>
+    public byte[] Serialize<T>(T value)
+    {
+        byte[] json = JsonSerializer.SerializeToUtf8Bytes(value, InfoOf<T>(options));
+        return RoundTrip.FindLoss(value, Deserialize<T>(json)) is not { } member
+            ? json
+            : throw new ArgumentException(
+                $"JSON would not restore {member}. Make it serializable as its declared type, mark it [JsonIgnore], "
+                    + "or set RumDictionaryOptions.Serializer.",
+                nameof(value)
+            );
+    }
 
-    // Without their fields, all tuples would be the same.
+    /// <inheritdoc/>
+    public T Deserialize<T>(ReadOnlySpan<byte> bytes) => JsonSerializer.Deserialize(bytes, InfoOf<T>(options))!;
+
+    /// <summary>The same bytes for all keys whose members are equal.</summary>
+    internal byte[] Canonical<T>(T key) => JsonSerializer.SerializeToUtf8Bytes(key, InfoOf<T>(CanonicalOptions));
+
     [UnconditionalSuppressMessage("Trimming", "IL2026", Justification = "Reflection is off in a trimmed program.")]
     [UnconditionalSuppressMessage("AOT", "IL3050", Justification = "The same.")]
     private static JsonSerializerOptions ByReflection() =>
         JsonSerializer.IsReflectionEnabledByDefault
-            ? new() { IncludeFields = true, TypeInfoResolver = new DefaultJsonTypeInfoResolver() }
+            ? new()
+            {
+                IncludeFields = true,
+                NumberHandling = JsonNumberHandling.AllowNamedFloatingPointLiterals,
+                TypeInfoResolver = new DefaultJsonTypeInfoResolver { Modifiers = { AddPrivateState } },
+            }
             : throw new NotSupportedException(
                 "A trimmed program cannot serialize by reflection. Set RumDictionaryOptions.Serializer, for example to "
                     + "a RumJsonSerializer with the options of a JsonSerializerContext."
             );
 
-    private JsonTypeInfo<T> InfoOf<T>()
+    [RequiresUnreferencedCode("Reflects on the fields of any type.")]
+    [RequiresDynamicCode("Makes properties of any type.")]
+    private static void AddPrivateState(JsonTypeInfo type)
+    {
+        if (type.Kind != JsonTypeInfoKind.Object)
+            return;
+        foreach (FieldInfo field in RoundTrip.StateOf(type.Type))
+        {
+            string name = RoundTrip.NameOf(field);
+            JsonPropertyInfo? property = type.Properties.FirstOrDefault(it =>
+                (it.AttributeProvider as MemberInfo)?.Name == name
+            );
+            if (property is null)
+            {
+                // A constructor's parameter must match one member only, and is matched regardless of case.
+                while (type.Properties.Any(it => name.Equals(it.Name, StringComparison.OrdinalIgnoreCase)))
+                    name = $"_{name}";
+                property = type.CreateJsonPropertyInfo(field.FieldType, name);
+                property.Get = field.GetValue;
+                type.Properties.Add(property);
+            }
+            if (property.PropertyType == field.FieldType)
+                property.Set ??= field.SetValue;
+        }
+    }
+
+    private static JsonTypeInfo<T> InfoOf<T>(JsonSerializerOptions options)
     {
         options.MakeReadOnly();
         return (JsonTypeInfo<T>)options.GetTypeInfo(typeof(T));

@@ -80,12 +80,14 @@ internal static class TableOpener<TKey, TValue>
         RumDictionaryOptions<TKey> options
     )
     {
-        var table = segment.Content as FirstFormatTable<TKey, TValue> ?? new(segment);
+        var table = new FirstFormatTable<TKey, TValue>(segment);
         if (KeyRule<TKey>.ComparisonOf(options.Comparer) != KeyComparison.Default)
             throw new InvalidDataException(
                 $"RUM 0.1 stored the dictionary in {segment.Id}, so it has no comparer. MigrateAsync gives it one."
             );
-        segment.Content = table;
-        return table;
+        return SegmentContents.Share(segment, () => table) as FirstFormatTable<TKey, TValue>
+            ?? throw new InvalidDataException(
+                $"This process has the dictionary in {segment.Id} open with other types."
+            );
     }
 }

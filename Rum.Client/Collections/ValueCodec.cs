@@ -15,20 +15,27 @@ internal readonly struct ValueCodec<T>(IRumSerializer? serializer)
     private const byte Plain = 1,
         Utf16 = 2;
 
+    private const string Objects = "objects of ";
+
+    // Two names must fit the header's page beside a key plan.
+    private const int NameLengthMax = 300;
+
     /// <summary>0 unless it is unmanaged.</summary>
     internal static int FixedBytes => RuntimeHelpers.IsReferenceOrContainsReferences<T>() ? 0 : Unsafe.SizeOf<T>();
 
-    /// <summary>
-    /// What a dictionary records of the type. One's own types may be renamed, so their names are not.
-    /// </summary>
+    internal static bool IsSerialized => FixedBytes == 0 && typeof(T) != typeof(string) && typeof(T) != typeof(byte[]);
+
+    /// <summary>What a dictionary records of the type. Of a program's structs, only the size.</summary>
     internal static string Name =>
-        typeof(T) is { Namespace: nameof(System), IsGenericType: false, IsNested: false } type
-        && (FixedBytes > 0 || type == typeof(string) || type == typeof(byte[]))
-            ? type.Name
-        : FixedBytes > 0 ? $"a struct of {FixedBytes} bytes"
-        : "serialized objects";
+        IsSerialized ? Objects + string.Concat(NameOf(typeof(T)).Take(NameLengthMax))
+        : typeof(T) is { Namespace: nameof(System), IsGenericType: false, IsNested: false } type ? type.Name
+        : $"a struct of {FixedBytes} bytes";
 
     private IRumSerializer Serializer => serializer ?? RumJsonSerializer.Default;
+
+    /// <summary>Whether the type may read what was stored under a <see cref="Name"/>.</summary>
+    internal static bool Opens(string stored, bool mayBeRenamed) =>
+        stored == Name || (mayBeRenamed && IsSerialized && stored.StartsWith(Objects, StringComparison.Ordinal));
 
     internal static Span<byte> BytesOf(ref T value) =>
         MemoryMarshal.CreateSpan(ref Unsafe.As<T, byte>(ref value), Unsafe.SizeOf<T>());
@@ -50,6 +57,13 @@ internal readonly struct ValueCodec<T>(IRumSerializer? serializer)
                     ? Encoding.UTF8.GetString(bytes[1..])
                     : new string(MemoryMarshal.Cast<byte, char>(bytes[1..]))
             );
+
+    // Without namespaces, so that a type may move.
+    private static string NameOf(Type type) =>
+        type.IsArray ? $"{NameOf(type.GetElementType()!)}[]"
+        : type.IsGenericType
+            ? $"{type.Name.Split('`')[0]}<{string.Join(", ", type.GenericTypeArguments.Select(NameOf))}>"
+        : type.Name;
 
     // UTF-8 has no place for a lone surrogate.
     private static byte[] Encode(string text)

@@ -15,7 +15,8 @@ internal static partial class RumClientLog
     [LoggerMessage(
         7002,
         LogLevel.Critical,
-        "The session's lease expired. Anonymous memory was freed, and pages were unmapped."
+        "The silos ended the session, because they restarted or its lease expired. Anonymous memory is gone, and "
+            + "named segments are as last flushed."
     )]
     internal static partial void SessionLost(ILogger logger);
 
@@ -24,6 +25,9 @@ internal static partial class RumClientLog
 
     [LoggerMessage(7004, LogLevel.Warning, "Reconnected. Segments, files and collections must be opened again.")]
     internal static partial void Reconnected(ILogger logger);
+
+    [LoggerMessage(7005, LogLevel.Error, "The shutdown timed out while waiting for the silos. See 'rum status'.")]
+    internal static partial void ShutdownTimedOut(ILogger logger);
 
     [LoggerMessage(7010, LogLevel.Debug, "Allocated {Bytes} bytes as segment {Id}.")]
     internal static partial void Allocated(ILogger logger, long bytes, ulong id);

@@ -21,20 +21,24 @@ internal static class RumErrors
     }
 
     /// <summary>The exception of this thread's last failure.</summary>
-    internal static Exception LastFailure(int code, bool file = false) => Create((RumError)code, LastMessage(), file);
+    internal static Exception LastFailure(int code) =>
+        // For these two, the library's messages name C functions.
+        Create(
+            (RumError)code,
+            (RumError)code is RumError.NotInitialized or RumError.AlreadyInitialized ? "" : LastMessage()
+        );
 
     /// <summary>Throws the exception of this thread's last failure.</summary>
     [DoesNotReturn, StackTraceHidden]
-    internal static void Throw(RumError error, bool file = false) => throw Create(error, LastMessage(), file);
+    internal static void Throw(RumError error) => throw LastFailure((int)error);
 
-    /// <summary>
-    /// The exception that belongs to a code; <paramref name="cause"/> may be empty. <paramref name="file"/>: a file or
-    /// a directory was asked for, not a segment.
-    /// </summary>
-    internal static Exception Create(RumError error, string cause, bool file = false)
-    {
-        string message = Sentence(cause.Length > 0 ? cause : CauseOf(error), NextStep(error, cause, file));
-        return error switch
+    /// <summary>The exception of a code, with its default cause and next step unless they are given.</summary>
+    internal static Exception Create(RumError error, string cause, string? next = null) =>
+        Of(error, Sentence(cause.Length > 0 ? cause : CauseOf(error), next ?? NextStep(error, cause.Length > 0)));
+
+    /// <summary>The exception of a code, with a complete message.</summary>
+    internal static Exception Of(RumError error, string message) =>
+        error switch
         {
             RumError.InvalidArgument => new ArgumentException(message),
             RumError.Unavailable or RumError.Timeout or RumError.NotLeader or RumError.StaleView or RumError.Pending =>
@@ -54,16 +58,13 @@ internal static class RumErrors
             ),
             _ => new RumException(error, message),
         };
-    }
 
     private static unsafe string LastMessage() => Marshal.PtrToStringUTF8((nint)LibRum.rum_last_error()) ?? "";
 
-    private static string Sentence(string cause, string next)
-    {
-        if (next.Length == 0 || cause.Contains(next, StringComparison.Ordinal))
-            return cause;
-        return cause.EndsWith('.') ? $"{cause} {next}" : $"{cause}. {next}";
-    }
+    private static string Sentence(string cause, string next) =>
+        next.Length == 0 ? cause
+        : cause.EndsWith('.') ? $"{cause} {next}"
+        : $"{cause}. {next}";
 
     private static string CauseOf(RumError error) =>
         error switch
@@ -78,7 +79,7 @@ internal static class RumErrors
             RumError.AlreadyExists => "A segment with that key exists.",
             RumError.SegmentBusy => "Another session has the segment open for writing.",
             RumError.SessionExpired =>
-                "The session's lease expired: its anonymous memory was freed, and its pages were unmapped.",
+                "The silos restarted or the session's lease expired, so its anonymous memory is gone.",
             RumError.ShardLost => "No replica of the page is left.",
             RumError.BadPointer => "RUM did not allocate the address, or it was already freed.",
             RumError.UserfaultfdUnavailable => "userfaultfd is not permitted or too old here.",
@@ -91,21 +92,18 @@ internal static class RumErrors
             _ => "RUM failed.",
         };
 
-    // What the silos or the library said may name it already.
-    private static string NextStep(RumError error, string cause, bool file) =>
+    // Where the next step depends on the cause, whoever explains that names the step too.
+    private static string NextStep(RumError error, bool isExplained) =>
         error switch
         {
             RumError.NotInitialized => "Call RumMemory.Init() or RumClient.ConnectAsync() first.",
             RumError.AlreadyInitialized => "Use the existing session, or end it first.",
-            RumError.Unavailable when !cause.Contains("rum silo run") =>
+            RumError.Unavailable when !isExplained =>
                 "Is one running? 'rum silo run --dev' starts one here; 'rum status' shows what is missing.",
-            RumError.OutOfMemory when !cause.Contains("Free ") =>
+            RumError.OutOfMemory when !isExplained =>
                 "Free segments or add a silo; 'rum status' shows the free capacity.",
-            // Files and directories have names, which say all.
-            RumError.NotFound when !file && !cause.Contains("directory '") =>
-                "'rum segment list' shows the existing keys.",
-            RumError.AlreadyExists when !cause.Contains("open it") => "Open it, or delete it first.",
-            RumError.SegmentBusy when !cause.Contains("close") && !cause.Contains("can be opened") =>
+            RumError.AlreadyExists when !isExplained => "Open it, or delete it first.",
+            RumError.SegmentBusy when !isExplained =>
                 "Open it with RumAccess.Read, or wait until the other session closes it or its lease ends.",
             RumError.SessionExpired or RumError.Fenced =>
                 "Dispose the client and reconnect; with AddRumClient, only open the segment again.",

@@ -82,7 +82,7 @@ public sealed class RumDirectory : IAsyncDisposable, ISessionHandle
         while ((bytes = Calls.ListFiles(_handle, prefix, list)) > list.Length)
             list = new byte[bytes + ListBytes];
         if (bytes < 0)
-            RumErrors.Throw((RumError)(-bytes), file: true);
+            RumErrors.Throw((RumError)(-bytes));
         var files = new List<RumFileInfo>();
         for (ReadOnlySpan<byte> left = list.AsSpan(0, (int)bytes); left.Length > 0; )
         {
@@ -100,9 +100,11 @@ public sealed class RumDirectory : IAsyncDisposable, ISessionHandle
     }
 
     /// <summary>Stores the lengths of its files and lets others write it. Dispose its files first.</summary>
-    public ValueTask DisposeAsync() => _disposal.RunAsync(CloseAsync);
+    public ValueTask DisposeAsync() => _session.AwaitAsync(_disposal.RunAsync(CloseAsync));
 
-    ValueTask ISessionHandle.ExpireAsync() => DisposeAsync();
+    ValueTask ISessionHandle.EndAsync() => _disposal.RunAsync(CloseAsync);
+
+    ValueTask ISessionHandle.ExpireAsync() => _disposal.RunAsync(CloseAsync);
 
     internal static ValueTask<RumDirectory> OpenAsync(
         ClientSession session,
@@ -151,7 +153,7 @@ public sealed class RumDirectory : IAsyncDisposable, ISessionHandle
         Check();
         long token = LibRum.rum_client_dir_last_token(_handle);
         if (token < 0)
-            RumErrors.Throw((RumError)(-token), file: true);
+            RumErrors.Throw((RumError)(-token));
         return token;
     }
 

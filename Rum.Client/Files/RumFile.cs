@@ -31,7 +31,7 @@ public sealed class RumFile : IAsyncDisposable
             long length = LibRum.rum_file_length(_handle);
             _gate.Exit();
             if (length < 0)
-                RumErrors.Throw((RumError)(-length), file: true);
+                RumErrors.Throw((RumError)(-length));
             return length;
         }
     }
@@ -106,7 +106,7 @@ public sealed class RumFile : IAsyncDisposable
     }
 
     /// <summary>Waits for what is under way, and stores the length.</summary>
-    public ValueTask DisposeAsync() => _disposal.RunAsync(CloseAsync);
+    public ValueTask DisposeAsync() => _session.AwaitAsync(_disposal.RunAsync(CloseAsync));
 
     private async Task CloseAsync()
     {

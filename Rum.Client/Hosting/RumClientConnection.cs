@@ -1,5 +1,4 @@
 using Microsoft.Extensions.Logging;
-using Microsoft.Extensions.Logging.Abstractions;
 using Rum.Session;
 
 namespace Rum.Hosting;
@@ -7,12 +6,17 @@ namespace Rum.Hosting;
 /// <summary>
 /// The one client behind a registration: made once, by the host's start or by whoever resolves the client first.
 /// </summary>
-internal sealed class RumClientConnection(RumClientOptions options, IRumControlPlane? plane, ILogger? logger)
-    : IAsyncDisposable
+internal sealed class RumClientConnection(
+    RumClientOptions options,
+    IRumControlPlane? plane,
+    ILogger logger,
+    TimeProvider time
+) : IAsyncDisposable
 {
     private readonly Lock _gate = new();
-    private readonly ILogger _logger = logger ?? NullLogger.Instance;
     private Task<RumClient>? _connecting;
+
+    internal ShutdownDeadline Deadline { get; } = new(time, logger);
 
     /// <summary>The client, if it is connected.</summary>
     internal RumClient? Current =>
@@ -35,11 +39,11 @@ internal sealed class RumClientConnection(RumClientOptions options, IRumControlP
     private async Task<RumClient> StartAsync(CancellationToken cancellationToken)
     {
         ClientSession first = await OpenAsync(cancellationToken).ConfigureAwait(false);
-        return new RumClient(first, _logger, new SessionKeeper(first, OpenAsync, _logger));
+        return new RumClient(first, logger, new SessionKeeper(first, OpenAsync, logger));
     }
 
     private Task<ClientSession> OpenAsync(CancellationToken cancellationToken) =>
-        ClientSession.OpenAsync(options, plane, _logger, cancellationToken);
+        ClientSession.OpenAsync(options, plane, logger, Deadline, cancellationToken);
 
     /// <inheritdoc/>
     public async ValueTask DisposeAsync()

@@ -29,7 +29,7 @@ internal sealed class RumClientHealthCheck(RumClientConnection connection) : IHe
             return dead == 0
                 ? HealthCheckResult.Healthy("RUM is connected.", data)
                 : HealthCheckResult.Degraded(
-                    $"{dead} of {serving + dead} silos are marked dead; see 'rum status'.",
+                    $"{dead} of {serving + dead} silos are unresponsive; see 'rum status'.",
                     data: data
                 );
         }

@@ -4,6 +4,7 @@ using Microsoft.Extensions.DependencyInjection.Extensions;
 using Microsoft.Extensions.Diagnostics.HealthChecks;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
+using Microsoft.Extensions.Logging.Abstractions;
 using Microsoft.Extensions.Options;
 using Rum;
 using Rum.Hosting;
@@ -69,7 +70,7 @@ public static class RumClientServiceCollectionExtensions
 
     /// <summary>
     /// Adds a health check of the client (of a key). It fails unless the silos answer a heartbeat within two seconds,
-    /// and is degraded while a silo is marked dead.
+    /// and is degraded while a silo is unresponsive.
     /// </summary>
     public static IHealthChecksBuilder AddRumClient(
         this IHealthChecksBuilder builder,
@@ -100,7 +101,8 @@ public static class RumClientServiceCollectionExtensions
             new RumClientConnection(
                 provider.GetRequiredService<IOptionsMonitor<RumClientOptions>>().Get(name),
                 provider.GetService<IRumControlPlane>(),
-                provider.GetService<ILoggerFactory>()?.CreateLogger<RumClient>()
+                provider.GetService<ILoggerFactory>()?.CreateLogger<RumClient>() ?? NullLogger<RumClient>.Instance,
+                provider.GetService<TimeProvider>() ?? TimeProvider.System
             )
         );
         services.AddSingleton<IHostedService>(provider => new RumClientStarter(

@@ -210,7 +210,7 @@ internal sealed unsafe class FileCall : IValueTaskSource<int>, IValueTaskSource
     private Exception? End(int code)
     {
         // The words belong to this thread's last call: take them first.
-        Exception? failure = code == 0 ? null : RumErrors.LastFailure(code, file: true);
+        Exception? failure = code == 0 ? null : RumErrors.LastFailure(code);
         _pin.Dispose();
         _pin = default;
         _gate.Exit();

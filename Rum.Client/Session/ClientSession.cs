@@ -38,6 +38,9 @@ internal sealed class ClientSession
 
     internal RumClientOptions Options { get; }
 
+    /// <summary>Null unless a host owns it.</summary>
+    internal ShutdownDeadline? Deadline { get; private init; }
+
     internal WaitThreads Waiters => Native.Waiters;
 
     internal bool IsLost => Native.Lost.IsCancellationRequested;
@@ -57,6 +60,7 @@ internal sealed class ClientSession
         RumClientOptions options,
         IRumControlPlane? plane,
         ILogger logger,
+        ShutdownDeadline? deadline,
         CancellationToken cancellationToken
     )
     {
@@ -72,7 +76,7 @@ internal sealed class ClientSession
             connecting = OnOwnThread(() => NativeSession.Acquire(settings));
             NativeSession native = await connecting.WaitAsync(cancellationToken).ConfigureAwait(false);
             RumClientLog.Connected(logger, settings.Silos ?? settings.Machines ?? "local dev silo");
-            return new ClientSession(native, settings, logger);
+            return new ClientSession(native, settings, logger) { Deadline = deadline };
         }
         catch (OperationCanceledException)
         {
@@ -152,7 +156,7 @@ internal sealed class ClientSession
                 if (!IsEnding && _handles.Add(handle))
                     return handle;
             }
-            await handle.DisposeAsync().AsTask().ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            await handle.EndAsync().AsTask().ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             throw Unusable();
         }
         finally
@@ -197,7 +201,7 @@ internal sealed class ClientSession
     }
 
     /// <summary>Disposes its handles and releases the session. Then throws the first handle's failure.</summary>
-    internal ValueTask CloseAsync() => _disposal.RunAsync(() => EndAsync(static handle => handle.DisposeAsync()));
+    internal ValueTask CloseAsync() => _disposal.RunAsync(() => EndAsync(static handle => handle.EndAsync()));
 
     /// <summary>The same for a lost session whose handles are still in use: they throw from now on.</summary>
     internal ValueTask ExpireAsync()
@@ -205,6 +209,9 @@ internal sealed class ClientSession
         _expired = true;
         return _disposal.RunAsync(() => EndAsync(static handle => handle.ExpireAsync()));
     }
+
+    /// <summary>Waits for a disposal, but not beyond a host's shutdown.</summary>
+    internal ValueTask AwaitAsync(ValueTask disposal) => Deadline?.AwaitAsync(disposal.AsTask(), this) ?? disposal;
 
     internal Exception Unusable() =>
         _expired ? Expired("The call") : new ObjectDisposedException(typeof(RumClient).FullName);

@@ -15,6 +15,7 @@ internal static unsafe class ClientExports
     {
         try
         {
+            ClientOverrides.IsDotNet = true;
             ClientOverrides.Set(Marshal.PtrToStringUTF8((nint)name)!, Marshal.PtrToStringUTF8((nint)value));
             return 0;
         }
@@ -109,8 +110,9 @@ internal static unsafe class ClientExports
         try
         {
             RumRuntime runtime = ProcessRuntime.Current;
-            _ = runtime.Segments.At(address);
-            *segment = Describe(runtime.Segments.At(runtime.Reallocate(address, (nuint)bytes)));
+            MappedSegment mapped = runtime.Segments.At(address);
+            runtime.Segments.Resize(mapped, (nuint)bytes, openersFollow: true);
+            *segment = Describe(mapped);
             return 0;
         }
         catch (Exception failure)

@@ -1,5 +1,7 @@
 using System.Runtime.InteropServices;
+using Rum.Core;
 using Rum.Core.Council;
+using Rum.Pager.Common;
 using Rum.Pager.Session;
 
 namespace Rum.Pager.Abi;
@@ -13,10 +15,15 @@ internal static unsafe class HostingExports
         try
         {
             CouncilSession session = ProcessRuntime.Current.Council;
-            session.Probe(TimeSpan.FromMilliseconds(patienceMs));
-            IReadOnlyList<Member> silos = session.View.Members;
-            *serving = silos.Count(static silo => silo.State is MemberState.Up or MemberState.Draining);
-            *dead = silos.Count(static silo => silo.State == MemberState.Silent);
+            var patience = TimeSpan.FromMilliseconds(patienceMs);
+            session.Probe(patience);
+            // The view does not tell: a silo is marked dead only if other silos have copies of its shards.
+            CouncilAnswer answer = session.Query(new Describe { WithDetails = false }, patience);
+            MemberStatus[] silos = answer is StatusAnswer described
+                ? [.. described.Status.Members.Where(static silo => silo.Member.State != MemberState.Left)]
+                : throw new CallException(RumError.Unavailable, $"the council gave no status: {answer.Message}");
+            *dead = silos.Count(static silo => silo.Member.State == MemberState.Silent || silo.SilentMs > 0);
+            *serving = silos.Length - *dead;
             return 0;
         }
         catch (Exception failure)

@@ -10,6 +10,9 @@ internal static class ClientOverrides
 {
     private static readonly ConcurrentDictionary<string, string> Values = new();
 
+    /// <summary>Whether the program uses the .NET API, to which the names of C functions mean nothing.</summary>
+    public static bool IsDotNet { get; set; }
+
     /// <summary>Sets a setting under its environment's name; null: what the environment says.</summary>
     public static void Set(string name, string? value)
     {

@@ -47,16 +47,19 @@ internal sealed partial class CouncilSession
     }
 
     /// <inheritdoc/>
-    public CouncilAnswer Query(CouncilRequest request)
+    public CouncilAnswer Query(CouncilRequest request) => Query(request, null);
+
+    /// <summary>The same with a shorter timeout.</summary>
+    public CouncilAnswer Query(CouncilRequest request, TimeSpan? patience)
     {
-        CommandLines.Line line = _lines.Take(Session, null, out RequestId id, out bool settles)
+        CommandLines.Line line = _lines.Take(Session, patience, out RequestId id, out bool settles)
             ?? throw (_ended || _stopping ? Ended() : NoAnswer(incompatible: false));
         try
         {
             line.Client.Generation = _generation;
             if (_gateway is null)
                 line.Client.Follow(_silos);
-            return line.Ask(Session, request, Patience, _over.Token, out bool incompatible)
+            return line.Ask(Session, request, patience ?? Patience, _over.Token, out bool incompatible)
                 ?? throw NoAnswer(incompatible);
         }
         finally
@@ -225,7 +228,9 @@ internal sealed partial class CouncilSession
                     + $"new cluster, run 'rum cluster init --data DIR' with the data directory of one silo, "
                     + $"then restart that silo."
                 : $"no silo answers at {silos}. Is it running? 'rum silo run --dev' starts one on this "
-                    + $"machine; RUM_MACHINES or rum_init's argument selects others. {ProcessKeys.Hint}."
+                    + "machine; RUM_MACHINES or "
+                    + (ClientOverrides.IsDotNet ? "RumClientOptions.Silos" : "rum_init's argument")
+                    + $" selects others. {ProcessKeys.Hint}."
         );
     }
 

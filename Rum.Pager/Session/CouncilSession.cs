@@ -240,7 +240,7 @@ internal sealed partial class CouncilSession : ICouncilSession, IDisposable
         _ended
             ? new CallException(
                 RumError.SessionExpired,
-                $"the session ended: {EndedBecause} Call rum_end, then rum_init."
+                $"the session ended: {EndedBecause}" + (ClientOverrides.IsDotNet ? "" : " Call rum_end, then rum_init.")
             )
             : new CallException(RumError.NotInitialized, "rum_end was called.");
 }

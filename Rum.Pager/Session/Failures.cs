@@ -49,7 +49,7 @@ internal static class Failures
             RumError.Timeout => "the silos did not answer within the fault timeout (RUM_FAULT_TIMEOUT).",
             RumError.ShardLost => "a silo that held some of the pages is gone.",
             RumError.ReadOnly => "the segment is open read-only.",
-            RumError.OutOfMemory => "the silos are full.",
+            RumError.OutOfMemory => "the silos are full. Free memory or add a silo; see 'rum status'.",
             RumError.BadPointer => "the range is not remote memory, or not pinned as given.",
             _ => $"{error}.",
         };

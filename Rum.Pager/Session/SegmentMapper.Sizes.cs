@@ -10,7 +10,8 @@ internal sealed partial class SegmentMapper
     // A smaller segment needs nobody's consent: the council can hear of it later.
     private static readonly TimeSpan ShrinkPatience = TimeSpan.FromSeconds(1);
 
-    public nint Resize(MappedSegment segment, nuint size)
+    /// <summary>With <paramref name="openersFollow"/>, it may grow while this process has it open twice.</summary>
+    public nint Resize(MappedSegment segment, nuint size, bool openersFollow = false)
     {
         if (size == 0 || size > (ulong)segment.ReservedBytes)
         {
@@ -27,7 +28,7 @@ internal sealed partial class SegmentMapper
         try
         {
             // Whoever has it open beside would go on by the old size, and meet nothing where it was cut off.
-            if (segment.Opens > 1)
+            if (segment.Opens > 1 && !(openersFollow && (long)size > segment.Bytes))
                 throw new CallException(
                     RumError.SegmentBusy,
                     $"{segment.Segment} is open {segment.Opens} times in this process; close the other "

@@ -172,6 +172,24 @@ public sealed class ContractTests(Silo silo)
     }
 
     [Fact]
+    public async Task Errors_give_the_name_of_a_segment()
+    {
+        await using RumClient client = await silo.ConnectAsync();
+        string name = $"named {Guid.NewGuid()}";
+        RumException absent = await Assert.ThrowsAsync<SegmentNotFoundException>(async () =>
+            await client.OpenAsync(name)
+        );
+        Assert.Contains("rum segment list", absent.Message);
+        await using RumSegment segment = await client.AllocateAsync(1, RumAllocation.Named(name));
+        RumException exists = await Assert.ThrowsAsync<SegmentExistsException>(async () =>
+            await client.AllocateAsync(1, RumAllocation.Named(name))
+        );
+        RumException busy = await Assert.ThrowsAsync<SegmentBusyException>(async () => await client.DeleteAsync(name));
+        Assert.All([absent, exists, busy], it => Assert.StartsWith($"Segment '{name}': ", it.Message));
+        Assert.EndsWith("Dispose it first.", busy.Message);
+    }
+
+    [Fact]
     public async Task Resident_reads_and_lookups_allocate_nothing()
     {
         await using RumClient client = await silo.ConnectAsync();
@@ -179,6 +197,8 @@ public sealed class ContractTests(Silo silo)
         await using var table = await RumDictionary<int, int>.CreateAsync(client);
         byte[] buffer = new byte[8];
         table[1] = 1;
+        // A store ends a moment before the pager records its page as resident.
+        using RumPin pin = await segment.PinAsync(0, Page);
         long allocated = 0;
         for (int round = 0; round < 2; round++)
         {

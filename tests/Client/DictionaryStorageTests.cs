@@ -28,6 +28,17 @@ public sealed class DictionaryStorageTests(Silo silo)
     }
 
     [Fact]
+    public async Task A_reader_with_two_handles_follows_the_growth()
+    {
+        (await PassesAsync("write-ledger", _name, "once")).Dispose();
+        await Eventually.Async(IsReleased, "the writer's session ends");
+        using Child reader = Start("check-ledger", _name, "3");
+        await reader.SaysAsync("consistent as of 1.");
+        using Child writer = Start("write-ledger", _name);
+        Assert.True(await reader.ExitAsync() == 0, reader.Said);
+    }
+
+    [Fact]
     public async Task A_program_that_exits_without_a_flush_keeps_its_changes()
     {
         (await PassesAsync("write-ledger", _name, "once")).Dispose();
@@ -63,8 +74,12 @@ public sealed class DictionaryStorageTests(Silo silo)
             Assert.Equal((true, 1001, -1), (table.NeedsMigration, table.Count, table[1.0m]));
             Assert.False(table.ContainsKey(2.0m));
             Assert.True(table.Remove(1.0m));
+            await using var twin = await RumDictionary<decimal, int>.OpenAsync(client, _name);
             for (int i = 1500; i < 6000; i++)
-                Assert.True(i % 3 == 0 || table.TryAdd(i, i * 7));
+                Assert.True(i % 3 == 0 || (i % 2 == 0 ? table : twin).TryAdd(i, i * 7));
+            await Assert.ThrowsAsync<SegmentBusyException>(async () =>
+                await RumDictionary<decimal, int>.MigrateAsync(client, _name)
+            );
             await HasAllAsync(table);
         }
         Assert.Empty(await RumDictionary<decimal, int>.MigrateAsync(client, _name));

@@ -21,12 +21,23 @@ public sealed class DictionaryTests(Silo silo)
     }
 
     [Fact]
-    public async Task A_key_whose_state_the_serializer_omits_is_refused()
+    public async Task It_grows_through_either_of_two_handles()
     {
-        await using RumClient client = await silo.ConnectAsync();
-        await using var table = await RumDictionary<Hidden, int>.CreateAsync(client);
-        Assert.Contains("could collide", Assert.Throws<ArgumentException>(() => table[new() { Id = 1 }] = 1).Message);
-        Assert.Equal(0, table.Count);
+        await using RumClient client = await silo.ConnectAsync(),
+            other = await silo.ConnectAsync();
+        var first = await RumDictionary<int, int>.CreateAsync(client, 0, Fresh("twice", out string name));
+        await using var second = await RumDictionary<int, int>.OpenAsync(other, name);
+        await using RumSegment plain = await client.OpenAsync(name, RumAccess.Read);
+        long before = plain.Length;
+        for (int key = 0; key < 40_000; key++)
+        {
+            if (key == 20_000)
+                await first.DisposeAsync();
+            (key < 20_000 && key % 2 == 0 ? first : second)[key] = key;
+        }
+        Assert.Equal(Enumerable.Range(0, 40_000), second.Entries().Select(static entry => entry.Value).Order());
+        Assert.True(plain.Length > before);
+        plain.Read<byte>(plain.Length - 1);
     }
 
     [Fact]
@@ -266,11 +277,6 @@ public sealed class DictionaryTests(Silo silo)
         }
         await table.DisposeAsync();
         await client.DeleteAsync(name);
-    }
-
-    private sealed record Hidden
-    {
-        internal int Id { get; init; }
     }
 
     private readonly record struct Order(byte Kind, decimal Price, (DateTime, float) Place);

@@ -78,6 +78,7 @@ public sealed class OptionsTests(Silo silo)
         );
         Assert.Contains(nobody, e.Message);
         Assert.Contains("rum silo run --dev", e.Message);
+        Assert.DoesNotContain("rum_init", e.Message);
         File.Delete(machines);
     }
 

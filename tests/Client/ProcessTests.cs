@@ -95,6 +95,8 @@ public sealed class ProcessTests(Silo silo)
             );
         await child.SaysAsync("lost: SessionExpiredException");
         await child.SaysAsync("again");
+        Assert.Matches("refused: the session ended.*Dispose the client", child.Said);
+        Assert.DoesNotContain("rum_", child.Said);
         Assert.Equal(0, await child.ExitAsync());
     }
 

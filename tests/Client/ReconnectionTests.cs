@@ -61,6 +61,33 @@ public sealed class ReconnectionTests
     }
 
     [Fact]
+    public async Task The_health_is_degraded_while_a_silo_is_unresponsive()
+    {
+        Needs.Userfaultfd();
+        using var cluster = new TestCluster(2, "--lease-grace", "1h");
+        await cluster.StartAllAsync();
+        HostApplicationBuilder builder = Host.CreateEmptyApplicationBuilder(null);
+        builder.Services.AddRumClient($"Machines={cluster.Machines};Lease=10m").AddHealthChecks().AddRumClient();
+        using IHost host = builder.Build();
+        await host.StartAsync();
+        HealthCheckService health = host.Services.GetRequiredService<HealthCheckService>();
+        HealthReportEntry entry = default;
+        await BecomesAsync(HealthStatus.Healthy);
+        using (cluster.Silo(1).Stall())
+            await BecomesAsync(HealthStatus.Degraded);
+        Assert.StartsWith("1 of 2 silos are unresponsive", entry.Description);
+        Assert.Equal((1, 1), ((int)entry.Data["silos"], (int)entry.Data["deadSilos"]));
+        await BecomesAsync(HealthStatus.Healthy);
+        await host.StopAsync();
+
+        Task BecomesAsync(HealthStatus status) =>
+            Eventually.Async(
+                async () => (entry = (await health.CheckHealthAsync()).Entries["rum"]).Status == status,
+                $"the health is {status}"
+            );
+    }
+
+    [Fact]
     public async Task A_call_that_reveals_the_restart_succeeds_once_no_other_client_keeps_the_old_session()
     {
         Needs.Userfaultfd();

@@ -35,6 +35,8 @@ internal static class Ledger
     {
         await using RumClient client = await RumClient.ConnectAsync();
         var table = await RumDictionary<int, string>.OpenAsync(client, arguments[0], RumAccess.Read);
+        // A second handle must not keep either from following the segment's growth.
+        var second = await RumDictionary<int, string>.OpenAsync(client, arguments[0], RumAccess.Read);
         for (int round = 0, least = int.Parse(arguments[1], null); round < least; await table.RefreshAsync())
         {
             Dictionary<int, string> found;
@@ -57,7 +59,7 @@ internal static class Ledger
             int[] keys = [.. Enumerable.Range(1, KeysOf(round)).Where(key => ValueOf(key, round) is not null)];
             if (
                 found.Count != keys.Length + 1
-                || table.Count != found.Count
+                || second.Count != found.Count
                 || keys.Any(key => found.GetValueOrDefault(key) != ValueOf(key, round))
             )
                 return 1;

@@ -15,6 +15,7 @@ internal static class Scenario
         ["facade"] = Facade.Run,
         ["figures"] = Figures.Run,
         ["session-lost"] = Sessions.Lost,
+        ["host"] = Sessions.Hosted,
         ["starved-cache"] = StarvedCache.Run,
         ["busy"] = Sessions.Busy,
         ["journal"] = Journal.Write,

@@ -1,3 +1,6 @@
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Hosting;
+
 namespace Rum.Client.Child;
 
 /// <summary>Sessions that end, and segments that another session has.</summary>
@@ -25,6 +28,16 @@ internal static class Sessions
             {
                 Console.WriteLine($"lost: {e.GetType().Name}: {e.Message}");
             }
+
+            try
+            {
+                await client.AllocateAsync(1);
+                return 1;
+            }
+            catch (SessionExpiredException e)
+            {
+                Console.WriteLine($"refused: {e.Message}");
+            }
         }
 
         await using (RumClient client = await RumClient.ConnectAsync(options))
@@ -35,6 +48,28 @@ internal static class Sessions
         }
 
         return 0;
+    }
+
+    /// <summary>Changes a dictionary and waits for SIGTERM. Returns 3 if the shutdown timed out.</summary>
+    internal static async Task<int> Hosted(string[] args)
+    {
+        HostApplicationBuilder builder = Host.CreateEmptyApplicationBuilder(null);
+        builder.Services.Configure<HostOptions>(static options => options.ShutdownTimeout = TimeSpan.FromTicks(1));
+        builder.Services.AddRumClient(static options => options.Lease = TimeSpan.FromMinutes(1));
+        using IHost host = builder.Build();
+        await host.StartAsync();
+        (await RumDictionary<int, int>.OpenOrCreateAsync(host.Services.GetRequiredService<RumClient>(), args[0]))[1] =
+            2;
+        Console.WriteLine("written");
+        try
+        {
+            await host.WaitForShutdownAsync();
+            return 0;
+        }
+        catch (RumUnavailableException)
+        {
+            return 3;
+        }
     }
 
     /// <summary>Opens a segment that its parent writes.</summary>

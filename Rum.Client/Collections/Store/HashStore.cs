@@ -129,10 +129,23 @@ internal sealed class HashStore : ISegmentContent
             return _pages.Detach(handle);
     }
 
-    /// <summary>
-    /// Writers go on meanwhile, in copies. The lock keeps a flush from starting while the segment is resized.
-    /// </summary>
-    public async ValueTask FlushAsync(CancellationToken cancellationToken)
+    /// <summary>On another thread if it can be cancelled: a writer may hold the lock while a silo is away.</summary>
+    public ValueTask FlushAsync(CancellationToken cancellationToken) =>
+        new(
+            cancellationToken.CanBeCanceled
+                ? Task.Run(() => CommitAsync(cancellationToken), cancellationToken).WaitAsync(cancellationToken)
+                : CommitAsync(cancellationToken)
+        );
+
+    public void Refresh()
+    {
+        lock (Lock)
+            if (_isForeign)
+                _state = Load(_state);
+    }
+
+    // Writers go on meanwhile, in copies. The lock keeps a flush from starting while the segment is resized.
+    private async Task CommitAsync(CancellationToken cancellationToken)
     {
         await _committing.WaitAsync(cancellationToken).ConfigureAwait(false);
         try
@@ -154,13 +167,6 @@ internal sealed class HashStore : ISegmentContent
         {
             _committing.Release();
         }
-    }
-
-    public void Refresh()
-    {
-        lock (Lock)
-            if (_isForeign)
-                _state = Load(_state);
     }
 
     private (byte[]? Root, Task Flush) Seal(CancellationToken cancellationToken)
@@ -198,7 +204,7 @@ internal sealed class HashStore : ISegmentContent
             if (_isForeign)
                 segment.DropCachedPages();
             if (_isForeign && log.End > _pages.Count)
-                segment.Reopen(SegmentPages.OffsetOf(log.End));
+                _pages.Reopen(SegmentPages.OffsetOf(log.End));
             if (log.End <= _pages.Count && log.Load(_keptPages) is { } map)
                 return new(_pages, Header, log, map);
         }

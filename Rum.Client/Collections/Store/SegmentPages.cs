@@ -59,6 +59,18 @@ internal sealed class SegmentPages(RumSegment segment)
 
     internal void Stamp(int page, ulong stamp) => _segment.Write(OffsetOf(page), stamp);
 
+    /// <summary>For a reader whose writer has grown the segment to at least so many bytes.</summary>
+    internal void Reopen(long bytes)
+    {
+        _segment.Reopen([.. _handles.Where(it => it != _segment)]);
+        if (bytes > _segment.Length)
+            throw RumErrors.Create(
+                RumError.SegmentBusy,
+                $"The dictionary in {_segment.Id} has grown, and this process also has it open as a plain segment. "
+                    + "Dispose that handle."
+            );
+    }
+
     /// <summary>Grows the segment to at least so many pages. Calls of other threads fail meanwhile.</summary>
     internal void Ensure(long pages)
     {

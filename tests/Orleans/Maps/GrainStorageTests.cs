@@ -45,4 +45,48 @@ public sealed class GrainStorageTests(MapCluster cluster)
         await Assert.ThrowsAsync<InconsistentStateException>(() => storage.WriteStateAsync("items", grain, one));
         await storage.WriteStateAsync("items", grain, other);
     }
+
+    [Fact]
+    public async Task State_that_JSON_would_lose_is_refused_and_so_is_another_type()
+    {
+        HostApplicationBuilder builder = Host.CreateEmptyApplicationBuilder(null);
+        builder.UseOrleans(silo =>
+            silo.UseLocalhostClustering().AddRumGrainStorageAsDefault(options => cluster.Configure(options.Map))
+        );
+        using IHost host = builder.Build();
+        IGrainStorage storage = host.Services.GetRequiredService<IGrainStorage>();
+        var grain = GrainId.Create("account", "a");
+        GrainState<Account> account = new(new() { Owner = grain, History = { 1 } });
+        account.State!.Partner = account.State;
+        await storage.WriteStateAsync("account", grain, account);
+        account.State.Deposit(5);
+        var refused = await Assert.ThrowsAsync<InvalidOperationException>(() =>
+            storage.WriteStateAsync("account", grain, account)
+        );
+        Assert.Contains("would not restore Account.Balance", refused.Message);
+        await storage.ReadStateAsync("account", grain, account);
+        Assert.Equal([1], account.State.History);
+        Assert.NotNull(
+            await Record.ExceptionAsync(() => storage.ReadStateAsync("account", grain, new GrainState<Other>()))
+        );
+    }
+
+    private sealed class Account
+    {
+        public GrainId Owner { get; set; }
+
+        public Account? Partner { get; set; }
+
+        public int Balance { get; private set; }
+
+        public List<int> History { get; } = [];
+
+        public void Deposit(int amount)
+        {
+            Balance += amount;
+            History.Add(amount);
+        }
+    }
+
+    private sealed class Other;
 }

@@ -46,17 +46,22 @@ internal static class BitCommands
     private static string? ReadRange(byte[][] words, long bytes, bool counts, out long first, out long last)
     {
         (first, last) = (0, -1);
-        if (words.Length > 3)
+        if (words.Length > 3 || (counts && words.Length == 1))
             return ErrorTexts.Syntax;
         if (
             (words.Length > 0 && !Numbers.TryRead(words[0], out first))
             || (words.Length > 1 && !Numbers.TryRead(words[1], out last))
         )
             return ErrorTexts.NoInteger;
+        if (counts && first < 0 && last < first)
+        {
+            (first, last) = (0, -1);
+            return null;
+        }
         if (words.Length == 3 && !words[2].Is("BIT") && !words[2].Is("BYTE"))
             return ErrorTexts.Syntax;
         int unit = words.Length == 3 && words[2].Is("BIT") ? 1 : 8;
-        long units = counts && first < 0 && last < first ? 0 : bytes * 8 / unit;
+        long units = bytes * 8 / unit;
         first = unit * Math.Clamp(first < 0 ? units + first : first, 0, units);
         last = (unit * Math.Min(Math.Max(0, last < 0 ? units + last : last), units - 1)) + unit - 1;
         return null;

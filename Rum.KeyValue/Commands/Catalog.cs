@@ -1,6 +1,7 @@
 using Garnet.server;
 using Rum.KeyValue.Events;
 using Rum.KeyValue.Scripts;
+using Rum.KeyValue.Syntax;
 
 namespace Rum.KeyValue.Commands;
 
@@ -49,7 +50,10 @@ internal static class Catalog
                     .. PopCommand.All,
                     .. RandomMembers.All,
                     .. CollectionScans.All,
-                    .. RangeCommands.All,
+                    .. StringCommands.All,
+                    .. Counters.All,
+                    .. CollectionCommands.All,
+                    .. HyperLogLogCommands.All,
                     .. BitCommands.All,
                     .. DumpCommands.All,
                     .. MigrateCommand.All,
@@ -65,10 +69,15 @@ internal static class Catalog
                 NotInScripts = engines.NotInScripts || own.Immediate || own.NotInTransaction || own.Waits,
             };
         }
-        foreach ((string name, CommandCheck check) in Checks.All)
-            all[name] = all[name] with { Check = check };
+        foreach (Signature signature in Signature.All)
+        foreach (string name in signature.Names.Split(' '))
+            all[name] = all[name] with { Signature = signature };
+        foreach (string name in all.Keys.ToArray())
+            all[name] = Subcommands.AddTo(all[name]);
         return new CommandTable(all.Values.Select(static one => one with { Event = KeyEventTable.Of(one.Name) }));
     }
 
-    private static bool IsNotForScripts(RespCommandsInfo info) => info.Flags.HasFlag(RespCommandFlags.NoScript);
+    private static bool IsNotForScripts(RespCommandsInfo info) =>
+        info.Flags.HasFlag(RespCommandFlags.NoScript)
+        || (info.Flags.HasFlag(RespCommandFlags.Blocking) && !info.Name.EndsWith("MPOP", StringComparison.Ordinal));
 }

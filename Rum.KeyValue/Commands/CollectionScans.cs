@@ -27,7 +27,7 @@ internal static class CollectionScans
     {
         if (!session.MayRun(command[0], reply))
             return;
-        if (!ulong.TryParse(command[2], NumberStyles.None, CultureInfo.InvariantCulture, out ulong cursor))
+        if (!Numbers.TryReadCursor(command[2], out ulong cursor))
         {
             reply.Error("ERR invalid cursor");
             return;

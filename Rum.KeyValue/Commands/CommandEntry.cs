@@ -1,14 +1,12 @@
 using Rum.KeyValue.Events;
 using Rum.KeyValue.Protocol;
 using Rum.KeyValue.Sessions;
+using Rum.KeyValue.Syntax;
 
 namespace Rum.KeyValue.Commands;
 
 /// <summary>Carries out a command that the engine lacks or does otherwise than Redis, and writes its reply.</summary>
 internal delegate void OwnCommand(ClientSession session, CommandFrame command, ReplyWriter reply);
-
-/// <summary>Looks at a command before the engine gets it: what is wrong with it, as Redis says it, or null.</summary>
-internal delegate string? CommandCheck(CommandFrame command);
 
 /// <summary>A command that this server knows.</summary>
 /// <param name="Name">In lower case, as error messages name it.</param>
@@ -16,16 +14,32 @@ internal delegate string? CommandCheck(CommandFrame command);
 /// <param name="Own">What carries it out; null: the engine does.</param>
 /// <param name="Immediate">Whether it is carried out within MULTI, too, instead of being queued.</param>
 /// <param name="NeedsRoom">Whether it makes the store larger, so that it is refused when there is no room.</param>
-/// <param name="Check">For what the engine would take, and Redis refuses.</param>
 internal sealed record CommandEntry(
     string Name,
     int Arity,
     OwnCommand? Own = null,
     bool Immediate = false,
-    bool NeedsRoom = false,
-    CommandCheck? Check = null
+    bool NeedsRoom = false
 )
 {
+    /// <summary>What checks its arguments before it is carried out; null: nothing does.</summary>
+    public Signature? Signature { get; init; }
+
+    /// <summary>Its subcommands by their own names; null: it has none.</summary>
+    public IReadOnlyDictionary<string, CommandEntry>? Subcommands { get; init; }
+
+    /// <summary>What carries it out within MULTI, instead of <see cref="Own"/>.</summary>
+    public Planner? Planner { get; init; }
+
+    /// <summary>For which commands the <see cref="Planner"/> is meant; null: for all that need <see cref="Own"/>.</summary>
+    public Predicate<CommandFrame>? PlansIf { get; init; }
+
+    /// <summary>Whether it is one of the <see cref="Counters"/>.</summary>
+    public bool Counts { get; init; }
+
+    /// <summary>Whether <see cref="Own"/> is needed only for clients that speak RESP3.</summary>
+    public bool OnlyResp3 { get; init; }
+
     /// <summary>Whether <see cref="Own"/> is needed only while some keys are cold: in the silos, or going.</summary>
     public bool OnlyCold { get; init; }
 
@@ -36,7 +50,10 @@ internal sealed record CommandEntry(
     /// With it the engine gets the command within MULTI, instead of <see cref="Own"/>: it writes one that goes before,
     /// and whose reply the client gets.
     /// </summary>
-    public Action<CommandFrame, CommandWriter>? Before { get; init; }
+    public Action<CommandFrame, Changes>? Before { get; init; }
+
+    /// <summary>With it the engine gets the command within MULTI, too: it turns the engine's reply into the client's.</summary>
+    public Action<Reply, ReplyWriter>? After { get; init; }
 
     /// <summary>Whether it may wait for other clients, or for the silos.</summary>
     public bool Waits { get; init; }
@@ -66,15 +83,32 @@ internal sealed record CommandEntry(
     public int LastKey { get; init; }
 
     /// <summary>Whether the engine takes it just as it is.</summary>
-    public bool IsPlain { get; } = Own is null;
+    public bool IsPlain => Own is null;
+
+    /// <summary>A command of the engine whose reply is changed.</summary>
+    public static CommandEntry Amended(string name, int arity, Action<Reply, ReplyWriter> after) =>
+        new(name, arity, (session, command, reply) => after(session.Engine.Ask(command), reply)) { After = after };
 
     /// <summary>Whether the engine can't take a command of this name, which has enough strings, as it is.</summary>
-    public bool NeedsOwn(CommandFrame command, bool hasColdKeys) =>
-        !IsPlain && (hasColdKeys || !OnlyCold) && OnlyIf?.Invoke(command) != false;
+    public bool NeedsOwn(CommandFrame command, bool hasColdKeys, bool isResp3) =>
+        !IsPlain && (hasColdKeys || !OnlyCold) && (isResp3 || !OnlyResp3) && OnlyIf?.Invoke(command) != false;
 
-    /// <summary>What is wrong with a command of this name, or null.</summary>
-    public string? FaultOf(CommandFrame command) =>
-        Accepts(command.Count) ? Check?.Invoke(command) : $"ERR wrong number of arguments for '{Name}' command";
+    /// <summary>Whether its arguments are valid, and in a form that the engine takes.</summary>
+    public bool IsUsual(CommandFrame command) => Signature?.IsUsual(command) != false;
+
+    /// <summary>The error for a wrong number of strings or an unknown subcommand, which abort a transaction; or null.</summary>
+    public string? FaultOf(CommandFrame command)
+    {
+        const int NameBytesMax = 128;
+        if (!Accepts(command.Count) || (Signature is { IsArity: true } && !IsUsual(command)))
+            return ErrorTexts.WrongCount(Name);
+        if (Subcommands is null || command.Count == 1)
+            return null;
+        string word = command[1].Shown(NameBytesMax);
+        return Subcommands.TryGetValue(word, out CommandEntry? subcommand) && word.Length == command[1].Length
+            ? subcommand.FaultOf(command)
+            : $"ERR unknown subcommand '{word}'. Try {Name.ToUpperInvariant()} HELP.";
+    }
 
     /// <summary>Whether it may have so many strings.</summary>
     public bool Accepts(int count) => Arity >= 0 ? count == Arity : count >= -Arity;

@@ -21,10 +21,10 @@ internal static class DeleteCommands
         };
 
     // Adds what counts the keys that a command will delete.
-    private static void AddCount(CommandFrame command, CommandWriter to)
+    private static void AddCount(CommandFrame command, Changes changes)
     {
         byte[][] keys = [.. command.ToArrays().Skip(1).DistinctBy(Convert.ToBase64String)];
-        to.Begin(1 + keys.Length).Add("EXISTS"u8);
+        CommandWriter to = changes.Begin(1 + keys.Length).Add("EXISTS"u8);
         foreach (byte[] key in keys)
             to.Add(key);
     }
@@ -36,14 +36,10 @@ internal static class DeleteCommands
 
         // Not in the client's own session, whose watched keys a transaction would forget.
         EngineSession engine = session.Server.Engine.Borrow(session.Database);
-        CommandWriter all = engine.Question(1).Add("MULTI"u8);
-        AddCount(command, all);
-        all.Append(command.Bytes);
-        all.Begin(1).Add("EXEC"u8);
-        ReadOnlySpan<byte> replies = engine.AskAll(all.Written);
-        for (int i = 0; i < 3; i++)
-            Reply.Take(ref replies);
-        Reply result = Reply.Take(ref replies);
+        var changes = new Changes();
+        AddCount(command, changes);
+        changes.Add(command);
+        Reply result = changes.Execute(engine);
         ReadOnlySpan<byte> elements = result.IsError ? result.Bytes : result.Elements;
         reply.Raw(Reply.Take(ref elements).Bytes);
         session.Server.Engine.Return(engine, session.Database);

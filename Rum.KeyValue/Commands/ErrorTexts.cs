@@ -12,14 +12,21 @@ internal static class ErrorTexts
     public const string NoRoom = "OOM command not allowed when used memory > 'maxmemory'.";
 
     public const string Syntax = "ERR syntax error",
-        NoInteger = "ERR value is not an integer or out of range";
+        NoInteger = "ERR value is not an integer or out of range",
+        NoFloat = "ERR value is not a valid float",
+        NotFinite = "ERR increment would produce NaN or Infinity",
+        Negative = "ERR value is out of range, must be positive",
+        WrongPassword = "WRONGPASS invalid username-password pair or user is disabled.",
+        EmptyKey = "ERR empty key names are not supported by this command",
+        NoCluster = "ERR This instance has cluster support disabled",
+        WrongType = "WRONGTYPE Operation against a key holding the wrong kind of value";
 
     private const string WrongNumber = "ERR wrong number of arguments for '";
 
     private static readonly FrozenDictionary<string, string> s_texts = new Dictionary<string, string>
     {
         ["ERR value is not an integer or out of range."] = NoInteger,
-        ["ERR value is out of range, must be positive."] = "ERR value is out of range, must be positive",
+        ["ERR value is out of range, must be positive."] = Negative,
         ["ERR hash value is not an integer."] = "ERR hash value is not an integer",
         ["ERR hash value is not a float."] = "ERR hash value is not a float",
         ["ERR Protocol version is not an integer or out of range."] =
@@ -32,12 +39,13 @@ internal static class ErrorTexts
             "ERR Invalid bitfield type. Use something like i16 u8. Note that u64 is not supported but i64 is.",
         // Commands that there aren't never get to the engine: it means an option.
         ["ERR unknown command"] = Syntax,
-        ["WRONGTYPE Operation against a key holding the wrong kind of value."] =
-            "WRONGTYPE Operation against a key holding the wrong kind of value",
-        ["WRONGPASS Invalid password"] = "WRONGPASS invalid username-password pair or user is disabled.",
-        ["WRONGPASS Invalid username/password combination"] =
-            "WRONGPASS invalid username-password pair or user is disabled.",
+        ["WRONGTYPE Operation against a key holding the wrong kind of value."] = WrongType,
+        ["Invalid command specified"] = "ERR Invalid command specified",
+        ["WRONGPASS Invalid password"] = WrongPassword,
+        ["WRONGPASS Invalid username/password combination"] = WrongPassword,
     }.ToFrozenDictionary();
+
+    public static string WrongCount(string command) => $"{WrongNumber}{command}' command";
 
     /// <summary>The words for an error of the engine; the same ones where they are Redis's.</summary>
     public static string Of(ReadOnlySpan<byte> engine)

@@ -10,20 +10,39 @@ namespace Rum.KeyValue.Commands;
 /// </summary>
 internal static class GrowCommands
 {
-    private const long LengthMax = 512L << 20;
+    /// <summary>The longest string.</summary>
+    public const long LengthMax = 512L << 20;
 
     // Shorter strings lie within the log's pages, however small those are.
     private const int Large = 500_000;
+
+    private static readonly Planner s_fields = new(BitField.Plan);
 
     public static IEnumerable<CommandEntry> All =>
         [
             new("append", 3, Grow, NeedsRoom: true) { OnlyCold = true, LastKey = 1 },
             new("setrange", 4, SetRange, NeedsRoom: true) { LastKey = 1 },
-            new("setbit", 4, Grow, NeedsRoom: true) { OnlyIf = Writes, LastKey = 1 },
-            new("bitfield", -2, Grow, NeedsRoom: true) { OnlyIf = Writes, LastKey = 1 },
+            new("setbit", 4, Grow, NeedsRoom: true) { LastKey = 1 },
+            new("bitfield", -2, Fields, NeedsRoom: true)
+            {
+                OnlyIf = static command => BitField.NeedsPlan(command) || BitField.LengthFor(command) > 0,
+                Planner = s_fields,
+                PlansIf = BitField.NeedsPlan,
+                LastKey = 1,
+            },
         ];
 
-    private static bool Writes(CommandFrame command) => LengthFor(command) > 0;
+    /// <summary>Adds what appends zeros to a string of a known length, or creates it.</summary>
+    public static void AddZeros(EngineSession engine, Changes changes, ReadOnlySpan<byte> key, long has, long count) =>
+        TryAddEnd(engine, changes, key, has, new byte[count]);
+
+    private static void Fields(ClientSession session, CommandFrame command, ReplyWriter reply)
+    {
+        if (BitField.NeedsPlan(command))
+            s_fields.Run(session, command, reply);
+        else
+            Grow(session, command, reply);
+    }
 
     // Nothing, put into a key that isn't there, creates none.
     private static void SetRange(ClientSession session, CommandFrame command, ReplyWriter reply)
@@ -85,30 +104,31 @@ internal static class GrowCommands
     )
     {
         session.Server.Engine.Watch(engine, session.Database, key);
-        var all = new CommandWriter();
-        all.Begin(1).Add("MULTI"u8);
-        bool isSame = has < Large ? LengthOf(engine, key) == has : TryAddAnew(engine, all, key, has, end);
-        if (isSame && has < Large)
-            all.Begin(3).Add("APPEND"u8).Add(key).Add(end);
+        var changes = new Changes();
+        bool isSame = LengthOf(engine, key) == has && TryAddEnd(engine, changes, key, has, end);
         // Also with nothing in it: it ends the watch.
-        return engine.TryExecute(all.Begin(1).Add("EXEC"u8)) && isSame;
+        return !changes.Execute(engine).IsNull && isSame;
     }
 
-    private static bool TryAddAnew(
+    private static bool TryAddEnd(
         EngineSession engine,
-        CommandWriter to,
+        Changes changes,
         ReadOnlySpan<byte> key,
         long has,
         ReadOnlySpan<byte> end
     )
     {
-        long expires = engine.Ask(engine.Question(2).Add("PEXPIRETIME"u8).Add(key)).Integer;
-        Reply value = engine.Ask(engine.Question(2).Add("GET"u8).Add(key));
+        if (has < Large)
+        {
+            changes.Begin(3).Add("APPEND"u8).Add(key).Add(end);
+            return true;
+        }
+        long expiresMs = engine.Ask("PEXPIRETIME"u8, key).Integer;
+        Reply value = engine.Ask("GET"u8, key);
         if (value.Text.Length != has)
             return false;
-        to.Begin(3).Add("SET"u8).Add(key).Add((byte[])[.. value.Text, .. end]);
-        if (expires >= 0)
-            to.Begin(3).Add("PEXPIREAT"u8).Add(key).Add(expires);
+        changes.Begin(3).Add("SET"u8).Add(key).Add((byte[])[.. value.Text, .. end]);
+        changes.KeepExpiry(key, expiresMs);
         return true;
     }
 
@@ -122,50 +142,12 @@ internal static class GrowCommands
         return bytes > 0 || engine.Ask(engine.Question(2).Add("EXISTS"u8).Add(key)).Integer > 0 ? bytes : null;
     }
 
-    // How long its string is afterwards at least; 0 where it writes nothing, or will be refused.
+    // How long its string is afterwards at least; 0 where it writes nothing.
     private static long LengthFor(CommandFrame command)
     {
-        long length;
         if (command[0].Is("bitfield"))
-            length = LengthOfFields(command.ToArrays());
-        else if (!TryReadOffset(command[2], out long offset))
-            length = 0;
-        else if (command[0].Is("setrange"))
-            length = command[3].IsEmpty ? 0 : offset + command[3].Length;
-        else
-            length = command[3] is [(byte)'0' or (byte)'1'] ? (offset / 8) + 1 : 0;
-        return length <= LengthMax ? length : 0;
+            return BitField.LengthFor(command);
+        Numbers.TryRead(command[2], out long offset);
+        return command[0].Is("setrange") ? offset + command[3].Length : (offset / 8) + 1;
     }
-
-    private static long LengthOfFields(byte[][] words)
-    {
-        long length = 0;
-        for (int at = 2, count; at < words.Length; at += count)
-        {
-            bool writes = words[at].Is("set") || words[at].Is("incrby");
-            count =
-                writes ? 4
-                : words[at].Is("get") ? 3
-                : words[at].Is("overflow") ? 2
-                : 0;
-            if (count == 0 || at + count > words.Length)
-                return 0;
-            if (!writes)
-                continue;
-            bool inFields = words[at + 2] is [(byte)'#', ..];
-            if (
-                words[at + 1] is not [(byte)'i' or (byte)'u', .. var width]
-                || !Numbers.TryRead(width, out long bits)
-                || bits is < 1 or > 64
-                || !TryReadOffset(words[at + 2].AsSpan(inFields ? 1 : 0), out long offset)
-                || !Numbers.TryRead(words[at + 3], out _)
-            )
-                return 0;
-            length = Math.Max(length, ((inFields ? offset * bits : offset) + bits + 7) / 8);
-        }
-        return length;
-    }
-
-    private static bool TryReadOffset(ReadOnlySpan<byte> text, out long offset) =>
-        Numbers.TryRead(text, out offset) && offset is >= 0 and < 8 * LengthMax;
 }

@@ -15,10 +15,6 @@ internal static class KeyspaceCommands
             new("swapdb", 3, RefuseSwap),
             new("rename", 3, Rename) { LastKey = 2 },
             new("renamenx", 3, Rename) { LastKey = 2 },
-            new("expire", -3, Expire) { OnlyIf = HasNegativeTime },
-            new("pexpire", -3, Expire) { OnlyIf = HasNegativeTime },
-            new("expireat", -3, Expire) { OnlyIf = HasNegativeTime },
-            new("pexpireat", -3, Expire) { OnlyIf = HasNegativeTime },
         ];
 
     private static void CountKeys(ClientSession session, CommandFrame command, ReplyWriter reply)
@@ -87,12 +83,17 @@ internal static class KeyspaceCommands
             reply.Error("ERR SWAPDB is not supported: have clients SELECT the other database, or MOVE the keys");
     }
 
-    private static bool TryDatabase(ClientSession session, ReadOnlySpan<byte> text, ReplyWriter reply, out int database)
+    /// <summary>Reads the number of a database; if it is wrong, the reply says why.</summary>
+    public static bool TryDatabase(ClientSession session, ReadOnlySpan<byte> text, ReplyWriter reply, out int database)
     {
         bool isNumber = Numbers.TryRead(text, out long number);
         bool isRight = isNumber && number >= 0 && number < session.Server.Engine.DatabasesMax;
         if (!isRight)
-            reply.Error(isNumber ? "ERR DB index is out of range" : ErrorTexts.NoInteger);
+            reply.Error(
+                !isNumber ? ErrorTexts.NoInteger
+                : number == (int)number ? "ERR DB index is out of range"
+                : $"ERR value is out of range, value must between {int.MinValue} and {int.MaxValue}"
+            );
         database = isRight ? (int)number : 0;
         return isRight;
     }
@@ -114,24 +115,5 @@ internal static class KeyspaceCommands
             reply.Ok();
         else
             reply.Integer(renamed ? 1 : 0);
-    }
-
-    private static bool HasNegativeTime(CommandFrame command) => Numbers.TryRead(command[2], out long time) && time < 0;
-
-    // A time in the past deletes the key; the engine refuses negative ones.
-    private static void Expire(ClientSession session, CommandFrame command, ReplyWriter reply)
-    {
-        CommandWriter now = session.Engine.Question(command.Count);
-        int i = 0;
-        foreach (ReadOnlySpan<byte> word in command)
-            now.Add(
-                i++ switch
-                {
-                    0 => "PEXPIREAT"u8,
-                    2 => "1"u8,
-                    _ => word,
-                }
-            );
-        reply.Raw(session.Engine.Ask(now).Bytes);
     }
 }

@@ -93,6 +93,15 @@ internal static class RandomMembers
             );
             return;
         }
+        if (count == long.MinValue || (hasPairs && Math.Abs(count) > long.MaxValue / 2))
+        {
+            reply.Error(
+                count == long.MinValue
+                    ? $"ERR value is out of range, value must between {-long.MaxValue} and {long.MaxValue}"
+                    : "ERR value is out of range"
+            );
+            return;
+        }
         EngineSession engine = session.Server.Engine.Borrow(session.Database);
         string? error = Draw(engine, kind, command[1], count, out byte[][][] drawn);
         session.Server.Engine.Return(engine, session.Database);

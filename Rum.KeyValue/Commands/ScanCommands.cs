@@ -38,16 +38,20 @@ internal static class ScanCommands
     {
         if (!session.MayRun(command[0], reply))
             return;
-        if (!ulong.TryParse(command[1], NumberStyles.None, CultureInfo.InvariantCulture, out ulong cursor))
+        if (!Numbers.TryReadCursor(command[1], out ulong cursor))
         {
             reply.Error("ERR invalid cursor");
             return;
         }
         byte[][] words = command.ToArrays();
         (byte[]? pattern, byte[]? type, long count) = (null, null, CountByDefault);
-        // Checks has seen that they are these three, in pairs.
         for (int i = 2; i < words.Length; i += 2)
         {
+            if (i + 1 == words.Length || !(words[i].Is("MATCH") || words[i].Is("TYPE") || words[i].Is("COUNT")))
+            {
+                reply.Error(ErrorTexts.Syntax);
+                return;
+            }
             if (words[i].Is("MATCH"))
                 pattern = words[i + 1];
             else if (words[i].Is("TYPE"))
@@ -82,11 +86,6 @@ internal static class ScanCommands
         if (!session.MayRun(command[0], reply, command[1]))
             return;
         long most = long.MaxValue;
-        if (!session.Server.Engine.IsCluster)
-        {
-            reply.Error("ERR This instance has cluster support disabled");
-            return;
-        }
         if (
             !Numbers.TryRead(command[2], out long slot)
             || slot is < 0 or >= Slots

@@ -13,9 +13,11 @@ internal static class ServerCommands
             new("client", -2, Client),
             new("auth", -2, Authenticate),
             new("save", 1, Save) { NotInTransaction = true },
+            new("lastsave", 1),
+            new("debug", -2) { NotInTransaction = true },
             new("bgsave", -1, SaveBehind),
             new("shutdown", -1, Shutdown) { NotInTransaction = true },
-            new("lolwut", -1, static (_, _, reply) => reply.Bulk("RUM: remote memory for your programs\n")),
+            new("lolwut", -1, static (_, _, reply) => reply.Verbatim("RUM: remote memory for your programs\n")),
         ];
 
     private static void Save(ClientSession session, CommandFrame command, ReplyWriter reply)
@@ -56,7 +58,7 @@ internal static class ServerCommands
     {
         if (!session.MayRun("INFO"u8, reply, "?"u8))
             return;
-        reply.Bulk(
+        reply.Verbatim(
             new InfoText(session.Server).Write([
                 .. command.ToArrays().Skip(1).Select(static word => Encoding.UTF8.GetString(word).ToLowerInvariant()),
             ])
@@ -67,7 +69,7 @@ internal static class ServerCommands
     private static void Client(ClientSession session, CommandFrame command, ReplyWriter reply)
     {
         string what = Encoding.UTF8.GetString(command[1]).ToUpperInvariant();
-        string first = command.Count > 2 ? Encoding.UTF8.GetString(command[2]).ToUpperInvariant() : "";
+        string first = string.Join(' ', command.ToArrays().Skip(2).Select(Encoding.UTF8.GetString)).ToUpperInvariant();
         if (
             (what, first)
             is
@@ -81,18 +83,20 @@ internal static class ServerCommands
                 or
                 ("UNPAUSE", "")
                 or
-                ("PAUSE", "0")
+                ("PAUSE", "0" or "0 WRITE" or "0 ALL")
         )
             reply.Ok();
+        else if (what is "NO-EVICT" or "NO-TOUCH")
+            reply.Error(ErrorTexts.Syntax);
         else if (what == "GETREDIR")
             reply.Integer(-1);
         else
         {
             Reply answer = session.Engine.Ask(command);
             if (answer.Text.StartsWith("ERR unknown subcommand"u8))
-                reply.Error($"ERR unknown subcommand '{Encoding.UTF8.GetString(command[1])}'. Try CLIENT HELP.");
+                reply.Error($"ERR CLIENT {what} is not supported; see docs/KVS.md");
             else if (what is "LIST" or "INFO" && !answer.IsError)
-                reply.Bulk(WithNames(answer));
+                reply.Verbatim(WithNames(answer));
             else
                 reply.Raw(answer.Bytes);
         }

@@ -1,7 +1,6 @@
-using System.Buffers.Text;
-using System.Text;
 using Rum.KeyValue.Protocol;
 using Rum.KeyValue.Sessions;
+using Rum.KeyValue.Syntax;
 
 namespace Rum.KeyValue.Commands;
 
@@ -62,24 +61,15 @@ internal static class SortCommand
         Reply type = engine.Ask(engine.Question(2).Add("TYPE"u8).Add(options.Key));
         if (type.Text.SequenceEqual("none"u8))
             return true;
-        bool isSorted = type.Text.SequenceEqual("zset"u8);
+        bool isSorted = type.Text.SequenceEqual("zset"u8),
+            isSet = type.Text.SequenceEqual("set"u8);
+        // A set has no order to keep, and what is stored must not depend on chance.
+        if (isSet && !options.Sorts && options.Store is not null)
+            options.SortAsText();
         Reply all =
             type.IsError ? type
-            : type.Text.SequenceEqual("set"u8) ? engine.Ask(engine.Question(2).Add("SMEMBERS"u8).Add(options.Key))
-            : engine.Ask(
-                engine
-                    .Question(4)
-                    .Add(
-                        isSorted
-                            ? !options.Sorts && options.Descending
-                                ? "ZREVRANGE"u8
-                                : "ZRANGE"u8
-                            : "LRANGE"u8
-                    )
-                    .Add(options.Key)
-                    .Add(0)
-                    .Add(-1)
-            );
+            : isSet ? engine.Ask(engine.Question(2).Add("SMEMBERS"u8).Add(options.Key))
+            : engine.Ask(engine.Question(4).Add(isSorted ? "ZRANGE"u8 : "LRANGE"u8).Add(options.Key).Add(0).Add(-1));
         if (all.IsError)
         {
             reply.Raw(all.Bytes);
@@ -88,6 +78,8 @@ internal static class SortCommand
         ReadOnlySpan<byte> rest = all.Elements;
         while (elements.Count < all.Count)
             elements.Add(Reply.Take(ref rest).Text.ToArray());
+        if (!options.Sorts && options.Descending)
+            elements.Reverse();
         return true;
     }
 
@@ -108,10 +100,12 @@ internal static class SortCommand
             if (
                 !options.Alpha
                 && weight is not null
-                && !(Utf8Parser.TryParse(weight, out number, out int read) && read == weight.Length)
+                && !(Floats.TryReadLoosely(weight, out number, out bool isInRange) && isInRange)
             )
                 return false;
-            keys[i] = (number, weight ?? [], elements[i]);
+            // Redis compares texts only up to a zero byte, unless it stores the result.
+            int end = options.Store is null ? Array.IndexOf(weight ?? [], (byte)0) : -1;
+            keys[i] = (number, end < 0 ? weight ?? [] : weight![..end], elements[i]);
         }
         Comparison<(double Number, byte[] Text, byte[] Element)> compare = options.Alpha
             ? static (a, b) => a.Text.AsSpan().SequenceCompareTo(b.Text)

@@ -24,7 +24,10 @@ internal sealed class SortOptions
     public byte[]? Store { get; private set; }
 
     /// <summary>Whether the order is to change: a pattern without '*' leaves it.</summary>
-    public bool Sorts => By is null || By.Contains((byte)'*');
+    public bool Sorts => By is null || By.TakeWhile(static one => one != 0).Contains((byte)'*');
+
+    /// <summary>Sorts by the elements themselves, as with ALPHA.</summary>
+    public void SortAsText() => (Alpha, By) = (true, null);
 
     /// <summary>Reads them.</summary>
     public static bool TryRead(CommandFrame command, out SortOptions options, out string error)

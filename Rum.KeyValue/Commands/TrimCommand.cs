@@ -12,9 +12,7 @@ internal static class TrimCommand
     public static IEnumerable<CommandEntry> All => [new("ltrim", 4, Run) { OnlyIf = TrimsBothEnds, LastKey = 1 }];
 
     private static bool TrimsBothEnds(CommandFrame command) =>
-        Numbers.TryRead(command[2], out long start)
-        && Numbers.TryRead(command[3], out long end)
-        && ((start != 0 && end != -1) || RangeCommands.HasLarge(command, 2, 3));
+        command[2] is not [(byte)'0'] && !command[3].SequenceEqual("-1"u8);
 
     private static void Run(ClientSession session, CommandFrame command, ReplyWriter reply)
     {

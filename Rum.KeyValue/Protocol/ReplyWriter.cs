@@ -49,6 +49,15 @@ internal sealed class ReplyWriter
 
     public void Bulk(string text) => Bulk(Encoding.UTF8.GetBytes(text));
 
+    /// <summary>A text for people, which RESP3 marks as such.</summary>
+    public void Verbatim(string text)
+    {
+        byte[] bytes = Encoding.UTF8.GetBytes(IsResp3 ? $"txt:{text}" : text);
+        Header(IsResp3 ? (byte)'=' : (byte)'$', bytes.Length);
+        Raw(bytes);
+        Raw("\r\n"u8);
+    }
+
     /// <summary>A floating-point number, given as text.</summary>
     public void Score(ReadOnlySpan<byte> text)
     {

@@ -106,9 +106,11 @@ internal sealed class ScriptCaller(ServerContext server, LuaInterpreter interpre
     {
         if (entry is null)
             return ScriptErrors.Unknown;
-        if (!entry.Accepts(command.Count))
-            return ScriptErrors.WrongCount;
-        if (entry.NotInScripts)
+        if (entry.FaultOf(command) is { } fault)
+            return fault.StartsWith("ERR unknown", StringComparison.Ordinal)
+                ? ScriptErrors.Unknown
+                : ScriptErrors.WrongCount;
+        if (entry.NotInScripts && !IsHarmless(entry, command))
             return "ERR This Redis command is not allowed from script";
         // Redis counts what it would send to replicas as a write.
         if (_readsOnly && (entry.Writes || entry.Name is "publish" or "spublish" or "pfcount"))
@@ -120,8 +122,13 @@ internal sealed class ScriptCaller(ServerContext server, LuaInterpreter interpre
             return "ERR Script attempted to access keys that do not hash to the same slot";
         if (entry.Writes && !interpreter.TryBeginWrite())
             return "ERR the script is being stopped";
-        return entry.FaultOf(command);
+        return null;
     }
+
+    // HELP, and CLUSTER where it can only say that there is none.
+    private bool IsHarmless(CommandEntry entry, CommandFrame command) =>
+        entry.Subcommands is not null
+        && (command[1].Is("HELP") || (entry.Name == "cluster" && !server.Engine.IsCluster));
 
     // The engine checks that the other keys of a command have the slot of its first.
     private bool IsInSlot(CommandEntry entry, CommandFrame command)

@@ -21,6 +21,7 @@ internal sealed unsafe partial class ClientSession : IMessageConsumer
     private FrameReader _reader;
     private Transaction? _transaction;
     private bool _ended,
+        _counts,
         _waits,
         _commits;
 
@@ -80,11 +81,17 @@ internal sealed unsafe partial class ClientSession : IMessageConsumer
                     && !(publishes && entry.Event is not null)
                     && entry.Accepts(_reader.Count)
                     && !(deniesWrites && entry.NeedsRoom)
-                    && !entry.NeedsOwn(command, hasCold)
-                    && entry.Check?.Invoke(command) is null
+                    && entry.Subcommands is null
+                    && entry.IsUsual(command)
+                    && !entry.NeedsOwn(command, hasCold, IsResp3)
                     && RefusalOf(entry, command) is null
                 )
                 {
+                    if (entry.Counts != _counts)
+                    {
+                        PassBetween(reqBuffer + passed, at - passed);
+                        (passed, _counts) = (at, entry.Counts);
+                    }
                     Note(entry);
                     // A single command gains nothing.
                     if (length < bytesRead)
@@ -92,7 +99,7 @@ internal sealed unsafe partial class ClientSession : IMessageConsumer
                     at += length;
                     continue;
                 }
-                Pass(reqBuffer + passed, at - passed);
+                PassBetween(reqBuffer + passed, at - passed);
                 if (_reader.Count > 0)
                     Run(entry, command);
             }
@@ -104,7 +111,10 @@ internal sealed unsafe partial class ClientSession : IMessageConsumer
                 if (state == FrameState.Malformed)
                     Refuse(_reader.Fault);
                 else if (!RunLine(new ReadOnlySpan<byte>(reqBuffer + at, bytesRead - at), out length))
-                    return at;
+                {
+                    passed = at;
+                    break;
+                }
             }
             at += length;
             passed = at;
@@ -119,6 +129,9 @@ internal sealed unsafe partial class ClientSession : IMessageConsumer
 
     /// <inheritdoc/>
     public void Dispose() => Engine.Dispose();
+
+    /// <summary>Borrows a session for the command that is being carried out; before anything is asked for it.</summary>
+    public Loan Borrow() => new(Server.Engine, Database, SessionState.AskingOf(Engine.Engine) > 0);
 
     /// <summary>
     /// Whether this client may run a command of the engine; if not, the reply says why. It is asked in a form that the
@@ -167,12 +180,16 @@ internal sealed unsafe partial class ClientSession : IMessageConsumer
             ServingThread.MayBlock();
         try
         {
+            if (!entry.IsUsual(command) && !TryRespell(ref entry, ref command, reply))
+                return;
             bool isOwn = NeedsOwn(entry, command);
             if (isOwn && Server.Engine.IsCluster && entry.LastKey != 0 && !IsHere(entry, command, reply))
                 return;
             CommandFrame told = Server.Events.IsOn && entry.Deletes ? Existing(command) : command;
             if (isOwn)
                 entry.Own!(this, command, reply);
+            else if (entry.Counts)
+                RunCounters(command.Bytes, reply);
             else
                 reply.Raw(Engine.Ask(command, entry.Waits).Bytes);
             if (entry.Event is not { } happened || !Server.Events.IsOn)
@@ -201,7 +218,7 @@ internal sealed unsafe partial class ClientSession : IMessageConsumer
             : null;
 
     private bool NeedsOwn(CommandEntry entry, CommandFrame command) =>
-        entry.NeedsOwn(command, Server.Engine.HasColdKeys(Database));
+        entry.NeedsOwn(command, Server.Engine.HasColdKeys(Database), IsResp3);
 
     // Whether a cluster's server has a command's keys; if not, the reply says which one has.
     private bool IsHere(CommandEntry entry, CommandFrame command, ReplyWriter reply)
@@ -235,16 +252,29 @@ internal sealed unsafe partial class ClientSession : IMessageConsumer
     }
 
     // What was replied here goes out before what the engine replies.
-    private void Pass(byte* commands, int length)
+    private void Pass(byte* commands, int length, bool collects = false)
     {
         if (length == 0 || _ended)
             return;
-        SendReplies();
+        if (!(collects || _counts) || _waits || _reply.Written.Length > ServingThread.BufferSize)
+            SendReplies();
         if (_waits || _commits)
             ServingThread.MayBlock();
         bool waits = _waits;
         _waits = _commits = false;
-        Engine.Pass(commands, length, waits);
+        if (_counts)
+            RunCounters(new(commands, length), _reply);
+        else if (collects && !waits)
+            _reply.Raw(Engine.AskAll(new(commands, length)));
+        else
+            Engine.Pass(commands, length, waits);
+    }
+
+    // More replies follow, so those of a few commands are not worth a packet of their own.
+    private void PassBetween(byte* commands, int length)
+    {
+        const int FewBytes = 512;
+        Pass(commands, length, collects: length <= FewBytes);
     }
 
     private void SendReplies()
@@ -271,8 +301,7 @@ internal sealed unsafe partial class ClientSession : IMessageConsumer
     {
         if (entry is null || entry.FaultOf(command) is not null)
         {
-            _transaction?.Spoil();
-            _reply.Error(entry?.FaultOf(command) ?? Unknown(command));
+            RefuseForm(entry, entry?.FaultOf(command) ?? Unknown(command));
         }
         else if (RefusalOf(entry, command) is { } refusal)
         {
@@ -291,11 +320,16 @@ internal sealed unsafe partial class ClientSession : IMessageConsumer
         }
         else if (_transaction is not null && !entry.Immediate)
         {
-            _transaction.Add(entry, command);
+            Queue(entry, command);
             _reply.Raw("+QUEUED\r\n"u8);
         }
-        else if (entry.IsPlain && !(entry.Event is not null && Server.Events.IsOn))
+        else if (
+            entry.IsUsual(command)
+            && !NeedsOwn(entry, command)
+            && !(entry.Event is not null && Server.Events.IsOn)
+        )
         {
+            _counts = entry.Counts;
             Note(entry);
             fixed (byte* start = command.Bytes)
                 Pass(start, command.Bytes.Length);
@@ -313,18 +347,13 @@ internal sealed unsafe partial class ClientSession : IMessageConsumer
     private static string Unknown(CommandFrame command)
     {
         const int shown = 128;
-        var text = new StringBuilder("ERR unknown command '");
+        var text = new StringBuilder();
         int i = 0;
         foreach (ReadOnlySpan<byte> argument in command)
         {
-            string one = Encoding.Latin1.GetString(argument[..Math.Min(argument.Length, shown)]);
-            if (i++ == 0)
-                text.Append(one).Append("', with args beginning with: ");
-            else
-                text.Append('\'').Append(one).Append("' ");
-            if (text.Length > 2 * shown)
-                break;
+            if (i++ > 0 && text.Length < shown)
+                text.Append('\'').Append(argument.Shown(shown + 1 - text.Length)).Append("' ");
         }
-        return text.ToString();
+        return $"ERR unknown command '{command[0].Shown(shown)}', with args beginning with: {text}";
     }
 }

@@ -33,6 +33,9 @@ internal sealed unsafe class EngineSession(ReplySender sender, IMessageConsumer 
         return Reply.Take(ref replies);
     }
 
+    /// <summary>Asks a command that takes only a key.</summary>
+    public Reply Ask(ReadOnlySpan<byte> name, ReadOnlySpan<byte> key) => Ask(Question(2).Add(name).Add(key));
+
     /// <summary>Asks several things at once; the replies stand one behind the other.</summary>
     public ReadOnlySpan<byte> AskAll(ReadOnlySpan<byte> commands, bool waits = false)
     {

@@ -1,0 +1,107 @@
+using Garnet.server;
+using Rum.KeyValue.Protocol;
+using Rum.KeyValue.Sessions;
+
+namespace Rum.KeyValue.Commands;
+
+/// <summary>
+/// PFADD, PFCOUNT and PFMERGE. The engine drops the expiry of a key that it changes, creates none without an element,
+/// and merges the sources before the first wrong one.
+/// </summary>
+internal static class HyperLogLogCommands
+{
+    private static readonly byte[] s_empty = Empty();
+
+    public static IEnumerable<CommandEntry> All =>
+        [
+            new Planner(Add, IsPlainAdd, "pfadd").For("pfadd", -2, needsRoom: true),
+            new Planner(Count, AreStrings, "pfadd") { Keys = Planner.AllKeys }.For("pfcount", -2),
+            new Planner(Merge) { Keys = Planner.AllKeys }.For("pfmerge", -2, needsRoom: true),
+        ];
+
+    private static bool IsPlainAdd(EngineSession engine, CommandFrame command) =>
+        command.Count > 2
+        && !engine.Ask("STRLEN"u8, command[1]).IsError
+        && engine.Ask("PEXPIRETIME"u8, command[1]).Integer < 0;
+
+    private static bool AreStrings(EngineSession engine, CommandFrame command)
+    {
+        int at = 0;
+        foreach (ReadOnlySpan<byte> key in command)
+            if (at++ > 0 && engine.Ask("STRLEN"u8, key).IsError)
+                return false;
+        return true;
+    }
+
+    private static void Add(EngineSession engine, CommandFrame command, Changes changes, ReplyWriter reply)
+    {
+        long expiresMs = engine.Ask("PEXPIRETIME"u8, command[1]).Integer;
+        if (!AreValid(engine, command, lastKey: 1, reply))
+            return;
+        if (command.Count == 2)
+        {
+            reply.Integer(TryCreate(command[1], expiresMs, changes) ? 1 : 0);
+            return;
+        }
+        changes.Add(command);
+        changes.KeepExpiry(command[1], expiresMs);
+    }
+
+    private static void Count(EngineSession engine, CommandFrame command, Changes changes, ReplyWriter reply)
+    {
+        if (AreValid(engine, command, command.Count, reply))
+            changes.Add(command);
+    }
+
+    private static void Merge(EngineSession engine, CommandFrame command, Changes changes, ReplyWriter reply)
+    {
+        long expiresMs = engine.Ask("PEXPIRETIME"u8, command[1]).Integer;
+        if (!AreValid(engine, command, command.Count, reply))
+            return;
+        TryCreate(command[1], expiresMs, changes);
+        changes.Add(command);
+        changes.KeepExpiry(command[1], expiresMs);
+        reply.Ok();
+    }
+
+    private static bool TryCreate(ReadOnlySpan<byte> key, long expiresMs, Changes changes)
+    {
+        const long Missing = -2;
+        if (expiresMs == Missing)
+            changes.Begin(3).Add("SET"u8).Add(key).Add(s_empty);
+        return expiresMs == Missing;
+    }
+
+    private static unsafe bool AreValid(EngineSession engine, CommandFrame command, int lastKey, ReplyWriter reply)
+    {
+        const int HeaderBytes = 18;
+        int at = 0;
+        foreach (ReadOnlySpan<byte> key in command)
+        {
+            if (at++ == 0 || at > lastKey + 1 || engine.Ask("GET"u8, key) is not { IsNull: false } value)
+                continue;
+            fixed (byte* bytes = value.Text)
+            {
+                if (
+                    !value.IsError
+                    && value.Text.Length >= HeaderBytes
+                    && HyperLogLog.DefaultHLL.IsValidHYLL(bytes, value.Text.Length)
+                )
+                    continue;
+            }
+            reply.Error(
+                value.IsError ? ErrorTexts.WrongType : "WRONGTYPE Key is not a valid HyperLogLog string value."
+            );
+            return false;
+        }
+        return true;
+    }
+
+    private static unsafe byte[] Empty()
+    {
+        var bytes = new byte[HyperLogLog.DefaultHLL.SparseBytes];
+        fixed (byte* start = bytes)
+            HyperLogLog.DefaultHLL.InitSparse(start);
+        return bytes;
+    }
+}

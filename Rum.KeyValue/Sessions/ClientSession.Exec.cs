@@ -1,0 +1,183 @@
+using Garnet.server;
+using Rum.KeyValue.Commands;
+using Rum.KeyValue.Engine;
+using Rum.KeyValue.Protocol;
+
+namespace Rum.KeyValue.Sessions;
+
+/// <summary>Turns the queued commands into transactions of the engine: one, wherever that is possible.</summary>
+internal sealed partial class ClientSession
+{
+    // What plans write with, in the client's session and so with its rights.
+    private static readonly RespCommand[] s_planned =
+    [
+        RespCommand.SET,
+        RespCommand.SETRANGE,
+        RespCommand.APPEND,
+        RespCommand.HSET,
+        RespCommand.PEXPIREAT,
+        RespCommand.HPEXPIREAT,
+    ];
+
+    private void Execute(Transaction transaction, ReplyWriter reply)
+    {
+        if (IsWhole(transaction))
+        {
+            RunParts(transaction, reply);
+            return;
+        }
+
+        // The engine can't have commands of this server within its transaction, so it gets what stands between them.
+        // Nobody sees those parts alone, but a crash may leave them.
+        using (Server.Gate.EnterAlone())
+            RunParts(transaction, reply);
+    }
+
+    // Whether the engine can have all commands as they are.
+    private bool IsWhole(Transaction transaction)
+    {
+        EarlierWrites? earlier = transaction.HasPlanner ? new() : null;
+        for (int at = 0; at < transaction.Count; at++)
+        {
+            CommandEntry entry = transaction.Entry(at);
+            CommandFrame command = transaction.Command(at);
+            Role role = RoleOf(transaction, at);
+            if (role == Role.Own || (role == Role.Planned && !IsSuited(entry.Planner!, command, earlier!)))
+                return false;
+            earlier?.Add(entry, command);
+        }
+        return true;
+    }
+
+    // The user or its patterns may have changed since a command was queued; RunOwn then refuses it.
+    private Role RoleOf(Transaction transaction, int at)
+    {
+        CommandEntry entry = transaction.Entry(at);
+        CommandFrame command = transaction.Command(at);
+        return RefusalOf(entry, command) is not null || transaction.Review(at) is { IsOpen: true } ? Role.Own
+            : transaction.Review(at) is not null ? Role.Wrong
+            : entry is not { Before: null, After: null } || !NeedsOwn(entry, command) ? Role.Engine
+            : entry.Planner is not null && entry.PlansIf?.Invoke(command) != false ? Role.Planned
+            : Role.Own;
+    }
+
+    private bool IsSuited(Planner planner, CommandFrame command, EarlierWrites earlier)
+    {
+        if (planner.Suits is not { } suits || earlier.Affect(planner, command, planner.Harmless))
+            return false;
+        using Loan loan = Borrow();
+        return suits(loan.Engine, command);
+    }
+
+    private void RunParts(Transaction transaction, ReplyWriter reply)
+    {
+        for (int from = 0, next; from == 0 || from < transaction.Count; from = Math.Max(next, 1))
+        {
+            next = from + Gather(transaction, from);
+            // The first part is needed even if it is empty: it fails when a watched key has changed.
+            Reply result = from == 0 || next > from ? transaction.Changes.Execute(Engine) : default;
+            if (from == 0 && (result.IsNull || result.IsError))
+            {
+                if (result.IsNull)
+                    reply.NullArray();
+                else
+                    reply.Raw(result.Bytes);
+                return;
+            }
+            if (from == 0)
+                reply.Array(transaction.Count);
+            if (next > from)
+                AddResults(transaction, from, result, reply);
+            else if (from < transaction.Count)
+                RunOwn(transaction.Entry(from), transaction.Command(next++), reply);
+        }
+    }
+
+    // Takes the commands from a position on that can be in one transaction of the engine. Returns how many they are.
+    private int Gather(Transaction transaction, int from)
+    {
+        transaction.BeginPart(IsResp3);
+        EarlierWrites? earlier = transaction.HasPlanner && Server.Gate.IsAlone ? new() : null;
+        for (int at = from; at < transaction.Count; at++)
+        {
+            CommandEntry entry = transaction.Entry(at);
+            CommandFrame command = transaction.Command(at);
+            Role role = RoleOf(transaction, at);
+            if (role == Role.Own)
+                break;
+            if (role == Role.Wrong)
+                transaction.Planned.Error(transaction.Review(at)!.Error!);
+            else if (role == Role.Engine || earlier is null || IsSuited(entry.Planner!, command, earlier))
+                AddAsItIs(entry, command, transaction.Changes);
+            else if (
+                earlier.Affect(entry.Planner!, command, harmless: []) || !TryPlan(entry.Planner!, command, transaction)
+            )
+                break;
+            transaction.EndStep();
+            earlier?.Add(entry, command);
+        }
+        return transaction.Steps.Count;
+    }
+
+    private static void AddAsItIs(CommandEntry entry, CommandFrame command, Changes changes)
+    {
+        entry.Before?.Invoke(command, changes);
+        changes.Add(command);
+        if (entry.Counts)
+            Counters.AddLook(changes.Begin(4), command);
+    }
+
+    private bool TryPlan(Planner planner, CommandFrame command, Transaction transaction)
+    {
+        using Loan loan = Borrow();
+        var refusal = new ReplyWriter();
+        if (
+            !Array.TrueForAll(s_planned, right => SessionState.MayRun(Engine.Engine, right))
+            || !IsAllowed(command, refusal)
+            || !loan.HasKeys(planner.Keys(command.ToArrays()), refusal)
+        )
+            return false;
+        planner.Plan(loan.Engine, command, transaction.Changes, transaction.Planned);
+        return true;
+    }
+
+    private void AddResults(Transaction transaction, int at, Reply result, ReplyWriter reply)
+    {
+        ReadOnlySpan<byte> rest = result.Elements;
+        foreach ((int changes, Range planned) in transaction.Steps)
+        {
+            CommandEntry entry = transaction.Entry(at);
+            CommandFrame command = transaction.Command(at++);
+            Reply first = default,
+                last = default;
+            for (int i = 0; i < changes && !result.IsError; i++)
+            {
+                last = Reply.Take(ref rest);
+                first = i == 0 ? last : first;
+            }
+            int before = reply.Written.Length;
+            if (result.IsError)
+                reply.Raw(result.Bytes);
+            else if (transaction.Planned.Written[planned] is { IsEmpty: false } own)
+                reply.Raw(own);
+            else if (entry.Counts)
+                Counters.Answer(first, last, reply);
+            else if (entry.After is { } after && NeedsOwn(entry, command))
+                after(first, reply);
+            else
+                reply.Raw(first.Bytes);
+            if (entry.Event is not { } happened || !Server.Events.IsOn)
+                continue;
+            ReadOnlySpan<byte> said = reply.Written[before..];
+            Server.Events.Publish(happened, Database, command, Reply.Take(ref said));
+        }
+    }
+
+    private enum Role
+    {
+        Engine,
+        Wrong,
+        Planned,
+        Own,
+    }
+}

@@ -48,6 +48,9 @@ internal static class BitCommands
         (first, last) = (0, -1);
         if (words.Length > 3 || (counts && words.Length == 1))
             return ErrorTexts.Syntax;
+        bool hasWrongUnit = words.Length == 3 && !words[2].Is("BIT") && !words[2].Is("BYTE");
+        if (!counts && hasWrongUnit && Numbers.TryRead(words[0], out _))
+            return ErrorTexts.Syntax;
         if (
             (words.Length > 0 && !Numbers.TryRead(words[0], out first))
             || (words.Length > 1 && !Numbers.TryRead(words[1], out last))
@@ -58,7 +61,7 @@ internal static class BitCommands
             (first, last) = (0, -1);
             return null;
         }
-        if (words.Length == 3 && !words[2].Is("BIT") && !words[2].Is("BYTE"))
+        if (hasWrongUnit)
             return ErrorTexts.Syntax;
         int unit = words.Length == 3 && words[2].Is("BIT") ? 1 : 8;
         long units = bytes * 8 / unit;

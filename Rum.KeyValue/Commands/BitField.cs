@@ -45,7 +45,8 @@ internal readonly record struct BitField(
     }
 
     /// <summary>Whether the engine gets a valid command wrong. It also omits the type check of an empty one.</summary>
-    public static bool NeedsPlan(CommandFrame command) => command.Count == 2 || command.Has("OVERFLOW", from: 2);
+    public static bool NeedsPlan(CommandFrame command) =>
+        command.Count == 2 || command.Has("OVERFLOW", from: 2) || command.Has("-9223372036854775808", from: 2);
 
     /// <summary>How long the string is at least after a valid command; 0 if it only reads.</summary>
     public static long LengthFor(CommandFrame command) => LengthFor(AllOf(command.ToArrays()));

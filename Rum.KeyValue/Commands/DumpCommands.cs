@@ -2,15 +2,13 @@ using Rum.KeyValue.Dumps;
 using Rum.KeyValue.Engine;
 using Rum.KeyValue.Protocol;
 using Rum.KeyValue.Sessions;
+using Rum.KeyValue.Syntax;
 
 namespace Rum.KeyValue.Commands;
 
 /// <summary>DUMP and RESTORE in Redis's format. The engine's know only some strings.</summary>
 internal static class DumpCommands
 {
-    // The engine cannot represent later times.
-    private static readonly long s_expiresMsMax = DateTimeOffset.MaxValue.ToUnixTimeMilliseconds() / 2;
-
     public static IEnumerable<CommandEntry> All =>
         [new("dump", 2, Dump) { LastKey = 1 }, new("restore", -4, Restore, NeedsRoom: true) { LastKey = 1 }];
 
@@ -83,10 +81,10 @@ internal static class DumpCommands
         {
             return "ERR Bad data format";
         }
-        if (time > s_expiresMsMax)
-            return "ERR invalid expire time in 'restore' command";
         long now = DateTimeOffset.UtcNow.ToUnixTimeMilliseconds(),
             expiresMs = time == RdbEntry.Never || isAbsolute ? time : now + time;
+        if (Math.Max(time, expiresMs) > ExpirySyntax.LatestMs)
+            return ExpirySyntax.TooLate;
         var commands = new CommandWriter();
         commands.Begin(1).Add("MULTI"u8).Begin(2).Add("DEL"u8).Add(words[1]);
         if (expiresMs == RdbEntry.Never || expiresMs > now)

@@ -36,15 +36,15 @@ internal static class HyperLogLogCommands
     private static void Add(EngineSession engine, CommandFrame command, Changes changes, ReplyWriter reply)
     {
         long expiresMs = engine.Ask("PEXPIRETIME"u8, command[1]).Integer;
-        if (!AreValid(engine, command, lastKey: 1, reply))
-            return;
-        if (command.Count == 2)
+        if (command.Count > 2 && !engine.Ask("STRLEN"u8, command[1]).IsError)
+        {
+            changes.Add(command);
+            changes.KeepExpiry(command[1], expiresMs);
+        }
+        else if (AreValid(engine, command, lastKey: 1, reply))
         {
             reply.Integer(TryCreate(command[1], expiresMs, changes) ? 1 : 0);
-            return;
         }
-        changes.Add(command);
-        changes.KeepExpiry(command[1], expiresMs);
     }
 
     private static void Count(EngineSession engine, CommandFrame command, Changes changes, ReplyWriter reply)

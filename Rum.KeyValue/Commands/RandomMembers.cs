@@ -73,6 +73,18 @@ internal static class RandomMembers
     private static CommandEntry Of(string name, ValueKind kind, string? pairsOption) =>
         new(name, -2, (session, command, reply) => Run(session, kind, pairsOption, command, reply)) { LastKey = 1 };
 
+    private static string? ErrorOf(CommandFrame command, bool takesPairs, bool hasPairs, out long count)
+    {
+        count = 1;
+        return command.Count > 3 && !takesPairs ? ErrorTexts.Syntax
+            : command.Count > 2 && !Numbers.TryRead(command[2], out count) ? ErrorTexts.NoInteger
+            : count == long.MinValue
+                ? $"ERR value is out of range, value must between {-long.MaxValue} and {long.MaxValue}"
+            : command.Count > 3 && !hasPairs ? ErrorTexts.Syntax
+            : hasPairs && Math.Abs(count) > long.MaxValue / 2 ? "ERR value is out of range"
+            : null;
+    }
+
     private static void Run(
         ClientSession session,
         ValueKind kind,
@@ -83,23 +95,10 @@ internal static class RandomMembers
     {
         if (!session.MayRun(command[0], reply))
             return;
-        long count = 1;
-        bool hasPairs = command.Count == 4 && pairsOption is not null && command[3].Is(pairsOption),
-            isNumber = command.Count == 2 || Numbers.TryRead(command[2], out count);
-        if (!isNumber || (command.Count > 3 && !hasPairs))
+        bool hasPairs = command.Count == 4 && pairsOption is not null && command[3].Is(pairsOption);
+        if (ErrorOf(command, pairsOption is not null, hasPairs, out long count) is { } wrong)
         {
-            reply.Error(
-                isNumber || (command.Count > 3 && pairsOption is null) ? ErrorTexts.Syntax : ErrorTexts.NoInteger
-            );
-            return;
-        }
-        if (count == long.MinValue || (hasPairs && Math.Abs(count) > long.MaxValue / 2))
-        {
-            reply.Error(
-                count == long.MinValue
-                    ? $"ERR value is out of range, value must between {-long.MaxValue} and {long.MaxValue}"
-                    : "ERR value is out of range"
-            );
+            reply.Error(wrong);
             return;
         }
         EngineSession engine = session.Server.Engine.Borrow(session.Database);

@@ -24,10 +24,10 @@ internal sealed class SortOptions
     public byte[]? Store { get; private set; }
 
     /// <summary>Whether the order is to change: a pattern without '*' leaves it.</summary>
-    public bool Sorts => By is null || By.TakeWhile(static one => one != 0).Contains((byte)'*');
+    public bool Sorts { get; private set; } = true;
 
     /// <summary>Sorts by the elements themselves, as with ALPHA.</summary>
-    public void SortAsText() => (Alpha, By) = (true, null);
+    public void SortAsText() => (Sorts, Alpha, By) = (true, true, null);
 
     /// <summary>Reads them.</summary>
     public static bool TryRead(CommandFrame command, out SortOptions options, out string error)
@@ -46,7 +46,10 @@ internal sealed class SortOptions
             else if (Is("ALPHA"))
                 options.Alpha = true;
             else if (Is("BY") && left >= 1)
+            {
                 options.By = words[++i];
+                options.Sorts &= options.By.TakeWhile(static one => one != 0).Contains((byte)'*');
+            }
             else if (Is("GET") && left >= 1)
                 options.Get.Add(words[++i]);
             else if (Is("STORE") && left >= 1 && mayStore)

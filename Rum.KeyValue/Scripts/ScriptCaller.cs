@@ -128,7 +128,7 @@ internal sealed class ScriptCaller(ServerContext server, LuaInterpreter interpre
     // HELP, and CLUSTER where it can only say that there is none.
     private bool IsHarmless(CommandEntry entry, CommandFrame command) =>
         entry.Subcommands is not null
-        && (command[1].Is("HELP") || (entry.Name == "cluster" && !server.Engine.IsCluster));
+        && (command[1].Is("HELP") || (entry.Name == "cluster" && !server.Engine.IsCluster && !command[1].Is("RESET")));
 
     // The engine checks that the other keys of a command have the slot of its first.
     private bool IsInSlot(CommandEntry entry, CommandFrame command)

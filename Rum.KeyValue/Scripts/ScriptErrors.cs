@@ -15,7 +15,7 @@ internal static class ScriptErrors
         ($"{NoAccess} keys", $"{User} access at least one of the keys mentioned in the command arguments"),
         ($"{NoAccess} channels", $"{User} publish to the channel mentioned in the command"),
         ("NOPERM ", $"{User} run this command or subcommand"),
-        ("ERR unknown subcommand", Unknown),
+        ("ERR unknown subcommand '", Unknown),
         ("MOVED ", "ERR Script attempted to access a non local key in a cluster node"),
         ("ASK ", "ERR Script attempted to access a non local key in a cluster node"),
         ("CROSSSLOT ", "ERR Script attempted to access a non local key in a cluster node"),

@@ -21,7 +21,7 @@ internal static class CollectionSyntax
             new("lpop rpop", 2, Pop),
             new("lmove blmove", 3, Move),
             new("lmpop", 1, static (ref a) => PopMany(ref a, "LEFT", "RIGHT")),
-            new("zmpop", 1, static (ref a) => PopMany(ref a, "MIN", "MAX")),
+            new("zmpop", 1, static (ref a) => a.Require(PopMany(ref a, "MIN", "MAX"), ErrorTexts.EmptyKey)),
             new("blmpop", 1, static (ref a) => WaitForMany(ref a, "LEFT", "RIGHT")),
             new("bzmpop", 1, static (ref a) => WaitForMany(ref a, "MIN", "MAX")),
             new("blpop brpop brpoplpush bzpopmin bzpopmax", 2, Wait),
@@ -84,15 +84,19 @@ internal static class CollectionSyntax
             Wait(ref a);
     }
 
-    private static void PopMany(ref Arguments a, string oneEnd, string otherEnd)
+    // False: a key has an empty name, which ZMPOP of the engine would skip.
+    private static bool PopMany(ref Arguments a, string oneEnd, string otherEnd)
     {
         long keys = a.Integer(NoKeys, min: 1);
         a.Require(keys < a.Left);
-        a.Skip((int)keys);
+        bool hasNames = true;
+        for (; keys > 0 && a.Left > 0; keys--)
+            hasNames &= !a.Next().IsEmpty;
         a.Either(oneEnd, otherEnd);
         if (a.Take("COUNT", 1))
             a.Index("ERR count should be greater than 0", min: 1);
         a.Require(a.Left == 0);
+        return hasNames;
     }
 
     private static void WaitForMany(ref Arguments a, string oneEnd, string otherEnd)

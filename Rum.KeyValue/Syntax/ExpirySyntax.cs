@@ -6,12 +6,12 @@ namespace Rum.KeyValue.Syntax;
 internal static class ExpirySyntax
 {
     // The engine's dates end with the year 9999. A day is left for the time until it reads its own clock.
-    private const long LatestMs = 253_402_214_400_000;
+    public const long LatestMs = 253_402_214_400_000;
 
     // Up to this, no time can pass that limit, so the clock need not be read.
     private const long NearMs = LatestMs / 2;
 
-    private const string TooLate = "ERR invalid expire time: it must be before the end of the year 9999";
+    public const string TooLate = "ERR invalid expire time: it must be before the end of the year 9999";
 
     private static readonly (string Option, Unit Unit)[] s_options =
     [

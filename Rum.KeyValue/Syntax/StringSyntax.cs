@@ -58,6 +58,9 @@ internal static class StringSyntax
         }
         if (length != 0 && ranges != 0)
             error ??= "ERR If you want both the length and indexes, please just use IDX.";
+        // Without IDX it has no effect, except in the engine.
+        if (min != 0 && ranges == 0)
+            a.Drop(min, 2);
         if (error is null)
             return;
         a.HasKey("string", at: 1, StringCommands.NoStrings);

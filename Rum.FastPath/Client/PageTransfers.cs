@@ -7,16 +7,18 @@ namespace Rum.FastPath.Client;
 
 /// <summary>
 /// A page client with tasks, for managed code that must not take page faults. A caller that finds it idle polls it
-/// briefly itself, which saves two thread switches; its own thread does the rest. Any thread. Each caller awaits its
-/// job, which bounds the queue.
+/// briefly itself, which saves two thread switches. Concurrent callers share one work item that does so, and that runs
+/// their continuations. Its own thread waits for what takes longer. Any thread. Each caller awaits its job, which
+/// bounds the queues.
 /// </summary>
-internal sealed unsafe class PageTransfers : IDisposable
+internal sealed unsafe class PageTransfers : IDisposable, IThreadPoolWorkItem
 {
     /// <summary>A job without progress for so long, which is longer than a failover, ends as TimedOut.</summary>
     public const long PatienceNs = 8_000_000_000;
 
     private const int Slots = 256,
-        LandingPages = 64;
+        LandingPages = 64,
+        SinglesMin = 16;
     private const long CallerPollsNs = 60_000,
         WaitNsMax = 5_000_000;
 
@@ -25,6 +27,9 @@ internal sealed unsafe class PageTransfers : IDisposable
     private readonly NativeRegion _images = new((long)(Slots + LandingPages) * Layout.PageSize);
     private readonly WakeEvent _wake = new();
     private readonly ConcurrentQueue<Job> _arrived = new();
+
+    // Continuations run inline, so jobs get their results from here, outside the locks and never on the thread.
+    private readonly ConcurrentQueue<Job> _ended = new();
     private readonly Thread _thread;
 
     // Its holder owns the client and the fields below. The thread keeps it while any job runs.
@@ -34,7 +39,11 @@ internal sealed unsafe class PageTransfers : IDisposable
     private readonly Stack<int> _free = new(Enumerable.Range(0, Slots));
     private readonly PageCompletion[] _completions = new PageCompletion[64];
     private volatile bool _disposed;
-    private bool _woken;
+    private bool _woken,
+        _scheduled;
+
+    // How many jobs in a row had one page. A hint, so races are harmless.
+    private int _singles = SinglesMin;
 
     /// <param name="newRoutes">Called before each poll; null while the routes are unchanged.</param>
     /// <param name="viewIsStale">Asks for a newer view. Must be quick.</param>
@@ -80,12 +89,25 @@ internal sealed unsafe class PageTransfers : IDisposable
         lock (_owner)
         {
             foreach (Job job in _running.Concat(_arrived))
-                job.TrySetResult(PageStatus.SessionExpired);
+            {
+                job.Status = PageStatus.SessionExpired;
+                _ended.Enqueue(job);
+            }
+            Schedule();
             _client.Dispose();
             _images.Dispose();
         }
         lock (_arrived)
             _wake.Dispose();
+    }
+
+    void IThreadPoolWorkItem.Execute()
+    {
+        Interlocked.Exchange(ref _scheduled, false);
+        if (!_arrived.IsEmpty)
+            PollBriefly();
+        while (_ended.TryDequeue(out Job? job))
+            job.TrySetResult(job.Status);
     }
 
     private Task<PageStatus> Start(Job job)
@@ -96,16 +118,41 @@ internal sealed unsafe class PageTransfers : IDisposable
                 return Task.FromResult(PageStatus.SessionExpired);
             _arrived.Enqueue(job);
         }
-        // Several pages suggest concurrent callers, whose jobs the thread sends together.
-        if ((job.Transfers?.Count == 1 && PollBriefly(job)) || Interlocked.Exchange(ref _woken, true))
-            return job.Task;
-        lock (_arrived)
-            _wake.Set();
+        // Several pages suggest concurrent callers, whose jobs are sent together.
+        _singles = job.Transfers?.Count == 1 ? Math.Min(_singles + 1, SinglesMin) : 0;
+        if (_singles == SinglesMin)
+        {
+            PollBriefly();
+            if (_ended.TryDequeue(out Job? ended) && ended == job)
+                job.TrySetResult(job.Status);
+            else if (ended is not null)
+                _ended.Enqueue(ended);
+            if (_ended.IsEmpty)
+                return job.Task;
+        }
+        Schedule();
         return job.Task;
     }
 
+    private void Schedule()
+    {
+        if (!Interlocked.Exchange(ref _scheduled, true))
+            ThreadPool.UnsafeQueueUserWorkItem(this, preferLocal: false);
+    }
+
+    private void PollBriefly()
+    {
+        if (TryFinish() || Interlocked.Exchange(ref _woken, true))
+            return;
+        lock (_arrived)
+        {
+            if (!_disposed)
+                _wake.Set();
+        }
+    }
+
     // False: some job is left for the thread.
-    private bool PollBriefly(Job job)
+    private bool TryFinish()
     {
         if (!_owner.TryEnter())
             return false;
@@ -114,7 +161,7 @@ internal sealed unsafe class PageTransfers : IDisposable
             for (long end = MonotonicClock.NowNs + CallerPollsNs; !_disposed; _ = Scheduling.sched_yield())
             {
                 Step();
-                if (job.Task.IsCompleted || MonotonicClock.NowNs >= end)
+                if (_running.Count == 0 || MonotonicClock.NowNs >= end)
                     break;
             }
             return _running.Count == 0;
@@ -135,7 +182,10 @@ internal sealed unsafe class PageTransfers : IDisposable
             {
                 while (!_disposed && (_running.Count > 0 || !_arrived.IsEmpty))
                 {
-                    if (!Step() && _running.Count > 0)
+                    bool progressed = Step();
+                    if (!_ended.IsEmpty)
+                        Schedule();
+                    if (!progressed && _running.Count > 0)
                         Wait();
                 }
             }
@@ -180,7 +230,15 @@ internal sealed unsafe class PageTransfers : IDisposable
         int count = _client.Poll(now, _completions);
         foreach (ref readonly PageCompletion completion in _completions.AsSpan(0, count))
             Complete(completion, now);
-        _running.RemoveAll(static job => job.TryEnd());
+        int kept = 0;
+        for (int i = 0; i < _running.Count; i++)
+        {
+            if (_running[i].HasEnded)
+                _ended.Enqueue(_running[i]);
+            else
+                _running[kept++] = _running[i];
+        }
+        _running.RemoveRange(kept, _running.Count - kept);
         return count > 0;
     }
 
@@ -256,7 +314,7 @@ internal sealed unsafe class PageTransfers : IDisposable
 
     // Without transfers it is a takeover of so many pages.
     private sealed class Job(SegmentHandle segment, List<PageTransfer>? transfers, long pages)
-        : TaskCompletionSource<PageStatus>(TaskCreationOptions.RunContinuationsAsynchronously)
+        : TaskCompletionSource<PageStatus>
     {
         public SegmentHandle Segment => segment;
         public List<PageTransfer>? Transfers => transfers;
@@ -267,6 +325,6 @@ internal sealed unsafe class PageTransfers : IDisposable
         public PageStatus Status { get; set; }
         public bool IsIssued => Issued == (transfers?.Count ?? 1);
 
-        public bool TryEnd() => Outstanding == 0 && (IsIssued || Status != PageStatus.Ok) && TrySetResult(Status);
+        public bool HasEnded => Outstanding == 0 && (IsIssued || Status != PageStatus.Ok);
     }
 }

@@ -174,8 +174,8 @@ internal sealed class MapPartition(MapStorage storage, PartitionId id)
     private MapReply[] Answer(Func<MapRequest, MapStatus> statusOf, string reason) =>
         [.. _requests.Select(request => MapReply.Failure(request.Id, statusOf(request), reason))];
 
-    private sealed class Call(byte[] frames)
-        : TaskCompletionSource<byte[]>(TaskCreationOptions.RunContinuationsAsynchronously)
+    // Its caller continues inline, which saves a thread switch: it only queues the replies and its next call.
+    private sealed class Call(byte[] frames) : TaskCompletionSource<byte[]>
     {
         public byte[] Frames => frames;
 

@@ -26,6 +26,7 @@ internal sealed class KeyValueServer : IAsyncDisposable
     /// <summary>Makes one; nothing is read or listened to before <see cref="Start"/>.</summary>
     public KeyValueServer(KeyValueServerOptions options, ILoggerFactory loggers)
     {
+        Internals.Verify();
         loggers = new EngineLoggers(loggers);
         var devices = new DatabaseDevices(options.Devices, _folders.Root);
         var plan = MemoryPlan.For(options.Memory);
@@ -45,7 +46,12 @@ internal sealed class KeyValueServer : IAsyncDisposable
         };
         _listeners =
         [
-            .. options.Addresses.Select(address => new Listener(address, _context, engine.TlsOptions, ofEngine)),
+            .. options.Addresses.Select(address => new Listener(
+                address,
+                _context,
+                engine.TlsOptions?.TlsServerOptions,
+                ofEngine
+            )),
         ];
         _found = devices.Find();
         if (_found.Count > 1)
@@ -144,8 +150,10 @@ internal sealed class KeyValueServer : IAsyncDisposable
     {
         Task stopped = Task.WhenAll(_engine.Databases.GetDatabasesSnapshot().Select(MemoryTrimmer.StopAsync));
         long until = Environment.TickCount64 + EndPatienceMs;
-        while (!(stopped.IsCompleted && _context.Silos?.OrderOfLogs.IsIdle != false) && Environment.TickCount64 < until)
+        while (!IsIdle() && Environment.TickCount64 < until)
             await Task.Delay(1).ConfigureAwait(false);
+
+        bool IsIdle() => stopped.IsCompleted && _context.Silos?.OrderOfLogs.IsIdle != false && _engine.IsIdle;
     }
 
     // Of this process itself: the engine's memory stays until it has returned.

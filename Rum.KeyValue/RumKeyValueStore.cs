@@ -30,7 +30,7 @@ public sealed class RumKeyValueStore : IAsyncDisposable
     /// <summary>The error that cancelled <see cref="Lost"/>.</summary>
     internal RumException? LostBecause => _files.LostBecause;
 
-    /// <summary>How many keys there are; for a large store as of some seconds ago.</summary>
+    /// <summary>How many keys there are. The first use reads all keys from the silos.</summary>
     public long Count => _engine.CountKeys();
 
     /// <summary>

@@ -1,6 +1,6 @@
-using System.Runtime.CompilerServices;
 using System.Text;
 using Garnet.server.ACL;
+using Rum.KeyValue.Engine;
 
 namespace Rum.KeyValue.Access;
 
@@ -52,7 +52,7 @@ internal sealed class ScopedUser(User user, KeyRules rules) : User(user)
             throw new FormatException("selectors are not supported");
         // The first two are about RESTORE of collections, which this server refuses anyway.
         if (known is not ("SANITIZE-PAYLOAD" or "SKIP-SANITIZE-PAYLOAD" or "CLEARSELECTORS"))
-            ApplyToEngine(
+            Internals.ApplyRule(
                 null,
                 ref user,
                 known is "ALLCOMMANDS" ? "+@all"
@@ -61,11 +61,4 @@ internal sealed class ScopedUser(User user, KeyRules rules) : User(user)
             );
         return known is "RESET" ? KeyRules.Unrestricted.Apply([.. "resetkeys"u8])! : patterns;
     }
-
-    [UnsafeAccessor(UnsafeAccessorKind.StaticMethod, Name = "ApplyACLOpToUser")]
-    private static extern void ApplyToEngine(
-        [UnsafeAccessorType("Garnet.server.ACL.ACLParser, Garnet.server")] object? parser,
-        ref User user,
-        string rule
-    );
 }

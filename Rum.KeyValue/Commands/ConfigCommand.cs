@@ -9,17 +9,25 @@ namespace Rum.KeyValue.Commands;
 /// <summary>CONFIG with the settings that Redis's users change while a server runs; the engine has others.</summary>
 internal static class ConfigCommand
 {
-    private sealed record Option(Func<ServerContext, string> Read, Func<ServerContext, string, bool>? Write = null);
+    // Parse returns what sets the value, or null for a value that is wrong. Without it an option is immutable.
+    private sealed record Option(Func<ServerContext, string> Read, Func<ServerContext, string, Action?>? Parse = null);
 
     private static readonly Dictionary<string, Option> s_options = new()
     {
-        ["maxmemory"] = new(static server => $"{server.Limit.Max}", SetMemory),
-        ["maxmemory-policy"] = new(static _ => "noeviction", static (_, value) => value == "noeviction"),
-        ["requirepass"] = new(static server => server.Password, SetPassword),
-        ["notify-keyspace-events"] = new(static server => server.Events.Classes.ToString(), SetEvents),
+        ["maxmemory"] = new(static server => $"{server.Limit.Max}", ParseMemory),
+        ["maxmemory-policy"] = Only("noeviction"),
+        ["maxclients"] = new(static server => $"{server.ClientsMax}"),
+        ["requirepass"] = new(
+            static server => server.Password,
+            static (server, value) => () => server.SetPassword(value)
+        ),
+        ["notify-keyspace-events"] = new(static server => server.Events.Classes.ToString(), ParseEvents),
         ["databases"] = new(static server => $"{server.Engine.DatabasesMax}"),
-        ["appendonly"] = new(static _ => "yes", static (_, value) => value == "yes"),
+        ["appendonly"] = Only("yes"),
     };
+
+    // The engine would resize what --memory has shared out, and move its index.
+    private static readonly string[] s_sizes = ["index", "memory", "readcache-memory"];
 
     public static IEnumerable<CommandEntry> All => [new("config", -2, Run)];
 
@@ -36,6 +44,8 @@ internal static class ConfigCommand
         else if (what is "resetstat" && words.Length == 2)
         {
             session.Server.Engine.Metrics.ResetInfoMetrics();
+            session.Server.Commands.Reset();
+            session.Server.Traffic.Reset();
             reply.Ok();
         }
         else if (what is "rewrite" && words.Length == 2)
@@ -69,61 +79,49 @@ internal static class ConfigCommand
         }
     }
 
+    // All values are checked before any is set.
     private static void Set(ClientSession session, string[] pairs, ReplyWriter reply)
     {
+        Action? own = null;
+        List<string> ofEngine = [];
         for (int i = 0; i < pairs.Length; i += 2)
         {
             string name = pairs[i].ToLowerInvariant();
-            if (!s_options.TryGetValue(name, out Option? option))
+            if (!s_options.TryGetValue(name, out Option? option) && !s_sizes.Contains(name))
+                ofEngine.AddRange(name, pairs[i + 1]);
+            else if (option?.Parse?.Invoke(session.Server, pairs[i + 1]) is { } set)
+                own += set;
+            else
             {
-                Reply engine = session.Engine.Ask(
-                    session
-                        .Engine.Question(4)
-                        .Add("CONFIG"u8)
-                        .Add("SET"u8)
-                        .Add(Encoding.UTF8.GetBytes(name))
-                        .Add(Encoding.UTF8.GetBytes(pairs[i + 1]))
-                );
-                if (engine.IsOk)
-                    continue;
-                reply.Error(
-                    engine.Text.StartsWith("ERR Unknown option"u8)
-                        ? $"ERR Unknown option or number of arguments for CONFIG SET - '{name}'"
-                        : engine.ToString()
-                );
+                string fault = option?.Parse is null ? "can't set immutable config" : "argument couldn't be parsed";
+                reply.Error($"ERR CONFIG SET failed (possibly related to argument '{name}') - {fault}");
                 return;
             }
-            if (option.Write?.Invoke(session.Server, pairs[i + 1]) == true)
-                continue;
-            reply.Error(
-                option.Write is null
-                    ? $"ERR CONFIG SET failed (possibly related to argument '{name}') - can't set immutable config"
-                    : $"ERR CONFIG SET failed (possibly related to argument '{name}') - argument couldn't be parsed"
-            );
+        }
+        if (ofEngine.Count > 0 && SetInEngine(session, ofEngine) is { } refusal)
+        {
+            reply.Error(refusal);
             return;
         }
+        own?.Invoke();
         reply.Ok();
     }
 
-    private static bool SetMemory(ServerContext server, string value)
+    private static string? SetInEngine(ClientSession session, List<string> pairs)
     {
-        if (!ByteSize.TryParse(value, out long bytes))
-            return false;
-        server.Limit.Max = bytes;
-        return true;
+        CommandWriter question = session.Engine.Question(2 + pairs.Count).Add("CONFIG"u8).Add("SET"u8);
+        foreach (string word in pairs)
+            question.Add(Encoding.UTF8.GetBytes(word));
+        Reply answer = session.Engine.Ask(question);
+        return answer.IsOk ? null : answer.ToString();
     }
 
-    private static bool SetEvents(ServerContext server, string value)
-    {
-        if (!KeyEventClasses.TryParse(value, out KeyEventClasses classes))
-            return false;
-        server.Events.Classes = classes;
-        return true;
-    }
+    private static Option Only(string only) =>
+        new(_ => only, (_, value) => only.Equals(value, StringComparison.OrdinalIgnoreCase) ? static () => { } : null);
 
-    private static bool SetPassword(ServerContext server, string value)
-    {
-        server.SetPassword(value);
-        return true;
-    }
+    private static Action? ParseMemory(ServerContext server, string value) =>
+        ByteSize.TryParse(value, out long bytes) ? () => server.Limit.Max = bytes : null;
+
+    private static Action? ParseEvents(ServerContext server, string value) =>
+        KeyEventClasses.TryParse(value, out KeyEventClasses classes) ? () => server.Events.Classes = classes : null;
 }

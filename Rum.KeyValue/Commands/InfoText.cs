@@ -1,9 +1,9 @@
-using System.Diagnostics;
 using System.Globalization;
 using System.Text;
 using Garnet.common;
 using Garnet.server;
 using Rum.Core.Configuration;
+using Rum.KeyValue.Engine;
 using Rum.KeyValue.Sessions;
 
 namespace Rum.KeyValue.Commands;
@@ -11,7 +11,7 @@ namespace Rum.KeyValue.Commands;
 /// <summary>What INFO says, under the names that Redis's users and their dashboards look for.</summary>
 internal sealed class InfoText(ServerContext server)
 {
-    private static readonly string[] Default =
+    private static readonly string[] All =
     [
         "server",
         "clients",
@@ -19,25 +19,41 @@ internal sealed class InfoText(ServerContext server)
         "persistence",
         "stats",
         "replication",
+        "cpu",
+        "commandstats",
         "cluster",
         "keyspace",
     ];
 
     private readonly StringBuilder _text = new();
+    private bool _waitsForCount;
 
-    /// <summary>Sections by their names; none: the usual ones.</summary>
+    // Null: a database is still being counted, so what depends on all of them is left out.
+    private (int Database, KeyFigures? Figures)[] Databases =>
+        field ??= [
+            .. server.Engine.Censuses.Select(one =>
+                (one.Database, _waitsForCount ? one.Census.Count() : one.Census.Recent())
+            ),
+        ];
+
+    /// <summary>Sections by their names; none: the usual ones. Whoever names keyspace waits for its figures.</summary>
     public string Write(IReadOnlyList<string> sections)
     {
-        bool all = sections.Count == 0 || sections.Any(static one => one is "all" or "default" or "everything");
-        foreach (string section in all ? Default : Default.Where(sections.Contains))
+        bool all = sections.Any(static one => one is "all" or "everything"),
+            usual = sections.Count == 0 || sections.Contains("default");
+        _waitsForCount = sections.Contains("keyspace");
+        foreach (string section in All.Where(one => all || sections.Contains(one) || (usual && one != "commandstats")))
         {
             if (_text.Length > 0)
                 _text.Append("\r\n");
-            _text.Append($"# {char.ToUpperInvariant(section[0])}{section[1..]}\r\n");
+            string title = section == "cpu" ? "CPU" : $"{char.ToUpperInvariant(section[0])}{section[1..]}";
+            _text.Append($"# {title}\r\n");
             Add(section);
         }
         return _text.ToString();
     }
+
+    private static string Human(long bytes) => ByteSize.Format(bytes).Replace(" ", "").Replace("iB", "");
 
     private void Add(string section)
     {
@@ -59,10 +75,18 @@ internal sealed class InfoText(ServerContext server)
                 AddStats();
                 break;
             case "replication":
-                AddEngine(InfoMetricsType.REPLICATION);
+                Add("role", "master");
+                Add("connected_slaves", 0);
+                break;
+            case "cpu":
+                Add("used_cpu_sys", Environment.CpuUsage.PrivilegedTime.TotalSeconds, "F6");
+                Add("used_cpu_user", Environment.CpuUsage.UserTime.TotalSeconds, "F6");
+                break;
+            case "commandstats":
+                AddCommands();
                 break;
             case "cluster":
-                AddEngine(InfoMetricsType.CLUSTER);
+                Add("cluster_enabled", server.Engine.IsCluster ? 1 : 0);
                 break;
             default:
                 AddKeyspace();
@@ -88,23 +112,22 @@ internal sealed class InfoText(ServerContext server)
 
     private void AddClients()
     {
-        Add(
-            "connected_clients",
-            server.Engine.Databases.Servers.OfType<GarnetServerBase>().Sum(static one => one.get_conn_active())
-        );
+        Add("connected_clients", server.Engine.Clients);
+        Add("maxclients", server.ClientsMax);
         Add("blocked_clients", server.Gate.Waiting);
     }
 
     private void AddMemory()
     {
-        using Process process = Process.GetCurrentProcess();
-        Add("used_memory", server.Engine.UsedMemory);
-        Add("used_memory_human", ByteSize.Format(server.Engine.UsedMemory).Replace(" ", "").Replace("iB", ""));
-        Add("used_memory_rss", process.WorkingSet64);
-        Add("used_memory_peak", Math.Max(server.Engine.UsedMemory, process.PeakWorkingSet64));
-        Add("used_memory_dataset", server.Engine.StoredBytes);
+        long used = server.Engine.UsedMemory;
+        Add("used_memory", used);
+        Add("used_memory_human", Human(used));
+        Add("used_memory_rss", Environment.WorkingSet);
+        Add("used_memory_dataset", Sum(static figures => figures.Bytes));
         Add("total_system_memory", GC.GetGCMemoryInfo().TotalAvailableMemoryBytes);
         Add("maxmemory", server.Limit.Max);
+        Add("maxmemory_human", Human(server.Limit.Max));
+        Add("mem_fragmentation_ratio", (double)Environment.WorkingSet / used, "F2");
         Add("maxmemory_policy", "noeviction");
     }
 
@@ -115,46 +138,48 @@ internal sealed class InfoText(ServerContext server)
         Add("rdb_last_save_time", first.LastSaveTime.ToUnixTimeSeconds());
         Add("rdb_last_bgsave_status", first.LastSaveSucceeded ? "ok" : "err");
         Add("aof_enabled", 1);
-        Add("aof_last_write_status", server.DeniesWrites ? "err" : "ok");
+        Add("aof_last_write_status", server.Silos is { Room.IsFull: true } ? "err" : "ok");
         Add("aof_current_size", first.AppendOnlyFile.TotalSize());
     }
 
     private void AddStats()
     {
         Dictionary<string, string> engine = Engine(InfoMetricsType.STATS);
-        foreach (
-            string name in (string[])
-                [
-                    "total_connections_received",
-                    "total_commands_processed",
-                    "instantaneous_ops_per_sec",
-                    "total_net_input_bytes",
-                    "total_net_output_bytes",
-                    "rejected_connections",
-                ]
-        )
-            Add(name, engine.GetValueOrDefault(name));
+        Add("total_connections_received", server.Traffic.Accepted);
+        Add("total_commands_processed", server.Commands.Calls);
+        Add("instantaneous_ops_per_sec", server.Commands.Rate());
+        Add("total_net_input_bytes", server.Traffic.Received);
+        Add("total_net_output_bytes", server.Traffic.Sent);
+        Add("rejected_connections", server.Traffic.Rejected);
+        Add("expired_keys", Sum(static figures => figures.Expired));
         Add("evicted_keys", 0);
         Add("keyspace_hits", engine.GetValueOrDefault("total_found"));
         Add("keyspace_misses", engine.GetValueOrDefault("total_notfound"));
     }
 
-    private void AddKeyspace()
+    private void AddCommands()
     {
-        foreach (
-            GarnetDatabase database in server.Engine.Databases.GetDatabasesSnapshot().OrderBy(static one => one.Id)
-        )
+        foreach ((string name, long calls, TimeSpan time) in server.Commands.Each)
         {
-            if (server.Engine.FiguresOf(database.Id) is { Keys: > 0 } it)
-                Add($"db{database.Id}", $"keys={it.Keys},expires={it.Expiring},avg_ttl={it.MeanTtlMs}");
+            double each = time.TotalMicroseconds / Math.Max(1, calls);
+            Add(
+                $"cmdstat_{name}",
+                FormattableString.Invariant($"calls={calls},usec={time.TotalMicroseconds:F0},usec_per_call={each:F2}")
+            );
         }
     }
 
-    private void AddEngine(InfoMetricsType section)
+    private void AddKeyspace()
     {
-        foreach ((string name, string value) in Engine(section))
-            Add(name, value);
+        foreach ((int database, KeyFigures? figures) in Databases)
+        {
+            if (figures is { Keys: > 0 } it)
+                Add($"db{database}", $"keys={it.Keys},expires={it.Expiring},avg_ttl={it.MeanTtlMs}");
+        }
     }
+
+    private long? Sum(Func<KeyFigures, long> part) =>
+        Databases.Aggregate((long?)0, (sum, one) => one.Figures is { } figures ? sum + part(figures) : null);
 
     private Dictionary<string, string> Engine(InfoMetricsType section) =>
         (server.Engine.Metrics.GetInfoMetrics(section) ?? [])
@@ -167,5 +192,8 @@ internal sealed class InfoText(ServerContext server)
             _text.Append($"{name}:{value}\r\n");
     }
 
-    private void Add(string name, long value) => Add(name, value.ToString(CultureInfo.InvariantCulture));
+    private void Add(string name, long? value) => Add(name, value?.ToString(CultureInfo.InvariantCulture));
+
+    private void Add(string name, double value, string format) =>
+        Add(name, value.ToString(format, CultureInfo.InvariantCulture));
 }

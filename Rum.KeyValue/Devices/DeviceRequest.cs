@@ -54,8 +54,12 @@ internal sealed unsafe class DeviceRequest
         request.Holds = writes || offset + length > device.LogEnd - device.SectorSize;
         request._callback = callback;
         request._context = context;
-        device.Order.Send(request);
+        if (writes || !device.Held.TryHold(request, offset, length))
+            request.Queue();
     }
+
+    /// <summary>Sends it in its turn.</summary>
+    public void Queue() => _device!.Order.Send(this);
 
     /// <summary>Whether later ones may have to wait for it: a write, or a read of where the next write goes.</summary>
     public bool Holds { get; private set; }

@@ -1,4 +1,4 @@
-using System.Runtime.CompilerServices;
+using Rum.KeyValue.Engine;
 using Tsavorite.core;
 
 namespace Rum.KeyValue.Devices;
@@ -13,16 +13,7 @@ internal static class NewRecords
     /// <summary>Their addresses; a page's header goes with its first record.</summary>
     public static (long From, long Until) Of(PageAsyncFlushResult<Empty> flush, long pageBytes)
     {
-        long from = Fields<Empty>.From(flush);
-        return (from % pageBytes <= PageHeader.Size ? from & -pageBytes : from, Fields<Empty>.Until(flush));
-    }
-
-    private static class Fields<T>
-    {
-        [UnsafeAccessor(UnsafeAccessorKind.Field, Name = "fromAddress")]
-        public static extern ref long From(PageAsyncFlushResult<T> flush);
-
-        [UnsafeAccessor(UnsafeAccessorKind.Field, Name = "untilAddress")]
-        public static extern ref long Until(PageAsyncFlushResult<T> flush);
+        (long from, long until) = Internals.RangeOf(flush);
+        return (from % pageBytes <= PageHeader.Size ? from & -pageBytes : from, until);
     }
 }

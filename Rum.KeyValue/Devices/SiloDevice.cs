@@ -68,6 +68,9 @@ internal sealed class SiloDevice(SiloStore store, RumFile file) : StorageDeviceB
     /// <summary>In which order reads and writes are sent.</summary>
     public WriteOrder Order => _isLog || _hasObjects ? store.OrderOfLogs : _order;
 
+    /// <summary>Reads that wait for records which are not written yet.</summary>
+    public HeldReads Held { get; } = new();
+
     /// <summary>Gets the offset, the memory and the length of each write before it is sent.</summary>
     public Action<long, nint, int>? BeforeWrite { get; set; }
 
@@ -123,6 +126,7 @@ internal sealed class SiloDevice(SiloStore store, RumFile file) : StorageDeviceB
         if (_hasObjects)
             store.HasObjects = true;
         long offset = Offset(segmentId, destinationAddress);
+        Held.NoteWrite();
         BeforeWrite?.Invoke(offset, sourceAddress, (int)numBytesToWrite);
         (long from, long until) =
             _isLog && context is PageAsyncFlushResult<Empty> flush

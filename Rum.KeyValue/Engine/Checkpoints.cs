@@ -16,6 +16,9 @@ internal sealed class Checkpoints : IStateMachineCallback
     // How long clients may be held up while it begins, without the index and for each byte of it.
     private static readonly TimeSpan Patience = TimeSpan.FromMilliseconds(50),
         HeldMax = TimeSpan.FromSeconds(1);
+
+    // Full silos take no writes, and clients must be able to delete.
+    private static readonly TimeSpan SavingMax = TimeSpan.FromSeconds(10);
     private const double IndexBytesPerSecond = 128 << 20;
 
     // Between two tries clients have so many times as long as they were held up.
@@ -83,7 +86,7 @@ internal sealed class Checkpoints : IStateMachineCallback
             _gate.Open();
             // The engine gives it up, and keeps the one before.
             if (_isDisturbed)
-                throw new InvalidOperationException("A client wrote while the checkpoint began.");
+                GiveUp();
             // It waits only for records that it has made read-only itself, not where the trimmer was before it.
             Internals.Await(_database.StateMachineDriver, SavedAsync(_tail));
         }
@@ -91,6 +94,14 @@ internal sealed class Checkpoints : IStateMachineCallback
         {
             Internals.SetIndexStart(_database, _indexedUntil);
         }
+    }
+
+    // Its records are being saved without locks, and are kept from being freed only while it lasts.
+    private void GiveUp()
+    {
+        long until = _database.Store.Log.ReadOnlyAddress;
+        SpinWait.SpinUntil(() => _database.Store.Log.FlushedUntilAddress >= until, SavingMax);
+        throw new InvalidOperationException("A client wrote while the checkpoint began.");
     }
 
     private async Task SavedAsync(long until)

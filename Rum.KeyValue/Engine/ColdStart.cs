@@ -27,16 +27,12 @@ internal static class ColdStart
     public static void Finish(GarnetDatabase database)
     {
         var log = database.Store.Log;
-        object allocator = Internals.AllocatorOf(database);
         // Pages that were read for the index stay in memory, and would be taken for empty when the tail comes round.
         long tail = log.TailAddress / log.PageSizeBytes,
             firstUnused = log.TailAddress % log.PageSizeBytes > PageHeader.Size ? tail + 1 : tail;
         for (long page = firstUnused; page < tail + log.BufferSize; page++)
-        {
-            if (Call(allocator, "IsAllocated", (int)(page % log.BufferSize)) is true)
-                Call(allocator, "EvictPageForRecovery", page);
-        }
-        Call(allocator, "AllocateCurrentAndNextPage", tail);
+            Internals.EvictPage(database, page);
+        Internals.AllocatePages(database, tail);
         FillLastPage(database);
     }
 
@@ -47,7 +43,7 @@ internal static class ColdStart
         long first = (log.TailAddress & -log.PageSizeBytes) + PageHeader.Size;
         byte[] saved = new byte[Math.Max(log.TailAddress - first, 0)];
         new SavedLog(database).ReadRecords(first, saved);
-        long to = Internals.RecordsOf(Internals.AllocatorOf(database))(first).PhysicalAddress;
+        long to = Internals.RecordsOf(log)(first).PhysicalAddress;
         saved.CopyTo(new Span<byte>((void*)to, saved.Length));
     }
 
@@ -66,11 +62,4 @@ internal static class ColdStart
             return null;
         }
     }
-
-    // They are its base class's, and not all of them inherited.
-    private static object? Call(object allocator, string method, object argument) =>
-        (
-            allocator.GetType().BaseType!.GetMethod(method, Internals.Members)
-            ?? throw new MissingMethodException("AllocatorBase", method)
-        ).Invoke(allocator, [argument]);
 }

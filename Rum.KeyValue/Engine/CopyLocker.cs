@@ -1,4 +1,3 @@
-using System.Runtime.CompilerServices;
 using Tsavorite.core;
 
 namespace Rum.KeyValue.Engine;
@@ -12,10 +11,7 @@ internal readonly struct CopyLocker<TFunctions, TAllocator> : ISessionLocker<TFu
     where TAllocator : IAllocator<TFunctions>
 {
     private static readonly ISessionLocker<TFunctions, TAllocator> s_basic =
-        (ISessionLocker<TFunctions, TAllocator>)
-            Activator.CreateInstance(
-                Internals.TypeOf("BasicSessionLocker`2").MakeGenericType(typeof(TFunctions), typeof(TAllocator))
-            )!;
+        (ISessionLocker<TFunctions, TAllocator>)Internals.NewLocker();
 
     public bool IsTransactionalLocking => false;
 
@@ -23,7 +19,7 @@ internal readonly struct CopyLocker<TFunctions, TAllocator> : ISessionLocker<TFu
         TsavoriteKV<TFunctions, TAllocator> store,
         ref OperationStackContext<TFunctions, TAllocator> stackCtx
     ) =>
-        Internals.IsCurrent(ref EntryOf(ref stackCtx))
+        Internals.IsCurrent(ref stackCtx)
             ? s_basic.TryLockEphemeralShared(store, ref stackCtx)
             : throw new StaleEntryException();
 
@@ -41,9 +37,6 @@ internal readonly struct CopyLocker<TFunctions, TAllocator> : ISessionLocker<TFu
         TsavoriteKV<TFunctions, TAllocator> store,
         ref OperationStackContext<TFunctions, TAllocator> stackCtx
     ) => s_basic.UnlockEphemeralExclusive(store, ref stackCtx);
-
-    [UnsafeAccessor(UnsafeAccessorKind.Field, Name = "hei")]
-    private static extern ref HashEntryInfo EntryOf(ref OperationStackContext<TFunctions, TAllocator> operation);
 }
 
 /// <summary>Nothing was copied: the key has to be looked up anew.</summary>

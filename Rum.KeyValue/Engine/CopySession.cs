@@ -12,7 +12,7 @@ internal sealed class CopySession : IDisposable
     // Copies that wait for a look at the silos, whether their keys have newer records.
     private const int PendingMax = 256;
 
-    private readonly IDisposable _session;
+    private readonly EngineScanSession _session;
     private readonly Func<ITsavoriteScanIterator, Status> _copy;
     private readonly Action _complete;
     private int _pending;
@@ -20,22 +20,8 @@ internal sealed class CopySession : IDisposable
     public CopySession(GarnetDatabase database)
     {
         _session = database.Store.NewSession<ITsavoriteScanIterator, Empty, Empty, Empty, NoFunctions>(new());
-        // The session's own type arguments, with the locker in front of the store's two.
-        Type[] types = _session.GetType().GenericTypeArguments;
-        Type functions = Internals
-            .TypeOf("SessionFunctionsWrapper`8")
-            .MakeGenericType([.. types[..^2], typeof(CopyLocker<EngineFunctions, EngineAllocator>), .. types[^2..]]);
-        (_copy, _complete) = ((Func<ITsavoriteScanIterator, Status>, Action))
-            Internals.Method(this, nameof(Bind), 1, functions).Invoke(this, [database])!;
+        (_copy, _complete) = Internals.CopyingOf(database, _session);
     }
-
-    private delegate Status CopyIfLast<TFunctions>(
-        TFunctions functions,
-        in ITsavoriteScanIterator record,
-        long address,
-        long nextAddress,
-        long maxAddress
-    );
 
     /// <summary>Whether a copy that waited was given up. Nobody knows which: all have to be tried again.</summary>
     public bool HasMissed { get; private set; }
@@ -54,7 +40,7 @@ internal sealed class CopySession : IDisposable
     public void Complete()
     {
         Drain();
-        if (Internals.Field(Internals.Field(_session, "ctx"), "faultedPendingCount") is not 0L)
+        if (Internals.HasFaults(_session))
             throw new InvalidOperationException("Cannot copy records of the log.");
     }
 
@@ -93,43 +79,6 @@ internal sealed class CopySession : IDisposable
             catch (StaleEntryException)
             {
                 HasMissed = true;
-            }
-        }
-    }
-
-    private (Func<ITsavoriteScanIterator, Status>, Action) Bind<TFunctions>(GarnetDatabase database)
-    {
-        var functions = (TFunctions)Activator.CreateInstance(typeof(TFunctions), _session)!;
-        LightEpoch epoch = Internals.EpochOf(database);
-        var resume = Internals
-            .Method(_session, "UnsafeResumeThread", 1, typeof(TFunctions))
-            .CreateDelegate<Action<TFunctions>>(_session);
-        var complete = Internals
-            .Method(_session, "CompletePending", 3, typeof(TFunctions))
-            .CreateDelegate<Func<TFunctions, bool, bool, bool>>(_session);
-        Type[] types =
-        [
-            typeof(Empty),
-            typeof(Empty),
-            typeof(Empty),
-            typeof(TFunctions),
-            typeof(ITsavoriteScanIterator),
-        ];
-        var copy = Internals
-            .Method(database.Store, "CompactionConditionalCopyToTail", 5, types)
-            .CreateDelegate<CopyIfLast<TFunctions>>(database.Store);
-        return (CopyOne, () => complete(functions, true, false));
-
-        Status CopyOne(ITsavoriteScanIterator record)
-        {
-            resume(functions);
-            try
-            {
-                return copy(functions, in record, record.CurrentAddress, record.NextAddress, long.MaxValue);
-            }
-            finally
-            {
-                epoch.Suspend();
             }
         }
     }

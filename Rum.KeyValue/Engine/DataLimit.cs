@@ -1,15 +1,18 @@
 namespace Rum.KeyValue.Engine;
 
-/// <summary>The most that clients may store (CONFIG SET maxmemory), looked at several times a second.</summary>
+/// <summary>The most live data that clients may store (CONFIG SET maxmemory), looked at many times a second.</summary>
 internal sealed class DataLimit : IDisposable
 {
-    private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(200);
+    private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(50);
 
-    private readonly Func<long> _stored;
+    private readonly Func<long?> _stored;
     private readonly Timer _timer;
+    private readonly Lock _gate = new();
     private long _max;
+    private bool _isDisposed;
 
-    public DataLimit(Func<long> stored)
+    /// <summary>For a function that returns the bytes of live data, or null while they are being counted.</summary>
+    public DataLimit(Func<long?> stored)
     {
         _stored = stored;
         _timer = new Timer(
@@ -27,10 +30,6 @@ internal sealed class DataLimit : IDisposable
         set
         {
             Volatile.Write(ref _max, value);
-            _timer.Change(
-                value > 0 ? TimeSpan.Zero : Timeout.InfiniteTimeSpan,
-                value > 0 ? Pause : Timeout.InfiniteTimeSpan
-            );
             Look();
         }
     }
@@ -39,7 +38,31 @@ internal sealed class DataLimit : IDisposable
     public bool IsReached { get; private set; }
 
     /// <inheritdoc/>
-    public void Dispose() => _timer.Dispose();
+    public void Dispose()
+    {
+        lock (_gate)
+        {
+            _isDisposed = true;
+            _timer.Dispose();
+        }
+    }
 
-    private void Look() => IsReached = Max > 0 && _stored() > Max;
+    private void Look()
+    {
+        lock (_gate)
+        {
+            if (_isDisposed)
+                return;
+            try
+            {
+                IsReached = Max > 0 && _stored() > Max;
+            }
+            catch (Exception e) when (e is RumException or ObjectDisposedException)
+            {
+                // The silos are lost or the server ends, which others report.
+            }
+            if (Max > 0)
+                _timer.Change(Pause, Timeout.InfiniteTimeSpan);
+        }
+    }
 }

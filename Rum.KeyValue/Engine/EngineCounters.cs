@@ -9,20 +9,20 @@ internal sealed class EngineCounters(ServerContext server)
 {
     private static readonly (string Name, string Engine)[] s_stats =
     [
-        ("rum.kvs.connections", "total_connections_active"),
-        ("rum.kvs.connections.received", "total_connections_received"),
-        ("rum.kvs.commands", "total_commands_processed"),
-        ("rum.kvs.commands.rate", "instantaneous_ops_per_sec"),
         ("rum.kvs.keys.found", "total_found"),
         ("rum.kvs.keys.missed", "total_notfound"),
-        ("rum.kvs.bytes.received", "total_net_input_bytes"),
-        ("rum.kvs.bytes.sent", "total_net_output_bytes"),
     ];
 
     public IReadOnlyDictionary<string, long> Read()
     {
         var all = new SortedDictionary<string, long>(StringComparer.Ordinal)
         {
+            ["rum.kvs.connections"] = server.Engine.Clients,
+            ["rum.kvs.connections.received"] = server.Traffic.Accepted,
+            ["rum.kvs.commands"] = server.Commands.Calls,
+            ["rum.kvs.commands.rate"] = server.Commands.Rate(),
+            ["rum.kvs.bytes.received"] = server.Traffic.Received,
+            ["rum.kvs.bytes.sent"] = server.Traffic.Sent,
             ["rum.kvs.memory.used"] = server.Engine.UsedMemory,
             ["rum.kvs.stored"] = server.Engine.StoredBytes,
             ["rum.kvs.log.appended"] = server.Engine.Databases.AofSize(),

@@ -1,5 +1,6 @@
 using System.Diagnostics;
 using Garnet.server;
+using Microsoft.Extensions.Logging;
 using Tsavorite.core;
 
 namespace Rum.KeyValue.Engine;
@@ -9,8 +10,8 @@ namespace Rum.KeyValue.Engine;
 /// process when it then finds none, or another's.
 /// </summary>
 /// <remarks>
-/// A key that a writer has already is waited for briefly, and then saved without the lock: the writer may be this very
-/// thread, or wait for the flush. <see cref="FreedValues"/> sees to what is saved then.
+/// A key that a writer has already is waited for only briefly: the writer may be this very thread, or wait for the
+/// flush. <see cref="EarlyEviction"/> protects its record instead.
 /// </remarks>
 internal sealed class FlushLocks
 {
@@ -20,27 +21,34 @@ internal sealed class FlushLocks
     private readonly GarnetDatabase _database;
     private readonly IndexBuckets _index;
     private readonly Func<long, LogRecord> _recordAt;
+    private readonly EarlyEviction _early;
+    private readonly LargeCollections _large;
     private readonly Lock _gate = new();
 
     // In the order of the log.
     private readonly Queue<(long Address, long Bucket)> _held = [];
 
-    private FlushLocks(GarnetDatabase database) =>
-        (_database, _index, _recordAt) = (
-            database,
-            new(database),
-            Internals.RecordsOf(Internals.AllocatorOf(database))
-        );
+    private FlushLocks(GarnetDatabase database, ILogger logger)
+    {
+        (_database, _index, _recordAt) = (database, new(database), Internals.RecordsOf(database.Store.Log));
+        (_early, _large) = (new(database), new(database.Id, logger));
+    }
+
+    /// <summary>Whether nothing is left to do in the background.</summary>
+    public bool IsIdle => _early.IsIdle;
 
     /// <summary>After a database is recovered, and before anything is written to it.</summary>
-    public static FlushLocks Watch(GarnetDatabase database)
+    public static FlushLocks Watch(GarnetDatabase database, ILogger logger)
     {
-        var locks = new FlushLocks(database);
+        var locks = new FlushLocks(database, logger);
         // Records are written when their objects have been gone through.
         Internals.DeviceOf(database).BeforeWrite += (offset, _, length) => locks.UnlockBefore(offset + length);
         // Those before the log's beginning are never written.
-        Action<CommitInfo> saved = flush => locks.UnlockBefore(flush.UntilAddress);
-        Internals.Set(Internals.AllocatorOf(database), "FlushCallback", saved);
+        Internals.OnSaved(database, flush =>
+        {
+            locks.UnlockBefore(flush.UntilAddress);
+            locks._early.Saved(database.Store.Log.FlushedUntilAddress);
+        });
         return locks;
     }
 
@@ -48,34 +56,46 @@ internal sealed class FlushLocks
     public void LockRecords(long from, long until)
     {
         var log = _database.Store.Log;
-        if (log.HeapSizeBytes == 0)
+        from = Math.Max(from, log.BeginAddress);
+        if (from >= until || !Internals.HasObjects(_database, from, until))
             return;
         // A checkpoint keeps its own records from being freed, and may be saving them for seconds.
         bool isCheckpoint = _database.StateMachineDriver.SystemState.Phase is Phase.IN_PROGRESS or Phase.WAIT_FLUSH;
         long begun = Stopwatch.GetTimestamp(),
-            address = Math.Max(from, log.BeginAddress);
+            address = from,
+            unlockedUntil = 0;
         while ((address = Math.Max(address, (address & -log.PageSizeBytes) + PageHeader.Size)) < until)
         {
             LogRecord record = _recordAt(address);
-            if (
-                record.Info.Valid
-                && record.DataHeader.RecordHasObjects
-                && (record.Info.IsInNewVersion || !isCheckpoint)
-            )
-                Lock(address, _index.Of(record.Key), begun);
-            address += record.AllocatedSize;
+            long end = address + record.AllocatedSize;
+            if (record.Info.Valid && record.DataHeader.RecordHasObjects)
+            {
+                bool isKept = isCheckpoint && !record.Info.IsInNewVersion;
+                if (isKept || TryLock(address, record, begun))
+                    _large.Look(record);
+                else
+                    unlockedUntil = end;
+            }
+            address = end;
         }
+        if (unlockedUntil > 0)
+            _early.Evict(unlockedUntil);
     }
 
-    private void Lock(long address, long bucket, long begun)
+    private bool TryLock(long address, LogRecord record, long begun)
     {
+        // A long key is itself an object, which may be freed while it is read.
+        if (record.DataHeader.KeyIsOverflow)
+            return false;
+        long bucket = _index.Of(record.Key);
         for (SpinWait spin = default; !_index.TryLock(bucket); spin.SpinOnce())
         {
             if (Stopwatch.GetElapsedTime(begun) > Patience)
-                return;
+                return false;
         }
         lock (_gate)
             _held.Enqueue((address, bucket));
+        return true;
     }
 
     private void UnlockBefore(long address)

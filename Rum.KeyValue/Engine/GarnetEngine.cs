@@ -16,9 +16,10 @@ internal sealed class GarnetEngine : GarnetServer
     private readonly GarnetServerOptions _options;
     private readonly GarnetProvider _sessions;
     private readonly EngineGate _gate;
-    private readonly ILogger _logger;
+    private readonly ILogger _logger,
+        _ownLogger;
     private readonly Lock _creation = new();
-    private readonly ConcurrentDictionary<int, KeyCount> _counts = [];
+    private readonly ConcurrentDictionary<int, (KeyScan Scan, KeyCensus Census, FlushLocks Locks)> _parts = [];
     private readonly ConcurrentDictionary<int, ConcurrentBag<EngineSession>> _idle = [];
 
     // Null until the databases that were found are recovered.
@@ -37,6 +38,7 @@ internal sealed class GarnetEngine : GarnetServer
         _options = options;
         _gate = gate;
         _logger = loggers.CreateLogger("Garnet");
+        _ownLogger = loggers.CreateLogger("Rum.KeyValue");
         _sessions = new GarnetProvider(storeWrapper, storeWrapper.subscribeBroker);
         Register.NewTransactionProc(
             FlushProcedure.Name,
@@ -115,6 +117,9 @@ internal sealed class GarnetEngine : GarnetServer
     /// <summary>The port of its first address, or 0.</summary>
     public int Port => _options.EndPoints is [IPEndPoint first, ..] ? first.Port : 0;
 
+    /// <summary>How many clients are connected.</summary>
+    public long Clients => storeWrapper.Servers.OfType<GarnetServerBase>().Sum(static one => one.get_conn_active());
+
     /// <summary>Bytes of this machine's memory that hold keys, values and the index.</summary>
     public long UsedMemory =>
         storeWrapper
@@ -176,17 +181,25 @@ internal sealed class GarnetEngine : GarnetServer
     public void Return(EngineSession session, int database) => _idle[database].Add(session);
 
     /// <summary>What goes through the keys of a database that is there.</summary>
-    public KeyScan ScanOf(int database) => _counts[database].Scan;
+    public KeyScan ScanOf(int database) => _parts[database].Scan;
 
     /// <summary>How many keys a database has.</summary>
-    public long CountKeys(int database) => FiguresOf(database).Keys;
+    public long CountKeys(int database) => _parts.TryGetValue(database, out var parts) ? parts.Census.Count().Keys : 0;
 
-    /// <summary>The same with those that expire.</summary>
-    public KeyFigures FiguresOf(int database) =>
-        _counts.TryGetValue(database, out KeyCount? count) ? count.Read() : default;
+    /// <summary>What counts the keys of each database, in order.</summary>
+    public IEnumerable<(int Database, KeyCensus Census)> Censuses =>
+        from one in _parts
+        orderby one.Key
+        select (one.Key, one.Value.Census);
+
+    /// <summary>Bytes of the keys that exist, with their values. Null: they are being counted.</summary>
+    public long? LiveBytes() => Censuses.Aggregate((long?)0, static (sum, one) => sum + one.Census.Recent()?.Bytes);
+
+    /// <summary>Whether no eviction is under way that needs the engine's memory.</summary>
+    public bool IsIdle => _parts.Values.All(static parts => parts.Locks.IsIdle);
 
     /// <summary>Ends the counts in the background, when nobody asks for any more.</summary>
-    public Task StopCountingAsync() => Task.WhenAll(_counts.Values.Select(static count => count.StopAsync()));
+    public Task StopCountingAsync() => Task.WhenAll(Censuses.Select(static one => one.Census.StopAsync()));
 
     /// <summary>Where the log of a database begins and ends.</summary>
     public (long Begin, long End) Extent(int database) =>
@@ -206,7 +219,7 @@ internal sealed class GarnetEngine : GarnetServer
         long version;
         do FlushOnce(session, database, version = flushed.Store.CurrentVersion);
         while (version != flushed.Store.CurrentVersion);
-        _counts[database].Flushed();
+        _parts[database].Census.Flushed();
         Watches.ChangeAll(flushed);
     }
 
@@ -242,13 +255,13 @@ internal sealed class GarnetEngine : GarnetServer
     {
         // A transaction that a kill has cut off stays open in the append-only log, under its session's number. A later
         // session of that number would have its writes taken for more of it, or the log refused at the next start.
-        Internals.Set(database.Store, "maxSessionID", Random.Shared.Next(1 << 30));
+        Internals.SetLastSession(database, Random.Shared.Next(1 << 30));
         ObjectSegments.Join(database);
         Internals.DeviceOf(database).LogEnd = database.Store.Log.FlushedUntilAddress;
-        FreedValues.Watch(database);
-        LogBegin.Watch(database, FlushLocks.Watch(database));
+        var locks = FlushLocks.Watch(database, _ownLogger);
+        LogBegin.Watch(database, locks);
         MemoryTrimmer.TakeOver(database, _logger);
-        _counts[database.Id] = new KeyCount(database, new KeyScan(database, _gate));
+        _parts[database.Id] = (new KeyScan(database, _gate), new KeyCensus(database, _ownLogger), locks);
         _adopted!(database);
     }
 

@@ -1,4 +1,3 @@
-using System.Reflection;
 using System.Runtime.CompilerServices;
 using System.Runtime.Intrinsics.X86;
 using Garnet.server;
@@ -22,10 +21,8 @@ internal sealed unsafe class IndexBuckets
     /// <summary>For a database whose index keeps its size, after it was recovered.</summary>
     public IndexBuckets(GarnetDatabase database)
     {
-        var tables = (Array)typeof(TsavoriteBase).GetField("state", Internals.Members)!.GetValue(database.Store)!;
-        object table = tables.GetValue(0)!;
-        _mask = (long)Internals.Field(table, "size_mask");
-        _buckets = (byte*)Pointer.Unbox(Internals.Field(table, "tableAligned"));
+        (nint buckets, _mask) = Internals.IndexOf(database);
+        _buckets = (byte*)buckets;
     }
 
     /// <summary>The number of a key's bucket.</summary>

@@ -1,100 +1,90 @@
 using System.Reflection;
 using System.Runtime.CompilerServices;
 using Garnet.server;
-using Rum.KeyValue.Devices;
 using Tsavorite.core;
 
 namespace Rum.KeyValue.Engine;
 
-/// <summary>Members that the engine's objects don't make public. Check their users at each upgrade.</summary>
-internal static class Internals
+/// <summary>
+/// Garnet's private members. Only this class and <see cref="SessionState"/> name them, in static fields and accessors,
+/// so that <see cref="Verify"/> finds every one that is missing before a store is opened.
+/// </summary>
+internal static partial class Internals
 {
-    public const BindingFlags Members = BindingFlags.Instance | BindingFlags.NonPublic | BindingFlags.Public;
+    /// <summary>The version of Garnet whose behaviour was checked. Directory.Packages.props pins it.</summary>
+    public const string Version = "2.2.13";
 
-    public static object Field(object owner, string name) => owner.GetType().GetField(name, Members)!.GetValue(owner)!;
+    private const BindingFlags Members =
+        BindingFlags.Instance | BindingFlags.NonPublic | BindingFlags.Public | BindingFlags.DeclaredOnly;
 
-    public static void Set(object owner, string name, object value) =>
-        owner.GetType().GetField(name, Members)!.SetValue(owner, value);
+    private static readonly Lazy<int> s_verified = new(BindAll);
 
-    /// <summary>A type of the engine's store.</summary>
-    public static Type TypeOf(string name) =>
-        typeof(LightEpoch).Assembly.GetType($"Tsavorite.core.{name}", throwOnError: true)!;
+    /// <summary>Binds every member, and returns the number of fields and accessors.</summary>
+    /// <exception cref="NotSupportedException">Another version of Garnet is loaded, or a member is missing.</exception>
+    public static int Verify() => s_verified.Value;
 
-    /// <summary>The generic method of that name that has so many parameters.</summary>
-    public static MethodInfo Method(object owner, string name, int parameters, params Type[] typeArguments) =>
-        owner
-            .GetType()
-            .GetMethods(Members)
-            .Single(one => one.Name == name && one.GetParameters().Length == parameters)
-            .MakeGenericMethod(typeArguments);
-
-    /// <summary>What keeps the pages of a database's log.</summary>
-    public static object AllocatorOf(GarnetDatabase database) => Field(database.Store, "hlogBase");
-
-    /// <summary>Where the records of a database's log are saved.</summary>
-    public static SiloDevice DeviceOf(GarnetDatabase database) => (SiloDevice)Field(AllocatorOf(database), "device");
-
-    /// <summary>Where its collections and large values are.</summary>
-    public static SiloDevice ObjectsOf(GarnetDatabase database) =>
-        (SiloDevice)Field(AllocatorOf(database), "objectLogDevice");
-
-    /// <summary>Finds a record in an allocator's memory by its address.</summary>
-    public static Func<long, LogRecord> RecordsOf(object allocator) =>
-        allocator
-            .GetType()
-            .GetMethod("CreateLogRecord", Members, [typeof(long)])!
-            .CreateDelegate<Func<long, LogRecord>>(allocator);
-
-    /// <summary>Who holds it may look at records in memory, of the log and of the read cache.</summary>
-    public static LightEpoch EpochOf(GarnetDatabase database) => (LightEpoch)Field(AllocatorOf(database), "epoch");
-
-    /// <summary>
-    /// Takes room at the log's end, and leaves it zero: the engine passes over that like the end of any page. Returns
-    /// its address.
-    /// </summary>
-    public static long TakeRoom(GarnetDatabase database, long bytes)
+    /// <summary>Compiles the accessors of a type and of its nested types, which binds them.</summary>
+    public static int BindAccessors(Type type)
     {
-        object allocator = AllocatorOf(database);
-        LightEpoch epoch = EpochOf(database);
-        bool isResumed = epoch.ResumeIfNotProtected();
+        if (type.IsGenericTypeDefinition)
+            return 0;
+        RuntimeHelpers.RunClassConstructor(type.TypeHandle);
+        MethodInfo[] accessors =
+        [
+            .. type.GetMethods(BindingFlags.Static | BindingFlags.NonPublic | BindingFlags.Public)
+                .Where(static method => method.IsDefined(typeof(UnsafeAccessorAttribute))),
+        ];
+        RuntimeTypeHandle[] arguments = [.. type.GenericTypeArguments.Select(static one => one.TypeHandle)];
+        foreach (MethodInfo accessor in accessors)
+            RuntimeHelpers.PrepareMethod(accessor.MethodHandle, arguments);
+        return accessors.Length + type.GetFields(BindingFlags.Static | BindingFlags.NonPublic).Count(IsBinding);
+    }
+
+    private static bool IsBinding(FieldInfo field) => typeof(MemberInfo).IsAssignableFrom(field.FieldType);
+
+    private static int BindAll()
+    {
+        string found = typeof(GarnetDatabase).Assembly.GetName().Version!.ToString(3);
+        string remedy = $"Reference Microsoft.Garnet {Version} exactly.";
+        if (found != Version)
+            throw new NotSupportedException($"Garnet {found} is loaded, which RUM does not support. {remedy}");
         try
         {
-            object[] arguments = [(int)bytes, 0L];
-            allocator
-                .GetType()
-                .GetMethod("TryAllocateRetryNow", [typeof(int), typeof(long).MakeByRefType()])!
-                .Invoke(allocator, arguments);
-            return (long)arguments[1];
+            return ((Type[])[.. typeof(Internals).GetNestedTypes(BindingFlags.NonPublic), typeof(SessionState)])
+                    .Append(typeof(Internals))
+                    .Sum(BindAccessors)
+                + BindAccessors(typeof(Flush<Empty>))
+                + BindAccessors(typeof(Operation<EngineFunctions, EngineAllocator>));
         }
-        finally
+        catch (Exception e) when (e.GetBaseException() is MissingMemberException or TypeLoadException)
         {
-            if (isResumed)
-                epoch.Suspend();
+            throw new NotSupportedException($"Garnet lacks a member: {e.GetBaseException().Message} {remedy}", e);
         }
     }
 
-    /// <summary>Within a step of a checkpoint: the next one waits for a task, too.</summary>
-    public static void Await(StateMachineDriver steps, Task task) =>
-        typeof(StateMachineDriver)
-            .GetMethod("AddToWaitingList", Members)!
-            .Invoke(steps, [task, Enum.Parse(TypeOf("StateMachineTaskType"), "FoldOverSMTaskHybridLogFlushed")]);
+    private static Type TypeOf(string name) =>
+        typeof(LightEpoch).Assembly.GetType($"Tsavorite.core.{name}", throwOnError: true)!;
 
-    /// <summary>While the index is being saved: from which address on a start adds records to it.</summary>
-    public static void SetIndexStart(GarnetDatabase database, long address)
+    private static FieldInfo FieldOf(Type owner, string name, Type? type = null) =>
+        owner.GetField(name, Members) is { } field && (type is null || field.FieldType == type)
+            ? field
+            : throw new MissingFieldException(owner.Name, name);
+
+    private static MethodInfo MethodOf(Type owner, string name, int parameters) =>
+        owner.GetMethods(Members).Where(one => one.Name == name && one.GetParameters().Length == parameters).ToArray()
+            is [MethodInfo only]
+            ? only
+            : throw new MissingMethodException(owner.Name, name);
+
+    // Sets a field of a struct that is itself a field, at any depth.
+    private static void SetWithin(object owner, ReadOnlySpan<FieldInfo> path, object value)
     {
-        object checkpoint = Field(database.Store, "_indexCheckpoint"),
-            info = Field(checkpoint, "info");
-        Set(info, "startLogicalAddress", address);
-        Set(checkpoint, "info", info);
-        Set(database.Store, "_indexCheckpoint", checkpoint);
+        if (path.Length > 1)
+        {
+            object copy = path[0].GetValue(owner)!;
+            SetWithin(copy, path[1..], value);
+            value = copy;
+        }
+        path[0].SetValue(owner, value);
     }
-
-    /// <summary>Whether the index still says what it said when the entry was looked up.</summary>
-    public static bool IsCurrent(ref HashEntryInfo entry) => AddressThen(ref entry) == AddressNow(ref entry);
-
-    [UnsafeAccessor(UnsafeAccessorKind.Method, Name = "get_Address")]
-    private static extern long AddressThen(ref HashEntryInfo entry);
-
-    [UnsafeAccessor(UnsafeAccessorKind.Method, Name = "get_CurrentAddress")]
-    private static extern long AddressNow(ref HashEntryInfo entry);
 }

@@ -1,4 +1,9 @@
 namespace Rum.KeyValue.Engine;
 
-/// <summary>The keys of a database, those among them that expire, and their mean time to live.</summary>
-internal readonly record struct KeyFigures(long Keys, long Expiring, long MeanTtlMs);
+/// <summary>What a database holds.</summary>
+/// <param name="Keys">Its keys.</param>
+/// <param name="Expiring">Those among them that expire.</param>
+/// <param name="MeanTtlMs">Their mean time to live.</param>
+/// <param name="Bytes">The size of the keys with their values.</param>
+/// <param name="Expired">How many keys were found to have expired since the server started.</param>
+internal readonly record struct KeyFigures(long Keys, long Expiring, long MeanTtlMs, long Bytes, long Expired);

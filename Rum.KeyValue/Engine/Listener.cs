@@ -1,8 +1,8 @@
 using System.Net;
+using System.Net.Security;
 using System.Net.Sockets;
 using Garnet.networking;
 using Garnet.server;
-using Garnet.server.TLS;
 using Microsoft.Extensions.Logging;
 using Rum.FastPath.Linux;
 using Rum.KeyValue.Network;
@@ -12,23 +12,16 @@ namespace Rum.KeyValue.Engine;
 
 /// <summary>
 /// The engine's TCP server with <see cref="ClientSession"/> in front of each of its sessions, and
-/// <see cref="ServingThreads"/> instead of its way of receiving and sending, except where there is TLS. The engine
-/// looks for its own sessions among the connections (CLIENT LIST, counters, the cluster), so those are what it is
-/// shown.
+/// <see cref="ServingThreads"/> instead of its way of receiving and sending. The engine looks for its own sessions
+/// among the connections (CLIENT LIST, counters, the cluster), so those are what it is shown.
 /// </summary>
-internal sealed class Listener(EndPoint address, ServerContext server, IGarnetTlsOptions? tls, ILogger ofEngine)
-    : GarnetServerTcp(
-        address,
-        tlsOptions: tls,
-        connectionLimit: new ConnectionLimit((int)Math.Clamp(ResourceLimits.ConnectionsLeft, 1, ClientsMax)),
-        logger: ofEngine
-    ),
-        IGarnetServer
+internal sealed class Listener(
+    EndPoint address,
+    ServerContext server,
+    SslServerAuthenticationOptions? tls,
+    ILogger ofEngine
+) : GarnetServerTcp(address, logger: ofEngine), IGarnetServer
 {
-    // Redis's default for maxclients.
-    private const int ClientsMax = 10_000;
-
-    private readonly bool _isEngines = tls is not null;
     private ServingThreads? _threads;
     private Acceptor? _acceptor;
 
@@ -43,11 +36,6 @@ internal sealed class Listener(EndPoint address, ServerContext server, IGarnetTl
     /// <inheritdoc/>
     public override void Start()
     {
-        if (_isEngines)
-        {
-            base.Start();
-            return;
-        }
         _threads = new ServingThreads();
         _acceptor = new Acceptor(EndPoint, Take, server.Logger);
     }
@@ -76,13 +64,15 @@ internal sealed class Listener(EndPoint address, ServerContext server, IGarnetTl
 
     private void Take(Socket socket)
     {
-        if (activeHandlerCount >= ClientsMax || ResourceLimits.ConnectionsLeft <= 0)
+        if (activeHandlerCount >= server.ClientsMax || ResourceLimits.ConnectionsLeft <= 0)
         {
-            socket.Send("-ERR max number of clients reached\r\n"u8);
+            server.Traffic.Reject();
+            if (tls is null)
+                socket.Send("-ERR max number of clients reached\r\n"u8);
             socket.Dispose();
             return;
         }
-        var connection = new ClientConnection(socket, this, _threads!, server.Logger);
+        var connection = new ClientConnection(socket, tls, this, _threads!, server.Traffic, server.Logger);
         // Below zero when the server has ended.
         if (Interlocked.Increment(ref activeHandlerCount) <= 0)
         {
@@ -91,7 +81,7 @@ internal sealed class Listener(EndPoint address, ServerContext server, IGarnetTl
             return;
         }
         activeHandlers[connection] = default;
-        IncrementConnectionsReceived();
+        server.Traffic.Accept();
         try
         {
             _threads!.Add(connection);

@@ -10,7 +10,7 @@ namespace Rum.KeyValue.Engine;
 /// </summary>
 internal sealed class LogBegin : IObserver<ITsavoriteScanIterator>
 {
-    private readonly LogAccessor<EngineFunctions, EngineAllocator> _log;
+    private readonly EngineLogAccessor _log;
     private readonly FlushLocks _locks;
 
     // Where the log begins, or is about to.
@@ -24,7 +24,7 @@ internal sealed class LogBegin : IObserver<ITsavoriteScanIterator>
 
     /// <summary>Gives up what lies before an address between two records. One caller at a time.</summary>
     public static void Move(GarnetDatabase database, long address) =>
-        ((LogBegin)Internals.Field(Internals.AllocatorOf(database), "onReadOnlyObserver")).Move(address);
+        ((LogBegin)Internals.ObserverOf(database)).Move(address);
 
     /// <summary>The engine is about to save these records or to pass over them, on the calling thread.</summary>
     public void OnNext(ITsavoriteScanIterator value)

@@ -1,4 +1,3 @@
-using System.Runtime.CompilerServices;
 using Garnet.common;
 using Garnet.server;
 using Tsavorite.core;
@@ -42,9 +41,6 @@ internal sealed unsafe class LogSample(GarnetDatabase database, SavedLog saved)
         }
         return taken.Average(address => shares[address]) ?? 0;
     }
-
-    [UnsafeAccessor(UnsafeAccessorKind.Method, Name = "GetObjectLogRecordStartPositionAndLengths")]
-    private static extern ulong ObjectsOf(ref LogRecord record, out int keyBytes, out ulong valueBytes);
 
     // The last page that begins at a place or before it.
     private long PageAt(long place, long until)
@@ -93,7 +89,7 @@ internal sealed unsafe class LogSample(GarnetDatabase database, SavedLog saved)
             return 0;
         if (!record.Info.Valid || record.DataHeader.RecordIsInline)
             return record.AllocatedSize;
-        _ = ObjectsOf(ref record, out int keyBytes, out ulong valueBytes);
+        _ = Internals.SavedObjectsOf(ref record, out int keyBytes, out ulong valueBytes);
         return record.AllocatedSize + keyBytes + (long)valueBytes;
     }
 
@@ -107,7 +103,7 @@ internal sealed unsafe class LogSample(GarnetDatabase database, SavedLog saved)
         var options = new ReadOptions { CopyOptions = ReadCopyOptions.None };
         Empty input = default,
             output = default;
-        ReadOnlySpan<byte> key = KeyOf(record);
+        ReadOnlySpan<byte> key = saved.KeyOf(record);
         fixed (byte* pinned = key)
         {
             Status status = context.Read(
@@ -131,15 +127,5 @@ internal sealed unsafe class LogSample(GarnetDatabase database, SavedLog saved)
             bool isInLog = last.Address >= address && last.Address < database.Store.Log.TailAddress;
             return isInLog ? last.Address != address : null;
         }
-    }
-
-    private ReadOnlySpan<byte> KeyOf(LogRecord record)
-    {
-        if (!record.DataHeader.KeyIsOverflow)
-            return record.Key;
-        long position = (long)ObjectsOf(ref record, out int keyBytes, out _);
-        byte[] key = new byte[keyBytes];
-        saved.ReadObjects(position, key);
-        return key;
     }
 }

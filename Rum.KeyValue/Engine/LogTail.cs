@@ -6,9 +6,9 @@ namespace Rum.KeyValue.Engine;
 /// The end of a log or a read cache. Writers take room there first and write their records then: who walks into such a
 /// room takes a value's bytes for a record, and who saves it saves zeros.
 /// </summary>
-internal sealed class LogTail(LogAccessor<EngineFunctions, EngineAllocator> log, LightEpoch epoch)
+internal sealed class LogTail(EngineLogAccessor log, LightEpoch epoch)
 {
-    private readonly Func<long, LogRecord> _recordAt = Internals.RecordsOf(Internals.Field(log, "allocatorBase"));
+    private readonly Func<long, LogRecord> _recordAt = Internals.RecordsOf(log);
 
     /// <summary>Waits until all records that are begun by now are whole, and returns where they end.</summary>
     public long Settle()
@@ -43,12 +43,12 @@ internal sealed class LogTail(LogAccessor<EngineFunctions, EngineAllocator> log,
     }
 
     /// <summary>Waits for all other writers, who hold the epoch until their records are whole.</summary>
-    public void OutwaitWriters()
+    public void OutwaitWriters(TimeSpan? patience = null)
     {
         var passed = new TaskCompletionSource();
         epoch.Resume();
         epoch.BumpCurrentEpoch(passed.SetResult);
         epoch.Suspend();
-        passed.Task.Wait();
+        passed.Task.Wait(patience ?? Timeout.InfiniteTimeSpan);
     }
 }

@@ -24,22 +24,18 @@ internal sealed class MemoryTrimmer
     // The engine wakes nobody for a few records.
     private const int LookEveryMs = 100;
 
-    // Of the size tracker's RunState.
-    private const int Running = 1;
-
-    private readonly LogAccessor<EngineFunctions, EngineAllocator> _log;
+    private readonly EngineLogAccessor _log;
     private readonly ILogger _logger;
     private readonly LightEpoch _epoch;
     private readonly LogTail _tail;
     private readonly Func<long, LogRecord> _recordAt;
 
-    private MemoryTrimmer(LogAccessor<EngineFunctions, EngineAllocator> log, LightEpoch epoch, ILogger logger)
+    private MemoryTrimmer(EngineLogAccessor log, LightEpoch epoch, ILogger logger)
     {
-        object allocator = Internals.Field(log, "allocatorBase");
         (_log, _logger, _epoch, _tail) = (log, logger, epoch, new(log, epoch));
-        _recordAt = Internals.RecordsOf(allocator);
+        _recordAt = Internals.RecordsOf(log);
         // The engine's own saving ahead, which SaveAhead replaces.
-        Internals.Set(allocator, "logMutableFraction", 1.0);
+        Internals.KeepAllMutable(log);
     }
 
     /// <summary>Once for a database: after its checkpoint is recovered, and before anything is written to it.</summary>
@@ -57,20 +53,16 @@ internal sealed class MemoryTrimmer
     {
         var tracker = database.Store.Log.LogSizeTracker;
         tracker.Stop(wait: false);
-        return (Task?)Internals.Field(tracker, "resizerTask") ?? Task.CompletedTask;
+        return Internals.TaskOf(tracker) ?? Task.CompletedTask;
     }
 
     private void Start()
     {
         var tracker = _log.LogSizeTracker;
         tracker.Stop(wait: true);
-        ((Task)Internals.Field(tracker, "resizerTask")).Wait();
-        object wake = Internals.Field(tracker, "resizeTaskEvent");
-        Internals.Set(wake, "semaphore", new SemaphoreSlim(0));
-        Internals.Set(tracker, "resizeTaskEvent", wake);
+        Internals.TaskOf(tracker)!.Wait();
         var task = new Task(Run, TaskCreationOptions.LongRunning);
-        Internals.Set(tracker, "resizerTask", task);
-        Internals.Set(tracker, "runState", Running);
+        Internals.Replace(tracker, task);
         task.Start(TaskScheduler.Default);
     }
 
@@ -80,10 +72,7 @@ internal sealed class MemoryTrimmer
         bool isWoken = false;
         while (true)
         {
-            // Each waking releases this one for good and puts another in its place.
-            var wake = (SemaphoreSlim)Internals.Field(Internals.Field(tracker, "resizeTaskEvent"), "semaphore");
-            Internals.Set(tracker, "resizePending", 0);
-            Interlocked.MemoryBarrier();
+            SemaphoreSlim wake = Internals.Rearm(tracker);
             if (!tracker.IsRunning)
                 return;
             try

@@ -16,11 +16,5 @@ internal static class ObjectSegments
     /// <summary>
     /// After a database is recovered: its checkpoint may have brought smaller ones. Places in the file are the same.
     /// </summary>
-    public static void Join(GarnetDatabase database)
-    {
-        object allocator = Internals.AllocatorOf(database),
-            tail = Internals.Field(allocator, "objectLogTail");
-        Internals.Set(tail, "SegmentSizeBits", Bits);
-        Internals.Set(allocator, "objectLogTail", tail);
-    }
+    public static void Join(GarnetDatabase database) => Internals.SetObjectSegmentBits(database, Bits);
 }

@@ -15,19 +15,8 @@ internal sealed class ReadCacheHold
     /// <summary>Before anything is read from the database.</summary>
     public ReadCacheHold(GarnetDatabase database)
     {
-        object allocator = Internals.Field(database.Store, "readcacheBase");
-        var evict = (Action<long, long>)Internals.Field(allocator, "EvictCallback");
-        Internals.Set(
-            allocator,
-            "EvictCallback",
-            (Action<long, long>)(
-                (from, until) =>
-                {
-                    lock (_evicting)
-                        evict(from, until);
-                }
-            )
-        );
+        var longKeys = new LongKeyEviction(database);
+        Internals.WrapEviction(database, evict => (from, until) => Evict(longKeys, evict, from, until));
     }
 
     /// <summary>Begins a checkpoint, whose first step copies the index on the calling thread.</summary>
@@ -35,5 +24,14 @@ internal sealed class ReadCacheHold
     {
         lock (_evicting)
             return checkpoint();
+    }
+
+    private void Evict(LongKeyEviction longKeys, Action<long, long> others, long from, long until)
+    {
+        lock (_evicting)
+        {
+            longKeys.Evict(from, until);
+            others(from, until);
+        }
     }
 }

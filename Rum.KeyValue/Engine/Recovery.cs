@@ -14,7 +14,7 @@ internal static class Recovery
     {
         await databases.RecoverCheckpointAsync().ConfigureAwait(false);
         await databases.RecoverAOFAsync().ConfigureAwait(false);
-        ((IDatabaseManager)Internals.Field(databases, "databaseManager")).VerifyRecoveryIsComplete();
+        Internals.ManagerOf(databases).VerifyRecoveryIsComplete();
         long ofFirst = databases.store.CurrentVersion;
         foreach (GarnetDatabase database in databases.GetDatabasesSnapshot())
         {

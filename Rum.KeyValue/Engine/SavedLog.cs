@@ -63,7 +63,16 @@ internal sealed class SavedLog
     /// <summary>Reads records as they are saved.</summary>
     public void ReadRecords(long address, Memory<byte> to) => Read(_records, address, to);
 
-    public void ReadObjects(long position, Memory<byte> to) => Read(_objects, position, to);
+    /// <summary>The key of a saved record; a long one is read from the silos.</summary>
+    public ReadOnlySpan<byte> KeyOf(LogRecord record)
+    {
+        if (!record.DataHeader.KeyIsOverflow)
+            return record.Key;
+        long position = (long)Internals.SavedObjectsOf(ref record, out int keyBytes, out _);
+        byte[] key = new byte[keyBytes];
+        Read(_objects, position, key);
+        return key;
+    }
 
     /// <summary>Has the next record begin a new page, if this one has many objects. While nobody writes.</summary>
     public void EndHeavyPage()
@@ -100,6 +109,9 @@ internal sealed class SavedLog
         return BinaryPrimitives.ReadInt64LittleEndian(word) is >= 0 and long position ? position : null;
     }
 
-    private static void Read(SiloDevice device, long offset, Memory<byte> to) =>
+    private static void Read(SiloDevice device, long offset, Memory<byte> to)
+    {
         to.Span[device.File.ReadAsync(offset, to).AsTask().GetAwaiter().GetResult()..].Clear();
+        device.Store.Count(write: false, to.Length);
+    }
 }

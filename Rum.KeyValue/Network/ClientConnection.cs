@@ -1,7 +1,9 @@
 using System.Buffers;
 using System.Net;
+using System.Net.Security;
 using System.Net.Sockets;
 using System.Runtime.InteropServices;
+using System.Security.Authentication;
 using Garnet.networking;
 using Microsoft.Extensions.Logging;
 using Rum.FastPath.Linux;
@@ -34,6 +36,8 @@ internal sealed unsafe class ClientConnection : INetworkHandler, INetworkSender
 
     private readonly Socket _socket;
     private readonly ClientSocket _bytes;
+    private readonly TlsChannel? _tls;
+    private readonly Traffic _traffic;
     private readonly IServerHook _server;
     private readonly ServingThreads _threads;
     private readonly ILogger _logger;
@@ -53,11 +57,19 @@ internal sealed unsafe class ClientConnection : INetworkHandler, INetworkSender
         _isClosed;
 
     /// <summary>One that was accepted.</summary>
-    public ClientConnection(Socket socket, IServerHook server, ServingThreads threads, ILogger logger)
+    public ClientConnection(
+        Socket socket,
+        SslServerAuthenticationOptions? tls,
+        IServerHook server,
+        ServingThreads threads,
+        Traffic traffic,
+        ILogger logger
+    )
     {
-        (_socket, _server, _threads, _logger) = (socket, server, threads, logger);
+        (_socket, _server, _threads, _traffic, _logger) = (socket, server, threads, traffic, logger);
         Descriptor = (int)socket.SafeHandle.DangerousGetHandle();
         _bytes = new ClientSocket(Descriptor);
+        _tls = tls is null ? null : new TlsChannel(_bytes, tls);
         RemoteEndpointName = $"{socket.RemoteEndPoint}";
         LocalEndpointName = $"{socket.LocalEndPoint}";
         _isLocal = socket.RemoteEndPoint is not IPEndPoint peer || IPAddress.IsLoopback(peer.Address);
@@ -119,6 +131,13 @@ internal sealed unsafe class ClientConnection : INetworkHandler, INetworkSender
                         _isOver = true;
             isMore = Receive(buffer);
         }
+        catch (Exception e) when (_tls is not null && e is AuthenticationException or IOException)
+        {
+            // A probe of the port connects and leaves.
+            if (e is AuthenticationException)
+                NetworkLog.NoTls(_logger, RemoteEndpointName, e.GetBaseException().Message);
+            _isOver = true;
+        }
         // Without room for one client's huge command there may be enough for all else.
         catch (Exception e) when (e is not OutOfMemoryException || _rest.Length >= PooledMax)
         {
@@ -149,6 +168,7 @@ internal sealed unsafe class ClientConnection : INetworkHandler, INetworkSender
         lock (_sending)
         {
             _isClosed = true;
+            _tls?.Dispose();
             _socket.Dispose();
         }
         _server.DisposeMessageConsumer(this);
@@ -242,7 +262,9 @@ internal sealed unsafe class ClientConnection : INetworkHandler, INetworkSender
         if (_block is not { } block)
             return false;
         bool isReply = _servedBy == Environment.CurrentManagedThreadId;
-        if (!_isClosed && !_bytes.Send(new ReadOnlySpan<byte>(block.Start + offset, size), isReply))
+        var bytes = new ReadOnlySpan<byte>(block.Start + offset, size);
+        _traffic.Send(size);
+        if (!_isClosed && !(_tls?.Send(bytes, isReply) ?? _bytes.Send(bytes, isReply)))
             Fail(_bytes.Excess);
         return true;
     }
@@ -272,7 +294,7 @@ internal sealed unsafe class ClientConnection : INetworkHandler, INetworkSender
         {
             byte* start = held > 0 ? rest : buffer;
             room = (held > 0 ? _rest.Length : ServingThread.BufferSize) - held;
-            received = _bytes.Receive(start + held, room);
+            received = _tls?.Receive(start + held, room) ?? _bytes.Receive(start + held, room);
             if (received <= 0)
             {
                 int error = received == 0 ? 0 : Marshal.GetLastPInvokeError();
@@ -280,13 +302,14 @@ internal sealed unsafe class ClientConnection : INetworkHandler, INetworkSender
                     _isOver = true;
                 return error == Errno.EINTR;
             }
+            _traffic.Receive(received);
             if (_session is null)
                 _server.TryCreateMessageConsumer(s_anything, this, out _session);
             int length = held + received,
                 used = _session.TryConsumeMessages(start, length);
             Keep(start + used, length - used);
         }
-        return received == room || _hungUp || wasAside || _bytes.HasReceived;
+        return received == room || _hungUp || wasAside || _bytes.HasReceived || _tls is { HasReceived: true };
     }
 
     // What a command still lacks comes behind it.

@@ -12,4 +12,7 @@ internal static partial class NetworkLog
 
     [LoggerMessage(Level = LogLevel.Warning, Message = "failed to accept a connection: {Reason}")]
     public static partial void NotAccepted(ILogger logger, string reason);
+
+    [LoggerMessage(Level = LogLevel.Warning, Message = "the TLS handshake with {Client} failed: {Reason}")]
+    public static partial void NoTls(ILogger logger, string client, string reason);
 }

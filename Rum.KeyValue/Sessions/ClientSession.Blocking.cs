@@ -1,8 +1,5 @@
 using System.Net.Sockets;
-using System.Reflection;
-using Garnet.networking;
 using Rum.KeyValue.Engine;
-using Rum.KeyValue.Network;
 using Rum.KeyValue.Protocol;
 
 namespace Rum.KeyValue.Sessions;
@@ -23,19 +20,6 @@ internal sealed partial class ClientSession
         if (_hungUp && answer.IsNull)
             Close();
         return answer;
-    }
-
-    // With TLS the connection is the engine's, which keeps its socket to itself.
-    private static Socket? SocketOf(INetworkSender network)
-    {
-        if (network is ClientConnection connection)
-            return connection.Socket;
-        for (Type? type = network.GetType(); type is not null; type = type.BaseType)
-        {
-            if (type.GetField("socket", Internals.Members | BindingFlags.DeclaredOnly) is { } field)
-                return (Socket?)field.GetValue(network);
-        }
-        return null;
     }
 
     private void CancelWait()

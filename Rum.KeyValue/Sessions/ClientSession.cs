@@ -18,6 +18,7 @@ internal sealed unsafe partial class ClientSession : IMessageConsumer
     private readonly ReplySender _sender;
     private readonly Func<INetworkSender, IMessageConsumer> _open;
     private readonly ReplyWriter _reply = new();
+    private readonly CommandFigures.Batch _batch;
     private FrameReader _reader;
     private Transaction? _transaction;
     private bool _ended,
@@ -29,7 +30,8 @@ internal sealed unsafe partial class ClientSession : IMessageConsumer
     public ClientSession(INetworkSender network, Func<INetworkSender, IMessageConsumer> open, ServerContext server)
     {
         _open = open;
-        _socket = SocketOf(network);
+        _socket = (network as ClientConnection)?.Socket;
+        _batch = new CommandFigures.Batch(server.Commands);
         _sender = new ReplySender(network);
         Server = server;
         Engine = new EngineSession(_sender, open(_sender), server.Gate);
@@ -73,6 +75,8 @@ internal sealed unsafe partial class ClientSession : IMessageConsumer
                         : Server.Table.Find(
                             new ReadOnlySpan<byte>(reqBuffer + at + _reader.NameAt, _reader.NameLength)
                         );
+                if (entry is not null)
+                    _batch.Count(entry);
                 grows |= entry is { NeedsRoom: true };
                 var command = new CommandFrame(new ReadOnlySpan<byte>(reqBuffer + at, length), _reader.Count);
                 if (
@@ -120,6 +124,7 @@ internal sealed unsafe partial class ClientSession : IMessageConsumer
             passed = at;
         }
         Pass(reqBuffer + passed, at - passed);
+        _batch.End();
         if (!_ended)
             _sender.Send(_reply.Written);
         if (grows)

@@ -2,8 +2,6 @@ using System.Buffers;
 using System.Text;
 using Garnet.networking;
 using Rum.KeyValue.Commands;
-using Rum.KeyValue.Engine;
-using Rum.KeyValue.Network;
 using Rum.KeyValue.Protocol;
 
 namespace Rum.KeyValue.Sessions;
@@ -127,7 +125,7 @@ internal sealed unsafe class ReplySender(INetworkSender network) : INetworkSende
             var replies = new ReadOnlySpan<byte>(network.GetResponseObjectHead() + offset, size);
             int error = _tracker.FindError(replies, 0);
             if (error < 0)
-                return Send(offset, size);
+                return network.SendResponse(offset, size);
             SendBlocks(Reworded(replies, error));
             return true;
         }
@@ -159,22 +157,6 @@ internal sealed unsafe class ReplySender(INetworkSender network) : INetworkSende
     /// <inheritdoc/>
     public void Dispose() => network.Dispose();
 
-    // The engine's own network, which TLS goes by, doesn't say when it waits for a client that reads nothing.
-    private bool Send(int offset, int size)
-    {
-        if (network is ClientConnection)
-            return network.SendResponse(offset, size);
-        EngineGate.StepOut();
-        try
-        {
-            return network.SendResponse(offset, size);
-        }
-        finally
-        {
-            EngineGate.StepIn();
-        }
-    }
-
     // With a block of the network at hand; without one afterwards, as the engine expects it.
     private void SendBlocks(ReadOnlySpan<byte> replies)
     {
@@ -183,7 +165,7 @@ internal sealed unsafe class ReplySender(INetworkSender network) : INetworkSende
             byte* head = network.GetResponseObjectHead();
             int length = Math.Min(replies.Length, (int)(network.GetResponseObjectTail() - head));
             replies[..length].CopyTo(new Span<byte>(head, length));
-            Send(0, length);
+            network.SendResponse(0, length);
             replies = replies[length..];
             if (replies.IsEmpty)
                 return;

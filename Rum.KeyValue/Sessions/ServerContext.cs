@@ -1,5 +1,6 @@
 using System.Text;
 using Microsoft.Extensions.Logging;
+using Rum.FastPath.Linux;
 using Rum.KeyValue.Access;
 using Rum.KeyValue.Commands;
 using Rum.KeyValue.Devices;
@@ -38,7 +39,7 @@ internal sealed class ServerContext(CommandTable table, SiloStore? silos, string
         set
         {
             field = value;
-            Limit = new DataLimit(() => value.StoredBytes);
+            Limit = new DataLimit(value.LiveBytes);
             Events = new KeyEvents(() => value, logger);
             Scripts = new ScriptHost(this);
         }
@@ -49,6 +50,15 @@ internal sealed class ServerContext(CommandTable table, SiloStore? silos, string
 
     /// <summary>Notices clients that disconnect while they wait.</summary>
     public HangUpWatch HangUps { get; } = new();
+
+    /// <summary>Counts connections and their bytes.</summary>
+    public Traffic Traffic { get; } = new();
+
+    /// <summary>Counts commands.</summary>
+    public CommandFigures Commands { get; } = new();
+
+    /// <summary>The most clients at once: Redis's default, or as many as the limit on open files leaves.</summary>
+    public int ClientsMax { get; } = (int)Math.Clamp(ResourceLimits.ConnectionsLeft, 1, 10_000);
 
     /// <summary>Runs scripts.</summary>
     public ScriptHost Scripts { get; private set; } = null!;

@@ -11,7 +11,7 @@ internal static class KvsMetrics
             .Gauge("rum.kvs.connections", "{connection}", "Open client connections")
             .Counter("rum.kvs.connections.received", "{connection}", "Client connections accepted")
             .Counter("rum.kvs.commands", "{command}", "Commands executed")
-            .Gauge("rum.kvs.commands.rate", "{command}", "Commands in the last second")
+            .Gauge("rum.kvs.commands.rate", "{command}", "Commands a second since the previous reading")
             .Counter("rum.kvs.keys.found", "{key}", "Reads that found their key")
             .Counter("rum.kvs.keys.missed", "{key}", "Reads that did not find their key")
             .Counter("rum.kvs.bytes.received", "By", "Bytes received from clients")

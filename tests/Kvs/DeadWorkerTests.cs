@@ -1,10 +1,9 @@
-using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
 
 namespace Rum.Tests;
 
 /// <summary>A client that disconnects while it waits for a job takes none.</summary>
-public sealed class DeadWorkerTests(SharedServer server, SharedSilo silo) : IClassFixture<SharedServer>
+public sealed class DeadWorkerTests(SharedServer server) : IClassFixture<SharedServer>
 {
     [Theory]
     [InlineData("BRPOP @ 0", "LPUSH @ job")]
@@ -15,29 +14,7 @@ public sealed class DeadWorkerTests(SharedServer server, SharedSilo silo) : ICla
     [InlineData("BZMPOP 0 1 @ MIN", "ZADD @ 1 job")]
     public Task The_job_goes_to_the_next_worker(string wait, string push) => CheckAsync(server.Port, null, wait, push);
 
-    [Fact]
-    public async Task So_it_does_over_tls()
-    {
-        using var directory = new TemporaryDirectory();
-        using var key = ECDsa.Create(ECCurve.NamedCurves.nistP256);
-        using X509Certificate2 certificate = new CertificateRequest(
-            "CN=localhost",
-            key,
-            HashAlgorithmName.SHA256
-        ).CreateSelfSigned(DateTimeOffset.UtcNow.AddDays(-1), DateTimeOffset.UtcNow.AddDays(1));
-        await File.WriteAllTextAsync(directory.File("cert"), certificate.ExportCertificatePem());
-        await File.WriteAllTextAsync(directory.File("key"), key.ExportPkcs8PrivateKeyPem());
-        using KvsProcess process = await silo.ServeAsync(
-            "dead worker",
-            "--tls-cert",
-            directory.File("cert"),
-            "--tls-key",
-            directory.File("key")
-        );
-        await CheckAsync(process.Port, certificate, "BRPOP @ 0", "LPUSH @ job");
-    }
-
-    private static async Task CheckAsync(int port, X509Certificate2? certificate, string wait, string push)
+    internal static async Task CheckAsync(int port, X509Certificate2? certificate, string wait, string push)
     {
         string queue = $"{Guid.NewGuid():N}",
             waiting = RespConnection.Form(wait.Replace("@", queue).Split(' '));

@@ -10,26 +10,45 @@ namespace Rum.Tests;
 [Collection("session of the test process")]
 public sealed class DeviceTests(SharedSilo silo)
 {
-    [Fact]
-    public async Task A_collection_that_changes_while_it_is_saved_leaves_its_page_readable()
+    [Theory]
+    [InlineData("SET", "SET behind short", "+OK\n", "STRLEN", ":5\n")]
+    [InlineData("SET", "APPEND behind !", ":6291457\n", "STRLEN", ":6291457\n")]
+    [InlineData("SADD", "SADD behind second", ":1\n", "SCARD", ":2\n")]
+    public async Task A_writer_that_has_its_key_locked_frees_nothing_that_is_being_saved(
+        string create,
+        string change,
+        string reply,
+        string measure,
+        string length
+    )
     {
-        await using HostedServer hosted = await HostedServer.StartAsync(silo, "freed", 256 << 20);
+        const int BucketBytes = 64,
+            LockAt = 56;
+        await using HostedServer hosted = await HostedServer.StartAsync(silo, $"locked {change}", 256 << 20);
         using var client = new RespConnection(hosted.Port);
         // More than the engine gathers for one write.
         string large = new('1', 6 << 20);
         Assert.Equal("+OK\n", client.Ask("SET", "before", large));
-        Assert.Equal(":1\n", client.Ask("HSET", "hash", "first", "value"));
-        Assert.Equal("+OK\n", client.Ask("SET", "behind", large));
-        SiloDevice objects = Internals.ObjectsOf(hosted.Server.Database);
-        // As if its key couldn't be locked.
-        Internals.Set(Internals.AllocatorOf(hosted.Server.Database), "onReadOnlyObserver", null!);
-        string? reply = null;
-        objects.BeforeWrite = (_, _, _) => reply ??= client.Ask("HSET", "hash", "second", "value");
-        hosted.Server.EvictAll();
+        Assert.DoesNotContain("-", client.Ask(create, "behind", large));
+        long bucket = new IndexBuckets(hosted.Server.Database).Of("behind"u8);
+        nint word = Internals.IndexOf(hosted.Server.Database).Buckets + (nint)(bucket * BucketBytes) + LockAt;
+        Marshal.WriteInt64(word, long.MinValue);
+        Task<string>? asking = null;
+        Internals.ObjectsOf(hosted.Server.Database).BeforeWrite = (_, _, _) =>
+        {
+            if (asking is not null)
+                return;
+            Marshal.WriteInt64(word, 0);
+            // The client has a second in which to overtake the flush.
+            (asking = Task.Run(() => client.Ask(change.Split(' ')))).Wait(TimeSpan.FromSeconds(1));
+        };
+        var log = hosted.Server.Database.Store.Log;
+        log.Flush(wait: true);
 
-        Assert.Equal(":1\n", reply);
-        Assert.StartsWith("*3\n", client.Ask("KEYS", "*"), StringComparison.Ordinal);
-        Assert.Equal(":2\n", client.Ask("HLEN", "hash"));
+        Assert.Equal(reply, await asking!);
+        Assert.Equal(length, client.Ask(measure, "behind"));
+        Assert.StartsWith("*2\n", client.Ask("KEYS", "*"), StringComparison.Ordinal);
+        await Eventually.Async(() => log.HeapSizeBytes < 2 * large.Length, "their memory is freed");
     }
 
     [Theory]

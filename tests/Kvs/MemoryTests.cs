@@ -45,6 +45,24 @@ public sealed class MemoryTests(SharedSilo silo)
     }
 
     [Fact]
+    public async Task Long_keys_leave_the_read_cache_like_short_ones()
+    {
+        await using HostedServer hosted = await HostedServer.StartAsync(silo, "long keys", Memory);
+        using var client = new RespConnection(hosted.Port);
+        string[] keys = [.. Enumerable.Range(1000, 200).Select(static key => $"{key}".PadRight(key, 'k'))];
+        foreach (string key in keys)
+            Assert.Equal("+OK\n", client.Ask("SET", key, key[..4]));
+        for (int round = 0; round < 3; round++)
+        {
+            hosted.Server.EvictAll();
+            foreach (string key in keys)
+                Assert.Equal($"$4\n{key[..4]}\n", client.Ask("GET", key));
+            foreach (string key in keys.Where(key => key.Length % 3 == round))
+                Assert.Equal("+OK\n", client.Ask("SET", key, key[..4]));
+        }
+    }
+
+    [Fact]
     public async Task A_scan_finds_nothing_of_values_that_were_flushed_before_they_were_saved()
     {
         await using HostedServer hosted = await HostedServer.StartAsync(silo, "flushed unsaved", Memory);
@@ -124,13 +142,13 @@ public sealed class MemoryTests(SharedSilo silo)
         LightEpoch epoch = Internals.EpochOf(database);
         // A writer is preempted whose value is there before its header.
         epoch.Resume();
-        object before = Internals.Field(epoch, "CurrentEpoch");
+        object before = Reflected.Field(epoch, "CurrentEpoch");
         long room = Internals.TakeRoom(database, 1024);
-        var value = (nint)Internals.RecordsOf(Internals.AllocatorOf(database))(room + 64).PhysicalAddress;
+        var value = (nint)Internals.RecordsOf(database.Store.Log)(room + 64).PhysicalAddress;
         Marshal.Copy(Enumerable.Repeat((byte)'h', 512).ToArray(), 0, value, 512);
         client.Send(command.Split(' '));
         bool waits = SpinWait.SpinUntil(
-            () => !before.Equals(Internals.Field(epoch, "CurrentEpoch")),
+            () => !before.Equals(Reflected.Field(epoch, "CurrentEpoch")),
             Eventually.Patience
         );
         Marshal.Copy(new byte[512], 0, value, 512);
@@ -190,13 +208,13 @@ public sealed class MemoryTests(SharedSilo silo)
         try
         {
             long record = log.TailAddress;
-            object before = Internals.Field(epoch, "CurrentEpoch");
+            object before = Reflected.Field(epoch, "CurrentEpoch");
             Internals.TakeRoom(hosted.Server.Database, RecordBytes);
             log.LogSizeTracker.IncrementSize(Excess);
             // Who cuts the log waits for the writers, too, but afterwards.
             Assert.True(
                 SpinWait.SpinUntil(
-                    () => !before.Equals(Internals.Field(epoch, "CurrentEpoch")),
+                    () => !before.Equals(Reflected.Field(epoch, "CurrentEpoch")),
                     TimeSpan.FromMinutes(1)
                 )
             );

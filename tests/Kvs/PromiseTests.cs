@@ -73,10 +73,12 @@ public sealed class PromiseTests(SharedServer server) : IClassFixture<SharedServ
     }
 
     [Fact]
-    public async Task A_client_may_send_a_long_pipeline_before_it_reads()
+    public Task A_client_may_send_a_long_pipeline_before_it_reads() => SendLongPipelineAsync(() => new(server.Port));
+
+    internal static async Task SendLongPipelineAsync(Func<RespConnection> connect)
     {
         const int Commands = 4000;
-        using var client = new RespConnection(server.Port);
+        using RespConnection client = connect();
         string text = new('x', 10_000);
         await Task.Run(() =>
                 client.Write(string.Concat(Enumerable.Repeat(RespConnection.Form("ECHO", text), Commands)))
@@ -87,10 +89,13 @@ public sealed class PromiseTests(SharedServer server) : IClassFixture<SharedServ
     }
 
     [Fact]
-    public async Task A_subscriber_may_fall_behind_and_is_disconnected_at_the_limit()
+    public Task A_subscriber_may_fall_behind_and_is_disconnected_at_the_limit() =>
+        FallBehindAsync(() => new(server.Port), server.Process);
+
+    internal static async Task FallBehindAsync(Func<RespConnection> connect, KvsProcess process)
     {
-        using RespConnection client = new(server.Port),
-            slow = new(server.Port);
+        using RespConnection client = connect(),
+            slow = connect();
         string text = new('x', 100_000);
         slow.Ask("SUBSCRIBE", "news");
         for (int i = 0; i < 200; i++)
@@ -100,7 +105,7 @@ public sealed class PromiseTests(SharedServer server) : IClassFixture<SharedServ
         for (int i = 0; i < 600; i++)
             Assert.StartsWith(":", client.Ask("PUBLISH", "news", text));
         await Eventually.Async(() => client.Ask("PUBLISH", "news", "") == ":0\n", "the subscriber is gone");
-        await server.Process.SaysAsync("which did not read 32 MiB of messages");
+        await process.SaysAsync("which did not read 32 MiB of messages");
     }
 
     [Fact]

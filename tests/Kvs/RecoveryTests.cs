@@ -194,10 +194,10 @@ public sealed class RecoveryTests(SharedSilo silo)
         {
             GarnetDatabase database = first.Server.Database;
             object log = database.AppendOnlyFile.Log;
-            int next = (int)Internals.Field(database.Store, "maxSessionID") + 1;
+            int next = (int)Reflected.Field(database.Store, "maxSessionID") + 1;
             foreach (int session in Enumerable.Range(next, 100))
                 log.GetType()
-                    .GetMethod("EnqueueTxn", Internals.Members)!
+                    .GetMethod("EnqueueTxn", Reflected.Members)!
                     .Invoke(log, [AofEntryType.TxnStart, database.Store.CurrentVersion, session, 0UL, null, 0]);
         }
         for (int start = 1; start <= 2; start++)

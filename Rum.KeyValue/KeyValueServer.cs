@@ -133,6 +133,7 @@ internal sealed class KeyValueServer : IAsyncDisposable
     {
         if (!_calls.Close())
             return;
+        _context.Waiters.Dispose();
         foreach (IGarnetServer listener in _listeners)
             listener.Dispose();
         await _calls.Drained.ConfigureAwait(false);

@@ -1,3 +1,6 @@
+using System.Text;
+using Rum.KeyValue.Blocking;
+using Rum.KeyValue.Dumps;
 using Rum.KeyValue.Network;
 using Rum.KeyValue.Protocol;
 using Rum.KeyValue.Sessions;
@@ -5,82 +8,113 @@ using Rum.KeyValue.Sessions;
 namespace Rum.KeyValue.Commands;
 
 /// <summary>
-/// Commands that wait for a key's elements. Within MULTI and scripts they take what there is, as in Redis: the engine
-/// would wait for clients that can't come. And their "nothing" is another one than the engine's: in RESP2 clients tell
-/// a missing array from a missing string.
+/// Commands that wait for a key's elements (<see cref="Waiters"/>). Within MULTI and scripts they take what there is.
 /// </summary>
 internal static class BlockingCommands
 {
+    private const int AnyWord = -1;
+
     public static IEnumerable<CommandEntry> All =>
         [
-            Of("blpop", -3, PopFirst),
-            Of("brpop", -3, PopFirst),
-            Of("bzpopmin", -3, PopFirst),
-            Of("bzpopmax", -3, PopFirst),
-            Of("blmpop", -5, PopMany),
-            Of("bzmpop", -5, PopMany),
-            Of("blmove", 6, Move, needsRoom: true),
-            Of("brpoplpush", 4, Move, needsRoom: true),
-            new("zmpop", -4, static (session, command, reply) => Array(session.Engine.Ask(command), reply)),
+            Of("blpop", -3, static words => (new(ValueKind.List, words[1..^1], "LEFT"), words[^1])),
+            Of("brpop", -3, static words => (new(ValueKind.List, words[1..^1], "RIGHT"), words[^1])),
+            Of("bzpopmin", -3, static words => (new(ValueKind.SortedSet, words[1..^1], "MIN"), words[^1])),
+            Of("bzpopmax", -3, static words => (new(ValueKind.SortedSet, words[1..^1], "MAX"), words[^1])),
+            Of("blmpop", -5, static words => (Many(ValueKind.List, words), words[1])),
+            Of("bzmpop", -5, static words => (Many(ValueKind.SortedSet, words), words[1])),
+            Of("blmove", 6, static words => (Move(words, Upper(words[3]), words[4]), words[5]), needsRoom: true),
+            Of("brpoplpush", 4, static words => (Move(words, "RIGHT", [.. "LEFT"u8]), words[3]), needsRoom: true),
+            new("zmpop", -4, PopMany),
         ];
 
-    private static CommandEntry Of(string name, int arity, OwnCommand atOnce, bool needsRoom = false) =>
+    /// <summary>Where a command names a list or sorted set that it may create; -1: anywhere; 0: nowhere.</summary>
+    public static int FedKeyOf(string name) =>
+        name switch
+        {
+            "lpush" or "rpush" or "zadd" or "zincrby" or "geoadd" or "move" or "restore" => 1,
+            "zrangestore" or "zunionstore" or "zinterstore" or "zdiffstore" or "geosearchstore" => 1,
+            "lmove" or "blmove" or "rpoplpush" or "brpoplpush" or "rename" or "renamenx" or "copy" => 2,
+            "sort" or "georadius" or "georadiusbymember" => AnyWord,
+            _ => 0,
+        };
+
+    /// <summary>CLIENT UNBLOCK, which the engine has accepted. False: that client does not wait.</summary>
+    public static bool Unblock(ClientSession session, CommandFrame command)
+    {
+        if (session.Server.Gate.IsAlone)
+            throw new CommandException("ERR CLIENT UNBLOCK is not allowed in a transaction");
+        bool fails = command.Count > 3 && command[3].Is("ERROR");
+        return Numbers.TryRead(command[2], out long client)
+            && session.Server.Waiters.Unblock(client, fails ? "UNBLOCKED client unblocked via CLIENT UNBLOCK" : null);
+    }
+
+    // The arguments have been checked.
+    private static CommandEntry Of(
+        string name,
+        int arity,
+        Func<byte[][], (Pop Pop, byte[] Timeout)> read,
+        bool needsRoom = false
+    ) =>
         new(
             name,
             arity,
             (session, command, reply) =>
             {
-                if (!session.Server.Gate.IsAlone && ServingThread.IsLast)
-                    reply.Error("ERR cannot block: the server has reached its limit of threads (ulimit -u, pids.max)");
-                else if (!session.Server.Gate.IsAlone)
-                    Array(session.AskBlocking(command), reply);
-                else if (session.MayRun(command[0], reply))
-                    atOnce(session, command, reply);
+                (Pop pop, byte[] timeout) = read(command.ToArrays());
+                Scores.TryRead(timeout, out double seconds);
+                if (!TryTake(session, pop, command[0], reply))
+                    Wait(session, pop, (long)Math.Ceiling(seconds * 1000), reply);
             },
             NeedsRoom: needsRoom
         );
 
-    private static void PopFirst(ClientSession session, CommandFrame command, ReplyWriter reply)
+    private static string Upper(byte[] word) => Encoding.Latin1.GetString(word).ToUpperInvariant();
+
+    private static Pop Move(byte[][] words, string from, byte[] to) =>
+        new(ValueKind.List, [words[1]], from) { Destination = (words[2], Upper(to)) };
+
+    // BLMPOP timeout numkeys key... end [COUNT count]
+    private static Pop Many(ValueKind kind, byte[][] words)
     {
-        foreach (byte[] key in command.ToArrays()[1..^1])
-        {
-            Reply popped = session.Engine.Ask(session.Engine.Question(2).Add(command[0][1..]).Add(key));
-            bool isPair = popped.Kind == '*';
-            if (popped.IsNull || (isPair && popped.Count == 0))
-                continue;
-            if (!popped.IsError)
-            {
-                reply.Array(isPair ? 3 : 2);
-                reply.Bulk(key);
-            }
-            reply.Raw(isPair ? popped.Elements : popped.Bytes);
-            return;
-        }
-        reply.NullArray();
+        Numbers.TryRead(words[2], out long keys);
+        int end = 3 + (int)keys;
+        long count = words.Length > end + 1 && Numbers.TryRead(words[^1], out long given) ? given : 1;
+        return new(kind, words[3..end], Upper(words[end])) { Count = count };
     }
 
-    private static void PopMany(ClientSession session, CommandFrame command, ReplyWriter reply) =>
-        Array(AskWithout(session, command, timeAt: 1), reply);
-
-    private static void Move(ClientSession session, CommandFrame command, ReplyWriter reply) =>
-        reply.Raw(AskWithout(session, command, timeAt: command.Count - 1).Bytes);
-
-    // The command that doesn't wait has the same name but for the B.
-    private static Reply AskWithout(ClientSession session, CommandFrame command, int timeAt)
+    private static bool TryTake(ClientSession session, Pop pop, ReadOnlySpan<byte> name, ReplyWriter reply)
     {
-        CommandWriter question = session.Engine.Question(command.Count - 1);
-        int at = 0;
-        foreach (ReadOnlySpan<byte> word in command)
+        // Those who came before have the first turn.
+        foreach (byte[] key in pop.Keys)
+            session.Server.Waiters.Signal(key);
+        session.ServeWaiters();
+        using Loan loan = session.Borrow();
+        if (!session.MayRun(name, reply) || !loan.HasKeys(pop.Keys, reply))
+            return true;
+        foreach (byte[] key in pop.Keys)
         {
-            if (at != timeAt)
-                question.Add(at == 0 ? word[1..] : word);
-            at++;
+            if (pop.TryTake(loan.Engine, key, reply, hasWaited: false))
+                return true;
         }
-        return session.Engine.Ask(question);
+        return false;
     }
 
-    private static void Array(Reply answer, ReplyWriter reply)
+    private static void Wait(ClientSession session, Pop pop, long timeoutMs, ReplyWriter reply)
     {
+        if (session.Server.Gate.IsAlone && pop.Destination is not null)
+            reply.Null();
+        else if (session.Server.Gate.IsAlone)
+            reply.NullArray();
+        else if (ServingThread.IsLast)
+            reply.Error("ERR cannot block: the server has reached its limit of threads (ulimit -u, pids.max)");
+        else
+            session.Block(pop, timeoutMs, reply);
+    }
+
+    // In RESP2 clients tell a missing array from a missing string.
+    private static void PopMany(ClientSession session, CommandFrame command, ReplyWriter reply)
+    {
+        Reply answer = session.Engine.Ask(command);
         if (answer.IsNull)
             reply.NullArray();
         else

@@ -43,6 +43,11 @@ internal static class Catalog
                     .. AclCommand.All,
                     .. ServerCommands.All,
                     .. BlockingCommands.All,
+                    .. ChannelCommands.All,
+                    .. GeoCommands.All,
+                    .. GeoSearch.All,
+                    .. SetAlgebra.All,
+                    .. IncrementCommand.All,
                     .. DeleteCommands.All,
                     .. GrowCommands.All,
                     .. BitOpCommand.All,
@@ -74,7 +79,15 @@ internal static class Catalog
             all[name] = all[name] with { Signature = signature };
         foreach (string name in all.Keys.ToArray())
             all[name] = Subcommands.AddTo(all[name]);
-        return new CommandTable(all.Values.Select(static one => one with { Event = KeyEventTable.Of(one.Name) }));
+        return new CommandTable(
+            all.Values.Select(static one =>
+                one with
+                {
+                    Event = KeyEventTable.Of(one.Name),
+                    FedKey = BlockingCommands.FedKeyOf(one.Name),
+                }
+            )
+        );
     }
 
     private static bool IsNotForScripts(RespCommandsInfo info) =>

@@ -52,8 +52,11 @@ internal sealed record CommandEntry(
     /// </summary>
     public Action<CommandFrame, Changes>? Before { get; init; }
 
-    /// <summary>With it the engine gets the command within MULTI, too: it turns the engine's reply into the client's.</summary>
+    /// <summary>With it, too, the engine gets the command within MULTI: it turns that reply into the client's.</summary>
     public Action<Reply, ReplyWriter>? After { get; init; }
+
+    /// <inheritdoc cref="BlockingCommands.FedKeyOf"/>
+    public int FedKey { get; init; }
 
     /// <summary>Whether it may wait for other clients, or for the silos.</summary>
     public bool Waits { get; init; }

@@ -114,7 +114,7 @@ internal sealed class InfoText(ServerContext server)
     {
         Add("connected_clients", server.Engine.Clients);
         Add("maxclients", server.ClientsMax);
-        Add("blocked_clients", server.Gate.Waiting);
+        Add("blocked_clients", server.Waiters.Count);
     }
 
     private void AddMemory()

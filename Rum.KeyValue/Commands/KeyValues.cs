@@ -63,6 +63,15 @@ internal static class KeyValues
         return strings;
     }
 
+    /// <summary>Replaces a key by a sorted set, or deletes it where there are no members.</summary>
+    public static void StoreScores(EngineSession to, byte[] key, IEnumerable<(byte[] Member, double Score)> members)
+    {
+        List<byte[]> strings = [.. members.SelectMany(static one => (byte[][])[one.Member, Scores.Text(one.Score)])];
+        CommandWriter all = to.Question(1).Add("MULTI"u8).Begin(2).Add("DEL"u8).Add(key);
+        Describe(new StoredValue(ValueKind.SortedSet, strings), RdbEntry.Never, key, all);
+        to.Execute(all.Begin(1).Add("EXEC"u8));
+    }
+
     /// <summary>Adds the commands that make a value under a key that does not exist.</summary>
     public static void Describe(StoredValue value, long expiresMs, ReadOnlySpan<byte> key, CommandWriter to)
     {

@@ -124,6 +124,8 @@ internal sealed unsafe class DeviceRequest
             Unsafe.InitBlockUnaligned((byte*)_memory + bytes, 0, (uint)(_length - bytes));
         if (_writes && _device.LogEnd != long.MaxValue)
             _device.LogEnd = _offset + _length;
+        if (!_writes)
+            _device.AfterRead?.Invoke(_offset, _memory, _length);
         _device.Store.Count(_writes, _length);
         End(0, (uint)_length, null);
     }

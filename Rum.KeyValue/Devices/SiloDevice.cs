@@ -74,6 +74,9 @@ internal sealed class SiloDevice(SiloStore store, RumFile file) : StorageDeviceB
     /// <summary>Gets the offset, the memory and the length of each write before it is sent.</summary>
     public Action<long, nint, int>? BeforeWrite { get; set; }
 
+    /// <summary>The same for each read, before the engine sees what it brought.</summary>
+    public Action<long, nint, int>? AfterRead { get; set; }
+
     /// <summary>
     /// Where a recovered log of records ends in the silos; it only grows then. Scans read and walk its last page
     /// beyond that, and must find zeros: nothing of a former life, and no half of a write.

@@ -50,6 +50,9 @@ internal sealed class SiloStore : INamedDeviceFactoryCreator, IAsyncDisposable
     /// <summary>What <see cref="Keep"/> has found; no page is larger than <see cref="LogPages.Append"/>.</summary>
     public LogPages? Pages { get; private set; }
 
+    /// <summary>Whether <see cref="Keep"/> has found a store whose positions have the scores of Redis.</summary>
+    public bool HasRedisPositions { get; private set; }
+
     /// <summary>Whether the silos have room.</summary>
     public Room Room { get; }
 
@@ -88,15 +91,20 @@ internal sealed class SiloStore : INamedDeviceFactoryCreator, IAsyncDisposable
     private async Task<LogPages> KeepAsync(LogPages given)
     {
         await using RumFile file = await _directory.OpenFileAsync(PagesFile).ConfigureAwait(false);
-        // What was not flushed ends at its last byte that isn't zero.
-        byte[] noted = new byte[2 * sizeof(long)];
+        // Two sizes, and a byte that is 1 for the positions of Redis. What was not flushed ends at its last byte that
+        // isn't zero.
+        byte[] noted = new byte[(2 * sizeof(long)) + 1];
         await file.ReadAsync(0, noted).ConfigureAwait(false);
+        HasRedisPositions = noted[^1] == 1;
         var kept = new LogPages(
             BinaryPrimitives.ReadInt64LittleEndian(noted),
             BinaryPrimitives.ReadInt64LittleEndian(noted.AsSpan(sizeof(long)))
         );
         if (kept is { Store: > 0, Append: > 0 })
             return kept;
+        // A store that exists may hold positions, which cannot be told from other scores.
+        HasRedisPositions = !_directory.ListFiles("AOF").Any();
+        noted[^1] = HasRedisPositions ? (byte)1 : (byte)0;
         BinaryPrimitives.WriteInt64LittleEndian(noted, given.Store);
         BinaryPrimitives.WriteInt64LittleEndian(noted.AsSpan(sizeof(long)), given.Append);
         await file.WriteAsync(0, noted).ConfigureAwait(false);

@@ -136,8 +136,6 @@ internal sealed class Checkpoints : IStateMachineCallback
             return false;
         try
         {
-            if (_gate.HasWaiting)
-                await SettleAsync(patience).ConfigureAwait(false);
             _saved.EndHeavyPage();
             _begin = _database.Store.Log.BeginAddress;
             Task<CheckpointStatus> made = _hold.BeginAsync(() =>
@@ -154,17 +152,5 @@ internal sealed class Checkpoints : IStateMachineCallback
         {
             _gate.Open();
         }
-    }
-
-    // A client that waits for a key's elements gets them from a thread of the engine, after they were written.
-    private async Task SettleAsync(TimeSpan patience)
-    {
-        long until = Environment.TickCount64 + (long)patience.TotalMilliseconds,
-            seen;
-        do
-        {
-            seen = _database.AppendOnlyFile.Log.TailAddress[0];
-            await Task.Delay(1).ConfigureAwait(false);
-        } while (seen != _database.AppendOnlyFile.Log.TailAddress[0] && Environment.TickCount64 < until);
     }
 }

@@ -32,46 +32,26 @@ internal sealed class EngineGate : IDisposable
 
     // The thread that is alone, or 0.
     private volatile int _alone;
-    private int _waiting,
-        _heldUp;
+    private int _heldUp;
 
     /// <summary>Whether the calling thread is alone in the engine.</summary>
     public bool IsAlone => _alone == Environment.CurrentManagedThreadId;
 
-    /// <summary>Whether a call is in the engine that may wait for other clients, and go on at any time.</summary>
-    public bool HasWaiting => Waiting > 0;
-
-    /// <summary>How many there are.</summary>
-    public int Waiting => Volatile.Read(ref _waiting);
-
     private static int Counter => (1 + (Environment.CurrentManagedThreadId % Counters)) * Stride;
 
-    /// <summary>
-    /// Begins a call, as soon as the gate is open. One that may wait for other clients isn't waited for.
-    /// </summary>
-    public void Enter(bool waits)
+    /// <summary>Begins a call, as soon as the gate is open.</summary>
+    public void Enter()
     {
         int counter = Counter;
         Interlocked.Increment(ref _inside[counter]);
         if (_isClosed || _alone != 0)
             WaitOutside(counter);
-        if (waits)
-        {
-            Interlocked.Increment(ref _waiting);
-            Interlocked.Decrement(ref _inside[counter]);
-            return;
-        }
         t_current = this;
     }
 
     /// <summary>Ends it, on the same thread.</summary>
-    public void Exit(bool waits)
+    public void Exit()
     {
-        if (waits)
-        {
-            Interlocked.Decrement(ref _waiting);
-            return;
-        }
         t_current = null;
         Interlocked.Decrement(ref _inside[Counter]);
     }
@@ -91,7 +71,7 @@ internal sealed class EngineGate : IDisposable
             var spin = new SpinWait();
             while (Volatile.Read(ref _heldUp) > 0)
                 spin.SpinOnce(SpinsMax);
-            Enter(waits: false);
+            Enter();
             _shared.Reset();
             _alone = Environment.CurrentManagedThreadId;
             if (TryDrain(AlonePatience, Counter))
@@ -215,7 +195,7 @@ internal sealed class EngineGate : IDisposable
     {
         _alone = 0;
         _shared.Set();
-        Exit(waits: false);
+        Exit();
     }
 
     /// <summary>The time that a thread is alone.</summary>

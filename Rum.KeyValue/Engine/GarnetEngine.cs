@@ -62,12 +62,24 @@ internal sealed class GarnetEngine : GarnetServer
         {
             if (database == 0 || storeWrapper.GetDatabasesSnapshot().Any(one => one.Id == database))
                 return;
+            WatchVersionMap versions = storeWrapper.DefaultDatabase.VersionMap;
             using (_devices.Creating(database))
             {
-                if (storeWrapper.TryGetOrAddDatabase(database, out GarnetDatabase made, out _) && _adopted is not null)
+                bool isMade = storeWrapper.TryGetOrAddDatabase(database, out GarnetDatabase made, out _);
+                // With the second database Garnet 2.2.13 gives the first new versions: WATCH would then miss what the
+                // sessions from before write, and they what later ones write.
+                Internals.VersionsOf(storeWrapper.DefaultDatabase) = versions;
+                if (isMade && _adopted is not null)
                     Adopt(made);
             }
         }
+    }
+
+    /// <summary>Opens the engine's part of a session, which takes its versions of watched keys then.</summary>
+    public IMessageConsumer Open(Func<IMessageConsumer> open)
+    {
+        lock (_creation)
+            return open();
     }
 
     /// <summary>
@@ -76,17 +88,15 @@ internal sealed class GarnetEngine : GarnetServer
     /// </summary>
     public void RecoverAndListen(Action<GarnetDatabase> adopted)
     {
+        ColdStart[] starts = [.. storeWrapper.GetDatabasesSnapshot().Select(static one => new ColdStart(one))];
         _devices.BeforeReplay = () =>
         {
             (_adopted, _devices.BeforeReplay) = (adopted, null);
+            foreach (ColdStart start in starts)
+                start.Finish();
             foreach (GarnetDatabase database in storeWrapper.GetDatabasesSnapshot())
-            {
-                ColdStart.Finish(database);
                 Adopt(database);
-            }
         };
-        foreach (GarnetDatabase database in storeWrapper.GetDatabasesSnapshot())
-            ColdStart.Prepare(database);
         if (!IsCluster)
             Recovery.RunAsync(storeWrapper, _logger).GetAwaiter().GetResult();
         _options.Recover = IsCluster;
@@ -100,7 +110,7 @@ internal sealed class GarnetEngine : GarnetServer
 
     /// <summary>Opens the engine's part of a session that may do everything, or what is named.</summary>
     public IMessageConsumer OpenOwn(INetworkSender sender, params RespAclCategories[] rights) =>
-        Users.OpenOwn(() => _sessions.GetSession(WireFormat.ASCII, sender), rights);
+        Open(() => Users.OpenOwn(() => _sessions.GetSession(WireFormat.ASCII, sender), rights));
 
     /// <summary>Opens such a session on a database.</summary>
     public EngineSession OpenOwn(int database, params RespAclCategories[] rights)

@@ -23,6 +23,19 @@ internal static unsafe partial class Internals
         return FindTag(database.Store, ref entry) && !IsReadCache(ref entry) ? AddressThen(ref entry) : 0;
     }
 
+    /// <summary>During recovery: has the index name a record, unless it has a later one for the key's hash.</summary>
+    public static void Enter(GarnetDatabase database, long hash, long address)
+    {
+        HashEntryInfo entry = EntryFor(hash);
+        FindOrCreateTag(database.Store, ref entry, database.Store.Log.BeginAddress);
+        if (AddressThen(ref entry) < address && !TryCAS(ref entry, address))
+            throw new InvalidOperationException("The index changed while it was recovered.");
+    }
+
+    /// <summary>The versions of a database's watched keys.</summary>
+    [UnsafeAccessor(UnsafeAccessorKind.Field, Name = "<VersionMap>k__BackingField")]
+    public static extern ref WatchVersionMap VersionsOf(GarnetDatabase database);
+
     /// <summary>Takes the read cache's records before an address out of the chain of a key's hash.</summary>
     public static void EvictChain(GarnetDatabase database, long hash, long until)
     {
@@ -88,6 +101,12 @@ internal static unsafe partial class Internals
 
     [UnsafeAccessor(UnsafeAccessorKind.Method)]
     private static extern bool FindTag(TsavoriteBase store, ref HashEntryInfo entry);
+
+    [UnsafeAccessor(UnsafeAccessorKind.Method)]
+    private static extern void FindOrCreateTag(TsavoriteBase store, ref HashEntryInfo entry, long beginAddress);
+
+    [UnsafeAccessor(UnsafeAccessorKind.Method)]
+    private static extern bool TryCAS(ref HashEntryInfo entry, long address);
 
     [UnsafeAccessor(UnsafeAccessorKind.Method, Name = "get_IsReadCache")]
     private static extern bool IsReadCache(ref HashEntryInfo entry);

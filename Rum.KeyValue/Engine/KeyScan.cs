@@ -53,7 +53,7 @@ internal sealed class KeyScan(GarnetDatabase database, EngineGate gate)
 
     private bool TryReachEnd(ref long cursor, long count, Reader reader)
     {
-        gate.Enter(waits: false);
+        gate.Enter();
         try
         {
             using var session = database.Store.NewSession<ITsavoriteScanIterator, Empty, Empty, Empty, NoFunctions>(
@@ -67,7 +67,7 @@ internal sealed class KeyScan(GarnetDatabase database, EngineGate gate)
         }
         finally
         {
-            gate.Exit(waits: false);
+            gate.Exit();
         }
     }
 

@@ -98,7 +98,7 @@ internal sealed class Listener(
         public MaxSizeSettings GetMaxSizeSettings => engine.GetMaxSizeSettings;
 
         public IMessageConsumer GetSession(WireFormat wireFormat, INetworkSender networkSender) =>
-            new ClientSession(networkSender, sender => Open(wireFormat, sender), server);
+            new ClientSession(networkSender, sender => server.Engine.Open(() => Open(wireFormat, sender)), server);
 
         // By the server, which tells the session whose it is.
         private IMessageConsumer Open(WireFormat format, INetworkSender sender)

@@ -32,12 +32,11 @@ internal static class SessionState
     [UnsafeAccessor(UnsafeAccessorKind.Method, Name = "CheckACLPermissions")]
     public static extern bool MayRun([UnsafeAccessorType(Session)] object session, RespCommand command);
 
-    /// <summary>Ends the session's wait in BLPOP and the like, if any, without an element. Any thread.</summary>
-    public static void CancelWait(StoreWrapper store, object session) => Forget(BrokerOf(store), session);
+    /// <summary>What CLIENT ID says.</summary>
+    [UnsafeAccessor(UnsafeAccessorKind.Method, Name = "get_Id")]
+    public static extern long IdOf([UnsafeAccessorType(Session)] object session);
 
-    [UnsafeAccessor(UnsafeAccessorKind.Field, Name = "itemBroker")]
-    private static extern ref CollectionItemBroker BrokerOf(StoreWrapper store);
-
-    [UnsafeAccessor(UnsafeAccessorKind.Method, Name = "HandleSessionDisposed")]
-    private static extern void Forget(CollectionItemBroker broker, [UnsafeAccessorType(Session)] object session);
+    /// <summary>What PING, CLIENT LIST and CLIENT KILL go by.</summary>
+    [UnsafeAccessor(UnsafeAccessorKind.Field, Name = "isSubscriptionSession")]
+    public static extern ref bool IsSubscribed([UnsafeAccessorType(Session)] object session);
 }

@@ -83,6 +83,7 @@ internal static class KeyEventTable
         ["zinterstore"] = new('z', "zinterstore", Positive),
         ["zunionstore"] = new('z', "zunionstore", Positive),
         ["zdiffstore"] = new('z', "zdiffstore", Positive),
+        ["geosearchstore"] = new('z', "geosearchstore", Positive),
         ["geoadd"] = new('z', "zadd"),
     };
 

@@ -1,10 +1,9 @@
 using System.Text;
-using Garnet.server;
 using Microsoft.Extensions.Logging;
+using Rum.KeyValue.Channels;
 using Rum.KeyValue.Commands;
 using Rum.KeyValue.Engine;
 using Rum.KeyValue.Protocol;
-using Tsavorite.core;
 
 namespace Rum.KeyValue.Events;
 
@@ -12,7 +11,7 @@ namespace Rum.KeyValue.Events;
 /// Tells subscribers what happens to keys, as Redis does: __keyspace@0__:KEY gets the event, __keyevent@0__:EVENT the
 /// key.
 /// </summary>
-internal sealed class KeyEvents(Func<GarnetEngine> engine, ILogger logger) : IDisposable
+internal sealed class KeyEvents(Func<GarnetEngine> engine, Broker broker, ILogger logger) : IDisposable
 {
     private static readonly string[] s_times = ["EX", "PX", "EXAT", "PXAT"];
 
@@ -153,16 +152,6 @@ internal sealed class KeyEvents(Func<GarnetEngine> engine, ILogger logger) : IDi
             Send(Encoding.ASCII.GetBytes($"__keyevent@{database}__:{name}"), key);
     }
 
-    private unsafe void Send(ReadOnlySpan<byte> channel, ReadOnlySpan<byte> message)
-    {
-        fixed (
-            byte* to = channel,
-                what = message
-        )
-            engine()
-                .Databases.subscribeBroker.PublishNow(
-                    PinnedSpanByte.FromPinnedPointer(to, channel.Length),
-                    PinnedSpanByte.FromPinnedPointer(what, message.Length)
-                );
-    }
+    private void Send(ReadOnlySpan<byte> channel, ReadOnlySpan<byte> message) =>
+        broker.Publish(ChannelKind.Channel, channel, message);
 }

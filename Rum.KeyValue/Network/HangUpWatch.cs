@@ -29,8 +29,7 @@ internal sealed unsafe class HangUpWatch : IDisposable
     }
 
     /// <summary>
-    /// Watches a socket until the result is disposed. After a disconnect <paramref name="cancel"/> is called every
-    /// millisecond, because the command may not have begun to wait yet.
+    /// Watches a socket until the result is disposed. After a disconnect <paramref name="cancel"/> is called.
     /// </summary>
     /// <exception cref="ObjectDisposedException">The socket is closed.</exception>
     public Watched Watch(Socket socket, Action cancel)
@@ -42,9 +41,25 @@ internal sealed unsafe class HangUpWatch : IDisposable
         lock (_watched)
         {
             _watched[++_lastId] = cancel;
-            Control(Polling.EPOLL_CTL_ADD, (int)handle.DangerousGetHandle(), Polling.EPOLLRDHUP, _lastId);
+            Control(
+                Polling.EPOLL_CTL_ADD,
+                (int)handle.DangerousGetHandle(),
+                Polling.EPOLLRDHUP | Polling.EPOLLET,
+                _lastId
+            );
             return new Watched(this, handle, _lastId);
         }
+    }
+
+    /// <summary>Whether the client of a socket that is watched has disconnected by now.</summary>
+    public static bool HasHungUp(Socket socket)
+    {
+        var wanted = new pollfd
+        {
+            fd = (int)socket.SafeHandle.DangerousGetHandle(),
+            events = (short)Polling.EPOLLRDHUP,
+        };
+        return Polling.poll(&wanted, 1, 0) > 0;
     }
 
     /// <inheritdoc/>
@@ -70,7 +85,6 @@ internal sealed unsafe class HangUpWatch : IDisposable
                 for (int i = 0; i < count; i++)
                     _watched.GetValueOrDefault(events[i].data)?.Invoke();
             }
-            Thread.Sleep(1);
         }
     }
 

@@ -36,6 +36,12 @@ internal sealed class ReplyWriter
     /// <summary>Begins a set.</summary>
     public void Set(int count) => Header(IsResp3 ? (byte)'~' : (byte)'*', count);
 
+    /// <summary>Begins a message that is no reply to a command.</summary>
+    public void Push(int count) => Header(IsResp3 ? (byte)'>' : (byte)'*', count);
+
+    /// <summary>Begins a string, whose bytes and line end are sent from elsewhere.</summary>
+    public void BeginBulk(int length) => Header((byte)'$', length);
+
     public void Null() => Raw(IsResp3 ? "_\r\n"u8 : "$-1\r\n"u8);
 
     public void NullArray() => Raw(IsResp3 ? "_\r\n"u8 : "*-1\r\n"u8);

@@ -1,4 +1,5 @@
 using Garnet.server;
+using Rum.KeyValue.Channels;
 using Rum.KeyValue.Commands;
 using Rum.KeyValue.Engine;
 using Rum.KeyValue.Protocol;
@@ -74,6 +75,7 @@ internal sealed partial class ClientSession
         for (int from = 0, next; from == 0 || from < transaction.Count; from = Math.Max(next, 1))
         {
             next = from + Gather(transaction, from);
+            Relay.BeginCounting();
             // The first part is needed even if it is empty: it fails when a watched key has changed.
             Reply result = from == 0 || next > from ? transaction.Changes.Execute(Engine) : default;
             if (from == 0 && (result.IsNull || result.IsError))
@@ -166,6 +168,7 @@ internal sealed partial class ClientSession
                 after(first, reply);
             else
                 reply.Raw(first.Bytes);
+            Signal(entry, command);
             if (entry.Event is not { } happened || !Server.Events.IsOn)
                 continue;
             ReadOnlySpan<byte> said = reply.Written[before..];

@@ -1,6 +1,7 @@
 using System.Text;
 using Garnet.networking;
 using Rum.KeyValue.Access;
+using Rum.KeyValue.Channels;
 using Rum.KeyValue.Commands;
 using Rum.KeyValue.Engine;
 using Rum.KeyValue.Network;
@@ -21,9 +22,10 @@ internal sealed unsafe partial class ClientSession : IMessageConsumer
     private readonly CommandFigures.Batch _batch;
     private FrameReader _reader;
     private Transaction? _transaction;
+    private Subscriber? _subscriber;
     private bool _ended,
         _counts,
-        _waits,
+        _feeds,
         _commits;
 
     /// <summary>A connection; <paramref name="open"/> makes the engine's session for it.</summary>
@@ -43,6 +45,9 @@ internal sealed unsafe partial class ClientSession : IMessageConsumer
     /// <summary>The engine's session for it.</summary>
     public EngineSession Engine { get; private set; }
 
+    /// <summary>The client's subscriptions.</summary>
+    public Subscriber Subscriber => _subscriber ??= new Subscriber(_sender, Server.Broker, _reply);
+
     /// <summary>The database that is selected.</summary>
     public int Database { get; set; }
 
@@ -52,6 +57,8 @@ internal sealed unsafe partial class ClientSession : IMessageConsumer
         get => _reply.IsResp3;
         set => _reply.IsResp3 = value;
     }
+
+    private bool IsSubscribed => _subscriber is { IsSubscribed: true };
 
     /// <inheritdoc/>
     public int TryConsumeMessages(byte* reqBuffer, int bytesRead)
@@ -82,6 +89,7 @@ internal sealed unsafe partial class ClientSession : IMessageConsumer
                 if (
                     entry is not null
                     && _transaction is null
+                    && !IsSubscribed
                     && !(publishes && entry.Event is not null)
                     && entry.Accepts(_reader.Count)
                     && !(deniesWrites && entry.NeedsRoom)
@@ -89,6 +97,7 @@ internal sealed unsafe partial class ClientSession : IMessageConsumer
                     && entry.IsUsual(command)
                     && !entry.NeedsOwn(command, hasCold, IsResp3)
                     && RefusalOf(entry, command) is null
+                    && !IsAwaited(entry, command)
                 )
                 {
                     if (entry.Counts != _counts)
@@ -133,7 +142,11 @@ internal sealed unsafe partial class ClientSession : IMessageConsumer
     }
 
     /// <inheritdoc/>
-    public void Dispose() => Engine.Dispose();
+    public void Dispose()
+    {
+        _subscriber?.Dispose();
+        Engine.Dispose();
+    }
 
     /// <summary>Borrows a session for the command that is being carried out; before anything is asked for it.</summary>
     public Loan Borrow() => new(Server.Engine, Database, SessionState.AskingOf(Engine.Engine) > 0);
@@ -168,7 +181,7 @@ internal sealed unsafe partial class ClientSession : IMessageConsumer
         _watchExpiresMs = long.MaxValue;
         IsResp3 = false;
         Database = 0;
-        Engine.Dispose();
+        Dispose();
         Engine = new EngineSession(_sender, _open(_sender), Server.Gate);
     }
 
@@ -196,11 +209,16 @@ internal sealed unsafe partial class ClientSession : IMessageConsumer
             else if (entry.Counts)
                 RunCounters(command.Bytes, reply);
             else
-                reply.Raw(Engine.Ask(command, entry.Waits).Bytes);
+                reply.Raw(Engine.Ask(command).Bytes);
+            Signal(entry, command);
             if (entry.Event is not { } happened || !Server.Events.IsOn)
                 return;
             ReadOnlySpan<byte> said = reply.Written[before..];
             Server.Events.Publish(happened, Database, told, Reply.Take(ref said));
+        }
+        catch (CommandException e)
+        {
+            reply.Error(e.Message);
         }
         catch (Exception e) when (e is not OutOfMemoryException)
         {
@@ -252,7 +270,7 @@ internal sealed unsafe partial class ClientSession : IMessageConsumer
     // What has to be known of the commands that go to the engine in one piece.
     private void Note(CommandEntry entry)
     {
-        _waits |= entry.Waits;
+        _feeds |= entry.FedKey != 0;
         _commits |= entry.Writes && Server.CommitsEach;
     }
 
@@ -261,18 +279,19 @@ internal sealed unsafe partial class ClientSession : IMessageConsumer
     {
         if (length == 0 || _ended)
             return;
-        if (!(collects || _counts) || _waits || _reply.Written.Length > ServingThread.BufferSize)
+        if (!(collects || _counts) || _reply.Written.Length > ServingThread.BufferSize)
             SendReplies();
-        if (_waits || _commits)
+        if (_commits)
             ServingThread.MayBlock();
-        bool waits = _waits;
-        _waits = _commits = false;
         if (_counts)
             RunCounters(new(commands, length), _reply);
-        else if (collects && !waits)
+        else if (collects)
             _reply.Raw(Engine.AskAll(new(commands, length)));
         else
-            Engine.Pass(commands, length, waits);
+            Engine.Pass(commands, length);
+        if (_feeds)
+            ServeLateWaiters(commands, length);
+        _feeds = _commits = false;
     }
 
     // More replies follow, so those of a few commands are not worth a packet of their own.
@@ -313,6 +332,10 @@ internal sealed unsafe partial class ClientSession : IMessageConsumer
             _transaction?.Spoil();
             _reply.Error(refusal);
         }
+        else if (IsSubscribed && !IsResp3 && ChannelCommands.RefusalToSubscriber(entry.Name) is { } unfit)
+        {
+            _reply.Error(unfit);
+        }
         else if (entry.NeedsRoom && Server.DeniesWrites)
         {
             _transaction?.Spoil();
@@ -330,6 +353,8 @@ internal sealed unsafe partial class ClientSession : IMessageConsumer
         }
         else if (
             entry.IsUsual(command)
+            && !IsSubscribed
+            && !IsAwaited(entry, command)
             && !NeedsOwn(entry, command)
             && !(entry.Event is not null && Server.Events.IsOn)
         )
@@ -345,6 +370,7 @@ internal sealed unsafe partial class ClientSession : IMessageConsumer
             if (entry.Waits || _reply.Written.Length > ServingThread.BufferSize)
                 SendReplies();
             RunOwn(entry, command, _reply);
+            ServeWaiters();
         }
     }
 

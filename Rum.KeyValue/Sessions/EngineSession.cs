@@ -26,25 +26,29 @@ internal sealed unsafe class EngineSession(ReplySender sender, IMessageConsumer 
         return Reply.Take(ref replies);
     }
 
-    /// <summary>Asks one thing as it came, which may wait for other clients.</summary>
-    public Reply Ask(CommandFrame command, bool waits = false)
+    /// <summary>Asks one thing as it came.</summary>
+    public Reply Ask(CommandFrame command)
     {
-        ReadOnlySpan<byte> replies = AskAll(command.Bytes, waits);
+        ReadOnlySpan<byte> replies = AskAll(command.Bytes);
         return Reply.Take(ref replies);
     }
 
     /// <summary>Asks a command that takes only a key.</summary>
     public Reply Ask(ReadOnlySpan<byte> name, ReadOnlySpan<byte> key) => Ask(Question(2).Add(name).Add(key));
 
+    /// <summary>Asks one thing for a client's command, which an error ends.</summary>
+    public Reply Expect(CommandWriter command) =>
+        Ask(command) is var answer && answer.IsError ? throw new CommandException(answer.ToString()) : answer;
+
     /// <summary>Asks several things at once; the replies stand one behind the other.</summary>
-    public ReadOnlySpan<byte> AskAll(ReadOnlySpan<byte> commands, bool waits = false)
+    public ReadOnlySpan<byte> AskAll(ReadOnlySpan<byte> commands)
     {
         sender.Catch();
         try
         {
             // The engine puts names into upper case where they stand.
             fixed (byte* start = commands)
-                Pass(start, commands.Length, waits);
+                Pass(start, commands.Length);
         }
         finally
         {
@@ -56,28 +60,31 @@ internal sealed unsafe class EngineSession(ReplySender sender, IMessageConsumer 
     /// <summary>
     /// Carries out a transaction, from MULTI to EXEC. False: a watched key has changed, and nothing was done.
     /// </summary>
-    public bool TryExecute(CommandWriter transaction)
+    public bool TryExecute(CommandWriter transaction) => !Execute(transaction).IsNull;
+
+    /// <summary>The same; it returns the reply to EXEC.</summary>
+    public Reply Execute(CommandWriter transaction)
     {
         ReadOnlySpan<byte> replies = AskAll(transaction.Written);
         Reply last;
         do last = Reply.Take(ref replies);
         while (!replies.IsEmpty);
-        return last.IsError ? throw new InvalidOperationException(last.ToString()) : !last.IsNull;
+        return last.IsError ? throw new InvalidOperationException(last.ToString()) : last;
     }
 
     /// <summary>Has the engine carry out commands and reply to the client.</summary>
-    public void Pass(byte* commands, int length, bool waits)
+    public void Pass(byte* commands, int length)
     {
         if (length == 0)
             return;
-        gate.Enter(waits);
+        gate.Enter();
         try
         {
             engine.TryConsumeMessages(commands, length);
         }
         finally
         {
-            gate.Exit(waits);
+            gate.Exit();
         }
     }
 

@@ -8,8 +8,7 @@ namespace Rum.KeyValue.Sessions;
 
 /// <summary>
 /// Where the engine's session writes its replies: to the client, or, for what this server asks the engine itself, into
-/// a buffer. The network's own sender stays the lock of both, since the engine also publishes messages through it from
-/// other threads; those always go to the client.
+/// a buffer. Other threads send published messages, under the lock of the network's own sender.
 /// </summary>
 internal sealed unsafe class ReplySender(INetworkSender network) : INetworkSender
 {
@@ -18,7 +17,6 @@ internal sealed unsafe class ReplySender(INetworkSender network) : INetworkSende
     private readonly ArrayBufferWriter<byte> _caught = new();
     private ReplyTracker _tracker;
     private byte[]? _block;
-    private int _catchesFor;
 
     /// <inheritdoc/>
     public MaxSizeSettings GetMaxSizeSettings => network.GetMaxSizeSettings;
@@ -32,20 +30,19 @@ internal sealed unsafe class ReplySender(INetworkSender network) : INetworkSende
     /// <summary>What was caught since <see cref="Catch"/>.</summary>
     public ReadOnlySpan<byte> Caught => _caught.WrittenSpan;
 
-    // Only the thread that asks the engine; another one that publishes now means the client.
-    private bool Catches => _catchesFor == Environment.CurrentManagedThreadId;
+    private bool Catches { get; set; }
 
-    /// <summary>From now on what this thread makes the engine reply goes into <see cref="Caught"/>.</summary>
+    /// <summary>From now on what the engine replies goes into <see cref="Caught"/>.</summary>
     public void Catch()
     {
         // Pinned, since the engine keeps pointers into it between two calls.
         _block ??= GC.AllocateUninitializedArray<byte>(BlockSize, pinned: true);
         _caught.ResetWrittenCount();
-        _catchesFor = Environment.CurrentManagedThreadId;
+        Catches = true;
     }
 
     /// <summary>Replies go to the client again.</summary>
-    public void Release() => _catchesFor = 0;
+    public void Release() => Catches = false;
 
     /// <summary>Sends replies of this server's own. Not while the engine holds the sender.</summary>
     public void Send(ReadOnlySpan<byte> replies)
@@ -57,6 +54,32 @@ internal sealed unsafe class ReplySender(INetworkSender network) : INetworkSende
         {
             int error = _tracker.FindError(replies, 0);
             SendBlocks(error < 0 ? replies : Reworded(replies, error));
+        }
+        finally
+        {
+            network.ExitAndReturnResponseObject();
+        }
+    }
+
+    /// <summary>Sends a message that ends with a string, under <see cref="Enter"/>. Any thread.</summary>
+    public void Push(ReadOnlySpan<byte> start, ReadOnlySpan<byte> text)
+    {
+        network.EnterAndGetResponseObject(out byte* head, out byte* tail);
+        try
+        {
+            long length = start.Length + (long)text.Length + 2;
+            if (length > tail - head)
+            {
+                SendBlocks(start);
+                SendBlocks(text);
+                SendBlocks("\r\n"u8);
+                return;
+            }
+            var block = new Span<byte>(head, (int)length);
+            start.CopyTo(block);
+            text.CopyTo(block[start.Length..]);
+            "\r\n"u8.CopyTo(block[^2..]);
+            network.SendResponse(0, block.Length);
         }
         finally
         {
@@ -78,7 +101,6 @@ internal sealed unsafe class ReplySender(INetworkSender network) : INetworkSende
     {
         if (Catches)
         {
-            network.Enter();
             head = Block;
             tail = Block + BlockSize;
         }
@@ -91,9 +113,7 @@ internal sealed unsafe class ReplySender(INetworkSender network) : INetworkSende
     /// <inheritdoc/>
     public void ExitAndReturnResponseObject()
     {
-        if (Catches)
-            network.Exit();
-        else
+        if (!Catches)
             network.ExitAndReturnResponseObject();
     }
 

@@ -2,10 +2,13 @@ using System.Text;
 using Microsoft.Extensions.Logging;
 using Rum.FastPath.Linux;
 using Rum.KeyValue.Access;
+using Rum.KeyValue.Blocking;
+using Rum.KeyValue.Channels;
 using Rum.KeyValue.Commands;
 using Rum.KeyValue.Devices;
 using Rum.KeyValue.Engine;
 using Rum.KeyValue.Events;
+using Rum.KeyValue.Geo;
 using Rum.KeyValue.Network;
 using Rum.KeyValue.Scripts;
 
@@ -40,13 +43,24 @@ internal sealed class ServerContext(CommandTable table, SiloStore? silos, string
         {
             field = value;
             Limit = new DataLimit(value.LiveBytes);
-            Events = new KeyEvents(() => value, logger);
+            Waiters = new Waiters(value);
+            new Relay(Broker).Attach(value.Databases.subscribeBroker);
+            Events = new KeyEvents(() => value, Broker, logger);
             Scripts = new ScriptHost(this);
         }
     } = null!;
 
     /// <summary>The users; set before the first connection.</summary>
     public UserList Users { get; set; } = null!;
+
+    /// <summary>The clients that wait for elements.</summary>
+    public Waiters Waiters { get; private set; } = null!;
+
+    /// <summary>The subscribers of channels.</summary>
+    public Broker Broker { get; } = new();
+
+    /// <summary>How the store's scores stand for positions.</summary>
+    public Grid Grid => silos is { HasRedisPositions: false } ? Grid.PoleToPole : Grid.Redis;
 
     /// <summary>Notices clients that disconnect while they wait.</summary>
     public HangUpWatch HangUps { get; } = new();

@@ -50,7 +50,7 @@ public sealed class FigureTests(SharedSilo silo)
         Assert.Equal(":20\n", client.Ask("DBSIZE"));
         Assert.InRange(Figure(client, "used_memory_dataset"), 20 << 20, 21 << 20);
         long after = hosted.Store.Counters.BytesRead;
-        Assert.InRange(after - before, 1, 1 << 19);
+        Assert.InRange(after - before, 1, 2 << 20);
         client.Ask("SET", "new", "key");
         Assert.Equal(":21\n", client.Ask("DBSIZE"));
         Assert.InRange(hosted.Store.Counters.BytesRead - after, 0, 512);

@@ -21,7 +21,7 @@ internal sealed class HostedServer : IAsyncDisposable
             },
             NullLoggerFactory.Instance
         );
-        Store = store;
+        (Store, Files) = (store, files);
         _parts = [Server, store, files, client];
         Server.Start();
     }
@@ -31,6 +31,8 @@ internal sealed class HostedServer : IAsyncDisposable
     public KeyValueServer Server { get; }
 
     public SiloStore Store { get; }
+
+    public RumDirectory Files { get; }
 
     public static async Task<HostedServer> StartAsync(SharedSilo silo, string name, long memory)
     {

@@ -63,6 +63,38 @@ public sealed class MemoryTests(SharedSilo silo)
     }
 
     [Fact]
+    public async Task Long_keys_are_found_after_starts_from_checkpoints()
+    {
+        string[] keys = [.. Enumerable.Range(1000, 100).Select(static key => $"{key}".PadRight(key, 'k'))];
+        for (int start = 0; start < 4; start++)
+        {
+            await using HostedServer hosted = await HostedServer.StartAsync(silo, "long keys saved", Memory);
+            using var client = new RespConnection(hosted.Port);
+            foreach (string key in keys)
+                Assert.Equal($":{start + 1}\n", client.Ask("INCR", key));
+            Assert.Equal("+OK\n", client.Ask("SAVE"));
+        }
+    }
+
+    [Fact]
+    public async Task Watch_sees_clients_from_before_and_after_a_second_database()
+    {
+        await using HostedServer hosted = await HostedServer.StartAsync(silo, "watch across", Memory);
+        using RespConnection early = new(hosted.Port),
+            other = new(hosted.Port),
+            late = new(hosted.Port);
+        Assert.Equal("+PONG\n", early.Ask("PING"));
+        Assert.Equal("+OK\n", other.Ask("SELECT", "1"));
+        foreach (var (watcher, writer) in ((RespConnection, RespConnection)[])[(early, late), (late, early)])
+        {
+            watcher.Ask("WATCH", "key");
+            writer.Ask("INCR", "key");
+            watcher.Ask("MULTI");
+            Assert.Equal("*-1\n", watcher.Ask("EXEC"));
+        }
+    }
+
+    [Fact]
     public async Task A_scan_finds_nothing_of_values_that_were_flushed_before_they_were_saved()
     {
         await using HostedServer hosted = await HostedServer.StartAsync(silo, "flushed unsaved", Memory);

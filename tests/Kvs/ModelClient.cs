@@ -62,7 +62,9 @@ internal sealed class ModelClient(int seed, int database)
         double share = _random.NextDouble(),
             action = _random.NextDouble();
         (string kind, int keys, int[] sizes, _) = s_kinds.First(one => share < one.Share);
-        string key = $"{kind}:{seed}:{Math.Min(_random.Next(keys), _random.Next(keys))}";
+        int number = Math.Min(_random.Next(keys), _random.Next(keys));
+        // Some are too long for their records.
+        string key = $"{kind}:{seed}:{number}".PadRight(number % 16 == 3 ? 1500 : 0, '.');
         string? field = kind == "hash" ? $"{_random.Next(3)}" : null;
         if (!_may.TryGetValue((key, field), out List<Value>? may))
             _may[(key, field)] = may = [default];

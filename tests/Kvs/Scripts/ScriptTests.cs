@@ -77,7 +77,8 @@ public sealed class ScriptTests(SharedServer server, SharedSilo silo) : IClassFi
     public async Task Without_room_a_script_may_read_and_delete_but_not_begin_to_add()
     {
         using var client = new RespConnection(server.Port);
-        Assert.Equal("+OK\n", client.Ask("SET", "kept", "1"));
+        // The limit is one of live data, so it stays reached only while some key is left.
+        Assert.Equal("+OK\n", client.Ask("MSET", "kept", "1", "never deleted", "1"));
         Assert.Equal("+OK\n", client.Ask("CONFIG", "SET", "maxmemory", "1"));
         await Eventually.Async(() => client.Ask("SET", "kept", "1")[0] == '-', "writes are refused");
         string[] replies =

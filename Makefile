@@ -82,7 +82,10 @@ test-disk: all ## Test rum disk with the kernel's client, and rum swap, in a QEM
 test-s3-peer: dotnet ## Compare the statuses and error codes of rum-s3 with those of Ceph's radosgw
 	$(if $(ONLY_LIST),@:,@eng/install.sh s3-peer && tests/S3/Scripts/peer.sh)
 
-.PHONY: test-pci test-disk test-s3-peer
+test-queues: dotnet ## Run RQ, Bull, Celery and Sidekiq on rum-kvs, and kill their workers; QUEUES="rq bull"
+	$(if $(ONLY_LIST),@:,@eng/install.sh queues && tests/Queues/run.sh $(QUEUES))
+
+.PHONY: test-pci test-disk test-s3-peer test-queues
 
 try-monitoring: all ## Test the alert rules and the dashboard against a real Prometheus (as root)
 	$(if $(ONLY_LIST),@:,@eng/install.sh monitoring && eng/try-monitoring.sh)

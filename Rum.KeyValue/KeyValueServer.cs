@@ -42,6 +42,7 @@ internal sealed class KeyValueServer : IAsyncDisposable
         )
         {
             Stop = options.Stop,
+            RedisVersion = options.RedisVersion,
             CommitsEach = options.Commit == TimeSpan.Zero,
         };
         _listeners =

@@ -11,6 +11,11 @@ internal static class ErrorTexts
     /// <summary>For a command that needs room while there is none.</summary>
     public const string NoRoom = "OOM command not allowed when used memory > 'maxmemory'.";
 
+    /// <summary>For the command with which every user of streams begins to write.</summary>
+    public const string NoStreams =
+        "ERR unknown command 'XADD': rum-kvs has no streams. For RQ, start it with --redis-version 4.0.0; "
+        + "otherwise run redis-server under rum run";
+
     public const string Syntax = "ERR syntax error",
         NoInteger = "ERR value is not an integer or out of range",
         NoFloat = "ERR value is not a valid float",

@@ -97,7 +97,7 @@ internal sealed class InfoText(ServerContext server)
     private void AddServer()
     {
         Dictionary<string, string> engine = Engine(InfoMetricsType.SERVER);
-        Add("redis_version", engine.GetValueOrDefault("redis_version"));
+        Add("redis_version", server.RedisVersion?.ToString() ?? engine.GetValueOrDefault("redis_version"));
         Add("redis_mode", engine.GetValueOrDefault("redis_mode"));
         Add("server_name", "rum-kvs");
         Add("garnet_version", engine.GetValueOrDefault("garnet_version"));

@@ -378,6 +378,8 @@ internal sealed unsafe partial class ClientSession : IMessageConsumer
     private static string Unknown(CommandFrame command)
     {
         const int shown = 128;
+        if (command[0].Is("XADD"))
+            return ErrorTexts.NoStreams;
         var text = new StringBuilder();
         int i = 0;
         foreach (ReadOnlySpan<byte> argument in command)

@@ -92,6 +92,9 @@ internal sealed class ServerContext(CommandTable table, SiloStore? silos, string
     /// <summary>Whether writes are in the silos before their replies are sent.</summary>
     public bool CommitsEach { get; init; }
 
+    /// <inheritdoc cref="KeyValueServerOptions.RedisVersion"/>
+    public Version? RedisVersion { get; init; }
+
     /// <summary>Called when a client says SHUTDOWN.</summary>
     public Action Stop { get; init; } = static () => { };
 

@@ -39,6 +39,7 @@ internal static class KvsProgram
             Memory = settings.Memory,
             Commit = settings.Commit,
             Checkpoint = settings.Checkpoint,
+            RedisVersion = settings.RedisVersion,
             Password = settings.Password,
             AclFile = settings.Acl,
             Certificate = start.Certificate,

@@ -35,6 +35,12 @@ internal static class KvsSetting
                         + "join the nodes with redis-cli --cluster create"
                 ),
                 ("announce", "ip", "The address advertised to clients and other nodes (default: as --bind)"),
+                (
+                    "redis-version",
+                    "x.y.z",
+                    "The Redis version that INFO reports. With 4.0.0, clients such as RQ do without streams "
+                        + "(default: the engine's, 7.4)"
+                ),
                 ("password", "secret", "The password for AUTH; this or --acl is required unless bound to loopback"),
                 ("acl", "file", "A Redis ACL file, with lines such as: user alice on >secret ~* +@all"),
             ]

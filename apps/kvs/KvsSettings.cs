@@ -19,6 +19,9 @@ internal sealed record KvsSettings
     /// <summary>Where the other servers of its cluster reach it; null: it is alone.</summary>
     public IPEndPoint? Cluster { get; init; }
 
+    /// <inheritdoc cref="KeyValue.KeyValueServerOptions.RedisVersion"/>
+    public Version? RedisVersion { get; init; }
+
     public string Password { get; init; } = "";
 
     public string Acl { get; init; } = "";

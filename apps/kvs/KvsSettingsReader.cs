@@ -28,6 +28,7 @@ internal sealed class KvsSettingsReader(IReadOnlyDictionary<string, SettingValue
                 "from 10s to 24h",
                 TimeSpan.FromDays(1)
             ),
+            RedisVersion = RedisVersion(),
             Password = Text("password") ?? "",
             Acl = File("acl") ?? "",
         };
@@ -92,6 +93,15 @@ internal sealed class KvsSettingsReader(IReadOnlyDictionary<string, SettingValue
                 + $"to {ByteSize.Exact(KeyValueServerOptions.MemoryMax)}"
         );
         return 0;
+    }
+
+    private Version? RedisVersion()
+    {
+        if (!Values.TryGetValue("redis-version", out SettingValue said))
+            return null;
+        if (!Version.TryParse(said.Text, out Version? version) || version is not { Build: >= 0, Revision: -1 })
+            Wrong("redis-version", said, "three numbers such as 4.0.0");
+        return version;
     }
 
     private TimeSpan Commit() =>

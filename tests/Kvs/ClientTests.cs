@@ -74,6 +74,20 @@ public sealed class ClientTests(SharedServer server, SharedSilo silo) : IClassFi
         await RunWorkloadAsync(port => RunAsync("node", directory.File("node_modules"), Script("ioredis.js"), port));
     }
 
+    [Fact]
+    public async Task A_client_that_wants_streams_is_told_the_setting_that_reports_a_version_without_them()
+    {
+        using var client = new RespConnection(server.Port);
+        Assert.Contains("redis_version:7.", client.Ask("INFO", "server"));
+        Assert.Matches("^-ERR unknown command .* --redis-version 4.0.0", client.Ask("xadd", "results", "*", "a", "1"));
+
+        using KvsProcess wrong = silo.Start("no version", "--redis-version", "4");
+        await wrong.SaysAsync("three numbers such as 4.0.0");
+        using KvsProcess older = await silo.ServeAsync("older version", "--redis-version", "4.0.0");
+        using var worker = new RespConnection(older.Port);
+        Assert.Contains("redis_version:4.0.0\r", worker.Ask("INFO", "server"));
+    }
+
     private static string Script(string name) => Path.Combine(AppContext.BaseDirectory, "Clients", name);
 
     private async Task RunWorkloadAsync(Func<string, Task<(int, string)>> workload) =>

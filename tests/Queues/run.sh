@@ -12,17 +12,28 @@ modules=$PWD/artifacts/bull-$BULL
 # shellcheck source=eng/demo-silos.sh
 . eng/demo-silos.sh
 if [ "${PEER:-}" = redis ]; then
-    port=$(free_port) ready="Ready to accept"
+    ready="Ready to accept"
     server=(redis-server --bind 127.0.0.1 --dir "$directory")
 else
     start_silos 256M
-    port=$(free_port) ready="serves at"
+    ready="serves at"
     server=(out/bin/rum-kvs --machines "$directory/machines.csv" --memory 64M --lease 10s --http off)
 fi
-"${server[@]}" --port "$port" > "$directory/server.log" 2>&1 &
-pids+=($!)
-wait_for "$directory/server.log" "$ready" $!
 
-# Debian's python3 has Debian's packages; another one on the PATH does not.
-NODE_PATH=$modules/node_modules PYTHONDONTWRITEBYTECODE=1 \
-    /usr/bin/python3 tests/Queues/supervise.py "$port" "$directory" "$@"
+[ $# -gt 0 ] || set -- rq bull celery sidekiq
+status=0
+for queue in "$@"; do
+    # RQ stores results in streams unless the server reports a version without them.
+    settings=(--port "$(free_port)")
+    [ "${PEER:-}" = redis ] || settings+=(--name "$queue")
+    [ "${PEER:-}" = redis ] || [ "$queue" != rq ] || settings+=(--redis-version 4.0.0)
+    "${server[@]}" "${settings[@]}" > "$directory/$queue-server.log" 2>&1 &
+    pids+=($!)
+    wait_for "$directory/$queue-server.log" "$ready" $!
+    # Debian's python3 has Debian's packages; another one on the PATH does not.
+    NODE_PATH=$modules/node_modules PYTHONDONTWRITEBYTECODE=1 \
+        /usr/bin/python3 tests/Queues/supervise.py "${settings[1]}" "$directory" "$queue" || status=1
+    end_now "${pids[-1]}"
+    unset 'pids[-1]'
+done
+exit $status

@@ -1,6 +1,6 @@
-"""Kills the workers of job queues, idle ones and busy ones, and checks that no job is lost.
+"""Kills the workers of a job queue, idle ones and busy ones, and checks that no job is lost.
 
-usage: supervise.py PORT DIRECTORY [QUEUE...]
+usage: supervise.py PORT DIRECTORY QUEUE
 
 Each queue has a program with the commands "work", "add" and "settle". The last does what the queue leaves to its
 operator, and prints how many jobs the queue holds that are not complete. A job records itself in a file, not in the
@@ -69,7 +69,6 @@ class Trial:
 
     def run(self):
         self.records.mkdir()
-        self.server.flushall()
         # A worker that is killed while it blocks must not be handed a job.
         self.wait("the workers block", lambda: self.server.info("clients")["blocked_clients"] >= WORKERS)
         self.kill_workers()
@@ -82,18 +81,16 @@ class Trial:
         return f"{JOBS} of {JOBS} jobs done; {WORKERS} idle and {kills} busy workers killed"
 
 
-def main(port, directory, *names):
-    failures = 0
-    for name in names or PROGRAMS:
-        trial = Trial(name, int(port), Path(directory))
-        try:
-            print(f"{name}: {trial.run()}", flush=True)
-        except (TimeoutError, AssertionError, subprocess.SubprocessError) as failure:
-            failures += 1
-            print(f"{name} FAILED: {failure}", *trial.log.read_text().splitlines()[-30:], sep="\n", flush=True)
-        finally:
-            trial.kill_workers()
-    return 1 if failures else 0
+def main(port, directory, name):
+    trial = Trial(name, int(port), Path(directory))
+    try:
+        print(f"{name}: {trial.run()}")
+        return 0
+    except (TimeoutError, AssertionError, subprocess.SubprocessError) as failure:
+        print(f"{name} FAILED: {failure}", *trial.log.read_text().splitlines()[-30:], sep="\n")
+        return 1
+    finally:
+        trial.kill_workers()
 
 
 if __name__ == "__main__":

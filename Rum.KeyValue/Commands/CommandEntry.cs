@@ -1,4 +1,5 @@
 using Rum.KeyValue.Events;
+using Rum.KeyValue.Lookups;
 using Rum.KeyValue.Protocol;
 using Rum.KeyValue.Sessions;
 using Rum.KeyValue.Syntax;
@@ -75,6 +76,9 @@ internal sealed record CommandEntry(
 
     /// <summary>What subscribers of keys' events are told of it; null: nothing.</summary>
     public KeyEventRule? Event { get; init; }
+
+    /// <summary>Which of its keys count as hits or misses; null: none.</summary>
+    public LookupRule? Lookup { get; } = LookupRule.Of(Name);
 
     /// <summary>Where its keys begin.</summary>
     public int FirstKey { get; init; } = 1;

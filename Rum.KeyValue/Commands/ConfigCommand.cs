@@ -24,6 +24,7 @@ internal static class ConfigCommand
         ["notify-keyspace-events"] = new(static server => server.Events.Classes.ToString(), ParseEvents),
         ["databases"] = new(static server => $"{server.Engine.DatabasesMax}"),
         ["appendonly"] = Only("yes"),
+        ["latency-monitor-threshold"] = Only("0"),
     };
 
     // The engine would resize what --memory has shared out, and move its index.
@@ -43,7 +44,7 @@ internal static class ConfigCommand
             Set(session, words[2..], reply);
         else if (what is "resetstat" && words.Length == 2)
         {
-            session.Server.Engine.Metrics.ResetInfoMetrics();
+            session.Server.Lookups.Reset();
             session.Server.Commands.Reset();
             session.Server.Traffic.Reset();
             reply.Ok();

@@ -119,15 +119,18 @@ internal sealed class InfoText(ServerContext server)
 
     private void AddMemory()
     {
-        long used = server.Engine.UsedMemory;
+        long local = server.Engine.UsedMemory;
+        long? live = Sum(static figures => figures.Bytes);
+        // Dashboards and alerts divide it by maxmemory, which limits the live data and not the local memory.
+        long used = server.Limit.Max > 0 ? live ?? server.Engine.StoredBytes : local;
         Add("used_memory", used);
         Add("used_memory_human", Human(used));
         Add("used_memory_rss", Environment.WorkingSet);
-        Add("used_memory_dataset", Sum(static figures => figures.Bytes));
+        Add("used_memory_dataset", live);
         Add("total_system_memory", GC.GetGCMemoryInfo().TotalAvailableMemoryBytes);
         Add("maxmemory", server.Limit.Max);
         Add("maxmemory_human", Human(server.Limit.Max));
-        Add("mem_fragmentation_ratio", (double)Environment.WorkingSet / used, "F2");
+        Add("mem_fragmentation_ratio", (double)Environment.WorkingSet / local, "F2");
         Add("maxmemory_policy", "noeviction");
     }
 
@@ -144,7 +147,6 @@ internal sealed class InfoText(ServerContext server)
 
     private void AddStats()
     {
-        Dictionary<string, string> engine = Engine(InfoMetricsType.STATS);
         Add("total_connections_received", server.Traffic.Accepted);
         Add("total_commands_processed", server.Commands.Calls);
         Add("instantaneous_ops_per_sec", server.Commands.Rate());
@@ -153,8 +155,8 @@ internal sealed class InfoText(ServerContext server)
         Add("rejected_connections", server.Traffic.Rejected);
         Add("expired_keys", Sum(static figures => figures.Expired));
         Add("evicted_keys", 0);
-        Add("keyspace_hits", engine.GetValueOrDefault("total_found"));
-        Add("keyspace_misses", engine.GetValueOrDefault("total_notfound"));
+        Add("keyspace_hits", server.Lookups.Hits);
+        Add("keyspace_misses", server.Lookups.Misses);
     }
 
     private void AddCommands()

@@ -1,5 +1,3 @@
-using System.Globalization;
-using Garnet.common;
 using Rum.KeyValue.Sessions;
 
 namespace Rum.KeyValue.Engine;
@@ -7,12 +5,6 @@ namespace Rum.KeyValue.Engine;
 /// <summary>A server's counters and gauges, dotted like a silo's.</summary>
 internal sealed class EngineCounters(ServerContext server)
 {
-    private static readonly (string Name, string Engine)[] s_stats =
-    [
-        ("rum.kvs.keys.found", "total_found"),
-        ("rum.kvs.keys.missed", "total_notfound"),
-    ];
-
     public IReadOnlyDictionary<string, long> Read()
     {
         var all = new SortedDictionary<string, long>(StringComparer.Ordinal)
@@ -21,6 +13,8 @@ internal sealed class EngineCounters(ServerContext server)
             ["rum.kvs.connections.received"] = server.Traffic.Accepted,
             ["rum.kvs.commands"] = server.Commands.Calls,
             ["rum.kvs.commands.rate"] = server.Commands.Rate(),
+            ["rum.kvs.keys.found"] = server.Lookups.Hits,
+            ["rum.kvs.keys.missed"] = server.Lookups.Misses,
             ["rum.kvs.bytes.received"] = server.Traffic.Received,
             ["rum.kvs.bytes.sent"] = server.Traffic.Sent,
             ["rum.kvs.memory.used"] = server.Engine.UsedMemory,
@@ -28,21 +22,6 @@ internal sealed class EngineCounters(ServerContext server)
             ["rum.kvs.log.appended"] = server.Engine.Databases.AofSize(),
             ["rum.kvs.writes.refused"] = server.DeniesWrites ? 1 : 0,
         };
-        Dictionary<string, string> stats = (server.Engine.Metrics.GetInfoMetrics(InfoMetricsType.STATS) ?? [])
-            .DistinctBy(static item => item.Name)
-            .ToDictionary(static item => item.Name, static item => item.Value);
-        foreach ((string name, string engine) in s_stats)
-        {
-            if (
-                long.TryParse(
-                    stats.GetValueOrDefault(engine),
-                    NumberStyles.Integer,
-                    CultureInfo.InvariantCulture,
-                    out long value
-                )
-            )
-                all[name] = value;
-        }
         if (server.Silos is { } silos)
         {
             (

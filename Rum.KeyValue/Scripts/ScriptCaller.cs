@@ -19,6 +19,7 @@ internal sealed class ScriptCaller(ServerContext server, LuaInterpreter interpre
     private const int NoSlot = -1;
 
     private readonly ReplyWriter _reply = new();
+    private readonly CommandFigures.Batch _calls = new(server.Commands);
     private ClientSession? _session;
     private UserHandle? _ownUser;
 
@@ -93,7 +94,9 @@ internal sealed class ScriptCaller(ServerContext server, LuaInterpreter interpre
             SessionState.SetProtocol(engine, inResp3 ? (byte)3 : (byte)2);
         _reply.IsResp3 = _session.IsResp3 = inResp3;
         SessionState.SetAsking(engine, _asking);
+        _calls.Count(entry!);
         _session.RunOwn(entry!, command, _reply);
+        _calls.End();
         if (_reply.Written is [(byte)'-', .. var text, _, _])
         {
             string error = ScriptErrors.Of(ErrorTexts.Of(text));

@@ -169,6 +169,8 @@ internal sealed partial class ClientSession
             else
                 reply.Raw(first.Bytes);
             Signal(entry, command);
+            if (entry.Lookup is { } lookup)
+                _lookups.Count(lookup, command, reply.Written[before..], Database);
             if (entry.Event is not { } happened || !Server.Events.IsOn)
                 continue;
             ReadOnlySpan<byte> said = reply.Written[before..];

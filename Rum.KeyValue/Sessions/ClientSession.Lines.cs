@@ -36,6 +36,8 @@ internal sealed unsafe partial class ClientSession
         foreach (byte[] word in words)
             _line.Add(word);
         CommandEntry? entry = Server.Table.Find(words[0]);
+        if (entry is not null)
+            _batch.Count(entry);
         Run(entry, new CommandFrame(_line.Written, words.Count));
         return true;
     }

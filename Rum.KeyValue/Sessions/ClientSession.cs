@@ -4,6 +4,7 @@ using Rum.KeyValue.Access;
 using Rum.KeyValue.Channels;
 using Rum.KeyValue.Commands;
 using Rum.KeyValue.Engine;
+using Rum.KeyValue.Lookups;
 using Rum.KeyValue.Network;
 using Rum.KeyValue.Protocol;
 
@@ -20,6 +21,7 @@ internal sealed unsafe partial class ClientSession : IMessageConsumer
     private readonly Func<INetworkSender, IMessageConsumer> _open;
     private readonly ReplyWriter _reply = new();
     private readonly CommandFigures.Batch _batch;
+    private readonly LookupCounter _lookups;
     private FrameReader _reader;
     private Transaction? _transaction;
     private Subscriber? _subscriber;
@@ -34,7 +36,8 @@ internal sealed unsafe partial class ClientSession : IMessageConsumer
         _open = open;
         _socket = (network as ClientConnection)?.Socket;
         _batch = new CommandFigures.Batch(server.Commands);
-        _sender = new ReplySender(network);
+        _lookups = new LookupCounter(server.Lookups, server.Engine);
+        _sender = new ReplySender(network, _lookups);
         Server = server;
         Engine = new EngineSession(_sender, open(_sender), server.Gate);
     }
@@ -100,12 +103,12 @@ internal sealed unsafe partial class ClientSession : IMessageConsumer
                     && !IsAwaited(entry, command)
                 )
                 {
-                    if (entry.Counts != _counts)
+                    if (entry.Counts != _counts || _lookups.IsFull)
                     {
                         PassBetween(reqBuffer + passed, at - passed);
                         (passed, _counts) = (at, entry.Counts);
                     }
-                    Note(entry);
+                    Note(entry, command);
                     // A single command gains nothing.
                     if (length < bytesRead)
                         Server.Index?.Fetch(new ReadOnlySpan<byte>(reqBuffer + at + _reader.KeyAt, _reader.KeyLength));
@@ -211,6 +214,8 @@ internal sealed unsafe partial class ClientSession : IMessageConsumer
             else
                 reply.Raw(Engine.Ask(command).Bytes);
             Signal(entry, command);
+            if (entry.Lookup is { } lookup)
+                _lookups.Count(lookup, command, reply.Written[before..], Database);
             if (entry.Event is not { } happened || !Server.Events.IsOn)
                 return;
             ReadOnlySpan<byte> said = reply.Written[before..];
@@ -268,8 +273,9 @@ internal sealed unsafe partial class ClientSession : IMessageConsumer
     }
 
     // What has to be known of the commands that go to the engine in one piece.
-    private void Note(CommandEntry entry)
+    private void Note(CommandEntry entry, CommandFrame command)
     {
+        _lookups.Expect(entry.Lookup, command);
         _feeds |= entry.FedKey != 0;
         _commits |= entry.Writes && Server.CommitsEach;
     }
@@ -286,9 +292,14 @@ internal sealed unsafe partial class ClientSession : IMessageConsumer
         if (_counts)
             RunCounters(new(commands, length), _reply);
         else if (collects)
-            _reply.Raw(Engine.AskAll(new(commands, length)));
+        {
+            ReadOnlySpan<byte> replies = Engine.AskAll(new(commands, length));
+            _lookups.See(replies);
+            _reply.Raw(replies);
+        }
         else
             Engine.Pass(commands, length);
+        _lookups.EndBatch(new(commands, length), Database);
         if (_feeds)
             ServeLateWaiters(commands, length);
         _feeds = _commits = false;
@@ -360,7 +371,7 @@ internal sealed unsafe partial class ClientSession : IMessageConsumer
         )
         {
             _counts = entry.Counts;
-            Note(entry);
+            Note(entry, command);
             fixed (byte* start = command.Bytes)
                 Pass(start, command.Bytes.Length);
         }

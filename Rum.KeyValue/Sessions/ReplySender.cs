@@ -2,6 +2,7 @@ using System.Buffers;
 using System.Text;
 using Garnet.networking;
 using Rum.KeyValue.Commands;
+using Rum.KeyValue.Lookups;
 using Rum.KeyValue.Protocol;
 
 namespace Rum.KeyValue.Sessions;
@@ -10,7 +11,7 @@ namespace Rum.KeyValue.Sessions;
 /// Where the engine's session writes its replies: to the client, or, for what this server asks the engine itself, into
 /// a buffer. Other threads send published messages, under the lock of the network's own sender.
 /// </summary>
-internal sealed unsafe class ReplySender(INetworkSender network) : INetworkSender
+internal sealed unsafe class ReplySender(INetworkSender network, LookupCounter? lookups = null) : INetworkSender
 {
     private const int BlockSize = 1 << 16;
 
@@ -143,6 +144,7 @@ internal sealed unsafe class ReplySender(INetworkSender network) : INetworkSende
         if (!Catches)
         {
             var replies = new ReadOnlySpan<byte>(network.GetResponseObjectHead() + offset, size);
+            lookups?.See(replies);
             int error = _tracker.FindError(replies, 0);
             if (error < 0)
                 return network.SendResponse(offset, size);

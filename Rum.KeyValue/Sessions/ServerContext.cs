@@ -9,6 +9,7 @@ using Rum.KeyValue.Devices;
 using Rum.KeyValue.Engine;
 using Rum.KeyValue.Events;
 using Rum.KeyValue.Geo;
+using Rum.KeyValue.Lookups;
 using Rum.KeyValue.Network;
 using Rum.KeyValue.Scripts;
 
@@ -70,6 +71,9 @@ internal sealed class ServerContext(CommandTable table, SiloStore? silos, string
 
     /// <summary>Counts commands.</summary>
     public CommandFigures Commands { get; } = new();
+
+    /// <summary>Counts hits and misses.</summary>
+    public LookupFigures Lookups { get; } = new();
 
     /// <summary>The most clients at once: Redis's default, or as many as the limit on open files leaves.</summary>
     public int ClientsMax { get; } = (int)Math.Clamp(ResourceLimits.ConnectionsLeft, 1, 10_000);

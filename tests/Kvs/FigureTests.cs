@@ -70,8 +70,10 @@ public sealed class FigureTests(SharedSilo silo)
             client.Ask(["HSET", "hash", .. Enumerable.Range(0, 150).SelectMany(i => new[] { $"{i}", value })])
         );
         await Eventually.Async(() => client.Ask("SET", "a", "b").StartsWith("-OOM"), "writes are refused");
+        Assert.InRange(Figure(client, "used_memory"), 1 << 20, 4 << 20);
         client.Ask("DEL", "hash");
         await Eventually.Async(() => client.Ask("SET", "a", "b") == "+OK\n", "writes are taken");
+        Assert.InRange(Figure(client, "used_memory"), 1, 1 << 20);
     }
 
     [Fact]

@@ -30,7 +30,7 @@ for group in "$@"; do
         s3-peer) OPTIONAL+=(radosgw ceph-mon ceph-osd python3 curl) ;;
         lua) OPTIONAL+=(lua5.4 liblua5.4-dev) ;;
         monitoring) OPTIONAL+=(prometheus jq curl) ;;
-        tests) OPTIONAL+=(sqlite3 libsqlite3-dev lua5.4 liblua5.4-dev xz-utils python3 s3cmd awscli python3-boto3 nodejs npm chromium redis-server postgresql libdpdk-dev dpdk iproute2 ethtool nftables python3-redis redis-tools curl libnbd-bin qemu-utils fio shellcheck clang-tidy flake8 "${VECTORS[@]}") ;;
+        tests) OPTIONAL+=(sqlite3 libsqlite3-dev lua5.4 liblua5.4-dev xz-utils python3 s3cmd awscli python3-boto3 nodejs npm chromium redis-server postgresql libdpdk-dev dpdk iproute2 ethtool nftables python3-redis redis-tools prometheus-redis-exporter curl libnbd-bin qemu-utils fio shellcheck clang-tidy flake8 "${VECTORS[@]}") ;;
         *) echo "eng/install.sh: unknown group \"$group\"; the groups are bench, deb, disk, helm, image, kubernetes, kvs, lua, monitoring, pci, power-cut, queues, s3, s3-peer, tests" >&2; exit 2 ;;
     esac
 done

@@ -29,8 +29,6 @@ internal static class AclCommand
         };
         if (own == RespCommand.NONE)
             reply.Raw(session.Engine.Ask(command).Bytes);
-        else if (SessionState.UserOf(session.Engine.Engine) is null)
-            reply.Error("NOAUTH Authentication required.");
         else if (!SessionState.MayRun(session.Engine.Engine, own))
             reply.Error($"NOPERM this user has no permissions to run the 'acl|{name}' command");
         else if (own == RespCommand.ACL_GETUSER)

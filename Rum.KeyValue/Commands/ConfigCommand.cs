@@ -1,4 +1,5 @@
 using System.Text;
+using Garnet.server;
 using Rum.Core.Configuration;
 using Rum.KeyValue.Events;
 using Rum.KeyValue.Protocol;
@@ -36,7 +37,7 @@ internal static class ConfigCommand
     {
         string[] words = [.. command.ToArrays().Select(Encoding.UTF8.GetString)];
         string what = words[1].ToLowerInvariant();
-        if (!session.MayRun("CONFIG"u8, reply, "?"u8))
+        if (!session.MayRun(what == "get" ? RespCommand.CONFIG_GET : RespCommand.CONFIG_SET, $"config|{what}", reply))
             return;
         if (what is "get" && words.Length > 2)
             Get(session, words[2..], reply);

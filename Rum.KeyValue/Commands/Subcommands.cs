@@ -1,6 +1,7 @@
 using System.Globalization;
 using Garnet.server;
 using Rum.KeyValue.Protocol;
+using Rum.KeyValue.Scripts;
 using Rum.KeyValue.Sessions;
 
 namespace Rum.KeyValue.Commands;
@@ -96,9 +97,13 @@ internal static class Subcommands
             container.Own!(session, command, reply);
         else if (own is null)
             reply.Raw(session.Engine.Ask(command).Bytes);
-        else if (session.IsAuthenticated(reply))
+        else if (session.MayRun(RightFor(container, command), container.Name, reply))
             own(session, command, reply);
     }
+
+    // A subcommand that the engine lacks needs the right to its whole command.
+    private static RespCommand RightFor(CommandEntry container, CommandFrame command) =>
+        EngineCommands.RightFor(container.Name, command)!.Value;
 
     private static void RefuseCount(ClientSession session, CommandFrame command, ReplyWriter reply) =>
         reply.Error(

@@ -1,3 +1,4 @@
+using Garnet.server;
 using Rum.KeyValue.Protocol;
 using Rum.KeyValue.Sessions;
 
@@ -22,6 +23,9 @@ internal static class TransactionCommands
             reply.Error("ERR MULTI calls can not be nested");
             return;
         }
+        // If the engine refused either of them later, it would run the commands one by one, or never end them.
+        if (!session.MayRun(RespCommand.MULTI, "multi", reply) || !session.MayRun(RespCommand.EXEC, "exec", reply))
+            return;
         session.BeginTransaction();
         reply.Ok();
     }

@@ -37,7 +37,7 @@ internal static class ScriptCommands
     private static CommandEntry Eval(string name, RespCommand right, bool readsOnly) =>
         new(name, -ScriptInput.WordsBefore, (client, command, reply) =>
         {
-            if (MayRun(client, right, name, reply))
+            if (client.MayRun(right, name, reply))
                 Eval(client, command, right == RespCommand.EVALSHA, readsOnly, reply);
             // A cluster's ASKING holds for one command, and the engine has not seen this one.
             SessionState.SetAsking(client.Engine.Engine, 0);
@@ -80,7 +80,7 @@ internal static class ScriptCommands
             reply.Error($"ERR unknown subcommand '{what}'. Try SCRIPT HELP.");
         else if (!isComplete)
             reply.Error($"ERR wrong number of arguments for '{name}' command");
-        else if (MayRun(client, right, name, reply))
+        else if (client.MayRun(right, name, reply))
             run(client, command, reply);
     }
 
@@ -128,21 +128,5 @@ internal static class ScriptCommands
         reply.Array(s_help.Length);
         foreach (string line in s_help)
             reply.Simple(line);
-    }
-
-    // A command that the engine lacks needs the right to its nearest relative, or a rule with its own name.
-    private static bool MayRun(ClientSession client, RespCommand right, string name, ReplyWriter reply)
-    {
-        object session = client.Engine.Engine;
-        if (SessionState.MayRun(session, right))
-            return true;
-        Reply refusal = client.Engine.Ask(client.Engine.Question(1).Add("EVAL"u8));
-        if (refusal.Text.StartsWith("NOAUTH"u8))
-            reply.Raw(refusal.Bytes);
-        else if (SessionState.UserOf(session).User.CustomCommandsAllowed.Contains(name))
-            return true;
-        else
-            reply.Error($"NOPERM this user has no permissions to run the '{name}' command");
-        return false;
     }
 }

@@ -22,16 +22,6 @@ internal sealed unsafe partial class ClientSession
         return false;
     }
 
-    /// <summary>Whether this client has logged in or need not; if not, the reply says so.</summary>
-    public bool IsAuthenticated(ReplyWriter reply)
-    {
-        Reply answer = Engine.Ask(Engine.Question(1).Add("ECHO"u8));
-        bool isRefused = answer.Text.StartsWith("NOAUTH"u8);
-        if (isRefused)
-            reply.Raw(answer.Bytes);
-        return !isRefused;
-    }
-
     // For an unknown command or a wrong number of strings.
     private void RefuseForm(CommandEntry? entry, string error)
     {

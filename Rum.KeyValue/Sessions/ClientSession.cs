@@ -237,13 +237,16 @@ internal sealed unsafe partial class ClientSession : IMessageConsumer
     }
 
     /// <summary>
-    /// The error for a command whose keys or channels the user may not use; otherwise null. Every path from a client or
-    /// a script to the engine checks it.
+    /// The error for a client that has not logged in, or for a command whose keys or channels the user may not use;
+    /// otherwise null. Every path from a client or a script to the engine checks it.
     /// </summary>
     public string? RefusalOf(CommandEntry entry, CommandFrame command) =>
-        SessionState.UserOf(Engine.Engine)?.User is ScopedUser { IsRestricted: true } user
-            ? Permissions.RefusalOf(user, entry, command)
-            : null;
+        SessionState.UserOf(Engine.Engine)?.User switch
+        {
+            null => RefusalWithoutUser(entry),
+            ScopedUser { IsRestricted: true } user => Permissions.RefusalOf(user, entry, command),
+            _ => null,
+        };
 
     private bool NeedsOwn(CommandEntry entry, CommandFrame command) =>
         entry.NeedsOwn(command, Server.Engine.HasColdKeys(Database), IsResp3);

@@ -1,3 +1,4 @@
+using Garnet.server;
 using Rum.KeyValue.Protocol;
 using Rum.KeyValue.Sessions;
 
@@ -84,6 +85,8 @@ internal static class ConnectionCommands
     // this returns.
     private static void Wait(ClientSession session, CommandFrame command, ReplyWriter reply)
     {
+        if (!session.MayRun(RespCommand.PING, "wait", reply))
+            return;
         if (!Numbers.TryRead(command[1], out _))
             reply.Error(ErrorTexts.NoInteger);
         else if (!Numbers.TryRead(command[2], out long timeout))

@@ -1,4 +1,5 @@
 using System.Text;
+using Garnet.server;
 using Rum.KeyValue.Protocol;
 using Rum.KeyValue.Sessions;
 
@@ -17,8 +18,14 @@ internal static class ServerCommands
             new("debug", -2) { NotInTransaction = true },
             new("bgsave", -1, SaveBehind),
             new("shutdown", -1, Shutdown) { NotInTransaction = true },
-            new("lolwut", -1, static (_, _, reply) => reply.Verbatim("RUM: remote memory for your programs\n")),
+            new("lolwut", -1, Greet),
         ];
+
+    private static void Greet(ClientSession session, CommandFrame command, ReplyWriter reply)
+    {
+        if (session.MayRun(RespCommand.DBSIZE, "lolwut", reply))
+            reply.Verbatim("RUM: remote memory for your programs\n");
+    }
 
     private static void Save(ClientSession session, CommandFrame command, ReplyWriter reply)
     {
@@ -70,6 +77,12 @@ internal static class ServerCommands
     {
         string what = Encoding.UTF8.GetString(command[1]).ToUpperInvariant();
         string first = string.Join(' ', command.ToArrays().Skip(2).Select(Encoding.UTF8.GetString)).ToUpperInvariant();
+        // The engine lacks these, so they take the right to a harmless relative.
+        if (
+            what is "NO-EVICT" or "NO-TOUCH" or "REPLY" or "TRACKING" or "UNPAUSE" or "PAUSE" or "GETREDIR"
+            && !session.MayRun(RespCommand.CLIENT_ID, $"client|{what.ToLowerInvariant()}", reply)
+        )
+            return;
         if (
             (what, first)
             is

@@ -78,7 +78,10 @@ public sealed class StatisticsTests(SharedServer server) : IClassFixture<SharedS
                 for (ReadOnlySpan<byte> rest = chunk; scanner.TryTake(ref rest, out ReplySummary summary); )
                     found.Add(summary);
             }
-            Assert.Equal([new(1, 1, false), new(0, 0, true), new(1, 0, false), default, new(12, 0, false), default], found);
+            Assert.Equal(
+                [new(1, 1, false), new(0, 0, true), new(1, 0, false), default, new(12, 0, false), default],
+                found
+            );
         }
     }
 
@@ -98,6 +101,8 @@ public sealed class StatisticsTests(SharedServer server) : IClassFixture<SharedS
         client.Write(string.Concat(lines.Select(static line => RespConnection.Form(line.Split(' ')))));
         foreach (string line in lines)
             Assert.False(client.Read().StartsWith('-'), $"{line} is refused");
-        return Regex.Match(client.Ask("INFO", "stats"), @"hits:(\d+)\s+keyspace_misses:(\d+)").Result("$1 hits, $2 misses");
+        return Regex
+            .Match(client.Ask("INFO", "stats"), @"hits:(\d+)\s+keyspace_misses:(\d+)")
+            .Result("$1 hits, $2 misses");
     }
 }

@@ -101,9 +101,13 @@ internal static class Subcommands
             own(session, command, reply);
     }
 
-    // A subcommand that the engine lacks needs the right to its whole command.
+    // A subcommand that the engine lacks needs the right to its whole command, or to a relative that is @dangerous too.
     private static RespCommand RightFor(CommandEntry container, CommandFrame command) =>
-        EngineCommands.RightFor(container.Name, command)!.Value;
+        EngineCommands.RightFor(container.Name, command)!.Value switch
+        {
+            RespCommand.LATENCY => RespCommand.LATENCY_HISTOGRAM,
+            RespCommand right => right,
+        };
 
     private static void RefuseCount(ClientSession session, CommandFrame command, ReplyWriter reply) =>
         reply.Error(

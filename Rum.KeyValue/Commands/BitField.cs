@@ -4,8 +4,8 @@ using Rum.KeyValue.Sessions;
 namespace Rum.KeyValue.Commands;
 
 /// <summary>
-/// One operation of BITFIELD. The engine applies the last OVERFLOW of a command to all its increments and to no SET,
-/// so commands with that option are carried out here.
+/// One operation of BITFIELD. The engine gets only commands that read: it wraps signed numbers wrongly, and applies the
+/// last OVERFLOW of a command to all its increments and to no SET.
 /// </summary>
 internal readonly record struct BitField(
     char Operation,
@@ -46,10 +46,10 @@ internal readonly record struct BitField(
 
     /// <summary>Whether the engine gets a valid command wrong. It also omits the type check of an empty one.</summary>
     public static bool NeedsPlan(CommandFrame command) =>
-        command.Count == 2 || command.Has("OVERFLOW", from: 2) || command.Has("-9223372036854775808", from: 2);
-
-    /// <summary>How long the string is at least after a valid command; 0 if it only reads.</summary>
-    public static long LengthFor(CommandFrame command) => LengthFor(AllOf(command.ToArrays()));
+        command.Count == 2
+        || command.Has("OVERFLOW", from: 2)
+        || command.Has("SET", from: 2)
+        || command.Has("INCRBY", from: 2);
 
     public static void Plan(EngineSession engine, CommandFrame command, Changes changes, ReplyWriter reply)
     {

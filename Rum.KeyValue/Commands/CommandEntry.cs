@@ -32,9 +32,6 @@ internal sealed record CommandEntry(
     /// <summary>What carries it out within MULTI, instead of <see cref="Own"/>.</summary>
     public Planner? Planner { get; init; }
 
-    /// <summary>For which commands the <see cref="Planner"/> is meant; null: for all that need <see cref="Own"/>.</summary>
-    public Predicate<CommandFrame>? PlansIf { get; init; }
-
     /// <summary>Whether it is one of the <see cref="Counters"/>.</summary>
     public bool Counts { get; init; }
 
@@ -99,6 +96,10 @@ internal sealed record CommandEntry(
     /// <summary>Whether the engine can't take a command of this name, which has enough strings, as it is.</summary>
     public bool NeedsOwn(CommandFrame command, bool hasColdKeys, bool isResp3) =>
         !IsPlain && (hasColdKeys || !OnlyCold) && (isResp3 || !OnlyResp3) && OnlyIf?.Invoke(command) != false;
+
+    /// <summary>The name of a command that has no fault, with that of its subcommand.</summary>
+    public string NameOf(CommandFrame command) =>
+        Subcommands is null || command.Count == 1 ? Name : Subcommands[command[1].Shown()].Name;
 
     /// <summary>Whether its arguments are valid, and in a form that the engine takes.</summary>
     public bool IsUsual(CommandFrame command) => Signature?.IsUsual(command) != false;

@@ -1,8 +1,8 @@
 using System.Globalization;
 using System.Text;
-using Rum.KeyValue.Dumps;
 using Rum.KeyValue.Geo;
 using Rum.KeyValue.Protocol;
+using Rum.KeyValue.Syntax;
 
 namespace Rum.KeyValue.Commands;
 
@@ -20,7 +20,7 @@ internal static class GeoArguments
     }
 
     public static double NumberOf(byte[] word, string error = "ERR value is not a valid float") =>
-        Scores.TryRead(word, out double number) ? number : throw new CommandException(error);
+        Floats.TryRead(word, out double number) ? number : throw new CommandException(error);
 
     public static double MetresOf(byte[] unit) =>
         Encoding.Latin1.GetString(unit).ToLowerInvariant() switch

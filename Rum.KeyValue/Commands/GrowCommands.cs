@@ -16,33 +16,16 @@ internal static class GrowCommands
     // Shorter strings lie within the log's pages, however small those are.
     private const int Large = 500_000;
 
-    private static readonly Planner s_fields = new(BitField.Plan);
-
     public static IEnumerable<CommandEntry> All =>
         [
             new("append", 3, Grow, NeedsRoom: true) { OnlyCold = true, LastKey = 1 },
             new("setrange", 4, SetRange, NeedsRoom: true) { LastKey = 1 },
             new("setbit", 4, Grow, NeedsRoom: true) { LastKey = 1 },
-            new("bitfield", -2, Fields, NeedsRoom: true)
-            {
-                OnlyIf = static command => BitField.NeedsPlan(command) || BitField.LengthFor(command) > 0,
-                Planner = s_fields,
-                PlansIf = BitField.NeedsPlan,
-                LastKey = 1,
-            },
         ];
 
     /// <summary>Adds what appends zeros to a string of a known length, or creates it.</summary>
     public static void AddZeros(EngineSession engine, Changes changes, ReadOnlySpan<byte> key, long has, long count) =>
         TryAddEnd(engine, changes, key, has, new byte[count]);
-
-    private static void Fields(ClientSession session, CommandFrame command, ReplyWriter reply)
-    {
-        if (BitField.NeedsPlan(command))
-            s_fields.Run(session, command, reply);
-        else
-            Grow(session, command, reply);
-    }
 
     // Nothing, put into a key that isn't there, creates none.
     private static void SetRange(ClientSession session, CommandFrame command, ReplyWriter reply)
@@ -142,11 +125,9 @@ internal static class GrowCommands
         return bytes > 0 || engine.Ask(engine.Question(2).Add("EXISTS"u8).Add(key)).Integer > 0 ? bytes : null;
     }
 
-    // How long its string is afterwards at least; 0 where it writes nothing.
+    // How long its string is afterwards at least.
     private static long LengthFor(CommandFrame command)
     {
-        if (command[0].Is("bitfield"))
-            return BitField.LengthFor(command);
         Numbers.TryRead(command[2], out long offset);
         return command[0].Is("setrange") ? offset + command[3].Length : (offset / 8) + 1;
     }

@@ -66,7 +66,10 @@ internal static class KeyValues
     /// <summary>Replaces a key by a sorted set, or deletes it where there are no members.</summary>
     public static void StoreScores(EngineSession to, byte[] key, IEnumerable<(byte[] Member, double Score)> members)
     {
-        List<byte[]> strings = [.. members.SelectMany(static one => (byte[][])[one.Member, Scores.Text(one.Score)])];
+        List<byte[]> strings =
+        [
+            .. members.SelectMany(static one => (byte[][])[one.Member, Scores.Text(one.Score == 0 ? 0 : one.Score)]),
+        ];
         CommandWriter all = to.Question(1).Add("MULTI"u8).Begin(2).Add("DEL"u8).Add(key);
         Describe(new StoredValue(ValueKind.SortedSet, strings), RdbEntry.Never, key, all);
         to.Execute(all.Begin(1).Add("EXEC"u8));

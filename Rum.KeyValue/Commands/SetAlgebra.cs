@@ -3,6 +3,7 @@ using Rum.KeyValue.Dumps;
 using Rum.KeyValue.Engine;
 using Rum.KeyValue.Protocol;
 using Rum.KeyValue.Sessions;
+using Rum.KeyValue.Syntax;
 
 namespace Rum.KeyValue.Commands;
 
@@ -67,7 +68,7 @@ internal sealed class SetAlgebra(EngineSession engine, string name)
             if (weighs && option.Is("WEIGHTS") && rest.Length >= keys.Length)
             {
                 for (int i = 0; i < keys.Length; i++)
-                    _sources[i] = Scores.TryRead(rest[i], out double weight)
+                    _sources[i] = Floats.TryRead(rest[i], out double weight)
                         ? _sources[i] with
                         {
                             Weight = weight,

@@ -63,8 +63,8 @@ internal static class SortCommand
             return true;
         bool isSorted = type.Text.SequenceEqual("zset"u8),
             isSet = type.Text.SequenceEqual("set"u8);
-        // A set has no order to keep, and what is stored must not depend on chance.
-        if (isSet && !options.Sorts && options.Store is not null)
+        // A set has no order to keep, and what is stored, or given to a script, must not depend on chance.
+        if (isSet && !options.Sorts && (options.Store is not null || session.Server.Gate.IsAlone))
             options.SortAsText();
         Reply all =
             type.IsError ? type

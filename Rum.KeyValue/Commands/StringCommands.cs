@@ -18,6 +18,10 @@ internal static class StringCommands
                     command.Count > 3 && (command.Has("XX", from: 3) || command.Has("KEEPTTL", from: 3)),
             },
             new Planner(AddFloat).For("incrbyfloat", 3, needsRoom: true),
+            new Planner(BitField.Plan).For("bitfield", -2, needsRoom: true) with
+            {
+                OnlyIf = BitField.NeedsPlan,
+            },
             new Planner(BitField.Plan).For("bitfield_ro", -2) with
             {
                 OnlyIf = BitField.NeedsPlan,

@@ -58,7 +58,7 @@ internal sealed partial class ClientSession
         return RefusalOf(entry, command) is not null || transaction.Review(at) is { IsOpen: true } ? Role.Own
             : transaction.Review(at) is not null ? Role.Wrong
             : entry is not { Before: null, After: null } || !NeedsOwn(entry, command) ? Role.Engine
-            : entry.Planner is not null && entry.PlansIf?.Invoke(command) != false ? Role.Planned
+            : entry.Planner is not null ? Role.Planned
             : Role.Own;
     }
 

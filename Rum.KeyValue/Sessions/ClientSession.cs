@@ -346,7 +346,7 @@ internal sealed unsafe partial class ClientSession : IMessageConsumer
             _transaction?.Spoil();
             _reply.Error(refusal);
         }
-        else if (IsSubscribed && !IsResp3 && ChannelCommands.RefusalToSubscriber(entry.Name) is { } unfit)
+        else if (IsSubscribed && !IsResp3 && ChannelCommands.RefusalToSubscriber(entry.NameOf(command)) is { } unfit)
         {
             _reply.Error(unfit);
         }

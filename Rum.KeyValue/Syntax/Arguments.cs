@@ -129,13 +129,14 @@ internal ref struct Arguments
         return number;
     }
 
+    /// <summary>A score. Redis stores no negative zero.</summary>
     public double Float()
     {
         ReadOnlySpan<byte> word = Next();
-        if (Floats.TryReadPlain(word, out double number))
+        if (Floats.TryReadPlain(word, out double number) && !(number == 0 && double.IsNegative(number)))
             return number;
         Require(Floats.TryRead(word, out number), ErrorTexts.NoFloat);
-        Replace(At - 1, Floats.Text(number));
+        Replace(At - 1, Floats.Text(number == 0 ? 0 : number));
         return number;
     }
 

@@ -8,6 +8,7 @@ internal static class ServerSyntax
     public static IEnumerable<Signature> All =>
         [
             new("auth", 1, Authenticate),
+            new("client", 1, Unblock),
             new("lolwut", 1, Version),
             new("memory", 1, MemoryUsage),
             new("slowlog", 1, SlowCommands),
@@ -18,6 +19,14 @@ internal static class ServerSyntax
     {
         a.Require(a.Left <= 2);
         a.Require(a.Left == 1 || !a.Ahead.IsEmpty, ErrorTexts.WrongPassword);
+    }
+
+    private static void Unblock(ref Arguments a)
+    {
+        if (a.Left != 3 || !a.Take("UNBLOCK"))
+            return;
+        a.Skip(1);
+        a.Require(a.Take("TIMEOUT") || a.Take("ERROR"), "ERR CLIENT UNBLOCK reason should be TIMEOUT or ERROR");
     }
 
     private static void Version(ref Arguments a)

@@ -21,7 +21,8 @@ internal sealed class RedisServer : TestProcess
                 directory,
                 .. more,
             ],
-            new Dictionary<string, string>()
+            // SORT ALPHA follows the locale.
+            new Dictionary<string, string> { ["LC_ALL"] = "C" }
         ) => Port = port;
 
     public int Port { get; }

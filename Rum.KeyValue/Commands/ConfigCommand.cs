@@ -48,6 +48,8 @@ internal static class ConfigCommand
             session.Server.Lookups.Reset();
             session.Server.Commands.Reset();
             session.Server.Traffic.Reset();
+            foreach ((_, Engine.KeyCensus census) in session.Server.Engine.Censuses)
+                census.ResetExpired();
             reply.Ok();
         }
         else if (what is "rewrite" && words.Length == 2)

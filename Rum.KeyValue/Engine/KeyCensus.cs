@@ -36,10 +36,13 @@ internal sealed class KeyCensus(GarnetDatabase database, ILogger logger)
     // The end of the append-only log at the last pass.
     private long _appended = -1;
     private long _restUntilMs;
+    private long _expiredAtReset;
     private int _isFollowed,
         _isFlushed;
     private volatile bool _stops,
         _hasCaughtUp;
+
+    private KeyFigures Figures => _figures with { Expired = _figures.Expired - Volatile.Read(ref _expiredAtReset) };
 
     private bool IsFarBehind =>
         _log.SafeReadOnlyAddress - Math.Max(Volatile.Read(ref _next), _log.BeginAddress) > ShortMax;
@@ -59,7 +62,7 @@ internal sealed class KeyCensus(GarnetDatabase database, ILogger logger)
             (_appended, _figures) = (appended, _table.Sweep(DateTimeOffset.UtcNow.Ticks));
             long took = Environment.TickCount64 - begun;
             _restUntilMs = took < LongMs || wasBehind ? 0 : Environment.TickCount64 + (RestFactor * took);
-            return _figures;
+            return Figures;
         }
     }
 
@@ -70,8 +73,11 @@ internal sealed class KeyCensus(GarnetDatabase database, ILogger logger)
         if (!_hasCaughtUp && IsFarBehind)
             return null;
         lock (_gate)
-            return Environment.TickCount64 < _restUntilMs && Volatile.Read(ref _isFlushed) == 0 ? _figures : Count();
+            return Environment.TickCount64 < _restUntilMs && Volatile.Read(ref _isFlushed) == 0 ? Figures : Count();
     }
+
+    /// <summary>Forgets the expiries that were found so far, without waiting for a pass.</summary>
+    public void ResetExpired() => Volatile.Write(ref _expiredAtReset, _figures.Expired);
 
     /// <summary>Called when all keys were deleted.</summary>
     public void Flushed() => Volatile.Write(ref _isFlushed, 1);

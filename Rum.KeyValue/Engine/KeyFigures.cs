@@ -5,5 +5,5 @@ namespace Rum.KeyValue.Engine;
 /// <param name="Expiring">Those among them that expire.</param>
 /// <param name="MeanTtlMs">Their mean time to live.</param>
 /// <param name="Bytes">The size of the keys with their values.</param>
-/// <param name="Expired">How many keys were found to have expired since the server started.</param>
+/// <param name="Expired">How many keys were found to have expired since the start or CONFIG RESETSTAT.</param>
 internal readonly record struct KeyFigures(long Keys, long Expiring, long MeanTtlMs, long Bytes, long Expired);

@@ -91,6 +91,8 @@ public sealed class FigureTests(SharedSilo silo)
         Assert.Equal(1, Figure(client, "total_connections_received"));
         long commands = Figure(client, "total_commands_processed");
         Assert.Equal(commands + 1, Figure(client, "total_commands_processed"));
+        client.Ask("CONFIG", "RESETSTAT");
+        Assert.Equal(0, Figure(client, "expired_keys"));
     }
 
     [Fact]

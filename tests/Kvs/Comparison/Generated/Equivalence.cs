@@ -139,15 +139,20 @@ internal static class Equivalence
         && a.Items.Length == b.Items.Length
         && a.Items.Zip(b.Items).All(static pair => Same(pair.First, pair.Second));
 
-    // SORT leaves the order open for a set that it does not sort, and for equal weights with ALPHA.
     private static bool IsRandom(CommandDoc doc, string[] words) =>
         s_random.Contains(doc.Name)
         || (doc.Group == "geo" && Has(words, "ANY"))
-        || (
-            doc.Name is "sort" or "sort_ro"
-            && Has(words, "BY")
-            && (Has(words, "ALPHA") || Samples.Keys.GetValueOrDefault(words[1])?[0] == "SADD")
-        );
+        || (doc.Name is "sort" or "sort_ro" && words.Length > 1 && HasOpenOrder(words));
+
+    // SORT leaves the order open for a set that it does not sort, and for equal weights with ALPHA. Texts are equal if
+    // they are up to a zero byte, and only a list then keeps its order.
+    private static bool HasOpenOrder(string[] words)
+    {
+        string[] make = Samples.Keys.GetValueOrDefault(words[1], ["none"]);
+        return Has(words, "ALPHA")
+            ? Has(words, "BY") || (make[0] != "RPUSH" && make.Contains(Samples.Binary))
+            : Has(words, "BY") && make[0] == "SADD";
+    }
 
     // Cursors are a server's own, so only scans that are complete in one step have the same elements.
     private static bool SameScan(CommandDoc doc, string[] words, RespValue redis, RespValue ours)

@@ -4,25 +4,23 @@ using Rum.KeyValue.Sessions;
 namespace Rum.KeyValue.Commands;
 
 /// <summary>
-/// DEL and UNLINK of cold keys: the engine deletes what it can't change in place without a look, and so counts none.
-/// They are counted first, in one transaction.
+/// DEL and UNLINK. The engine deletes what it can't change in place without a look, and so does not count it; any key
+/// can become such a one at any moment. So the keys are counted first, in one transaction.
 /// </summary>
 internal static class DeleteCommands
 {
     public static IEnumerable<CommandEntry> All => [Of("del"), Of("unlink")];
 
-    private static CommandEntry Of(string name) =>
-        new(name, -2, Delete)
-        {
-            OnlyCold = true,
-            Before = AddCount,
-            Deletes = true,
-            LastKey = -1,
-        };
+    private static CommandEntry Of(string name) => new(name, -2, Delete) { Before = AddCount, Deletes = true };
 
     // Adds what counts the keys that a command will delete.
     private static void AddCount(CommandFrame command, Changes changes)
     {
+        if (command.Count == 2)
+        {
+            changes.Begin(2).Add("EXISTS"u8).Add(command[1]);
+            return;
+        }
         byte[][] keys = [.. command.ToArrays().Skip(1).DistinctBy(Convert.ToBase64String)];
         CommandWriter to = changes.Begin(1 + keys.Length).Add("EXISTS"u8);
         foreach (byte[] key in keys)
@@ -31,17 +29,17 @@ internal static class DeleteCommands
 
     private static void Delete(ClientSession session, CommandFrame command, ReplyWriter reply)
     {
-        if (!session.MayRun(command[0], reply))
+        using Loan loan = session.Borrow();
+        if (
+            !session.MayRun(command[0], reply)
+            || (session.Server.Engine.IsCluster && !loan.HasKeys(command.ToArrays().AsSpan(1), reply))
+        )
             return;
-
-        // Not in the client's own session, whose watched keys a transaction would forget.
-        EngineSession engine = session.Server.Engine.Borrow(session.Database);
-        var changes = new Changes();
+        Changes changes = loan.Engine.BeginChanges();
         AddCount(command, changes);
         changes.Add(command);
-        Reply result = changes.Execute(engine);
+        Reply result = changes.Execute(loan.Engine);
         ReadOnlySpan<byte> elements = result.IsError ? result.Bytes : result.Elements;
         reply.Raw(Reply.Take(ref elements).Bytes);
-        session.Server.Engine.Return(engine, session.Database);
     }
 }

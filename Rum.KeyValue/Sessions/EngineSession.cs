@@ -1,4 +1,5 @@
 using Garnet.networking;
+using Rum.KeyValue.Commands;
 using Rum.KeyValue.Engine;
 using Rum.KeyValue.Protocol;
 
@@ -8,6 +9,7 @@ namespace Rum.KeyValue.Sessions;
 internal sealed unsafe class EngineSession(ReplySender sender, IMessageConsumer engine, EngineGate gate) : IDisposable
 {
     private readonly CommandWriter _question = new();
+    private Changes? _changes;
 
     /// <summary>The engine's session, which holds the database, the user and the subscriptions.</summary>
     public IMessageConsumer Engine => engine;
@@ -17,6 +19,13 @@ internal sealed unsafe class EngineSession(ReplySender sender, IMessageConsumer 
     {
         _question.Clear();
         return _question.Begin(count);
+    }
+
+    /// <summary>An empty list of changes, which is valid until the next call.</summary>
+    public Changes BeginChanges()
+    {
+        (_changes ??= new()).Clear();
+        return _changes;
     }
 
     /// <summary>Asks one thing; the reply stays as it is until the next question.</summary>

@@ -20,9 +20,7 @@ internal static class HyperLogLogCommands
         ];
 
     private static bool IsPlainAdd(EngineSession engine, CommandFrame command) =>
-        command.Count > 2
-        && !engine.Ask("STRLEN"u8, command[1]).IsError
-        && engine.Ask("PEXPIRETIME"u8, command[1]).Integer < 0;
+        command.Count > 2 && engine.Ask("PEXPIRETIME"u8, command[1]).Integer < 0 && ErrorOf(engine, command[1]) is null;
 
     private static bool AreStrings(EngineSession engine, CommandFrame command)
     {
@@ -36,27 +34,31 @@ internal static class HyperLogLogCommands
     private static void Add(EngineSession engine, CommandFrame command, Changes changes, ReplyWriter reply)
     {
         long expiresMs = engine.Ask("PEXPIRETIME"u8, command[1]).Integer;
-        if (command.Count > 2 && !engine.Ask("STRLEN"u8, command[1]).IsError)
+        if (ErrorOf(engine, command[1]) is { } error)
+        {
+            reply.Error(error);
+        }
+        else if (command.Count == 2)
+        {
+            reply.Integer(TryCreate(command[1], expiresMs, changes) ? 1 : 0);
+        }
+        else
         {
             changes.Add(command);
             changes.KeepExpiry(command[1], expiresMs);
-        }
-        else if (AreValid(engine, command, lastKey: 1, reply))
-        {
-            reply.Integer(TryCreate(command[1], expiresMs, changes) ? 1 : 0);
         }
     }
 
     private static void Count(EngineSession engine, CommandFrame command, Changes changes, ReplyWriter reply)
     {
-        if (AreValid(engine, command, command.Count, reply))
+        if (AreValid(engine, command, reply))
             changes.Add(command);
     }
 
     private static void Merge(EngineSession engine, CommandFrame command, Changes changes, ReplyWriter reply)
     {
         long expiresMs = engine.Ask("PEXPIRETIME"u8, command[1]).Integer;
-        if (!AreValid(engine, command, command.Count, reply))
+        if (!AreValid(engine, command, reply))
             return;
         TryCreate(command[1], expiresMs, changes);
         changes.Add(command);
@@ -72,29 +74,32 @@ internal static class HyperLogLogCommands
         return expiresMs == Missing;
     }
 
-    private static unsafe bool AreValid(EngineSession engine, CommandFrame command, int lastKey, ReplyWriter reply)
+    private static bool AreValid(EngineSession engine, CommandFrame command, ReplyWriter reply)
     {
-        const int HeaderBytes = 18;
         int at = 0;
         foreach (ReadOnlySpan<byte> key in command)
         {
-            if (at++ == 0 || at > lastKey + 1 || engine.Ask("GET"u8, key) is not { IsNull: false } value)
+            if (at++ == 0 || ErrorOf(engine, key) is not { } error)
                 continue;
-            fixed (byte* bytes = value.Text)
-            {
-                if (
-                    !value.IsError
-                    && value.Text.Length >= HeaderBytes
-                    && HyperLogLog.DefaultHLL.IsValidHYLL(bytes, value.Text.Length)
-                )
-                    continue;
-            }
-            reply.Error(
-                value.IsError ? ErrorTexts.WrongType : "WRONGTYPE Key is not a valid HyperLogLog string value."
-            );
+            reply.Error(error);
             return false;
         }
         return true;
+    }
+
+    // The engine does not check a value that it copies from the silos, and then fails with the key locked.
+    private static unsafe string? ErrorOf(EngineSession engine, ReadOnlySpan<byte> key)
+    {
+        const int HeaderBytes = 18;
+        Reply value = engine.Ask("GET"u8, key);
+        if (value.IsNull || value.IsError)
+            return value.IsNull ? null : ErrorTexts.WrongType;
+        fixed (byte* bytes = value.Text)
+        {
+            return value.Text.Length >= HeaderBytes && HyperLogLog.DefaultHLL.IsValidHYLL(bytes, value.Text.Length)
+                ? null
+                : "WRONGTYPE Key is not a valid HyperLogLog string value.";
+        }
     }
 
     private static unsafe byte[] Empty()

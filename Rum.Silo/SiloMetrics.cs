@@ -149,6 +149,9 @@ public sealed class SiloMetrics : IDisposable
             "Pages loaded from the local snapshot instead of other silos",
             () => server.PagesRecalled
         );
+        Counter("rum.silo.requests.handed.over", "{request}", "Packets that one thread received for another", () =>
+            server.Counters.RequestsHandedOver
+        );
         Counter("rum.silo.trims", "{request}", "Requests to discard pages", () => server.Counters.Trims);
         Counter("rum.silo.fences", "{request}", "Fence requests answered", () => server.Counters.Fences);
         Counter("rum.silo.answers.dropped", "{answer}", "Replies dropped for lack of buffers", () =>
@@ -218,10 +221,10 @@ public sealed class SiloMetrics : IDisposable
             drivers.Sum(driver => driver.Counters.BytesCopiedReceiving)
         );
         Driver("port.missed", "{frame}", "Packets missed because the port's queue was full (DPDK)", () =>
-            drivers.Sum(driver => SharedPort.PortOf(driver)!.Port.ReadCounters().Missed)
+            drivers.Sum(driver => SharedPort.PortOf(driver)?.Port.ReadCounters().Missed ?? 0)
         );
         Driver("port.errors", "{frame}", "Damaged packets received (DPDK)", () =>
-            drivers.Sum(driver => SharedPort.PortOf(driver)!.Port.ReadCounters().Errors)
+            drivers.Sum(driver => SharedPort.PortOf(driver)?.Port.ReadCounters().Errors ?? 0)
         );
     }
 

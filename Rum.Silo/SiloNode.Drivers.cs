@@ -43,7 +43,7 @@ public sealed partial class SiloNode
         var drivers = new List<IDriver>();
         try
         {
-            drivers.Add(ProcessKeys.Listen(UdpDriver.Bind(_settings.Listen), () => _server?.WakeUp()));
+            drivers.Add(_engines.Listen(UdpDriver.Bind(_settings.Listen)));
         }
         catch (ErrnoException e) when (e.Number == Errno.EADDRNOTAVAIL)
         {
@@ -117,9 +117,15 @@ public sealed partial class SiloNode
         {
             foreach (ushort port in Eal.StartWithPorts(options.Eal))
             {
-                DpdkDriver driver = DpdkDriver.Open(DpdkPort.Look(port), options);
+                DpdkDriver driver = DpdkDriver.Open(
+                    DpdkPort.Look(port),
+                    options with
+                    {
+                        Queues = Math.Max(options.Queues, _engines.Count),
+                    }
+                );
                 driver.JoinLink();
-                drivers.Add(ProcessKeys.Listen(Share(driver), () => _server?.WakeUp()));
+                drivers.Add(_engines.Listen(Share(driver)));
                 LogDpdkPort(
                     driver.Port.Name,
                     DpdkPeer.Format(driver.Address),
@@ -164,17 +170,23 @@ public sealed partial class SiloNode
         return _sharedPort;
     }
 
-    // The thread that polls a card belongs on the card's node.
-    private int ChooseCpu()
+    // The threads that use a card belong on the card's node.
+    private int[] ChooseCpus()
     {
-        foreach (IDriver driver in _drivers)
-        {
-            if (SharedPort.PortOf(driver) is { Port.Socket: >= 0 } dpdk)
-                return NumaTopology
-                    .Read()
-                    .CpuFor(dpdk.Port.Socket, _settings.Cpu, Rum.FastPath.Linux.Scheduling.AllowedCpus());
-        }
-        return _settings.Cpu;
+        int node = _drivers.Select(SharedPort.PortOf).FirstOrDefault(static dpdk => dpdk?.Port.Socket >= 0)?.Port.Socket
+            ?? -1;
+        if (_settings.Cpu >= 0 || node < 0)
+            return
+            [
+                .. Enumerable
+                    .Range(0, _engines.Count)
+                    .Select(engine => _settings.Cpu < 0 ? -1 : _settings.Cpu + engine),
+            ];
+        var topology = NumaTopology.Read();
+        List<int> chosen = [];
+        while (chosen.Count < _engines.Count)
+            chosen.Add(topology.CpuFor(node, -1, [.. FastPath.Linux.Scheduling.AllowedCpus().Except(chosen)]));
+        return [.. chosen];
     }
 
     // What clients that don't find the silo by asking go by: a port on a network before one to a single peer.

@@ -42,6 +42,7 @@ public sealed partial class SiloNode : IAsyncDisposable
     private readonly OldPages? _oldPages;
     private readonly SiloMetrics _metrics;
     private readonly IReadOnlyList<IDriver> _drivers;
+    private readonly SiloEngines _engines;
     private readonly DpdkWatch _dpdk;
     private SiloHttp? _http;
     private Storage.DevelopmentKeyKeeper? _devKey;
@@ -57,7 +58,16 @@ public sealed partial class SiloNode : IAsyncDisposable
         _loggers = loggers;
         Plane = new PlaneState(settings, carrier, _log);
         // Sockets before the council: a second silo at the same address must not touch the log.
-        _drivers = BindDrivers();
+        _engines = new SiloEngines(settings, engine => _server?.Engines[engine].WakeUp(), _log);
+        try
+        {
+            _drivers = BindDrivers();
+        }
+        catch
+        {
+            _engines.Abandon();
+            throw;
+        }
         PagePool? pool = null;
         CouncilLeader? seat;
         try
@@ -68,6 +78,7 @@ public sealed partial class SiloNode : IAsyncDisposable
                     CapacityBytes = settings.Memory,
                     DirectReads = OffersMemory(),
                     WarmsAhead = true,
+                    Engines = _engines.Count,
                 }
             );
             Offer(pool);
@@ -78,6 +89,7 @@ public sealed partial class SiloNode : IAsyncDisposable
             pool?.Dispose();
             foreach (IDriver driver in _drivers)
                 driver.Dispose();
+            _engines.Abandon();
             throw;
         }
         _council = new CouncilRouter(Whom(settings, seat is not null), TimeSpan.FromSeconds(2)) { Here = seat };
@@ -98,6 +110,8 @@ public sealed partial class SiloNode : IAsyncDisposable
             _control,
             new PageServerOptions
             {
+                Links = _engines.Links,
+                DriversOf = _engines.DriversOf,
                 PeerOf = PeerOf,
                 BypassTo = BypassTo,
                 OldPages = _oldPages,
@@ -107,7 +121,7 @@ public sealed partial class SiloNode : IAsyncDisposable
                 ViewIsBehind = () => _membership?.News(),
             }
         );
-        _thread = new PageServerThread(_server, Fail, ChooseCpu());
+        _thread = new PageServerThread(_server, Fail, ChooseCpus());
         _dpdk = new DpdkWatch(_drivers, _log);
         _control.Start(_server, _council);
         _membership = new Membership(Describe(), _council, _server, _log)
@@ -164,7 +178,7 @@ public sealed partial class SiloNode : IAsyncDisposable
             _log,
             TimeProvider.System
         );
-        _metrics = new SiloMetrics(settings.Name, _server, _drivers, _control, _council);
+        _metrics = new SiloMetrics(settings.Name, _server, [.. _drivers, .. _engines.OtherDrivers], _control, _council);
         _metrics.AddSnapshotInterval(settings.SnapshotEvery);
         _metrics.AddPlane(Plane);
         if (settings.Dpdk is not null)

@@ -41,6 +41,16 @@ public sealed class TimeHistogram
         return (long)(Sub + (bucket & (Sub - 1))) << power;
     }
 
+    /// <summary>The sum of several, as they are now.</summary>
+    internal static TimeHistogram Sum(IEnumerable<TimeHistogram> parts)
+    {
+        var sum = new TimeHistogram();
+        foreach (TimeHistogram part in parts)
+            for (int bucket = 0; bucket < Buckets; bucket++)
+                sum._counts[bucket] += part._counts[bucket];
+        return sum;
+    }
+
     /// <summary>A copy of the counts.</summary>
     public long[] Snapshot() => (long[])_counts.Clone();
 

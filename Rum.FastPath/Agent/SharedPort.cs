@@ -51,6 +51,7 @@ internal sealed unsafe class SharedPort : IDriver, IBufferedDriver, IFrameWriter
     public static DpdkDriver? PortOf(IDriver driver) =>
         Keys.SealedDriver.Unwrap(driver) switch
         {
+            Drivers.Engines.SteeredDriver steered => steered.Inner as DpdkDriver,
             SharedPort shared => shared.Port,
             var other => other as DpdkDriver,
         };

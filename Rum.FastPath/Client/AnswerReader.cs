@@ -128,6 +128,8 @@ internal sealed unsafe class AnswerReader(
             HandleQuestion(index, frame, header);
             return false;
         }
+        if (!relayed && header->Engines != 0)
+            peer.Steer(header->Engines);
         if (!good)
         {
             if (status == PageStatus.Incomplete)

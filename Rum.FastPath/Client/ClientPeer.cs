@@ -33,6 +33,9 @@ internal sealed unsafe class ClientPeer(
     private long _order;
     private int _backOff;
 
+    // One for each engine that requests can be steered to.
+    private Progress[] _engines = new Progress[1];
+
     public Incarnation Incarnation => incarnation;
 
     public ClientPort Port => port;
@@ -56,11 +59,8 @@ internal sealed unsafe class ClientPeer(
 
     public bool HasQueued => (Demands.First & Reads.First & Changes.First) >= 0;
 
-    /// <summary>The order of the request that was sent last.</summary>
-    public long LastSent { get; set; }
-
-    /// <summary>The position, among all pages that it was asked for, of the latest one that it has answered.</summary>
-    public long LastAnswered { get; set; }
+    /// <summary>The order of the request that was queued or sent last.</summary>
+    public long LastOrder => _order;
 
     public BaseRoundTrip BaseRoundTrip;
 
@@ -107,6 +107,19 @@ internal sealed unsafe class ClientPeer(
 
     public ref SlotList QueueOf(RequestSlot* slot) =>
         ref slot->OnDemand ? ref Demands : ref slot->Kind == RequestKind.Read ? ref Reads : ref Changes;
+
+    /// <summary>Where a request goes: to the engine that owns its shard.</summary>
+    public PeerAddress AddressOf(RequestSlot* slot) => address with { Engine = EngineOf(slot) };
+
+    /// <summary>How far that engine has got.</summary>
+    public ref Progress ProgressOf(RequestSlot* slot) => ref _engines[EngineOf(slot)];
+
+    /// <summary>A reply has said how many engines the silo has. That holds for its incarnation.</summary>
+    public void Steer(int engines)
+    {
+        if (_engines.Length == 1 && engines is > 1 and <= EnginePlace.CountMax)
+            Array.Resize(ref _engines, engines);
+    }
 
     public long NextOrder() => ++_order;
 
@@ -169,6 +182,9 @@ internal sealed unsafe class ClientPeer(
         Update();
     }
 
+    private int EngineOf(RequestSlot* slot) =>
+        slot->Kind is RequestKind.Fence or RequestKind.List ? 0 : EnginePlace.OwnerOf(slot->Shard, _engines.Length);
+
     private void Update()
     {
         long measured = _smoothed == 0 ? 20_000_000 : _smoothed + (4 * _variation);
@@ -176,5 +192,15 @@ internal sealed unsafe class ClientPeer(
         // A silo that is silent is not probed.
         bool probes = _smoothed != 0 && _backOff == 0 && _lossy;
         _probeAfter = probes ? Math.Clamp(measured, options.ProbeNsMin, _resendMax) : long.MaxValue >> ProbesMax;
+    }
+
+    /// <summary>An engine replies in order, but not in order with the others.</summary>
+    internal struct Progress
+    {
+        /// <summary>The order of the request that was sent there last.</summary>
+        public long LastSent;
+
+        /// <summary>The position, among all pages that it was asked for, of the latest that it has answered.</summary>
+        public long LastAnswered;
     }
 }

@@ -45,7 +45,7 @@ internal sealed unsafe class RequestFrames(
         FrameHeader* header = Begin(way, peer, index, TypeOf(slot->Kind), resend);
         if (slot->Kind == RequestKind.Write)
             header->Encoding = PayloadEncoding.Zero;
-        link.Add(way.Address, null);
+        link.Add(AddressOf(way, peer, slot), null);
         return true;
     }
 
@@ -115,7 +115,7 @@ internal sealed unsafe class RequestFrames(
             fragment->Page += (ulong)place;
             fragment->Count = (ushort)pages;
             FrameCodec.SetFragment(fragment, bytes, part, i);
-            link.Add(way.Address, image + fragment->FragmentOffset);
+            link.Add(AddressOf(way, peer, slot), image + fragment->FragmentOffset);
         }
         // Asked for by name now; the next answer says what is missing then.
         slot->Missing = 0;
@@ -163,12 +163,16 @@ internal sealed unsafe class RequestFrames(
             header->Page = page;
             header->Count = (ushort)run;
             header->Sequence = fragments;
-            link.Add(way.Address, null);
+            link.Add(AddressOf(way, peer, slot), null);
             added = true;
             left &= ~((run == 64 ? ulong.MaxValue : (1UL << run) - 1) << first);
         }
         return added;
     }
+
+    // A silo that relays does so on its first engine.
+    private static PeerAddress AddressOf(ClientPeer way, ClientPeer peer, RequestSlot* slot) =>
+        way == peer ? peer.AddressOf(slot) : way.Address;
 
     private FrameHeader* Begin(ClientPeer way, ClientPeer peer, int index, FrameType type, bool resend)
     {

@@ -4,7 +4,7 @@ using Rum.FastPath.Frames;
 namespace Rum.FastPath.Client;
 
 /// <content>
-/// Loss detection and retransmission. A silo replies in order, so an overdue request is lost if a later one has been
+/// Loss detection and retransmission. An engine replies in order, so an overdue request is lost if a later one has been
 /// answered (as in RACK, RFC 8985); only that, or a silo's report, counts as congestion. Without such proof the silo
 /// may merely be slow: then only the last page asked of it is probed, and the reply proves the loss of the others.
 /// </content>
@@ -16,7 +16,8 @@ internal sealed unsafe partial class RequestSender
         RequestSlot* slot = slots[index];
         if (slot->State != RequestState.Sent)
             return;
-        peer.LastAnswered = Math.Max(peer.LastAnswered, PositionOf(slot, (int)Math.Min(place, slot->Count - 1u)));
+        ref long answered = ref peer.ProgressOf(slot).LastAnswered;
+        answered = Math.Max(answered, PositionOf(slot, (int)Math.Min(place, slot->Count - 1u)));
         if (slot->IsTimed)
         {
             slot->IsTimed = false;
@@ -65,7 +66,9 @@ internal sealed unsafe partial class RequestSender
             if (waited < peer.WaitNs(slot->Probes))
                 break;
             bool isLate = waited >= peer.ResendAfterNs,
-                isLost = peer.LastAnswered > PositionOf(slot, BitOperations.TrailingZeroCount(slot->Pending));
+                isLost =
+                    peer.ProgressOf(slot).LastAnswered
+                    > PositionOf(slot, BitOperations.TrailingZeroCount(slot->Pending));
             if (isLost)
                 NoteLoss(peer, slot);
             if (isLost && slot->Kind == RequestKind.Read)
@@ -128,7 +131,7 @@ internal sealed unsafe partial class RequestSender
     private bool TryProbe(ClientPeer peer, int index, bool isLost)
     {
         RequestSlot* slot = slots[index];
-        if (isLost || slot->Order == peer.LastSent)
+        if (isLost || slot->Order == peer.ProgressOf(slot).LastSent)
         {
             ulong last = 1UL << BitOperations.Log2(slot->Pending);
             if (!(isLost ? TryResend(peer, index) : TryAddFrames(peer, index, resend: true, options.NowNs, last)))
@@ -153,7 +156,7 @@ internal sealed unsafe partial class RequestSender
     {
         if (!TryAddFrames(peer, index, resend: true, options.NowNs))
             return false;
-        slots[index]->Order = peer.LastSent = peer.NextOrder();
+        slots[index]->Order = peer.ProgressOf(slots[index]).LastSent = peer.NextOrder();
         slots[index]->AskedNs = slots[index]->SentNs;
         slots[index]->IsTimed = false;
         return true;

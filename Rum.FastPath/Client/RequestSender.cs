@@ -100,7 +100,7 @@ internal sealed unsafe partial class RequestSender(
     /// <summary>True: something was sent.</summary>
     private bool SendQueued(ClientPeer peer)
     {
-        long lastSent = peer.LastSent;
+        long before = peer.LastOrder;
         bool reads = true,
             changes = true;
         while (true)
@@ -118,7 +118,7 @@ internal sealed unsafe partial class RequestSender(
             if (outcome == Outcome.WindowIsFull)
                 (reads, changes) = (reads && !isRead, changes && isRead);
         }
-        return peer.LastSent != lastSent;
+        return peer.LastOrder != before;
     }
 
     /// <summary>Sends the first request of a queue, or as much of a read as the window has room for.</summary>
@@ -148,7 +148,7 @@ internal sealed unsafe partial class RequestSender(
         slots.Remove(ref queue, index);
         slots.Append(ref peer.Sent, index);
         slot->State = RequestState.Sent;
-        slot->Order = peer.LastSent = peer.NextOrder();
+        slot->Order = peer.ProgressOf(slot).LastSent = peer.NextOrder();
         peer.InFlight += slot->Cost;
         slot->Resent |= slot->FirstSentNs != 0;
         slot->IsTimed = window is not null && !slot->Resent;

@@ -7,8 +7,8 @@ namespace Rum.FastPath.Direct;
 
 /// <summary>
 /// The silo's end of direct reads: slots, tables and what leads to them, in shared memory that clients of this host
-/// may map for reading. A file of fixed size without blocks: memory is taken where it is touched. Owned by the pool's
-/// thread. See <see cref="WindowLayout"/> for the order of stores.
+/// may map for reading. A file of fixed size without blocks: memory is taken where it is touched. Each engine writes
+/// its own shards and records. See <see cref="WindowLayout"/> for the order of stores.
 /// </summary>
 public sealed unsafe class PageWindow : IDisposable
 {
@@ -22,6 +22,9 @@ public sealed unsafe class PageWindow : IDisposable
     private readonly uint* _buckets;
     private readonly WindowRecord* _records;
     private readonly uint _bucketMask;
+
+    // Engines share the buckets and the generation. Taken when an extent begins or ends, and for a view.
+    private readonly Lock _gate = new();
     private ulong _stamp;
     private int _shardsUsed;
 
@@ -116,14 +119,15 @@ public sealed unsafe class PageWindow : IDisposable
     /// Puts a view in force: by shard the epoch in which this silo may be read, null where it may not. Nothing may be
     /// done under it before.
     /// </summary>
-    internal void SetView(uint generation, ReadOnlySpan<uint?> epochs)
+    internal void SetView(uint generation, ReadOnlySpan<uint?> epochs, int engine = 0, int engines = 1)
     {
+        using Lock.Scope locked = _gate.EnterScope();
         // Of another generation nothing holds.
         if (_header->Generation != generation)
             ForgetView();
         Volatile.Write(ref _header->Generation, generation);
         _shardsUsed = Math.Max(_shardsUsed, Math.Min(epochs.Length, WindowLayout.Shards));
-        for (int i = 0; i < _shardsUsed; i++)
+        for (int i = engine; i < _shardsUsed; i += engines)
             Volatile.Write(
                 ref _shards[i],
                 i < epochs.Length && epochs[i] is { } epoch ? WindowLayout.ShardWord(epoch) : 0
@@ -135,6 +139,7 @@ public sealed unsafe class PageWindow : IDisposable
     /// </summary>
     internal void Publish(int number, ulong segment, uint extent, ushort shard, uint table)
     {
+        using Lock.Scope locked = _gate.EnterScope();
         WindowRecord* record = _records + number;
         Invariant.Check(record->Stamp == 0);
         uint* bucket = _buckets + (WindowLayout.Hash(segment, extent) & _bucketMask);
@@ -153,6 +158,7 @@ public sealed unsafe class PageWindow : IDisposable
     /// <summary>No reader trusts an extent's table any more. Does nothing where none was published.</summary>
     internal void Withdraw(int number)
     {
+        using Lock.Scope locked = _gate.EnterScope();
         WindowRecord* record = _records + number;
         if (record->Stamp == 0)
             return;

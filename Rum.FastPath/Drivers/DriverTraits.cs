@@ -28,4 +28,7 @@ public sealed record DriverTraits(
     /// <see cref="PeerAddress.Extra"/>, by which its user may tell them apart.
     /// </summary>
     public bool SharesAddresses { get; init; }
+
+    /// <summary>Whether a request that names an engine of the silo reaches it without a hop.</summary>
+    internal bool IsSteered { get; init; }
 }

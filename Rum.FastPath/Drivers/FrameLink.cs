@@ -64,6 +64,8 @@ internal sealed unsafe class FrameLink : IDisposable
     public void Add(PeerAddress peer, byte* payload)
     {
         FrameHeader* header = _headers + Count;
+        if (peer.Engine != 0)
+            header->Engine = peer.Engine;
         header->PacketNumber = _numbers.Take();
         FrameCodec.Seal(header, payload, _checksummed);
         _frames[Count++] = new TxFrame

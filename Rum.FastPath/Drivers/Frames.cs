@@ -14,6 +14,16 @@ public unsafe struct TxFrame
 
     /// <summary>Payload bytes, at most <see cref="IDriver.MaxPayloadTo"/>.</summary>
     public int PayloadLength;
+
+    /// <summary>A received frame, to be passed on.</summary>
+    internal static TxFrame Of(in RxFrame frame, PeerAddress peer) =>
+        new()
+        {
+            Peer = peer,
+            Header = frame.Header,
+            Payload = frame.Payload,
+            PayloadLength = frame.PayloadLength,
+        };
 }
 
 /// <summary>A received frame.</summary>

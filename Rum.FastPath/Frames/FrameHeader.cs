@@ -144,6 +144,20 @@ public struct FrameHeader
     /// <summary>Room for the authentication tag, high half.</summary>
     public ulong TagHigh;
 
+    /// <summary>In a request: the engine of the silo that it is steered to.</summary>
+    internal int Engine
+    {
+        readonly get => (byte)Credits;
+        set => Credits = (ushort)value;
+    }
+
+    /// <summary>In a reply about pages: how many engines requests can be steered to; 0 says nothing.</summary>
+    internal int Engines
+    {
+        readonly get => (int)Math.Min(Confirmed, int.MaxValue);
+        set => Confirmed = (ulong)value;
+    }
+
     /// <summary>The version carried by the frame.</summary>
     public readonly PageVersion PageVersion => new(Token, Sequence);
 }

@@ -57,6 +57,9 @@ internal sealed unsafe class FrameKey : IDisposable
     /// <summary>The keys with which this side began the handshake; null if the other side began.</summary>
     public ClusterKeys? MadeWith { get; init; }
 
+    /// <summary>The engine of the silo that this side made it with.</summary>
+    public int Engine { get; init; }
+
     public long BornNs { get; }
 
     /// <summary>Higher in keys that came into the table later.</summary>

@@ -37,7 +37,7 @@ internal sealed unsafe class FrameOpener(
         // Each of the programs behind one address must be answered under its own key.
         if (traits.SharesAddresses && !key.Initiated)
             frame.Peer = frame.Peer with { Extra = key.Number };
-        SealedPeer peer = table.GetOrAddPeer(frame.Peer);
+        SealedPeer peer = table.GetOrAddPeer(frame.Peer with { Engine = key.Engine });
         // A tenant that spoofs another's address would get that one's answers under its own key.
         if (peer.Key is { } present && present.Owner != key.Owner && nowNs - peer.ReceivedNs <= SilentNs)
             return SealFault.Forbidden;

@@ -38,6 +38,7 @@ internal static unsafe class HandshakeFrames
     {
         FrameHeader header;
         FrameCodec.Start(&header, type);
+        header.Engine = to.Engine;
         header.Slot = number;
         header.Token = refused;
         header.Length = (ushort)payload.Length;

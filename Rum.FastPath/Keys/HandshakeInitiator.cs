@@ -58,6 +58,7 @@ internal sealed class HandshakeInitiator(IDriver driver, SealPolicy policy, KeyT
             {
                 Root = ClusterKeys.RootIn(attempt.Initiation),
                 MadeWith = attempt.Keys,
+                Engine = attempt.Peer.Engine,
                 Proven = true,
             }
             : null;

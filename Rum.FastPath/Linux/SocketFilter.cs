@@ -22,6 +22,8 @@ public static class SocketFilter
     public const int SO_ATTACH_FILTER = 26;
     public const int SO_DETACH_FILTER = 27;
     public const int SO_MEMINFO = 55;
+    internal const int SO_REUSEPORT = 15;
+    internal const int SO_ATTACH_REUSEPORT_CBPF = 51;
 
     /// <summary>Numbers that SO_MEMINFO gives; the last one is that of datagrams dropped.</summary>
     public const int MemoryFigures = 9;
@@ -31,6 +33,15 @@ public static class SocketFilter
 
     /// <summary>A = the datagram's length, UDP header included.</summary>
     public const ushort LoadLength = 0x80;
+
+    /// <summary>A = the byte at k.</summary>
+    internal const ushort LoadByte = 0x30;
+
+    /// <summary>Whether A is at least k.</summary>
+    internal const ushort JumpIfAtLeast = 0x35;
+
+    /// <summary>Returns A.</summary>
+    internal const ushort ReturnLoaded = 0x16;
 
     /// <summary>A *= k.</summary>
     public const ushort Multiply = 0x24;

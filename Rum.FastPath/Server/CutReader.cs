@@ -9,7 +9,8 @@ namespace Rum.FastPath.Server;
 public sealed class CutReader(PageServer server, ulong cut)
 {
     private readonly CutExtent _extent = new();
-    private int _cursor = 1;
+    private int _engine,
+        _cursor = 1;
 
     /// <summary>The extent that <see cref="NextAsync"/> found.</summary>
     public CutExtent Extent => _extent;
@@ -18,13 +19,17 @@ public sealed class CutReader(PageServer server, ulong cut)
     /// Whether everything that was copied so far is the cut's. To be asked after the images were copied and before they
     /// are believed.
     /// </summary>
-    public Task<bool> IsKeptAsync() => server.RunAsync(pool => pool.Cut == cut && !pool.CutFailed);
+    public async Task<bool> IsKeptAsync() =>
+        !(await server.RunOnAllAsync(pool => pool.Cut == cut && !pool.CutFailed)).Contains(false);
 
     /// <summary>Says which extents are wanted; the others are let go.</summary>
     public async Task RestrictAsync(Func<SegmentId, ShardId, bool> wanted)
     {
-        int cursor = 1;
-        while (await server.RunAsync(pool => pool.Cut == cut && pool.RestrictCut(ref cursor, wanted))) { }
+        foreach (PageEngine engine in server.Engines)
+        {
+            int cursor = 1;
+            while (await engine.RunAsync(pool => pool.Cut == cut && pool.RestrictCut(ref cursor, wanted))) { }
+        }
     }
 
     /// <summary>
@@ -33,10 +38,13 @@ public sealed class CutReader(PageServer server, ulong cut)
     public async Task<bool> NextAsync()
     {
         bool first = _extent.Segment == 0;
-        while (await server.RunAsync(Find))
+        for (; _engine < server.Engines.Count; (_engine, _cursor, first) = (_engine + 1, 1, true))
         {
-            if (_extent.Segment != 0)
-                return true;
+            while (await server.Engines[_engine].RunAsync(Find))
+            {
+                if (_extent.Segment != 0)
+                    return true;
+            }
         }
         return false;
 

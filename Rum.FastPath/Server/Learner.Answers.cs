@@ -13,7 +13,7 @@ internal sealed unsafe partial class Learner
         if (
             header->Slot >= Requests
             || _course is null
-            || !CopyRoutes.Uses(_course.Lesson, port)
+            || !_routes.Uses(_course.Lesson, port)
             || header->Session != _incarnation.Value
         )
             return;

@@ -121,10 +121,11 @@ internal sealed unsafe partial class Learner : IDisposable
     public void Begin(ServerView view)
     {
         _view = view;
-        var courses = new Course[view.Lessons.Length];
+        Lesson[] lessons = Array.FindAll(view.Lessons, lesson => _pool.Place.Owns(lesson.Shard.Value));
+        var courses = new Course[lessons.Length];
         for (int i = 0; i < courses.Length; i++)
         {
-            Lesson lesson = view.Lessons[i];
+            Lesson lesson = lessons[i];
             Course? before = Array.Find(_courses, course => course.Lesson.Shard == lesson.Shard);
             courses[i] =
                 before?.Lesson == lesson

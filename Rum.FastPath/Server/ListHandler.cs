@@ -34,15 +34,16 @@ internal sealed unsafe class ListHandler(
             responder.Refuse(port, frame.Peer, header, PageStatus.NotReady, default);
             return;
         }
-        ulong cursor = header->Page;
+        bool isOfAll = header->Type == FrameType.ListSegments;
+        ulong cursor = isOfAll ? Handoff.OwnCursor(pool.Place, header->Page) : header->Page;
         var entries = new Span<CopyEntry>(
             _buffer.Start,
             Math.Min(Layout.PageSize, port.AnswerPayload(frame.Peer, header)) / CopyEntry.Size
         );
-        int count =
-            header->Type == FrameType.ListSegments
-                ? pool.ListSegments(ref cursor, entries)
-                : pool.ListExtents(header->Shard, ref cursor, entries);
+        int count = isOfAll
+            ? pool.ListSegments(ref cursor, entries)
+            : pool.ListExtents(header->Shard, ref cursor, entries);
+        cursor = isOfAll ? Handoff.CursorOf(pool.Place, cursor) : cursor;
         SendList(port, frame, responder.StartAnswer(port, header), cursor, count, CopyEntry.Size);
     }
 
@@ -78,7 +79,7 @@ internal sealed unsafe class ListHandler(
     {
         if (!CanList(port))
             return;
-        ulong cursor = header->Page;
+        ulong cursor = Handoff.OwnCursor(pool.Place, header->Page);
         var entries = new Span<UnlevelPages>(
             _buffer.Start,
             Math.Min(Layout.PageSize, port.AnswerPayload(frame.Peer, header)) / UnlevelPages.Size
@@ -99,7 +100,7 @@ internal sealed unsafe class ListHandler(
         }
         FrameHeader* answer = responder.StartAnswer(port, header);
         answer->Sequence = gate.View!.Decree;
-        SendList(port, frame, answer, cursor, count, UnlevelPages.Size);
+        SendList(port, frame, answer, Handoff.CursorOf(pool.Place, cursor), count, UnlevelPages.Size);
     }
 
     public void Dispose() => _buffer.Dispose();

@@ -237,16 +237,7 @@ public sealed unsafe partial class PagePool
             current = there > extent->Floor ? there : extent->Floor;
             return PageStatus.Superseded;
         }
-        if (
-            needsSlot
-            && owner->Sparse
-            && (entry == null || entry->Slot == 0)
-            && (
-                _pages.SparsePagesTaken >= SparsePagesMax
-                || !Reservation.Admits(_pages.SparsePagesTaken)
-                || (_slots.OnlyReserveLeft && !_cut.GiveUp())
-            )
-        )
+        if (needsSlot && owner->Sparse && (entry == null || entry->Slot == 0) && !AdmitsSparse())
             return PageStatus.OutOfMemory;
         if (entry == null && (entry = _pages.EntryForWrite(owner, extent, number)) == null)
             return PageStatus.OutOfMemory;

@@ -1,19 +1,21 @@
 using Rum.Core;
 using Rum.FastPath.Direct;
-using Rum.FastPath.Linux;
+using Rum.FastPath.Drivers;
 using Rum.FastPath.Server.Pool;
 
 namespace Rum.FastPath.Server;
 
 /// <summary>
-/// The pages of one silo and the rules by which a replica takes a write. Slots are immutable: a write fills a fresh
-/// slot and swaps it in, so that whoever still sends the old one sends a whole page. All tables are native memory of
-/// fixed reserved size; after construction nothing is
-/// allocated on the managed heap. Owned by one thread.
+/// The pages of one engine of a silo and the rules by which a replica takes a write. Slots are immutable: a write fills
+/// a fresh slot and swaps it in, so that whoever still sends the old one sends a whole page. All tables are native
+/// memory of fixed reserved size; after construction nothing is allocated on the managed heap. Owned by one thread.
 /// </summary>
 public sealed unsafe partial class PagePool : IDisposable
 {
-    private readonly SlotArena _arena;
+    // So many sparse pages may pass a limit for each engine; the reserve has room for them.
+    private const int AdmittedUnseenMax = 16;
+
+    private readonly PoolMemory _memory;
     private readonly PageTables _tables;
     private readonly SlotStore _slots;
     private readonly SegmentIndex _segments;
@@ -26,10 +28,19 @@ public sealed unsafe partial class PagePool : IDisposable
     private readonly bool _forgetsTrims;
     private readonly bool _forgetsTokens;
     private readonly bool _trustsTheLast;
+
+    // Of the other engines. Their counts are read without a lock, and rarely.
+    private readonly PagePool[] _pools;
+    private long _othersSparse;
+    private int _admittedUnseen;
+    private volatile bool _mustGiveUpCut;
     private bool _disposed;
 
     /// <summary>Reserves address space for everything.</summary>
     public PagePool(PagePoolOptions options)
+        : this(options, first: null, engine: 0) { }
+
+    private PagePool(PagePoolOptions options, PagePool? first, int engine)
     {
         Invariant.Check(sizeof(PageEntry) * WindowLayout.PagesPerLeaf == WindowLayout.LeafBytes);
         ArgumentOutOfRangeException.ThrowIfNegative(options.CapacityBytes);
@@ -38,27 +49,37 @@ public sealed unsafe partial class PagePool : IDisposable
         _forgetsTrims = options.Defect == ReplicaDefect.TrimForgetsItsVersion;
         _trustsTheLast = options.Defect == ReplicaDefect.TrustsTheLastPage;
         _forgetsTokens = options.Defect == ReplicaDefect.LearnerTakesNoToken;
-        int reserveSlots = Math.Max(1, options.ReserveFrames);
+        int reserveSlots = Math.Max(1, options.ReserveFrames),
+            engines = options.Engines;
+        Place = new EnginePlace(engine, engines);
         CapacityPages = options.CapacityBytes >> Layout.PageShift;
         SparsePagesMax = CapacityPages;
-        // Each page may be the only one of its segment.
-        int recordsMax = (int)Math.Min(CapacityPages, 1 << 28);
+        // Each page may be the only one of its segment. A list's cursor has an extent's index below its engine.
+        int recordsMax = (int)Math.Min(CapacityPages, 1 << 28),
+            ownMax = engines == 1 ? recordsMax : Math.Min(2 * (recordsMax / engines), 1 << 24);
         int segmentMax = options.SegmentsMax > 0 ? options.SegmentsMax : Math.Max(1 << 16, recordsMax);
-        int extentMax = options.ExtentsMax > 0 ? options.ExtentsMax : Math.Max(1 << 18, recordsMax);
-        long tableSlots = PageTables.SlotsFor(CapacityPages + reserveSlots);
-        Window = options.DirectReads
-            ? OpenWindow(SlotArena.SlotsFor(CapacityPages + reserveSlots), extentMax, tableSlots)
-            : null;
-        _arena = new SlotArena(CapacityPages + reserveSlots, Window?.Slots, options.WarmsAhead);
-        _tables = new PageTables(tableSlots, Window?.Tables);
-        _slots = new SlotStore(_arena, reserveSlots);
+        int extentMax = options.ExtentsMax > 0 ? options.ExtentsMax : Math.Max(1 << 18, ownMax);
+        long slots = CapacityPages + ((long)engines * reserveSlots);
+        _memory = first?._memory
+            ?? new PoolMemory(slots, engines * extentMax, engines, options.DirectReads, options.WarmsAhead);
+        _tables = new PageTables(new SlotCache(_memory.Tables, isShared: engines > 1));
+        // The others may hold up to half of their reserves.
+        _slots = new SlotStore(
+            new SlotCache(_memory.Pages, isShared: engines > 1),
+            reserveSlots,
+            (engines + 1) * reserveSlots / 2
+        );
         _segments = new SegmentIndex(segmentMax);
         _extents = new ExtentIndex(extentMax);
         _dropped = new DroppedTables(_slots, _tables, extentMax);
         _cut = new PoolCut(_slots, _extents, _tables, keepsNothing: options.Defect == ReplicaDefect.CutKeepsNothing);
-        _pages = new StoredPages(_slots, _extents, _dropped, _cut, _tables, Window);
+        _pages = new StoredPages(_slots, _extents, _dropped, _cut, _tables, Window, firstRecord: engine * extentMax);
         _lists = new PoolLists(_segments, _extents, _tables);
         _unlevel = new UnlevelLists(_segments, _extents, _tables);
+        _pools = first?._pools ?? new PagePool[engines];
+        _pools[engine] = this;
+        for (int other = 1; first is null && other < engines; other++)
+            _ = new PagePool(options, this, other);
     }
 
     /// <inheritdoc cref="DroppedTables.Produced"/>
@@ -71,10 +92,10 @@ public sealed unsafe partial class PagePool : IDisposable
     internal SlotStore Slots => _slots;
 
     /// <summary>Where clients of this host read pages without asking; null: nowhere.</summary>
-    public PageWindow? Window { get; }
+    public PageWindow? Window => _memory.Window;
 
     /// <summary>Why there is no <see cref="Window"/> though one was wanted; null: there is one, or none was.</summary>
-    public string? WhyNoWindow { get; private set; }
+    public string? WhyNoWindow => _memory.WhyNoWindow;
 
     /// <summary>Pages that may be charged.</summary>
     public long CapacityPages { get; }
@@ -88,35 +109,8 @@ public sealed unsafe partial class PagePool : IDisposable
     /// <summary>A second limit, which the silo can have raised up to <see cref="SparsePagesMax"/>.</summary>
     internal SparseLimit Reservation { get; } = new();
 
-    /// <summary>What sparse segments take, their page tables included.</summary>
-    internal long SparsePagesTaken => _pages.SparsePagesTaken;
-
-    /// <summary>
-    /// Whether a sparse page that finds no capacity now will find some when the reservation has grown.
-    /// </summary>
-    internal bool AwaitsReservation => SparsePagesTaken < SparsePagesMax && Reservation.IsReached(SparsePagesTaken);
-
     /// <summary>Whether a learner takes over no tokens: a defect for tests.</summary>
     internal bool ForgetsTokens => _forgetsTokens;
-
-    /// <summary>What is held now.</summary>
-    public PagePoolStatistics Statistics =>
-        new(
-            _pages.Count,
-            _pages.SparseCount,
-            _slots.Available + _slots.Held,
-            _arena.Slots,
-            _arena.ResidentBytes + _tables.ResidentBytes,
-            _tables.Bytes,
-            _segments.Live,
-            _extents.Count,
-            _arena.HugePages
-        )
-        {
-            RecordBytes =
-                (_segments.End * (long)sizeof(ReplicaSegment))
-                + (_extents.End * (long)(sizeof(ExtentRecord) + (Window == null ? 0 : sizeof(WindowRecord)))),
-        };
 
     /// <summary>
     /// Does a bounded piece of the work that was put off (freeing dropped pages and, where
@@ -126,26 +120,35 @@ public sealed unsafe partial class PagePool : IDisposable
     {
         if (_slots.Holds)
             return false;
-        return _dropped.Collect() || _cut.ThawOne() || (givesBack && (_arena.GiveBack() || _tables.GiveBack()));
+        return _dropped.Collect()
+            || GiveUpCutIfAsked()
+            || _cut.ThawOne()
+            || (givesBack && Place.Index == 0 && _memory.GiveBack());
     }
 
     /// <summary>Whether there is memory to give back.</summary>
-    internal bool HasIdleMemory => _arena.HasManyIdle || _tables.HasManyIdle;
+    internal bool HasIdleMemory => Place.Index == 0 && _memory.HasManyIdle;
+
+    private long RecordBytes =>
+        (_segments.End * (long)sizeof(ReplicaSegment))
+        + (_extents.End * (long)(sizeof(ExtentRecord) + (Window == null ? 0 : sizeof(WindowRecord))));
 
     /// <inheritdoc/>
     public void Dispose()
     {
-        if (_disposed)
+        if (_disposed || Place.Index > 0)
             return;
         _disposed = true;
         Window?.Hide();
-        _extents.Dispose();
-        _segments.Dispose();
-        _dropped.Dispose();
-        _slots.Dispose();
-        _tables.Dispose();
-        _arena.Dispose();
-        Window?.Dispose();
+        foreach (PagePool pool in _pools)
+        {
+            pool._extents.Dispose();
+            pool._segments.Dispose();
+            pool._dropped.Dispose();
+            pool._slots.Dispose();
+            pool._tables.Dispose();
+        }
+        _memory.Dispose();
     }
 
     /// <summary>A slot to fill, or 0 when there is none.</summary>
@@ -153,21 +156,109 @@ public sealed unsafe partial class PagePool : IDisposable
     {
         uint slot = _slots.Take();
         // Where a driver may still hold pointers what falls free is free only after this step; the sender asks again.
-        for (int tries = 0; slot == 0 && tries < 8 && _cut.GiveUp(); tries++)
+        for (int tries = 0; slot == 0 && tries < 8 && GiveUpCut(); tries++)
             slot = _slots.Take();
         return slot;
     }
 
-    private PageWindow? OpenWindow(long slots, int extents, long tableSlots)
+    /// <summary>The pool of each engine. The first one disposes of all.</summary>
+    internal IReadOnlyList<PagePool> Pools => _pools;
+
+    /// <summary>Whose pool this is.</summary>
+    internal EnginePlace Place { get; }
+
+    /// <summary>Wakes its engine. Any thread.</summary>
+    internal Action? Wake { get; set; }
+
+    /// <summary>What the silo holds now. Any thread; the fields may be a moment apart.</summary>
+    public PagePoolStatistics Statistics =>
+        new(
+            Sum(static pool => pool._pages.Count),
+            Sum(static pool => pool._pages.SparseCount),
+            _memory.Pages.Free + Sum(static pool => pool._slots.Spare + pool._slots.Held),
+            _memory.Pages.Slots,
+            _memory.Pages.ResidentBytes + _memory.Tables.ResidentBytes,
+            Sum(static pool => pool._tables.Bytes),
+            // Every engine has every fence.
+            _pools[0]._segments.Live,
+            (int)Sum(static pool => pool._extents.Count),
+            _memory.Pages.HugePages
+        )
+        {
+            RecordBytes = Sum(static pool => pool.RecordBytes),
+        };
+
+    /// <summary>What the silo's sparse segments take, their page tables included. Any thread.</summary>
+    internal long SparsePagesTaken => Sum(static pool => pool._pages.SparsePagesTaken);
+
+    /// <summary>Whether a page that finds no room now will find some shortly.</summary>
+    internal bool AwaitsRoom =>
+        SparsePagesTaken is var taken && taken < SparsePagesMax && (Reservation.IsReached(taken) || AwaitsOthers);
+
+    /// <summary>Whether another engine has slots that are about to be free.</summary>
+    internal bool AwaitsOthers
     {
-        try
+        get
         {
-            return new PageWindow(slots, extents, tableSlots);
+            foreach (PagePool pool in _pools)
+            {
+                if (pool != this && (pool._mustGiveUpCut || pool._cut.IsThawing || pool.HasGarbage))
+                    return true;
+            }
+            return false;
         }
-        catch (ErrnoException e)
+    }
+
+    private bool HasGarbage => _dropped.Produced != _dropped.Collected || _slots.Held > 0;
+
+    /// <summary>Sets how many sparse pages the council has reserved for the silo.</summary>
+    internal void Reserve(long pages)
+    {
+        _admittedUnseen = AdmittedUnseenMax;
+        Reservation.Set(pages, SparsePagesTaken);
+    }
+
+    private bool AdmitsSparse()
+    {
+        if (Place.Count > 1 && ++_admittedUnseen >= AdmittedUnseenMax)
+            (_othersSparse, _admittedUnseen) = (SparsePagesTaken - _pages.SparsePagesTaken, 0);
+        long taken = _pages.SparsePagesTaken + _othersSparse;
+        if (taken < SparsePagesMax && Reservation.Admits(taken) && !(_slots.OnlyReserveLeft && !GiveUpCut()))
+            return true;
+        // The next page is judged by fresh counts.
+        _admittedUnseen = AdmittedUnseenMax;
+        return false;
+    }
+
+    // Writes come before a snapshot, on every engine. False: this one had no slots of it.
+    private bool GiveUpCut()
+    {
+        if (_cut.GiveUp())
+            return true;
+        foreach (PagePool pool in _pools)
         {
-            WhyNoWindow = e.Message;
-            return null;
+            if (pool == this || !pool._cut.KeepsTables)
+                continue;
+            pool._mustGiveUpCut = true;
+            pool.Wake?.Invoke();
         }
+        return false;
+    }
+
+    private bool GiveUpCutIfAsked()
+    {
+        if (!_mustGiveUpCut)
+            return false;
+        _cut.GiveUp();
+        _mustGiveUpCut = false;
+        return true;
+    }
+
+    private long Sum(Func<PagePool, long> count)
+    {
+        long sum = 0;
+        foreach (PagePool pool in _pools)
+            sum += count(pool);
+        return sum;
     }
 }

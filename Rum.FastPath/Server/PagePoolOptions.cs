@@ -35,6 +35,9 @@ public sealed record PagePoolOptions
     /// </summary>
     public bool WarmsAhead { get; init; }
 
+    /// <summary>How many engines share the capacity. Each has the reserve, the segments and the extents.</summary>
+    internal int Engines { get; init; } = 1;
+
     /// <summary>A planted defect for RUM's own tests. It has no effect in a release, and reads as None.</summary>
     public ReplicaDefect Defect
     {

@@ -14,8 +14,15 @@ public sealed class PageSamples
     public const int Kept = 4096;
 
     private readonly (long AtNs, ulong Session, ulong Segment)[] _notes = new (long, ulong, ulong)[Kept];
+    private readonly PageSamples[]? _parts;
     private int _next,
         _left = Every;
+
+    /// <summary>Makes one without notes.</summary>
+    public PageSamples() { }
+
+    /// <summary>Makes one that sums those of several engines.</summary>
+    internal PageSamples(IEnumerable<PageSamples> parts) => _parts = [.. parts];
 
     /// <summary>
     /// Pages a second by session and segment in the last <paramref name="windowNs"/>, or for as long as the notes reach
@@ -23,6 +30,15 @@ public sealed class PageSamples
     /// </summary>
     public IReadOnlyList<(ulong Session, ulong Segment, double Rate)> Rates(long nowNs, long windowNs)
     {
+        if (_parts is not null)
+            return
+            [
+                .. from one in _parts.SelectMany(part => part.Rates(nowNs, windowNs))
+                group one.Rate by (one.Session, one.Segment) into use
+                let rate = use.Sum()
+                orderby rate descending
+                select (use.Key.Session, use.Key.Segment, rate),
+            ];
         (long AtNs, ulong Session, ulong Segment)[] notes =
         [
             .. _notes.Where(note => note.AtNs > 0 && note.AtNs > nowNs - windowNs && note.AtNs <= nowNs),

@@ -62,6 +62,9 @@ public struct PageServerCounters
     /// </summary>
     public long RelaysDropped;
 
+    /// <summary>Frames that one engine received and another handled.</summary>
+    internal long RequestsHandedOver;
+
     /// <summary>Half-received messages that were forgotten.</summary>
     public long AssembliesDropped;
 

@@ -62,6 +62,12 @@ public sealed record PageServerOptions
     /// <summary>The driver among the server's that also carries the frames of local programs, or null.</summary>
     internal Drivers.IForwarder? Forwarder { get; init; }
 
+    /// <summary>The queues between its engines, which it takes over; null: it makes them if it has several.</summary>
+    internal Drivers.Engines.EngineLinks? Links { get; init; }
+
+    /// <summary>The drivers of each engine but the first.</summary>
+    internal Func<int, IReadOnlyList<Drivers.IDriver>> DriversOf { get; init; } = static _ => [];
+
     /// <summary>A planted defect for RUM's own tests. It has no effect in a release, and reads as None.</summary>
     public ReplicaDefect Defect
     {

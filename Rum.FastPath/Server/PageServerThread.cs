@@ -4,7 +4,7 @@ using Rum.FastPath.Linux;
 namespace Rum.FastPath.Server;
 
 /// <summary>
-/// The thread of a <see cref="PageServer"/>. It spins while there is traffic and cores enough, else it blocks: a
+/// The threads of a <see cref="PageServer"/>. Each spins while there is traffic and cores enough, else it blocks: a
 /// spinner on a shared core costs the others a
 /// scheduler slice, and an idle one costs a core. Both are measured: no traffic for <see cref="SpinNs"/>, or two
 /// sched_yields within <see cref="YieldsWithinNs"/> that took longer than <see cref="YieldNsMax"/> (somebody else wants
@@ -46,48 +46,75 @@ public sealed class PageServerThread : IDisposable
     private const long BlockNsMax = 30_000_000_000;
     private const int PollsPerYield = 16;
 
-    private readonly IPollable _server;
-    private readonly Thread _thread;
-    private readonly int _cpu;
+    private readonly IDisposable _owner;
+    private readonly (IPollable Server, Thread Thread)[] _threads;
     private readonly Action<Exception> _failed;
     private volatile bool _stop;
 
-    /// <summary>Starts the thread.</summary>
-    /// <param name="server">The server; disposed by <see cref="Dispose"/> after the thread has ended.</param>
+    /// <summary>Starts a thread for each of the server's engines.</summary>
+    /// <param name="server">The server; disposed by <see cref="Dispose"/> after the threads have ended.</param>
     /// <param name="failed">Told, on the dying thread, of a defect that ended it. The process should end: its pages
     /// can't be served any more.</param>
-    /// <param name="cpu">The CPU to bind to, -1 for none.</param>
+    /// <param name="cpu">The CPU to bind the first to, and the following ones the others; -1 for none.</param>
     public PageServerThread(PageServer server, Action<Exception> failed, int cpu = -1)
-        : this(server, "rum-pages", failed, cpu) { }
+        : this(server, server.Engines, "rum-pages", failed, engine => cpu < 0 ? cpu : cpu + engine) { }
+
+    /// <summary>The same with a CPU for each engine.</summary>
+    internal PageServerThread(PageServer server, Action<Exception> failed, int[] cpus)
+        : this(server, server.Engines, "rum-pages", failed, engine => cpus[engine]) { }
 
     /// <summary>The same for any other data plane.</summary>
     internal PageServerThread(IPollable server, string name, Action<Exception> failed, int cpu)
+        : this(server, [server], name, failed, _ => cpu) { }
+
+    private PageServerThread(
+        IDisposable owner,
+        IReadOnlyList<IPollable> servers,
+        string name,
+        Action<Exception> failed,
+        Func<int, int> cpuOf
+    )
     {
-        _server = server;
-        _failed = failed;
-        _cpu = cpu;
-        _thread = new Thread(Run) { IsBackground = true, Name = name };
-        _thread.Start();
+        (_owner, _failed) = (owner, failed);
+        _threads =
+        [
+            .. servers.Select(
+                (server, i) =>
+                    (
+                        server,
+                        new Thread(() => Run(server, cpuOf(i)))
+                        {
+                            IsBackground = true,
+                            Name = i == 0 ? name : $"{name}-{i}",
+                        }
+                    )
+            ),
+        ];
+        foreach ((_, Thread thread) in _threads)
+            thread.Start();
     }
 
-    /// <summary>Stops the thread, waits for it, and disposes the server.</summary>
+    /// <summary>Stops the threads, waits for them, and disposes the server.</summary>
     public void Dispose()
     {
         if (_stop)
             return;
         _stop = true;
-        _server.WakeUp();
-        _thread.Join();
-        _server.Dispose();
+        foreach ((IPollable server, Thread thread) in _threads)
+        {
+            server.WakeUp();
+            thread.Join();
+        }
+        _owner.Dispose();
     }
 
-    private void Run()
+    private void Run(IPollable server, int cpu)
     {
         try
         {
-            if (_cpu >= 0)
-                Scheduling.TryPin(0, _cpu);
-            Loop();
+            if (cpu >= 0)
+                Scheduling.TryPin(0, cpu);
+            Loop(server);
         }
         catch (Exception defect)
         {
@@ -95,10 +122,10 @@ public sealed class PageServerThread : IDisposable
         }
     }
 
-    private void Loop()
+    private void Loop(IPollable server)
     {
         Span<int> descriptors = stackalloc int[64];
-        int watched = _server.WaitDescriptors(descriptors);
+        int watched = server.WaitDescriptors(descriptors);
         long lastTraffic = MonotonicClock.NowNs,
             holdOffUntil = 0,
             holdOff = HoldOffNsMin;
@@ -112,16 +139,16 @@ public sealed class PageServerThread : IDisposable
         while (!_stop)
         {
             long now = MonotonicClock.NowNs;
-            int done = _server.Poll(now);
+            int done = server.Poll(now);
             if (done > 0)
             {
                 // Heartbeats and errands come alone; only who asks for pages is likely to ask again at once.
-                if (_server.PageFrames != pageFrames)
+                if (server.PageFrames != pageFrames)
                     lastTraffic = now;
                 // One request of somebody on this CPU: there is nothing new before that one runs. And copies let
                 // everybody pass.
-                bool onlyCopies = _server.PageFrames != pageFrames && _server.ClientFrames == clientFrames;
-                (pageFrames, clientFrames) = (_server.PageFrames, _server.ClientFrames);
+                bool onlyCopies = server.PageFrames != pageFrames && server.ClientFrames == clientFrames;
+                (pageFrames, clientFrames) = (server.PageFrames, server.ClientFrames);
                 if ((done > 1 && !onlyCopies) || pollsPerYield > 1 || now < holdOffUntil)
                     continue;
             }
@@ -133,7 +160,7 @@ public sealed class PageServerThread : IDisposable
                 Scheduling.TrySetUrgent(urgent = !urgent, nice);
             if (mayBlock && (now < holdOffUntil || now - lastTraffic > SpinNs))
             {
-                Block(descriptors[..watched]);
+                Block(server, descriptors[..watched]);
                 continue;
             }
             if (++polls < pollsPerYield)
@@ -156,13 +183,13 @@ public sealed class PageServerThread : IDisposable
         }
     }
 
-    private void Block(ReadOnlySpan<int> descriptors)
+    private void Block(IPollable server, ReadOnlySpan<int> descriptors)
     {
-        bool idle = _server.PrepareWait();
+        bool idle = server.PrepareWait();
         bool woken = false;
         if (idle && !_stop)
-            Polling.WaitReadable(descriptors, Math.Min(_server.WaitNs(MonotonicClock.NowNs), BlockNsMax), out woken);
-        _server.FinishWait(woken);
+            Polling.WaitReadable(descriptors, Math.Min(server.WaitNs(MonotonicClock.NowNs), BlockNsMax), out woken);
+        server.FinishWait(woken);
         // Not idle and nothing done: a driver pushes back, and its peer may need this very core.
         if (!idle)
             _ = Scheduling.sched_yield();

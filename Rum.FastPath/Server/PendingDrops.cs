@@ -8,7 +8,7 @@ internal sealed class PendingDrops(PagePool pool)
     // the machine is a virtual one that has to get it itself.
     private const long KeepMemoryNs = 10_000_000_000;
 
-    private readonly Queue<(long Garbage, TaskCompletionSource Done)> _drops = new();
+    private readonly Queue<(long Garbage, Action Done)> _drops = new();
 
     /// <summary>Until when free memory isn't given back to the system.</summary>
     public long KeepsMemoryUntilNs { get; private set; }
@@ -16,7 +16,7 @@ internal sealed class PendingDrops(PagePool pool)
     public int Count => _drops.Count;
 
     /// <summary>The pool has just dropped something.</summary>
-    public void Add(TaskCompletionSource done, long nowNs)
+    public void Add(Action done, long nowNs)
     {
         _drops.Enqueue((pool.GarbageProduced, done));
         KeepsMemoryUntilNs = nowNs + KeepMemoryNs;
@@ -24,20 +24,17 @@ internal sealed class PendingDrops(PagePool pool)
 
     public void Complete()
     {
-        while (
-            _drops.TryPeek(out (long Garbage, TaskCompletionSource Done) first)
-            && first.Garbage <= pool.GarbageCollected
-        )
+        while (_drops.TryPeek(out (long Garbage, Action Done) first) && first.Garbage <= pool.GarbageCollected)
         {
             _drops.Dequeue();
-            first.Done.SetResult();
+            first.Done();
         }
     }
 
     /// <summary>The pool goes, and all its memory with it.</summary>
     public void CompleteAll()
     {
-        while (_drops.TryDequeue(out (long Garbage, TaskCompletionSource Done) drop))
-            drop.Done.SetResult();
+        while (_drops.TryDequeue(out (long Garbage, Action Done) drop))
+            drop.Done();
     }
 }

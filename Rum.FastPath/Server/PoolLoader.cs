@@ -11,17 +11,17 @@ namespace Rum.FastPath.Server;
 internal readonly record struct JobExtent(uint Number, DutyShard Shard);
 
 /// <summary>
-/// Puts pages from snapshot files straight into a page server's pool. Each step runs on the server's thread, and does
+/// Puts pages from snapshot files straight into a page server's pool. Each step runs on the engines' threads, and does
 /// nothing once the shard has another epoch or the segment is freed: the job no longer covers that extent.
 /// </summary>
-internal sealed unsafe class PoolLoader(PageServer server)
+internal sealed class PoolLoader(PageServer server)
 {
     /// <summary>The most extents in one step, so that clients do not wait long for the server's thread.</summary>
     public const int ExtentsMax = 256;
 
     /// <summary>Refuses the segment's former writers from now on. False: there is no room for the segment.</summary>
     public Task<bool> FenceAsync(DutySegment work) =>
-        server.RunAsync(pool =>
+        AllAsync(pool =>
         {
             PageStatus status = Fence(pool, work, out _);
             // All replicas will hold the same pages, so the next writer has nothing to reconcile.
@@ -31,22 +31,22 @@ internal sealed unsafe class PoolLoader(PageServer server)
 
     /// <summary>Empties extents.</summary>
     public Task ClearAsync(DutySegment work, JobExtent[] extents) =>
-        server.RunAsync(pool =>
+        AllAsync(pool =>
         {
             foreach (JobExtent extent in extents)
-                if (IsCurrent(extent))
+                if (IsCurrent(pool, extent))
                     pool.ForgetExtent(work.Segment.Id, extent.Number);
             return true;
         });
 
     /// <summary>Makes extents answer Lost. False: there is no room for their records.</summary>
     public Task<bool> MarkLostAsync(DutySegment work, JobExtent[] extents) =>
-        server.RunAsync(pool =>
+        AllAsync(pool =>
         {
             PageStatus status = Fence(pool, work, out ulong fence);
             foreach (JobExtent extent in extents)
             {
-                if (status is PageStatus.OutOfMemory or PageStatus.Gone || !IsCurrent(extent))
+                if (status is PageStatus.OutOfMemory or PageStatus.Gone || !IsCurrent(pool, extent))
                     continue;
                 long first = (long)extent.Number * Layout.PagesPerExtent;
                 status = pool.Lose(work.Segment.Id, first, new PageVersion(fence, 0), extent.Shard.Shard.Value, out _);
@@ -56,23 +56,35 @@ internal sealed unsafe class PoolLoader(PageServer server)
 
     /// <summary>Stores the wanted pages of a block. False: no memory was free; the call can be repeated.</summary>
     public Task<bool> LoadAsync(DutySegment work, JobExtent extent, PageBlock block) =>
-        server.RunAsync(pool =>
-        {
-            bool stored = !IsCurrent(extent) || Load(pool, work, extent, block);
-            PageCopy.EndStreams();
-            return stored;
-        });
+        server
+            .EngineOf(extent.Shard.Shard)
+            .RunAsync(pool =>
+            {
+                bool stored = !IsCurrent(pool, extent) || Load(pool, work, extent, block);
+                PageCopy.EndStreams();
+                return stored;
+            });
 
     /// <summary>The <see cref="SavedExtent.Digest"/> of what the pool holds of each extent.</summary>
-    public Task<ulong[]> DigestAsync(DutySegment work, JobExtent[] extents) =>
-        server.RunAsync(pool => Array.ConvertAll(extents, extent => DigestOf(pool, work.Segment.Id, extent.Number)));
+    public async Task<ulong[]> DigestAsync(DutySegment work, JobExtent[] extents)
+    {
+        ulong[][] ofEach = await server.RunOnAllAsync(pool =>
+            Array.ConvertAll(extents, extent => DigestOf(pool, work.Segment.Id, extent.Number))
+        );
+        return [.. extents.Select((extent, i) => ofEach[server.EngineOf(extent.Shard.Shard).Place.Index][i])];
+    }
 
-    private bool IsCurrent(JobExtent extent) => server.EpochOf(extent.Shard.Shard) == extent.Shard.Epoch;
+    private async Task<bool> AllAsync(Func<PagePool, bool> step) => !(await server.RunOnAllAsync(step)).Contains(false);
+
+    // Whether the extent is this pool's, and still the job's.
+    private bool IsCurrent(PagePool pool, JobExtent extent) =>
+        pool.Place.Owns(extent.Shard.Shard.Value)
+        && server.Engines[pool.Place.Index].View?.Epoch(extent.Shard.Shard.Value) == extent.Shard.Epoch;
 
     private static PageStatus Fence(PagePool pool, DutySegment work, out ulong fence) =>
         pool.Fence(work.Segment.Id, work.Token, (work.Segment.Flags & SegmentFlags.Sparse) != 0, out fence);
 
-    private static bool Load(PagePool pool, DutySegment work, JobExtent extent, PageBlock block)
+    private static unsafe bool Load(PagePool pool, DutySegment work, JobExtent extent, PageBlock block)
     {
         long pages = Layout.PagesFor(work.Segment.Size);
         for (int i = block.Next(0); i < block.About.Count; i = block.Next(i + 1))
@@ -103,7 +115,7 @@ internal sealed unsafe class PoolLoader(PageServer server)
         return true;
     }
 
-    private static ulong DigestOf(PagePool pool, SegmentId segment, uint extent)
+    private static unsafe ulong DigestOf(PagePool pool, SegmentId segment, uint extent)
     {
         if (pool.Locate(segment.Value, (ulong)extent * Layout.PagesPerExtent, out ExtentPages pages) == PageStatus.Lost)
             return ulong.MaxValue;

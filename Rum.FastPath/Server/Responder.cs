@@ -12,7 +12,8 @@ internal sealed unsafe class Responder(
     ServerPort[] ports,
     PollClock clock,
     StrongBox<PageServerCounters> counts,
-    PageServerOptions options
+    PageServerOptions options,
+    Handoff? handoff
 )
 {
     private readonly CreditShare _credits = new(options);
@@ -101,7 +102,8 @@ internal sealed unsafe class Responder(
             );
         if (letsGo)
             ReleaseHeld();
-        Answer(port, frame.Peer, header, status, default);
+        if (status != PageStatus.Ok || handoff?.PassOn(port, frame, *header) != true)
+            Answer(port, frame.Peer, header, status, default);
     }
 
     /// <summary>Acknowledges what waited for a cut.</summary>

@@ -24,7 +24,7 @@ internal sealed unsafe class ViewGate(
 
     public void Set(ServerView view)
     {
-        pool.Window?.SetView(view.Generation, view.ReadableEpochs);
+        pool.Window?.SetView(view.Generation, view.ReadableEpochs, pool.Place.Index, pool.Place.Count);
         Volatile.Write(ref _view, view);
         learner.Begin(view);
     }
@@ -53,7 +53,8 @@ internal sealed unsafe class ViewGate(
                 FetchView();
             return PageStatus.StaleEpoch;
         }
-        if (!view.Learns(header->Shard))
+        // A fence visits every engine, and the shard's own knows whether it has the tokens.
+        if (!view.Learns(header->Shard) || (header->Type == FrameType.Fence && !pool.Place.Owns(header->Shard)))
             return PageStatus.Ok;
         // A learner acknowledges writes, but only once it knows which tokens are the segments'. It isn't read, nor
         // learned from, and may lack the pages that a clone would share.

@@ -16,7 +16,8 @@ internal sealed unsafe class WriteHandler(
     PagePool pool,
     PollClock clock,
     StrongBox<PageServerCounters> counts,
-    long assemblyAgeNsMax
+    long assemblyAgeNsMax,
+    Handoff? handoff
 ) : IDisposable
 {
     private readonly WriteAssemblies _assemblies = new(pool, assemblyAgeNsMax);
@@ -44,7 +45,7 @@ internal sealed unsafe class WriteHandler(
             header->Confirmed
         );
         // The client tries again shortly.
-        if (status == PageStatus.OutOfMemory && pool.AwaitsReservation)
+        if (status == PageStatus.OutOfMemory && pool.AwaitsRoom)
             status = PageStatus.NotReady;
         if (status != PageStatus.Ok || admitted.Entry == null)
         {
@@ -107,7 +108,7 @@ internal sealed unsafe class WriteHandler(
             header->Shard
         );
         // The client tries again shortly, and what is already shared stays.
-        if (status == PageStatus.OutOfMemory && pool.AwaitsReservation)
+        if (status == PageStatus.OutOfMemory && pool.AwaitsRoom)
             status = PageStatus.NotReady;
         responder.Conclude(port, peer, header, status, header->PageVersion);
     }
@@ -120,6 +121,13 @@ internal sealed unsafe class WriteHandler(
             (header->Flags & FrameFlags.Sparse) != 0,
             out ulong fence
         );
+        if (status == PageStatus.Ok)
+            pool.Confirm(new SegmentId(header->Segment), new PageVersion(header->Token, header->Confirmed));
+        // The request carries what the engines before this one have found.
+        bool isUnlevel =
+            status == PageStatus.Ok && (pool.IsUnlevel(header->Segment) || (header->Flags & FrameFlags.Unlevel) != 0);
+        if (status == PageStatus.Ok && handoff?.PassOn(port, frame, ForNextEngine(*header, isUnlevel)) == true)
+            return;
         counts.Value.Fences++;
         if (port.TxFull && !port.Flush())
         {
@@ -128,13 +136,11 @@ internal sealed unsafe class WriteHandler(
         }
         if (status != PageStatus.Ok)
             counts.Value.Refused[(int)status]++;
-        else
-            pool.Confirm(new SegmentId(header->Segment), new PageVersion(header->Token, header->Confirmed));
         FrameHeader* answer = responder.StartAnswer(port, header);
         answer->Status = (ushort)status;
         answer->Token = fence;
         answer->Sequence = gate.View!.Decree;
-        if (status == PageStatus.Ok && pool.IsUnlevel(header->Segment))
+        if (isUnlevel)
             answer->Flags |= FrameFlags.Unlevel;
         port.Add(frame.Peer, null);
     }
@@ -144,6 +150,14 @@ internal sealed unsafe class WriteHandler(
         request->FragmentCount == 1 || (request->Flags & FrameFlags.Report) != 0;
 
     public void Dispose() => _assemblies.Dispose();
+
+    // The next engine needs a view as new as this one's, so the last reports the newest.
+    private FrameHeader ForNextEngine(FrameHeader fence, bool isUnlevel)
+    {
+        fence.Flags |= isUnlevel ? FrameFlags.Unlevel : FrameFlags.None;
+        fence.Sequence = fence.Sequence == 0 ? 0 : gate.View!.Decree;
+        return fence;
+    }
 
     /// <summary>
     /// A slot with the image of a write; 0 for zeros. False: fragments are missing still, or there was no slot and it
@@ -199,7 +213,7 @@ internal sealed unsafe class WriteHandler(
     /// </summary>
     private void RefuseForSpace(ServerPort port, PeerAddress peer, FrameHeader* header)
     {
-        if (pool.Slots.Held > 0)
+        if (pool.Slots.Held > 0 || pool.AwaitsOthers)
             counts.Value.AnswersDropped++;
         else
             responder.Refuse(port, peer, header, PageStatus.OutOfMemory, default);

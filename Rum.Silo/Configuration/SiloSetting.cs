@@ -101,7 +101,12 @@ public sealed record SiloSetting(string Key, string Argument, string Help)
             "require refuses peers without a key; accept serves them too, for upgrades (default "
                 + "require if the silo has a key, else none)"
         ),
-        new("cpu", "n", "Pin the page server thread to this CPU (default: none)"),
+        new(
+            "threads",
+            "n",
+            "Threads that serve pages, up to 64 (default: one per 4 CPUs, up to 8; 1 with DPDK or --cpu)"
+        ),
+        new("cpu", "n", "Pin those threads to the CPUs from this one on (default: none)"),
         new(
             "suspect",
             "time",

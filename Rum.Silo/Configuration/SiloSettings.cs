@@ -135,7 +135,10 @@ public sealed record SiloSettings
     /// <summary>Whether the silo looks for its key by itself: nobody named one, nor said that it has none.</summary>
     public bool FindsKey { get; init; }
 
-    /// <summary>CPU of the page server's thread, -1 for any.</summary>
+    /// <summary>Threads that serve pages; 0: as suits the machine.</summary>
+    public int Threads { get; init; }
+
+    /// <summary>CPU of the first of them, -1 for any.</summary>
     public int Cpu { get; init; } = -1;
 
     /// <summary>How long a client may be silent.</summary>

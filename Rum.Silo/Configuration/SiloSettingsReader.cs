@@ -60,7 +60,8 @@ public sealed partial class SiloSettingsReader(IReadOnlyDictionary<string, Setti
         );
         DpdkOptions? dpdk = Dpdk(transport);
         string? agent = Agent(transport);
-        int cpu = Cpu();
+        int threads = Count("threads", 0, 1, FastPath.Drivers.EnginePlace.CountMax);
+        int cpu = Cpu(threads);
         TimeSpan lease = Time("lease", TimeSpan.FromSeconds(10), TimeSpan.FromMilliseconds(200), "from 200ms to 1h");
         TimeSpan grace = Time(
             "lease-grace",
@@ -144,6 +145,7 @@ public sealed partial class SiloSettingsReader(IReadOnlyDictionary<string, Setti
             KeyFile = keys,
             Security = security,
             FindsKey = keys is null && (security != SealRule.None || !Values.ContainsKey("security")),
+            Threads = threads,
             Cpu = cpu,
             Lease = lease,
             LeaseGrace = grace,
@@ -243,14 +245,21 @@ public sealed partial class SiloSettingsReader(IReadOnlyDictionary<string, Setti
         return path;
     }
 
-    private int Cpu()
+    private int Cpu(int threads)
     {
         if (!Values.TryGetValue("cpu", out SettingValue said))
             return -1;
         if (
             int.TryParse(said.Text, NumberStyles.None, CultureInfo.InvariantCulture, out int cpu) && machine.HasCpu(cpu)
         )
+        {
+            if (!Enumerable.Range(cpu, threads).All(machine.HasCpu))
+                Add(
+                    $"cpu: ({said.Origin}) {threads} threads need the CPUs {cpu} to {cpu + threads - 1}; "
+                        + "lower --threads, or see: lscpu"
+                );
             return cpu;
+        }
         Wrong("cpu", said, "the number of a CPU that this process may use, from 0; see: taskset -cp 1, lscpu");
         return -1;
     }

@@ -24,14 +24,15 @@ internal sealed partial class LeftoverAudit(ICouncil council, PageServer server,
     private long _ended = long.MinValue;
     private ulong _cursor; // where to go on
     private bool _inExtents; // after the segments come the extents of those that live on
-    private int _freed,
+    private int _engine, // whose pool is gone through
+        _freed,
         _cutOff;
 
     /// <summary>Whether it is in the middle of it: then it should be given a step soon.</summary>
-    public bool UnderWay => _inExtents || _cursor > 0;
+    public bool UnderWay => _inExtents || _cursor > 0 || _engine > 0;
 
     /// <summary>Begins anew at the next step.</summary>
-    public void Restart() => (_ended, _cursor, _inExtents) = (long.MinValue, 0, false);
+    public void Restart() => (_ended, _cursor, _inExtents, _engine) = (long.MinValue, 0, false, 0);
 
     /// <summary>Goes on with it, if it is time.</summary>
     public async Task StepAsync(CancellationToken stop)
@@ -47,7 +48,7 @@ internal sealed partial class LeftoverAudit(ICouncil council, PageServer server,
                 continue;
             _cursor = 0;
             _inExtents = !_inExtents;
-            if (!_inExtents)
+            if (!_inExtents && (_engine = (_engine + 1) % server.Engines.Count) == 0)
                 End();
         } while (UnderWay && time.GetElapsedTime(begun) < StepMax);
     }
@@ -66,7 +67,7 @@ internal sealed partial class LeftoverAudit(ICouncil council, PageServer server,
     private async Task<bool> AskOfSegmentsAsync(CancellationToken stop)
     {
         ulong cursor = _cursor;
-        int count = await server.RunAsync(pool => pool.ListSegments(ref cursor, _segments));
+        int count = await server.Engines[_engine].RunAsync(pool => pool.ListSegments(ref cursor, _segments));
         if (count > 0)
         {
             if (
@@ -87,7 +88,7 @@ internal sealed partial class LeftoverAudit(ICouncil council, PageServer server,
     private async Task<bool> AskOfExtentsAsync(CancellationToken stop)
     {
         ulong cursor = _cursor;
-        int count = await server.RunAsync(pool => pool.ListExtents(ref cursor, _extents));
+        int count = await server.Engines[_engine].RunAsync(pool => pool.ListExtents(ref cursor, _extents));
         if (count > 0)
         {
             if (
@@ -101,7 +102,7 @@ internal sealed partial class LeftoverAudit(ICouncil council, PageServer server,
             )
                 return false;
             if (answer.Drops.Count > 0)
-                _cutOff += await server.RunAsync(pool => DropOlder(pool, answer.Drops, count));
+                _cutOff += await server.Engines[_engine].RunAsync(pool => DropOlder(pool, answer.Drops, count));
         }
         _cursor = cursor;
         return true;

@@ -42,7 +42,7 @@ public sealed class LocalView(
             DateTimeOffset.UtcNow.ToUnixTimeMilliseconds(),
             council.LeadsHere,
             metrics.Report().Counters,
-            ReportMapper.Report(serviceTimes),
+            ReportMapper.Report(Server?.ServiceTimes ?? serviceTimes),
             council.LeadsHere && council.Here is { } seat ? [.. seat.Journal.Entries.Select(ReportMapper.Report)] : []
         )
         {

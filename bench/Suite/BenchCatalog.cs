@@ -14,6 +14,7 @@ internal static class BenchCatalog
         .. PageSteps.Scans(),
         PageSteps.LongScan(),
         .. KeySteps.Sealing(),
+        EngineSteps.Step(),
         .. FileSteps.All(),
         .. DiskSteps.All(),
         .. S3Steps.All(),

@@ -193,6 +193,8 @@ internal sealed class DpdkCluster : IAsyncDisposable
                 "--dpdk",
                 string.Format(CultureInfo.InvariantCulture, dpdk, _way.Mtu > 0 ? SiloFace : _folder),
                 .. _way.Sealed ? (string[])["--key-file", RootKey] : [],
+                "--threads",
+                $"{_way.Threads}",
                 .. more,
             ])
         );

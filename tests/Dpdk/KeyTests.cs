@@ -10,6 +10,7 @@ public sealed class KeyTests
     [InlineData("sealed vhost")]
     [InlineData("sealed af_packet-1500")]
     [InlineData("sealed af_packet-bridged")]
+    [InlineData("sealed af_packet-threads")]
     [InlineData("sealed af_xdp")]
     public async Task No_update_is_lost(string name)
     {

@@ -32,8 +32,16 @@ internal sealed record Way(string Name, int Mtu, string Silo, string Client, boo
         {
             Bridged = true,
         },
+        Kernel("af_packet-threads", 9000, "net_af_packet0,iface={0}" + Ring + ",qdisc_bypass=1") with
+        {
+            Silo = "--no-huge --vdev=net_af_packet0,iface={0},blocksz=65536,framesz=16384,framecnt=512,qpairs=2",
+            Threads = 2,
+        },
         Kernel("af_xdp", 3000, "net_af_xdp0,iface={0},start_queue=0,queue_count=1"),
     ];
+
+    /// <summary>The silo's --threads.</summary>
+    public int Threads { get; init; } = 1;
 
     /// <summary>Whether silos and programs have keys.</summary>
     public bool Sealed { get; init; }

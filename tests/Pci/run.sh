@@ -47,7 +47,7 @@ await() {
 
 # start_silo NAME UDP_PORT DRIVER_OPTIONS: a cluster of one silo with keys, on a packet socket at the switch.
 start_silo() {
-    local device=net_af_packet0,iface=$1,blocksz=65536,framesz=16384,framecnt=512,qpairs=1
+    local device=net_af_packet0,iface=$1,blocksz=65536,framesz=16384,framecnt=512,qpairs=${RUM_SILO_THREADS:-1}
     ip link add "$1" mtu 9000 type veth peer name "$1-port" mtu 9000
     ip link set "$1-port" master switch up
     ip link set "$1" up

@@ -118,7 +118,13 @@ public sealed class DpdkDriver : IDriver, IBufferedDriver
         Enter() ? _sender.Send(frames, writer) : 0;
 
     /// <inheritdoc/>
-    public int Receive(Span<RxFrame> frames) => Enter() ? _receiver.Receive(frames) : 0;
+    public int Receive(Span<RxFrame> frames)
+    {
+        int count = Enter() ? _receiver.Receive(frames) : 0;
+        if (_sender.Queue is not null)
+            ProbeForOthers(frames[..count]);
+        return count;
+    }
 
     /// <inheritdoc/>
     public void Release() => _receiver.Release();
@@ -167,6 +173,40 @@ public sealed class DpdkDriver : IDriver, IBufferedDriver
     {
         _thread = 0;
         NativeMethods.rum_dpdk_unregister_thread();
+    }
+
+    /// <summary>Keeps the first send queue, and gives each further engine one.</summary>
+    /// <exception cref="DpdkException">The port has too few.</exception>
+    internal IDriver[] Share(int engines)
+    {
+        if (Port.Queues < engines)
+            throw new DpdkException(
+                $"port {Port.Name} has {Port.Queues} of the {engines} queues that --threads {engines} needs. Use "
+                    + $"--threads {Port.Queues}, or give the device more queues."
+            );
+        _sender.Queue = 0;
+        return
+        [
+            .. from queue in Enumerable.Range(1, engines - 1)
+            let sender = new DpdkSender(Port, _link, _framing, _control, trace: null, copyAlways: true)
+            {
+                Queue = (ushort)queue,
+            }
+            select new DpdkQueue(sender, _control, Traits),
+        ];
+    }
+
+    // Other engines reply to these peers, and only this one hears what their paths carry.
+    private unsafe void ProbeForOthers(ReadOnlySpan<RxFrame> frames)
+    {
+        PeerAddress last = default;
+        foreach (ref readonly RxFrame frame in frames)
+        {
+            if (((Frames.FrameHeader*)frame.Header)->Engine == 0 || frame.Peer == last)
+                continue;
+            _control.MtuTo(last = frame.Peer);
+            _control.Prepare(last);
+        }
     }
 
     /// <summary>Whether the port may still be used. A thread that DPDK knows has a cache of buffers.</summary>

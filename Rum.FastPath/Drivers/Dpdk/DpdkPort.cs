@@ -147,7 +147,7 @@ public sealed unsafe partial class DpdkPort
         Marshal.SetLastSystemError(0);
         int taken = NativeMethods.rum_dpdk_send(Id, queue, buffers, (ushort)count);
         if (Marshal.GetLastSystemError() == Linux.Errno.ENOBUFS)
-            Array.ForEach(_rings, static ring => ring.DropRefused());
+            _rings[queue].DropRefused();
         return taken;
     }
 

@@ -54,6 +54,9 @@ internal sealed unsafe class DpdkSender : IDisposable
         NativeMethods.rum_dpdk_share(_shared);
     }
 
+    /// <summary>The queue of its engine, which looks after the paths if it is 0; null: it has all.</summary>
+    public ushort? Queue { get; set; }
+
     public int MaxPayload { get; }
 
     public ref readonly DriverCounters Counters => ref _counters;
@@ -131,7 +134,7 @@ internal sealed unsafe class DpdkSender : IDisposable
             int bytes = FrameHeader.Size + frame.PayloadLength;
             bool samePeer = i > 0 && frame.Peer == frames[i - 1].Peer;
             if (!samePeer)
-                bytesMax = _control.BytesIn(_control.Prepare(frame.Peer));
+                bytesMax = _control.BytesIn(Queue > 0 ? _control.KnownMtuTo(frame.Peer) : _control.Prepare(frame.Peer));
             // The receiver finds the next one by what the header of the one before says.
             if (samePeer && _carriers[count - 1].Bytes + bytes <= bytesMax && SaysItsLength(frames[i - 1]))
             {
@@ -219,7 +222,7 @@ internal sealed unsafe class DpdkSender : IDisposable
     /// </summary>
     private int Transmit(int count)
     {
-        ushort queue = _port.Queues == 1 ? (ushort)0 : (ushort)(_nextQueue++ % (uint)_port.Queues);
+        ushort queue = Queue ?? (_port.Queues == 1 ? (ushort)0 : (ushort)(_nextQueue++ % (uint)_port.Queues));
         _trace?.Note(Stage.Sending);
         int sent = _port.Send(queue, _tx, count);
         _trace?.Note(Stage.Sent);

@@ -26,6 +26,12 @@ internal sealed unsafe class LinkControl(DpdkPort port, EthernetFraming framing,
     /// <summary>The MTU of the path to a peer, as far as it is known.</summary>
     public int MtuTo(PeerAddress peer) => _neighbors[_neighbors.FindOrAdd(Neighbors.KeyOf(peer))].Mtu.Limit;
 
+    /// <summary>The same for other threads, which start no search. They may also use <see cref="NextHop"/>.</summary>
+    public int KnownMtuTo(PeerAddress peer) =>
+        _neighbors.Find(Neighbors.KeyOf(peer)) is >= 0 and var index
+            ? Math.Max(MtuMin, _neighbors[index].Mtu.Limit)
+            : port.Mtu;
+
     /// <summary>Before frames go to a peer: sends the probes that are due, and returns the path's MTU.</summary>
     public int Prepare(PeerAddress peer)
     {

@@ -14,6 +14,9 @@ internal unsafe struct RingConsumer(byte* region, int direction, int entries)
     private uint _head; // Entries given back.
     private uint _taken; // Entries looked at; invariant: _taken - _head <= _size.
 
+    /// <summary>Whether the producer is another engine. Other processes may leave anything in a route.</summary>
+    public bool KeepsRoutes { get; init; }
+
     /// <summary>
     /// Takes what has arrived, up to the length of <paramref name="frames"/>. Headers are copied to
     /// <paramref name="headers"/>, one after the other; payloads stay in the ring until <see cref="Release"/> (a
@@ -40,7 +43,7 @@ internal unsafe struct RingConsumer(byte* region, int direction, int entries)
             byte* header = headers + count * FrameHeader.Size;
             Unsafe.CopyBlock(header, entry + RingLayout.HeaderAt, FrameHeader.Size);
             ref RxFrame frame = ref frames[count];
-            frame.Peer = peer ?? *(PeerAddress*)(entry + RingLayout.PeerAt);
+            frame.Peer = peer ?? Trusted(*(PeerAddress*)(entry + RingLayout.PeerAt));
             frame.Header = header;
             frame.Payload = length == 0 ? null : entry + RingLayout.PayloadAt;
             frame.PayloadLength = (int)length;
@@ -72,4 +75,6 @@ internal unsafe struct RingConsumer(byte* region, int direction, int entries)
 
     /// <summary>Ends <see cref="Announce"/>.</summary>
     public readonly void Withdraw() => Volatile.Write(ref *(uint*)(_words + RingLayout.SleepingAt), 0);
+
+    private readonly PeerAddress Trusted(PeerAddress peer) => KeepsRoutes ? peer : new(peer.High, peer.Low, peer.Extra);
 }

@@ -42,6 +42,10 @@ internal unsafe struct RingProducer(byte* region, int direction, int entries)
         return RingResult.Done;
     }
 
+    /// <summary>Whether a frame can be written, for a consumer that is trusted.</summary>
+    public bool HasRoom() =>
+        _tail - _head < _size || _tail - (_head = Volatile.Read(ref *(uint*)(_words + RingLayout.HeadAt))) < _size;
+
     /// <summary>Shows the consumer what was written. True: it sleeps, and this caller has to wake it.</summary>
     public bool Publish()
     {

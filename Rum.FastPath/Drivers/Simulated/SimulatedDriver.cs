@@ -74,7 +74,10 @@ public sealed unsafe class SimulatedDriver : IDriver
                 new Span<byte>(datagram->Bytes + FrameHeader.Size, frame.PayloadLength)
             );
             int length = FrameHeader.Size + frame.PayloadLength;
-            int to = frame.Peer == SimulatedNetwork.AddressOf((int)frame.Peer.Low) ? (int)frame.Peer.Low : -1;
+            int to =
+                frame.Peer with { Engine = 0 } == SimulatedNetwork.AddressOf((int)frame.Peer.Low)
+                    ? (int)frame.Peer.Low
+                    : -1;
             _network.Launch(datagram, Number, to, length);
             _counters.FramesSent++;
             _counters.BytesSent += length;

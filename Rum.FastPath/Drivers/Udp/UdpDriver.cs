@@ -16,13 +16,15 @@ public sealed unsafe partial class UdpDriver : IDriver
     private readonly UdpRoutes _routes;
     private readonly UdpSender _sender;
     private readonly UdpReceiver _receiver;
+    private readonly UdpDriverOptions _options;
     private readonly int _fd;
     private readonly bool _ipv6;
     private readonly int _maxPayload;
     private readonly bool _said; // by whoever opened it, not by the path
 
-    private UdpDriver(IPEndPoint local, int maxPayload, UdpDriverOptions options)
+    private UdpDriver(IPEndPoint local, int maxPayload, UdpDriverOptions options, bool sharesPort = false)
     {
+        _options = options;
         _ipv6 = UdpPeer.FamilyOf(local.Address) == Sockets.AF_INET6;
         _maxPayload = maxPayload;
         _said = options.MaxPayload != 0;
@@ -47,6 +49,8 @@ public sealed unsafe partial class UdpDriver : IDriver
         {
             if (_ipv6)
                 Sockets.TrySetOption(_fd, Sockets.IPPROTO_IPV6, Sockets.IPV6_V6ONLY, 0);
+            if (sharesPort)
+                Sockets.TrySetOption(_fd, Sockets.SOL_SOCKET, SocketFilter.SO_REUSEPORT, 1);
             ReceiveBufferBytes = Enlarge(Sockets.SO_RCVBUFFORCE, Sockets.SO_RCVBUF, options.ReceiveBufferBytes);
             SendBufferBytes = Enlarge(Sockets.SO_SNDBUFFORCE, Sockets.SO_SNDBUF, options.SendBufferBytes);
             byte* name = stackalloc byte[UdpPeer.SocketAddressMax];

@@ -19,10 +19,11 @@ internal sealed unsafe class PageTables : IDisposable
     // What a root can name, in whole blocks.
     private const long SlotsMax = (WindowLayout.Directory / UnitsPerSlot) - SlotArena.SlotsPerBlock;
 
-    private readonly SlotArena _arena;
+    private readonly SlotCache _arena;
     private readonly NativeRegion _slabMemory;
     private readonly Slab* _slabs; // by slot, for those that hold leaves
     private readonly byte* _start;
+    private long _slotsTaken;
     private uint _partial; // the first slot with room for a leaf, 0: none
 
     // The free leaves of a slot; a chain of those slots that have any.
@@ -33,13 +34,10 @@ internal sealed unsafe class PageTables : IDisposable
         public ushort Free; // a bit per leaf
     }
 
-    /// <summary>
-    /// Room for so many slots of tables (see <see cref="SlotsFor"/>), in memory of its own or in
-    /// <paramref name="memory"/>, which must have as many.
-    /// </summary>
-    public PageTables(long slots, NativeRegion? memory = null)
+    /// <summary>Takes over the cache, of an arena with <see cref="SlotsFor"/> slots.</summary>
+    public PageTables(SlotCache arena)
     {
-        _arena = new SlotArena(slots, memory, huge: false);
+        _arena = arena;
         _slabMemory = new NativeRegion((_arena.Slots + 1) * sizeof(Slab));
         _slabs = (Slab*)_slabMemory.Start;
         _start = _arena.Address(1) - WindowLayout.TableUnit;
@@ -55,10 +53,7 @@ internal sealed unsafe class PageTables : IDisposable
     public long Used { get; private set; }
 
     /// <summary>Bytes in use, in whole slots.</summary>
-    public long Bytes => (_arena.Slots - _arena.Free) << Layout.PageShift;
-
-    /// <summary>Bytes that the kernel may have backed.</summary>
-    public long ResidentBytes => _arena.ResidentBytes;
+    public long Bytes => _slotsTaken << Layout.PageShift;
 
     /// <summary>
     /// The entry of a page of the extent, null: there is none, which reads as zeros that were never written.
@@ -157,21 +152,28 @@ internal sealed unsafe class PageTables : IDisposable
         for (int i = 0; i < WindowLayout.LeavesPerExtent; i++)
             if (directory[i] != 0)
                 EndLeaf(directory[i]);
-        _arena.Release(SlotOf(root & ~WindowLayout.Directory));
+        Release(SlotOf(root & ~WindowLayout.Directory));
         Used -= Layout.PageSize;
     }
-
-    /// <summary>Whether <see cref="GiveBack"/> would.</summary>
-    public bool HasManyIdle => _arena.HasManyIdle;
-
-    /// <summary>Gives memory back to the kernel of which there is much; false: there isn't.</summary>
-    public bool GiveBack() => _arena.GiveBack();
 
     /// <inheritdoc/>
     public void Dispose()
     {
         _arena.Dispose();
         _slabMemory.Dispose();
+    }
+
+    private uint Allocate()
+    {
+        uint slot = _arena.Allocate();
+        _slotsTaken += slot == 0 ? 0 : 1;
+        return slot;
+    }
+
+    private void Release(uint slot)
+    {
+        _arena.Release(slot);
+        _slotsTaken--;
     }
 
     private byte* At(uint unit) => _start + ((long)unit * WindowLayout.TableUnit);
@@ -189,7 +191,7 @@ internal sealed unsafe class PageTables : IDisposable
     {
         if ((root & WindowLayout.Directory) == 0)
         {
-            uint slot = _arena.Allocate();
+            uint slot = Allocate();
             if (slot == 0)
                 return false;
             uint made = FirstUnit(slot) | WindowLayout.Directory;
@@ -206,7 +208,7 @@ internal sealed unsafe class PageTables : IDisposable
     {
         if (_partial == 0)
         {
-            uint fresh = _arena.Allocate();
+            uint fresh = Allocate();
             if (fresh == 0)
                 return 0;
             _slabs[fresh] = new Slab { Free = (1 << LeavesPerSlot) - 1 };
@@ -242,7 +244,7 @@ internal sealed unsafe class PageTables : IDisposable
         if (slab->Free != (1 << LeavesPerSlot) - 1)
             return;
         Unlink(slot);
-        _arena.Release(slot);
+        Release(slot);
     }
 
     private void Unlink(uint slot)

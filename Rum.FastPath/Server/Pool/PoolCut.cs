@@ -28,6 +28,12 @@ internal sealed unsafe class PoolCut(SlotStore slots, ExtentIndex extents, PageT
     /// <summary>Whether the cut had to be given up: what is read of it is worth nothing. Any thread.</summary>
     public bool Failed => Volatile.Read(ref _failed);
 
+    /// <summary>Whether it has tables, which may keep slots. Any thread.</summary>
+    public bool KeepsTables => _frozenCount + _orphans.Count > 0;
+
+    /// <summary>Whether they are being given back. Any thread.</summary>
+    public bool IsThawing => KeepsTables && (Name == 0 || Failed);
+
     /// <summary>
     /// Keeps the pool as it is now, under a name that is not 0, until <see cref="End"/>. Of an earlier cut nothing
     /// is kept any more.
@@ -206,7 +212,7 @@ internal sealed unsafe class PoolCut(SlotStore slots, ExtentIndex extents, PageT
     /// <summary>Writes come before the snapshot: its slots are given back. False: it had none.</summary>
     public bool GiveUp()
     {
-        if (_frozenCount + _orphans.Count == 0)
+        if (!KeepsTables)
             return false;
         Volatile.Write(ref _failed, true);
         return ThawOne();

@@ -5,7 +5,7 @@ namespace Rum.FastPath.Server.Pool;
 
 /// <summary>
 /// Slots in native memory, in blocks of 2 MiB so that huge pages fit and whole blocks can go back to the kernel.
-/// A slot is a number from 1; 0 is none. Owned by one thread.
+/// A slot is a number from 1; 0 is none. Several engines use it under <see cref="Gate"/>.
 /// </summary>
 /// <remarks>
 /// Invariant: a block is in exactly one state: Cold (no memory, on the cold list), Warming (it is getting memory, on no
@@ -87,6 +87,8 @@ internal sealed unsafe class SlotArena : IDisposable
         _idleLow = _idleHigh / 2;
     }
 
+    public Lock Gate { get; } = new();
+
     /// <summary>Slots in all.</summary>
     public long Slots { get; }
 
@@ -165,8 +167,7 @@ internal sealed unsafe class SlotArena : IDisposable
     /// </summary>
     public bool GiveBack()
     {
-        _givingBack = HasManyIdle;
-        if (!_givingBack)
+        if (!HasManyIdle)
             return false;
         int b = _idle;
         Unlink(ref _idle, b);
@@ -175,6 +176,7 @@ internal sealed unsafe class SlotArena : IDisposable
         ResidentBytes -= BlockBytes;
         _blocks[b].State = BlockState.Cold;
         Push(ref _cold, b);
+        _givingBack = _idleCount > _idleLow;
         return true;
     }
 

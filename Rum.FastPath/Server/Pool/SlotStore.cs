@@ -9,19 +9,21 @@ namespace Rum.FastPath.Server.Pool;
 /// </summary>
 internal sealed unsafe class SlotStore : IDisposable
 {
-    private readonly SlotArena _arena;
+    private readonly SlotCache _arena;
     private readonly NativeRegion _limboMemory;
     private readonly uint* _limbo;
     private readonly NativeRegion _shareMemory;
     private readonly uint* _shares; // by slot: its references beyond the first
-    private readonly int _reserveSlots;
+    private readonly int _reserveSlots,
+        _keptFree;
     private long _limboCount;
     private int _lent;
     private bool _holdSlots;
 
-    public SlotStore(SlotArena arena, int reserveSlots)
+    /// <summary>Takes over the cache. Sparse pages leave <paramref name="keptFree"/> slots of the silo free.</summary>
+    public SlotStore(SlotCache arena, int reserveSlots, int keptFree)
     {
-        (_arena, _reserveSlots) = (arena, reserveSlots);
+        (_arena, _reserveSlots, _keptFree) = (arena, reserveSlots, keptFree);
         _limboMemory = new NativeRegion(arena.Slots * sizeof(uint));
         _limbo = (uint*)_limboMemory.Start;
         _shareMemory = new NativeRegion((arena.Slots + 1) * sizeof(uint));
@@ -54,13 +56,16 @@ internal sealed unsafe class SlotStore : IDisposable
     /// <summary>Slots that hold nothing: those lent to drivers are as good as free.</summary>
     public long Available => _arena.Free + _lent;
 
+    /// <summary>Those of them that other engines cannot get.</summary>
+    public long Spare => _arena.Kept + _lent;
+
     /// <summary>The slots that sharing saves.</summary>
     public long Shared { get; private set; }
 
     /// <summary>The most slots that a driver may be lent: a small part of the reserve.</summary>
     public int LentMax => _reserveSlots / 16;
 
-    public bool OnlyReserveLeft => Available <= _reserveSlots;
+    public bool OnlyReserveLeft => Available <= _keptFree;
 
     /// <summary>A slot to fill, or 0 when there is none.</summary>
     public uint Take() => _arena.Allocate();
@@ -120,6 +125,7 @@ internal sealed unsafe class SlotStore : IDisposable
     {
         _limboMemory.Dispose();
         _shareMemory.Dispose();
+        _arena.Dispose();
     }
 
     // A silo without clones never touches the table.

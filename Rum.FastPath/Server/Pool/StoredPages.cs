@@ -13,7 +13,8 @@ internal sealed unsafe class StoredPages(
     DroppedTables dropped,
     PoolCut cut,
     PageTables tables,
-    PageWindow? window
+    PageWindow? window,
+    int firstRecord
 )
 {
     // A sixteenth of a page.
@@ -49,13 +50,19 @@ internal sealed unsafe class StoredPages(
             return entry;
         if (before != 0)
         {
-            window?.Grow(extents.IndexOf(record), record->Table);
+            window?.Grow(firstRecord + extents.IndexOf(record), record->Table);
             return entry;
         }
         _extentsWithTable++;
         // What is lost is answered by name, by the silo itself.
         if (!record->Lost)
-            window?.Publish(extents.IndexOf(record), record->Segment, record->Extent, record->Shard, record->Table);
+            window?.Publish(
+                firstRecord + extents.IndexOf(record),
+                record->Segment,
+                record->Extent,
+                record->Shard,
+                record->Table
+            );
         return entry;
     }
 
@@ -96,7 +103,7 @@ internal sealed unsafe class StoredPages(
         if (record->Table == 0)
             return;
         // First of all: from here on its slots may be filled again.
-        window?.Withdraw(extents.IndexOf(record));
+        window?.Withdraw(firstRecord + extents.IndexOf(record));
         Count -= record->Stored;
         if (segment->Sparse)
             SparseCount -= record->Stored;

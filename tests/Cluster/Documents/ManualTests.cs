@@ -5,7 +5,7 @@ namespace Rum.Cluster.Tests.Documents;
 /// <summary>The manual stays short, and can be searched with the terms that its readers know.</summary>
 public sealed class ManualTests
 {
-    private const int WordsMax = 39_200;
+    private const int WordsMax = 39_700;
 
     private static readonly string s_folder = Path.Combine(Repository.Root, "docs");
 

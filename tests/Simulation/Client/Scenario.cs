@@ -200,7 +200,9 @@ internal sealed unsafe class Scenario : Surroundings, IDisposable
             return;
         ShardPlace place = new ShardMap(Council.Machine.View).Place(ShardOf(at.Handle, page.Number));
         SimulatedSilo silo = _silos.Find(s => s.Life == place.Incarnation)!;
-        PageStatus status = silo.Pool.Read(at.Model.Id, page.Number, out byte* image, out PageVersion version);
+        PageStatus status = SimulatedEngines
+            .PoolOf(silo.Pool, at.Model.Id, page.Number)
+            .Read(at.Model.Id, page.Number, out byte* image, out PageVersion version);
         Span<ulong> words = stackalloc ulong[SegmentModel.Words];
         words.Clear();
         bool clean = image == null || PageModel.TryRead(new ReadOnlySpan<byte>(image, Layout.PageSize), words);

@@ -24,6 +24,7 @@ internal sealed unsafe class SimulatedSilo : IDisposable
     private PagePool? _pool;
     private SiloId _id;
     private ulong _asked;
+    private int _audited;
     private bool _fetching,
         _again;
 
@@ -77,7 +78,8 @@ internal sealed unsafe class SimulatedSilo : IDisposable
 
     /// <summary>Whether it stores a page that isn't zeros.</summary>
     public bool Has(SegmentId segment, long page) =>
-        _pool!.Read(segment, page, out byte* image, out _) == PageStatus.Ok && image != null;
+        SimulatedEngines.PoolOf(_pool!, segment, page).Read(segment, page, out byte* image, out _) == PageStatus.Ok
+        && image != null;
 
     /// <summary>When it has something to do by itself.</summary>
     public long NextNs
@@ -106,7 +108,8 @@ internal sealed unsafe class SimulatedSilo : IDisposable
         bool same = KeepsIdentity && Lives > 1;
         if (!same)
             Life = new Incarnation((ulong)_world.Random.NextInt64(1, long.MaxValue));
-        IDriver driver = new LastingDriver(_endpoint);
+        var engines = new SimulatedEngines(_world.Seed);
+        IDriver driver = engines.Steer(new LastingDriver(_endpoint));
         _pool = new PagePool(
             new PagePoolOptions
             {
@@ -114,6 +117,7 @@ internal sealed unsafe class SimulatedSilo : IDisposable
                 SegmentsMax = 64,
                 ExtentsMax = 128,
                 ReserveFrames = 256,
+                Engines = engines.Count,
                 Defect = Defect,
             }
         );
@@ -124,6 +128,8 @@ internal sealed unsafe class SimulatedSilo : IDisposable
             null,
             new PageServerOptions
             {
+                Links = engines.Links,
+                DriversOf = engines.Others(other => _breakIt?.Invoke(other) ?? other),
                 OldPages = OldPages,
                 PeerOf = member =>
                     _world.Addresses.TryGetValue(member.Endpoint, out PeerAddress address) ? address : null,
@@ -147,7 +153,8 @@ internal sealed unsafe class SimulatedSilo : IDisposable
         _world.Note(Name, "dies");
         if (_server != null)
         {
-            OldPages?.Keep(_pool!);
+            foreach (PagePool pool in _pool!.Pools)
+                OldPages?.Keep(pool);
             Recalled += _server.PagesRecalled;
         }
         _server?.Dispose();
@@ -238,15 +245,15 @@ internal sealed unsafe class SimulatedSilo : IDisposable
             if (_server == null || Life != life)
                 return;
             Audit();
-            if (_auditsExtents)
-                AuditExtents();
+            for (int engine = 0; _auditsExtents && engine < _server.Engines.Count; engine++)
+                AuditExtents(engine);
             AuditSoon(life);
         });
 
     private void Audit()
     {
         var ids = new ulong[CouncilMachine.AuditMax];
-        int count = _pool!.ListSegments(ids);
+        int count = _pool!.Pools[_audited++ % _pool.Pools.Count].ListSegments(ids);
         if (
             _council.Machine.Query(new Audit([.. ids.AsSpan(0, count).ToArray().Select(id => new SegmentId(id))]))
             is not DropsAnswer answer
@@ -261,10 +268,10 @@ internal sealed unsafe class SimulatedSilo : IDisposable
     }
 
     /// <summary>The answer takes its time, in which the silo stores more.</summary>
-    private void AuditExtents()
+    private void AuditExtents(int engine)
     {
         var stored = new StoredExtent[CouncilMachine.AuditMax];
-        int count = _pool!.ListExtents(stored);
+        int count = _pool!.Pools[engine].ListExtents(stored);
         Incarnation life = Life;
         var request = new AuditExtents([
             .. stored.AsSpan(0, count).ToArray().Select(it => new ExtentId(it.Segment, it.Extent)),
@@ -286,7 +293,9 @@ internal sealed unsafe class SimulatedSilo : IDisposable
                         (long)drop.Segment.Value,
                         drop.FirstPage
                     );
-                    _ = _server.RunAsync(pool => pool.DropOlder(drop.Segment, drop.FirstPage, drop.PageCount, newest));
+                    _ = _server
+                        .Engines[engine]
+                        .RunAsync(pool => pool.DropOlder(drop.Segment, drop.FirstPage, drop.PageCount, newest));
                     _busy = true;
                 }
             });

@@ -20,12 +20,9 @@ internal sealed unsafe class PageChecks(Truth truth, SimulatedCluster cluster, P
         {
             if (replica.State != ReplicaState.InSync || cluster.HolderOf(replica) is not { } silo)
                 continue;
-            PageStatus status = silo.Process!.Pool.Read(
-                at.Model.Id,
-                page.Number,
-                out byte* image,
-                out PageVersion version
-            );
+            PageStatus status = SimulatedEngines
+                .PoolOf(silo.Process!.Pool, at.Model.Id, page.Number)
+                .Read(at.Model.Id, page.Number, out byte* image, out PageVersion version);
             words.Clear();
             bool clean = image == null || PageModel.TryRead(new ReadOnlySpan<byte>(image, Layout.PageSize), words);
             if (status == PageStatus.Ok && clean && page.Was(words, notBefore))
@@ -66,7 +63,9 @@ internal sealed unsafe class PageChecks(Truth truth, SimulatedCluster cluster, P
             {
                 if (cluster.HolderOf(replica) is not { } silo)
                     continue;
-                silo.Process!.Pool.Read(handle.Segment, page, out byte* image, out PageVersion there);
+                SimulatedEngines
+                    .PoolOf(silo.Process!.Pool, handle.Segment, page)
+                    .Read(handle.Segment, page, out byte* image, out PageVersion there);
                 ledger.Meet(handle.Segment, page, there, PageLedger.StampOf(image), silo.Name);
                 if (replica.State == ReplicaState.InSync && there < acknowledged)
                     throw World.Wrong(
@@ -87,7 +86,9 @@ internal sealed unsafe class PageChecks(Truth truth, SimulatedCluster cluster, P
             {
                 SiloMachine silo = cluster.HolderOf(replica)
                     ?? throw World.Wrong($"no silo has the life {replica.Incarnation}");
-                silo.Process!.Pool.Read(handle.Segment, page, out byte* image, out PageVersion version);
+                SimulatedEngines
+                    .PoolOf(silo.Process!.Pool, handle.Segment, page)
+                    .Read(handle.Segment, page, out byte* image, out PageVersion version);
                 (PageVersion, ulong) here = (version, PageLedger.StampOf(image));
                 first ??= here;
                 if (first != here)

@@ -44,6 +44,7 @@ internal sealed class SiloProcess
         (_cluster, _machine) = (cluster, machine);
         _log = new TraceLogger(cluster.World, machine.Name);
         Life = new Incarnation((ulong)cluster.World.Random.NextInt64(1, long.MaxValue));
+        var engines = new SimulatedEngines(cluster.World.Seed);
         Pool = new PagePool(
             new PagePoolOptions
             {
@@ -51,6 +52,7 @@ internal sealed class SiloProcess
                 SegmentsMax = 64,
                 ExtentsMax = 128,
                 ReserveFrames = 256,
+                Engines = engines.Count,
                 Defect = cluster.Broken.Replica,
             }
         );
@@ -64,14 +66,20 @@ internal sealed class SiloProcess
         };
         if (Seat != null)
             _control.Seat(Seat);
-        IDriver driver = new AnswerWatch(World.Seals(new LastingDriver(machine.Pages), true), cluster.Truth, Life);
+        IDriver Wrap(IDriver socket)
+        {
+            IDriver watched = new AnswerWatch(World.Seals(socket, true), cluster.Truth, Life);
+            return cluster.Broken.Server?.Invoke(watched) ?? watched;
+        }
         _server = new PageServer(
             Life,
             Pool,
-            [cluster.Broken.Server?.Invoke(driver) ?? driver],
+            [Wrap(engines.Steer(new LastingDriver(machine.Pages)))],
             _control,
             new PageServerOptions
             {
+                Links = engines.Links,
+                DriversOf = engines.Others(Wrap),
                 PeerOf = PeerOf,
                 ShardLearned = () => _membership?.News(),
                 ViewIsBehind = () => _membership?.News(),

@@ -174,7 +174,7 @@ internal sealed unsafe class ReplicaChecks(SimulatedCouncil council, List<Simula
 
     private static PageVersion Read(SimulatedSilo silo, SegmentId segment, long page, out ulong word)
     {
-        silo.Pool.Read(segment, page, out byte* image, out PageVersion version);
+        SimulatedEngines.PoolOf(silo.Pool, segment, page).Read(segment, page, out byte* image, out PageVersion version);
         word = image == null ? 0 : *(ulong*)image;
         return version;
     }

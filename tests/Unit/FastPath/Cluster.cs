@@ -26,7 +26,8 @@ internal sealed unsafe class Cluster : IDisposable
         long capacity = 64 << 20,
         PageServerOptions? server = null,
         IControlSink? sink = null,
-        bool views = true
+        bool views = true,
+        int engines = 1
     )
     {
         Network = new SimulatedNetwork(seed, network);
@@ -41,8 +42,10 @@ internal sealed unsafe class Cluster : IDisposable
                     CapacityBytes = capacity,
                     SegmentsMax = 256,
                     ExtentsMax = 1024,
+                    Engines = engines,
                 }
             );
+            Pools.Add(pool);
             Servers.Add(new PageServer(new Incarnation(0x1000 + (ulong)i), pool, [driver], sink, server));
         }
         Client = new PageClient((client ?? new PageClientOptions()) with { ClockNs = () => Network.NowNs });
@@ -61,6 +64,8 @@ internal sealed unsafe class Cluster : IDisposable
 
     /// <summary>What the silos said of writes of many pages, as of the next view of the client.</summary>
     public int WritePages { get; set; } = 1;
+
+    public List<PagePool> Pools { get; } = [];
 
     public List<PageServer> Servers { get; } = [];
 

@@ -31,7 +31,7 @@ public sealed unsafe class ServerPartsTests
 
         var drops = new PendingDrops(pool);
         var done = new TaskCompletionSource();
-        drops.Add(done, nowNs: 0);
+        drops.Add(done.SetResult, nowNs: 0);
         drops.Complete();
         Assert.False(done.Task.IsCompleted);
         pool.DoChores();

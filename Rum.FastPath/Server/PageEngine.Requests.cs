@@ -5,19 +5,20 @@ using Rum.FastPath.Frames;
 namespace Rum.FastPath.Server;
 
 /// <content>Which part a frame is for.</content>
-public sealed unsafe partial class PageServer
+internal sealed unsafe partial class PageEngine
 {
-    private void Handle(ServerPort port, ref RxFrame frame)
+    // False: another engine has no room for it yet.
+    private bool Handle(ServerPort port, ref RxFrame frame)
     {
         FrameFault fault = port.Open(frame, out FrameHeader* header);
         if (
             fault == FrameFault.None
             && (header->Flags & (FrameFlags.Relay | FrameFlags.Relayed)) != 0
-            && _relay.PassesOn(port, frame, header, Incarnation.Value, _gate.View, _clock.NowNs, ref _counts.Value)
+            && _relay.PassesOn(port, frame, header, _incarnation.Value, _gate.View, _clock.NowNs, ref _counts.Value)
         )
         {
             PageFrames++;
-            return;
+            return true;
         }
         bool lesson =
             header->Type
@@ -31,17 +32,25 @@ public sealed unsafe partial class PageServer
         {
             _counts.Value.Faults[(int)fault]++;
             if (fault == FrameFault.Version && header->Type < FrameType.ReadAnswer)
-                port.AnswerVersion(frame.Peer, Incarnation);
-            return;
+                port.AnswerVersion(frame.Peer, _incarnation);
+            return true;
         }
-        if (lesson)
-        {
+        Handoff.Outcome outcome = _handoff?.Route(port, frame, header) ?? Handoff.Outcome.Here;
+        if (outcome == Handoff.Outcome.Here)
+            Dispatch(port, ref frame, header);
+        else
             PageFrames++;
-            _learner.Handle(port, ref frame, header, _clock.NowNs);
-            return;
-        }
+        return outcome != Handoff.Outcome.Later;
+    }
+
+    private void Dispatch(ServerPort port, ref RxFrame frame, FrameHeader* header)
+    {
         switch (header->Type)
         {
+            case >= FrameType.Answer:
+                PageFrames++;
+                _learner.Handle(port, ref frame, header, _clock.NowNs);
+                break;
             case FrameType.Hello when (header->Flags & FrameFlags.Probe) != 0:
                 _probes.Handle(port, frame.Peer, header);
                 break;

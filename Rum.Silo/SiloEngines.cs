@@ -1,0 +1,97 @@
+using Microsoft.Extensions.Logging;
+using Rum.FastPath.Drivers;
+using Rum.FastPath.Drivers.Dpdk;
+using Rum.FastPath.Drivers.Engines;
+using Rum.FastPath.Drivers.Udp;
+using Rum.FastPath.Keys;
+using Rum.Silo.Configuration;
+
+namespace Rum.Silo;
+
+/// <summary>How many engines a silo has, and their drivers of its ports.</summary>
+internal sealed partial class SiloEngines
+{
+    private const int CpusForEach = 4,
+        DefaultMax = 8;
+
+    private readonly ILogger _log;
+    private readonly Action<int> _wake;
+
+    // For each port that is steered, every engine's driver.
+    private readonly List<IDriver[]> _ports = [];
+
+    public SiloEngines(SiloSettings settings, Action<int> wake, ILogger log)
+    {
+        (_wake, _log) = (wake, log);
+        Count = settings.Threads > 0 ? settings.Threads : DefaultFor(settings, Environment.ProcessorCount);
+        Links = Count > 1 ? new EngineLinks(Count) : null;
+        if (Count > Environment.ProcessorCount)
+            LogTooMany(Count, Environment.ProcessorCount);
+    }
+
+    public int Count { get; }
+
+    /// <summary>The queues between them, which the page server takes over.</summary>
+    public EngineLinks? Links { get; }
+
+    /// <summary>The drivers of all but the first.</summary>
+    public IEnumerable<IDriver> OtherDrivers => _ports.SelectMany(static drivers => drivers[1..]);
+
+    /// <summary>
+    /// Most CPUs stay free for the kernel's network stack and the control plane. Pinned CPUs and a NIC's queues
+    /// are the operator's to give.
+    /// </summary>
+    public static int DefaultFor(SiloSettings settings, int cpus) =>
+        settings.Dpdk is not null || settings.Memory == 0 || settings.Cpu >= 0
+            ? 1
+            : Math.Clamp(cpus / CpusForEach, 1, DefaultMax);
+
+    /// <summary>Opens the others' sockets beside the first engine's, and returns that as its driver.</summary>
+    public IDriver Listen(UdpDriver first)
+    {
+        UdpDriver[] others = Count > 1 ? first.Share(Count) : [];
+        if (Count > 1 && others.Length == 0)
+            LogNotSteered();
+        return Listen(first, others);
+    }
+
+    /// <summary>The same with a send queue each. A port in memory has only those that its peer uses.</summary>
+    public IDriver Listen(IDriver port) =>
+        Listen(port, Count > 1 && port is DpdkDriver { Port.InMemory: false } nic ? nic.Share(Count) : []);
+
+    public IReadOnlyList<IDriver> DriversOf(int engine) => [.. _ports.Select(drivers => drivers[engine])];
+
+    /// <summary>Closes everything, when the silo does not start.</summary>
+    public void Abandon()
+    {
+        foreach (IDriver driver in OtherDrivers)
+            driver.Dispose();
+        Links?.Dispose();
+    }
+
+    private IDriver Listen(IDriver first, IDriver[] others)
+    {
+        if (others.Length == 0)
+            return ProcessKeys.Listen(first, () => _wake(0));
+        _ports.Add([
+            .. Links!
+                .Steer([first, .. others])
+                .Select((driver, engine) => ProcessKeys.Listen(driver, () => _wake(engine))),
+        ]);
+        return _ports[^1][0];
+    }
+
+    [LoggerMessage(
+        960,
+        LogLevel.Warning,
+        "{Threads} page threads share {Cpus} CPUs, which makes them slower than fewer would be. Lower --threads"
+    )]
+    private partial void LogTooMany(int threads, int cpus);
+
+    [LoggerMessage(
+        961,
+        LogLevel.Warning,
+        "this kernel cannot steer datagrams (SO_ATTACH_REUSEPORT_CBPF), so one thread receives for all. Use --threads 1"
+    )]
+    private partial void LogNotSteered();
+}

@@ -1,0 +1,67 @@
+using System.Net;
+using Rum.Bench;
+using Rum.FastPath.Drivers;
+using Rum.FastPath.Drivers.Engines;
+using Rum.FastPath.Drivers.Udp;
+using Rum.FastPath.Frames;
+using Rum.FastPath.Linux;
+using Rum.Transport.Tests.Keys;
+
+namespace Rum.Transport.Tests.Udp;
+
+/// <summary>Several engines at one UDP port.</summary>
+public sealed unsafe class SteeringTests
+{
+    [Theory]
+    [InlineData(2), InlineData(4), InlineData(16)]
+    public void A_client_learns_to_reach_each_engine_without_a_hop_under_a_key_of_its_own(int engines)
+    {
+        using var rig = new EngineRig(engines, TestKeys.Root);
+        for (int shard = 0; shard < EngineRig.Shards; shard++)
+            rig.Write(shard, 0, (byte)(shard + 1));
+        Assert.True(rig.ReadAll(0));
+        // Retransmissions of the first writes have been handled by now: each engine has replied to a later request.
+        long handedOver = rig.Server.Counters.RequestsHandedOver;
+        Assert.NotEqual(0, handedOver);
+        for (int shard = 0; shard < EngineRig.Shards; shard++)
+            rig.Write(shard, EngineRig.Run, (byte)(shard + 1));
+        Assert.True(rig.ReadAll(EngineRig.Run));
+        Assert.Equal(handedOver, rig.Server.Counters.RequestsHandedOver);
+        Assert.Equal(engines, rig.ClientDriver.Seals.Handshakes);
+        Assert.All(rig.Server.Engines, one =>
+            Assert.Equal(2 * EngineRig.Run * EngineRig.Shards / engines, one.Counters.PagesWritten)
+        );
+    }
+
+    [Fact]
+    public void The_kernel_steers_by_the_same_rule_as_the_engines()
+    {
+        using var first = UdpDriver.Bind(new IPEndPoint(IPAddress.Loopback, 0));
+        UdpDriver[] sockets = [first, .. first.Share(3)];
+        using var client = UdpDriver.Toward([first.LocalEndPoint]);
+        using var link = new FrameLink(client);
+        var frames = new RxFrame[1];
+        foreach (
+            var (type, named, owner) in ((FrameType, int, int)[])
+                [
+                    (FrameType.Read, 0, 0),
+                    (FrameType.Read, 1, 1),
+                    (FrameType.Keys, 2, 2),
+                    (FrameType.Read, 3, 0),
+                    (FrameType.ReadAnswer, 2, 0),
+                ]
+        )
+        {
+            link.Begin(type);
+            link.Add(UdpPeer.From(first.LocalEndPoint) with { Engine = named }, null);
+            Assert.True(link.Flush());
+            Polling.WaitReadable([sockets[owner].WaitDescriptor], 60_000_000_000, out _);
+            Assert.Equal(1, sockets[owner].Receive(frames));
+            Assert.Equal(owner, SteeredDriver.EngineOf((FrameHeader*)frames[0].Header, sockets.Length));
+            sockets[owner].Release();
+        }
+        // A second silo does not join them.
+        Assert.Throws<ErrnoException>(() => UdpDriver.Bind(first.LocalEndPoint));
+        Array.ForEach(sockets, static socket => socket.Dispose());
+    }
+}

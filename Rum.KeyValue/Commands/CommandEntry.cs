@@ -50,7 +50,9 @@ internal sealed record CommandEntry(
     /// </summary>
     public Action<CommandFrame, Changes>? Before { get; init; }
 
-    /// <summary>With it, too, the engine gets the command within MULTI: it turns that reply into the client's.</summary>
+    /// <summary>
+    /// With it, too, the engine gets the command within MULTI: it turns that reply into the client's.
+    /// </summary>
     public Action<Reply, ReplyWriter>? After { get; init; }
 
     /// <inheritdoc cref="BlockingCommands.FedKeyOf"/>
@@ -104,7 +106,9 @@ internal sealed record CommandEntry(
     /// <summary>Whether its arguments are valid, and in a form that the engine takes.</summary>
     public bool IsUsual(CommandFrame command) => Signature?.IsUsual(command) != false;
 
-    /// <summary>The error for a wrong number of strings or an unknown subcommand, which abort a transaction; or null.</summary>
+    /// <summary>
+    /// The error for a wrong number of strings or an unknown subcommand, which abort a transaction; or null.
+    /// </summary>
     public string? FaultOf(CommandFrame command)
     {
         const int NameBytesMax = 128;

@@ -16,11 +16,16 @@ internal static class Subcommands
     private static readonly Dictionary<string, string> s_all = new()
     {
         ["acl"] =
-            "cat -2 3, deluser -3, !dryrun -4, genpass -2 3, getuser 3, list 2, load 2, !log -2, save 2, setuser -3, users 2, whoami 2",
+            "cat -2 3, deluser -3, !dryrun -4, genpass -2 3, getuser 3, list 2, load 2, !log -2, save 2, "
+            + "setuser -3, users 2, whoami 2",
         ["client"] =
-            "caching 3, getname 2, getredir 2, id 2, info 2, kill -3, list -2, no-evict 3, no-touch 3, pause -3, reply 3, setname 3, tracking -3, trackinginfo 2, unblock -3 4, unpause 2",
+            "caching 3, getname 2, getredir 2, id 2, info 2, kill -3, list -2, no-evict 3, no-touch 3, "
+            + "pause -3, reply 3, setname 3, tracking -3, trackinginfo 2, unblock -3 4, unpause 2",
         ["cluster"] =
-            "addslots -3, addslotsrange -4, bumpepoch 2, !count-failure-reports 3, countkeysinslot 3, delslots -3, delslotsrange -4, failover -2, !flushslots 2, forget 3, getkeysinslot 4, info 2, keyslot 3, !links 2, meet -4, myid 2, nodes 2, replicas 3, replicate 3, reset -2, !saveconfig 2, set-config-epoch 3, setslot -4, shards 2, !slaves 3, slots 2",
+            "addslots -3, addslotsrange -4, bumpepoch 2, !count-failure-reports 3, countkeysinslot 3, "
+            + "delslots -3, delslotsrange -4, failover -2, !flushslots 2, forget 3, getkeysinslot 4, info 2, "
+            + "keyslot 3, !links 2, meet -4, myid 2, nodes 2, replicas 3, replicate 3, reset -2, "
+            + "!saveconfig 2, set-config-epoch 3, setslot -4, shards 2, !slaves 3, slots 2",
         ["command"] = "count 2, docs -2, getkeys -4, getkeysandflags -4, info -2, list -2",
         ["config"] = "get -3, resetstat 2, rewrite 2, set -4",
         ["latency"] = "!doctor 2, !graph 3, !histogram -2, history 3, latest 2, reset -2",
@@ -111,7 +116,8 @@ internal static class Subcommands
 
     private static void RefuseCount(ClientSession session, CommandFrame command, ReplyWriter reply) =>
         reply.Error(
-            $"ERR unknown subcommand or wrong number of arguments for '{command[1].Shown()}'. Try {command[0].Shown().ToUpperInvariant()} HELP."
+            $"ERR unknown subcommand or wrong number of arguments for '{command[1].Shown()}'. "
+                + $"Try {command[0].Shown().ToUpperInvariant()} HELP."
         );
 
     private static void Refuse(ClientSession session, CommandFrame command, ReplyWriter reply) =>

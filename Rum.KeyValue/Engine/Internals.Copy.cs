@@ -18,7 +18,9 @@ internal static partial class Internals
     /// <summary>Makes what locks keys for ordinary sessions.</summary>
     public static object NewLocker() => Activator.CreateInstance(Copy.Locker)!;
 
-    /// <summary>What copies a record under a <see cref="CopyLocker{TFunctions, TAllocator}"/>, and what waits.</summary>
+    /// <summary>
+    /// What copies a record under a <see cref="CopyLocker{TFunctions, TAllocator}"/>, and what waits.
+    /// </summary>
     public static (Func<ITsavoriteScanIterator, Status> Copy, Action Complete) CopyingOf(
         GarnetDatabase database,
         EngineScanSession session

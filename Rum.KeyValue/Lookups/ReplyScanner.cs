@@ -1,7 +1,9 @@
 namespace Rum.KeyValue.Lookups;
 
 /// <summary>What one reply holds, at any depth.</summary>
-/// <param name="Values">Its non-empty strings and floating-point numbers, plus the sum of its positive integers.</param>
+/// <param name="Values">
+/// Its non-empty strings and floating-point numbers, plus the sum of its positive integers.
+/// </param>
 /// <param name="EmptyStrings">Its strings of length 0.</param>
 /// <param name="IsError">Whether it is an error.</param>
 internal record struct ReplySummary(long Values, int EmptyStrings, bool IsError);

@@ -1,3 +1,4 @@
+using Garnet.server;
 using Rum.KeyValue.Commands;
 using Rum.KeyValue.Engine;
 using Rum.KeyValue.Protocol;
@@ -6,9 +7,13 @@ using Rum.KeyValue.Syntax;
 
 namespace Rum.KeyValue.Sessions;
 
-/// <summary>Commands with wrong or unusual arguments, and replies that need a second look.</summary>
+/// <summary>Reads and checks commands before they run: lines of text, rights and arguments.</summary>
 internal sealed unsafe partial class ClientSession
 {
+    private const int LineMax = 1 << 16;
+
+    private readonly CommandWriter _line = new();
+
     /// <summary>Whether this client may run a command; if not, the reply says why.</summary>
     public bool IsAllowed(CommandFrame command, ReplyWriter reply)
     {
@@ -87,5 +92,56 @@ internal sealed unsafe partial class ClientSession
             CommandWriter look = Counters.AddLook(loan.Engine.Question(4), new(command.Bytes, command.Count));
             Counters.Answer(Reply.Take(ref answers), loan.Engine.Ask(look), reply);
         }
+    }
+
+    /// <summary>
+    /// Whether the user has a right of the engine, or a rule with the name of a command that the engine lacks; if not,
+    /// the reply says so. Subcommands need this form: the engine refuses an unknown one before it checks any right.
+    /// </summary>
+    public bool MayRun(RespCommand right, string name, ReplyWriter reply)
+    {
+        if (
+            SessionState.MayRun(Engine.Engine, right)
+            || SessionState.UserOf(Engine.Engine).User.CustomCommandsAllowed.Contains(name)
+        )
+            return true;
+        reply.Error($"NOPERM this user has no permissions to run the '{name}' command");
+        return false;
+    }
+
+    // Checked before every command, so that none depends on its own check.
+    private static string? RefusalWithoutUser(CommandEntry entry) =>
+        entry.Name is "auth" or "hello" or "quit" or "reset" ? null : "NOAUTH Authentication required.";
+
+    // False: the line isn't whole yet.
+    private bool RunLine(ReadOnlySpan<byte> bytes, out int length)
+    {
+        length = bytes.IndexOf((byte)'\n') + 1;
+        if (length == 0)
+        {
+            if (bytes.Length <= LineMax)
+                return false;
+            Refuse("too big inline request");
+            return true;
+        }
+        ReadOnlySpan<byte> line = bytes[..(length - 1)];
+        if (line.EndsWith("\r"u8))
+            line = line[..^1];
+        if (!InlineText.TrySplit(line, out List<byte[]> words))
+        {
+            Refuse("unbalanced quotes in request");
+            return true;
+        }
+        if (words.Count == 0)
+            return true;
+        _line.Clear();
+        _line.Begin(words.Count);
+        foreach (byte[] word in words)
+            _line.Add(word);
+        CommandEntry? entry = Server.Table.Find(words[0]);
+        if (entry is not null)
+            _batch.Count(entry);
+        Run(entry, new CommandFrame(_line.Written, words.Count));
+        return true;
     }
 }

@@ -41,8 +41,8 @@ internal sealed unsafe partial class ClientSession
         && Server.Waiters.Count > 0
         && (entry.FedKey < 0 || Server.Waiters.Await(command[entry.FedKey]));
 
-    // After a command was carried out.
-    private void Signal(CommandEntry entry, CommandFrame command)
+    /// <summary>Notes the keys that a command may have given elements, after it was carried out.</summary>
+    public void Signal(CommandEntry entry, CommandFrame command)
     {
         if (!IsAwaited(entry, command))
             return;

@@ -58,6 +58,6 @@ internal sealed partial class ClientSession
             return;
         }
         (_transaction, _watchExpiresMs) = (null, long.MaxValue);
-        Execute(transaction, reply);
+        new TransactionRunner(this, _lookups).Execute(transaction, reply);
     }
 }

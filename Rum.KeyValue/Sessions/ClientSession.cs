@@ -248,7 +248,7 @@ internal sealed unsafe partial class ClientSession : IMessageConsumer
             _ => null,
         };
 
-    private bool NeedsOwn(CommandEntry entry, CommandFrame command) =>
+    public bool NeedsOwn(CommandEntry entry, CommandFrame command) =>
         entry.NeedsOwn(command, Server.Engine.HasColdKeys(Database), IsResp3);
 
     // Whether a cluster's server has a command's keys; if not, the reply says which one has.

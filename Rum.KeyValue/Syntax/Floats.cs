@@ -48,7 +48,9 @@ internal static unsafe partial class Floats
         }
     }
 
-    /// <summary>Reads a long double. One beyond a double's range becomes the nearest that is finite and not 0.</summary>
+    /// <summary>
+    /// Reads a long double. One beyond a double's range becomes the nearest that is finite and not 0.
+    /// </summary>
     public static bool TryReadLong(ReadOnlySpan<byte> text, out double number)
     {
         number = 0;

@@ -7,7 +7,9 @@ internal sealed class Review
 {
     private readonly Func<byte[], string>? _typeOf;
 
-    /// <summary>Reads a command. <paramref name="typeOf"/> answers as TYPE does; null: the keys are not known yet.</summary>
+    /// <summary>
+    /// Reads a command. <paramref name="typeOf"/> answers as TYPE does; null: the keys are not known yet.
+    /// </summary>
     public Review(Signature signature, CommandFrame command, Func<byte[], string>? typeOf)
     {
         (_typeOf, Words) = (typeOf, command.ToArrays());

@@ -4,7 +4,9 @@ namespace Rum.KeyValue.Syntax;
 
 /// <summary>The arguments that some commands take. Commands that never reach the engine check their own.</summary>
 /// <param name="Names">The commands, separated by spaces.</param>
-/// <param name="From">The position of the first string that needs a check. A command that ends before it has none.</param>
+/// <param name="From">
+/// The position of the first string that needs a check. A command that ends before it has none.
+/// </param>
 /// <param name="Grammar">Reads the strings from there on.</param>
 internal sealed record Signature(string Names, int From, Grammar Grammar)
 {

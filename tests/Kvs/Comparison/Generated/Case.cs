@@ -33,7 +33,9 @@ internal sealed record Case(CommandDoc[] Docs, string[][] Commands, Setting Sett
             .Distinct(),
     ];
 
-    /// <summary>The command that makes a key, or null. The empty name is missing, a string, or of the commands' type.</summary>
+    /// <summary>
+    /// The command that makes a key, or null. The empty name is missing, a string, or of the commands' type.
+    /// </summary>
     public string[]? MakerOf(string key)
     {
         string model = (key, Expiring % 3, Docs[0].Group) switch
@@ -56,6 +58,8 @@ internal sealed record Case(CommandDoc[] Docs, string[][] Commands, Setting Sett
         };
 
     public override string ToString() =>
-        $"{string.Join("; ", Commands.Select(static words => string.Join(' ', words.Select(static word => word == "" ? "\"\"" : word))))}"
-        + $" ({Setting}, RESP{Protocol}, expiring {Expiring & ((1 << Keys.Length) - 1):b})";
+        string.Join(
+            "; ",
+            Commands.Select(static words => string.Join(' ', words.Select(static word => word == "" ? "\"\"" : word)))
+        ) + $" ({Setting}, RESP{Protocol}, expiring {Expiring & ((1 << Keys.Length) - 1):b})";
 }

@@ -55,10 +55,13 @@ internal sealed class GeneratedComparison(int redisPort, int ourPort, int seed, 
     public List<string> Faults { get; } = [];
 
     public string Summary =>
-        $"Seed {seed}: {_cases} cases of {_commands} commands; {_refusals.Values.Sum()} differ by a listed refusal, {_shortScores} by the digits of scores, {Faults.Count} otherwise. "
+        $"Seed {seed}: {_cases} cases of {_commands} commands; {_refusals.Values.Sum()} differ by a listed refusal, "
+        + $"{_shortScores} by the digits of scores, {Faults.Count} otherwise. "
         + $"Refusals: {string.Join(", ", _refusals.Select(static one => $"{one.Key} {one.Value}"))}";
 
-    /// <summary>Runs about so many cases for each argument of each command, and at least one with each option.</summary>
+    /// <summary>
+    /// Runs about so many cases for each argument of each command, and at least one with each option.
+    /// </summary>
     public void Run(int casesPerArgument, Predicate<CommandDoc> which, params Setting[] settings)
     {
         CommandDoc[] all = CommandDoc.Read(redisPort);

@@ -2,12 +2,13 @@ using Garnet.server;
 using Rum.KeyValue.Channels;
 using Rum.KeyValue.Commands;
 using Rum.KeyValue.Engine;
+using Rum.KeyValue.Lookups;
 using Rum.KeyValue.Protocol;
 
 namespace Rum.KeyValue.Sessions;
 
 /// <summary>Turns the queued commands into transactions of the engine: one, wherever that is possible.</summary>
-internal sealed partial class ClientSession
+internal sealed class TransactionRunner(ClientSession session, LookupCounter lookups)
 {
     // What plans write with, in the client's session and so with its rights.
     private static readonly RespCommand[] s_planned =
@@ -20,7 +21,7 @@ internal sealed partial class ClientSession
         RespCommand.HPEXPIREAT,
     ];
 
-    private void Execute(Transaction transaction, ReplyWriter reply)
+    public void Execute(Transaction transaction, ReplyWriter reply)
     {
         if (IsWhole(transaction))
         {
@@ -30,7 +31,7 @@ internal sealed partial class ClientSession
 
         // The engine can't have commands of this server within its transaction, so it gets what stands between them.
         // Nobody sees those parts alone, but a crash may leave them.
-        using (Server.Gate.EnterAlone())
+        using (session.Server.Gate.EnterAlone())
             RunParts(transaction, reply);
     }
 
@@ -55,9 +56,9 @@ internal sealed partial class ClientSession
     {
         CommandEntry entry = transaction.Entry(at);
         CommandFrame command = transaction.Command(at);
-        return RefusalOf(entry, command) is not null || transaction.Review(at) is { IsOpen: true } ? Role.Own
+        return session.RefusalOf(entry, command) is not null || transaction.Review(at) is { IsOpen: true } ? Role.Own
             : transaction.Review(at) is not null ? Role.Wrong
-            : entry is not { Before: null, After: null } || !NeedsOwn(entry, command) ? Role.Engine
+            : entry is not { Before: null, After: null } || !session.NeedsOwn(entry, command) ? Role.Engine
             : entry.Planner is not null ? Role.Planned
             : Role.Own;
     }
@@ -66,7 +67,7 @@ internal sealed partial class ClientSession
     {
         if (planner.Suits is not { } suits || earlier.Affect(planner, command, planner.Harmless))
             return false;
-        using Loan loan = Borrow();
+        using Loan loan = session.Borrow();
         return suits(loan.Engine, command);
     }
 
@@ -77,7 +78,7 @@ internal sealed partial class ClientSession
             next = from + Gather(transaction, from);
             Relay.BeginCounting();
             // The first part is needed even if it is empty: it fails when a watched key has changed.
-            Reply result = from == 0 || next > from ? transaction.Changes.Execute(Engine) : default;
+            Reply result = from == 0 || next > from ? transaction.Changes.Execute(session.Engine) : default;
             if (from == 0 && (result.IsNull || result.IsError))
             {
                 if (result.IsNull)
@@ -91,15 +92,15 @@ internal sealed partial class ClientSession
             if (next > from)
                 AddResults(transaction, from, result, reply);
             else if (from < transaction.Count)
-                RunOwn(transaction.Entry(from), transaction.Command(next++), reply);
+                session.RunOwn(transaction.Entry(from), transaction.Command(next++), reply);
         }
     }
 
     // Takes the commands from a position on that can be in one transaction of the engine. Returns how many they are.
     private int Gather(Transaction transaction, int from)
     {
-        transaction.BeginPart(IsResp3);
-        EarlierWrites? earlier = transaction.HasPlanner && Server.Gate.IsAlone ? new() : null;
+        transaction.BeginPart(session.IsResp3);
+        EarlierWrites? earlier = transaction.HasPlanner && session.Server.Gate.IsAlone ? new() : null;
         for (int at = from; at < transaction.Count; at++)
         {
             CommandEntry entry = transaction.Entry(at);
@@ -131,11 +132,11 @@ internal sealed partial class ClientSession
 
     private bool TryPlan(Planner planner, CommandFrame command, Transaction transaction)
     {
-        using Loan loan = Borrow();
+        using Loan loan = session.Borrow();
         var refusal = new ReplyWriter();
         if (
-            !Array.TrueForAll(s_planned, right => SessionState.MayRun(Engine.Engine, right))
-            || !IsAllowed(command, refusal)
+            !Array.TrueForAll(s_planned, right => SessionState.MayRun(session.Engine.Engine, right))
+            || !session.IsAllowed(command, refusal)
             || !loan.HasKeys(planner.Keys(command.ToArrays()), refusal)
         )
             return false;
@@ -164,17 +165,17 @@ internal sealed partial class ClientSession
                 reply.Raw(own);
             else if (entry.Counts)
                 Counters.Answer(first, last, reply);
-            else if (entry.After is { } after && NeedsOwn(entry, command))
+            else if (entry.After is { } after && session.NeedsOwn(entry, command))
                 after(first, reply);
             else
                 reply.Raw(first.Bytes);
-            Signal(entry, command);
+            session.Signal(entry, command);
             if (entry.Lookup is { } lookup)
-                _lookups.Count(lookup, command, reply.Written[before..], Database);
-            if (entry.Event is not { } happened || !Server.Events.IsOn)
+                lookups.Count(lookup, command, reply.Written[before..], session.Database);
+            if (entry.Event is not { } happened || !session.Server.Events.IsOn)
                 continue;
             ReadOnlySpan<byte> said = reply.Written[before..];
-            Server.Events.Publish(happened, Database, command, Reply.Take(ref said));
+            session.Server.Events.Publish(happened, session.Database, command, Reply.Take(ref said));
         }
     }
 

@@ -29,7 +29,7 @@ internal sealed unsafe class AgentProgram(SharedMemoryConnection connection, int
     public void Sent(FrameHeader* request, int bytesMin, long nowNs)
     {
         if (request->Type == FrameType.Read)
-            _reads.Add(Math.Max(1L, request->Count) * Layout.PageSize, nowNs);
+            _reads.Add(Math.Max(1L, ((ReadRequest*)request)->PageCount) * Layout.PageSize, nowNs);
         else
             _others.Add(request->Length == 0 ? Layout.PageSize : Math.Max(request->Length, bytesMin), nowNs);
     }
@@ -39,7 +39,10 @@ internal sealed unsafe class AgentProgram(SharedMemoryConnection connection, int
         if (reply->Type == FrameType.ReadAnswer)
             _reads.Remove(reply->Length == 0 ? Layout.PageSize : reply->Length, nowNs);
         else
-            _others.Remove((reply->Type == FrameType.WriteAnswer ? reply->Count : 1) * Layout.PageSize, nowNs);
+            _others.Remove(
+                (reply->Type == FrameType.WriteAnswer ? ((WriteReply*)reply)->PageCount : 1) * Layout.PageSize,
+                nowNs
+            );
     }
 
     public void ExpectNotice(uint about) => _notices[CellOf(about)] = about;

@@ -31,7 +31,11 @@ internal sealed unsafe class AgentReplies(AgentPrograms programs, IDriver port)
             return false;
         }
         bool encrypted = (header->Flags & FrameFlags.Encrypted) != 0;
-        int tag = AgentTag.In(encrypted ? header->Crc : header->Slot);
+        int tag = AgentTag.In(
+            encrypted ? ((EncryptedFrame*)header)->KeyId
+            : header->Type == FrameType.KeysAnswer ? ((KeysFrame*)header)->KeyId
+            : ((AnyReply*)header)->RequestSlot
+        );
         if (tag < 0 || (!encrypted && (header->Type & FrameType.Answer) == 0))
             return false;
         if (programs.WithTag(tag) is { } program && (encrypted || TryRestore(frame)))
@@ -68,17 +72,19 @@ internal sealed unsafe class AgentReplies(AgentPrograms programs, IDriver port)
         // The slot of a handshake's response is the key id that the program chose.
         if (header->Type == FrameType.KeysAnswer)
             return true;
-        if (_checksummed && header->Crc != FrameCodec.Checksum(frame.Header, frame.Payload, frame.PayloadLength))
+        var plain = (PlainFrame*)header;
+        if (_checksummed && plain->Checksum != FrameCodec.Checksum(frame.Header, frame.Payload, frame.PayloadLength))
             return false;
-        (header->Slot, header->Crc) = (AgentTag.TakeFrom(header->Slot), 0);
+        var reply = (AnyReply*)header;
+        (reply->RequestSlot, plain->Checksum) = (AgentTag.TakeFrom(reply->RequestSlot), 0);
         return true;
     }
 
     // It repeats the key id of a frame, or the start of an initiation.
     private void DeliverNotice(in RxFrame frame)
     {
-        var header = (FrameHeader*)frame.Header;
-        uint about = header->Token != 0 ? (uint)header->Token : header->Slot;
+        var notice = (KeysFrame*)frame.Header;
+        uint about = notice->RefusedEcho != 0 ? (uint)notice->RefusedEcho : notice->KeyId;
         foreach (SharedMemoryConnection connection in programs.Connections.Active)
         {
             if (programs.Of(connection) is var program && program.ExpectsNotice(about))

@@ -150,11 +150,12 @@ internal sealed unsafe class AgentRequests(AgentPrograms programs, AgentPort por
         }
         else if ((header->Flags & FrameFlags.Encrypted) != 0)
         {
-            program.ExpectNotice(header->Crc);
+            program.ExpectNotice(((EncryptedFrame*)header)->KeyId);
         }
         else
         {
-            header->Slot = AgentTag.PutInto(header->Slot, program.Tag);
+            var request = (AnyRequest*)header;
+            request->RequestSlot = AgentTag.PutInto(request->RequestSlot, program.Tag);
             FrameCodec.Seal(header, frame.Payload, _traits.Checksummed);
         }
     }

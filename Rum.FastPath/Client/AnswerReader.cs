@@ -26,10 +26,10 @@ internal sealed unsafe class AnswerReader(
     /// <inheritdoc/>
     public byte* Claim(FrameHeader* header)
     {
-        if (header->Type != FrameType.ReadAnswer || !IsWaitedFor(header))
+        if (header->Type != FrameType.ReadAnswer || !IsWaitedFor((AnyReply*)header))
             return null;
-        RequestSlot* slot = slots[(int)header->Slot];
-        ulong place = header->Page - slot->Page,
+        RequestSlot* slot = slots[(int)((AnyReply*)header)->RequestSlot];
+        ulong place = ((ReadReply*)header)->Page - slot->Page,
             bit = 1UL << (int)place;
         if (slot->Into == null || place >= slot->Count || (slot->Pending & ~slot->Claimed & bit) == 0)
             return null;
@@ -87,12 +87,13 @@ internal sealed unsafe class AnswerReader(
     )
     {
         completion = default;
+        var reply = (AnyReply*)header;
         bool relayed = (header->Flags & FrameFlags.Relayed) != 0;
         if (relays.Count > 0 && !relayed)
             relays.HeardDirectly(port, header->Incarnation);
-        if (!IsWaitedFor(header))
+        if (!IsWaitedFor(reply))
             return IsLate();
-        int index = (int)header->Slot;
+        int index = (int)reply->RequestSlot;
         RequestSlot* slot = slots[index];
         bool asks = slot->Kind is RequestKind.Fence or RequestKind.List;
         ClientPeer peer = routes.Peers[slot->Peer];
@@ -100,15 +101,15 @@ internal sealed unsafe class AnswerReader(
         {
             // An answer of another incarnation: only that it refuses us is of interest.
             ClientPeer way = relayed && peer.Relay != null ? peer.Relay : peer;
-            if (way.Port != port || frame.Peer != way.Address || header->Status != (ushort)PageStatus.StaleIncarnation)
+            if (way.Port != port || frame.Peer != way.Address || reply->Status != PageStatus.StaleIncarnation)
                 return IsLate();
             if (asks)
-                HandleQuestion(index, frame, header);
+                HandleQuestion(index, frame, reply);
             else
                 router.Reroute(index);
             return false;
         }
-        var status = (PageStatus)header->Status;
+        PageStatus status = reply->Status;
         bool good = status is PageStatus.Ok or PageStatus.Zero;
         // Refusals may come of another generation: they are what says so.
         if (good && header->Generation != routes.Map!.FrameGeneration)
@@ -121,43 +122,44 @@ internal sealed unsafe class AnswerReader(
         peer.Answered(measures ? nowNs - slot->FirstSentNs : -1);
         peer.HeardNs = nowNs;
         peer.AvoidUntilNs = 0;
-        if (header->Credits > 0)
-            peer.Credits = header->Credits;
+        if (reply->Credits > 0)
+            peer.Credits = reply->Credits;
         if (asks)
         {
-            HandleQuestion(index, frame, header);
+            HandleQuestion(index, frame, reply);
             return false;
         }
-        if (!relayed && header->Engines != 0)
-            peer.Steer(header->Engines);
+        var pages = (PageReply*)header;
+        if (!relayed && pages->EngineCount != 0)
+            peer.Steer((int)Math.Min(pages->EngineCount, int.MaxValue));
         if (!good)
         {
             if (status == PageStatus.Incomplete)
-                sender.SendMissing(index, header->Sequence);
+                sender.SendMissing(index, ((IncompleteReply*)header)->MissingFragments);
             else
                 router.Refused(index, status);
             return false;
         }
         if (header->Epoch != slot->Epoch)
             return IsLate();
-        sender.Answered(peer, index, header->Page - slot->Page, nowNs);
+        sender.Answered(peer, index, pages->FirstPage - slot->Page, nowNs);
         return slot->Kind == RequestKind.Read
-            ? HandlePage(index, ref frame, header, nowNs, out completion)
-            : HandleAcknowledgement(index, header, out completion);
+            ? HandlePage(index, ref frame, (ReadReply*)header, nowNs, out completion)
+            : HandleAcknowledgement(index, (WriteReply*)header, out completion);
     }
 
     /// <summary>Whether the slot that an answer names is in use for the very request that it answers.</summary>
-    private bool IsWaitedFor(FrameHeader* header)
+    private bool IsWaitedFor(AnyReply* reply)
     {
-        if (header->Slot >= slots.Count)
+        if (reply->RequestSlot >= slots.Count)
             return false;
-        RequestSlot* slot = slots[(int)header->Slot];
+        RequestSlot* slot = slots[(int)reply->RequestSlot];
         // Sent and queued both: an answer to the first sending may come while the slot waits to be sent once more.
-        return slot->Counter == header->Counter
+        return slot->Counter == reply->RequestCounter
             && slot->State is RequestState.Sent or RequestState.Queued
-            && header->Session == frames.Session
-            && slot->Segment == header->Segment
-            && (byte)header->Type == ((byte)RequestFrames.TypeOf(slot->Kind) | 0x80);
+            && reply->Header.Session == frames.Session
+            && slot->Segment == reply->Segment
+            && (byte)reply->Header.Type == ((byte)RequestFrames.TypeOf(slot->Kind) | 0x80);
     }
 
     /// <summary>Nobody waits for it any more. Always false: no page ended.</summary>
@@ -167,55 +169,49 @@ internal sealed unsafe class AnswerReader(
         return false;
     }
 
-    private void HandleQuestion(int index, in RxFrame frame, FrameHeader* header)
+    private void HandleQuestion(int index, in RxFrame frame, AnyReply* reply)
     {
         if (slots[index]->TakesOver)
-            takeOvers.Answered(index, frame, header);
+            takeOvers.Answered(index, frame, reply);
         else
-            router.FenceAnswered(index, (PageStatus)header->Status);
+            router.FenceAnswered(index, reply->Status);
     }
 
-    private bool HandlePage(
-        int index,
-        ref RxFrame frame,
-        FrameHeader* header,
-        long nowNs,
-        out PageCompletion completion
-    )
+    private bool HandlePage(int index, ref RxFrame frame, ReadReply* reply, long nowNs, out PageCompletion completion)
     {
         RequestSlot* slot = slots[index];
         completion = default;
-        ulong place = header->Page - slot->Page;
+        ulong place = reply->Page - slot->Page;
         if (place >= slot->Count || (slot->Pending & (1UL << (int)place)) == 0)
             return IsLate();
         if (slot->TakesOver)
         {
-            takeOvers.PageCame(index, frame, header);
+            takeOvers.PageCame(index, frame, reply);
             return false;
         }
         completion.Cookie = slot->Cookie;
-        completion.Page = (long)header->Page;
+        completion.Page = (long)reply->Page;
         completion.Operation = PageOperation.Read;
-        completion.Version = header->PageVersion;
-        if (header->Encoding == PayloadEncoding.Zero)
+        completion.Version = reply->Version;
+        if (reply->Header.Encoding == PayloadEncoding.Zero)
         {
             completion.Status = PageStatus.Zero;
-            assemblies.Remove(ref slot->FirstAssembly, header->Page);
+            assemblies.Remove(ref slot->FirstAssembly, reply->Page);
             counts.Value.ZeroPagesRead++;
         }
-        else if (header->FragmentCount == 1)
+        else if (reply->Header.FragmentCount == 1)
         {
             completion.Image = frame.Payload;
             completion.Lent = frame.Landing != null && frame.Payload == frame.Landing;
             if (completion.Lent)
                 frame.Landing = null;
-            assemblies.Remove(ref slot->FirstAssembly, header->Page);
+            assemblies.Remove(ref slot->FirstAssembly, reply->Page);
         }
         else
         {
             int whole = assemblies.Add(
                 ref slot->FirstAssembly,
-                header,
+                reply,
                 frame.Payload,
                 ref counts.Value.AssembliesExhausted,
                 ref counts.Value.MixedFragments
@@ -226,7 +222,7 @@ internal sealed unsafe class AnswerReader(
         }
         counts.Value.PagesRead++;
         if (completion.Image != null)
-            lengths.NoteRead(routes.Peers[slot->Peer], slot, header, nowNs);
+            lengths.NoteRead(routes.Peers[slot->Peer], slot, &reply->Header, nowNs);
         RequestSender.PageCame(routes.Peers[slot->Peer], slot);
         slot->Pending &= ~(1UL << (int)place);
         if (slot->Pending == 0)
@@ -234,19 +230,19 @@ internal sealed unsafe class AnswerReader(
         return true;
     }
 
-    private bool HandleAcknowledgement(int index, FrameHeader* header, out PageCompletion completion)
+    private bool HandleAcknowledgement(int index, WriteReply* reply, out PageCompletion completion)
     {
         RequestSlot* slot = slots[index];
         completion = default;
-        ulong place = header->Page - slot->Page;
-        if (place >= slot->Count || header->PageVersion != new PageVersion(slot->Token, slot->Sequence))
+        ulong place = reply->FirstPage - slot->Page;
+        if (place >= slot->Count || reply->Version != new PageVersion(slot->Token, slot->Sequence))
             return IsLate();
         if (slot->Kind == RequestKind.Write && slot->Image != null)
         {
             FrameLengths.NoteWritten(routes.Peers[slot->Peer], slot);
             RequestSender.WriteCame(routes.Peers[slot->Peer], slot);
         }
-        if (slot->Kind == RequestKind.Write && header->Count < slot->Count && !router.EndOfPage(index, (int)place))
+        if (slot->Kind == RequestKind.Write && reply->PageCount < slot->Count && !router.EndOfPage(index, (int)place))
             return false;
         if (slot->Parent >= 0 && !router.EndOfLeg(index, out index))
             return false;

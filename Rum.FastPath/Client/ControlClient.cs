@@ -237,18 +237,18 @@ public sealed unsafe partial class ControlClient : IDisposable
     {
         _unanswered++;
         // What the driver doesn't take the next resend carries.
-        FrameHeader header = default;
-        FrameCodec.Start(&header, type);
+        ControlFrame control = default;
+        FrameCodec.Start(&control.Header, type);
         if (resend)
-            header.Flags = FrameFlags.Resend;
-        header.Generation = Generation;
-        header.Session = session.Value;
-        header.Counter = _counter;
-        header.Sequence = type == FrameType.Control ? Crc32C.Compute(payload, length) : 0;
-        (header.Token, header.Page) = (_parts.Name, (ulong)_parts.Have);
-        _link.SendMessage(Current, header, payload, length);
+            control.Header.Flags = FrameFlags.Resend;
+        control.Header.Generation = Generation;
+        control.Header.Session = session.Value;
+        control.RequestCounter = _counter;
+        control.MessageCrc = type == FrameType.Control ? Crc32C.Compute(payload, length) : 0;
+        (control.LongReplyId, control.PartOffset) = (_parts.Name, (ulong)_parts.Have);
+        _link.SendMessage(Current, control.Header, payload, length);
         if (resend && _serving is { } serving && serving != Current)
-            _link.SendMessage(serving, header, payload, length);
+            _link.SendMessage(serving, control.Header, payload, length);
     }
 
     private bool Receive(FrameType type, SessionId session, out ControlReply reply)
@@ -266,11 +266,12 @@ public sealed unsafe partial class ControlClient : IDisposable
                 WantsKey |= fault == FrameFault.Type && header->Type == FrameType.KeysAnswer;
                 if (fault != FrameFault.None)
                     continue;
+                var control = (ControlFrame*)header;
                 if (
                     header->Type != (type | FrameType.Answer)
                     || header->Session != session.Value
-                    || header->Slot != 0
-                    || header->Counter != _counter
+                    || control->RequestSlot != 0
+                    || control->RequestCounter != _counter
                 )
                     continue;
                 if (IsForeign(header) || !_parts.Wants(header))
@@ -279,9 +280,9 @@ public sealed unsafe partial class ControlClient : IDisposable
                 if (message == null)
                     continue;
                 _answeredBy = frame.Peer;
-                if (header->Token != 0 && (message = _parts.Add(header->Token, message)) == null)
+                if (control->LongReplyId != 0 && (message = _parts.Add(control->LongReplyId, message)) == null)
                     continue;
-                reply = new ControlReply((RumError)header->Status, message, new Incarnation(header->Incarnation));
+                reply = new ControlReply(control->Error, message, new Incarnation(header->Incarnation));
                 found = true;
             }
             _driver.Release();
@@ -295,7 +296,7 @@ public sealed unsafe partial class ControlClient : IDisposable
         && header->Generation != 0
         && header->Generation != Generation
         && header->Type == FrameType.ControlAnswer
-        && header->Status == (ushort)RumError.None;
+        && ((ControlFrame*)header)->Error == RumError.None;
 
     private void Wait(long waitNs)
     {

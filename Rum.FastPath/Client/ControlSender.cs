@@ -27,11 +27,11 @@ public sealed unsafe class ControlSender : IDisposable
         _driver.Look();
         fixed (byte* payload = message)
         {
-            FrameHeader header = default;
-            FrameCodec.Start(&header, FrameType.Control);
-            header.Counter = ++_counter;
-            header.Sequence = Crc32C.Compute(payload, message.Length);
-            _link.SendMessage(to, header, payload, message.Length);
+            ControlFrame control = default;
+            FrameCodec.Start(&control.Header, FrameType.Control);
+            control.RequestCounter = ++_counter;
+            control.MessageCrc = Crc32C.Compute(payload, message.Length);
+            _link.SendMessage(to, control.Header, payload, message.Length);
         }
     }
 

@@ -123,13 +123,13 @@ public sealed unsafe class CutCaller(IDriver driver, Func<long>? clockNs = null)
     {
         foreach (ref readonly RxFrame frame in frames)
         {
-            if (!TryRead(frame, out FrameHeader header))
+            if (!TryRead(frame, out CutReply reply))
                 continue;
-            int silo = IndexOf(_silos, header.Incarnation, frame.Peer);
+            int silo = IndexOf(_silos, reply.Header.Incarnation, frame.Peer);
             if (silo < 0 || _answered[silo])
                 continue;
-            if (header.Status != (ushort)PageStatus.Ok)
-                return $"silo {_silos[silo].Name}: {Words((PageStatus)header.Status)}";
+            if (reply.Status != PageStatus.Ok)
+                return $"silo {_silos[silo].Name}: {Words(reply.Status)}";
             _answered[silo] = true;
         }
         return null;
@@ -139,23 +139,25 @@ public sealed unsafe class CutCaller(IDriver driver, Func<long>? clockNs = null)
     {
         if (!_link.MakeRoom(1))
             return;
-        FrameHeader* header = _link.Begin(FrameType.Cut);
-        header->Generation = _generation;
-        header->Incarnation = silo.Incarnation.Value;
-        header->Slot = (uint)_step;
-        header->Counter = _counter;
-        header->Segment = _cut;
-        header->Confirmed = _viewDecree;
+        var request = (CutRequest*)_link.Begin(FrameType.Cut);
+        request->Header.Generation = _generation;
+        request->Header.Incarnation = silo.Incarnation.Value;
+        request->Step = _step;
+        request->RequestCounter = _counter;
+        request->SnapshotPoint = _cut;
+        request->RequiredViewIndex = _viewDecree;
         _link.Add(silo.Peer, null);
     }
 
-    private bool TryRead(in RxFrame frame, out FrameHeader header)
+    private bool TryRead(in RxFrame frame, out CutReply reply)
     {
-        header = default;
+        reply = default;
         if (_link.Open(frame, out FrameHeader* opened) != FrameFault.None)
             return false;
-        header = *opened;
-        return header.Type == FrameType.CutAnswer && header.Counter == _counter && header.Segment == _cut;
+        reply = *(CutReply*)opened;
+        return reply.Header.Type == FrameType.CutAnswer
+            && reply.RequestCounter == _counter
+            && reply.SnapshotPoint == _cut;
     }
 
     // A restarted silo answers by another incarnation, which then is what it says.

@@ -66,18 +66,18 @@ internal sealed unsafe class RequestFrames(
                 || !way.Port.Link.MakeRoom(1)
             )
                 continue;
-            FrameHeader* header = way.Port.Link.Begin(FrameType.Fence);
-            header->Flags = (segment.Flags & SegmentFlags.Sparse) != 0 ? FrameFlags.Sparse : FrameFlags.None;
+            var fence = (FenceRequest*)way.Port.Link.Begin(FrameType.Fence);
+            fence->Header.Flags = (segment.Flags & SegmentFlags.Sparse) != 0 ? FrameFlags.Sparse : FrameFlags.None;
             if (way != peer)
-                header->Flags |= FrameFlags.Relay;
-            header->Generation = map.FrameGeneration;
-            header->Incarnation = peer.Incarnation.Value;
-            header->Session = Session;
-            header->Slot = uint.MaxValue;
-            header->Segment = segment.Segment.Value;
-            header->Token = segment.Token;
-            header->Sequence = 1;
-            header->Confirmed = mark;
+                fence->Header.Flags |= FrameFlags.Relay;
+            fence->Header.Generation = map.FrameGeneration;
+            fence->Header.Incarnation = peer.Incarnation.Value;
+            fence->Header.Session = Session;
+            fence->RequestSlot = uint.MaxValue;
+            fence->Segment = segment.Segment.Value;
+            fence->WriteToken = segment.Token;
+            fence->RequiredViewIndex = 1;
+            fence->ConfirmedSequence = mark;
             way.Port.Link.Add(way.Address, null);
         }
     }
@@ -109,13 +109,13 @@ internal sealed unsafe class RequestFrames(
         {
             int i = BitOperations.TrailingZeroCount(left);
             left &= left - 1;
-            FrameHeader* fragment = Begin(way, peer, index, FrameType.Write, resend);
+            var write = (WriteRequest*)Begin(way, peer, index, FrameType.Write, resend);
             if (left == 0 && fragments > 1)
-                fragment->Flags |= FrameFlags.Report;
-            fragment->Page += (ulong)place;
-            fragment->Count = (ushort)pages;
-            FrameCodec.SetFragment(fragment, bytes, part, i);
-            link.Add(AddressOf(way, peer, slot), image + fragment->FragmentOffset);
+                write->Header.Flags |= FrameFlags.Report;
+            write->FirstPage += (ulong)place;
+            write->PageCount = (ushort)pages;
+            FrameCodec.SetFragment(&write->Header, bytes, part, i);
+            link.Add(AddressOf(way, peer, slot), image + write->Header.FragmentOffset);
         }
         // Asked for by name now; the next answer says what is missing then.
         slot->Missing = 0;
@@ -158,11 +158,11 @@ internal sealed unsafe class RequestFrames(
             // What doesn't fit now is missing at the next time-out still.
             if (!link.MakeRoom(1))
                 return added;
-            FrameHeader* header = Begin(way, peer, index, FrameType.Read, resend);
-            header->Flags |= size;
-            header->Page = page;
-            header->Count = (ushort)run;
-            header->Sequence = fragments;
+            var read = (ReadRequest*)Begin(way, peer, index, FrameType.Read, resend);
+            read->Header.Flags |= size;
+            read->FirstPage = page;
+            read->PageCount = (ushort)run;
+            read->FragmentMask = fragments;
             link.Add(AddressOf(way, peer, slot), null);
             added = true;
             left &= ~((run == 64 ? ulong.MaxValue : (1UL << run) - 1) << first);
@@ -187,24 +187,61 @@ internal sealed unsafe class RequestFrames(
             header->Flags |= FrameFlags.Short;
         if (way != peer)
             header->Flags |= FrameFlags.Relay;
-        header->Count = slot->Count;
         header->Generation = routes.Map!.FrameGeneration;
         header->Epoch = slot->Epoch;
         header->Incarnation = peer.Incarnation.Value;
         header->Session = Session;
-        header->Slot = (uint)index;
-        header->Counter = slot->Counter;
-        header->Segment = slot->Segment;
-        header->Page = slot->Page;
-        header->Token = slot->Token;
-        header->Sequence = slot->Sequence;
-        header->Confirmed = slot->Kind == RequestKind.List ? slot->From : changes.ConfirmedBy(slot);
-        if (slot->Source != 0)
-        {
-            header->Flags |= FrameFlags.Clone;
-            header->Confirmed = slot->Source;
-        }
         header->Shard = slot->Shard;
+        var request = (AnyRequest*)header;
+        request->RequestSlot = (uint)index;
+        request->RequestCounter = slot->Counter;
+        request->Segment = slot->Segment;
+        FillMessage(header, slot);
         return header;
+    }
+
+    // The fields that depend on the kind of request. The pages of a read are the caller's to set.
+    private void FillMessage(FrameHeader* header, RequestSlot* slot)
+    {
+        switch (slot->Kind)
+        {
+            case RequestKind.Read:
+                var read = (ReadRequest*)header;
+                read->WriteToken = slot->Token;
+                read->ConfirmedSequence = changes.ConfirmedBy(slot);
+                break;
+            case RequestKind.Write:
+                var write = (WriteRequest*)header;
+                (write->FirstPage, write->PageCount) = (slot->Page, slot->Count);
+                write->Version = new PageVersion(slot->Token, slot->Sequence);
+                write->ConfirmedSequence = changes.ConfirmedBy(slot);
+                break;
+            case RequestKind.Trim when slot->Source != 0:
+                header->Flags |= FrameFlags.Clone;
+                var clone = (CloneRequest*)header;
+                (clone->FirstPage, clone->PageCount) = (slot->Page, slot->Count);
+                clone->Version = new PageVersion(slot->Token, slot->Sequence);
+                clone->SourceSegment = slot->Source;
+                break;
+            case RequestKind.Trim:
+                var trim = (TrimRequest*)header;
+                (trim->FirstPage, trim->PageCount) = (slot->Page, slot->Count);
+                trim->Version = new PageVersion(slot->Token, slot->Sequence);
+                trim->ConfirmedSequence = changes.ConfirmedBy(slot);
+                break;
+            case RequestKind.List:
+                var list = (ListPagesRequest*)header;
+                list->Cursor = slot->Page;
+                list->WriteToken = slot->Token;
+                list->RequiredViewIndex = slot->Sequence;
+                (list->FirstExtent, list->EndExtent) = ((uint)(slot->From >> 32), (uint)slot->From);
+                break;
+            default:
+                var fence = (FenceRequest*)header;
+                fence->WriteToken = slot->Token;
+                fence->RequiredViewIndex = slot->Sequence;
+                fence->ConfirmedSequence = changes.ConfirmedBy(slot);
+                break;
+        }
     }
 }

@@ -13,19 +13,19 @@ namespace Rum.FastPath.Client;
 internal sealed unsafe partial class TakeOvers
 {
     /// <summary>A page to be levelled has come, or a part of it: whole, it goes to all replicas.</summary>
-    public void PageCame(int index, in RxFrame frame, FrameHeader* header)
+    public void PageCame(int index, in RxFrame frame, ReadReply* reply)
     {
         RequestSlot* slot = slots[index];
         byte* image = null,
             buffer = slot->Image;
-        if (header->Encoding != PayloadEncoding.Zero)
+        if (reply->Header.Encoding != PayloadEncoding.Zero)
         {
             image = frame.Payload;
-            if (header->FragmentCount > 1)
+            if (reply->Header.FragmentCount > 1)
             {
                 int whole = assemblies.Add(
                     ref slot->FirstAssembly,
-                    header,
+                    reply,
                     frame.Payload,
                     ref counts.Value.AssembliesExhausted,
                     ref counts.Value.MixedFragments
@@ -36,9 +36,9 @@ internal sealed unsafe partial class TakeOvers
             }
             Buffer.MemoryCopy(image, buffer, Layout.PageSize, Layout.PageSize);
         }
-        assemblies.Remove(ref slot->FirstAssembly, header->Page);
+        assemblies.Remove(ref slot->FirstAssembly, reply->Page);
         ulong cookie = slot->Cookie;
-        long page = (long)header->Page;
+        long page = (long)reply->Page;
         router.End(index);
         TakeOver? takeOver = Find(cookie);
         if (takeOver == null || image == null)
@@ -117,7 +117,7 @@ internal sealed unsafe partial class TakeOvers
         return index;
     }
 
-    private void TakeList(TakeOver takeOver, ref TakeOver.Silo silo, in RxFrame frame, FrameHeader* header)
+    private void TakeList(TakeOver takeOver, ref TakeOver.Silo silo, in RxFrame frame, ListPagesReply* reply)
     {
         ShardMap map = routes.Map!;
         foreach (
@@ -140,8 +140,8 @@ internal sealed unsafe partial class TakeOvers
                 );
         }
         (silo.Step, silo.Cursor) = (
-            header->Page == FrameCodec.ListEnd ? TakeOver.Step.Done : TakeOver.Step.ToList,
-            header->Page
+            reply->NextCursor == FrameCodec.ListEnd ? TakeOver.Step.Done : TakeOver.Step.ToList,
+            reply->NextCursor
         );
     }
 }

@@ -158,7 +158,7 @@ internal sealed unsafe partial class TakeOvers(
     }
 
     /// <summary>A silo answers one of the questions that <see cref="TryAsk"/> put.</summary>
-    public void Answered(int index, in RxFrame frame, FrameHeader* header)
+    public void Answered(int index, in RxFrame frame, AnyReply* reply)
     {
         RequestSlot question = *slots[index];
         ulong incarnation = routes.Peers[question.Peer].Incarnation.Value;
@@ -168,21 +168,23 @@ internal sealed unsafe partial class TakeOvers(
         if (at < 0)
             return;
         ref TakeOver.Silo silo = ref takeOver!.Silos[at];
-        switch ((PageStatus)header->Status)
+        ulong viewIndex =
+            question.Kind == RequestKind.List ? ((ListPagesReply*)reply)->ViewIndex : ((FenceReply*)reply)->ViewIndex;
+        switch (reply->Status)
         {
-            case PageStatus.Ok when header->Incarnation == incarnation && header->Sequence >= takeOver.Decree:
-                silo.Decree = header->Sequence;
+            case PageStatus.Ok when reply->Header.Incarnation == incarnation && viewIndex >= takeOver.Decree:
+                silo.Decree = viewIndex;
                 if (question.Kind == RequestKind.List)
                 {
-                    TakeList(takeOver, ref silo, frame, header);
+                    TakeList(takeOver, ref silo, frame, (ListPagesReply*)reply);
                     return;
                 }
                 fences.Record(question.Segment, incarnation, question.Token);
-                bool lists = (header->Flags & FrameFlags.Unlevel) != 0 && silo.Lists;
+                bool lists = (reply->Header.Flags & FrameFlags.Unlevel) != 0 && silo.Lists;
                 (silo.Step, silo.Cursor) = (lists ? TakeOver.Step.ToList : TakeOver.Step.Done, 0);
                 return;
             case PageStatus.Fenced or PageStatus.Gone or PageStatus.OutOfMemory or PageStatus.Malformed:
-                takeOver.Failure = (PageStatus)header->Status;
+                takeOver.Failure = reply->Status;
                 return;
             default:
                 silo.Step = TakeOver.Step.ToFence;

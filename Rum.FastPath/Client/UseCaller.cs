@@ -66,8 +66,8 @@ public sealed unsafe class UseCaller(IDriver driver) : IDisposable
     {
         if (!_link.MakeRoom(1))
             return;
-        FrameHeader* header = _link.Begin(FrameType.Hello);
-        header->Slot = (uint)number;
+        var hello = (HelloRequest*)_link.Begin(FrameType.Hello);
+        hello->RequestSlot = (uint)number;
         _link.Add(silo, null);
     }
 
@@ -75,13 +75,14 @@ public sealed unsafe class UseCaller(IDriver driver) : IDisposable
     {
         if (_link.Open(frame, out FrameHeader* header) != FrameFault.None)
             return;
-        if (header->Type != FrameType.HelloAnswer || header->Slot >= (uint)used.Length)
+        var reply = (HelloReply*)header;
+        if (header->Type != FrameType.HelloAnswer || reply->RequestSlot >= (uint)used.Length)
             return;
-        answered[header->Slot] = true;
-        if (header->Confirmed is > 0 and <= 1 + (ulong)SealRule.Require)
-            securities[header->Slot] = (SealRule)(header->Confirmed - 1);
+        answered[reply->RequestSlot] = true;
+        if (reply->SecurityMode is > 0 and <= 1 + (ulong)SealRule.Require)
+            securities[reply->RequestSlot] = (SealRule)(reply->SecurityMode - 1);
         // Silos from before this field leave it 0; one with pages or without has its records at least.
-        if (header->Sequence is > 0 and <= long.MaxValue)
-            used[header->Slot] = (long)header->Sequence;
+        if (reply->UsedBytes is > 0 and <= long.MaxValue)
+            used[reply->RequestSlot] = (long)reply->UsedBytes;
     }
 }

@@ -80,8 +80,8 @@ public static unsafe class DriverProbe
                 long now = MonotonicClock.NowNs;
                 for (int i = 0; i < send; i++)
                 {
-                    var header = (FrameHeader*)(headers + (i * FrameHeader.Size));
-                    header->Sequence = (ulong)now;
+                    var header = (TimingFrame*)(headers + (i * FrameHeader.Size));
+                    header->SentNs = now;
                     tx[i] = new TxFrame { Peer = server, Header = (byte*)header };
                 }
                 asked += driver.Send(tx.AsSpan(0, send));
@@ -110,7 +110,7 @@ public static unsafe class DriverProbe
                         rx[i].PayloadLength
                     );
                 slot++;
-                times[answered++] = MonotonicClock.NowNs - (long)((FrameHeader*)rx[i].Header)->Sequence;
+                times[answered++] = MonotonicClock.NowNs - ((TimingFrame*)rx[i].Header)->SentNs;
                 server = rx[i].Peer;
                 if (answered == operations)
                     break;

@@ -65,7 +65,7 @@ internal sealed unsafe class FrameLink : IDisposable
     {
         FrameHeader* header = _headers + Count;
         if (peer.Engine != 0)
-            header->Engine = peer.Engine;
+            ((AnyRequest*)header)->Engine = (byte)peer.Engine;
         header->PacketNumber = _numbers.Take();
         FrameCodec.Seal(header, payload, _checksummed);
         _frames[Count++] = new TxFrame
@@ -139,7 +139,7 @@ internal sealed unsafe class FrameLink : IDisposable
     {
         ulong left = 0;
         for (int i = 0; i < Count; i++)
-            if (_headers[i].Slot != slot || _frames[i].Payload == null)
+            if (((AnyRequest*)(_headers + i))->RequestSlot != slot || _frames[i].Payload == null)
                 left |= 1UL << i;
         Keep(left);
     }

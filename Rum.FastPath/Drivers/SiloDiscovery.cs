@@ -82,7 +82,7 @@ public static unsafe class SiloDiscovery
                     continue;
                 known[its->Incarnation] = answer.Peer;
                 if (writePages is not null)
-                    writePages[its->Incarnation] = Math.Max(1, (int)its->Count);
+                    writePages[its->Incarnation] = Math.Max(1, (int)((HelloReply*)its)->WritePagesMax);
             }
             driver.Release();
             if (count == 0)

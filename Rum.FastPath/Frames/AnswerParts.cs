@@ -26,8 +26,11 @@ public sealed unsafe class AnswerParts
     /// Whether a frame belongs to a message that can be used now: one that is no part, the part that is due, or the
     /// first part of another answer, where who answers has forgotten the one begun.
     /// </summary>
-    public bool Wants(FrameHeader* header) =>
-        header->Token == 0 || header->Page == (header->Token == Name ? (ulong)Have : 0);
+    public bool Wants(FrameHeader* header)
+    {
+        var control = (ControlFrame*)header;
+        return control->LongReplyId == 0 || control->PartOffset == (control->LongReplyId == Name ? (ulong)Have : 0);
+    }
 
     /// <summary>
     /// Takes in a whole part that <see cref="Wants"/> passed. Returns the answer when it is whole and its sum right,

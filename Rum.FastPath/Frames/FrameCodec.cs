@@ -61,7 +61,7 @@ public static unsafe class FrameCodec
         header->Version = FrameHeader.CurrentVersion;
         header->Type = type;
         header->Granule = Layout.PageShift;
-        header->Count = 1;
+        ((PageRange*)header)->PageCount = 1;
         header->FragmentCount = 1;
     }
 
@@ -108,7 +108,7 @@ public static unsafe class FrameCodec
 
     /// <summary>Sets the checksum; the last thing done to a header.</summary>
     public static void Seal(FrameHeader* header, byte* payload, bool checksummed) =>
-        header->Crc = checksummed ? Checksum((byte*)header, payload, header->Length) : 0;
+        ((PlainFrame*)header)->Checksum = checksummed ? Checksum((byte*)header, payload, header->Length) : 0;
 
     /// <summary>CRC32C over the header, with checksum and tag as zeros, and the payload.</summary>
     public static uint Checksum(byte* header, byte* payload, int payloadLength)
@@ -145,41 +145,43 @@ public static unsafe class FrameCodec
             fault = CheckFragment(header);
         if (fault != FrameFault.None)
             return fault;
-        return checksummed && header->Crc != Checksum(frame, payload, payloadLength)
+        return checksummed && ((PlainFrame*)header)->Checksum != Checksum(frame, payload, payloadLength)
             ? FrameFault.Checksum
             : FrameFault.None;
     }
 
     private static FrameFault CheckType(FrameHeader* header)
     {
+        var pages = (PageRange*)header;
         switch (header->Type)
         {
             case FrameType.Read or FrameType.Trim or FrameType.ListVersions:
-                return header->MessageLength != 0 ? FrameFault.Length : CheckRange(header);
-            case FrameType.Write when header->Count > 1:
+                return header->MessageLength != 0 ? FrameFault.Length : CheckRange(pages);
+            case FrameType.Write when pages->PageCount > 1:
                 if (header->Encoding != PayloadEncoding.Raw)
                     return FrameFault.Encoding;
-                if (header->Count > WritePagesMax)
+                if (pages->PageCount > WritePagesMax)
                     return FrameFault.Range;
-                bool each = header->FragmentCount == header->Count && header->Length == Layout.PageSize;
-                return !each || header->MessageLength != header->Count * Layout.PageSize
+                bool each = header->FragmentCount == pages->PageCount && header->Length == Layout.PageSize;
+                return !each || header->MessageLength != pages->PageCount * Layout.PageSize
                     ? FrameFault.Length
-                    : CheckRange(header);
+                    : CheckRange(pages);
             case FrameType.Write:
             case FrameType.ReadAnswer:
                 if (header->Encoding > PayloadEncoding.Zero)
                     return FrameFault.Encoding;
                 bool image =
-                    header->Encoding == PayloadEncoding.Raw && (header->Status == 0 || header->Type == FrameType.Write);
+                    header->Encoding == PayloadEncoding.Raw
+                    && (((PageData*)header)->Status == PageStatus.Ok || header->Type == FrameType.Write);
                 if (header->MessageLength != (image ? Layout.PageSize : 0))
                     return FrameFault.Length;
                 bool run =
                     header->Type == FrameType.ReadAnswer
                     && header->Encoding == PayloadEncoding.Zero
                     && (header->Flags & FrameFlags.Copy) != 0;
-                return header->Count != 1 && !run ? FrameFault.Range : CheckRange(header);
+                return pages->PageCount != 1 && !run ? FrameFault.Range : CheckRange(pages);
             case FrameType.WriteAnswer or FrameType.TrimAnswer:
-                return header->MessageLength != 0 ? FrameFault.Length : CheckRange(header);
+                return header->MessageLength != 0 ? FrameFault.Length : CheckRange(pages);
             case FrameType.Hello or FrameType.HelloAnswer when (header->Flags & FrameFlags.Probe) != 0:
                 return header->FragmentCount != 1 || header->MessageLength > Layout.PageSize
                     ? FrameFault.Length
@@ -207,12 +209,12 @@ public static unsafe class FrameCodec
         }
     }
 
-    private static FrameFault CheckRange(FrameHeader* header)
+    private static FrameFault CheckRange(PageRange* pages)
     {
-        if (header->Count == 0 || header->Page >= PagesMax)
+        if (pages->PageCount == 0 || pages->FirstPage >= PagesMax)
             return FrameFault.Range;
-        uint inExtent = (uint)header->Page & (Layout.PagesPerExtent - 1);
-        return inExtent + header->Count > Layout.PagesPerExtent ? FrameFault.Range : FrameFault.None;
+        uint inExtent = (uint)pages->FirstPage & (Layout.PagesPerExtent - 1);
+        return inExtent + pages->PageCount > Layout.PagesPerExtent ? FrameFault.Range : FrameFault.None;
     }
 
     private static FrameFault CheckFragment(FrameHeader* header)

@@ -21,6 +21,8 @@ namespace Rum.FastPath.Frames;
 ///   | shard | status |fi|fc| credit | fragment off. | message length|  96
 ///   | tag                                                           | 112
 /// </code>
+/// Several fields mean different things in different messages. RUM itself uses them only through a typed view of each
+/// message, in the folder Views.
 /// </remarks>
 [StructLayout(LayoutKind.Sequential, Pack = 1, Size = Size)]
 public struct FrameHeader
@@ -143,20 +145,6 @@ public struct FrameHeader
 
     /// <summary>Room for the authentication tag, high half.</summary>
     public ulong TagHigh;
-
-    /// <summary>In a request: the engine of the silo that it is steered to.</summary>
-    internal int Engine
-    {
-        readonly get => (byte)Credits;
-        set => Credits = (ushort)value;
-    }
-
-    /// <summary>In a reply about pages: how many engines requests can be steered to; 0 says nothing.</summary>
-    internal int Engines
-    {
-        readonly get => (int)Math.Min(Confirmed, int.MaxValue);
-        set => Confirmed = (ulong)value;
-    }
 
     /// <summary>The version carried by the frame.</summary>
     public readonly PageVersion PageVersion => new(Token, Sequence);

@@ -34,7 +34,7 @@ public sealed unsafe class MessageAssembly
 
     /// <summary>The message of a frame that is not fragmented; null when its sum is wrong.</summary>
     public static byte[]? Single(FrameHeader* header, byte* payload) =>
-        Crc32C.Compute(payload, header->Length) == header->Sequence
+        Crc32C.Compute(payload, header->Length) == ((ControlFrame*)header)->MessageCrc
             ? new ReadOnlySpan<byte>(payload, header->Length).ToArray()
             : null;
 
@@ -46,13 +46,14 @@ public sealed unsafe class MessageAssembly
     {
         if (header->FragmentCount == 1)
             return Single(header, payload);
+        var control = (ControlFrame*)header;
         uint size = FrameCodec.FragmentSize(header);
         if (
             !Active
             || Session != header->Session
-            || Slot != header->Slot
-            || Counter != header->Counter
-            || _sum != header->Sequence
+            || Slot != control->RequestSlot
+            || Counter != control->RequestCounter
+            || _sum != control->MessageCrc
             || _message.Length != header->MessageLength
             || _fragmentSize != size
         )
@@ -60,9 +61,9 @@ public sealed unsafe class MessageAssembly
             Active = true;
             (Session, Slot, Counter, _sum, _fragmentSize) = (
                 header->Session,
-                header->Slot,
-                header->Counter,
-                header->Sequence,
+                control->RequestSlot,
+                control->RequestCounter,
+                control->MessageCrc,
                 size
             );
             _message = new byte[header->MessageLength];
@@ -80,6 +81,6 @@ public sealed unsafe class MessageAssembly
         byte[] message = _message;
         Reset();
         fixed (byte* start = message)
-            return Crc32C.Compute(start, message.Length) == header->Sequence ? message : null;
+            return Crc32C.Compute(start, message.Length) == control->MessageCrc ? message : null;
     }
 }

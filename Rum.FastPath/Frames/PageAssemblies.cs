@@ -38,18 +38,18 @@ internal sealed unsafe class PageAssemblies : IDisposable
     /// when the page is whole (it is then off the list), else -1. Counts pages for which there was no room, and
     /// fragments of another version than those before.
     /// </summary>
-    public int Add(ref int first, FrameHeader* header, byte* payload, ref long exhausted, ref long mixed)
+    public int Add(ref int first, ReadReply* reply, byte* payload, ref long exhausted, ref long mixed)
     {
-        if (header->FragmentCount > 64)
+        if (reply->Header.FragmentCount > 64)
             return -1;
         int index = first,
             previous = -1;
-        while (index >= 0 && _entries[index].Page != header->Page)
+        while (index >= 0 && _entries[index].Page != reply->Page)
         {
             previous = index;
             index = _entries[index].Next;
         }
-        ushort size = (ushort)FrameCodec.FragmentSize(header);
+        ushort size = (ushort)FrameCodec.FragmentSize(&reply->Header);
         if (index < 0)
         {
             index = _free;
@@ -59,28 +59,28 @@ internal sealed unsafe class PageAssemblies : IDisposable
                 return -1;
             }
             _free = _entries[index].Next;
-            _entries[index] = new Entry { Page = header->Page, Next = first };
+            _entries[index] = new Entry { Page = reply->Page, Next = first };
             first = index;
             previous = -1;
-            Begin(ref _entries[index], header, size);
+            Begin(ref _entries[index], reply, size);
         }
         ref Entry entry = ref _entries[index];
         var version = new PageVersion(entry.Token, entry.Sequence);
-        if (version != header->PageVersion || entry.FragmentSize != size || entry.Count != header->FragmentCount)
+        if (version != reply->Version || entry.FragmentSize != size || entry.Count != reply->Header.FragmentCount)
         {
             // Only fragments of one version make a page. The newer one counts; an older is a late copy.
             mixed++;
-            if (header->PageVersion < version)
+            if (reply->Version < version)
                 return -1;
-            Begin(ref entry, header, size);
+            Begin(ref entry, reply, size);
         }
         Buffer.MemoryCopy(
             payload,
-            Image(index) + header->FragmentOffset,
-            Layout.PageSize - header->FragmentOffset,
-            header->Length
+            Image(index) + reply->Header.FragmentOffset,
+            Layout.PageSize - reply->Header.FragmentOffset,
+            reply->Header.Length
         );
-        entry.Have |= 1UL << header->FragmentIndex;
+        entry.Have |= 1UL << reply->Header.FragmentIndex;
         if (entry.Have != ulong.MaxValue >> (64 - entry.Count))
             return -1;
         if (previous < 0)
@@ -142,14 +142,14 @@ internal sealed unsafe class PageAssemblies : IDisposable
 
     private byte* Image(int index) => _buffers.Start + ((long)index << Layout.PageShift);
 
-    private static void Begin(ref Entry entry, FrameHeader* header, ushort size)
+    private static void Begin(ref Entry entry, ReadReply* reply, ushort size)
     {
         (entry.Token, entry.Sequence, entry.Have, entry.FragmentSize, entry.Count) = (
-            header->Token,
-            header->Sequence,
+            reply->Version.Token,
+            reply->Version.Sequence,
             0,
             size,
-            header->FragmentCount
+            reply->Header.FragmentCount
         );
     }
 

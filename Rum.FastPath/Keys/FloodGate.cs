@@ -28,7 +28,7 @@ internal sealed unsafe class FloodGate(IFilteringDriver driver, SealPolicy polic
     /// <summary>Counts a frame that led to nothing, by the kind that the filter takes it for.</summary>
     public void CountUseless(in RxFrame frame)
     {
-        if (mark.IsIn(((FrameHeader*)frame.Header)->Crc))
+        if (mark.IsIn(((EncryptedFrame*)frame.Header)->KeyId))
             return;
         if (frame.PayloadLength == HandshakeFrames.InitiationBytes && NamesRoot(*(uint*)frame.Payload))
             _handshakes.Count++;

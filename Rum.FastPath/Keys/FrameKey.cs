@@ -96,7 +96,7 @@ internal sealed unsafe class FrameKey : IDisposable
         if (defect == SealDefect.RepeatsNumbers)
             number = (number + 63) / 64;
         header->Flags |= FrameFlags.Tagged | FrameFlags.Encrypted;
-        header->Crc = Theirs;
+        ((EncryptedFrame*)header)->KeyId = Theirs;
         header->PacketNumber = number;
         byte* nonce = stackalloc byte[12];
         WriteNonce(nonce, number);
@@ -141,7 +141,7 @@ internal sealed unsafe class FrameKey : IDisposable
         // Not before: else whoever made up a high number would shut out all frames below it.
         _received.Take(number);
         header->Flags &= ~(FrameFlags.Tagged | FrameFlags.Encrypted);
-        header->Crc = 0;
+        ((PlainFrame*)header)->Checksum = 0;
         return SealFault.None;
     }
 

@@ -27,7 +27,7 @@ internal sealed unsafe class FrameOpener(
     public SealFault Open(ref RxFrame frame, long nowNs)
     {
         var header = (FrameHeader*)frame.Header;
-        if (table.FindKey(header->Crc) is not { } key)
+        if (table.FindKey(((EncryptedFrame*)header)->KeyId) is not { } key)
             return SealFault.UnknownKey;
         byte* to = joiner.Destination(frame);
         SealFault fault = key.Open(header, frame.Payload, to, ahead, options.Defect);

@@ -16,8 +16,11 @@ internal static unsafe class FrameRights
         if (owner.IsSilos)
             return true;
         if (
-            !owner.MayUse(new SegmentId(header->Segment))
-            || ((header->Flags & FrameFlags.Clone) != 0 && !owner.MayUse(new SegmentId(header->Confirmed)))
+            !owner.MayUse(new SegmentId(((AnyRequest*)header)->Segment))
+            || (
+                (header->Flags & FrameFlags.Clone) != 0
+                && !owner.MayUse(new SegmentId(((CloneRequest*)header)->SourceSegment))
+            )
             || (header->Session != 0 && !owner.MaySpeakFor(new SessionId(header->Session)))
             || (header->Flags & (FrameFlags.Copy | FrameFlags.Relayed)) != 0
         )

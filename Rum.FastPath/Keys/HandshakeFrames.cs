@@ -36,19 +36,19 @@ internal static unsafe class HandshakeFrames
         ulong refused = 0
     )
     {
-        FrameHeader header;
-        FrameCodec.Start(&header, type);
-        header.Engine = to.Engine;
-        header.Slot = number;
-        header.Token = refused;
-        header.Length = (ushort)payload.Length;
-        header.MessageLength = (uint)payload.Length;
+        KeysFrame keys;
+        FrameCodec.Start(&keys.Header, type);
+        ((AnyRequest*)&keys)->Engine = (byte)to.Engine;
+        keys.KeyId = number;
+        keys.RefusedEcho = refused;
+        keys.Header.Length = (ushort)payload.Length;
+        keys.Header.MessageLength = (uint)payload.Length;
         fixed (byte* start = payload)
         {
             var frame = new TxFrame
             {
                 Peer = to,
-                Header = (byte*)&header,
+                Header = (byte*)&keys,
                 Payload = start,
                 PayloadLength = payload.Length,
             };

@@ -35,7 +35,7 @@ internal sealed unsafe class PageJoiner
 
     /// <summary>Before each frame, since opening it changes its address and key number.</summary>
     public void Begin(in RxFrame frame) =>
-        (_opening, _continues, _hasPage) = ((frame.Peer, ((FrameHeader*)frame.Header)->Crc), false, false);
+        (_opening, _continues, _hasPage) = ((frame.Peer, ((EncryptedFrame*)frame.Header)->KeyId), false, false);
 
     /// <summary>
     /// Where to decrypt a frame. Its header is not verified yet, so no answer overlaps bytes that are.
@@ -86,7 +86,7 @@ internal sealed unsafe class PageJoiner
         && header->FragmentIndex == 0
         && header->FragmentOffset == 0
         && header->FragmentCount > 1
-        && header->Count == 1
+        && ((PageData*)header)->PageCount == 1
         && header->MessageLength == Layout.PageSize
         && (header->Flags & (FrameFlags.Relay | FrameFlags.Relayed)) == 0;
 
@@ -96,13 +96,17 @@ internal sealed unsafe class PageJoiner
         && header->FragmentOffset == _bytes
         && _bytes + frame.PayloadLength <= Layout.PageSize
         && _opening == _sender
-        && IsSameMessage(_first, header);
+        && IsSameMessage(_first, header)
+        && IsSamePage((PageData*)_first, (PageData*)header);
 
     private static bool IsSameMessage(FrameHeader* a, FrameHeader* b) =>
-        (a->Session, a->Slot, a->Counter, a->Segment, a->Page) == (b->Session, b->Slot, b->Counter, b->Segment, b->Page)
-        && (a->Token, a->Sequence, a->Generation, a->Epoch) == (b->Token, b->Sequence, b->Generation, b->Epoch)
-        && (a->Incarnation, a->Shard, a->Status, a->Type) == (b->Incarnation, b->Shard, b->Status, b->Type)
-        && (a->Encoding, a->Count, a->FragmentCount) == (b->Encoding, b->Count, b->FragmentCount)
-        && a->MessageLength == b->MessageLength
+        (a->Session, a->Generation, a->Epoch) == (b->Session, b->Generation, b->Epoch)
+        && (a->Incarnation, a->Shard, a->Type) == (b->Incarnation, b->Shard, b->Type)
+        && (a->Encoding, a->FragmentCount, a->MessageLength) == (b->Encoding, b->FragmentCount, b->MessageLength)
         && ((a->Flags ^ b->Flags) & ~Incidental) == 0;
+
+    private static bool IsSamePage(PageData* a, PageData* b) =>
+        (a->RequestSlot, a->RequestCounter, a->Status) == (b->RequestSlot, b->RequestCounter, b->Status)
+        && (a->Segment, a->FirstPage, a->PageCount) == (b->Segment, b->FirstPage, b->PageCount)
+        && a->Version == b->Version;
 }

@@ -252,7 +252,7 @@ public sealed unsafe class SealedDriver : IDriver
             _gate?.CountUseless(frame);
         // Of plain frames only those that open a conversation: two silos must never answer each other's answers.
         if (fault == SealFault.UnknownKey)
-            SendNotice(frame.Peer, header->Crc);
+            SendNotice(frame.Peer, ((EncryptedFrame*)header)->KeyId);
         else if (
             fault == SealFault.Plain
             && isFrame
@@ -284,11 +284,12 @@ public sealed unsafe class SealedDriver : IDriver
 
     private bool TakeResponse(in RxFrame frame, long nowNs)
     {
-        uint number = ((FrameHeader*)frame.Header)->Slot;
+        var reply = (KeysFrame*)frame.Header;
+        uint number = reply->KeyId;
         if (frame.PayloadLength == 0)
         {
-            if (((FrameHeader*)frame.Header)->Token is not 0 and var refused)
-                _initiator.TakeRefusal(refused);
+            if (reply->RefusedEcho != 0)
+                _initiator.TakeRefusal(reply->RefusedEcho);
             else
                 TakeNotice(frame.Peer, number, nowNs);
             return false;

@@ -33,7 +33,7 @@ internal sealed unsafe class ControlAssemblies
                 _entries[i].Active
                 && _senders[i] == (frame.Peer, frame.Owner)
                 && _entries[i].Session == header->Session
-                && _entries[i].Slot == header->Slot
+                && _entries[i].Slot == ((ControlFrame*)header)->RequestSlot
             )
             {
                 use = i;

@@ -64,7 +64,7 @@ internal sealed unsafe class ControlMessages : IDisposable
     public void Handle(
         ServerPort port,
         in RxFrame frame,
-        FrameHeader* header,
+        ControlFrame* control,
         long nowNs,
         ref PageServerCounters counters
     )
@@ -74,19 +74,19 @@ internal sealed unsafe class ControlMessages : IDisposable
             return;
         var request = new ControlRequest(
             new ControlOrigin(port.Index, frame.Peer),
-            header->Session,
-            header->Slot,
-            header->Counter,
+            control->Header.Session,
+            control->RequestSlot,
+            control->RequestCounter,
             message
         )
         {
-            Generation = header->Generation,
+            Generation = control->Header.Generation,
             Owner = frame.Owner,
         };
         // Who asks for the rest of an answer that is forgotten is answered anew: its request is in the message.
-        LongAnswer? answer = header->Token == 0 ? null : _held.Find(header->Token, nowNs);
-        if (answer != null && header->Page < (ulong)answer.Length)
-            TryQueue(new OutgoingControl(request, answer, (int)header->Page, BytesMax(port.Index)));
+        LongAnswer? answer = control->LongReplyId == 0 ? null : _held.Find(control->LongReplyId, nowNs);
+        if (answer != null && control->PartOffset < (ulong)answer.Length)
+            TryQueue(new OutgoingControl(request, answer, (int)control->PartOffset, BytesMax(port.Index)));
         else if (_sink != null && _sink.TryAccept(request))
             counters.ControlRequests++;
         else
@@ -135,19 +135,19 @@ internal sealed unsafe class ControlMessages : IDisposable
             port.Control = next;
         }
         OutgoingControl answer = port.Control;
-        FrameHeader header = default;
-        FrameCodec.Start(&header, FrameType.ControlAnswer);
-        header.Generation = generation;
-        header.Incarnation = _incarnation.Value;
-        header.Session = answer.Request.Session;
-        header.Slot = answer.Request.Slot;
-        header.Counter = answer.Request.Counter;
-        header.Token = answer.Answer?.Name ?? 0;
-        header.Page = (ulong)answer.Offset;
-        header.Sequence = answer.Sum;
-        header.Status = answer.Status;
+        ControlFrame reply = default;
+        FrameCodec.Start(&reply.Header, FrameType.ControlAnswer);
+        reply.Header.Generation = generation;
+        reply.Header.Incarnation = _incarnation.Value;
+        reply.Header.Session = answer.Request.Session;
+        reply.RequestSlot = answer.Request.Slot;
+        reply.RequestCounter = answer.Request.Counter;
+        reply.LongReplyId = answer.Answer?.Name ?? 0;
+        reply.PartOffset = (ulong)answer.Offset;
+        reply.MessageCrc = answer.Sum;
+        reply.Error = answer.Error;
         // The payload is the answer's memory: it goes only when everything that points to it has gone.
-        if (port.SendControl(header, FragmentsPerStep))
+        if (port.SendControl(reply.Header, FragmentsPerStep))
         {
             answer.Dispose();
             counters.ControlAnswers++;

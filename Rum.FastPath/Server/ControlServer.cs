@@ -84,7 +84,7 @@ public sealed unsafe class ControlServer : IDisposable
             if (fault == FrameFault.Version && header->Type < FrameType.ReadAnswer)
                 _port.AnswerVersion(frame.Peer, _incarnation);
             if (fault == FrameFault.None && header->Type == FrameType.Control)
-                _control.Handle(_port, frame, header, nowNs, ref _counters);
+                _control.Handle(_port, frame, (ControlFrame*)header, nowNs, ref _counters);
         }
         return received + (_port.Flush() ? _control.Send(_port, generation: 0, nowNs, ref _counters) : 0);
     }

@@ -58,7 +58,7 @@ internal sealed unsafe class FrameRelay(ServerPort[] ports, int pagesPerMs)
         )
             return false;
         // What a read brings back comes through here too.
-        int pages = header->Type == FrameType.Read ? header->Count : 1;
+        int pages = header->Type == FrameType.Read ? ((ReadRequest*)header)->PageCount : 1;
         if (
             pages > FrameCodec.ReadPagesMax
             || view == null
@@ -77,7 +77,8 @@ internal sealed unsafe class FrameRelay(ServerPort[] ports, int pagesPerMs)
             return false;
         if (!_routes.TryFind(header->Session, out int port, out PeerAddress client))
             return false;
-        header->Credits = Math.Min(header->Credits, CreditsMax);
+        var reply = (AnyReply*)header;
+        reply->Credits = Math.Min(reply->Credits, CreditsMax);
         return Pass(ports[port], client, frame, header);
     }
 

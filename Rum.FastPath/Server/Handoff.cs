@@ -113,10 +113,12 @@ internal sealed unsafe class Handoff(
         header->Type switch
         {
             FrameType.Hello or FrameType.Control or FrameType.Sign => _place.Index,
-            FrameType.ListSegments or FrameType.ListPages => (int)
-                Math.Min(header->Page >> CursorBits, (ulong)_place.Count - 1),
+            FrameType.ListSegments => EngineOf(((ListRequest*)header)->Cursor),
+            FrameType.ListPages => EngineOf(((ListPagesRequest*)header)->Cursor),
             _ => EnginePlace.OwnerOf(header->Shard, _place.Count),
         };
+
+    private int EngineOf(ulong cursor) => (int)Math.Min(cursor >> CursorBits, (ulong)_place.Count - 1);
 
     // This engine itself where it is the last of the round.
     private int NextAfter(ServerPort port, in RxFrame frame)
@@ -159,7 +161,7 @@ internal sealed unsafe class Handoff(
         // The client did not name the right engine. Where it could, it learns here how many there are.
         bool isOfPages = header->Type is FrameType.ReadAnswer or FrameType.WriteAnswer or FrameType.TrimAnswer;
         if (port.Traits.IsSteered && isOfPages && (header->Flags & FrameFlags.Relayed) == 0)
-            header->Engines = _place.Count;
+            ((PageReply*)header)->EngineCount = (ulong)_place.Count;
         port.Add(
             reply.Peer with
             {

@@ -10,24 +10,25 @@ internal sealed unsafe partial class Learner
     /// <summary>Takes in an answer, which <see cref="FrameCodec.Check"/> passed.</summary>
     public void Handle(ServerPort port, ref RxFrame frame, FrameHeader* header, long nowNs)
     {
+        var reply = (AnyReply*)header;
         if (
-            header->Slot >= Requests
+            reply->RequestSlot >= Requests
             || _course is null
             || !_routes.Uses(_course.Lesson, port)
             || header->Session != _incarnation.Value
         )
             return;
-        ref Request request = ref _requests[header->Slot];
+        ref Request request = ref _requests[reply->RequestSlot];
         // Another epoch, another incarnation: the lead is ahead or behind, or is none any more. A view will say.
         if (
             request.What == Asked.Nothing
-            || header->Counter != request.Counter
+            || reply->RequestCounter != request.Counter
             || header->Incarnation != _course.Lesson.Lead.Value
         )
             return;
-        if (header->Status != (ushort)PageStatus.Ok && header->Status != (ushort)PageStatus.Zero)
+        if (reply->Status != PageStatus.Ok && reply->Status != PageStatus.Zero)
         {
-            if (header->Status is not ((ushort)PageStatus.Gone or (ushort)PageStatus.Lost))
+            if (reply->Status is not (PageStatus.Gone or PageStatus.Lost))
             {
                 request.DueNs = nowNs + RefusedNs;
                 return;
@@ -42,18 +43,18 @@ internal sealed unsafe partial class Learner
         switch (request.What)
         {
             case Asked.Tokens when header->Type == FrameType.ListSegmentsAnswer:
-                if (!TakeTokens(ref request, frame, header))
+                if (!TakeTokens(ref request, frame, (ListReply*)header))
                     request.DueNs = nowNs + RefusedNs;
                 break;
             case Asked.Extents when header->Type == FrameType.ListExtentsAnswer:
-                if (!TakeExtents(ref request, frame, header))
+                if (!TakeExtents(ref request, frame, (ListReply*)header))
                     request.DueNs = nowNs + RefusedNs;
                 break;
             case Asked.Versions when header->Type == FrameType.ListVersionsAnswer:
-                TakeVersions(ref request, frame, header);
+                TakeVersions(ref request, frame, (ListVersionsReply*)header);
                 break;
             case Asked.Pages when header->Type == FrameType.ReadAnswer:
-                TakePage(port, ref request, ref frame, header, nowNs);
+                TakePage(port, ref request, ref frame, (ReadReply*)header, nowNs);
                 break;
         }
     }
@@ -62,7 +63,7 @@ internal sealed unsafe partial class Learner
     /// False: there is no room for a segment now, and without it this silo would not have all that the lead has; it
     /// will be asked for again.
     /// </summary>
-    private bool TakeTokens(ref Request request, in RxFrame frame, FrameHeader* header)
+    private bool TakeTokens(ref Request request, in RxFrame frame, ListReply* reply)
     {
         foreach (
             ref readonly CopyEntry entry in new ReadOnlySpan<CopyEntry>(
@@ -72,7 +73,7 @@ internal sealed unsafe partial class Learner
         )
             if (_pool.Adopt(entry) == PageStatus.OutOfMemory)
                 return false;
-        ulong next = header->Page;
+        ulong next = reply->NextCursor;
         End(ref request);
         if (next != PagePool.ListEnd)
         {
@@ -90,7 +91,7 @@ internal sealed unsafe partial class Learner
     }
 
     /// <summary>False: as <see cref="TakeTokens"/>.</summary>
-    private bool TakeExtents(ref Request request, in RxFrame frame, FrameHeader* header)
+    private bool TakeExtents(ref Request request, in RxFrame frame, ListReply* reply)
     {
         var entries = new ReadOnlySpan<CopyEntry>(frame.Payload, frame.PayloadLength / CopyEntry.Size);
         (_extentCount, _extentNext, _pageNext) = (0, 0, 0);
@@ -109,33 +110,33 @@ internal sealed unsafe partial class Learner
             if ((entry.Sparse & CopyEntry.Lost) == 0)
                 _extents[_extentCount++] = entry;
         }
-        _cursor = header->Page;
+        _cursor = reply->NextCursor;
         _allListed = _cursor == PagePool.ListEnd;
         End(ref request);
         return true;
     }
 
-    private void TakePage(ServerPort port, ref Request request, ref RxFrame frame, FrameHeader* header, long nowNs)
+    private void TakePage(ServerPort port, ref Request request, ref RxFrame frame, ReadReply* reply, long nowNs)
     {
-        ulong place = header->Page - request.Page;
-        if (header->Segment != request.Segment || place >= request.Count || header->Count > request.Count - place)
+        ulong place = reply->Page - request.Page;
+        if (reply->Segment != request.Segment || place >= request.Count || reply->PageCount > request.Count - place)
             return;
-        if (header->Token == 0)
+        if (reply->Version.Token == 0)
         {
-            request.Pending &= ~(((1UL << header->Count) - 1) << (int)place);
+            request.Pending &= ~(((1UL << reply->PageCount) - 1) << (int)place);
             // What was never written took nobody's time.
             _turns.GiveBack();
         }
         else if ((request.Pending & (1UL << (int)place)) != 0)
         {
-            bool zero = header->Encoding == PayloadEncoding.Zero;
+            bool zero = reply->Header.Encoding == PayloadEncoding.Zero;
             byte* image = zero ? null : frame.Payload;
-            if (!zero && header->FragmentCount > 1)
+            if (!zero && reply->Header.FragmentCount > 1)
             {
                 port.FragmentsCame();
                 int whole = _assemblies.Add(
                     ref request.FirstAssembly,
-                    header,
+                    reply,
                     frame.Payload,
                     ref _exhausted,
                     ref _mixed
@@ -144,11 +145,11 @@ internal sealed unsafe partial class Learner
                     return;
                 image = _assemblies.Lend(whole);
             }
-            if (!zero && (!request.Short || !FrameCodec.CameShort(header)))
+            if (!zero && (!request.Short || !FrameCodec.CameShort(&reply->Header)))
                 _way.LongPassed();
             else if (!zero && request.Tries > ShortAfter)
                 _way.OnlyShortPassed(request.FirstNs, nowNs);
-            if (!Apply(port, header, image, ref frame))
+            if (!Apply(port, reply, image, ref frame))
                 return;
             request.Pending &= ~(1UL << (int)place);
         }
@@ -169,14 +170,14 @@ internal sealed unsafe partial class Learner
     }
 
     /// <summary>False: there is no slot free at the moment; it will be asked for again.</summary>
-    private bool Apply(ServerPort port, FrameHeader* header, byte* image, ref RxFrame from)
+    private bool Apply(ServerPort port, ReadReply* reply, byte* image, ref RxFrame from)
     {
-        if (WasDropped(header->Segment, header->Page))
+        if (WasDropped(reply->Segment, reply->Page))
             return true;
-        PageVersion version = header->PageVersion;
+        PageVersion version = reply->Version;
         PageStatus status = _pool.AdmitCopy(
-            header->Segment,
-            header->Page,
+            reply->Segment,
+            reply->Page,
             version,
             _course!.Lesson.Shard.Value,
             image != null,

@@ -27,9 +27,9 @@ internal sealed unsafe partial class Learner
         return !request.Old.UnderWay;
     }
 
-    private void TakeVersions(ref Request request, in RxFrame frame, FrameHeader* header)
+    private void TakeVersions(ref Request request, in RxFrame frame, ListVersionsReply* reply)
     {
-        if (header->Segment != request.Segment || header->Page != request.Page)
+        if (reply->Segment != request.Segment || reply->FirstPage != request.Page)
             return;
         var versions = new ReadOnlySpan<PageVersion>(
             frame.Payload,

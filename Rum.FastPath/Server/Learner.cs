@@ -268,22 +268,24 @@ internal sealed unsafe partial class Learner : IDisposable
         );
         if (port.TxFull && !port.Flush())
             return;
+        if (request.What == Asked.Versions)
+        {
+            var versions = (ListVersionsRequest*)Start(port, index, FrameType.ListVersions);
+            (versions->Segment, versions->FirstPage, versions->PageCount) = (
+                request.Segment,
+                request.Page,
+                request.Count
+            );
+            versions->RequiredViewIndex = _course.Since;
+            port.Add(peer, null);
+            return;
+        }
         if (request.What != Asked.Pages)
         {
-            FrameHeader* list = Start(
-                port,
-                index,
-                request.What switch
-                {
-                    Asked.Tokens => FrameType.ListSegments,
-                    Asked.Extents => FrameType.ListExtents,
-                    _ => FrameType.ListVersions,
-                }
-            );
-            if (request.What == Asked.Versions)
-                (list->Segment, list->Count) = (request.Segment, request.Count);
-            list->Page = request.Page;
-            list->Confirmed = _course.Since;
+            FrameType type = request.What == Asked.Tokens ? FrameType.ListSegments : FrameType.ListExtents;
+            var list = (ListRequest*)Start(port, index, type);
+            list->Cursor = request.Page;
+            list->RequiredViewIndex = _course.Since;
             port.Add(peer, null);
             return;
         }
@@ -296,13 +298,13 @@ internal sealed unsafe partial class Learner : IDisposable
                 return;
             int first = BitOperations.TrailingZeroCount(left),
                 run = BitOperations.TrailingZeroCount(~(left >> first));
-            FrameHeader* read = Start(port, index, FrameType.Read);
-            read->Flags |= FrameFlags.Copy | (request.Tries > 1 ? FrameFlags.Resend : FrameFlags.None);
+            var read = (ReadRequest*)Start(port, index, FrameType.Read);
+            read->Header.Flags |= FrameFlags.Copy | (request.Tries > 1 ? FrameFlags.Resend : FrameFlags.None);
             if (narrow)
-                read->Flags |= FrameFlags.Short;
+                read->Header.Flags |= FrameFlags.Short;
             read->Segment = request.Segment;
-            read->Page = request.Page + (ulong)first;
-            read->Count = (ushort)run;
+            read->FirstPage = request.Page + (ulong)first;
+            read->PageCount = (ushort)run;
             port.Add(peer, null);
             left &= ~(((1UL << run) - 1) << first);
         }
@@ -317,8 +319,9 @@ internal sealed unsafe partial class Learner : IDisposable
         header->Epoch = _course!.Lesson.Epoch;
         header->Incarnation = _course.Lesson.Lead.Value;
         header->Session = _incarnation.Value;
-        header->Slot = (uint)index;
-        header->Counter = _requests[index].Counter;
+        var request = (AnyRequest*)header;
+        request->RequestSlot = (uint)index;
+        request->RequestCounter = _requests[index].Counter;
         header->Shard = _course.Lesson.Shard.Value;
         return header;
     }

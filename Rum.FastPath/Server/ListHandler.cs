@@ -25,43 +25,46 @@ internal sealed unsafe class ListHandler(
     private readonly NativeRegion _buffer = new(Layout.PageSize);
     private ServerPort? _listing;
 
-    public void ListHoldings(ServerPort port, in RxFrame frame, FrameHeader* header)
+    public void ListHoldings(ServerPort port, in RxFrame frame, ListRequest* request)
     {
         if (!CanList(port))
             return;
-        if (header->Type == FrameType.ListSegments && gate.View!.Decree < header->Confirmed)
+        if (request->Header.Type == FrameType.ListSegments && gate.View!.Decree < request->RequiredViewIndex)
         {
-            responder.Refuse(port, frame.Peer, header, PageStatus.NotReady, default);
+            responder.Refuse(port, frame.Peer, &request->Header, PageStatus.NotReady);
             return;
         }
-        bool isOfAll = header->Type == FrameType.ListSegments;
-        ulong cursor = isOfAll ? Handoff.OwnCursor(pool.Place, header->Page) : header->Page;
+        bool isOfAll = request->Header.Type == FrameType.ListSegments;
+        ulong cursor = isOfAll ? Handoff.OwnCursor(pool.Place, request->Cursor) : request->Cursor;
         var entries = new Span<CopyEntry>(
             _buffer.Start,
-            Math.Min(Layout.PageSize, port.AnswerPayload(frame.Peer, header)) / CopyEntry.Size
+            Math.Min(Layout.PageSize, port.AnswerPayload(frame.Peer, &request->Header)) / CopyEntry.Size
         );
         int count = isOfAll
             ? pool.ListSegments(ref cursor, entries)
-            : pool.ListExtents(header->Shard, ref cursor, entries);
+            : pool.ListExtents(request->Header.Shard, ref cursor, entries);
         cursor = isOfAll ? Handoff.CursorOf(pool.Place, cursor) : cursor;
-        SendList(port, frame, responder.StartAnswer(port, header), cursor, count, CopyEntry.Size);
+        var reply = (ListReply*)responder.StartAnswer(port, &request->Header);
+        reply->NextCursor = cursor;
+        reply->EntryCount = (ushort)count;
+        SendList(port, frame, &reply->Header, count * CopyEntry.Size);
     }
 
-    public void ListVersions(ServerPort port, in RxFrame frame, FrameHeader* header)
+    public void ListVersions(ServerPort port, in RxFrame frame, ListVersionsRequest* request)
     {
         if (!CanList(port))
             return;
-        PageStatus status = pool.Locate(header->Segment, header->Page, out ExtentPages pages);
+        PageStatus status = pool.Locate(request->Segment, request->FirstPage, out ExtentPages pages);
         if (status != PageStatus.Ok)
         {
-            responder.Refuse(port, frame.Peer, header, status, default);
+            responder.Refuse(port, frame.Peer, &request->Header, status);
             return;
         }
         var versions = new Span<PageVersion>(
             _buffer.Start,
             Math.Min(
-                header->Count,
-                Math.Min(Layout.PageSize, port.AnswerPayload(frame.Peer, header)) / sizeof(PageVersion)
+                request->PageCount,
+                Math.Min(Layout.PageSize, port.AnswerPayload(frame.Peer, &request->Header)) / sizeof(PageVersion)
             )
         );
         for (int i = 0; i < versions.Length; i++)
@@ -72,35 +75,39 @@ internal sealed unsafe class ListHandler(
                 : entry.Slot == 0 ? Zeros
                 : entry.Version;
         }
-        SendList(port, frame, responder.StartAnswer(port, header), header->Page, versions.Length, sizeof(PageVersion));
+        var reply = (ListVersionsReply*)responder.StartAnswer(port, &request->Header);
+        reply->EntryCount = (ushort)versions.Length;
+        SendList(port, frame, &reply->Header, versions.Length * sizeof(PageVersion));
     }
 
-    public void ListPages(ServerPort port, in RxFrame frame, FrameHeader* header)
+    public void ListPages(ServerPort port, in RxFrame frame, ListPagesRequest* request)
     {
         if (!CanList(port))
             return;
-        ulong cursor = Handoff.OwnCursor(pool.Place, header->Page);
+        ulong cursor = Handoff.OwnCursor(pool.Place, request->Cursor);
         var entries = new Span<UnlevelPages>(
             _buffer.Start,
-            Math.Min(Layout.PageSize, port.AnswerPayload(frame.Peer, header)) / UnlevelPages.Size
+            Math.Min(Layout.PageSize, port.AnswerPayload(frame.Peer, &request->Header)) / UnlevelPages.Size
         );
         PageStatus status = pool.ListUnlevel(
-            header->Segment,
-            header->Token,
-            (uint)(header->Confirmed >> 32),
-            (uint)header->Confirmed,
+            request->Segment,
+            request->WriteToken,
+            request->FirstExtent,
+            request->EndExtent,
             ref cursor,
             entries,
             out int count
         );
         if (status != PageStatus.Ok)
         {
-            responder.Refuse(port, frame.Peer, header, status, default);
+            responder.Refuse(port, frame.Peer, &request->Header, status);
             return;
         }
-        FrameHeader* answer = responder.StartAnswer(port, header);
-        answer->Sequence = gate.View!.Decree;
-        SendList(port, frame, answer, Handoff.CursorOf(pool.Place, cursor), count, UnlevelPages.Size);
+        var reply = (ListPagesReply*)responder.StartAnswer(port, &request->Header);
+        reply->ViewIndex = gate.View!.Decree;
+        reply->NextCursor = Handoff.CursorOf(pool.Place, cursor);
+        reply->EntryCount = (ushort)count;
+        SendList(port, frame, &reply->Header, count * UnlevelPages.Size);
     }
 
     public void Dispose() => _buffer.Dispose();
@@ -116,18 +123,8 @@ internal sealed unsafe class ListHandler(
         return false;
     }
 
-    private void SendList(
-        ServerPort port,
-        in RxFrame frame,
-        FrameHeader* answer,
-        ulong cursor,
-        int count,
-        int entryBytes
-    )
+    private void SendList(ServerPort port, in RxFrame frame, FrameHeader* answer, int bytes)
     {
-        int bytes = count * entryBytes;
-        answer->Page = cursor;
-        answer->Count = (ushort)count;
         answer->MessageLength = (uint)bytes;
         answer->Length = (ushort)bytes;
         port.Add(frame.Peer, bytes == 0 ? null : _buffer.Start);

@@ -15,7 +15,7 @@ internal sealed unsafe class OutgoingControl : IDisposable
     public OutgoingControl(ControlRequest request, RumError error, ReadOnlySpan<byte> payload)
     {
         Request = request;
-        Status = (ushort)error;
+        Error = error;
         Length = payload.Length;
         Payload = (byte*)NativeMemory.Alloc((nuint)Math.Max(1, payload.Length));
         _owned = true;
@@ -29,7 +29,7 @@ internal sealed unsafe class OutgoingControl : IDisposable
     public OutgoingControl(ControlRequest request, LongAnswer answer, int offset, int longest)
     {
         Request = request;
-        Status = (ushort)answer.Error;
+        Error = answer.Error;
         Answer = answer;
         Offset = offset;
         Length = Math.Min(longest, answer.Length - offset);
@@ -39,7 +39,7 @@ internal sealed unsafe class OutgoingControl : IDisposable
 
     public ControlRequest Request { get; }
 
-    public ushort Status { get; }
+    public RumError Error { get; }
 
     public byte* Payload { get; private set; }
 

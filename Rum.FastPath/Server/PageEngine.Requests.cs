@@ -52,28 +52,20 @@ internal sealed unsafe partial class PageEngine
                 _learner.Handle(port, ref frame, header, _clock.NowNs);
                 break;
             case FrameType.Hello when (header->Flags & FrameFlags.Probe) != 0:
-                _probes.Handle(port, frame.Peer, header);
+                _probes.Handle(port, frame.Peer, (ProbeRequest*)header);
                 break;
             case FrameType.Hello:
                 _counts.Value.Hellos++;
-                header->Count = FrameCodec.WritePagesMax;
-                _responder.Answer(
-                    port,
-                    frame.Peer,
-                    header,
-                    PageStatus.Ok,
-                    new PageVersion(0, (ulong)_pool.Statistics.UsedBytes),
-                    1 + (ulong)_security
-                );
+                _responder.AnswerHello(port, frame.Peer, header, _pool.Statistics.UsedBytes, _security);
                 break;
             case FrameType.Control:
-                _control.Handle(port, frame, header, _clock.NowNs, ref _counts.Value);
+                _control.Handle(port, frame, (ControlFrame*)header, _clock.NowNs, ref _counts.Value);
                 break;
             case FrameType.Sign:
-                _signs.Handle(port, frame.Peer, header, ref _counts.Value);
+                _signs.Handle(port, frame.Peer, (HeartbeatFrame*)header, ref _counts.Value);
                 break;
             case FrameType.Cut:
-                _responder.HandleCut(port, frame, header);
+                _responder.HandleCut(port, frame, (CutRequest*)header);
                 break;
             default:
                 PageFrames++;
@@ -82,8 +74,12 @@ internal sealed unsafe partial class PageEngine
                 PageStatus status = _gate.Check(header);
                 if (status == PageStatus.Ok)
                     HandlePages(port, ref frame, header);
-                else if (header->Type != FrameType.Write || header->Count == 1 || WriteHandler.AsksForAnswer(header))
-                    _responder.Refuse(port, frame.Peer, header, status, default);
+                else if (
+                    header->Type != FrameType.Write
+                    || ((WriteRequest*)header)->PageCount == 1
+                    || WriteHandler.AsksForAnswer(header)
+                )
+                    _responder.Refuse(port, frame.Peer, header, status);
                 break;
         }
     }
@@ -92,40 +88,42 @@ internal sealed unsafe partial class PageEngine
     {
         switch (header->Type)
         {
-            case FrameType.Read when header->Count > FrameCodec.ReadPagesMax:
-                _responder.Refuse(port, frame.Peer, header, PageStatus.Malformed, default);
+            case FrameType.Read when ((ReadRequest*)header)->PageCount > FrameCodec.ReadPagesMax:
+                _responder.Refuse(port, frame.Peer, header, PageStatus.Malformed);
                 break;
             case FrameType.Read when IsCopy(header) && _options.Defect != ReplicaDefect.CopiesTakeNoTurns:
-                _reads.QueueCopy(port, frame.Peer, header);
+                _reads.QueueCopy(port, frame.Peer, (ReadRequest*)header);
                 break;
             case FrameType.Read:
-                Samples.Add(_clock.NowNs, header->Session, header->Segment, header->Count);
-                *port.PendingRead = *header;
+                var read = (ReadRequest*)header;
+                Samples.Add(_clock.NowNs, header->Session, read->Segment, read->PageCount);
+                *port.PendingRead = *read;
                 port.PendingPeer = frame.Peer;
                 _reads.Begin(port);
                 break;
             case FrameType.Write:
+                var write = (WriteRequest*)header;
                 if (header->FragmentIndex == 0)
-                    Samples.Add(_clock.NowNs, header->Session, header->Segment, header->Count);
-                _writes.Write(port, ref frame, header);
+                    Samples.Add(_clock.NowNs, header->Session, write->Segment, write->PageCount);
+                _writes.Write(port, ref frame, write);
                 break;
             case FrameType.Trim when (header->Flags & FrameFlags.Clone) != 0:
-                _writes.Clone(port, frame.Peer, header);
+                _writes.Clone(port, frame.Peer, (CloneRequest*)header);
                 break;
             case FrameType.Trim:
-                _writes.Trim(port, frame.Peer, header);
+                _writes.Trim(port, frame.Peer, (TrimRequest*)header);
                 break;
             case FrameType.ListSegments or FrameType.ListExtents:
-                _lists.ListHoldings(port, frame, header);
+                _lists.ListHoldings(port, frame, (ListRequest*)header);
                 break;
             case FrameType.ListVersions:
-                _lists.ListVersions(port, frame, header);
+                _lists.ListVersions(port, frame, (ListVersionsRequest*)header);
                 break;
             case FrameType.ListPages:
-                _lists.ListPages(port, frame, header);
+                _lists.ListPages(port, frame, (ListPagesRequest*)header);
                 break;
             case FrameType.Fence:
-                _writes.Fence(port, frame, header);
+                _writes.Fence(port, frame, (FenceRequest*)header);
                 break;
         }
     }

@@ -15,16 +15,16 @@ internal sealed unsafe class ProbeHandler(Responder responder, PollClock clock)
     /// <summary>Programs that have reported lately, up to <see cref="ProgramsMax"/>. Any thread.</summary>
     public int CountFallbacks(long nowNs) => _notices.Count(notice => notice.UntilNs > nowNs);
 
-    public void Handle(ServerPort port, PeerAddress peer, FrameHeader* probe)
+    public void Handle(ServerPort port, PeerAddress peer, ProbeRequest* probe)
     {
-        if (probe->Status == ProbeFrames.FallbackNotice)
-            Remember(probe->Counter);
+        if (probe->Notice == ProbeFrames.FallbackNotice)
+            Remember(probe->ProgramId);
         // Also for an empty probe: the question starts the driver's search for the path's MTU.
         int full = Math.Min(port.Driver.MaxPayloadTo(peer), Layout.PageSize);
         if (!port.MakeRoom(1))
             return;
-        FrameHeader* answer = responder.StartAnswer(port, probe);
-        port.Add(peer, ProbeFrames.Pad(answer, probe->Length == 0 ? 0 : full));
+        FrameHeader* answer = responder.StartAnswer(port, &probe->Header);
+        port.Add(peer, ProbeFrames.Pad(answer, probe->Header.Length == 0 ? 0 : full));
     }
 
     private void Remember(uint program)

@@ -42,25 +42,26 @@ internal sealed unsafe class ReadHandler(
     /// </summary>
     public bool Continue(ServerPort port)
     {
-        FrameHeader* request = port.PendingRead;
-        PageStatus status = pool.Locate(request->Segment, request->Page, out ExtentPages pages);
+        ReadRequest* request = port.PendingRead;
+        PageStatus status = pool.Locate(request->Segment, request->FirstPage, out ExtentPages pages);
         if (status != PageStatus.Ok)
         {
             if (port.TxFull && !port.Flush())
                 return false;
             port.HasPendingRead = false;
-            responder.Refuse(port, port.PendingPeer, request, status, default);
+            responder.Refuse(port, port.PendingPeer, &request->Header, status);
             return true;
         }
         // A resend may ask for some fragments of a page only.
-        int part = FrameCodec.PagePart(port.AnswerPayload(port.PendingPeer, request)),
+        int part = FrameCodec.PagePart(port.AnswerPayload(port.PendingPeer, &request->Header)),
             fragments = FrameCodec.FragmentsFor(Layout.PageSize, part);
         // A mask that names none of these was made for others: the page came in part by another way.
         bool some =
-            request->Count == 1 && (request->Sequence & (ulong.MaxValue >> (64 - Math.Min(fragments, 64)))) != 0;
-        ulong wanted = some ? request->Sequence : ulong.MaxValue;
-        bool copies = (request->Flags & FrameFlags.Copy) != 0;
-        for (; port.PendingPage < request->Count; port.PendingPage++, port.PendingFragment = 0)
+            request->PageCount == 1
+            && (request->FragmentMask & (ulong.MaxValue >> (64 - Math.Min(fragments, 64)))) != 0;
+        ulong wanted = some ? request->FragmentMask : ulong.MaxValue;
+        bool copies = (request->Header.Flags & FrameFlags.Copy) != 0;
+        for (; port.PendingPage < request->PageCount; port.PendingPage++, port.PendingFragment = 0)
         {
             PageEntry entry = pages[port.PendingPage];
             if (copies && entry.Token == 0)
@@ -78,20 +79,19 @@ internal sealed unsafe class ReadHandler(
                     continue;
                 if (port.TxFull && !port.Flush())
                     return false;
-                FrameHeader* answer = responder.StartAnswer(port, request);
-                answer->Page = request->Page + (ulong)port.PendingPage;
-                answer->Token = entry.Token;
-                answer->Sequence = entry.Sequence;
+                var answer = (ReadReply*)responder.StartAnswer(port, &request->Header);
+                answer->Page = request->FirstPage + (ulong)port.PendingPage;
+                answer->Version = entry.Version;
                 if (image == null)
                 {
-                    answer->Encoding = PayloadEncoding.Zero;
+                    answer->Header.Encoding = PayloadEncoding.Zero;
                     port.Add(port.PendingPeer, null);
                     counts.Value.ZeroPagesRead++;
                 }
                 else
                 {
-                    FrameCodec.SetFragment(answer, Layout.PageSize, part, port.PendingFragment);
-                    port.Add(port.PendingPeer, image + answer->FragmentOffset);
+                    FrameCodec.SetFragment(&answer->Header, Layout.PageSize, part, port.PendingFragment);
+                    port.Add(port.PendingPeer, image + answer->Header.FragmentOffset);
                 }
             }
             counts.Value.PagesRead++;
@@ -100,7 +100,7 @@ internal sealed unsafe class ReadHandler(
         return true;
     }
 
-    public void QueueCopy(ServerPort port, PeerAddress peer, FrameHeader* request)
+    public void QueueCopy(ServerPort port, PeerAddress peer, ReadRequest* request)
     {
         if (!port.Copies.TryAdd(request, peer))
             counts.Value.AnswersDropped++;
@@ -133,35 +133,35 @@ internal sealed unsafe class ReadHandler(
     /// </summary>
     private int AnswerCopy(ServerPort port, int pagesMax)
     {
-        FrameHeader* request = port.PendingRead;
+        ReadRequest* request = port.PendingRead;
         (*request, port.PendingPeer) = port.Copies.First;
         // It was judged when it came; there may be another view since.
-        PageStatus status = gate.Check(request);
+        PageStatus status = gate.Check(&request->Header);
         if (status != PageStatus.Ok)
         {
-            port.Copies.Advance(request->Count);
-            responder.Refuse(port, port.PendingPeer, request, status, default);
+            port.Copies.Advance(request->PageCount);
+            responder.Refuse(port, port.PendingPeer, &request->Header, status);
             return 1;
         }
-        pool.Locate(request->Segment, request->Page, out ExtentPages pages);
-        int unwritten = pages.UnwrittenFrom(0, request->Count);
-        request->Count = unwritten > 0 ? (ushort)unwritten : (ushort)Math.Min(request->Count, pagesMax);
-        port.Copies.Advance(request->Count);
+        pool.Locate(request->Segment, request->FirstPage, out ExtentPages pages);
+        int unwritten = pages.UnwrittenFrom(0, request->PageCount);
+        request->PageCount = unwritten > 0 ? (ushort)unwritten : (ushort)Math.Min(request->PageCount, pagesMax);
+        port.Copies.Advance(request->PageCount);
         Begin(port);
-        return unwritten > 0 ? 1 : request->Count;
+        return unwritten > 0 ? 1 : request->PageCount;
     }
 
     /// <summary>Pages never written, side by side: one frame for all.</summary>
-    private void AnswerRun(ServerPort port, FrameHeader* request, in ExtentPages pages)
+    private void AnswerRun(ServerPort port, ReadRequest* request, in ExtentPages pages)
     {
         int first = port.PendingPage,
-            run = pages.UnwrittenFrom(first, request->Count);
+            run = pages.UnwrittenFrom(first, request->PageCount);
         port.PendingPage += run - 1;
-        FrameHeader* answer = responder.StartAnswer(port, request);
-        answer->Page = request->Page + (ulong)first;
-        answer->Count = (ushort)run;
-        answer->Flags |= FrameFlags.Copy;
-        answer->Encoding = PayloadEncoding.Zero;
+        var answer = (ReadReply*)responder.StartAnswer(port, &request->Header);
+        answer->Page = request->FirstPage + (ulong)first;
+        answer->PageCount = (ushort)run;
+        answer->Header.Flags |= FrameFlags.Copy;
+        answer->Header.Encoding = PayloadEncoding.Zero;
         port.Add(port.PendingPeer, null);
     }
 }

@@ -18,6 +18,7 @@ internal sealed unsafe class Responder(
 {
     private readonly CreditShare _credits = new(options);
 
+    /// <summary>Replies to a write or a trim.</summary>
     public void Conclude(
         ServerPort port,
         PeerAddress peer,
@@ -28,42 +29,38 @@ internal sealed unsafe class Responder(
     {
         if (Holds(port, peer, request, status, version))
             return;
-        if (status == PageStatus.Ok)
-            Answer(port, peer, request, status, version);
-        else
-            Refuse(port, peer, request, status, version);
+        if (status != PageStatus.Ok)
+            counts.Value.Refused[(int)status]++;
+        AnswerWrite(port, peer, request, status, version);
     }
 
-    public void Refuse(ServerPort port, PeerAddress peer, FrameHeader* request, PageStatus status, PageVersion version)
+    public void Refuse(ServerPort port, PeerAddress peer, FrameHeader* request, PageStatus status)
     {
         counts.Value.Refused[(int)status]++;
-        Answer(port, peer, request, status, version);
+        if (TryStartStatus(port, request, status, out _))
+            port.Add(peer, null);
     }
 
-    public void Answer(
-        ServerPort port,
-        PeerAddress peer,
-        FrameHeader* request,
-        PageStatus status,
-        PageVersion version,
-        ulong confirmed = 0
-    )
+    /// <summary>Requests the fragments of a write whose bits are set in <paramref name="missing"/>.</summary>
+    public void ReportMissing(ServerPort port, PeerAddress peer, WriteRequest* write, ulong missing)
     {
-        if (port.TxFull && !port.Flush())
-        {
-            counts.Value.AnswersDropped++;
+        counts.Value.Refused[(int)PageStatus.Incomplete]++;
+        if (!TryStartStatus(port, &write->Header, PageStatus.Incomplete, out FrameHeader* answer))
             return;
-        }
-        FrameHeader* answer = StartAnswer(port, request);
-        answer->Status = (ushort)status;
-        answer->Token = version.Token;
-        answer->Sequence = version.Sequence;
-        answer->Confirmed = confirmed;
-        // A refused batch is refused by one frame that names it whole; a page answer says Count 1.
-        if (request->Type == FrameType.Read)
-            answer->Encoding = PayloadEncoding.Zero;
-        else
-            answer->Count = request->Count;
+        var reply = (IncompleteReply*)answer;
+        reply->WriteToken = write->Version.Token;
+        reply->MissingFragments = missing;
+        port.Add(peer, null);
+    }
+
+    public void AnswerHello(ServerPort port, PeerAddress peer, FrameHeader* request, long usedBytes, Keys.SealRule rule)
+    {
+        if (!TryStartStatus(port, request, PageStatus.Ok, out FrameHeader* answer))
+            return;
+        var reply = (HelloReply*)answer;
+        reply->WritePagesMax = FrameCodec.WritePagesMax;
+        reply->UsedBytes = (ulong)usedBytes;
+        reply->SecurityMode = 1 + (ulong)rule;
         port.Add(peer, null);
     }
 
@@ -76,34 +73,32 @@ internal sealed unsafe class Responder(
         answer->Generation = view?.Generation ?? 0;
         answer->Epoch = view?.Epoch(request->Shard) ?? 0;
         answer->Incarnation = gate.Incarnation.Value;
-        answer->Session = request->Session;
-        answer->Slot = request->Slot;
-        answer->Counter = request->Counter;
-        answer->Segment = request->Segment;
-        answer->Page = request->Page;
-        answer->Shard = request->Shard;
-        answer->Credits = _credits.For(request->Session, clock.NowNs);
+        var reply = (AnyReply*)answer;
+        reply->EchoIdentity(request);
+        reply->Credits = _credits.For(request->Session, clock.NowNs);
         return answer;
     }
 
-    public void HandleCut(ServerPort port, in RxFrame frame, FrameHeader* header)
+    public void HandleCut(ServerPort port, in RxFrame frame, CutRequest* cut)
     {
         bool letsGo = false;
         PageStatus status =
-            header->Incarnation != gate.Incarnation.Value ? PageStatus.StaleIncarnation
-            : gate.View is null || header->Generation != gate.View.Generation ? PageStatus.StaleEpoch
+            cut->Header.Incarnation != gate.Incarnation.Value ? PageStatus.StaleIncarnation
+            : gate.View is null || cut->Header.Generation != gate.View.Generation ? PageStatus.StaleEpoch
             : cuts.TakeStep(
-                (CutStep)header->Slot,
-                header->Segment,
-                header->Confirmed,
+                cut->Step,
+                cut->SnapshotPoint,
+                cut->RequiredViewIndex,
                 gate.View.Decree,
                 clock.NowNs,
                 out letsGo
             );
         if (letsGo)
             ReleaseHeld();
-        if (status != PageStatus.Ok || handoff?.PassOn(port, frame, *header) != true)
-            Answer(port, frame.Peer, header, status, default);
+        if (status == PageStatus.Ok && handoff?.PassOn(port, frame, cut->Header) == true)
+            return;
+        if (TryStartStatus(port, &cut->Header, status, out _))
+            port.Add(frame.Peer, null);
     }
 
     /// <summary>Acknowledges what waited for a cut.</summary>
@@ -112,8 +107,42 @@ internal sealed unsafe class Responder(
         foreach (HeldAnswer held in cuts.LetGo())
         {
             FrameHeader request = held.Request;
-            Answer(ports[held.Port], held.Peer, &request, PageStatus.Ok, held.Version);
+            AnswerWrite(ports[held.Port], held.Peer, &request, PageStatus.Ok, held.Version);
         }
+    }
+
+    private void AnswerWrite(
+        ServerPort port,
+        PeerAddress peer,
+        FrameHeader* request,
+        PageStatus status,
+        PageVersion version
+    )
+    {
+        if (!TryStartStatus(port, request, status, out FrameHeader* answer))
+            return;
+        ((WriteReply*)answer)->Version = version;
+        port.Add(peer, null);
+    }
+
+    /// <summary>Starts a reply without a payload. False: the port is full, and the reply is dropped.</summary>
+    private bool TryStartStatus(ServerPort port, FrameHeader* request, PageStatus status, out FrameHeader* answer)
+    {
+        if (port.TxFull && !port.Flush())
+        {
+            counts.Value.AnswersDropped++;
+            answer = null;
+            return false;
+        }
+        answer = StartAnswer(port, request);
+        var reply = (AnyReply*)answer;
+        reply->Status = status;
+        // A refused batch is refused by one frame that names it whole; a page answer says Count 1.
+        if (request->Type == FrameType.Read)
+            answer->Encoding = PayloadEncoding.Zero;
+        else
+            reply->EchoCount(request);
+        return true;
     }
 
     /// <summary>True: the answer waits until the cut is made.</summary>

@@ -30,7 +30,7 @@ internal sealed unsafe partial class ServerPort : IDisposable
         Index = index;
         Traits = driver.Traits;
         _link = new FrameLink(driver);
-        PendingRead = (FrameHeader*)_memory.Start;
+        PendingRead = (ReadRequest*)_memory.Start;
         Rx = new RxFrame[Burst];
     }
 
@@ -55,7 +55,7 @@ internal sealed unsafe partial class ServerPort : IDisposable
     /// </summary>
     public bool HasPendingRead { get; set; }
 
-    public FrameHeader* PendingRead { get; }
+    public ReadRequest* PendingRead { get; }
 
     public PeerAddress PendingPeer { get; set; }
 
@@ -158,9 +158,9 @@ internal sealed unsafe partial class ServerPort : IDisposable
     {
         if (TxFull && !Flush())
             return;
-        FrameHeader* answer = Begin(FrameType.HelloAnswer);
-        answer->Incarnation = own.Value;
-        answer->Status = (ushort)RumError.Incompatible;
+        var answer = (VersionRefusal*)Begin(FrameType.HelloAnswer);
+        answer->Header.Incarnation = own.Value;
+        answer->Error = RumError.Incompatible;
         Add(peer, null);
     }
 

@@ -49,13 +49,13 @@ internal sealed unsafe class SignsOfLife(ServerPort port, Incarnation incarnatio
         {
             if (port.TxFull && !port.Flush())
                 break;
-            FrameHeader* header = port.Begin(FrameType.Sign);
-            header->Generation = generation;
-            header->Incarnation = incarnation.Value;
-            header->Slot = _silo.Value;
-            header->Sequence = progress;
-            header->Page = _received;
-            header->Confirmed = _gotSign ? 0UL : 1UL;
+            var heartbeat = (HeartbeatFrame*)port.Begin(FrameType.Sign);
+            heartbeat->Header.Generation = generation;
+            heartbeat->Header.Incarnation = incarnation.Value;
+            heartbeat->Silo = _silo.Value;
+            heartbeat->ControlProgress = progress;
+            heartbeat->HeartbeatsReceived = _received;
+            heartbeat->WantsReply = _gotSign ? 0UL : 1UL;
             port.Add(peer, null);
         }
         port.Flush();
@@ -64,22 +64,26 @@ internal sealed unsafe class SignsOfLife(ServerPort port, Incarnation incarnatio
     }
 
     /// <summary>Another silo's sign has come, or the answer to one, which is a sign without an incarnation.</summary>
-    public void Handle(ServerPort from, PeerAddress peer, FrameHeader* header, ref PageServerCounters counters)
+    public void Handle(ServerPort from, PeerAddress peer, HeartbeatFrame* heartbeat, ref PageServerCounters counters)
     {
         _received++;
-        if (header->Slot > ushort.MaxValue || header->Incarnation == 0)
+        if (heartbeat->Silo > ushort.MaxValue || heartbeat->Header.Incarnation == 0)
             return;
         _gotSign = true;
         counters.SignsHeard++;
         sink?.TakeSign(
-            new SiloSign(new SiloId((ushort)header->Slot), new Incarnation(header->Incarnation), header->Sequence)
+            new SiloSign(
+                new SiloId((ushort)heartbeat->Silo),
+                new Incarnation(heartbeat->Header.Incarnation),
+                heartbeat->ControlProgress
+            )
             {
-                Received = header->Page,
+                Received = heartbeat->HeartbeatsReceived,
             }
         );
-        if (header->Confirmed == 0)
+        if (heartbeat->WantsReply == 0)
             return;
-        uint generation = header->Generation;
+        uint generation = heartbeat->Header.Generation;
         from.Begin(FrameType.Sign)->Generation = generation;
         from.Add(peer, null);
     }

@@ -38,10 +38,10 @@ internal sealed unsafe class ViewGate(
             return PageStatus.NotReady;
         if (header->Generation != view.Generation)
             return PageStatus.StaleEpoch;
-        if (header->Type == FrameType.ListPages || (header->Type == FrameType.Fence && header->Sequence != 0))
+        if (header->Type == FrameType.ListPages || (header->Type == FrameType.Fence && RequiredViewIndex(header) != 0))
         {
             // About a segment, not about a shard: whoever takes it over compares the views.
-            if (header->Sequence <= view.Decree)
+            if (RequiredViewIndex(header) <= view.Decree)
                 return PageStatus.Ok;
             FetchView();
             return PageStatus.NotReady;
@@ -63,6 +63,11 @@ internal sealed unsafe class ViewGate(
             && (header->Flags & FrameFlags.Clone) == 0;
         return change && (learner.HasTokens(header->Shard) || pool.ForgetsTokens) ? PageStatus.Ok : PageStatus.NotReady;
     }
+
+    private static ulong RequiredViewIndex(FrameHeader* header) =>
+        header->Type == FrameType.Fence
+            ? ((FenceRequest*)header)->RequiredViewIndex
+            : ((ListPagesRequest*)header)->RequiredViewIndex;
 
     private void FetchView()
     {

@@ -17,7 +17,7 @@ internal sealed unsafe class WriteAssemblies(PagePool pool, long ageNsMax) : IDi
 
     private struct Entry
     {
-        public FrameHeader Header;
+        public WriteRequest Write;
         public PeerAddress Peer;
         public ulong Have;
         public long SinceNs;
@@ -39,12 +39,12 @@ internal sealed unsafe class WriteAssemblies(PagePool pool, long ageNsMax) : IDi
     public uint Add(in RxFrame fragment, long nowNs, ref long dropped, out ulong missing)
     {
         missing = 0;
-        var header = (FrameHeader*)fragment.Header;
-        if (header->FragmentCount > 64)
+        var write = (WriteRequest*)fragment.Header;
+        if (write->Header.FragmentCount > 64)
             return 0;
-        Entry* entry = Find(fragment.Peer, header, ref dropped);
+        Entry* entry = Find(fragment.Peer, write, ref dropped);
         // The path's MTU has changed, and the sender has split the page anew.
-        if (entry->Slot != 0 && SameWrite(&entry->Header, header) && !SameFragments(&entry->Header, header))
+        if (entry->Slot != 0 && SameWrite(&entry->Write, write) && !SameFragments(&entry->Write.Header, &write->Header))
             Forget(entry);
         if (entry->Slot == 0)
         {
@@ -53,25 +53,25 @@ internal sealed unsafe class WriteAssemblies(PagePool pool, long ageNsMax) : IDi
                 return 0;
             if (_held++ == 0)
                 _lookAtNs = nowNs + ageNsMax;
-            entry->Header = *header;
+            entry->Write = *write;
             entry->Peer = fragment.Peer;
             entry->Have = 0;
             entry->SinceNs = nowNs;
         }
-        else if (!SameWrite(&entry->Header, header))
+        else if (!SameWrite(&entry->Write, write))
         {
             return 0;
         }
-        ulong bit = 1UL << header->FragmentIndex,
-            all = ulong.MaxValue >> (64 - header->FragmentCount);
+        ulong bit = 1UL << write->Header.FragmentIndex,
+            all = ulong.MaxValue >> (64 - write->Header.FragmentCount);
         missing = all & ~(entry->Have | bit);
         if ((entry->Have & bit) != 0)
             return 0;
         Buffer.MemoryCopy(
             fragment.Payload,
-            pool.Slots.Address(entry->Slot) + header->FragmentOffset,
-            Layout.PageSize - header->FragmentOffset,
-            header->Length
+            pool.Slots.Address(entry->Slot) + write->Header.FragmentOffset,
+            Layout.PageSize - write->Header.FragmentOffset,
+            write->Header.Length
         );
         entry->Have |= bit;
         entry->SinceNs = nowNs;
@@ -108,9 +108,9 @@ internal sealed unsafe class WriteAssemblies(PagePool pool, long ageNsMax) : IDi
 
     public void Dispose() => _memory.Dispose();
 
-    private Entry* Find(PeerAddress peer, FrameHeader* header, ref long dropped)
+    private Entry* Find(PeerAddress peer, WriteRequest* write, ref long dropped)
     {
-        ulong hash = ((header->Session * 31) + header->Slot) * 0x9E3779B97F4A7C15;
+        ulong hash = ((write->Header.Session * 31) + write->RequestSlot) * 0x9E3779B97F4A7C15;
         Entry* set = (Entry*)_memory.Start + ((hash >> 58) * Ways);
         Entry* free = null,
             oldest = set;
@@ -121,11 +121,15 @@ internal sealed unsafe class WriteAssemblies(PagePool pool, long ageNsMax) : IDi
                 free = entry;
                 continue;
             }
-            if (entry->Header.Session == header->Session && entry->Header.Slot == header->Slot && entry->Peer == peer)
+            if (
+                entry->Write.Header.Session == write->Header.Session
+                && entry->Write.RequestSlot == write->RequestSlot
+                && entry->Peer == peer
+            )
             {
                 // A request slot has one request at a time: another counter ends the one before. (A late duplicate of
                 // an old one may win here; resends settle it.)
-                if (entry->Header.Counter != header->Counter)
+                if (entry->Write.RequestCounter != write->RequestCounter)
                     Forget(entry);
                 return entry;
             }
@@ -139,8 +143,8 @@ internal sealed unsafe class WriteAssemblies(PagePool pool, long ageNsMax) : IDi
         return oldest;
     }
 
-    private static bool SameWrite(FrameHeader* a, FrameHeader* b) =>
-        a->Segment == b->Segment && a->Page == b->Page && a->Token == b->Token && a->Sequence == b->Sequence;
+    private static bool SameWrite(WriteRequest* a, WriteRequest* b) =>
+        a->Segment == b->Segment && a->FirstPage == b->FirstPage && a->Version == b->Version;
 
     private static bool SameFragments(FrameHeader* a, FrameHeader* b) =>
         a->FragmentCount == b->FragmentCount && FrameCodec.FragmentSize(a) == FrameCodec.FragmentSize(b);

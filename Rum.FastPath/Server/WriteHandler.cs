@@ -27,106 +27,110 @@ internal sealed unsafe class WriteHandler(
 
     public void AgeOut() => _assemblies.AgeOut(clock.NowNs, ref counts.Value.AssembliesDropped);
 
-    public void Write(ServerPort port, ref RxFrame frame, FrameHeader* header)
+    public void Write(ServerPort port, ref RxFrame frame, WriteRequest* write)
     {
-        bool hasImage = header->Encoding == PayloadEncoding.Raw,
-            many = header->Count > 1;
+        bool hasImage = write->Header.Encoding == PayloadEncoding.Raw,
+            many = write->PageCount > 1;
         // Of a write of many pages each fragment is one, and is applied at once.
-        ulong page = header->Page + (many ? header->FragmentIndex : 0UL);
-        PageVersion version = header->PageVersion;
+        ulong page = write->FirstPage + (many ? write->Header.FragmentIndex : 0UL);
+        PageVersion version = write->Version;
         PageStatus status = pool.Admit(
-            header->Segment,
+            write->Segment,
             page,
             version,
-            header->Shard,
+            write->Header.Shard,
             hasImage,
             out PagePool.AdmittedWrite admitted,
             out PageVersion current,
-            header->Confirmed
+            write->ConfirmedSequence
         );
         // The client tries again shortly.
         if (status == PageStatus.OutOfMemory && pool.AwaitsRoom)
             status = PageStatus.NotReady;
         if (status != PageStatus.Ok || admitted.Entry == null)
         {
-            if (!AsksForAnswer(header))
+            if (!AsksForAnswer(&write->Header))
                 return;
             if (status == PageStatus.Ok)
                 counts.Value.DuplicateWrites++;
         }
         else
         {
-            if (!TryTakeImage(port, ref frame, header, hasImage, out uint filled))
+            if (!TryTakeImage(port, ref frame, write, hasImage, out uint filled))
                 return;
             pool.Commit(admitted, version, filled);
             counts.Value.PagesWritten++;
-            if (many && !AsksForAnswer(header))
+            if (many && !AsksForAnswer(&write->Header))
                 return;
         }
         // Whether the others came is seen by what is there: nothing is kept about a request.
         if (
             many
             && status == PageStatus.Ok
-            && pool.FindOthers(header->Segment, header->Page, header->Count, version) is var missing and not 0
+            && pool.FindOthers(write->Segment, write->FirstPage, write->PageCount, version) is var missing and not 0
         )
-            responder.Refuse(port, frame.Peer, header, PageStatus.Incomplete, new PageVersion(header->Token, missing));
+            responder.ReportMissing(port, frame.Peer, write, missing);
         else
-            responder.Conclude(port, frame.Peer, header, status, current);
+            responder.Conclude(port, frame.Peer, &write->Header, status, current);
     }
 
-    public void Trim(ServerPort port, PeerAddress peer, FrameHeader* header)
+    public void Trim(ServerPort port, PeerAddress peer, TrimRequest* trim)
     {
-        var segment = new SegmentId(header->Segment);
+        var segment = new SegmentId(trim->Segment);
         PageStatus status =
-            (header->Flags & FrameFlags.Lost) != 0 && header->Count == Layout.PagesPerExtent
-                ? pool.Lose(segment, (long)header->Page, header->PageVersion, header->Shard, out PageVersion now)
+            (trim->Header.Flags & FrameFlags.Lost) != 0 && trim->PageCount == Layout.PagesPerExtent
+                ? pool.Lose(segment, (long)trim->FirstPage, trim->Version, trim->Header.Shard, out PageVersion now)
                 : pool.Trim(
                     segment,
-                    (long)header->Page,
-                    header->Count,
-                    header->PageVersion,
+                    (long)trim->FirstPage,
+                    trim->PageCount,
+                    trim->Version,
                     out now,
-                    header->Shard,
-                    gate.View!.Replicated(header->Shard)
+                    trim->Header.Shard,
+                    gate.View!.Replicated(trim->Header.Shard)
                 );
         if (status == PageStatus.Ok)
         {
             counts.Value.Trims++;
-            pool.Confirm(segment, new PageVersion(header->Token, header->Confirmed));
+            pool.Confirm(segment, new PageVersion(trim->Version.Token, trim->ConfirmedSequence));
         }
-        responder.Conclude(port, peer, header, status, now);
+        responder.Conclude(port, peer, &trim->Header, status, now);
     }
 
-    public void Clone(ServerPort port, PeerAddress peer, FrameHeader* header)
+    public void Clone(ServerPort port, PeerAddress peer, CloneRequest* clone)
     {
         PageStatus status = pool.Clone(
-            new SegmentId(header->Segment),
-            new SegmentId(header->Confirmed),
-            (long)header->Page,
-            header->Count,
-            header->PageVersion,
-            header->Shard
+            new SegmentId(clone->Segment),
+            new SegmentId(clone->SourceSegment),
+            (long)clone->FirstPage,
+            clone->PageCount,
+            clone->Version,
+            clone->Header.Shard
         );
         // The client tries again shortly, and what is already shared stays.
         if (status == PageStatus.OutOfMemory && pool.AwaitsRoom)
             status = PageStatus.NotReady;
-        responder.Conclude(port, peer, header, status, header->PageVersion);
+        responder.Conclude(port, peer, &clone->Header, status, clone->Version);
     }
 
-    public void Fence(ServerPort port, in RxFrame frame, FrameHeader* header)
+    public void Fence(ServerPort port, in RxFrame frame, FenceRequest* request)
     {
         PageStatus status = pool.Fence(
-            new SegmentId(header->Segment),
-            header->Token,
-            (header->Flags & FrameFlags.Sparse) != 0,
+            new SegmentId(request->Segment),
+            request->WriteToken,
+            (request->Header.Flags & FrameFlags.Sparse) != 0,
             out ulong fence
         );
         if (status == PageStatus.Ok)
-            pool.Confirm(new SegmentId(header->Segment), new PageVersion(header->Token, header->Confirmed));
+            pool.Confirm(
+                new SegmentId(request->Segment),
+                new PageVersion(request->WriteToken, request->ConfirmedSequence)
+            );
         // The request carries what the engines before this one have found.
         bool isUnlevel =
-            status == PageStatus.Ok && (pool.IsUnlevel(header->Segment) || (header->Flags & FrameFlags.Unlevel) != 0);
-        if (status == PageStatus.Ok && handoff?.PassOn(port, frame, ForNextEngine(*header, isUnlevel)) == true)
+            status == PageStatus.Ok
+            && (pool.IsUnlevel(request->Segment) || (request->Header.Flags & FrameFlags.Unlevel) != 0);
+        if (status == PageStatus.Ok && handoff?.PassOn(port, frame, ForNextEngine(*request, isUnlevel)) == true)
             return;
         counts.Value.Fences++;
         if (port.TxFull && !port.Flush())
@@ -136,12 +140,12 @@ internal sealed unsafe class WriteHandler(
         }
         if (status != PageStatus.Ok)
             counts.Value.Refused[(int)status]++;
-        FrameHeader* answer = responder.StartAnswer(port, header);
-        answer->Status = (ushort)status;
-        answer->Token = fence;
-        answer->Sequence = gate.View!.Decree;
+        var answer = (FenceReply*)responder.StartAnswer(port, &request->Header);
+        answer->Status = status;
+        answer->WriteToken = fence;
+        answer->ViewIndex = gate.View!.Decree;
         if (isUnlevel)
-            answer->Flags |= FrameFlags.Unlevel;
+            answer->Header.Flags |= FrameFlags.Unlevel;
         port.Add(frame.Peer, null);
     }
 
@@ -152,23 +156,23 @@ internal sealed unsafe class WriteHandler(
     public void Dispose() => _assemblies.Dispose();
 
     // The next engine needs a view as new as this one's, so the last reports the newest.
-    private FrameHeader ForNextEngine(FrameHeader fence, bool isUnlevel)
+    private FrameHeader ForNextEngine(FenceRequest fence, bool isUnlevel)
     {
-        fence.Flags |= isUnlevel ? FrameFlags.Unlevel : FrameFlags.None;
-        fence.Sequence = fence.Sequence == 0 ? 0 : gate.View!.Decree;
-        return fence;
+        fence.Header.Flags |= isUnlevel ? FrameFlags.Unlevel : FrameFlags.None;
+        fence.RequiredViewIndex = fence.RequiredViewIndex == 0 ? 0 : gate.View!.Decree;
+        return fence.Header;
     }
 
     /// <summary>
     /// A slot with the image of a write; 0 for zeros. False: fragments are missing still, or there was no slot and it
     /// was said.
     /// </summary>
-    private bool TryTakeImage(ServerPort port, ref RxFrame frame, FrameHeader* header, bool hasImage, out uint filled)
+    private bool TryTakeImage(ServerPort port, ref RxFrame frame, WriteRequest* write, bool hasImage, out uint filled)
     {
         filled = 0;
         if (!hasImage)
             return true;
-        if (header->FragmentCount > 1 && header->Count == 1)
+        if (write->Header.FragmentCount > 1 && write->PageCount == 1)
         {
             port.FragmentsCame();
             filled = _assemblies.Add(frame, clock.NowNs, ref counts.Value.AssembliesDropped, out ulong missing);
@@ -177,14 +181,8 @@ internal sealed unsafe class WriteHandler(
                 counts.Value.PagesCopied++;
                 return true;
             }
-            if (missing != 0 && (header->Flags & FrameFlags.Report) != 0)
-                responder.Refuse(
-                    port,
-                    frame.Peer,
-                    header,
-                    PageStatus.Incomplete,
-                    new PageVersion(header->Token, missing)
-                );
+            if (missing != 0 && (write->Header.Flags & FrameFlags.Report) != 0)
+                responder.ReportMissing(port, frame.Peer, write, missing);
             return false;
         }
         filled = port.TakeLanded(pool.Slots, ref frame);
@@ -193,10 +191,10 @@ internal sealed unsafe class WriteHandler(
         filled = pool.TakeSlot();
         if (filled == 0)
         {
-            RefuseForSpace(port, frame.Peer, header);
+            RefuseForSpace(port, frame.Peer, &write->Header);
             return false;
         }
-        if (header->Count > 1)
+        if (write->PageCount > 1)
         {
             PageCopy.Stream(frame.Payload, pool.Slots.Address(filled));
             PageCopy.EndStreams();
@@ -216,6 +214,6 @@ internal sealed unsafe class WriteHandler(
         if (pool.Slots.Held > 0 || pool.AwaitsOthers)
             counts.Value.AnswersDropped++;
         else
-            responder.Refuse(port, peer, header, PageStatus.OutOfMemory, default);
+            responder.Refuse(port, peer, header, PageStatus.OutOfMemory);
     }
 }

@@ -43,9 +43,9 @@ internal sealed unsafe class FallbackNotices : IDisposable
         using var link = new FrameLink(_driver);
         foreach (IPEndPoint silo in silos)
         {
-            FrameHeader* notice = link.Begin(FrameType.Hello);
-            (notice->Status, notice->Counter) = (ProbeFrames.FallbackNotice, _program);
-            link.Add(UdpPeer.From(silo), ProbeFrames.Pad(notice, 0));
+            var notice = (ProbeRequest*)link.Begin(FrameType.Hello);
+            (notice->Notice, notice->ProgramId) = (ProbeFrames.FallbackNotice, _program);
+            link.Add(UdpPeer.From(silo), ProbeFrames.Pad(&notice->Header, 0));
             link.Flush();
             link.Clear();
         }

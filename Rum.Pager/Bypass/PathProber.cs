@@ -115,9 +115,9 @@ internal sealed unsafe class PathProber(IDriver driver, Action changed, Func<lon
         bool pads = path.Probe(nowNs);
         // Also for an empty probe: the question starts the driver's search for the path's MTU.
         int full = Math.Min(driver.MaxPayloadTo(path.Address), Layout.PageSize);
-        FrameHeader* probe = _link.Begin(FrameType.Hello);
-        probe->Counter = _id;
-        _link.Add(path.Address, ProbeFrames.Pad(probe, pads ? full : 0));
+        var probe = (ProbeRequest*)_link.Begin(FrameType.Hello);
+        probe->ProgramId = _id;
+        _link.Add(path.Address, ProbeFrames.Pad(&probe->Header, pads ? full : 0));
         _link.Flush();
         _link.Clear();
         if (path.State != before)
@@ -126,7 +126,7 @@ internal sealed unsafe class PathProber(IDriver driver, Action changed, Func<lon
 
     private void TakeAnswer(in RxFrame frame)
     {
-        if (_link.Open(frame, out FrameHeader* answer) != FrameFault.None || answer->Counter != _id)
+        if (_link.Open(frame, out FrameHeader* answer) != FrameFault.None || ((ProbeReply*)answer)->ProgramId != _id)
             return;
         foreach (BypassPath path in _paths)
         {

@@ -202,7 +202,7 @@ public sealed class DpdkDriver : IDriver, IBufferedDriver
         PeerAddress last = default;
         foreach (ref readonly RxFrame frame in frames)
         {
-            if (((Frames.FrameHeader*)frame.Header)->Engine == 0 || frame.Peer == last)
+            if (((Frames.AnyRequest*)frame.Header)->Engine == 0 || frame.Peer == last)
                 continue;
             _control.MtuTo(last = frame.Peer);
             _control.Prepare(last);

@@ -27,7 +27,7 @@ internal unsafe class SteeredDriver(IDriver socket, EnginePlace place, FrameQueu
 
     /// <summary>The kernel's rule too: replies, and requests that name no engine, are the first one's.</summary>
     public static int EngineOf(FrameHeader* header, int engines) =>
-        header->Type < FrameType.Answer && header->Engine < engines ? header->Engine : 0;
+        header->Type < FrameType.Answer && ((AnyRequest*)header)->Engine is var named && named < engines ? named : 0;
 
     public int MaxPayloadTo(PeerAddress peer) => socket.MaxPayloadTo(peer);
 

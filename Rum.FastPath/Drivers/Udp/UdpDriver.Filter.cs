@@ -34,17 +34,14 @@ public sealed unsafe partial class UdpDriver : IFilteringDriver
             return;
         }
         (FrameMark mark, int roots) = (filter.Mark, filter.Roots.Count);
-        FrameHeader header;
-        uint key = (uint)(UdpHeader + ((byte*)&header.Crc - (byte*)&header)),
-            slot = (uint)(UdpHeader + ((byte*)&header.Slot - (byte*)&header));
         // Jumps are counted from the next line. A load behind the datagram's end drops it.
         ReadOnlySpan<sock_filter> program =
         [
-            new(SocketFilter.LoadWord, key),
+            new(SocketFilter.LoadWord, UdpHeader + EncryptedFrame.KeyIdOffset),
             new(SocketFilter.Multiply, mark.Factor),
             new(SocketFilter.ShiftRight, FrameMark.Shift),
             new(SocketFilter.JumpIfEqual, mark.Value, yes: (byte)(11 + roots)),
-            new(SocketFilter.LoadWord, slot),
+            new(SocketFilter.LoadWord, UdpHeader + KeysFrame.KeyIdOffset),
             new(SocketFilter.Multiply, mark.Factor),
             new(SocketFilter.ShiftRight, FrameMark.Shift),
             new(SocketFilter.JumpIfEqual, mark.Value, yes: (byte)(7 + roots)),

@@ -38,7 +38,7 @@ public sealed unsafe partial class UdpDriver
         [
             new(SocketFilter.LoadByte, (uint)Marshal.OffsetOf<FrameHeader>(nameof(FrameHeader.Type))),
             new(SocketFilter.JumpIfAnySet, (uint)FrameType.Answer, yes: 3),
-            new(SocketFilter.LoadByte, (uint)Marshal.OffsetOf<FrameHeader>(nameof(FrameHeader.Credits))),
+            new(SocketFilter.LoadByte, AnyRequest.EngineOffset),
             new(SocketFilter.JumpIfAtLeast, (uint)engines, yes: 1),
             new(SocketFilter.ReturnLoaded, 0),
             new(SocketFilter.Return, 0),

@@ -1,0 +1,26 @@
+using System.Runtime.InteropServices;
+
+namespace Rum.FastPath.Frames;
+
+/// <summary>A Sign. Its reply is a Sign too, in which only the generation is set.</summary>
+[StructLayout(LayoutKind.Explicit, Pack = 1, Size = FrameHeader.Size)]
+internal struct HeartbeatFrame
+{
+    [FieldOffset(0)]
+    public FrameHeader Header;
+
+    [FieldOffset(HeaderOffsets.Slot)]
+    public uint Silo;
+
+    /// <summary>Rises while the sender receives heartbeats; 0 from release 0.1.</summary>
+    [FieldOffset(HeaderOffsets.Page)]
+    public ulong HeartbeatsReceived;
+
+    /// <summary>Rises while the sender's control plane runs.</summary>
+    [FieldOffset(HeaderOffsets.Sequence)]
+    public ulong ControlProgress;
+
+    /// <summary>1 or 0.</summary>
+    [FieldOffset(HeaderOffsets.Confirmed)]
+    public ulong WantsReply;
+}

@@ -1,0 +1,51 @@
+using System.Runtime.InteropServices;
+
+namespace Rum.FastPath.Frames;
+
+/// <summary>A message of a handshake, a notice or a refusal.</summary>
+[StructLayout(LayoutKind.Explicit, Pack = 1, Size = FrameHeader.Size)]
+internal struct KeysFrame
+{
+    [FieldOffset(0)]
+    public FrameHeader Header;
+
+    /// <summary>
+    /// The initiator's id of the key that a reply is about; 0 in an initiation, or if a key is required.
+    /// </summary>
+    [FieldOffset(HeaderOffsets.Slot)]
+    public uint KeyId;
+
+    /// <summary>In a refusal: the start of the refused Noise message, with the lowest bit set. Otherwise 0.</summary>
+    [FieldOffset(HeaderOffsets.Token)]
+    public ulong RefusedEcho;
+
+    /// <summary>For packet filters.</summary>
+    public const int KeyIdOffset = HeaderOffsets.Slot;
+}
+
+/// <summary>A frame of any type with flag Encrypted.</summary>
+[StructLayout(LayoutKind.Explicit, Pack = 1, Size = FrameHeader.Size)]
+internal struct EncryptedFrame
+{
+    [FieldOffset(0)]
+    public FrameHeader Header;
+
+    /// <summary>The receiver's id of the key.</summary>
+    [FieldOffset(HeaderOffsets.Crc)]
+    public uint KeyId;
+
+    /// <summary>For packet filters.</summary>
+    public const int KeyIdOffset = HeaderOffsets.Crc;
+}
+
+/// <summary>A frame of any type without flag Encrypted.</summary>
+[StructLayout(LayoutKind.Explicit, Pack = 1, Size = FrameHeader.Size)]
+internal struct PlainFrame
+{
+    [FieldOffset(0)]
+    public FrameHeader Header;
+
+    /// <summary>See <see cref="FrameCodec.Checksum"/>; 0 on reliable drivers.</summary>
+    [FieldOffset(HeaderOffsets.Crc)]
+    public uint Checksum;
+}

@@ -91,6 +91,5 @@ internal static class Catalog
     }
 
     private static bool IsNotForScripts(RespCommandsInfo info) =>
-        (info.Flags.HasFlag(RespCommandFlags.NoScript) && info.Command != RespCommand.SPUBLISH)
-        || (info.Flags.HasFlag(RespCommandFlags.Blocking) && !info.Name.EndsWith("MPOP", StringComparison.Ordinal));
+        info.Flags.HasFlag(RespCommandFlags.NoScript) && info.Command != RespCommand.SPUBLISH;
 }

@@ -51,6 +51,22 @@ public sealed class ScriptTests(SharedServer server, SharedSilo silo) : IClassFi
         Assert.Equal("*3\n$4\njobs\n$3\njob\n$1\n1\n", worker.Read());
     }
 
+    [Theory]
+    [InlineData("'BLPOP', KEYS[1], 0", "RPUSH", "*2\n$6\npopped\n$1\n1\n")]
+    [InlineData("'BRPOP', KEYS[1], 0", "RPUSH", "*2\n$6\npopped\n$1\n1\n")]
+    [InlineData("'BRPOPLPUSH', KEYS[1], KEYS[2], 0", "RPUSH", "$1\n1\n")]
+    [InlineData("'BLMOVE', KEYS[1], KEYS[2], 'LEFT', 'LEFT', 0", "RPUSH", "$1\n1\n")]
+    [InlineData("'BZPOPMIN', KEYS[1], 0", "ZADD", "*3\n$6\npopped\n$1\n1\n$1\n2\n")]
+    [InlineData("'BZPOPMAX', KEYS[1], 0", "ZADD", "*3\n$6\npopped\n$1\n1\n$1\n2\n")]
+    public void A_blocking_command_in_a_script_returns_at_once(string call, string add, string popped)
+    {
+        using var client = new RespConnection(server.Port);
+        string[] script = ["EVAL", $"return redis.call({call})", "2", "popped", "moved"];
+        Assert.Equal(":1\n", client.Ask(add == "ZADD" ? [add, "popped", "2", "1"] : [add, "popped", "1"]));
+        Assert.Equal(popped, client.Ask(script));
+        Assert.Equal("$-1\n", client.Ask(script));
+    }
+
     [Fact]
     public void A_script_has_the_rights_of_its_client()
     {

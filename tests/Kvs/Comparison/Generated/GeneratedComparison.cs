@@ -42,6 +42,17 @@ internal sealed class GeneratedComparison(int redisPort, int ourPort, int seed, 
     // Redis would stop replying after these, which rum-kvs accepts only in their harmless forms.
     private static readonly string[] s_partlyOursOnly = ["client pause", "client reply", "script debug"];
 
+    // Redis 7.0 refuses these in scripts. rum-kvs allows them, as Redis 7.2 does.
+    private static readonly string[] s_notInScripts =
+    [
+        "blpop",
+        "brpop",
+        "brpoplpush",
+        "blmove",
+        "bzpopmin",
+        "bzpopmax",
+    ];
+
     private readonly CaseRunner _redis = new(redisPort),
         _ours = new(ourPort) { Prepared = prepared };
     private readonly ListedRefusals _listed = new();
@@ -98,6 +109,8 @@ internal sealed class GeneratedComparison(int redisPort, int ourPort, int seed, 
                     && doc.Group != "generic"
                     && _random.Next(4) == 0;
                 CommandDoc[] docs = isSequence ? [.. _random.GetItems(neighbours, 2), doc] : [doc];
+                if (setting == Setting.Script && docs.Any(static one => s_notInScripts.Contains(one.Name)))
+                    setting = Setting.Plain;
                 int oddities = i >= count ? 0 : _random.Next(5) / 2;
                 string[][] commands =
                 [

@@ -4,8 +4,11 @@ using Rum.Transport.Tests.Keys;
 
 namespace Rum.Transport.Tests.Dpdk;
 
-/// <summary>One DPDK in a process: the classes below take turns.</summary>
-[CollectionDefinition("dpdk")]
+/// <summary>
+/// One DPDK in a process: the classes below take turns. No other test runs beside them, because DPDK closes some
+/// descriptors of a virtio_user port twice, and another test may have got the same numbers in between.
+/// </summary>
+[CollectionDefinition("dpdk", DisableParallelization = true)]
 public sealed class DpdkCollection;
 
 public abstract class DpdkConformanceBase : DatagramConformance

@@ -14,7 +14,7 @@ internal static class HyperLogLogCommands
 
     public static IEnumerable<CommandEntry> All =>
         [
-            new Planner(Add, IsPlainAdd, "pfadd").For("pfadd", -2, needsRoom: true),
+            new Planner(Add, IsPlainAdd, "pfadd") { SuitsOnlyAlone = true }.For("pfadd", -2, needsRoom: true),
             new Planner(Count, AreStrings, "pfadd") { Keys = Planner.AllKeys }.For("pfcount", -2),
             new Planner(Merge) { Keys = Planner.AllKeys }.For("pfmerge", -2, needsRoom: true),
         ];

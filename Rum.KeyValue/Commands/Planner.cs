@@ -28,16 +28,25 @@ internal sealed record Planner(Plan Plan, Suits? Suits = null, params string[] H
     /// <summary>Whether it reads only the hash field that follows the key.</summary>
     public bool ReadsField { get; init; }
 
+    /// <summary>
+    /// Whether <see cref="Suits"/> counts only while no other client runs, because the engine would destroy what one
+    /// writes after the check.
+    /// </summary>
+    public bool SuitsOnlyAlone { get; init; }
+
     public static byte[][] AllKeys(byte[][] words) => words[1..];
 
     public CommandEntry For(string name, int arity, bool needsRoom = false) =>
         new(name, arity, Run, NeedsRoom: needsRoom) { Planner = this };
 
+    /// <summary>Whether the session can rely on <see cref="Suits"/> now.</summary>
+    public bool TrustsCheck(ClientSession session) => !SuitsOnlyAlone || session.Server.Gate.IsAlone;
+
     /// <summary>Carries a command out by itself.</summary>
     public void Run(ClientSession session, CommandFrame command, ReplyWriter reply)
     {
         using Loan loan = session.Borrow();
-        if (Suits?.Invoke(loan.Engine, command) == true)
+        if (TrustsCheck(session) && Suits?.Invoke(loan.Engine, command) == true)
         {
             reply.Raw(session.Engine.Ask(command).Bytes);
             return;

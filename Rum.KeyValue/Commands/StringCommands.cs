@@ -12,7 +12,7 @@ internal static class StringCommands
     public static IEnumerable<CommandEntry> All =>
         [
             // With these options the engine deletes a collection first, and then finds no key.
-            new Planner(Replace, IsNoCollection, "set").For("set", -3, needsRoom: true) with
+            new Planner(Replace, IsNoCollection, "set") { SuitsOnlyAlone = true }.For("set", -3, needsRoom: true) with
             {
                 OnlyIf = static command =>
                     command.Count > 3 && (command.Has("XX", from: 3) || command.Has("KEEPTTL", from: 3)),
@@ -40,12 +40,11 @@ internal static class StringCommands
     private static bool IsNoCollection(EngineSession engine, CommandFrame command) =>
         !engine.Ask("STRLEN"u8, command[1]).IsError;
 
-    // The key may have become a string since it was looked at.
     private static void Replace(EngineSession engine, CommandFrame command, Changes changes, ReplyWriter reply)
     {
         bool gets = command.Has("GET", from: 3);
-        Reply old = engine.Ask("GET"u8, command[1]);
-        (bool exists, bool isRefused) = (!old.IsNull, gets && old.IsError);
+        Reply old = engine.Ask(gets ? "GET"u8 : "EXISTS"u8, command[1]);
+        (bool exists, bool isRefused) = gets ? (!old.IsNull, old.IsError) : (old.Integer > 0, false);
         bool sets = !isRefused && !command.Has(exists ? "NX" : "XX", from: 3);
         if (gets ? !exists : !sets)
             reply.Null();

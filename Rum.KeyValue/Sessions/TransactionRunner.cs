@@ -65,7 +65,11 @@ internal sealed class TransactionRunner(ClientSession session, LookupCounter loo
 
     private bool IsSuited(Planner planner, CommandFrame command, EarlierWrites earlier)
     {
-        if (planner.Suits is not { } suits || earlier.Affect(planner, command, planner.Harmless))
+        if (
+            planner.Suits is not { } suits
+            || !planner.TrustsCheck(session)
+            || earlier.Affect(planner, command, planner.Harmless)
+        )
             return false;
         using Loan loan = session.Borrow();
         return suits(loan.Engine, command);

@@ -64,6 +64,51 @@ public sealed class ArgumentTests(SharedServer server) : IClassFixture<SharedSer
         Assert.Equal(sum, reader.Ask(read.Split(' ')));
     }
 
+    [Theory]
+    [InlineData("SET raced # XX", "DEL raced; RPUSH raced a; EXISTS raced; EXISTS raced")]
+    [InlineData("MULTI; SET raced # XX; EXEC", "DEL raced; RPUSH raced a; EXISTS raced; EXISTS raced")]
+    [InlineData("PFADD raced #", "DEL raced; PFADD raced a; EXPIRE raced 900; EXISTS raced; PERSIST raced")]
+    [InlineData(
+        "MULTI; PFADD raced #; EXEC",
+        "DEL raced; PFADD raced a; EXPIRE raced 900; EXISTS raced; PERSIST raced"
+    )]
+    public async Task A_write_keeps_what_another_client_has_just_done(string write, string other)
+    {
+        // Sends the commands 100 times in one pipeline, and returns the replies to the last of them.
+        static string[] Run(RespConnection client, string commands)
+        {
+            string[] lines = commands.Split("; ");
+            client.Write(
+                string.Concat(
+                    from round in Enumerable.Range(0, 100)
+                    from line in lines
+                    select RespConnection.Form(line.Replace("#", $"{round}").Split(' '))
+                )
+            );
+            return
+            [
+                .. Enumerable
+                    .Range(0, 100 * lines.Length)
+                    .Select(_ => client.Read())
+                    .Chunk(lines.Length)
+                    .Select(static replies => replies[^1]),
+            ];
+        }
+
+        using RespConnection writer = new(server.Port),
+            client = new(server.Port);
+        client.Ask("DEL", "raced");
+        Task<int> lost = Task.Factory.StartNew(
+            () => Enumerable.Range(0, 200).SelectMany(_ => Run(client, other)).Count(static reply => reply != ":1\n"),
+            CancellationToken.None,
+            TaskCreationOptions.LongRunning,
+            TaskScheduler.Default
+        );
+        while (!lost.IsCompleted)
+            Assert.All(Run(writer, write), static reply => Assert.DoesNotContain("-ERR", reply));
+        Assert.Equal(0, await lost);
+    }
+
     [Fact]
     public void A_planned_command_needs_its_own_right_and_no_other()
     {

@@ -75,12 +75,14 @@ public sealed class SharedMapTests(MapCluster cluster)
     [Fact]
     public async Task A_peer_that_speaks_another_protocol_is_disconnected()
     {
+        // The map's client waits until the silo listens, which a plain socket does not.
+        using RumSharedMap map = cluster.Open("shared", silo: 0);
+        Assert.Null(await map.GetAsync("never set"));
         using var peer = new TcpClient();
         await peer.ConnectAsync(IPEndPoint.Parse(MapCluster.EndpointOf(cluster.Silos, 0)));
         await peer.GetStream().WriteAsync("GET / HTTP/1.1\r\nHost: rum\r\n\r\n"u8.ToArray());
         Task closed = peer.GetStream().CopyToAsync(Stream.Null);
         await Eventually.Async(() => closed.IsCompleted, "the silo closes the connection");
-        using RumSharedMap map = cluster.Open("shared", silo: 0);
         Assert.Null(await map.GetAsync("never set"));
     }
 

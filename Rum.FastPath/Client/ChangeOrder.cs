@@ -6,14 +6,14 @@ namespace Rum.FastPath.Client;
 /// This writer's changes in their order, and up to which of them all are acknowledged: the mark that silos are told
 /// with every frame. Above it a successor has to look whether the replicas agree.
 /// </summary>
-internal sealed unsafe class ChangeOrder(RequestTable slots)
+internal sealed unsafe class ChangeOrder(RequestTable slots, WriteSequence sequence)
 {
-    // Tokens with a change that was given up and may be at some replicas only: from there on nothing of them is
-    // confirmed.
-    private readonly (ulong Token, ulong Sequence)[] _unsure = new (ulong, ulong)[64];
-    private int _unsureCount;
-    private ulong _unsureFrom = ulong.MaxValue;
-    private ulong _lastSequence;
+    // Reading the other clients' bounds costs a cache miss each, and an older mark is still true.
+    private const int MarksPerRefresh = 16;
+
+    private readonly int _client = sequence.Join();
+    private ulong _others;
+    private int _marks;
     private int _clones;
     private int _oldest = -1,
         _newest = -1;
@@ -22,7 +22,7 @@ internal sealed unsafe class ChangeOrder(RequestTable slots)
     public void Add(int index)
     {
         RequestSlot* slot = slots[index];
-        slot->Sequence = ++_lastSequence;
+        slot->Sequence = sequence.Next(_client);
         if (slot->Source != 0)
             _clones++;
         slot->PreviousWrite = _newest;
@@ -41,9 +41,14 @@ internal sealed unsafe class ChangeOrder(RequestTable slots)
         if (slot->Source != 0)
             _clones--;
         if (slot->PreviousWrite >= 0)
+        {
             slots[slot->PreviousWrite]->NextWrite = slot->NextWrite;
+        }
         else
+        {
             _oldest = slot->NextWrite;
+            sequence.SetOldest(_client, _oldest < 0 ? 0 : slots[_oldest]->Sequence);
+        }
         if (slot->NextWrite >= 0)
             slots[slot->NextWrite]->PreviousWrite = slot->PreviousWrite;
         else
@@ -74,40 +79,26 @@ internal sealed unsafe class ChangeOrder(RequestTable slots)
     /// The mark for a request's frame. The sequences run over all segments, so the oldest outstanding one bounds each
     /// token's.
     /// </summary>
-    public ulong ConfirmedBy(RequestSlot* slot) =>
-        slot->Unlevel ? 0 : Sure(slot->Token, _oldest < 0 ? _lastSequence : slots[_oldest]->Sequence - 1);
+    public ulong ConfirmedBy(RequestSlot* slot)
+    {
+        if (!sequence.IsShared || _marks++ % MarksPerRefresh == 0)
+            _others = sequence.AcknowledgedByOthers(_client);
+        return slot->Unlevel ? 0 : Below(_oldest, slot->Token);
+    }
 
-    /// <summary>The mark of one segment, whatever is outstanding of others.</summary>
+    /// <summary>The mark of one segment, whatever this client has outstanding of others.</summary>
     public ulong ConfirmedOf(in SegmentHandle segment)
     {
-        for (int i = _oldest; i >= 0; i = slots[i]->NextWrite)
-            if (slots[i]->Segment == segment.Segment.Value)
-                return Sure(segment.Token, slots[i]->Sequence - 1);
-        return Sure(segment.Token, _lastSequence);
+        _others = sequence.AcknowledgedByOthers(_client);
+        int oldest = _oldest;
+        while (oldest >= 0 && slots[oldest]->Segment != segment.Segment.Value)
+            oldest = slots[oldest]->NextWrite;
+        return Below(oldest, segment.Token);
     }
 
     /// <summary>A change is given up: whoever has it, it may be that others don't.</summary>
-    public void BecomesUnsure(RequestSlot* change)
-    {
-        for (int i = 0; i < _unsureCount; i++)
-        {
-            if (_unsure[i].Token != change->Token)
-                continue;
-            _unsure[i].Sequence = Math.Min(_unsure[i].Sequence, change->Sequence);
-            return;
-        }
-        if (_unsureCount < _unsure.Length)
-            _unsure[_unsureCount++] = (change->Token, change->Sequence);
-        else
-            _unsureFrom = Math.Min(_unsureFrom, change->Sequence);
-    }
+    public void BecomesUnsure(RequestSlot* change) => sequence.Abandon(change->Token, change->Sequence);
 
-    private ulong Sure(ulong token, ulong mark)
-    {
-        mark = Math.Min(mark, _unsureFrom - 1);
-        for (int i = 0; i < _unsureCount; i++)
-            if (_unsure[i].Token == token)
-                mark = Math.Min(mark, _unsure[i].Sequence - 1);
-        return mark;
-    }
+    private ulong Below(int change, ulong token) =>
+        sequence.BelowAbandoned(token, change < 0 ? _others : Math.Min(_others, slots[change]->Sequence - 1));
 }

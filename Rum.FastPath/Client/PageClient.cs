@@ -37,13 +37,17 @@ public sealed unsafe partial class PageClient : IPageChannel, IDisposable
 
     /// <summary>A client without routes: requests wait until <see cref="SetRoutes"/>.</summary>
     public PageClient(PageClientOptions? options = null)
+        : this(options, new WriteSequence()) { }
+
+    /// <summary>One of several clients that write different extents under the same tokens.</summary>
+    internal PageClient(PageClientOptions? options, WriteSequence sequence)
     {
         _options = options ?? new PageClientOptions();
         ArgumentOutOfRangeException.ThrowIfNegativeOrZero(_options.Requests, nameof(options));
         _slots = new RequestTable(_options.Requests);
         _assemblies = new PageAssemblies(_options.AssembliesMax);
         _routes = new RouteTable(_options);
-        var changes = new ChangeOrder(_slots);
+        var changes = new ChangeOrder(_slots, sequence);
         var fences = new FenceTable();
         var lengths = new FrameLengths(_options, _counts);
         _frames = new RequestFrames(_slots, _assemblies, changes, _routes, fences);

@@ -54,7 +54,7 @@ public sealed unsafe class ClientPartsTests : IDisposable
     [Fact]
     public void Confirmed_is_what_lies_below_the_oldest_change_under_way()
     {
-        var changes = new ChangeOrder(_slots);
+        var changes = new ChangeOrder(_slots, new WriteSequence());
         SegmentHandle other = Cluster.Handle(6, 10);
         int first = Take(RequestKind.Write),
             second = Take(RequestKind.Trim),
@@ -73,9 +73,52 @@ public sealed unsafe class ClientPartsTests : IDisposable
     }
 
     [Fact]
+    public void No_client_of_a_writer_confirms_a_change_that_another_has_outstanding_or_gave_up()
+    {
+        var sequence = new WriteSequence();
+        ChangeOrder[] clients = [new(_slots, sequence), new(_slots, sequence), new(_slots, sequence)];
+        var outstanding = new List<(ChangeOrder Client, int Index)>();
+        var random = new Random(7);
+        (ulong last, ulong abandoned) = (0, ulong.MaxValue);
+        for (int step = 0; step < 5000; step++)
+        {
+            ChangeOrder client = clients[random.Next(clients.Length)];
+            if (outstanding.Count == 0 || (outstanding.Count < 4 && random.Next(2) == 0))
+            {
+                int index = Take(RequestKind.Write);
+                client.Add(index);
+                Assert.Equal(++last, _slots[index]->Sequence);
+                Assert.True(client.ConfirmedBy(_slots[index]) <= Acknowledged(index));
+                outstanding.Add((client, index));
+                continue;
+            }
+            (ChangeOrder owner, int ended) = outstanding[random.Next(outstanding.Count)];
+            if (step > 4900)
+            {
+                owner.BecomesUnsure(_slots[ended]);
+                abandoned = Math.Min(abandoned, _slots[ended]->Sequence);
+            }
+            owner.Remove(ended);
+            outstanding.Remove((owner, ended));
+            _slots.Give(ended);
+            Assert.True(client.ConfirmedOf(Segment) <= Acknowledged(-1));
+            if (outstanding.Count == 0)
+                Assert.Equal(Acknowledged(-1), client.ConfirmedOf(Segment));
+        }
+
+        ulong Acknowledged(int added)
+        {
+            ulong mark = Math.Min(added < 0 ? last : last - 1, abandoned - 1);
+            foreach ((_, int index) in outstanding)
+                mark = Math.Min(mark, _slots[index]->Sequence - 1);
+            return mark;
+        }
+    }
+
+    [Fact]
     public void A_change_that_was_given_up_ends_what_is_confirmed_of_its_token_for_good()
     {
-        var changes = new ChangeOrder(_slots);
+        var changes = new ChangeOrder(_slots, new WriteSequence());
         for (ulong token = 1; token <= 100; token++)
         {
             int index = _slots.Take(Cluster.Handle(5, token), RequestKind.Write, 0, 1, 0);

@@ -10,7 +10,7 @@ namespace Rum.FastPath.Drivers;
 /// answers. Frames are collected and sent in bursts; what the driver doesn't take stays in front. No allocation after
 /// construction. The driver stays its owner's.
 /// </summary>
-internal sealed unsafe class FrameLink : IDisposable
+internal unsafe class FrameLink : IDisposable
 {
     /// <summary>As many as a mask has bits.</summary>
     public const int Capacity = 64;
@@ -21,6 +21,9 @@ internal sealed unsafe class FrameLink : IDisposable
     private readonly IDriver _driver;
     private readonly bool _checksummed;
     private PacketNumbers _numbers;
+
+    // Since when the driver has left frames unsent; 0 while it takes all.
+    private long _blockedSinceNs;
 
     public FrameLink(IDriver driver)
     {
@@ -39,7 +42,17 @@ internal sealed unsafe class FrameLink : IDisposable
     /// <summary>Frames that were added and not sent yet.</summary>
     public int Count { get; private set; }
 
+    public bool IsEmpty => Count == 0;
+
+    public bool IsFull => Count == Capacity;
+
+    public IDriver Driver => _driver;
+
     private int ControlPayload => Math.Min(FrameCodec.ShortPayload, _driver.Traits.MaxPayload);
+
+    /// <summary>Payload bytes that a frame may carry in reply to this request.</summary>
+    public int ReplyPayloadMax(PeerAddress peer, FrameHeader* request) =>
+        FrameCodec.AnswerPayload(request, _driver.MaxPayloadTo(peer));
 
     /// <summary>
     /// Begins the next frame: its header as <see cref="FrameCodec.Start"/> leaves it. <see cref="Add"/> completes it.
@@ -129,7 +142,17 @@ internal sealed unsafe class FrameLink : IDisposable
         for (int i = _driver.Send(new ReadOnlySpan<TxFrame>(burst, Count)); i < Count; i++)
             left |= 1UL << (int)((FrameHeader*)burst[i].Header - _headers);
         Keep(left);
+        if (left == 0)
+            _blockedSinceNs = 0;
         return left == 0;
+    }
+
+    /// <summary>After a failed <see cref="Flush"/>: for how long none has succeeded.</summary>
+    public long BlockedNs(long nowNs)
+    {
+        if (_blockedSinceNs == 0)
+            _blockedSinceNs = nowNs;
+        return nowNs - _blockedSinceNs;
     }
 
     /// <summary>
@@ -145,7 +168,7 @@ internal sealed unsafe class FrameLink : IDisposable
     }
 
     /// <summary>Forgets what was not sent.</summary>
-    public void Clear() => Count = 0;
+    public void Clear() => (Count, _blockedSinceNs) = (0, 0);
 
     /// <summary>Whether this many frames can be added, after sending if need be.</summary>
     public bool MakeRoom(int frames)
@@ -155,7 +178,7 @@ internal sealed unsafe class FrameLink : IDisposable
         return Capacity - Count >= frames;
     }
 
-    public void Dispose() => _memory.Dispose();
+    public virtual void Dispose() => _memory.Dispose();
 
     private TxFrame* GroupByPeer()
     {

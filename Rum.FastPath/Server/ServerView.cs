@@ -10,18 +10,8 @@ namespace Rum.FastPath.Server;
 /// </summary>
 internal sealed class ServerView
 {
-    private readonly uint[] _epochs;
-    private readonly Role[] _roles;
-    private readonly bool[] _replicated;
     private readonly ulong[] _incarnations; // of all silos, in rising order
     private readonly PeerAddress[] _ways; // to them
-
-    private enum Role : byte
-    {
-        None,
-        InSync,
-        Learning,
-    }
 
     public ServerView(
         ClusterView view,
@@ -32,9 +22,7 @@ internal sealed class ServerView
     {
         Generation = view.FrameGeneration;
         Decree = view.Decree;
-        _epochs = new uint[view.Shards.Count];
-        _roles = new Role[view.Shards.Count];
-        _replicated = new bool[view.Shards.Count];
+        Shards = new LocalShard[view.Shards.Count];
         var ways = new SortedDictionary<ulong, PeerAddress>();
         foreach (Member member in view.Members)
             if (member.Incarnation != self && member.Incarnation.Value != 0 && peerOf(member) is { } way)
@@ -44,18 +32,18 @@ internal sealed class ServerView
         foreach (Member member in view.Members)
             bypasses[member.Incarnation] = bypassTo?.Invoke(member);
         var lessons = new List<Lesson>();
-        for (int i = 0; i < _epochs.Length; i++)
+        for (int i = 0; i < Shards.Length; i++)
         {
             ShardView shard = view.Shards[i];
-            _epochs[i] = shard.Epoch;
+            Shards[i].Epoch = shard.Epoch;
             if (shard.State != ShardState.Served)
                 continue;
-            _replicated[i] = shard.Replicas.Count > 1;
+            Shards[i].IsReplicated = shard.Replicas.Count > 1;
             foreach (Replica replica in shard.Replicas)
             {
                 if (replica.Incarnation != self)
                     continue;
-                _roles[i] = replica.State == ReplicaState.InSync ? Role.InSync : Role.Learning;
+                Shards[i].Role = replica.State == ReplicaState.InSync ? ShardRole.InSync : ShardRole.CatchingUp;
                 if (replica.State != ReplicaState.Learning)
                     continue;
                 Incarnation lead = shard.Replicas[0].Incarnation;
@@ -65,12 +53,15 @@ internal sealed class ServerView
             }
         }
         Lessons = [.. lessons];
-        ReadableEpochs = [.. _epochs.Select((epoch, i) => IsInSync(i) ? epoch : (uint?)null)];
+        ReadableEpochs = [.. Shards.Select(static shard => shard.Role == ShardRole.InSync ? shard.Epoch : (uint?)null)];
     }
 
     public uint Generation { get; }
 
     public ulong Decree { get; }
+
+    /// <summary>By shard number.</summary>
+    public LocalShard[] Shards { get; }
 
     /// <summary>Shards that this silo must learn.</summary>
     public Lesson[] Lessons { get; }
@@ -87,25 +78,16 @@ internal sealed class ServerView
         way = place >= 0 ? _ways[place] : default;
         return place >= 0;
     }
+}
 
-    /// <summary>The epoch of a shard, 0 for one that doesn't exist yet.</summary>
-    public uint Epoch(ushort shard) => shard < _epochs.Length ? _epochs[shard] : 0;
+/// <summary>A shard as this silo holds it.</summary>
+internal record struct LocalShard(uint Epoch, ShardRole Role, bool IsReplicated);
 
-    /// <summary>Whether this silo holds the shard at exactly this epoch, in sync or learning.</summary>
-    public bool Holds(ushort shard, uint epoch) =>
-        shard < _roles.Length && _roles[shard] != Role.None && _epochs[shard] == epoch;
-
-    /// <summary>Shards that exist.</summary>
-    public int Shards => _epochs.Length;
-
-    /// <summary>Whether this silo answers reads of the shard.</summary>
-    public bool IsInSync(int shard) => shard < _roles.Length && _roles[shard] == Role.InSync;
-
-    /// <summary>Whether this silo learns the shard.</summary>
-    public bool Learns(ushort shard) => _roles[shard] == Role.Learning;
-
-    /// <summary>Whether others hold the shard too.</summary>
-    public bool Replicated(ushort shard) => shard < _replicated.Length && _replicated[shard];
+internal enum ShardRole : byte
+{
+    None,
+    InSync,
+    CatchingUp,
 }
 
 /// <summary>A shard to be learned from its lead.</summary>

@@ -1,40 +1,48 @@
+using System.Runtime.InteropServices;
 using Rum.Core;
 using Rum.FastPath.Frames;
+using Rum.FastPath.Linux;
 
 namespace Rum.FastPath.Drivers.Udp;
 
-public sealed partial class UdpDriver
+/// <content>Sends bursts with <c>sendmmsg</c>, and receives them with <c>recvmmsg</c>.</content>
+public sealed unsafe partial class UdpDriver
 {
+    // What one message may carry with either version of IP. The kernel also allows at most 64 segments.
+    private const int MessageBytesMax = 65_535 - 40 - 8;
+
+    // How often a message is tried when the socket reports the error of an earlier one instead of sending.
+    private const int TriesMax = 3;
+
+    // Whatever the local MTU: the peer's may be larger.
+    private const int DatagramBytesMax = FrameHeader.Size + UdpDriverOptions.MaxPayloadMax;
+
     private DriverCounters _counters;
     private bool _held;
 
-    /// <inheritdoc/>
-    public DriverTraits Traits { get; }
+    // Messages from _rxNext to _rxCount are not handed out yet, the first of them from _rxOffset on.
+    private int _rxCount,
+        _rxNext,
+        _rxOffset;
 
-    /// <inheritdoc/>
-    public DriverCounters Counters => _counters;
-
-    /// <inheritdoc/>
-    public int WaitDescriptor => _fd;
-
-    /// <summary>Messages that held several frames.</summary>
-    internal long SegmentedMessages => _sender.SegmentedMessages;
-
-    /// <inheritdoc/>
-    /// <remarks>The socket's readiness is a level, so nothing can be missed between this and the wait.</remarks>
-    public bool PrepareWait() => !_receiver.HasFrames;
-
-    /// <inheritdoc/>
-    public void FinishWait() { }
+    /// <summary>Whether received frames wait here, which the socket's readiness does not show.</summary>
+    private bool HasFrames => _rxNext < _rxCount;
 
     /// <inheritdoc/>
     public int MaxPayloadTo(PeerAddress peer) =>
         _said ? _maxPayload : Math.Min(_routes.MaxPayload(peer), UdpPath.MaxPayloadAllowed);
 
     /// <inheritdoc/>
+    /// <remarks>
+    /// Consecutive frames of one length to one peer form a single message, which the kernel or the NIC splits into
+    /// their datagrams (UDP_SEGMENT). A frame that the kernel refuses for a reason of its own (no route, port
+    /// unreachable, wrong family) is lost like one on the wire.
+    /// </remarks>
     public int Send(ReadOnlySpan<TxFrame> frames)
     {
-        int taken = _sender.Send(frames);
+        int taken = 0;
+        for (bool blocked = false; taken < frames.Length && !blocked; )
+            taken += SendBurst(frames.Slice(taken, Math.Min(frames.Length - taken, BurstMax)), out blocked);
         foreach (ref readonly TxFrame frame in frames[..taken])
             _counters.BytesSent += FrameHeader.Size + frame.PayloadLength;
         _counters.FramesSent += taken;
@@ -43,15 +51,211 @@ public sealed partial class UdpDriver
         return taken;
     }
 
+    /// <summary>Returns how many frames are done with: not all if the rest must be grouped anew.</summary>
+    private int SendBurst(ReadOnlySpan<TxFrame> frames, out bool blocked)
+    {
+        int count = Group(frames),
+            taken = 0,
+            tries = 0;
+        blocked = false;
+        for (int next = 0; next < count; )
+        {
+            int sent = Sockets.sendmmsg(
+                _fd,
+                _txMessages + next,
+                (uint)(count - next),
+                Sockets.MSG_DONTWAIT | Sockets.MSG_NOSIGNAL
+            );
+            if (sent > 0)
+            {
+                for (tries = 0; sent > 0; sent--, taken += _txParts[next++].Frames)
+                    SegmentedMessages += _txParts[next].Frames > 1 ? 1 : 0;
+                continue;
+            }
+            int errno = Marshal.GetLastPInvokeError();
+            blocked = errno is Errno.EAGAIN or Errno.ENOBUFS or Errno.ENOMEM;
+            if (blocked)
+                break;
+            bool isOfEarlier = errno is Errno.ECONNREFUSED or Errno.EHOSTUNREACH or Errno.ENETUNREACH;
+            if (errno == Errno.EINTR || (isOfEarlier && ++tries < TriesMax))
+                continue;
+            // EIO: the device computes no checksums, or IPsec applies. EINVAL, EMSGSIZE: the MTU has fallen.
+            if (_txParts[next].Frames > 1 && !isOfEarlier)
+            {
+                _routes.StopSegmenting(frames[taken].Peer);
+                break;
+            }
+            taken += _txParts[next++].Frames;
+            tries = 0;
+        }
+        return taken;
+    }
+
+    /// <summary>Fills in the messages for these frames, and returns their number.</summary>
+    private int Group(ReadOnlySpan<TxFrame> frames)
+    {
+        iovec* vector = _txVectors;
+        int count = 0;
+        for (int first = 0; first < frames.Length; first += _txParts[count++].Frames)
+        {
+            TxParts* parts = _txParts + count;
+            parts->Frames = RunLength(frames[first..]);
+            ref msghdr message = ref _txMessages[count].msg_hdr;
+            message = new msghdr
+            {
+                msg_name = parts->Name,
+                // A length of 0 (a peer of the other family) makes the kernel refuse the message.
+                msg_namelen = UdpPeer.WriteSocketAddress(frames[first].Peer, _ipv6, parts->Name),
+                msg_iov = vector,
+            };
+            foreach (ref readonly TxFrame frame in frames.Slice(first, parts->Frames))
+            {
+                Append(ref message, frame.Header, FrameHeader.Size);
+                Append(ref message, frame.Payload, frame.PayloadLength);
+            }
+            vector += message.msg_iovlen;
+            if (parts->Frames == 1)
+                continue;
+            parts->Control = new cmsghdr
+            {
+                cmsg_len = (nuint)(sizeof(cmsghdr) + sizeof(ushort)),
+                cmsg_level = UdpOffload.SOL_UDP,
+                cmsg_type = UdpOffload.UDP_SEGMENT,
+            };
+            parts->SegmentBytes = (ushort)(FrameHeader.Size + frames[first].PayloadLength);
+            message.msg_control = &parts->Control;
+            message.msg_controllen = parts->Control.cmsg_len;
+        }
+        return count;
+    }
+
+    /// <summary>How many frames of the front can form one message.</summary>
+    private int RunLength(ReadOnlySpan<TxFrame> frames)
+    {
+        ref readonly TxFrame first = ref frames[0];
+        Invariant.Check((uint)first.PayloadLength <= UdpDriverOptions.MaxPayloadMax);
+        int run = 1,
+            bytes = FrameHeader.Size + first.PayloadLength;
+        while (
+            run < frames.Length
+            && (run + 1) * bytes <= MessageBytesMax
+            && frames[run].PayloadLength == first.PayloadLength
+            && frames[run].Peer == first.Peer
+        )
+            run++;
+        return run > 1 && _routes.Segments(first.Peer) ? run : 1;
+    }
+
+    // Encrypted frames are adjacent in memory, and the kernel copies one long range faster than many short ones.
+    private static void Append(ref msghdr message, byte* start, int bytes)
+    {
+        if (bytes == 0)
+            return;
+        iovec* next = message.msg_iov + message.msg_iovlen;
+        if (message.msg_iovlen > 0 && (byte*)next[-1].iov_base + next[-1].iov_len == start)
+        {
+            next[-1].iov_len += (nuint)bytes;
+            return;
+        }
+        *next = new iovec { iov_base = start, iov_len = (nuint)bytes };
+        message.msg_iovlen++;
+    }
+
     /// <inheritdoc/>
+    /// <remarks>
+    /// One message may hold many datagrams of one peer (UDP_GRO), so a system call can bring more frames than the
+    /// caller takes. The rest is handed out before the socket is read again.
+    /// </remarks>
     public int Receive(Span<RxFrame> frames)
     {
         Invariant.Check(!_held);
-        int received = _receiver.Receive(frames, ref _counters);
-        _held = received > 0;
-        return received;
+        if (!HasFrames)
+            ReadSocket(Math.Min(frames.Length, BurstMax));
+        int kept = 0;
+        while (HasFrames && kept < frames.Length)
+            kept += Split(frames[kept..]);
+        _counters.FramesReceived += kept;
+        _held = kept > 0;
+        return kept;
     }
 
     /// <inheritdoc/>
     public void Release() => _held = false;
+
+    private void ReadSocket(int most)
+    {
+        for (int i = 0; i < _rxCount; i++)
+            ResetRx(i);
+        // An error means nothing there, a signal, or an ICMP report of a lost frame.
+        _rxCount = Math.Max(Sockets.recvmmsg(_fd, _rxMessages, (uint)most, Sockets.MSG_DONTWAIT, null), 0);
+        _rxNext = 0;
+    }
+
+    /// <summary>Hands out datagrams of the next message, and returns how many.</summary>
+    private int Split(Span<RxFrame> frames)
+    {
+        RxParts* parts = _rxParts + _rxNext;
+        int length = (int)_rxMessages[_rxNext].msg_len,
+            kept = 0;
+        bool coalesced =
+            _rxMessages[_rxNext].msg_hdr.msg_controllen > 0
+            && parts->Control is { cmsg_level: UdpOffload.SOL_UDP, cmsg_type: UdpOffload.UDP_GRO }
+            && parts->SegmentBytes > 0;
+        int each = coalesced ? parts->SegmentBytes : length;
+        PeerAddress peer = UdpPeer.ReadSocketAddress(parts->Name);
+        do
+        {
+            byte* start = (byte*)parts->Buffer.iov_base + _rxOffset;
+            int bytes = Math.Min(each, length - _rxOffset);
+            _rxOffset += bytes;
+            if (bytes is < FrameHeader.Size or > DatagramBytesMax)
+            {
+                _counters.FramesDropped++;
+                continue;
+            }
+            ref RxFrame frame = ref frames[kept++];
+            frame.Peer = peer;
+            frame.Header = start;
+            frame.PayloadLength = bytes - FrameHeader.Size;
+            frame.Payload = bytes == FrameHeader.Size ? null : start + FrameHeader.Size;
+            _counters.BytesReceived += bytes;
+        } while (_rxOffset < length && kept < frames.Length);
+        if (_rxOffset == length)
+            (_rxNext, _rxOffset) = (_rxNext + 1, 0);
+        return kept;
+    }
+
+    private void ResetRx(int index)
+    {
+        RxParts* parts = _rxParts + index;
+        _rxMessages[index].msg_hdr = new msghdr
+        {
+            msg_name = parts->Name,
+            msg_namelen = UdpPeer.SocketAddressMax,
+            msg_iov = &parts->Buffer,
+            msg_iovlen = 1,
+            msg_control = &parts->Control,
+            msg_controllen = (nuint)(sizeof(cmsghdr) + sizeof(int)),
+        };
+    }
+
+    // SegmentBytes is the data of Control, so it must follow it.
+    private struct TxParts
+    {
+        public cmsghdr Control;
+        public ushort SegmentBytes;
+        public int Frames;
+        public fixed byte Name[UdpPeer.SocketAddressMax];
+    }
+
+    // SegmentBytes is the data of Control, so it must follow it. The kernel writes to the fields.
+#pragma warning disable CS0649
+    private struct RxParts
+    {
+        public iovec Buffer;
+        public cmsghdr Control;
+        public int SegmentBytes;
+        public fixed byte Name[UdpPeer.SocketAddressMax];
+    }
+#pragma warning restore CS0649
 }

@@ -1,4 +1,5 @@
 using System.Net;
+using Rum.FastPath.Frames;
 using Rum.FastPath.Linux;
 
 namespace Rum.FastPath.Drivers.Udp;
@@ -12,10 +13,18 @@ public sealed unsafe partial class UdpDriver : IDriver
     /// <summary>Frames per system call; longer bursts take several.</summary>
     public const int BurstMax = 64;
 
+    // Holds the longest message. Not a power of two, or all headers would share a few cache sets. A buffer takes memory
+    // only as far as it has been filled.
+    private const int BufferBytes = 65_536 + FrameHeader.Size;
+
     private readonly FileDescriptor _socket;
     private readonly UdpRoutes _routes;
-    private readonly UdpSender _sender;
-    private readonly UdpReceiver _receiver;
+    private readonly MemoryMapping _memory;
+    private readonly mmsghdr* _txMessages;
+    private readonly TxParts* _txParts;
+    private readonly iovec* _txVectors;
+    private readonly mmsghdr* _rxMessages;
+    private readonly RxParts* _rxParts;
     private readonly UdpDriverOptions _options;
     private readonly int _fd;
     private readonly bool _ipv6;
@@ -60,16 +69,42 @@ public sealed unsafe partial class UdpDriver : IDriver
             ErrnoException.Check(Sockets.getsockname(_fd, name, &length), nameof(Sockets.getsockname));
             LocalEndPoint = UdpPeer.ToEndPoint(UdpPeer.ReadSocketAddress(name));
             _routes = new UdpRoutes(maxPayload, UdpOffload.CanSegment(_fd));
-            _sender = new UdpSender(_fd, _ipv6, _routes);
-            _receiver = new UdpReceiver(_fd);
+            // If the kernel refuses, each message is one datagram.
+            Sockets.TrySetOption(_fd, UdpOffload.SOL_UDP, UdpOffload.UDP_GRO, 1);
+            _memory = MemoryMapping.Anonymous(
+                BurstMax
+                    * (BufferBytes + (2 * sizeof(mmsghdr)) + sizeof(RxParts) + sizeof(TxParts) + (2 * sizeof(iovec)))
+            );
         }
         catch
         {
-            _sender?.Dispose();
             _socket.Dispose();
             throw;
         }
+        _ = Mappings.madvise(_memory.Pointer, (nuint)_memory.Length, Mappings.MADV_NOHUGEPAGE);
+        _rxMessages = (mmsghdr*)(_memory.Pointer + (BurstMax * BufferBytes));
+        _rxParts = (RxParts*)(_rxMessages + BurstMax);
+        _txMessages = (mmsghdr*)(_rxParts + BurstMax);
+        _txParts = (TxParts*)(_txMessages + BurstMax);
+        _txVectors = (iovec*)(_txParts + BurstMax);
+        for (int i = 0; i < BurstMax; i++)
+        {
+            _rxParts[i].Buffer = new iovec { iov_base = _memory.Pointer + (i * BufferBytes), iov_len = BufferBytes };
+            ResetRx(i);
+        }
     }
+
+    /// <inheritdoc/>
+    public DriverTraits Traits { get; }
+
+    /// <inheritdoc/>
+    public DriverCounters Counters => _counters;
+
+    /// <inheritdoc/>
+    public int WaitDescriptor => _fd;
+
+    /// <summary>Messages that held several frames.</summary>
+    internal long SegmentedMessages { get; private set; }
 
     /// <summary>Where the socket is bound, with the port that the kernel chose if 0 was asked for.</summary>
     public IPEndPoint LocalEndPoint { get; }
@@ -124,13 +159,19 @@ public sealed unsafe partial class UdpDriver : IDriver
     }
 
     /// <inheritdoc/>
+    /// <remarks>The socket's readiness is a level, so nothing can be missed between this and the wait.</remarks>
+    public bool PrepareWait() => !HasFrames;
+
+    /// <inheritdoc/>
+    public void FinishWait() { }
+
+    /// <inheritdoc/>
     public void Dispose()
     {
         if (_socket.IsClosed)
             return;
         _socket.Dispose();
-        _sender.Dispose();
-        _receiver.Dispose();
+        _memory.Dispose();
     }
 
     private static (bool Ipv6, int Payload) Needed(IReadOnlyList<IPEndPoint> peers)

@@ -49,6 +49,9 @@ internal sealed unsafe class PageTables : IDisposable
     public static long SlotsFor(long pages) =>
         SlotArena.SlotsFor(Math.Min(pages + (pages / 4) + SlotArena.SlotsPerBlock, SlotsMax));
 
+    /// <summary>The address that roots and directories count from.</summary>
+    public byte* Start => _start;
+
     /// <summary>Bytes that the trees take, each leaf with its share of what its slot can't use.</summary>
     public long Used { get; private set; }
 
@@ -58,15 +61,7 @@ internal sealed unsafe class PageTables : IDisposable
     /// <summary>
     /// The entry of a page of the extent, null: there is none, which reads as zeros that were never written.
     /// </summary>
-    public PageEntry* Find(uint root, int page)
-    {
-        uint leaf = root;
-        if ((root & WindowLayout.Directory) != 0)
-            leaf = DirectoryOf(root)[page / WindowLayout.PagesPerLeaf];
-        else if (page >= WindowLayout.PagesPerLeaf)
-            return null;
-        return leaf == 0 ? null : (PageEntry*)At(leaf) + (page % WindowLayout.PagesPerLeaf);
-    }
+    public PageEntry* Find(uint root, int page) => PageIndex.Walk(_start, root, page);
 
     /// <summary>
     /// The first entry from <paramref name="page"/> on, which it moves to it. Null: there is none before
@@ -87,6 +82,17 @@ internal sealed unsafe class PageTables : IDisposable
             return (PageEntry*)At(directory[number]);
         }
         return null;
+    }
+
+    /// <summary>How many consecutive pages were never written, from a page of the segment on.</summary>
+    public int CountUnwritten(uint root, ulong firstPage, int countMax)
+    {
+        int first = (int)(firstPage % Layout.PagesPerExtent),
+            page = first;
+        for (PageEntry* entry; (entry = Next(root, ref page, first + countMax)) != null; page++)
+            if (entry->Token != 0)
+                return page - first;
+        return countMax;
     }
 
     /// <summary>How many leaves an extent has up to its last one.</summary>

@@ -9,7 +9,7 @@ namespace Rum.FastPath.Server.Pool;
 /// the copy still names is kept until the extent was saved. Writes come first: when no slot is left for them the cut
 /// is given up.
 /// </summary>
-internal sealed unsafe class PoolCut(SlotStore slots, ExtentIndex extents, PageTables tables, bool keepsNothing)
+internal sealed unsafe class PoolCut(SlotStore slots, PageIndex extents, PageTables tables, bool keepsNothing)
 {
     // A table that is kept though the record of its extent is gone.
     private readonly record struct Orphan(uint Table, ulong Segment, uint Extent, ushort Shard);
@@ -57,7 +57,7 @@ internal sealed unsafe class PoolCut(SlotStore slots, ExtentIndex extents, PageT
     /// </summary>
     public bool Restrict(ref int cursor, Func<SegmentId, ShardId, bool> wanted)
     {
-        int end = Math.Min(extents.End, cursor + ExtentIndex.ScannedMax);
+        int end = Math.Min(extents.End, cursor + PageIndex.ScannedMax);
         for (; cursor < end; cursor++)
         {
             ExtentRecord* extent = extents.At(cursor);
@@ -81,7 +81,7 @@ internal sealed unsafe class PoolCut(SlotStore slots, ExtentIndex extents, PageT
     /// </summary>
     public bool Next(ref int cursor, CutExtent into)
     {
-        int end = Math.Min(extents.End, cursor + ExtentIndex.ScannedMax);
+        int end = Math.Min(extents.End, cursor + PageIndex.ScannedMax);
         for (cursor = Math.Max(cursor, 1); cursor < end; cursor++)
         {
             ExtentRecord* extent = extents.At(cursor);

@@ -4,7 +4,7 @@ using Rum.FastPath.Frames;
 namespace Rum.FastPath.Server.Pool;
 
 /// <summary>Lists what a pool holds, in short pieces: for the silo's audit, and for replicas that learn.</summary>
-internal sealed unsafe class PoolLists(SegmentIndex segments, ExtentIndex extents, PageTables tables)
+internal sealed unsafe class PoolLists(SegmentIndex segments, PageIndex extents, PageTables tables)
 {
     private const int ShardsScannedMax = 1 << 18;
 
@@ -101,7 +101,7 @@ internal sealed unsafe class PoolLists(SegmentIndex segments, ExtentIndex extent
     private ref struct Scan(ref ulong cursor, int end)
     {
         private readonly ref ulong _cursor = ref cursor;
-        private int _left = ExtentIndex.ScannedMax;
+        private int _left = PageIndex.ScannedMax;
 
         public bool Next(bool hasRoom, out int record)
         {

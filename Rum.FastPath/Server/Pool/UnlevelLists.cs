@@ -9,7 +9,7 @@ namespace Rum.FastPath.Server.Pool;
 /// all is acknowledged. Nothing is kept for each of them: extents without news are passed over, the others looked
 /// through when a successor asks.
 /// </summary>
-internal sealed unsafe class UnlevelLists(SegmentIndex segments, ExtentIndex extents, PageTables tables)
+internal sealed unsafe class UnlevelLists(SegmentIndex segments, PageIndex extents, PageTables tables)
 {
     // So that a list request holds up the data for some tens of microseconds.
     private const int TablesLookedThroughMax = 4;
@@ -63,7 +63,7 @@ internal sealed unsafe class UnlevelLists(SegmentIndex segments, ExtentIndex ext
         for (; index != 0; index = extents.At(index)->NextOfSegment, page = 0)
         {
             ExtentRecord* extent = extents.At(index);
-            if (++looked > ExtentIndex.ScannedMax || tables == TablesLookedThroughMax)
+            if (++looked > PageIndex.ScannedMax || tables == TablesLookedThroughMax)
             {
                 cursor = (ulong)index << 32;
                 break;

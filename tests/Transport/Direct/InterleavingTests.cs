@@ -2,7 +2,6 @@ using Rum.Core;
 using Rum.FastPath.Direct;
 using Rum.FastPath.Linux;
 using Rum.FastPath.Server;
-using Rum.FastPath.Server.Pool;
 
 namespace Rum.Transport.Tests.Direct;
 
@@ -195,8 +194,8 @@ public sealed unsafe class InterleavingTests
         using var silo = new DirectPool();
         Assert.Equal(PageStatus.Ok, silo.Write(1, Page, 1, Before));
         Assert.Equal((PageStatus.Ok, (int)Before), Read(silo, new Actor(silo, -1, static _ => { }), out _));
-        Assert.Equal(PageStatus.Ok, silo.Pool.Locate(1, Page, out ExtentPages pages));
-        pages.Find(0)->Word |= WindowLayout.Busy;
+        Assert.Equal(PageStatus.Ok, silo.Pool.Index.Locate(1, Page, out uint table));
+        silo.Pool.Index.FindEntry(table, Page)->Word |= WindowLayout.Busy;
         Assert.Equal(PageStatus.NotReady, Read(silo, new Actor(silo, -1, static _ => { }), out _).Status);
     }
 

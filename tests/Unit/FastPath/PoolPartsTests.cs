@@ -9,13 +9,14 @@ public sealed unsafe class PoolPartsTests : IDisposable
     private readonly SlotArena _tableArena = new(PageTables.SlotsFor(16), huge: false);
     private readonly PageTables _tables;
     private readonly SegmentIndex _segments = new(segmentMax: 4);
-    private readonly ExtentIndex _extents = new(extentMax: 2);
+    private readonly PageIndex _extents;
     private readonly SlotStore _slots;
 
     public PoolPartsTests()
     {
         _slots = new SlotStore(new SlotCache(_arena, isShared: false), reserveSlots: 16, keptFree: 16);
         _tables = new PageTables(new SlotCache(_tableArena, isShared: false));
+        _extents = new PageIndex(extentMax: 2, _segments, _tables.Start, _slots.Address(1));
     }
 
     private long Taken => _arena.Slots - _slots.Available;
@@ -58,7 +59,7 @@ public sealed unsafe class PoolPartsTests : IDisposable
     {
         using var dropped = new DroppedTables(_slots, _tables, capacity: 2);
         var cut = new PoolCut(_slots, _extents, _tables, keepsNothing: false);
-        var pages = new StoredPages(_slots, _extents, dropped, cut, _tables, window: null, firstRecord: 0);
+        var pages = new PageStore(_slots, _segments, _extents, dropped, cut, _tables, window: null, firstRecord: 0);
         ReplicaSegment* segment = _segments.AddLive(1, sparse: false);
         ExtentRecord* extent = _extents.FindOrAdd(segment, 0, shard: 0, cut.Number);
         void Write(ulong sequence) =>

@@ -105,7 +105,7 @@ public sealed unsafe partial class PagePool
         ReplicaSegment* origin = _segments.Find(source.Value);
         if (origin != null && origin->State == SegmentState.Gone)
             return PageStatus.Gone;
-        ExtentRecord* from = _extents.Find(source.Value, (uint)(page / Layout.PagesPerExtent));
+        ExtentRecord* from = _index.Find(source.Value, (uint)(page / Layout.PagesPerExtent));
         if (from == null)
             return PageStatus.Ok;
         if (origin == owner || from->Shard != shard)
@@ -121,7 +121,7 @@ public sealed unsafe partial class PagePool
         {
             if (entry->Slot == 0)
                 continue;
-            status = AdmitNewer(
+            status = _store.AdmitNewer(
                 owner,
                 (ulong)(start + number),
                 version,
@@ -134,8 +134,8 @@ public sealed unsafe partial class PagePool
                 return status;
             if (admitted.Entry == null)
                 continue;
-            _pages.Share(admitted.Extent, number, entry->Slot);
-            Commit(admitted, version, entry->Slot);
+            _store.Share(admitted.Extent, number, entry->Slot);
+            _store.Commit(admitted, version, entry->Slot);
         }
         return PageStatus.Ok;
     }
@@ -171,28 +171,28 @@ public sealed unsafe partial class PagePool
         ReplicaSegment* owner = _segments.Find(entry.Segment);
         if (owner == null || owner->State != SegmentState.Live)
             return false;
-        ExtentRecord* extent = _extents.FindOrAdd(owner, entry.Extent, shard, _cut.Number);
+        ExtentRecord* extent = _index.FindOrAdd(owner, entry.Extent, shard, _cut.Number);
         if (extent == null)
             return false;
         if ((entry.Sparse & CopyEntry.Lost) != 0)
         {
             extent->Lost = true;
-            _pages.DiscardTable(owner, extent);
+            _store.DiscardTable(owner, extent);
         }
         if (extent->Floor >= entry.Floor)
             return true;
-        ExtentIndex.RaiseFloor(extent, entry.Floor);
+        PageIndex.RaiseFloor(extent, entry.Floor);
         int page = 0;
         for (PageEntry* there; (there = _tables.Next(extent->Table, ref page)) != null; page++)
             if (there->Slot != 0 && there->Version <= entry.Floor)
-                _pages.Store(owner, extent, page, there, there->Version, 0);
-        ExtentIndex.RaiseNewest(owner, extent, entry.Floor);
+                _store.Store(owner, extent, page, there, there->Version, 0);
+        PageIndex.RaiseNewest(owner, extent, entry.Floor);
         return true;
     }
 
     /// <summary>
     /// The rule for a page that another replica sends: newer than what is here, whatever the token. Else as
-    /// <see cref="Admit"/>.
+    /// <see cref="PageStore.Admit"/>.
     /// </summary>
     internal PageStatus AdmitCopy(
         ulong segment,
@@ -209,6 +209,6 @@ public sealed unsafe partial class PagePool
             return PageStatus.NotFenced;
         if (owner->State == SegmentState.Gone)
             return PageStatus.Gone;
-        return AdmitNewer(owner, page, version, shard, needsSlot, out admitted, out _);
+        return _store.AdmitNewer(owner, page, version, shard, needsSlot, out admitted, out _);
     }
 }

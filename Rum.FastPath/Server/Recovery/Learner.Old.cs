@@ -2,6 +2,7 @@ using System.Numerics;
 using Rum.Core;
 using Rum.FastPath.Drivers;
 using Rum.FastPath.Frames;
+using Rum.FastPath.Server.Pool;
 
 namespace Rum.FastPath.Server;
 
@@ -92,17 +93,17 @@ internal sealed unsafe partial class Learner
             version,
             _course!.Lesson.Shard.Value,
             needsSlot: true,
-            out PagePool.AdmittedWrite admitted
+            out AdmittedWrite admitted
         );
         if (status == PageStatus.OutOfMemory)
             return false;
         if (status != PageStatus.Ok || admitted.Entry == null)
             return true;
-        uint slot = _pool.TakeSlot();
+        uint slot = _pool.Store.TakeSlot();
         if (slot == 0)
             return false;
         image.CopyTo(new Span<byte>(_pool.Slots.Address(slot), Layout.PageSize));
-        _pool.Commit(admitted, version, slot);
+        _pool.Store.Commit(admitted, version, slot);
         _pagesLearned++;
         return true;
     }

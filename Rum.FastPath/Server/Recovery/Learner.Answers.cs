@@ -1,6 +1,7 @@
 using Rum.Core;
 using Rum.FastPath.Drivers;
 using Rum.FastPath.Frames;
+using Rum.FastPath.Server.Pool;
 
 namespace Rum.FastPath.Server;
 
@@ -181,7 +182,7 @@ internal sealed unsafe partial class Learner
             version,
             _course!.Lesson.Shard.Value,
             image != null,
-            out PagePool.AdmittedWrite admitted
+            out AdmittedWrite admitted
         );
         if (status == PageStatus.OutOfMemory)
             return false;
@@ -190,12 +191,12 @@ internal sealed unsafe partial class Learner
         uint slot = image != null && image == from.Payload ? port.TakeLanded(_pool.Slots, ref from) : 0;
         if (image != null && slot == 0)
         {
-            slot = _pool.TakeSlot();
+            slot = _pool.Store.TakeSlot();
             if (slot == 0)
                 return false;
             Buffer.MemoryCopy(image, _pool.Slots.Address(slot), Layout.PageSize, Layout.PageSize);
         }
-        _pool.Commit(admitted, version, slot);
+        _pool.Store.Commit(admitted, version, slot);
         _pagesLearned++;
         return true;
     }

@@ -48,7 +48,7 @@ internal sealed unsafe class WriteAssemblies(PagePool pool, long ageNsMax) : IDi
             Forget(entry);
         if (entry->Slot == 0)
         {
-            entry->Slot = pool.TakeSlot();
+            entry->Slot = pool.Store.TakeSlot();
             if (entry->Slot == 0)
                 return 0;
             if (_held++ == 0)

@@ -79,7 +79,8 @@ internal sealed class PoolLoader(PageServer server)
     // Whether the extent is this pool's, and still the job's.
     private bool IsCurrent(PagePool pool, JobExtent extent) =>
         pool.Place.Owns(extent.Shard.Shard.Value)
-        && server.Engines[pool.Place.Index].View?.Epoch(extent.Shard.Shard.Value) == extent.Shard.Epoch;
+        && server.Engines[pool.Place.Index].View is not null
+        && server.Engines[pool.Place.Index].Gate.ShardOf(extent.Shard.Shard.Value).Epoch == extent.Shard.Epoch;
 
     private static PageStatus Fence(PagePool pool, DutySegment work, out ulong fence) =>
         pool.Fence(work.Segment.Id, work.Token, (work.Segment.Flags & SegmentFlags.Sparse) != 0, out fence);
@@ -99,30 +100,30 @@ internal sealed class PoolLoader(PageServer server)
                 version,
                 extent.Shard.Shard.Value,
                 needsSlot: true,
-                out PagePool.AdmittedWrite admitted
+                out AdmittedWrite admitted
             );
             if (status == PageStatus.OutOfMemory)
                 return false;
             if (status != PageStatus.Ok || admitted.Entry == null)
                 continue;
-            uint slot = pool.TakeSlot();
+            uint slot = pool.Store.TakeSlot();
             if (slot == 0)
                 return false;
             fixed (byte* image = block.Image(i))
                 PageCopy.Stream(image, pool.Slots.Address(slot));
-            pool.Commit(admitted, version, slot);
+            pool.Store.Commit(admitted, version, slot);
         }
         return true;
     }
 
     private static unsafe ulong DigestOf(PagePool pool, SegmentId segment, uint extent)
     {
-        if (pool.Locate(segment.Value, (ulong)extent * Layout.PagesPerExtent, out ExtentPages pages) == PageStatus.Lost)
+        if (pool.Index.Locate(segment.Value, (ulong)extent * Layout.PagesPerExtent, out uint table) == PageStatus.Lost)
             return ulong.MaxValue;
         ulong digest = 0;
-        for (int page = 0; (page += pages.UnwrittenFrom(page, Layout.PagesPerExtent)) < Layout.PagesPerExtent; page++)
+        int page = 0;
+        for (PageEntry* entry; (entry = pool.Tables.Next(table, ref page)) != null; page++)
         {
-            PageEntry* entry = pages.Find(page);
             if (entry->Slot != 0)
                 digest += SavedExtent.DigestOf(page, entry->Version);
         }

@@ -1,9 +1,20 @@
+using Rum.FastPath.Drivers;
+
 namespace Rum.FastPath.Server;
 
-/// <content>What its thread waits for when there is nothing to do.</content>
+/// <content>Its work between bursts, and what its thread waits for when there is none.</content>
 internal sealed partial class PageEngine
 {
     private const long WaitNsMin = 1_000_000;
+
+    private long _forwardedFrames;
+
+    long IPollable.PageFrames => PageFrames + ForOthers;
+
+    long IPollable.ClientFrames => ClientFrames + ForOthers;
+
+    // Frames that only passed through, for local programs or for other engines.
+    private long ForOthers => _forwardedFrames + (_handoff?.RepliesSent ?? 0);
 
     /// <summary>Has the data thread look at its drivers, should it sleep. Any thread.</summary>
     public void WakeUp() => _mailbox.Wake.Set();
@@ -20,12 +31,12 @@ internal sealed partial class PageEngine
         long turn = _learner.TurnNs;
         foreach (ServerPort port in _ports)
             if (port.Copies.Count > 0)
-                turn = Math.Min(turn, _reads.CopiesDueNs);
+                turn = Math.Min(turn, _copies.CopiesDueNs);
         if (turn < nowNs + WaitNsMin)
             return Math.Max(0, turn - nowNs);
         if (_learner.Active || _cuts.Cut != 0 || _options.Forwarder is { NeedsTimer: true })
             return WaitNsMin;
-        long due = Math.Min(_signs.DueNs, Math.Min(_writes.DueNs, _control.DueNs));
+        long due = Math.Min(_signs.DueNs, Math.Min(_assemblies.DueNs, _control.DueNs));
         foreach (ServerPort port in _ports)
             due = Math.Min(due, port.LentUntilNs);
         if (_pool.HasIdleMemory)
@@ -57,7 +68,7 @@ internal sealed partial class PageEngine
     {
         bool idle = _mailbox.Count == 0 && !_control.HasAnswers && _handoff is not { HasReplies: true };
         foreach (ServerPort port in _ports)
-            idle &= port.Driver.PrepareWait() && port.TxEmpty && port.RxNext == port.RxCount && !port.HasPendingRead;
+            idle &= port.Driver.PrepareWait() && port.IsEmpty && port.RxNext == port.RxCount && !port.HasPendingRead;
         return idle;
     }
 
@@ -71,5 +82,43 @@ internal sealed partial class PageEngine
             _mailbox.Wake.Clear();
         foreach (ServerPort port in _ports)
             port.Driver.FinishWait();
+    }
+
+    // Re-replication, freeing memory, timeouts and heartbeats: a bounded piece of each. Returns how much was done.
+    private int RunBackground(long nowNs, bool servedClients)
+    {
+        int done = 0;
+        if (servedClients)
+        {
+            _copies.ClientAsked();
+            _learner.ClientAsked(nowNs);
+        }
+        if (_options.Forwarder is { Forwarded: var forwarded })
+        {
+            done += (int)(forwarded - _forwardedFrames);
+            _forwardedFrames = forwarded;
+        }
+        // One thing done, whatever it was: the thread gives way after it where others want its CPU.
+        if (_copies.AnswerCopies())
+            done++;
+        bool allSent = true;
+        foreach (ServerPort port in _ports)
+            allSent &= port.IsEmpty;
+        if (allSent)
+        {
+            _pool.Slots.Holds = false;
+            if (_pool.DoChores(givesBack: nowNs >= _drops.KeepsMemoryUntilNs))
+                done++;
+            _drops.Complete();
+        }
+        if (_learner.Active)
+            done += _learner.Poll(nowNs);
+        _assemblies.AgeOut(nowNs, ref _state.Counters.AssembliesDropped);
+        _control.AgeOut(nowNs);
+        if (nowNs >= _signs.DueNs)
+            _signs.Give(_gate.View?.Generation ?? 0, nowNs, ref _state.Counters);
+        if (_cuts.IsOver(nowNs))
+            _responder.ReleaseHeld();
+        return done;
     }
 }

@@ -1,4 +1,3 @@
-using System.Runtime.CompilerServices;
 using Rum.FastPath.Drivers;
 using Rum.FastPath.Drivers.Engines;
 using Rum.FastPath.Frames;
@@ -14,13 +13,7 @@ namespace Rum.FastPath.Server;
 /// <item>A list of what all engines hold goes to the one that its cursor names.</item>
 /// </list>
 /// </summary>
-internal sealed unsafe class Handoff(
-    EngineLinks.End links,
-    ServerPort[] ports,
-    PollClock clock,
-    StrongBox<PageServerCounters> counts,
-    long patienceNs
-)
+internal sealed unsafe class Handoff(EngineLinks.End links, ServerPort[] ports, EngineState state, long patienceNs)
 {
     /// <summary>A list's cursor has its engine above so many bits.</summary>
     public const int CursorBits = 58;
@@ -74,7 +67,7 @@ internal sealed unsafe class Handoff(
         if (visitsAll)
             return Outcome.Here;
         links.Requests.TryWrite(engine, TxFrame.Of(frame, WithOrigin(port, frame.Peer)));
-        counts.Value.RequestsHandedOver++;
+        state.Counters.RequestsHandedOver++;
         return Outcome.Gone;
     }
 
@@ -145,10 +138,10 @@ internal sealed unsafe class Handoff(
     private Outcome WaitForRoom()
     {
         if (_fullSinceNs == 0)
-            _fullSinceNs = clock.NowNs;
-        if (clock.NowNs - _fullSinceNs < patienceNs)
+            _fullSinceNs = state.NowNs;
+        if (state.NowNs - _fullSinceNs < patienceNs)
             return Outcome.Later;
-        counts.Value.AnswersDropped++;
+        state.Counters.AnswersDropped++;
         return Outcome.Gone;
     }
 

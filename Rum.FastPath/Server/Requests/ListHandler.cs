@@ -1,20 +1,14 @@
-using System.Runtime.CompilerServices;
 using Rum.Core;
 using Rum.FastPath.Direct;
 using Rum.FastPath.Drivers;
 using Rum.FastPath.Frames;
 using Rum.FastPath.Memory;
-using Rum.FastPath.Server.Pool;
 
 namespace Rum.FastPath.Server;
 
 /// <summary>Answers the lists that silos which learn, and writers who take a segment over, ask for.</summary>
-internal sealed unsafe class ListHandler(
-    ViewGate gate,
-    Responder responder,
-    PagePool pool,
-    StrongBox<PageServerCounters> counts
-) : IDisposable
+internal sealed unsafe class ListHandler(PageGate gate, Responder responder, PagePool pool, EngineState state)
+    : IDisposable
 {
     /// <summary>
     /// Stands for the version of a page of which no image is stored: it may have been dropped, which changes no
@@ -38,7 +32,7 @@ internal sealed unsafe class ListHandler(
         ulong cursor = isOfAll ? Handoff.OwnCursor(pool.Place, request->Cursor) : request->Cursor;
         var entries = new Span<CopyEntry>(
             _buffer.Start,
-            Math.Min(Layout.PageSize, port.AnswerPayload(frame.Peer, &request->Header)) / CopyEntry.Size
+            Math.Min(Layout.PageSize, port.ReplyPayloadMax(frame.Peer, &request->Header)) / CopyEntry.Size
         );
         int count = isOfAll
             ? pool.ListSegments(ref cursor, entries)
@@ -54,7 +48,7 @@ internal sealed unsafe class ListHandler(
     {
         if (!CanList(port))
             return;
-        PageStatus status = pool.Locate(request->Segment, request->FirstPage, out ExtentPages pages);
+        PageStatus status = pool.Index.Locate(request->Segment, request->FirstPage, out uint table);
         if (status != PageStatus.Ok)
         {
             responder.Refuse(port, frame.Peer, &request->Header, status);
@@ -64,16 +58,16 @@ internal sealed unsafe class ListHandler(
             _buffer.Start,
             Math.Min(
                 request->PageCount,
-                Math.Min(Layout.PageSize, port.AnswerPayload(frame.Peer, &request->Header)) / sizeof(PageVersion)
+                Math.Min(Layout.PageSize, port.ReplyPayloadMax(frame.Peer, &request->Header)) / sizeof(PageVersion)
             )
         );
         for (int i = 0; i < versions.Length; i++)
         {
-            PageEntry entry = pages[i];
+            PageEntry* entry = pool.Index.FindEntry(table, request->FirstPage + (ulong)i);
             versions[i] =
-                entry.Token == 0 ? default
-                : entry.Slot == 0 ? Zeros
-                : entry.Version;
+                entry == null || entry->Token == 0 ? default
+                : entry->Slot == 0 ? Zeros
+                : entry->Version;
         }
         var reply = (ListVersionsReply*)responder.StartAnswer(port, &request->Header);
         reply->EntryCount = (ushort)versions.Length;
@@ -87,7 +81,7 @@ internal sealed unsafe class ListHandler(
         ulong cursor = Handoff.OwnCursor(pool.Place, request->Cursor);
         var entries = new Span<UnlevelPages>(
             _buffer.Start,
-            Math.Min(Layout.PageSize, port.AnswerPayload(frame.Peer, &request->Header)) / UnlevelPages.Size
+            Math.Min(Layout.PageSize, port.ReplyPayloadMax(frame.Peer, &request->Header)) / UnlevelPages.Size
         );
         PageStatus status = pool.ListUnlevel(
             request->Segment,
@@ -117,9 +111,9 @@ internal sealed unsafe class ListHandler(
     /// </summary>
     private bool CanList(ServerPort port)
     {
-        if ((_listing is not { TxEmpty: false } || _listing.Flush()) && (port.TxEmpty || port.Flush()))
+        if ((_listing is not { IsEmpty: false } || _listing.Flush()) && (port.IsEmpty || port.Flush()))
             return true;
-        counts.Value.AnswersDropped++;
+        state.Counters.AnswersDropped++;
         return false;
     }
 

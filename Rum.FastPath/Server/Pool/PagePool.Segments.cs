@@ -56,7 +56,7 @@ public sealed unsafe partial class PagePool
             return;
         ReplicaSegment* record = _segments.Find(segment.Value);
         while (record != null && record->FirstExtent != 0)
-            _pages.RemoveExtent(record, record->FirstExtent);
+            _store.RemoveExtent(record, record->FirstExtent);
         _segments.MarkGone(segment.Value);
         NoteOwner(segment.Value);
     }
@@ -74,9 +74,9 @@ public sealed unsafe partial class PagePool
         if (record == null || record->State != SegmentState.Live)
             return;
         long end = firstPage + Math.Min(count, long.MaxValue - firstPage);
-        for (int i = record->FirstExtent; i != 0; i = _extents.At(i)->NextOfSegment)
+        for (int i = record->FirstExtent; i != 0; i = _index.At(i)->NextOfSegment)
         {
-            ExtentRecord* extent = _extents.At(i);
+            ExtentRecord* extent = _index.At(i);
             long start = (long)extent->Extent * Layout.PagesPerExtent;
             long from = Math.Max(firstPage - start, 0),
                 to = Math.Min(end - start, Layout.PagesPerExtent);
@@ -89,13 +89,13 @@ public sealed unsafe partial class PagePool
             {
                 extent->FloorToken = record->NewestToken;
                 extent->FloorSequence = record->NewestSequence;
-                _pages.DiscardTable(record, extent);
+                _store.DiscardTable(record, extent);
                 continue;
             }
             int page = (int)from;
             for (PageEntry* entry; (entry = _tables.Next(extent->Table, ref page, (int)to)) != null; page++)
                 if (entry->Slot != 0)
-                    _pages.Store(record, extent, page, entry, entry->Version, 0);
+                    _store.Store(record, extent, page, entry, entry->Version, 0);
         }
     }
 
@@ -105,11 +105,11 @@ public sealed unsafe partial class PagePool
     /// </summary>
     public void DropShard(ShardId shard)
     {
-        for (int i = 1; (i = _extents.NextOfShard(shard.Value, i, _extents.End)) < _extents.End; i++)
+        for (int i = 1; (i = _index.NextOfShard(shard.Value, i, _index.End)) < _index.End; i++)
         {
-            ReplicaSegment* owner = _segments.Find(_extents.At(i)->Segment);
+            ReplicaSegment* owner = _segments.Find(_index.At(i)->Segment);
             if (owner != null)
-                _pages.RemoveExtent(owner, i);
+                _store.RemoveExtent(owner, i);
         }
     }
 
@@ -123,7 +123,7 @@ public sealed unsafe partial class PagePool
         ReplicaSegment* record = _segments.Find(segment.Value);
         if (record == null || record->State != SegmentState.Live)
             return 0;
-        ExtentRecord* extent = _extents.Find(segment.Value, (uint)(firstPage / Layout.PagesPerExtent));
+        ExtentRecord* extent = _index.Find(segment.Value, (uint)(firstPage / Layout.PagesPerExtent));
         if (extent == null)
             return 0;
         int dropped = 0,
@@ -133,7 +133,7 @@ public sealed unsafe partial class PagePool
         {
             if (entry->Slot == 0 || entry->Version > newest)
                 continue;
-            _pages.Store(record, extent, page, entry, entry->Version, 0);
+            _store.Store(record, extent, page, entry, entry->Version, 0);
             dropped++;
         }
         return dropped;
@@ -144,9 +144,9 @@ public sealed unsafe partial class PagePool
     /// </summary>
     internal void ForgetExtent(SegmentId segment, uint number)
     {
-        ExtentRecord* extent = _extents.Find(segment.Value, number);
+        ExtentRecord* extent = _index.Find(segment.Value, number);
         if (extent != null)
-            _pages.RemoveExtent(_segments.Find(segment.Value), _extents.IndexOf(extent));
+            _store.RemoveExtent(_segments.Find(segment.Value), _index.IndexOf(extent));
     }
 
     private ReplicaSegment* AddLive(ulong id, bool sparse)

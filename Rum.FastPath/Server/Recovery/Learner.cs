@@ -266,7 +266,7 @@ internal sealed unsafe partial class Learner : IDisposable
             request.Tries++,
             nowNs
         );
-        if (port.TxFull && !port.Flush())
+        if (port.IsFull && !port.Flush())
             return;
         if (request.What == Asked.Versions)
         {
@@ -294,7 +294,7 @@ internal sealed unsafe partial class Learner : IDisposable
         // One frame for each run of pages that miss: at first that is one for all.
         for (ulong left = request.Pending; left != 0; )
         {
-            if (port.TxFull && !port.Flush())
+            if (port.IsFull && !port.Flush())
                 return;
             int first = BitOperations.TrailingZeroCount(left),
                 run = BitOperations.TrailingZeroCount(~(left >> first));

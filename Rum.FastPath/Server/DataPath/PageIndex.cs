@@ -5,9 +5,10 @@ using Rum.FastPath.Memory;
 namespace Rum.FastPath.Server.Pool;
 
 /// <summary>
-/// The extents at a replica: found by a hash of segment and number, and gone through by segment or by shard.
+/// Finds a page: a hash of segment and extent number leads to the extent's record, its table to the page's entry, and
+/// the entry to the slot. Results are valid until the pool changes. <see cref="PageTables"/> allocates the tables.
 /// </summary>
-internal sealed unsafe class ExtentIndex : IDisposable
+internal sealed unsafe class PageIndex : IDisposable
 {
     // So that a list request holds up the data for microseconds, however many extents there are.
     public const int ScannedMax = 4096;
@@ -20,13 +21,19 @@ internal sealed unsafe class ExtentIndex : IDisposable
     private readonly ushort* _shards; // of the extents, side by side: who looks for a shard's goes through all
     private readonly int* _extentBuckets;
     private readonly uint _extentBucketMask;
+    private readonly SegmentIndex _segments;
+    private readonly byte* _tables;
+    private readonly byte* _slots;
     private int _extentFree;
     private ulong _lastSegment;
     private uint _lastExtent;
     private ExtentRecord* _last;
 
-    public ExtentIndex(int extentMax)
+    public PageIndex(int extentMax, SegmentIndex segments, byte* tables, byte* firstSlot)
     {
+        _segments = segments;
+        _tables = tables;
+        _slots = firstSlot;
         _extentMax = extentMax;
         int buckets = WindowLayout.BucketsFor(_extentMax);
         _extentBucketMask = (uint)buckets - 1;
@@ -43,9 +50,18 @@ internal sealed unsafe class ExtentIndex : IDisposable
 
     public int Count { get; private set; }
 
-    public ExtentRecord* At(int index) => _extents + index;
-
-    public int IndexOf(ExtentRecord* record) => (int)(record - _extents);
+    /// <summary>The table of the extent that has this page; 0 if nothing was ever written there.</summary>
+    public PageStatus Locate(ulong segment, ulong page, out uint table)
+    {
+        ExtentRecord* extent = Find(segment, (uint)(page / Layout.PagesPerExtent));
+        table = extent == null || extent->Lost ? 0 : extent->Table;
+        if (table != 0)
+            return PageStatus.Ok;
+        if (extent != null && extent->Lost)
+            return PageStatus.Lost;
+        ReplicaSegment* record = _segments.Find(segment);
+        return record != null && record->State == SegmentState.Gone ? PageStatus.Gone : PageStatus.Ok;
+    }
 
     public ExtentRecord* Find(ulong segment, uint extent)
     {
@@ -65,6 +81,33 @@ internal sealed unsafe class ExtentIndex : IDisposable
         }
         return null;
     }
+
+    /// <summary>The entry of a page, numbered within its segment. Null: it was never written.</summary>
+    public PageEntry* FindEntry(uint table, ulong page) => Walk(_tables, table, (int)(page % Layout.PagesPerExtent));
+
+    /// <summary>Walks a table of one or two levels to the entry of a page, numbered within its extent.</summary>
+    public static PageEntry* Walk(byte* tables, uint root, int page)
+    {
+        uint leaf = root;
+        if ((root & WindowLayout.Directory) != 0)
+        {
+            var directory = (uint*)(tables + ((long)(root & ~WindowLayout.Directory) * WindowLayout.TableUnit));
+            leaf = directory[page / WindowLayout.PagesPerLeaf];
+        }
+        else if (page >= WindowLayout.PagesPerLeaf)
+            return null;
+        return leaf == 0
+            ? null
+            : (PageEntry*)(tables + ((long)leaf * WindowLayout.TableUnit)) + (page % WindowLayout.PagesPerLeaf);
+    }
+
+    /// <summary>The bytes of a page; null for zeros.</summary>
+    public byte* ImageOf(in PageEntry entry) =>
+        entry.Slot == 0 ? null : _slots + ((long)(entry.Slot - 1) << Layout.PageShift);
+
+    public ExtentRecord* At(int index) => _extents + index;
+
+    public int IndexOf(ExtentRecord* record) => (int)(record - _extents);
 
     /// <summary>The extent's record, made where needed; null when there is no room for it.</summary>
     public ExtentRecord* FindOrAdd(ReplicaSegment* segment, uint extent, ushort shard, uint latestCut)

@@ -4,8 +4,8 @@ using Rum.FastPath.Frames;
 
 namespace Rum.FastPath.Server;
 
-/// <summary>Answers path probes, and counts the programs that report a failed DPDK path to this silo.</summary>
-internal sealed unsafe class ProbeHandler(Responder responder, PollClock clock)
+/// <summary>Answers hellos and path probes, and counts the programs that report a failed DPDK path here.</summary>
+internal sealed unsafe class ProbeHandler(Responder responder, EngineState state)
 {
     private const int ProgramsMax = 256;
     private const long RememberNs = 3 * ProbeFrames.NoticeEveryNs;
@@ -27,12 +27,23 @@ internal sealed unsafe class ProbeHandler(Responder responder, PollClock clock)
         port.Add(peer, ProbeFrames.Pad(answer, probe->Header.Length == 0 ? 0 : full));
     }
 
+    public void AnswerHello(ServerPort port, PeerAddress peer, FrameHeader* request, long usedBytes, Keys.SealRule rule)
+    {
+        if (!responder.TryStartStatus(port, request, PageStatus.Ok, out FrameHeader* answer))
+            return;
+        var reply = (HelloReply*)answer;
+        reply->WritePagesMax = FrameCodec.WritePagesMax;
+        reply->UsedBytes = (ulong)usedBytes;
+        reply->SecurityMode = 1 + (ulong)rule;
+        port.Add(peer, null);
+    }
+
     private void Remember(uint program)
     {
         int place = 0;
         for (int i = 0; i < ProgramsMax && _notices[place].Program != program; i++)
             if (_notices[i].Program == program || _notices[i].UntilNs < _notices[place].UntilNs)
                 place = i;
-        _notices[place] = (program, clock.NowNs + RememberNs);
+        _notices[place] = (program, state.NowNs + RememberNs);
     }
 }

@@ -57,7 +57,7 @@ public sealed unsafe class ControlServer : IDisposable
         {
             if (Poll(MonotonicClock.NowNs) > 0)
                 continue;
-            bool idle = _port.Driver.PrepareWait() && _port.TxEmpty && !_control.HasAnswers,
+            bool idle = _port.Driver.PrepareWait() && _port.IsEmpty && !_control.HasAnswers,
                 woken = false;
             if (idle && !_stop)
                 Polling.WaitReadable(descriptors, -1, out woken);

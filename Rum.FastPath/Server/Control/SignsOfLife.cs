@@ -40,14 +40,14 @@ internal sealed unsafe class SignsOfLife(ServerPort port, Incarnation incarnatio
     public void Give(uint generation, long nowNs, ref PageServerCounters counters)
     {
         // Where the driver pushes back: as soon as it doesn't.
-        if (!port.TxEmpty)
+        if (!port.IsEmpty)
             return;
         DueNs = nowNs + ObservedClock.LookNs;
         ulong progress = Volatile.Read(ref _progress);
         sink?.TakeSign(new SiloSign(_silo, incarnation, progress));
         foreach (PeerAddress peer in _to)
         {
-            if (port.TxFull && !port.Flush())
+            if (port.IsFull && !port.Flush())
                 break;
             var heartbeat = (HeartbeatFrame*)port.Begin(FrameType.Sign);
             heartbeat->Header.Generation = generation;

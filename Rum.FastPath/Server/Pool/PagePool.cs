@@ -6,9 +6,8 @@ using Rum.FastPath.Server.Pool;
 namespace Rum.FastPath.Server;
 
 /// <summary>
-/// The pages of one engine of a silo and the rules by which a replica takes a write. Slots are immutable: a write fills
-/// a fresh slot and swaps it in, so that whoever still sends the old one sends a whole page. All tables are native
-/// memory of fixed reserved size; after construction nothing is allocated on the managed heap. Owned by one thread.
+/// The pages of one engine of a silo, with their segments, limits and snapshots. All tables are native memory of fixed
+/// reserved size; after construction nothing is allocated on the managed heap. Owned by one thread.
 /// </summary>
 public sealed unsafe partial class PagePool : IDisposable
 {
@@ -19,15 +18,14 @@ public sealed unsafe partial class PagePool : IDisposable
     private readonly PageTables _tables;
     private readonly SlotStore _slots;
     private readonly SegmentIndex _segments;
-    private readonly ExtentIndex _extents;
+    private readonly PageIndex _index;
     private readonly DroppedTables _dropped;
     private readonly PoolCut _cut;
-    private readonly StoredPages _pages;
+    private readonly PageStore _store;
     private readonly PoolLists _lists;
     private readonly UnlevelLists _unlevel;
     private readonly bool _forgetsTrims;
     private readonly bool _forgetsTokens;
-    private readonly bool _trustsTheLast;
 
     // Of the other engines. Their counts are read without a lock, and rarely.
     private readonly PagePool[] _pools;
@@ -47,7 +45,6 @@ public sealed unsafe partial class PagePool : IDisposable
         ArgumentOutOfRangeException.ThrowIfNegative(options.SegmentsMax);
         ArgumentOutOfRangeException.ThrowIfNegative(options.ExtentsMax);
         _forgetsTrims = options.Defect == ReplicaDefect.TrimForgetsItsVersion;
-        _trustsTheLast = options.Defect == ReplicaDefect.TrustsTheLastPage;
         _forgetsTokens = options.Defect == ReplicaDefect.LearnerTakesNoToken;
         int reserveSlots = Math.Max(1, options.ReserveFrames),
             engines = options.Engines;
@@ -70,12 +67,26 @@ public sealed unsafe partial class PagePool : IDisposable
             (engines + 1) * reserveSlots / 2
         );
         _segments = new SegmentIndex(segmentMax);
-        _extents = new ExtentIndex(extentMax);
+        _index = new PageIndex(extentMax, _segments, _tables.Start, _slots.Address(1));
         _dropped = new DroppedTables(_slots, _tables, extentMax);
-        _cut = new PoolCut(_slots, _extents, _tables, keepsNothing: options.Defect == ReplicaDefect.CutKeepsNothing);
-        _pages = new StoredPages(_slots, _extents, _dropped, _cut, _tables, Window, firstRecord: engine * extentMax);
-        _lists = new PoolLists(_segments, _extents, _tables);
-        _unlevel = new UnlevelLists(_segments, _extents, _tables);
+        _cut = new PoolCut(_slots, _index, _tables, keepsNothing: options.Defect == ReplicaDefect.CutKeepsNothing);
+        _store = new PageStore(
+            _slots,
+            _segments,
+            _index,
+            _dropped,
+            _cut,
+            _tables,
+            Window,
+            firstRecord: engine * extentMax
+        )
+        {
+            AdmitsSparse = AdmitsSparse,
+            TryReclaim = GiveUpCut,
+            TrustsTheLastPage = options.Defect == ReplicaDefect.TrustsTheLastPage,
+        };
+        _lists = new PoolLists(_segments, _index, _tables);
+        _unlevel = new UnlevelLists(_segments, _index, _tables);
         _pools = first?._pools ?? new PagePool[engines];
         _pools[engine] = this;
         for (int other = 1; first is null && other < engines; other++)
@@ -87,6 +98,12 @@ public sealed unsafe partial class PagePool : IDisposable
 
     /// <inheritdoc cref="DroppedTables.Collected"/>
     public long GarbageCollected => _dropped.Collected;
+
+    internal PageIndex Index => _index;
+
+    internal PageStore Store => _store;
+
+    internal PageTables Tables => _tables;
 
     /// <summary>For those who receive into the pool's memory and send from it.</summary>
     internal SlotStore Slots => _slots;
@@ -131,7 +148,7 @@ public sealed unsafe partial class PagePool : IDisposable
 
     private long RecordBytes =>
         (_segments.End * (long)sizeof(ReplicaSegment))
-        + (_extents.End * (long)(sizeof(ExtentRecord) + (Window == null ? 0 : sizeof(WindowRecord))));
+        + (_index.End * (long)(sizeof(ExtentRecord) + (Window == null ? 0 : sizeof(WindowRecord))));
 
     /// <inheritdoc/>
     public void Dispose()
@@ -142,23 +159,13 @@ public sealed unsafe partial class PagePool : IDisposable
         Window?.Hide();
         foreach (PagePool pool in _pools)
         {
-            pool._extents.Dispose();
+            pool._index.Dispose();
             pool._segments.Dispose();
             pool._dropped.Dispose();
             pool._slots.Dispose();
             pool._tables.Dispose();
         }
         _memory.Dispose();
-    }
-
-    /// <summary>A slot to fill, or 0 when there is none.</summary>
-    internal uint TakeSlot()
-    {
-        uint slot = _slots.Take();
-        // Where a driver may still hold pointers what falls free is free only after this step; the sender asks again.
-        for (int tries = 0; slot == 0 && tries < 8 && GiveUpCut(); tries++)
-            slot = _slots.Take();
-        return slot;
     }
 
     /// <summary>The pool of each engine. The first one disposes of all.</summary>
@@ -173,15 +180,15 @@ public sealed unsafe partial class PagePool : IDisposable
     /// <summary>What the silo holds now. Any thread; the fields may be a moment apart.</summary>
     public PagePoolStatistics Statistics =>
         new(
-            Sum(static pool => pool._pages.Count),
-            Sum(static pool => pool._pages.SparseCount),
+            Sum(static pool => pool._store.Count),
+            Sum(static pool => pool._store.SparseCount),
             _memory.Pages.Free + Sum(static pool => pool._slots.Spare + pool._slots.Held),
             _memory.Pages.Slots,
             _memory.Pages.ResidentBytes + _memory.Tables.ResidentBytes,
             Sum(static pool => pool._tables.Bytes),
             // Every engine has every fence.
             _pools[0]._segments.Live,
-            (int)Sum(static pool => pool._extents.Count),
+            (int)Sum(static pool => pool._index.Count),
             _memory.Pages.HugePages
         )
         {
@@ -189,7 +196,7 @@ public sealed unsafe partial class PagePool : IDisposable
         };
 
     /// <summary>What the silo's sparse segments take, their page tables included. Any thread.</summary>
-    internal long SparsePagesTaken => Sum(static pool => pool._pages.SparsePagesTaken);
+    internal long SparsePagesTaken => Sum(static pool => pool._store.SparsePagesTaken);
 
     /// <summary>Whether a page that finds no room now will find some shortly.</summary>
     internal bool AwaitsRoom =>
@@ -221,8 +228,8 @@ public sealed unsafe partial class PagePool : IDisposable
     private bool AdmitsSparse()
     {
         if (Place.Count > 1 && ++_admittedUnseen >= AdmittedUnseenMax)
-            (_othersSparse, _admittedUnseen) = (SparsePagesTaken - _pages.SparsePagesTaken, 0);
-        long taken = _pages.SparsePagesTaken + _othersSparse;
+            (_othersSparse, _admittedUnseen) = (SparsePagesTaken - _store.SparsePagesTaken, 0);
+        long taken = _store.SparsePagesTaken + _othersSparse;
         if (taken < SparsePagesMax && Reservation.Admits(taken) && !(_slots.OnlyReserveLeft && !GiveUpCut()))
             return true;
         // The next page is judged by fresh counts.

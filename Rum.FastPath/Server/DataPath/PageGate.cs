@@ -3,18 +3,19 @@ using Rum.FastPath.Frames;
 
 namespace Rum.FastPath.Server;
 
-/// <summary>The view in force, and whether a request may be served under it.</summary>
-internal sealed unsafe class ViewGate(
+/// <summary>Validates a request against the current view: incarnation, generation, shard and epoch.</summary>
+internal sealed unsafe class PageGate(
     Incarnation incarnation,
     PagePool pool,
     Learner learner,
-    PollClock clock,
+    EngineState state,
     Action? viewIsBehind
 )
 {
     private const long BehindNs = 20_000_000;
 
     private ServerView? _view;
+    private LocalShard[] _shards = [];
     private long _askedNs;
 
     public Incarnation Incarnation => incarnation;
@@ -22,14 +23,14 @@ internal sealed unsafe class ViewGate(
     /// <summary>Null before the first. Any thread.</summary>
     public ServerView? View => Volatile.Read(ref _view);
 
-    public void Set(ServerView view)
+    public PageStatus Check(FrameHeader* header)
     {
-        pool.Window?.SetView(view.Generation, view.ReadableEpochs, pool.Place.Index, pool.Place.Count);
-        Volatile.Write(ref _view, view);
-        learner.Begin(view);
+        PageStatus status = CheckView(header);
+        bool isTooLong = header->Type == FrameType.Read && ((ReadRequest*)header)->PageCount > FrameCodec.ReadPagesMax;
+        return status == PageStatus.Ok && isTooLong ? PageStatus.Malformed : status;
     }
 
-    public PageStatus Check(FrameHeader* header)
+    private PageStatus CheckView(FrameHeader* header)
     {
         if (header->Incarnation != incarnation.Value)
             return PageStatus.StaleIncarnation;
@@ -46,15 +47,16 @@ internal sealed unsafe class ViewGate(
             FetchView();
             return PageStatus.NotReady;
         }
-        if (!view.Holds(header->Shard, header->Epoch))
+        LocalShard shard = ShardOf(header->Shard);
+        if (shard.Role == ShardRole.None || shard.Epoch != header->Epoch)
         {
-            // Who asks knows of a later decree than this silo does.
-            if (header->Epoch > view.Epoch(header->Shard))
+            // The client has a newer view than this silo.
+            if (header->Epoch > shard.Epoch)
                 FetchView();
             return PageStatus.StaleEpoch;
         }
         // A fence visits every engine, and the shard's own knows whether it has the tokens.
-        if (!view.Learns(header->Shard) || (header->Type == FrameType.Fence && !pool.Place.Owns(header->Shard)))
+        if (shard.Role == ShardRole.InSync || (header->Type == FrameType.Fence && !pool.Place.Owns(header->Shard)))
             return PageStatus.Ok;
         // A learner acknowledges writes, but only once it knows which tokens are the segments'. It isn't read, nor
         // learned from, and may lack the pages that a clone would share.
@@ -64,6 +66,17 @@ internal sealed unsafe class ViewGate(
         return change && (learner.HasTokens(header->Shard) || pool.ForgetsTokens) ? PageStatus.Ok : PageStatus.NotReady;
     }
 
+    /// <summary>A shard in the current view; epoch 0 and no role if it does not exist yet.</summary>
+    public LocalShard ShardOf(ushort shard) => shard < _shards.Length ? _shards[shard] : default;
+
+    public void Set(ServerView view)
+    {
+        pool.Window?.SetView(view.Generation, view.ReadableEpochs, pool.Place.Index, pool.Place.Count);
+        _shards = view.Shards;
+        Volatile.Write(ref _view, view);
+        learner.Begin(view);
+    }
+
     private static ulong RequiredViewIndex(FrameHeader* header) =>
         header->Type == FrameType.Fence
             ? ((FenceRequest*)header)->RequiredViewIndex
@@ -71,9 +84,9 @@ internal sealed unsafe class ViewGate(
 
     private void FetchView()
     {
-        if (clock.NowNs < _askedNs + BehindNs)
+        if (state.NowNs < _askedNs + BehindNs)
             return;
-        _askedNs = clock.NowNs;
+        _askedNs = state.NowNs;
         viewIsBehind?.Invoke();
     }
 }

@@ -12,13 +12,14 @@ namespace Rum.FastPath.Client;
 /// elsewhere don't hold it up.
 /// </summary>
 internal sealed unsafe partial class TakeOvers(
+    PageClient client,
     PageClientOptions options,
     RequestTable slots,
+    RequestStates states,
     PageAssemblies assemblies,
     RouteTable routes,
     FenceTable fences,
     RequestSender sender,
-    RequestRouter router,
     StrongBox<PageClientCounters> counts
 ) : IDisposable
 {
@@ -88,7 +89,7 @@ internal sealed unsafe partial class TakeOvers(
             return false;
         for (int i = slots.Capacity; i < slots.QuestionsEnd; i++)
             if (slots[i]->TakesOver && slots[i]->Cookie == cookie && slots[i]->State != RequestState.Free)
-                router.End(i);
+                states.End(i);
         _all.Remove(takeOver);
         return true;
     }
@@ -124,7 +125,7 @@ internal sealed unsafe partial class TakeOvers(
             if (takeOver.Failure == PageStatus.Ok)
                 counts.Value.TakeOvers++;
             Cancel(takeOver.Cookie);
-            router.Cancel(takeOver.Cookie);
+            states.Cancel(takeOver.Cookie);
         }
         return count;
     }
@@ -153,7 +154,7 @@ internal sealed unsafe partial class TakeOvers(
                     takeOver.Silos[at].Step = TakeOver.Step.ToFence;
                 takeOver.DueNs = 0;
             }
-            router.End(i);
+            states.End(i);
         }
     }
 
@@ -162,7 +163,7 @@ internal sealed unsafe partial class TakeOvers(
     {
         RequestSlot question = *slots[index];
         ulong incarnation = routes.Peers[question.Peer].Incarnation.Value;
-        router.End(index);
+        states.End(index);
         TakeOver? takeOver = Find(question.Cookie);
         int at = takeOver?.FindSilo(incarnation) ?? -1;
         if (at < 0)
@@ -269,7 +270,7 @@ internal sealed unsafe partial class TakeOvers(
                 continue;
             int silo = takeOver.FindSilo(routes.Peers[slot->Peer].Incarnation.Value);
             if (silo >= 0 && takeOver.Silos[silo].Step == TakeOver.Step.Gone)
-                router.End(i);
+                states.End(i);
         }
     }
 

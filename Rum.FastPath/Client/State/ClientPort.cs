@@ -52,6 +52,15 @@ internal sealed unsafe class ClientPort(IDriver driver) : IDisposable
         : slot->Image != null ? Outgoing
         : null;
 
+    /// <summary>The pages that a request has in its window are no longer awaited.</summary>
+    public void LeaveWindow(RequestSlot* slot)
+    {
+        if (slot->InWindow == 0)
+            return;
+        WindowFor(slot)!.Release(slot->InWindow);
+        slot->InWindow = 0;
+    }
+
     /// <summary>A page was read directly. True: it is time to look whether the peer is still there.</summary>
     public bool LooksNow()
     {

@@ -39,13 +39,13 @@ internal sealed unsafe partial class TakeOvers
         assemblies.Remove(ref slot->FirstAssembly, reply->Page);
         ulong cookie = slot->Cookie;
         long page = (long)reply->Page;
-        router.End(index);
+        states.End(index);
         TakeOver? takeOver = Find(cookie);
         if (takeOver == null || image == null)
             _buffers.Give(buffer);
         // The slot that has just become free is there for it.
         if (takeOver != null)
-            router.BeginChange(Take(takeOver, RequestKind.Write, page, 1, image == null ? null : buffer));
+            client.BeginChange(Take(takeOver, RequestKind.Write, page, 1, image == null ? null : buffer));
     }
 
     /// <summary>A page is on all replicas, or a run of zeros.</summary>
@@ -58,7 +58,7 @@ internal sealed unsafe partial class TakeOvers
             takeOver.EndPiece();
         }
         _buffers.Give(slot->Image);
-        router.End(index);
+        states.End(index);
     }
 
     /// <summary>
@@ -76,7 +76,7 @@ internal sealed unsafe partial class TakeOvers
         }
         _buffers.Give(slot->Image);
         slot->Pending = 0;
-        router.End(index);
+        states.End(index);
     }
 
     /// <summary>Begins what there is room for. True: nothing is left to do.</summary>
@@ -100,9 +100,9 @@ internal sealed unsafe partial class TakeOvers
             takeOver.Next++;
             takeOver.UnderWay++;
             if (piece.Zero)
-                router.BeginChange(index);
+                client.BeginChange(index);
             else
-                router.Route(index);
+                client.Route(index);
         }
         if (takeOver.Next < pieces.Count && takeOver.UnderWay == 0)
             takeOver.DueNs = options.NowNs + options.ParkNs;

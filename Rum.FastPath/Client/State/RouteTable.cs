@@ -18,6 +18,9 @@ internal sealed class RouteTable(PageClientOptions options)
     private long _staleReports;
     private bool _staleReported;
 
+    /// <summary>The session that requests and their replies name.</summary>
+    public ulong Session { get; set; }
+
     /// <summary>Null before the first view.</summary>
     public ShardMap? Map => _map;
 

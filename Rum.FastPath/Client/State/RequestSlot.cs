@@ -1,4 +1,5 @@
 using Rum.Core;
+using Rum.FastPath.Frames;
 
 namespace Rum.FastPath.Client;
 
@@ -113,6 +114,33 @@ internal unsafe struct RequestSlot
 
     /// <summary>Of <see cref="Pending"/>, before any page has come.</summary>
     public readonly ulong AllPages => ulong.MaxValue >> (64 - Count);
+
+    public readonly bool IsChange => Kind is RequestKind.Write or RequestKind.Trim;
+
+    public readonly bool IsQuestion => Kind is RequestKind.Fence or RequestKind.List;
+
+    public readonly FrameType FrameType =>
+        Kind switch
+        {
+            RequestKind.Read => FrameType.Read,
+            RequestKind.Write => FrameType.Write,
+            RequestKind.Trim => FrameType.Trim,
+            RequestKind.List => FrameType.ListPages,
+            _ => FrameType.Fence,
+        };
+
+    /// <summary>Orders the pages of all requests to a peer as its replies come.</summary>
+    public readonly long PositionOf(int place) => (Order * FrameCodec.ReadPagesMax) + place;
+
+    public readonly PageCompletion CompletionOf(long page, PageStatus status) =>
+        new()
+        {
+            Cookie = Cookie,
+            Page = page,
+            Operation = (PageOperation)Kind,
+            Status = status,
+            Version = new PageVersion(Token, Sequence),
+        };
 }
 
 /// <summary>A list of slots.</summary>

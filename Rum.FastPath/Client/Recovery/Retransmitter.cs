@@ -1,38 +1,24 @@
 using System.Numerics;
-using Rum.FastPath.Frames;
+using System.Runtime.CompilerServices;
 
 namespace Rum.FastPath.Client;
 
-/// <content>
+/// <summary>
 /// Loss detection and retransmission. An engine replies in order, so an overdue request is lost if a later one has been
 /// answered (as in RACK, RFC 8985); only that, or a silo's report, counts as congestion. Without such proof the silo
 /// may merely be slow: then only the last page asked of it is probed, and the reply proves the loss of the others.
-/// </content>
-internal sealed unsafe partial class RequestSender
+/// </summary>
+internal sealed unsafe class Retransmitter(
+    PageClientOptions options,
+    RequestTable slots,
+    RequestStates states,
+    RouteTable routes,
+    RequestSender sender,
+    FrameLengths lengths,
+    Relays relays,
+    StrongBox<PageClientCounters> counts
+)
 {
-    /// <summary>A reply has come for the page at this place of a request.</summary>
-    public void Answered(ClientPeer peer, int index, ulong place, long nowNs)
-    {
-        RequestSlot* slot = slots[index];
-        if (slot->State != RequestState.Sent)
-            return;
-        ref long answered = ref peer.ProgressOf(slot).LastAnswered;
-        answered = Math.Max(answered, PositionOf(slot, (int)Math.Min(place, slot->Count - 1u)));
-        if (slot->IsTimed)
-        {
-            slot->IsTimed = false;
-            // The poll's time may be from before the request was sent.
-            long cameNs = options.NowNs;
-            peer.BaseRoundTrip.Add(cameNs - slot->AskedNs, cameNs);
-            peer.Port.WindowFor(slot)!.Measured(slot->AskedNs, peer.BaseRoundTrip.Ns, cameNs);
-        }
-        if (slot->Count == 1)
-            return;
-        // The rest is not late.
-        slot->SentNs = nowNs;
-        slots.MoveLast(ref peer.Sent, index);
-    }
-
     /// <summary>The silo has a part of a write: what misses goes at once.</summary>
     public void SendMissing(int index, ulong missing)
     {
@@ -63,12 +49,12 @@ internal sealed unsafe partial class RequestSender
             int index = peer.Sent.First;
             RequestSlot* slot = slots[index];
             long waited = nowNs - slot->SentNs;
-            if (waited < peer.WaitNs(slot->Probes))
+            if (waited < peer.RoundTrip.WaitNs(slot->Probes))
                 break;
-            bool isLate = waited >= peer.ResendAfterNs,
+            bool isLate = waited >= peer.RoundTrip.TimeoutNs,
                 isLost =
                     peer.ProgressOf(slot).LastAnswered
-                    > PositionOf(slot, BitOperations.TrailingZeroCount(slot->Pending));
+                    > slot->PositionOf(BitOperations.TrailingZeroCount(slot->Pending));
             if (isLost)
                 NoteLoss(peer, slot);
             if (isLost && slot->Kind == RequestKind.Read)
@@ -87,18 +73,8 @@ internal sealed unsafe partial class RequestSender
         peer.TimedOut();
         // Its requests must not keep the window from the other silos.
         for (int i = peer.IsUnresponsive ? peer.Sent.First : -1; i >= 0; i = slots[i]->Next)
-            LeaveWindow(peer, slots[i]);
+            peer.Port.LeaveWindow(slots[i]);
     }
-
-    /// <summary>When the first request at a silo is sent again; only where there is one.</summary>
-    public long NextResendNs(ClientPeer peer)
-    {
-        RequestSlot* first = slots[peer.Sent.First];
-        return first->SentNs + peer.WaitNs(first->Probes);
-    }
-
-    /// <summary>Orders the pages of all requests to a peer as its replies come.</summary>
-    private static long PositionOf(RequestSlot* slot, int place) => (slot->Order * FrameCodec.ReadPagesMax) + place;
 
     /// <summary>Lost pages are requested again within the window, or they would overflow the same queue.</summary>
     private void Requeue(ClientPeer peer, int index, bool isLate)
@@ -108,7 +84,7 @@ internal sealed unsafe partial class RequestSender
             (slot->Late, counts.Value.Resends) = (slot->Late + 1, counts.Value.Resends + 1);
         else
             (slot->Probes, counts.Value.Probes) = ((byte)(slot->Probes + 1), counts.Value.Probes + 1);
-        Remove(index);
+        states.Detach(index);
         (slot->State, slot->Order) = (RequestState.Queued, 0);
         slots.PutFirst(ref peer.QueueOf(slot), index);
     }
@@ -116,7 +92,7 @@ internal sealed unsafe partial class RequestSender
     private bool TryTimeOut(ClientPeer peer, int index, long nowNs)
     {
         RequestSlot* slot = slots[index];
-        relays.TurnAway(peer, frames.Session, nowNs);
+        relays.TurnAway(peer, routes.Session, nowNs);
         slot->Late++;
         if (!TryResend(peer, index))
         {
@@ -134,7 +110,7 @@ internal sealed unsafe partial class RequestSender
         if (isLost || slot->Order == peer.ProgressOf(slot).LastSent)
         {
             ulong last = 1UL << BitOperations.Log2(slot->Pending);
-            if (!(isLost ? TryResend(peer, index) : TryAddFrames(peer, index, resend: true, options.NowNs, last)))
+            if (!(isLost ? TryResend(peer, index) : sender.TrySend(peer, index, resend: true, options.NowNs, last)))
                 return false;
             slot->IsTimed = false;
             counts.Value.Probes++;
@@ -154,7 +130,7 @@ internal sealed unsafe partial class RequestSender
 
     private bool TryResend(ClientPeer peer, int index)
     {
-        if (!TryAddFrames(peer, index, resend: true, options.NowNs))
+        if (!sender.TrySend(peer, index, resend: true, options.NowNs))
             return false;
         slots[index]->Order = peer.ProgressOf(slots[index]).LastSent = peer.NextOrder();
         slots[index]->AskedNs = slots[index]->SentNs;

@@ -5,8 +5,7 @@ using Rum.FastPath.Frames;
 namespace Rum.FastPath.Client;
 
 /// <summary>
-/// One incarnation of a silo as the page client sees it: its way, its measured round trip (RFC 6298), its credits, and
-/// the requests that it has.
+/// What the page client knows of one incarnation of a silo: its address, round trip, credits and requests.
 /// </summary>
 internal sealed unsafe class ClientPeer(
     Incarnation incarnation,
@@ -15,23 +14,7 @@ internal sealed unsafe class ClientPeer(
     PageClientOptions options
 )
 {
-    private const int BackOffMax = 8;
-    private const int ProbesMax = 2;
-
-    // Pages beyond its credits that reads on demand may have in flight.
-    private const int DemandCredits = 16;
-
-    private readonly long _resendMin = port.Driver.Traits.Reliable ? options.ReliableResendNsMin : options.ResendNsMin;
-    private readonly long _resendMax = Math.Max(
-        options.ResendNsMax,
-        port.Driver.Traits.Reliable ? options.ReliableResendNsMin : options.ResendNsMin
-    );
-    private readonly bool _lossy = !port.Driver.Traits.Reliable;
-    private long _smoothed,
-        _variation;
-    private long _probeAfter = long.MaxValue >> ProbesMax;
     private long _order;
-    private int _backOff;
 
     // One for each engine that requests can be steered to.
     private Progress[] _engines = new Progress[1];
@@ -62,6 +45,8 @@ internal sealed unsafe class ClientPeer(
     /// <summary>The order of the request that was queued or sent last.</summary>
     public long LastOrder => _order;
 
+    public RoundTripEstimator RoundTrip = new(options, port.Lossy);
+
     public BaseRoundTrip BaseRoundTrip;
 
     /// <summary>When it was last heard; 0 before.</summary>
@@ -88,7 +73,7 @@ internal sealed unsafe class ClientPeer(
     public uint RelaysTried { get; set; }
 
     /// <summary>Time-outs since anything was heard of it, by whatever way.</summary>
-    public int Unanswered { get; private set; }
+    public int Unanswered { get; set; }
 
     /// <summary>Its frames have gone another way since the last of those time-outs.</summary>
     public bool Turned { get; set; }
@@ -123,53 +108,11 @@ internal sealed unsafe class ClientPeer(
 
     public long NextOrder() => ++_order;
 
-    public bool HasCredit(int pages, bool onDemand) =>
-        InFlight == 0 || InFlight + pages <= Credits + (onDemand ? DemandCredits : 0);
-
     /// <summary>Whether others are asked first, where a page has several replicas.</summary>
     public bool IsSilent(long nowNs) => port.Hung || Relay != null || nowNs < AvoidUntilNs;
 
-    /// <summary>When a request that was sent and not answered is sent again.</summary>
-    public long ResendAfterNs { get; private set; } =
-        Math.Max(20_000_000, port.Driver.Traits.Reliable ? options.ReliableResendNsMin : options.ResendNsMin);
-
-    /// <summary>
-    /// How long a request that was probed so often waits before it is sent again; from <see cref="ResendAfterNs"/> on
-    /// that is a time-out.
-    /// </summary>
-    public long WaitNs(int probes) =>
-        probes < ProbesMax ? Math.Min(_probeAfter << probes, ResendAfterNs) : ResendAfterNs;
-
-    /// <summary>
-    /// Something came: the peer lives. <paramref name="roundTripNs"/> below 0: not to be used as a measure, the request
-    /// timed out (Karn). Of one that
-    /// was only probed it is the time since it was first sent: too long where a frame was lost, but right where the
-    /// silo is slow, so that slowness isn't probed for ever.
-    /// </summary>
-    public void Answered(long roundTripNs)
-    {
-        Unanswered = 0;
-        Turned = false;
-        if (roundTripNs >= 0)
-        {
-            if (_smoothed == 0)
-            {
-                _smoothed = Math.Max(1, roundTripNs);
-                _variation = roundTripNs / 2;
-            }
-            else
-            {
-                _variation += (Math.Abs(_smoothed - roundTripNs) - _variation) / 4;
-                _smoothed = Math.Max(1, _smoothed + ((roundTripNs - _smoothed) / 8));
-            }
-        }
-        else if (_backOff == 0)
-        {
-            return;
-        }
-        _backOff = 0;
-        Update();
-    }
+    /// <summary>When a sent request is overdue.</summary>
+    public long OverdueNs(RequestSlot* slot) => slot->SentNs + RoundTrip.WaitNs(slot->Probes);
 
     /// <summary>Nothing came in time.</summary>
     public void TimedOut()
@@ -177,22 +120,10 @@ internal sealed unsafe class ClientPeer(
         if (Unanswered < int.MaxValue)
             Unanswered++;
         Turned = false;
-        if (_backOff < BackOffMax)
-            _backOff++;
-        Update();
+        RoundTrip.BackOff();
     }
 
-    private int EngineOf(RequestSlot* slot) =>
-        slot->Kind is RequestKind.Fence or RequestKind.List ? 0 : EnginePlace.OwnerOf(slot->Shard, _engines.Length);
-
-    private void Update()
-    {
-        long measured = _smoothed == 0 ? 20_000_000 : _smoothed + (4 * _variation);
-        ResendAfterNs = Math.Min(Math.Clamp(measured, _resendMin, _resendMax) << _backOff, _resendMax);
-        // A silo that is silent is not probed.
-        bool probes = _smoothed != 0 && _backOff == 0 && _lossy;
-        _probeAfter = probes ? Math.Clamp(measured, options.ProbeNsMin, _resendMax) : long.MaxValue >> ProbesMax;
-    }
+    private int EngineOf(RequestSlot* slot) => slot->IsQuestion ? 0 : EnginePlace.OwnerOf(slot->Shard, _engines.Length);
 
     /// <summary>An engine replies in order, but not in order with the others.</summary>
     internal struct Progress

@@ -25,6 +25,11 @@ internal sealed unsafe class RequestTable : IDisposable
         _freeLegs = SlotList.Empty,
         _freeParts = SlotList.Empty;
 
+    /// <summary>The requests in the states of these names.</summary>
+    public SlotList Parked = SlotList.Empty,
+        Direct = SlotList.Empty,
+        Failing = SlotList.Empty;
+
     /// <summary>Room for so many requests, and for the legs of as many.</summary>
     public RequestTable(int capacity)
     {
@@ -55,6 +60,9 @@ internal sealed unsafe class RequestTable : IDisposable
 
     /// <summary>Parts of reads that haven't ended.</summary>
     public int PartsUsed { get; private set; }
+
+    /// <summary>How many requests are in the state of this name.</summary>
+    public int Fencing { get; set; }
 
     /// <summary>Whether there is one for a caller's request.</summary>
     public bool HasFree => _free.First >= 0;
@@ -247,9 +255,29 @@ internal sealed unsafe class RequestTable : IDisposable
         Append(ref list, index);
     }
 
-    /// <summary>Checks the free lists, and notes their slots as seen. Slow.</summary>
-    public void CheckFree(bool[] seen)
+    /// <summary>Takes a queued or sent request out of its peer's list, and out of the pages in flight.</summary>
+    public void RemoveFrom(ClientPeer peer, int index)
     {
+        RequestSlot* slot = _slots + index;
+        if (slot->State == RequestState.Sent)
+        {
+            Remove(ref peer.Sent, index);
+            peer.InFlight -= slot->Cost;
+            peer.Port.LeaveWindow(slot);
+        }
+        else
+        {
+            Remove(ref peer.QueueOf(slot), index);
+        }
+        slot->State = RequestState.Free;
+    }
+
+    /// <summary>Checks its own lists, and notes their slots as seen. Slow.</summary>
+    public void CheckLists(bool[] seen)
+    {
+        CheckList(Parked, RequestState.Parked, seen);
+        CheckList(Direct, RequestState.Direct, seen);
+        CheckList(Failing, RequestState.Failing, seen);
         CheckList(_free, RequestState.Free, seen);
         CheckList(_freeQuestions, RequestState.Free, seen);
         CheckList(_freeLegs, RequestState.Free, seen);

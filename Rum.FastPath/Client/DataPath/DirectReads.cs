@@ -16,23 +16,19 @@ namespace Rum.FastPath.Client;
 internal sealed unsafe class DirectReads(
     PageClientOptions options,
     RequestTable slots,
+    RequestStates states,
     PageAssemblies assemblies,
     RouteTable routes,
     FenceTable fences,
+    RequestSender sender,
     StrongBox<PageClientCounters> counts
 ) : IDisposable
 {
-    /// <summary>
-    /// So many pages are read by a poll: each has its place in the memory that the completions point to.
-    /// </summary>
-    public const int PagesPerPoll = 64;
+    // Each page that a poll reads has its place in the memory that the completions point to.
+    private const int PagesPerPoll = 64;
 
     private readonly NativeRegion _memory = new((long)PagesPerPoll * Layout.PageSize);
-    private SlotList _waiting = SlotList.Empty;
     private bool _begun;
-
-    /// <summary>The first request that waits to be read; -1: none does.</summary>
-    public int First => _waiting.First;
 
     /// <summary>
     /// Takes a read that is in no list, has its peer, and whose token (if any) is recorded there: it will be tried at
@@ -48,37 +44,45 @@ internal sealed unsafe class DirectReads(
         if (peer.Port.Direct is not { } direct || peer.Port.Hung || direct.Incarnation != peer.Incarnation)
             return false;
         slot->State = RequestState.Direct;
-        slots.Append(ref _waiting, index);
+        slots.Append(ref slots.Direct, index);
         direct.Prefetch(slot->Segment, slot->Page + (ulong)BitOperations.TrailingZeroCount(slot->Pending), slot->Shard);
         _begun = true;
         return true;
     }
 
-    /// <summary>A read is in no list any more.</summary>
-    public void Remove(int index)
+    /// <summary>Reads pages of the waiting requests, and returns how many.</summary>
+    public int Read(Span<PageCompletion> completions)
     {
-        slots.Remove(ref _waiting, index);
-        slots[index]->State = RequestState.Free;
-    }
-
-    /// <summary>
-    /// Whether it is time to read. What was asked for since the last poll is still on its way out of the memory: who
-    /// polls has something to do meanwhile, as while a message travels.
-    /// </summary>
-    public bool AreDue()
-    {
-        if (_waiting.First < 0)
-            return false;
-        bool begun = _begun;
-        _begun = false;
-        return !begun;
+        // What was requested since the last poll is still being prefetched, and the caller has other work meanwhile.
+        if (_begun)
+        {
+            _begun = false;
+            return 0;
+        }
+        int count = 0,
+            most = Math.Min(completions.Length, PagesPerPoll);
+        while (slots.Direct.First >= 0 && count < most)
+        {
+            int index = slots.Direct.First;
+            if (!TryRead(index, count, ref completions[count]))
+            {
+                counts.Value.DirectReadsAsked++;
+                states.Detach(index);
+                sender.Enqueue(index);
+                continue;
+            }
+            count++;
+            if (slots[index]->Pending == 0)
+                states.End(index);
+        }
+        return count;
     }
 
     /// <summary>
     /// Reads the next page of a request that waits, to its own place or to this one of the poll's. False: the rest of
     /// it is to be asked by message.
     /// </summary>
-    public bool TryRead(int index, int place, ref PageCompletion completion)
+    private bool TryRead(int index, int place, ref PageCompletion completion)
     {
         RequestSlot* slot = slots[index];
         ClientPort port = routes.Peers[slot->Peer].Port;
@@ -162,8 +166,6 @@ internal sealed unsafe class DirectReads(
         }
         return PageStatus.NotReady;
     }
-
-    public void CheckInvariants(bool[] seen) => slots.CheckList(_waiting, RequestState.Direct, seen);
 
     public void Dispose() => _memory.Dispose();
 

@@ -67,17 +67,10 @@ internal sealed unsafe class FrameLengths(PageClientOptions options, StrongBox<P
         NoteSign(peer, slot, options.NowNs);
     }
 
-    /// <summary>A write was acknowledged.</summary>
-    public static void NoteWritten(ClientPeer peer, RequestSlot* slot)
+    /// <summary>A page has come for a read that asked for short frames.</summary>
+    public void NoteShortRead(ClientPeer peer, RequestSlot* slot, FrameHeader* header, long nowNs)
     {
-        if (slot->Frames != SlotFrames.Short)
-            peer.Sending.LongPassed();
-    }
-
-    /// <summary>A page has come.</summary>
-    public void NoteRead(ClientPeer peer, RequestSlot* slot, FrameHeader* header, long nowNs)
-    {
-        if (slot->Frames == SlotFrames.Long || !FrameCodec.CameShort(header))
+        if (!FrameCodec.CameShort(header))
             peer.Receiving.LongPassed();
         else if (slot->Frames == SlotFrames.ShortAfterLong)
             NoteSign(peer, slot, nowNs);

@@ -72,6 +72,12 @@ public sealed record PageClientOptions
     /// </summary>
     public int RelayAfter { get; init; } = 3;
 
+    /// <summary>
+    /// Clients of one session need different numbers, or a relay returns the replies of all to one of them. Those that
+    /// share a <see cref="WriteSequence"/> are numbered from this one on.
+    /// </summary>
+    internal int FirstClientNumber { get; init; }
+
     /// <summary>How often a silo that is reached through another one is tried directly; nanoseconds.</summary>
     public long TryDirectNs { get; init; } = 250_000_000;
 

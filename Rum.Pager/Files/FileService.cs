@@ -51,6 +51,7 @@ internal sealed partial class FileService : IDisposable
                     viewIsStale();
                     upkeep?.Look();
                 },
+                FirstClientNumber = WriteSequence.ClientsMax,
             }
         )
         {

@@ -111,7 +111,7 @@ internal sealed unsafe class ReplyReceiver(
         // Queued too: the reply to the first transmission may come while the request waits for its second.
         return slot->Counter == reply->RequestCounter
             && slot->State is RequestState.Sent or RequestState.Queued
-            && reply->Header.Session == routes.Session
+            && reply->Header.Session == routes.SessionFor((reply->Header.Flags & FrameFlags.Relayed) != 0)
             && slot->Segment == reply->Segment
             && reply->Header.Type == (slot->FrameType | FrameType.Answer);
     }

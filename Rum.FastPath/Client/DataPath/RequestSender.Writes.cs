@@ -23,7 +23,7 @@ internal sealed unsafe partial class RequestSender
             | (nextHop != peer ? FrameFlags.Relay : FrameFlags.None);
         fence->Header.Generation = routes.Map!.FrameGeneration;
         fence->Header.Incarnation = peer.Incarnation.Value;
-        fence->Header.Session = routes.Session;
+        fence->Header.Session = routes.SessionFor(relayed: nextHop != peer);
         fence->RequestSlot = uint.MaxValue;
         fence->Segment = segment.Segment.Value;
         fence->WriteToken = segment.Token;

@@ -199,7 +199,7 @@ internal sealed unsafe partial class RequestSender(
         header->Generation = routes.Map!.FrameGeneration;
         header->Epoch = slot->Epoch;
         header->Incarnation = peer.Incarnation.Value;
-        header->Session = routes.Session;
+        header->Session = routes.SessionFor(relayed: nextHop != peer);
         header->Shard = slot->Shard;
         var request = (AnyRequest*)header;
         request->RequestSlot = (uint)index;

@@ -8,8 +8,11 @@ namespace Rum.FastPath.Client;
 /// The view in force and the ways to its silos; says when it seems to be out of date. The client's thread, except where
 /// a member says otherwise.
 /// </summary>
-internal sealed class RouteTable(PageClientOptions options)
+internal sealed class RouteTable(PageClientOptions options, byte clientNumber = 0)
 {
+    // Below the tenant's number, and above what the numbers of open sessions differ by.
+    private const int ClientNumberShift = KeyOwner.Shift - 8;
+
     private readonly WireBytes _retired = new();
     private ShardMap? _map;
     private ClientPort[] _ports = [];
@@ -18,7 +21,7 @@ internal sealed class RouteTable(PageClientOptions options)
     private long _staleReports;
     private bool _staleReported;
 
-    /// <summary>The session that requests and their replies name.</summary>
+    /// <summary>The client's session.</summary>
     public ulong Session { get; set; }
 
     /// <summary>Null before the first view.</summary>
@@ -53,6 +56,12 @@ internal sealed class RouteTable(PageClientOptions options)
         }
         return (sent, received);
     }
+
+    /// <summary>
+    /// The session that a request and its reply name. A silo returns the replies that it forwards to the last address
+    /// of their session, so through a relay each client of a session goes by a number of its own.
+    /// </summary>
+    public ulong SessionFor(bool relayed) => relayed ? Session ^ ((ulong)clientNumber << ClientNumberShift) : Session;
 
     public bool Uses(IDriver driver) => Array.Exists(_ports, port => ReferenceEquals(port.Driver, driver));
 

@@ -6,16 +6,16 @@ namespace Rum.FastPath.Server;
 public sealed record PageServerOptions
 {
     /// <summary>
-    /// Pages that all sessions together may have outstanding; shared out among those that were active lately.
+    /// Pages that all clients together may have outstanding; shared out among those that were active lately.
     /// </summary>
     public int CreditsTotal { get; init; } = 2048;
 
     /// <summary>
-    /// The most that one session gets: no more than a shared-memory ring holds, so that its answers always find room.
+    /// The most that one client gets: no more than a shared-memory ring holds, so that its answers always find room.
     /// </summary>
     public int CreditsMax { get; init; } = 128;
 
-    /// <summary>The least that one session gets.</summary>
+    /// <summary>The least that one client gets.</summary>
     public int CreditsMin { get; init; } = 16;
 
     /// <summary>Operations and control answers that may wait for the data thread.</summary>

@@ -51,7 +51,7 @@ internal unsafe struct AnyReply
     [FieldOffset(HeaderOffsets.Status)]
     public PageStatus Status;
 
-    /// <summary>Pages that the session may have in flight to this silo; 0 for unknown.</summary>
+    /// <summary>Pages that the client may have in flight to this silo; 0 for unknown.</summary>
     [FieldOffset(HeaderOffsets.Credits)]
     public ushort Credits;
 

@@ -126,6 +126,7 @@ internal sealed unsafe partial class PageEngine : IPollable
     {
         PageFrames++;
         ClientFrames++;
+        _responder.CountClient(header->Session, frame.Peer);
         PageStatus status = _gate.Check(header);
         if (status != PageStatus.Ok)
         {

@@ -15,14 +15,42 @@ internal sealed unsafe class Responder(
 {
     private const int Cells = 1024;
     private const long WindowNs = 100_000_000;
+    private const ulong Mix = 0x9E3779B97F4A7C15;
 
-    // The sessions seen in this window. An estimate: two sessions in one cell count as one or as many.
-    private readonly (ulong Session, long Window)[] _cells = new (ulong, long)[Cells];
+    // The clients seen in this window. An estimate: two clients in one cell count as one or as many.
+    private readonly (ulong Client, long Window)[] _cells = new (ulong, long)[Cells];
     private long _windowEndNs;
     private long _window;
     private int _seen;
     private ushort _share = (ushort)options.CreditsMax;
-    private ulong _lastSession = ulong.MaxValue;
+    private ulong _lastClient = ulong.MaxValue;
+
+    /// <summary>
+    /// A client reads or writes. The credits are shared equally among those seen lately. A session may have several,
+    /// which differ by address, or behind a relay by their session field.
+    /// </summary>
+    public void CountClient(ulong session, in PeerAddress peer)
+    {
+        if (state.NowNs >= _windowEndNs)
+        {
+            _share = (ushort)
+                Math.Clamp(options.CreditsTotal / Math.Max(1, _seen), options.CreditsMin, options.CreditsMax);
+            _windowEndNs = state.NowNs + WindowNs;
+            _window++;
+            _seen = 0;
+            _lastClient = ulong.MaxValue;
+        }
+        ulong client = (((session * Mix) + peer.Extra) * Mix) + peer.High + peer.Low;
+        if (client == _lastClient)
+            return;
+        _lastClient = client;
+        ref (ulong Client, long Window) cell = ref _cells[(client * Mix) >> 54];
+        if (cell.Client != client || cell.Window != _window)
+        {
+            cell = (client, _window);
+            _seen++;
+        }
+    }
 
     /// <summary>Starts a reply in the port's burst, which must have room. The port's Add completes it.</summary>
     public FrameHeader* StartAnswer(ServerPort port, FrameHeader* request)
@@ -35,7 +63,7 @@ internal sealed unsafe class Responder(
         answer->Incarnation = gate.Incarnation.Value;
         var reply = (AnyReply*)answer;
         reply->EchoIdentity(request);
-        reply->Credits = CreditsFor(request->Session, state.NowNs);
+        reply->Credits = _share;
         return answer;
     }
 
@@ -102,30 +130,6 @@ internal sealed unsafe class Responder(
             FrameHeader request = held.Request;
             AnswerWrite(ports[held.Port], held.Peer, &request, PageStatus.Ok, held.Version);
         }
-    }
-
-    /// <summary>Pages that a session may have in flight: an equal share among the sessions seen lately.</summary>
-    private ushort CreditsFor(ulong session, long nowNs)
-    {
-        if (nowNs >= _windowEndNs)
-        {
-            _share = (ushort)
-                Math.Clamp(options.CreditsTotal / Math.Max(1, _seen), options.CreditsMin, options.CreditsMax);
-            _windowEndNs = nowNs + WindowNs;
-            _window++;
-            _seen = 0;
-            _lastSession = ulong.MaxValue;
-        }
-        if (session == _lastSession)
-            return _share;
-        _lastSession = session;
-        ref (ulong Session, long Window) cell = ref _cells[(session * 0x9E3779B97F4A7C15) >> 54];
-        if (cell.Session != session || cell.Window != _window)
-        {
-            cell = (session, _window);
-            _seen++;
-        }
-        return _share;
     }
 
     private void AnswerWrite(

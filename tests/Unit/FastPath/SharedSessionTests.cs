@@ -21,6 +21,7 @@ public sealed unsafe class SharedSessionTests : IDisposable
     private static readonly SegmentHandle Segment = Cluster.Handle(3, 5);
 
     private readonly List<Engine> _engines = [];
+    private readonly List<SimulatedDriver> _drivers = [];
     private Cluster _cluster = null!;
 
     [Theory]
@@ -74,6 +75,29 @@ public sealed unsafe class SharedSessionTests : IDisposable
         );
     }
 
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void The_clients_together_stay_within_the_credits_of_the_silo(bool relayed)
+    {
+        Start(null, relayed, credits: 6);
+        for (long end = _cluster.Network.NowNs + (400 * Ms); _cluster.Network.NowNs < end; )
+        {
+            RunRound(0);
+            _cluster.Network.AdvanceTo(_cluster.Network.NowNs + (20 * Ms));
+        }
+        long Sent() => _drivers.Sum(static driver => driver.Counters.FramesSent);
+        long before = Sent();
+        foreach (Engine engine in _engines)
+        {
+            for (int i = 0; i < Pages; i++)
+                Assert.True(engine.Client.TryRead(Segment, engine.FirstPage + i, 1, 0));
+            engine.Client.Submit();
+        }
+        // Now and then a forwarded request also goes directly.
+        Assert.InRange(Sent() - before, 3, relayed ? 9 : 6);
+    }
+
     [Fact]
     public void A_tenant_may_send_the_requests_of_every_client_through_another_silo()
     {
@@ -96,13 +120,15 @@ public sealed unsafe class SharedSessionTests : IDisposable
     }
 
     /// <summary>Two clients share their sequence numbers; the third has its own, like that of the files.</summary>
-    private void Start(SimulatedNetworkOptions? network, bool relayed)
+    private void Start(SimulatedNetworkOptions? network, bool relayed, int credits = 2048)
     {
         var silos = new PageServerOptions
         {
             PeerOf = static member => SimulatedNetwork.AddressOf(member.Id.Value),
             // Virtual time is faster than the rate that a relay allows.
             RelayedPagesPerMs = 10_000,
+            CreditsTotal = credits,
+            CreditsMin = 1,
         };
         _cluster = new Cluster(2, network: network, server: silos, views: false);
         ClusterView view = _cluster.View(1, owner: static _ => 0);
@@ -119,6 +145,7 @@ public sealed unsafe class SharedSessionTests : IDisposable
         )
         {
             SimulatedDriver driver = _cluster.Network.CreateEndpoint();
+            _drivers.Add(driver);
             client.Session = new SessionId(77);
             client.SetRoutes(
                 new ClientRoutes(

@@ -13,6 +13,18 @@ internal sealed class GrainCouncil(CouncilRouter council)
     // Shorter than a grain call may take, so that the caller gets an answer and not a time-out.
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(5);
 
+    /// <summary>The command for a call that creates a segment. The council refuses an unsound set of silos.</summary>
+    public static Allocate AllocateOf(SessionId session, UInt128 key, CreateSegment call)
+    {
+        Span<SiloId> silos = stackalloc SiloId[SiloSet.Max];
+        silos.Clear();
+        silos[0] = new SiloId(call.Silo);
+        ushort[] others = call.Others ?? [];
+        for (int i = 0; i < Math.Min(others.Length, SiloSet.Max - 1); i++)
+            silos[i + 1] = new SiloId(others[i]);
+        return new Allocate(session, key, call.Size, call.Copies, (SegmentFlags)call.Flags, SiloSet.Of(silos));
+    }
+
     /// <summary>Has a command decided.</summary>
     public async Task<(GrainReply Reply, Result? Result)> DecideAsync(RequestMark mark, Command command)
     {
@@ -52,6 +64,20 @@ internal sealed class GrainCouncil(CouncilRouter council)
             );
         }
     }
+
+    /// <summary>How a command about a segment went.</summary>
+    public static SegmentReply ReplyOf(GrainReply reply, Result? result) =>
+        result is SegmentResult segment
+            ? new SegmentReply(
+                reply,
+                segment.Segment.Value,
+                segment.Key,
+                segment.Size,
+                segment.Token,
+                segment.FirstShard.Value,
+                (ushort)segment.Flags
+            )
+            : new SegmentReply(reply, 0, UInt128.Zero, 0, 0, 0, 0);
 
     /// <summary>How a question went.</summary>
     public static GrainReply ReplyOf(CouncilAnswer answer) =>

@@ -67,14 +67,7 @@ internal sealed class SegmentGrain(
             : DecideAsync(
                 GrainCall.SegmentCreate,
                 call.Mark,
-                new Allocate(
-                    new SessionId(call.Mark.Session),
-                    _key.Value,
-                    call.Size,
-                    call.Copies,
-                    (SegmentFlags)call.Flags,
-                    SegmentReplies.SilosOf(call)
-                )
+                GrainCouncil.AllocateOf(new SessionId(call.Mark.Session), _key.Value, call)
             );
 
     /// <inheritdoc/>
@@ -211,7 +204,7 @@ internal sealed class SegmentGrain(
         (GrainReply reply, Result? result) = await council.DecideAsync(mark, command);
         if (result is SegmentResult { Error: RumError.None } opened)
             Stay(opened.Segment, opened.FirstShard);
-        return SegmentReplies.Of(reply, result);
+        return GrainCouncil.ReplyOf(reply, result);
     }
 
     // The segment exists, and this is where it begins: the ring may not have been able to tell before.

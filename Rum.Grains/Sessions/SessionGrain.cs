@@ -5,7 +5,6 @@ using Rum.Core.Ring;
 using Rum.Grains.Dashboard;
 using Rum.Grains.Inspection;
 using Rum.Grains.Placement;
-using Rum.Grains.Segments;
 
 namespace Rum.Grains.Sessions;
 
@@ -113,18 +112,11 @@ internal sealed class SessionGrain(
         counters.Count(GrainCall.SessionAllocate);
         (GrainReply reply, Result? result) = await council.DecideAsync(
             call.Mark,
-            new Allocate(
-                new SessionId(_session),
-                UInt128.Zero,
-                call.Size,
-                call.Copies,
-                (SegmentFlags)call.Flags,
-                SegmentReplies.SilosOf(call)
-            )
+            GrainCouncil.AllocateOf(new SessionId(_session), UInt128.Zero, call)
         );
         if (result is SegmentResult { Error: RumError.None } made)
             grains.GetGrain<ISegmentGrain>(GrainKeys.OfSegment(default, made.Segment)).DescribeAsync().Ignore();
-        return SegmentReplies.Of(reply, result);
+        return GrainCouncil.ReplyOf(reply, result);
     }
 
     /// <inheritdoc/>

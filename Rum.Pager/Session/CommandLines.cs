@@ -124,32 +124,9 @@ internal sealed class CommandLines : IDisposable
         Array.Clear(_lines);
     }
 
-    /// <summary>A line, of the thread that has taken it.</summary>
-    internal sealed class Line(ControlClient client, Workers? workers = null)
+    /// <summary>A line, of the thread that has taken it. With workers, its calls run on one of them.</summary>
+    internal sealed record Line(ControlClient Client, Workers? Workers = null)
     {
-        private readonly byte[] _request = new byte[RequestCodec.BytesMax];
-
-        public ControlClient Client => client;
-
-        /// <summary>Asks once; null: no answer that can be read came in time.</summary>
-        public CouncilAnswer? Ask(
-            SessionId session,
-            CouncilRequest request,
-            TimeSpan patience,
-            CancellationToken cancel,
-            out bool incompatible
-        )
-        {
-            int length = RequestCodec.Encode(_request, request);
-            Invariant.Check(length > 0);
-            ControlReply Call() => client.Call(session, _request.AsSpan(0, length), patience, cancel);
-            ControlReply reply = workers is null ? Call() : workers.Run(Call);
-            CouncilAnswer? answer = null;
-            incompatible =
-                reply.Payload.Length == 0
-                    ? reply.Error == RumError.Incompatible
-                    : !AnswerCodec.TryDecode(reply.Payload, out answer);
-            return answer;
-        }
+        public byte[] Request { get; } = new byte[RequestCodec.BytesMax];
     }
 }

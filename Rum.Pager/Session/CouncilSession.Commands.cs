@@ -1,5 +1,6 @@
 using Rum.Core;
 using Rum.Core.Council;
+using Rum.Core.Council.Codec;
 using Rum.FastPath.Client;
 using Rum.FastPath.Drivers;
 using Rum.FastPath.Drivers.Udp;
@@ -46,45 +47,6 @@ internal sealed partial class CouncilSession
         }
     }
 
-    /// <inheritdoc/>
-    public CouncilAnswer Query(CouncilRequest request) => Query(request, null);
-
-    /// <summary>The same with a shorter timeout.</summary>
-    public CouncilAnswer Query(CouncilRequest request, TimeSpan? patience)
-    {
-        CommandLines.Line line = _lines.Take(Session, patience, out RequestId id, out bool settles)
-            ?? throw (_ended || _stopping ? Ended() : NoAnswer(incompatible: false));
-        try
-        {
-            line.Client.Generation = _generation;
-            if (_gateway is null)
-                line.Client.Follow(_silos);
-            return line.Ask(Session, request, patience ?? Patience, _over.Token, out bool incompatible)
-                ?? throw NoAnswer(incompatible);
-        }
-        finally
-        {
-            // No command was sent, so the slot stays as settled or unsettled as it was.
-            _lines.Give(id, answered: !settles);
-        }
-    }
-
-    // Pauses before the command is sent again, and shows the progress. False: the wait has taken too long.
-    private bool AwaitRecovery(string progress, long beganNs)
-    {
-        long now = MonotonicClock.NowNs;
-        if (RecoveryTimeout > TimeSpan.Zero && now - beganNs >= (long)RecoveryTimeout.TotalNanoseconds)
-            return false;
-        (string said, long saidNs) = _recoveryNotice;
-        if (said is null || now - saidNs >= (long)(progress == said ? SameNoticeEvery : NoticeEvery).TotalNanoseconds)
-        {
-            _recoveryNotice = (progress, now);
-            Host.Say($"rum: {progress}");
-        }
-        Thread.Sleep(RecoveryPause);
-        return true;
-    }
-
     private Result Carry(Command command, TimeSpan? patience)
     {
         while (true)
@@ -118,17 +80,7 @@ internal sealed partial class CouncilSession
 
     private CommandAnswer Ask(CommandLines.Line line, RequestId id, Command command, TimeSpan patience)
     {
-        line.Client.Generation = _generation;
-        // A gateway is asked for as long as it is there.
-        if (_gateway is null)
-            line.Client.Follow(_silos);
-        CouncilAnswer? answer = line.Ask(
-            Session,
-            new CommandRequest(id, command),
-            patience,
-            _over.Token,
-            out bool incompatible
-        );
+        CouncilAnswer? answer = AskOn(line, new CommandRequest(id, command), patience, out bool incompatible);
         // The session's end was asked for: what became of its commands is nobody's concern.
         if (_stopping)
             throw Ended();
@@ -141,24 +93,50 @@ internal sealed partial class CouncilSession
         throw answer is null ? NoAnswer(incompatible) : new CallException(answer.Error, answer.Message);
     }
 
-    /// <summary>Asks what needs no request id, while the control thread doesn't run.</summary>
-    private CouncilAnswer? AskOnce(Command command, TimeSpan patience)
+    private CouncilAnswer? AskOn(
+        CommandLines.Line line,
+        CouncilRequest request,
+        TimeSpan patience,
+        out bool incompatible
+    )
     {
-        var request = new CommandRequest(default, command);
+        line.Client.Generation = _generation;
+        // A gateway is asked for as long as it is there.
         if (_gateway is null)
-            return TryAsk(request, patience);
-        using ControlClient client = _gateway();
-        client.Generation = _generation;
-        CouncilAnswer? answer = new CommandLines.Line(client).Ask(
-            Session,
-            request,
-            patience,
-            default,
-            out _incompatible
-        );
-        if (answer is not null)
-            Receive(answer);
+            line.Client.Follow(_silos);
+        return Exchange(line, request, patience, _over.Token, out incompatible);
+    }
+
+    /// <summary>Sends one request and waits for its reply; null: none that can be decoded came in time.</summary>
+    private CouncilAnswer? Exchange(
+        CommandLines.Line line,
+        CouncilRequest request,
+        TimeSpan patience,
+        CancellationToken cancel,
+        out bool incompatible
+    )
+    {
+        int length = RequestCodec.Encode(line.Request, request);
+        Invariant.Check(length > 0);
+        ControlReply Call() => line.Client.Call(Session, line.Request.AsSpan(0, length), patience, cancel);
+        ControlReply reply = line.Workers is { } workers ? workers.Run(Call) : Call();
+        CouncilAnswer? answer = null;
+        incompatible =
+            reply.Payload.Length == 0
+                ? reply.Error == RumError.Incompatible
+                : !AnswerCodec.TryDecode(reply.Payload, out answer);
         return answer;
+    }
+
+    /// <summary>What any answer says besides what was asked.</summary>
+    private void Receive(CouncilAnswer answer)
+    {
+        if (_course.HearOf(answer.ViewDecree))
+            _wake.Set();
+        if (answer.Error == RumError.SessionExpired)
+            Expire(answer.Message);
+        else if (answer is CommandAnswer { Result: { Error: RumError.SessionExpired } result })
+            Expire(result.Message);
     }
 
     private void AwaitView(ulong decree)
@@ -177,15 +155,53 @@ internal sealed partial class CouncilSession
         }
     }
 
-    /// <summary>What any answer says besides what was asked.</summary>
-    private void Receive(CouncilAnswer answer)
+    /// <inheritdoc/>
+    public CouncilAnswer Query(CouncilRequest request) => Query(request, null);
+
+    /// <summary>The same with a shorter timeout.</summary>
+    public CouncilAnswer Query(CouncilRequest request, TimeSpan? patience)
     {
-        if (_course.HearOf(answer.ViewDecree))
-            _wake.Set();
-        if (answer.Error == RumError.SessionExpired)
-            Expire(answer.Message);
-        else if (answer is CommandAnswer { Result: { Error: RumError.SessionExpired } result })
-            Expire(result.Message);
+        CommandLines.Line line = _lines.Take(Session, patience, out RequestId id, out bool settles)
+            ?? throw (_ended || _stopping ? Ended() : NoAnswer(incompatible: false));
+        try
+        {
+            return AskOn(line, request, patience ?? Patience, out bool incompatible) ?? throw NoAnswer(incompatible);
+        }
+        finally
+        {
+            // No command was sent, so the slot stays as settled or unsettled as it was.
+            _lines.Give(id, answered: !settles);
+        }
+    }
+
+    /// <summary>Asks what needs no request id, while the control thread doesn't run.</summary>
+    private CouncilAnswer? AskOnce(Command command, TimeSpan patience)
+    {
+        var request = new CommandRequest(default, command);
+        if (_gateway is null)
+            return TryAsk(request, patience);
+        using ControlClient client = _gateway();
+        client.Generation = _generation;
+        CouncilAnswer? answer = Exchange(new CommandLines.Line(client), request, patience, default, out _incompatible);
+        if (answer is not null)
+            Receive(answer);
+        return answer;
+    }
+
+    // Pauses before the command is sent again, and shows the progress. False: the wait has taken too long.
+    private bool AwaitRecovery(string progress, long beganNs)
+    {
+        long now = MonotonicClock.NowNs;
+        if (RecoveryTimeout > TimeSpan.Zero && now - beganNs >= (long)RecoveryTimeout.TotalNanoseconds)
+            return false;
+        (string said, long saidNs) = _recoveryNotice;
+        if (said is null || now - saidNs >= (long)(progress == said ? SameNoticeEvery : NoticeEvery).TotalNanoseconds)
+        {
+            _recoveryNotice = (progress, now);
+            Host.Say($"rum: {progress}");
+        }
+        Thread.Sleep(RecoveryPause);
+        return true;
     }
 
     private void Expire(string why)

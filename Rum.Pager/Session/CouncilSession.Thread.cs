@@ -128,7 +128,7 @@ internal sealed partial class CouncilSession
     /// <summary>One question; null: no answer that can be read came in time.</summary>
     private CouncilAnswer? TryAsk(CouncilRequest request, TimeSpan timeout)
     {
-        CouncilAnswer? answer = _line.Ask(Session, request, timeout, default, out _incompatible);
+        CouncilAnswer? answer = Exchange(_line, request, timeout, default, out _incompatible);
         if (answer is not null)
             Receive(answer);
         return answer;

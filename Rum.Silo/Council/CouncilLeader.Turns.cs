@@ -1,14 +1,13 @@
+using Rum.Core;
 using Rum.Core.Council;
 using Rum.Core.Paxos;
 using Rum.Silo.Storage;
 
 namespace Rum.Silo.Council;
 
-/// <content>A turn: what came in, what it means, what must be durable, what goes out.</content>
+/// <content>The path of a command: queued, proposed in a turn, made durable, applied and answered.</content>
 public sealed partial class CouncilLeader
 {
-    private const long StallNs = 5_000_000_000;
-
     // The last decrees that others were told of, and of them the last that changed the view.
     private ulong _newsOf,
         _viewOf;
@@ -16,31 +15,31 @@ public sealed partial class CouncilLeader
     // Of the last checkpoint.
     private int _stateBytes;
 
-    // A driven seat's turn goes on behind the disk.
-    private bool _writes;
-
-    /// <summary>Says that the council's thread has been stuck for seconds; null while it works. Any thread.</summary>
-    internal string? Stall =>
-        _turns.StalledNs is >= StallNs and long stalled
-            ? $"the council's thread has been stuck for {stalled / 1_000_000_000} s; check the data disk"
-            : null;
-
-    /// <summary>When <see cref="Drive"/> is due, 0 for now. Not while it writes.</summary>
-    public long DriveNs => _turns.DueNs;
+    /// <summary>
+    /// Asks; <paramref name="answer"/> is called by whoever does the council's work then, and must be short. False: too
+    /// many wait.
+    /// </summary>
+    /// <param name="request">The request.</param>
+    /// <param name="answer">Takes the answer.</param>
+    /// <param name="generation">What the asker's frames carry, 0 where it belongs to no cluster yet: of another one
+    /// than this nothing is done for it.</param>
+    public bool TryAsk(CouncilRequest request, Action<CouncilAnswer> answer, uint generation = 0) =>
+        _turns.TryAsk(new Asked(request, answer, generation), mayWork: false, out _);
 
     /// <summary>
-    /// For a host that gives the turns: gives one, or goes on with it behind the disk. True: what the store was given
-    /// is to be durable before the next call.
+    /// Asks, and where nobody else asks and nobody has the turn does the council's work itself, the disk's part
+    /// included: the answer then comes without a change of threads (docs/DECREES.md).
     /// </summary>
-    public bool Drive()
+    public async Task<CouncilAnswer> AskAsync(CouncilRequest request, CancellationToken cancellation)
     {
-        if (!_writes && !_turns.TryTake())
-            return false;
-        bool well = Guard(GoOn);
-        if (well && _writes)
-            return true;
-        GiveTurn(well);
-        return false;
+        var answered = new TaskCompletionSource<CouncilAnswer>(TaskCreationOptions.RunContinuationsAsynchronously);
+        if (!_turns.TryAsk(new Asked(request, answered.SetResult, 0), mayWork: true, out bool works))
+            throw new CouncilUnreachableException("the council of this silo is overloaded or stopping");
+        if (works && !DoTurn())
+            throw new CouncilUnreachableException(
+                "the council's seat at this silo has just ended by a defect, which the silo's log names"
+            );
+        return await answered.Task.WaitAsync(cancellation).ConfigureAwait(false);
     }
 
     private void Run()
@@ -49,20 +48,6 @@ public sealed partial class CouncilLeader
             DoTurn();
         if (!_turns.Ended)
             Guard(Finish);
-    }
-
-    private void Finish()
-    {
-        try
-        {
-            if (Trouble.Length == 0 && _store.LogBytes > 0 && _seat.Core.Chosen > 0)
-                Checkpoint();
-        }
-        catch (CouncilStoreException disk) when (disk.DiskFailed)
-        {
-            _seat.Log.LogNoCheckpoint(disk.Message);
-        }
-        _leadership?.Dismiss(Follow().Referral);
     }
 
     /// <summary>
@@ -75,10 +60,25 @@ public sealed partial class CouncilLeader
         return well;
     }
 
-    private void GiveTurn(bool well)
+    // Whatever it was: a seat whose state may be half changed must not go on, on whoever's thread it happened.
+    private bool Guard(Action work)
     {
-        long due = Math.Min(_seat.Core.NextDueNs, _leadership?.DueNs ?? long.MaxValue);
-        _turns.Give(Trouble.Length > 0 ? _seat.Disk.RetryAtNs : due, well);
+        try
+        {
+            work();
+            return true;
+        }
+        catch (CouncilStoreException disk) when (disk.DiskFailed)
+        {
+            FallSilent(disk);
+            return true;
+        }
+        catch (Exception defect)
+        {
+            _seat.Log.LogFailed(defect);
+            _failed(defect);
+            return false;
+        }
     }
 
     private void Work()
@@ -90,27 +90,6 @@ public sealed partial class CouncilLeader
         {
             // What was written has brought about more.
         }
-        End();
-    }
-
-    // The same with the disk's time between two calls.
-    private void GoOn()
-    {
-        if (!HasDisk())
-            return;
-        bool more = true;
-        if (_writes)
-            more = Conclude(wrote: true);
-        else
-            Begin();
-        while (more)
-        {
-            _writes = Write();
-            if (_writes)
-                return;
-            more = Conclude(wrote: false);
-        }
-        _writes = false;
         End();
     }
 
@@ -139,6 +118,121 @@ public sealed partial class CouncilLeader
             _leadership.Take(_turns.Round);
         else
             Follow().Take(_turns.Round);
+    }
+
+    /// <summary>Up to the disk. False: there was nothing to write.</summary>
+    private bool Write()
+    {
+        _leadership?.Serve();
+        SendOut(durable: false);
+        if (_seat.Core.Writes.Count == 0)
+            return false;
+        Persist();
+        return true;
+    }
+
+    private void SendOut(bool durable)
+    {
+        List<Outgoing> outbox = _seat.Core.Outbox;
+        foreach (Outgoing outgoing in outbox)
+        {
+            if (durable || !outgoing.AfterSync)
+                _post.Send(outgoing.To, outgoing.Message);
+        }
+        if (durable)
+            outbox.Clear();
+        else
+            outbox.RemoveAll(static outgoing => !outgoing.AfterSync);
+    }
+
+    private void Persist()
+    {
+        long before = _seat.NowNs;
+        // A state that replaces decrees is written as a checkpoint, which holds everything else that was to be written
+        // too.
+        if (_seat.Core.Writes.Exists(static record => record is InstallRecord))
+            Checkpoint();
+        else
+            _store.Append(_seat.Core.Writes);
+        _seat.Core.Writes.Clear();
+        long took = _seat.NowNs - before;
+        _seat.Counters.SyncNs += took;
+        _syncs.Add(took);
+        _seat.Counters.LogBytes = _store.LogBytes;
+    }
+
+    /// <summary>Behind the disk. False: nothing is left to be done.</summary>
+    private bool Conclude(bool wrote)
+    {
+        SendOut(durable: true);
+        _seat.Core.Synced(_seat.NowNs);
+        FollowElection();
+        return wrote || _seat.Core.Outbox.Count > 0 || _seat.Core.Writes.Count > 0 || _seat.Core.AwaitsSync;
+    }
+
+    // The log calls this for each entry that is chosen.
+    private void Apply(ulong decree, byte[] value)
+    {
+        CouncilMachine machine = _seat.Machine;
+        _seat.Drive?.Applied?.Invoke(decree, value);
+        List<Proposal> proposals = BatchCodec.Decode(value)
+            ?? throw new CouncilStoreException(
+                $"log entry {decree} is intact, but this version cannot read its commands; start the "
+                    + $"version that wrote it"
+            );
+        List<Asked> asked = _leadership?.TakeDecided(value) ?? [];
+        for (int i = 0; i < proposals.Count; i++)
+        {
+            (long changes, (int, int) there) = (machine.ViewChanges, machine.Counts);
+            Command command = proposals[i].Command;
+            Result result = machine.Apply(decree, proposals[i]);
+            if (_leadership is { Leads: true } leads)
+                leads.Learn(decree, command, result, machine.ViewChanges != changes, machine.Counts != there);
+            if (i < asked.Count)
+                asked[i]
+                    .Answer(
+                        new CommandAnswer(
+                            RumError.None,
+                            "",
+                            machine.Decree,
+                            machine.ViewDecree,
+                            _leadership!.Explain(command, result)
+                        )
+                    );
+        }
+        if (machine.ViewDecree == decree && _leadership is { Leads: true })
+            _leadership.LearnView();
+        if (_leadership is { Leads: true } && proposals.Count > 0)
+        {
+            foreach (TenantEntry tenant in machine.ChangedTenants)
+                _seat.Log.LogTenant(tenant.Name, tenant.Number.Value, tenant.Generation);
+        }
+        _seat.Adopt(machine);
+        _seat.Counters.Decrees++;
+        _seat.Counters.Commands += proposals.Count;
+        _seat.Counters.Decree = decree;
+        _seat.Counters.Sessions = _leadership?.Sessions ?? 0;
+    }
+
+    private void End()
+    {
+        if (_seat.Core.Chosen != _newsOf)
+        {
+            // Also what was chosen by a message that came before this step.
+            _newsOf = _seat.Core.Chosen;
+            News?.Invoke(_seat.Machine.ViewDecree == _viewOf ? CouncilNews.Decrees : CouncilNews.View);
+            _viewOf = _seat.Machine.ViewDecree;
+        }
+        // As long as the state itself: what a checkpoint takes is then in proportion to what was decided since the last
+        // one.
+        if (_store.LogBytes > Math.Max(CheckpointBytes, _stateBytes) && _seat.Core.Chosen > 0)
+            Checkpoint();
+    }
+
+    private void GiveTurn(bool well)
+    {
+        long due = Math.Min(_seat.Core.NextDueNs, _leadership?.DueNs ?? long.MaxValue);
+        _turns.Give(Trouble.Length > 0 ? _seat.Disk.RetryAtNs : due, well);
     }
 
     /// <summary>
@@ -174,92 +268,6 @@ public sealed partial class CouncilLeader
     }
 
     private Following Follow() => _following ??= new Following(_seat, _post);
-
-    // Whatever it was: a seat whose state may be half changed must not go on, on whoever's thread it happened.
-    private bool Guard(Action work)
-    {
-        try
-        {
-            work();
-            return true;
-        }
-        catch (CouncilStoreException disk) when (disk.DiskFailed)
-        {
-            FallSilent(disk);
-            return true;
-        }
-        catch (Exception defect)
-        {
-            _seat.Log.LogFailed(defect);
-            _failed(defect);
-            return false;
-        }
-    }
-
-    /// <summary>Up to the disk. False: there was nothing to write.</summary>
-    private bool Write()
-    {
-        _leadership?.Serve();
-        SendOut(durable: false);
-        if (_seat.Core.Writes.Count == 0)
-            return false;
-        Persist();
-        return true;
-    }
-
-    /// <summary>Behind the disk. False: nothing is left to be done.</summary>
-    private bool Conclude(bool wrote)
-    {
-        SendOut(durable: true);
-        _seat.Core.Synced(_seat.NowNs);
-        FollowElection();
-        return wrote || _seat.Core.Outbox.Count > 0 || _seat.Core.Writes.Count > 0 || _seat.Core.AwaitsSync;
-    }
-
-    private void End()
-    {
-        if (_seat.Core.Chosen != _newsOf)
-        {
-            // Also what was chosen by a message that came before this step.
-            _newsOf = _seat.Core.Chosen;
-            News?.Invoke(_seat.Machine.ViewDecree == _viewOf ? CouncilNews.Decrees : CouncilNews.View);
-            _viewOf = _seat.Machine.ViewDecree;
-        }
-        // As long as the state itself: what a checkpoint takes is then in proportion to what was decided since the last
-        // one.
-        if (_store.LogBytes > Math.Max(CheckpointBytes, _stateBytes) && _seat.Core.Chosen > 0)
-            Checkpoint();
-    }
-
-    private void SendOut(bool durable)
-    {
-        List<Outgoing> outbox = _seat.Core.Outbox;
-        foreach (Outgoing outgoing in outbox)
-        {
-            if (durable || !outgoing.AfterSync)
-                _post.Send(outgoing.To, outgoing.Message);
-        }
-        if (durable)
-            outbox.Clear();
-        else
-            outbox.RemoveAll(static outgoing => !outgoing.AfterSync);
-    }
-
-    private void Persist()
-    {
-        long before = _seat.NowNs;
-        // A state that replaces decrees is written as a checkpoint, which holds everything else that was to be written
-        // too.
-        if (_seat.Core.Writes.Exists(static record => record is InstallRecord))
-            Checkpoint();
-        else
-            _store.Append(_seat.Core.Writes);
-        _seat.Core.Writes.Clear();
-        long took = _seat.NowNs - before;
-        _seat.Counters.SyncNs += took;
-        _syncs.Add(took);
-        _seat.Counters.LogBytes = _store.LogBytes;
-    }
 
     private void Checkpoint()
     {

@@ -26,6 +26,8 @@ public sealed partial class CouncilLeader : ICouncil, IDisposable
     // Whoever lacks more gets the state.
     private const int KeptMax = 128;
 
+    private const long StallNs = 5_000_000_000;
+
     private readonly SeatState _seat;
     private readonly SeatTurns _turns;
     private readonly SeatPost _post;
@@ -40,6 +42,9 @@ public sealed partial class CouncilLeader : ICouncil, IDisposable
 
     // None while it leads.
     private Following? _following;
+
+    // A driven seat's turn goes on behind the disk.
+    private bool _writes;
 
     /// <summary>
     /// Recovers the state from the store, which it takes over, and starts the thread. Throws
@@ -183,16 +188,29 @@ public sealed partial class CouncilLeader : ICouncil, IDisposable
         }
     }
 
+    /// <summary>Says that the council's thread has been stuck for seconds; null while it works. Any thread.</summary>
+    internal string? Stall =>
+        _turns.StalledNs is >= StallNs and long stalled
+            ? $"the council's thread has been stuck for {stalled / 1_000_000_000} s; check the data disk"
+            : null;
+
+    /// <summary>When <see cref="Drive"/> is due, 0 for now. Not while it writes.</summary>
+    public long DriveNs => _turns.DueNs;
+
     /// <summary>
-    /// Asks; <paramref name="answer"/> is called by whoever does the council's work then, and must be short. False: too
-    /// many wait.
+    /// For a host that gives the turns: gives one, or goes on with it behind the disk. True: what the store was given
+    /// is to be durable before the next call.
     /// </summary>
-    /// <param name="request">The request.</param>
-    /// <param name="answer">Takes the answer.</param>
-    /// <param name="generation">What the asker's frames carry, 0 where it belongs to no cluster yet: of another one
-    /// than this nothing is done for it.</param>
-    public bool TryAsk(CouncilRequest request, Action<CouncilAnswer> answer, uint generation = 0) =>
-        _turns.TryAsk(new Asked(request, answer, generation), mayWork: false, out _);
+    public bool Drive()
+    {
+        if (!_writes && !_turns.TryTake())
+            return false;
+        bool well = Guard(GoOn);
+        if (well && _writes)
+            return true;
+        GiveTurn(well);
+        return false;
+    }
 
     /// <summary>
     /// Takes a message of another seat as it came from the network; what is none, or is for somebody else, is dropped.
@@ -215,22 +233,6 @@ public sealed partial class CouncilLeader : ICouncil, IDisposable
     {
         _turns.Signs.Take(sign, OwnSilo, LeadsHere, _seat.NowNs);
         _turns.WakeForSigns();
-    }
-
-    /// <summary>
-    /// Asks, and where nobody else asks and nobody has the turn does the council's work itself, the disk's part
-    /// included: the answer then comes without a change of threads (docs/DECREES.md).
-    /// </summary>
-    public async Task<CouncilAnswer> AskAsync(CouncilRequest request, CancellationToken cancellation)
-    {
-        var answered = new TaskCompletionSource<CouncilAnswer>(TaskCreationOptions.RunContinuationsAsynchronously);
-        if (!_turns.TryAsk(new Asked(request, answered.SetResult, 0), mayWork: true, out bool works))
-            throw new CouncilUnreachableException("the council of this silo is overloaded or stopping");
-        if (works && !DoTurn())
-            throw new CouncilUnreachableException(
-                "the council's seat at this silo has just ended by a defect, which the silo's log names"
-            );
-        return await answered.Task.WaitAsync(cancellation).ConfigureAwait(false);
     }
 
     /// <summary>Answers what waits, writes a checkpoint and ends the thread. Disposes store and link.</summary>
@@ -257,47 +259,39 @@ public sealed partial class CouncilLeader : ICouncil, IDisposable
         );
     }
 
-    private void Apply(ulong decree, byte[] value)
+    // Like Work, with the disk's time between two calls.
+    private void GoOn()
     {
-        CouncilMachine machine = _seat.Machine;
-        _seat.Drive?.Applied?.Invoke(decree, value);
-        List<Proposal> proposals = BatchCodec.Decode(value)
-            ?? throw new CouncilStoreException(
-                $"log entry {decree} is intact, but this version cannot read its commands; start the "
-                    + $"version that wrote it"
-            );
-        List<Asked> asked = _leadership?.TakeDecided(value) ?? [];
-        for (int i = 0; i < proposals.Count; i++)
+        if (!HasDisk())
+            return;
+        bool more = true;
+        if (_writes)
+            more = Conclude(wrote: true);
+        else
+            Begin();
+        while (more)
         {
-            (long changes, (int, int) there) = (machine.ViewChanges, machine.Counts);
-            Command command = proposals[i].Command;
-            Result result = machine.Apply(decree, proposals[i]);
-            if (_leadership is { Leads: true } leads)
-                leads.Learn(decree, command, result, machine.ViewChanges != changes, machine.Counts != there);
-            if (i < asked.Count)
-                asked[i]
-                    .Answer(
-                        new CommandAnswer(
-                            RumError.None,
-                            "",
-                            machine.Decree,
-                            machine.ViewDecree,
-                            _leadership!.Explain(command, result)
-                        )
-                    );
+            _writes = Write();
+            if (_writes)
+                return;
+            more = Conclude(wrote: false);
         }
-        if (machine.ViewDecree == decree && _leadership is { Leads: true })
-            _leadership.LearnView();
-        if (_leadership is { Leads: true } && proposals.Count > 0)
+        _writes = false;
+        End();
+    }
+
+    private void Finish()
+    {
+        try
         {
-            foreach (TenantEntry tenant in machine.ChangedTenants)
-                _seat.Log.LogTenant(tenant.Name, tenant.Number.Value, tenant.Generation);
+            if (Trouble.Length == 0 && _store.LogBytes > 0 && _seat.Core.Chosen > 0)
+                Checkpoint();
         }
-        _seat.Adopt(machine);
-        _seat.Counters.Decrees++;
-        _seat.Counters.Commands += proposals.Count;
-        _seat.Counters.Decree = decree;
-        _seat.Counters.Sessions = _leadership?.Sessions ?? 0;
+        catch (CouncilStoreException disk) when (disk.DiskFailed)
+        {
+            _seat.Log.LogNoCheckpoint(disk.Message);
+        }
+        _leadership?.Dismiss(Follow().Referral);
     }
 
     /// <summary>The state machine as the log's core sees it.</summary>

@@ -4,6 +4,8 @@ using Rum.FastPath.Drivers.Dpdk;
 using Rum.FastPath.Drivers.Engines;
 using Rum.FastPath.Drivers.Udp;
 using Rum.FastPath.Keys;
+using Rum.FastPath.Linux;
+using Rum.FastPath.Server;
 using Rum.Silo.Configuration;
 
 namespace Rum.Silo;
@@ -59,6 +61,24 @@ internal sealed partial class SiloEngines
     public IDriver Listen(IDriver port) =>
         Listen(port, Count > 1 && port is DpdkDriver { Port.InMemory: false } nic ? nic.Share(Count) : []);
 
+    /// <summary>Chooses CPUs and NUMA nodes: from <c>--cpu</c> on, else on the NIC's node, else on all nodes.</summary>
+    public EnginePlacement[] Place(int firstCpu, int nodeOfNic)
+    {
+        var topology = NumaTopology.Read();
+        int[] allowed = Scheduling.AllowedCpus();
+        List<int> pinned = [];
+        while (pinned.Count < Count)
+            pinned.Add(
+                topology.CpuFor(nodeOfNic, firstCpu < 0 ? -1 : firstCpu + pinned.Count, [.. allowed.Except(pinned)])
+            );
+        EnginePlacement[] placements = EnginePlacement.Choose(topology, allowed, [.. pinned]);
+        // The operator's policy (numactl) comes first.
+        if (Array.TrueForAll(placements, static one => one.Node < 0) || MemoryPolicy.IsSet)
+            return Array.ConvertAll(placements, static one => one with { Node = -1 });
+        LogNodes(string.Join(", ", placements.Select(static one => one.Node < 0 ? "any" : $"{one.Node}")));
+        return placements;
+    }
+
     public IReadOnlyList<IDriver> DriversOf(int engine) => [.. _ports.Select(drivers => drivers[engine])];
 
     /// <summary>Closes everything, when the silo does not start.</summary>
@@ -94,4 +114,14 @@ internal sealed partial class SiloEngines
         "this kernel cannot steer datagrams (SO_ATTACH_REUSEPORT_CBPF), so one thread receives for all. Use --threads 1"
     )]
     private partial void LogNotSteered();
+
+    [LoggerMessage(962, LogLevel.Information, "NUMA nodes of the page threads and their memory: {Nodes}")]
+    private partial void LogNodes(string nodes);
+
+    [LoggerMessage(
+        963,
+        LogLevel.Warning,
+        "mbind was refused, so pages may be on any NUMA node. In a container, add the capability SYS_NICE"
+    )]
+    public partial void LogNotPlaced();
 }

@@ -102,6 +102,8 @@ public sealed partial class SiloNode
 
     private void Offer(PagePool pool)
     {
+        if (pool.PlacementRefused)
+            _engines.LogNotPlaced();
         if (pool.WhyNoWindow is { } why)
             LogNoWindow(why);
         if (pool.Window is null)
@@ -170,24 +172,8 @@ public sealed partial class SiloNode
         return _sharedPort;
     }
 
-    // The threads that use a card belong on the card's node.
-    private int[] ChooseCpus()
-    {
-        int node = _drivers.Select(SharedPort.PortOf).FirstOrDefault(static dpdk => dpdk?.Port.Socket >= 0)?.Port.Socket
-            ?? -1;
-        if (_settings.Cpu >= 0 || node < 0)
-            return
-            [
-                .. Enumerable
-                    .Range(0, _engines.Count)
-                    .Select(engine => _settings.Cpu < 0 ? -1 : _settings.Cpu + engine),
-            ];
-        var topology = NumaTopology.Read();
-        List<int> chosen = [];
-        while (chosen.Count < _engines.Count)
-            chosen.Add(topology.CpuFor(node, -1, [.. FastPath.Linux.Scheduling.AllowedCpus().Except(chosen)]));
-        return [.. chosen];
-    }
+    private int NodeOfNic() =>
+        _drivers.Select(SharedPort.PortOf).FirstOrDefault(static dpdk => dpdk?.Port.Socket >= 0)?.Port.Socket ?? -1;
 
     // What clients that don't find the silo by asking go by: a port on a network before one to a single peer.
     private string PublishedMac()

@@ -70,8 +70,10 @@ public sealed partial class SiloNode : IAsyncDisposable
         }
         PagePool? pool = null;
         CouncilLeader? seat;
+        EnginePlacement[] placements;
         try
         {
+            placements = _engines.Place(settings.Cpu, NodeOfNic());
             pool = new PagePool(
                 new PagePoolOptions
                 {
@@ -79,6 +81,7 @@ public sealed partial class SiloNode : IAsyncDisposable
                     DirectReads = OffersMemory(),
                     WarmsAhead = true,
                     Engines = _engines.Count,
+                    Nodes = [.. placements.Select(static one => one.Node)],
                 }
             );
             Offer(pool);
@@ -121,7 +124,7 @@ public sealed partial class SiloNode : IAsyncDisposable
                 ViewIsBehind = () => _membership?.News(),
             }
         );
-        _thread = new PageServerThread(_server, Fail, ChooseCpus());
+        _thread = new PageServerThread(_server, Fail, placements);
         _dpdk = new DpdkWatch(_drivers, _log);
         _control.Start(_server, _council);
         _membership = new Membership(Describe(), _council, _server, _log)

@@ -41,13 +41,16 @@ public static unsafe partial class Scheduling
     private static partial nint syscall(nint number, nint first, void* second, nuint third, nuint fourth);
 
     /// <summary>Binds a thread (0: this one) to one CPU; false when that CPU isn't allowed to this process.</summary>
-    public static bool TryPin(int thread, int cpu)
+    public static bool TryPin(int thread, int cpu) => TryPin(thread, [cpu]);
+
+    /// <summary>The same for a set of CPUs; false when none of them is allowed.</summary>
+    internal static bool TryPin(int thread, ReadOnlySpan<int> cpus)
     {
-        if ((uint)cpu >= CpusMax)
-            return false;
         ulong* mask = stackalloc ulong[CpusMax / 64];
         new Span<ulong>(mask, CpusMax / 64).Clear();
-        mask[cpu / 64] = 1UL << (cpu % 64);
+        foreach (int cpu in cpus)
+            if ((uint)cpu < CpusMax)
+                mask[cpu / 64] |= 1UL << (cpu % 64);
         return sched_setaffinity(thread, CpusMax / 8, mask) == 0;
     }
 

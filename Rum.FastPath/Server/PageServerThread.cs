@@ -57,22 +57,22 @@ public sealed class PageServerThread : IDisposable
     /// can't be served any more.</param>
     /// <param name="cpu">The CPU to bind the first to, and the following ones the others; -1 for none.</param>
     public PageServerThread(PageServer server, Action<Exception> failed, int cpu = -1)
-        : this(server, server.Engines, "rum-pages", failed, engine => cpu < 0 ? cpu : cpu + engine) { }
+        : this(server, server.Engines, "rum-pages", failed, engine => cpu < 0 ? [] : [cpu + engine]) { }
 
-    /// <summary>The same with a CPU for each engine.</summary>
-    internal PageServerThread(PageServer server, Action<Exception> failed, int[] cpus)
-        : this(server, server.Engines, "rum-pages", failed, engine => cpus[engine]) { }
+    /// <summary>The same with the CPUs of each engine.</summary>
+    internal PageServerThread(PageServer server, Action<Exception> failed, EnginePlacement[] placements)
+        : this(server, server.Engines, "rum-pages", failed, engine => placements[engine].Cpus) { }
 
     /// <summary>The same for any other data plane.</summary>
     internal PageServerThread(IPollable server, string name, Action<Exception> failed, int cpu)
-        : this(server, [server], name, failed, _ => cpu) { }
+        : this(server, [server], name, failed, _ => cpu < 0 ? [] : [cpu]) { }
 
     private PageServerThread(
         IDisposable owner,
         IReadOnlyList<IPollable> servers,
         string name,
         Action<Exception> failed,
-        Func<int, int> cpuOf
+        Func<int, int[]> cpusOf
     )
     {
         (_owner, _failed) = (owner, failed);
@@ -82,7 +82,7 @@ public sealed class PageServerThread : IDisposable
                 (server, i) =>
                     (
                         server,
-                        new Thread(() => Run(server, cpuOf(i)))
+                        new Thread(() => Run(server, cpusOf(i)))
                         {
                             IsBackground = true,
                             Name = i == 0 ? name : $"{name}-{i}",
@@ -108,12 +108,12 @@ public sealed class PageServerThread : IDisposable
         _owner.Dispose();
     }
 
-    private void Run(IPollable server, int cpu)
+    private void Run(IPollable server, int[] cpus)
     {
         try
         {
-            if (cpu >= 0)
-                Scheduling.TryPin(0, cpu);
+            if (cpus.Length > 0)
+                Scheduling.TryPin(0, cpus);
             Loop(server);
         }
         catch (Exception defect)

@@ -58,11 +58,19 @@ public sealed unsafe partial class PagePool : IDisposable
         int extentMax = options.ExtentsMax > 0 ? options.ExtentsMax : Math.Max(1 << 18, ownMax);
         long slots = CapacityPages + ((long)engines * reserveSlots);
         _memory = first?._memory
-            ?? new PoolMemory(slots, engines * extentMax, engines, options.DirectReads, options.WarmsAhead);
-        _tables = new PageTables(new SlotCache(_memory.Tables, isShared: engines > 1));
+            ?? new PoolMemory(
+                slots,
+                engines * extentMax,
+                engines,
+                options.DirectReads,
+                options.WarmsAhead,
+                options.Nodes
+            );
+        int node = options.Nodes?[engine] ?? -1;
+        _tables = new PageTables(new SlotCache(_memory.Tables, isShared: engines > 1, node));
         // The others may hold up to half of their reserves.
         _slots = new SlotStore(
-            new SlotCache(_memory.Pages, isShared: engines > 1),
+            new SlotCache(_memory.Pages, isShared: engines > 1, node),
             reserveSlots,
             (engines + 1) * reserveSlots / 2
         );
@@ -113,6 +121,9 @@ public sealed unsafe partial class PagePool : IDisposable
 
     /// <summary>Why there is no <see cref="Window"/> though one was wanted; null: there is one, or none was.</summary>
     public string? WhyNoWindow => _memory.WhyNoWindow;
+
+    /// <summary>Whether the kernel has refused to place memory by <see cref="PagePoolOptions.Nodes"/>.</summary>
+    internal bool PlacementRefused => _memory.Pages.PlacementRefused;
 
     /// <summary>Pages that may be charged.</summary>
     public long CapacityPages { get; }

@@ -38,6 +38,9 @@ public sealed record PagePoolOptions
     /// <summary>How many engines share the capacity. Each has the reserve, the segments and the extents.</summary>
     internal int Engines { get; init; } = 1;
 
+    /// <summary>The NUMA node of each engine, -1 for any; null leaves all to the kernel.</summary>
+    internal int[]? Nodes { get; init; }
+
     /// <summary>A planted defect for RUM's own tests. It has no effect in a release, and reads as None.</summary>
     public ReplicaDefect Defect
     {

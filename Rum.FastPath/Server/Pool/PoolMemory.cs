@@ -7,7 +7,7 @@ namespace Rum.FastPath.Server.Pool;
 internal sealed class PoolMemory : IDisposable
 {
     /// <summary>Reserves address space for so many slots, and with a window for so many extents.</summary>
-    public PoolMemory(long slots, int extents, int engines, bool hasWindow, bool warmsAhead)
+    public PoolMemory(long slots, int extents, int engines, bool hasWindow, bool warmsAhead, int[]? nodes)
     {
         long cached = engines == 1 ? 0 : engines * SlotCache.SlotsMax,
             tableSlots = PageTables.SlotsFor(slots + cached);
@@ -19,8 +19,8 @@ internal sealed class PoolMemory : IDisposable
         {
             WhyNoWindow = e.Message;
         }
-        Pages = new SlotArena(slots + cached, Window?.Slots, warmsAhead);
-        Tables = new SlotArena(tableSlots, Window?.Tables, huge: false);
+        Pages = new SlotArena(slots + cached, Window?.Slots, warmsAhead, nodes: nodes);
+        Tables = new SlotArena(tableSlots, Window?.Tables, huge: false, nodes: nodes);
     }
 
     public SlotArena Pages { get; }

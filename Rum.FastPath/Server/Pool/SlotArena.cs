@@ -1,4 +1,5 @@
 using Rum.Core;
+using Rum.FastPath.Linux;
 using Rum.FastPath.Memory;
 
 namespace Rum.FastPath.Server.Pool;
@@ -10,7 +11,7 @@ namespace Rum.FastPath.Server.Pool;
 /// <remarks>
 /// Invariant: a block is in exactly one state: Cold (no memory, on the cold list), Warming (it is getting memory, on no
 /// list), Idle (memory, all slots free, on the idle list), Partial (some slots free, on the partial list), Full (on
-/// no list).
+/// no list). The lists are those of its zone: the range of blocks that lies on one NUMA node.
 /// </remarks>
 internal sealed unsafe class SlotArena : IDisposable
 {
@@ -37,6 +38,16 @@ internal sealed unsafe class SlotArena : IDisposable
         public ushort Untouched; // slots from here on were never given out since the block was empty
         public ushort Used;
         public BlockState State;
+        public byte Zone;
+    }
+
+    private struct Zone
+    {
+        public int Node,
+            Cold,
+            Idle,
+            Partial,
+            IdleCount;
     }
 
     private readonly NativeRegion _memory;
@@ -48,9 +59,7 @@ internal sealed unsafe class SlotArena : IDisposable
     private readonly int _idleHigh,
         _idleLow;
     private readonly BlockWarmer? _warmer;
-    private int _cold,
-        _idle,
-        _partial;
+    private readonly Zone[] _zones;
     private int _idleCount;
     private bool _givingBack,
         _collapses;
@@ -62,7 +71,14 @@ internal sealed unsafe class SlotArena : IDisposable
     /// <param name="warmsAhead">Whether another thread gets the memory of the next blocks from the kernel, so that the
     /// owner seldom waits for that.</param>
     /// <param name="huge">Whether whole blocks are made resident, in huge pages; else what is touched is.</param>
-    public SlotArena(long slots, NativeRegion? memory = null, bool warmsAhead = false, bool huge = true)
+    /// <param name="nodes">The node of each engine, or -1. A node gets a share of the blocks for each.</param>
+    public SlotArena(
+        long slots,
+        NativeRegion? memory = null,
+        bool warmsAhead = false,
+        bool huge = true,
+        int[]? nodes = null
+    )
     {
         _blockCount = checked((int)((slots + SlotsPerBlock - 1) / SlotsPerBlock));
         Slots = SlotsFor(slots);
@@ -76,11 +92,24 @@ internal sealed unsafe class SlotArena : IDisposable
         _linkMemory = new NativeRegion(Slots * sizeof(ushort));
         _blocks = (Block*)_blockMemory.Start;
         _links = (ushort*)_linkMemory.Start;
-        _cold = _idle = _partial = None;
-        for (int i = _blockCount - 1; i >= 0; i--)
+        nodes ??= [-1];
+        _zones =
+        [
+            .. nodes
+                .Distinct()
+                .Select(static node => new Zone
+                {
+                    Node = node,
+                    Cold = None,
+                    Idle = None,
+                    Partial = None,
+                }),
+        ];
+        for (int zone = 0, shares = 0, first = 0, end; zone < _zones.Length; zone++, first = end)
         {
-            Push(ref _cold, i);
-            _blocks[i].State = BlockState.Cold;
+            shares += nodes.AsSpan().Count(_zones[zone].Node);
+            end = (int)((long)_blockCount * shares / nodes.Length);
+            PlacementRefused |= !TryPlace(zone, first, end);
         }
         Free = Slots;
         _idleHigh = Math.Max(16, _blockCount / 8);
@@ -104,16 +133,22 @@ internal sealed unsafe class SlotArena : IDisposable
     /// <summary>Whether the kernel was willing to use huge pages.</summary>
     public bool HugePages { get; }
 
+    /// <summary>Whether the kernel has refused to put a zone on its node.</summary>
+    public bool PlacementRefused { get; }
+
+    /// <summary>The zone of one of the nodes that the arena was made for.</summary>
+    public int ZoneOf(int node) => Array.FindIndex(_zones, zone => zone.Node == node);
+
     public byte* Address(uint slot) => _memory.Start + ((long)(slot - 1) << Layout.PageShift);
 
     /// <summary>The slot at an address that <see cref="Address"/> gave.</summary>
     public uint SlotAt(byte* address) => (uint)((address - _memory.Start) >> Layout.PageShift) + 1;
 
-    /// <summary>A slot with undefined contents, or 0 when none is left.</summary>
-    public uint Allocate()
+    /// <summary>A slot with undefined contents, of another zone only if this one is full; 0 when all are.</summary>
+    public uint Allocate(int zone = 0)
     {
-        int b = _partial;
-        if (b == None && (b = Activate()) == None)
+        int b = _zones[zone].Partial;
+        if (b == None && (b = FindBlock(zone)) == None)
             return 0;
         Block* block = _blocks + b;
         uint index;
@@ -128,7 +163,7 @@ internal sealed unsafe class SlotArena : IDisposable
         }
         if (++block->Used == SlotsPerBlock)
         {
-            Unlink(ref _partial, b);
+            Unlink(ref ZoneAt(b).Partial, b);
             block->State = BlockState.Full;
         }
         Free--;
@@ -148,14 +183,12 @@ internal sealed unsafe class SlotArena : IDisposable
         if (block->State == BlockState.Full)
         {
             block->State = BlockState.Partial;
-            Push(ref _partial, b);
+            Push(ref ZoneAt(b).Partial, b);
         }
         if (--block->Used != 0)
             return;
-        Unlink(ref _partial, b);
-        Push(ref _idle, b);
-        block->State = BlockState.Idle;
-        _idleCount++;
+        Unlink(ref ZoneAt(b).Partial, b);
+        PushIdle(b);
     }
 
     /// <summary>Whether <see cref="GiveBack"/> would.</summary>
@@ -169,13 +202,14 @@ internal sealed unsafe class SlotArena : IDisposable
     {
         if (!HasManyIdle)
             return false;
-        int b = _idle;
-        Unlink(ref _idle, b);
-        _idleCount--;
+        int fullest = 0;
+        for (int zone = 1; zone < _zones.Length; zone++)
+            fullest = _zones[zone].IdleCount > _zones[fullest].IdleCount ? zone : fullest;
+        int b = PopIdle(ref _zones[fullest]);
         _memory.Discard(b * BlockBytes, BlockBytes);
         ResidentBytes -= BlockBytes;
         _blocks[b].State = BlockState.Cold;
-        Push(ref _cold, b);
+        Push(ref ZoneAt(b).Cold, b);
         _givingBack = _idleCount > _idleLow;
         return true;
     }
@@ -188,22 +222,48 @@ internal sealed unsafe class SlotArena : IDisposable
         _linkMemory.Dispose();
     }
 
-    private int Activate()
+    // One range for each zone: a policy for each block would exceed the kernel's limit on mappings.
+    private bool TryPlace(int zone, int first, int end)
     {
-        if (_warmer is { Blocks: > 0, Done: true } || _idle == None && _cold == None)
-            TakeWarm();
-        int b = _idle;
-        if (b != None)
+        for (int b = end - 1; b >= first; b--)
         {
-            Unlink(ref _idle, b);
-            _idleCount--;
+            _blocks[b] = new Block { State = BlockState.Cold, Zone = (byte)zone };
+            Push(ref _zones[zone].Cold, b);
         }
-        else
+        return _zones[zone].Node < 0
+            || MemoryPolicy.TryPrefer(
+                _memory.Start + (first * BlockBytes),
+                (end - first) * BlockBytes,
+                _zones[zone].Node
+            );
+    }
+
+    private ref Zone ZoneAt(int block) => ref _zones[_blocks[block].Zone];
+
+    private int FindBlock(int preferred)
+    {
+        int b = None;
+        for (int i = 0; i < _zones.Length && b == None; i++)
         {
-            b = _cold;
+            ref Zone zone = ref _zones[(preferred + i) % _zones.Length];
+            b = zone.Partial != None ? zone.Partial : Activate(ref zone);
+        }
+        return b;
+    }
+
+    private int Activate(ref Zone zone)
+    {
+        bool needsWarm =
+            zone is { Idle: None, Cold: None } && _warmer is { Blocks: > 0 } && ZoneAt(_warmer.First).Node == zone.Node;
+        if (needsWarm || _warmer is { Blocks: > 0, Done: true })
+            TakeWarm();
+        int b = zone.Idle != None ? PopIdle(ref zone) : None;
+        if (b == None)
+        {
+            b = zone.Cold;
             if (b == None)
                 return None;
-            Unlink(ref _cold, b);
+            Unlink(ref zone.Cold, b);
             ResidentBytes += BlockBytes;
             if (_collapses)
                 WarmUp(b);
@@ -212,9 +272,9 @@ internal sealed unsafe class SlotArena : IDisposable
         block->State = BlockState.Partial;
         block->FirstFree = EndOfList;
         block->Untouched = 0;
-        Push(ref _partial, b);
-        if (_warmer is { Blocks: 0 } && _idleCount < BlocksAtOnce && _cold != None)
-            WarmAhead(_warmer);
+        Push(ref zone.Partial, b);
+        if (_warmer is { Blocks: 0 } && zone.IdleCount < BlocksAtOnce && zone.Cold is not None and int first)
+            _warmer.Begin(first, TakeCold(first, BlocksAtOnce, block->Zone));
         return b;
     }
 
@@ -223,16 +283,10 @@ internal sealed unsafe class SlotArena : IDisposable
     /// </summary>
     private void WarmUp(int first)
     {
-        int count = 1 + TakeCold(first + 1, BlocksAtOnce - 1);
+        int count = 1 + TakeCold(first + 1, BlocksAtOnce - 1, _blocks[first].Zone);
         for (int b = first + 1; b < first + count; b++)
             BecomeIdle(b);
         _collapses = _memory.Collapse(first * BlockBytes, count * BlockBytes);
-    }
-
-    private void WarmAhead(BlockWarmer warmer)
-    {
-        int first = _cold;
-        warmer.Begin(first, TakeCold(first, BlocksAtOnce));
     }
 
     /// <summary>
@@ -249,23 +303,40 @@ internal sealed unsafe class SlotArena : IDisposable
     }
 
     /// <summary>Takes cold blocks that follow one another off their list, to be warmed. Returns how many.</summary>
-    private int TakeCold(int first, int most)
+    private int TakeCold(int first, int most, byte zone)
     {
         int count = 0;
-        for (; count < most && first + count < _blockCount && _blocks[first + count].State == BlockState.Cold; count++)
+        for (int b = first; count < most && b < _blockCount; b++, count++)
         {
-            Unlink(ref _cold, first + count);
-            _blocks[first + count].State = BlockState.Warming;
+            if (_blocks[b].State != BlockState.Cold || _blocks[b].Zone != zone)
+                break;
+            Unlink(ref _zones[zone].Cold, b);
+            _blocks[b].State = BlockState.Warming;
         }
         return count;
     }
 
     private void BecomeIdle(int b)
     {
-        Push(ref _idle, b);
-        _blocks[b].State = BlockState.Idle;
-        _idleCount++;
+        PushIdle(b);
         ResidentBytes += BlockBytes;
+    }
+
+    private void PushIdle(int b)
+    {
+        Push(ref ZoneAt(b).Idle, b);
+        _blocks[b].State = BlockState.Idle;
+        ZoneAt(b).IdleCount++;
+        _idleCount++;
+    }
+
+    private int PopIdle(ref Zone zone)
+    {
+        int b = zone.Idle;
+        Unlink(ref zone.Idle, b);
+        zone.IdleCount--;
+        _idleCount--;
+        return b;
     }
 
     private void Push(ref int head, int b)

@@ -8,7 +8,7 @@ namespace Rum.FastPath.Server.Pool;
 /// engine that needs it, and an overwrite, which frees a slot for the one that it takes, needs no lock. The only
 /// engine of a silo uses the arena directly.
 /// </summary>
-internal sealed unsafe class SlotCache(SlotArena arena, bool isShared) : IDisposable
+internal sealed unsafe class SlotCache(SlotArena arena, bool isShared, int node = -1) : IDisposable
 {
     /// <summary>The most slots that an engine keeps from the others.</summary>
     public const int SlotsMax = 2 * Batch;
@@ -19,6 +19,7 @@ internal sealed unsafe class SlotCache(SlotArena arena, bool isShared) : IDispos
 
     // A copy, because other engines write to the arena's fields.
     private readonly byte* _start = arena.Address(1);
+    private readonly int _zone = arena.ZoneOf(node);
     private int _count;
 
     public long Slots { get; } = arena.Slots;
@@ -37,7 +38,7 @@ internal sealed unsafe class SlotCache(SlotArena arena, bool isShared) : IDispos
 
     /// <summary>A slot with undefined contents, or 0 when none is left.</summary>
     public uint Allocate() =>
-        !isShared ? arena.Allocate()
+        !isShared ? arena.Allocate(_zone)
         : _count > 0 || TryRefill() ? Cached[--_count]
         : 0;
 
@@ -60,7 +61,7 @@ internal sealed unsafe class SlotCache(SlotArena arena, bool isShared) : IDispos
     {
         lock (arena.Gate)
         {
-            while (_count < Batch && arena.Allocate() is not 0 and uint slot)
+            while (_count < Batch && arena.Allocate(_zone) is not 0 and uint slot)
                 Cached[_count++] = slot;
         }
         new Span<uint>(Cached, _count).Reverse();

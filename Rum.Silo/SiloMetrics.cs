@@ -220,11 +220,13 @@ public sealed class SiloMetrics : IDisposable
         Driver("bytes.copied.receiving", "By", "Bytes copied on receipt (DPDK)", () =>
             drivers.Sum(driver => driver.Counters.BytesCopiedReceiving)
         );
+        // The engines of a port have a driver each.
+        var ports = drivers.Select(SharedPort.PortOf).OfType<DpdkDriver>().Select(static one => one.Port).ToHashSet();
         Driver("port.missed", "{frame}", "Packets missed because the port's queue was full (DPDK)", () =>
-            drivers.Sum(driver => SharedPort.PortOf(driver)?.Port.ReadCounters().Missed ?? 0)
+            ports.Sum(static port => port.ReadCounters().Missed)
         );
         Driver("port.errors", "{frame}", "Damaged packets received (DPDK)", () =>
-            drivers.Sum(driver => SharedPort.PortOf(driver)?.Port.ReadCounters().Errors ?? 0)
+            ports.Sum(static port => port.ReadCounters().Errors)
         );
     }
 

@@ -11,6 +11,7 @@
 #   --number N        0 to 99, part of the MAC addresses: different for each guest of a network (default 0)
 #   --bare            reserve no huge pages and bind no NIC to vfio-pci, as on a new machine
 #   --memory MIB      default 1024
+#   --numa            two NUMA nodes, each with one CPU and half of the memory
 #   --seconds N       the guest's time limit (default 600)
 #   --share DIRECTORY the guest can write there, under the same name
 #
@@ -21,13 +22,14 @@
 set -u
 give_up() { echo "guest.sh: $*" >&2; exit 125; }
 
-nics=() control='' number=0 bare='' memory=1024 seconds=600 share=''
+nics=() control='' number=0 bare='' numa='' memory=1024 seconds=600 share=''
 while [ $# -gt 0 ]; do
     case $1 in
         --nic) nics+=("$2"); shift ;;
         --control) control=$2; shift ;;
         --number) number=$2; shift ;;
         --bare) bare=yes ;;
+        --numa) numa=yes ;;
         --memory) memory=$2; shift ;;
         --seconds) seconds=$2; shift ;;
         --share) share=$(readlink -f "$2"); shift ;;
@@ -107,6 +109,10 @@ for i in "${!nics[@]}"; do
         -device "$model,netdev=wire$i,bus=port$i,mac=$mac:$slot,romfile=")
     addresses+=("$(printf 0000:%02x:00.0 $((i + 1)))")
 done
+for node in ${numa:+0 1}; do
+    devices+=(-object "memory-backend-ram,id=memory$node,size=$((memory / 2))M"
+        -numa "node,nodeid=$node,cpus=$node,memdev=memory$node")
+done
 [ -z "$share" ] || devices+=(-virtfs "local,path=$share,mount_tag=share,security_model=none")
 
 {
@@ -133,7 +139,7 @@ done
 
 # The first serial line is the kernel's, the second the command's.
 timeout "$seconds" "$qemu" -nodefaults -display none -no-reboot -machine q35,kernel-irqchip=split -accel tcg,tb-size=256 \
-    -cpu max -smp 2 -m "$memory" -kernel "$cache"/kernel/boot/vmlinuz-* -initrd "$cache/first.cpio" \
+    -cpu max -smp "2${numa:+,sockets=2}" -m "$memory" -kernel "$cache"/kernel/boot/vmlinuz-* -initrd "$cache/first.cpio" \
     -append "$kernel_line" -serial "file:$run/console" -chardev stdio,id=out,signal=off -serial chardev:out \
     "${devices[@]}" -virtfs local,path=/,mount_tag=host,security_model=none,readonly=on,multidevs=remap \
     -virtfs "local,path=$run,mount_tag=run,security_model=none" </dev/null 2>"$run/qemu" &

@@ -4,6 +4,8 @@
 #
 #   SCENARIOS   nics: programs in a guest, on each NIC, with a silo outside (nics.sh)
 #               guide: the commands of docs/DPDK.md in two guests (guide.sh)
+#               engines: a silo with two engines in a guest with two NUMA nodes, on vmxnet3 with RSS (engines.sh)
+#   RUM_SILO_THREADS   for nics: the silo's engines and queues
 #   NICS        for nics; default: virtio-net-pci e1000 e1000e vmxnet3 igb
 #
 # The logs are in artifacts/pci-logs.
@@ -45,15 +47,21 @@ await() {
     done
 }
 
-# start_silo NAME UDP_PORT DRIVER_OPTIONS: a cluster of one silo with keys, on a packet socket at the switch.
-start_silo() {
-    local device=net_af_packet0,iface=$1,blocksz=65536,framesz=16384,framecnt=512,qpairs=${RUM_SILO_THREADS:-1}
+# add_port NAME QUEUES: adds an interface to the switch, and leaves DPDK's arguments for a packet socket on it in $port.
+add_port() {
+    port="--no-huge -m $((64 + 64 * $2))"
+    port+=" --vdev=net_af_packet0,iface=$1,blocksz=65536,framesz=16384,framecnt=512,qpairs=$2"
     ip link add "$1" mtu 9000 type veth peer name "$1-port" mtu 9000
     ip link set "$1-port" master switch up
     ip link set "$1" up
+}
+
+# start_silo NAME UDP_PORT DRIVER_OPTIONS: a cluster of one silo with keys, on a packet socket at the switch.
+start_silo() {
+    add_port "$1" "${RUM_SILO_THREADS:-1}"
     echo "10.0.0.254:$2" > "$place/$1.csv"
     out/bin/rum silo run --machines "$place/$1.csv" --data "$place/$1" --init --plane static --memory 256M --lease 60s \
-        --http off --transport dpdk --dpdk "--no-huge -m 128 --vdev=$device -- $3" > "$logs/$1.log" 2>&1 &
+        --http off --transport dpdk --dpdk "$port -- $3" > "$logs/$1.log" 2>&1 &
     processes+=($!)
     await "the start of silo $1" $! grep -qs 'joined as silo' "$logs/$1.log"
     (umask 077 && out/bin/rum key tenant test --key-file "$place/$1/cluster.key" > "$place/$1.key")
@@ -115,7 +123,33 @@ scenario_guide() {
         fail "the silo's pages did not go over DPDK; see $logs/guide-stats.json"
 }
 
-for scenario in ${SCENARIOS:-nics guide}; do
+scenario_engines() {
+    local shared=$place/engines control host
+    mkdir "$shared"
+    echo 10.0.0.4:7400 > "$shared/machines.csv"
+    add_tap
+    control=$tap
+    add_tap
+    tests/Pci/guest.sh --numa --seconds 1500 --memory 2048 --share "$shared" --control "$control,10.0.0.4/24" \
+        --nic "vmxnet3@$tap" -- tests/Pci/engines.sh "$shared" > "$logs/engines.log" 2>&1 &
+    processes+=($!)
+    await "the start of the silo" $! test -e "$shared/ready"
+    add_port clients 1
+    # RSS spreads the hosts over the queues, and the ring spreads their segments over the engines.
+    for host in {10..25}; do
+        RUM_MACHINES=$shared/machines.csv RUM_KEY_FILE=$shared/test.key RUM_TRANSPORT=dpdk RUM_DPDK_FALLBACK=off \
+            RUM_DPDK="$port -- --ip 10.2.0.$host/24" RUM_CACHE=2M RUM_START_TIMEOUT=120s RUM_FAULT_TIMEOUT=60s \
+            out/bin/demo 4 > "$logs/engines-client.log" 2>&1 || true
+        grep -q "^result $((4 << 20)) 0$" "$logs/engines-client.log" ||
+            fail "the program at 10.2.0.$host; see $logs/engines-client.log"
+    done
+    echo "ok: programs at 16 addresses verified every byte"
+    touch "$shared/done"
+    wait $! || fail "the silo's queues or NUMA nodes; see $logs/engines.log"
+    grep '^ok:' "$logs/engines.log"
+}
+
+for scenario in ${SCENARIOS:-nics guide engines}; do
     declare -F "scenario_$scenario" > /dev/null || fail "there is no scenario $scenario; $0 lists them"
     "scenario_$scenario"
     stop

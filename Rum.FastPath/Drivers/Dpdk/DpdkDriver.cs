@@ -1,3 +1,4 @@
+using Rum.FastPath.Memory;
 using Rum.FastPath.Tracing;
 
 namespace Rum.FastPath.Drivers.Dpdk;
@@ -20,7 +21,8 @@ public sealed class DpdkDriver : IDriver, IBufferedDriver
     private readonly LinkControl _control;
     private readonly DpdkSender _sender;
     private readonly DpdkReceiver _receiver;
-    private readonly bool _detaches;
+    private readonly bool _detaches,
+        _borrowsPort;
     private DpdkWaiter? _waiter; // null: the port must be polled
     private int _thread; // that DPDK was told of
     private volatile bool _disposed,
@@ -37,7 +39,7 @@ public sealed class DpdkDriver : IDriver, IBufferedDriver
         _sender = new DpdkSender(port, _link, _framing, _control, trace, options.CopyAlways);
         _receiver = new DpdkReceiver(port, _link, _framing, _control, trace);
         if (options.Wait == DpdkWait.Adaptive && (port.Interrupts || port.KernelSockets.Count > 0))
-            _waiter = new DpdkWaiter(port);
+            _waiter = new DpdkWaiter(port, QueueShare.All);
         Traits = new DriverTraits(
             Name,
             _sender.MaxPayload,
@@ -49,6 +51,22 @@ public sealed class DpdkDriver : IDriver, IBufferedDriver
         {
             SharesAddresses = true,
         };
+    }
+
+    // A further engine's driver of the same port.
+    private DpdkDriver(DpdkDriver first, QueueShare queues)
+    {
+        (Port, Traits, _framing, _link, _control) = (
+            first.Port,
+            first.Traits,
+            first._framing,
+            first._link,
+            first._control
+        );
+        _borrowsPort = true;
+        _sender = new DpdkSender(Port, _link, _framing, _control, trace: null, copyAlways: true) { Queues = queues };
+        _receiver = new DpdkReceiver(Port, _link, _framing, _control, trace: null) { Queues = queues };
+        _waiter = first._waiter is null ? null : new DpdkWaiter(Port, queues);
     }
 
     /// <summary>The port.</summary>
@@ -118,13 +136,7 @@ public sealed class DpdkDriver : IDriver, IBufferedDriver
         Enter() ? _sender.Send(frames, writer) : 0;
 
     /// <inheritdoc/>
-    public int Receive(Span<RxFrame> frames)
-    {
-        int count = Enter() ? _receiver.Receive(frames) : 0;
-        if (_sender.Queue is not null)
-            ProbeForOthers(frames[..count]);
-        return count;
-    }
+    public int Receive(Span<RxFrame> frames) => Enter() ? _receiver.Receive(frames) : 0;
 
     /// <inheritdoc/>
     public void Release() => _receiver.Release();
@@ -151,7 +163,8 @@ public sealed class DpdkDriver : IDriver, IBufferedDriver
         _receiver.Dispose();
         _waiter?.Dispose();
         _waiter = null;
-        Port.Stop();
+        if (!_borrowsPort)
+            Port.Stop();
         if (_detaches)
             Port.Detach();
         _sender.Dispose();
@@ -175,7 +188,10 @@ public sealed class DpdkDriver : IDriver, IBufferedDriver
         NativeMethods.rum_dpdk_unregister_thread();
     }
 
-    /// <summary>Keeps the first send queue, and gives each further engine one.</summary>
+    /// <summary>
+    /// Divides the queues among engines, and returns the drivers of all but the first. The NIC spreads senders over the
+    /// receive queues by RSS. Before anybody waits on this driver.
+    /// </summary>
     /// <exception cref="DpdkException">The port has too few.</exception>
     internal IDriver[] Share(int engines)
     {
@@ -184,29 +200,15 @@ public sealed class DpdkDriver : IDriver, IBufferedDriver
                 $"port {Port.Name} has {Port.Queues} of the {engines} queues that --threads {engines} needs. Use "
                     + $"--threads {Port.Queues}, or give the device more queues."
             );
-        _sender.Queue = 0;
+        _sender.Queues = _receiver.Queues = new QueueShare(0, engines);
+        _waiter?.Dispose();
+        _waiter = _waiter is null ? null : new DpdkWaiter(Port, _receiver.Queues);
         return
         [
-            .. from queue in Enumerable.Range(1, engines - 1)
-            let sender = new DpdkSender(Port, _link, _framing, _control, trace: null, copyAlways: true)
-            {
-                Queue = (ushort)queue,
-            }
-            select new DpdkQueue(sender, _control, Traits),
+            .. Enumerable
+                .Range(1, engines - 1)
+                .Select(i => CacheLines.Apart(() => new DpdkDriver(this, new QueueShare((ushort)i, engines)))),
         ];
-    }
-
-    // Other engines reply to these peers, and only this one hears what their paths carry.
-    private unsafe void ProbeForOthers(ReadOnlySpan<RxFrame> frames)
-    {
-        PeerAddress last = default;
-        foreach (ref readonly RxFrame frame in frames)
-        {
-            if (((Frames.AnyRequest*)frame.Header)->Engine == 0 || frame.Peer == last)
-                continue;
-            _control.MtuTo(last = frame.Peer);
-            _control.Prepare(last);
-        }
     }
 
     /// <summary>Whether the port may still be used. A thread that DPDK knows has a cache of buffers.</summary>

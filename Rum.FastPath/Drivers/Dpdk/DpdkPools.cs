@@ -15,6 +15,9 @@ internal sealed unsafe class DpdkPools
     // The bursts in the driver's hands, and the caches of two threads.
     private const uint Reserve = (4 * DpdkDriver.BurstMax) + 511;
 
+    // Each further queue may have an engine, with two bursts in hand and a cache that overflows by half.
+    private const uint EngineReserve = (2 * DpdkDriver.BurstMax) + (Cache / 2);
+
     private static int _number;
     private readonly DpdkPort _port;
 
@@ -26,8 +29,9 @@ internal sealed unsafe class DpdkPools
             frame = (DpdkPort.EthernetHeader + port.MtuMost + 63) & ~63;
         // vmxnet3 fills two rings for each queue.
         uint rings = port.DriverName == "net_vmxnet3" ? 2u : 1u,
-            receive = (setup.Queues * ((rings * setup.ReceiveDescriptors) + Cache)) + Reserve,
-            send = (setup.Queues * (setup.SendDescriptors + Cache)) + Reserve;
+            reserve = Reserve + ((setup.Queues - 1u) * EngineReserve),
+            receive = (setup.Queues * ((rings * setup.ReceiveDescriptors) + Cache)) + reserve,
+            send = (setup.Queues * (setup.SendDescriptors + Cache)) + reserve;
         if (port.SharesBuffers)
         {
             // The kernel's fill ring takes 2,048 buffers whatever is asked for. What isn't of the area shared with the

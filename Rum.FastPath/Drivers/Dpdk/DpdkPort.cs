@@ -21,6 +21,9 @@ public sealed unsafe partial class DpdkPort
 
     // Drivers do not expect two threads to ask for the link at once.
     private readonly Lock _linkGate = new();
+
+    // Some keep the interrupt mask of all queues in one word.
+    private readonly Lock _interruptGate = new();
     private DpdkPools? _pools;
     private PacketRing[] _rings = [];
 
@@ -103,7 +106,7 @@ public sealed unsafe partial class DpdkPort
 
     internal string LinkDownMessage => $"the link of DPDK port {Name} is down. Check its cable and switch port";
 
-    /// <summary>The sockets behind a kernel-backed port: readable when frames are there.</summary>
+    /// <summary>The sockets behind a kernel-backed port: by queue, readable when frames are there.</summary>
     internal IReadOnlyList<int> KernelSockets { get; private set; } = [];
 
     internal void* SendPool => _pools!.Send;
@@ -149,6 +152,17 @@ public sealed unsafe partial class DpdkPort
         if (Marshal.GetLastSystemError() == Linux.Errno.ENOBUFS)
             _rings[queue].DropRefused();
         return taken;
+    }
+
+    /// <summary>Turns a receive queue's interrupt on or off. False: the driver refuses.</summary>
+    internal bool TrySetInterrupt(int queue, bool enabled)
+    {
+        lock (_interruptGate)
+        {
+            return enabled
+                ? NativeMethods.rum_dpdk_interrupt_enable(Id, (ushort)queue) == 0
+                : NativeMethods.rum_dpdk_interrupt_disable(Id, (ushort)queue) == 0;
+        }
     }
 
     /// <summary>Stops the port; none of its buffers may be held any more.</summary>

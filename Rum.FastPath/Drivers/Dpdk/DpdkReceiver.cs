@@ -55,6 +55,12 @@ internal sealed unsafe class DpdkReceiver : IDisposable
         _held = _rx + BurstMax;
     }
 
+    public QueueShare Queues
+    {
+        get;
+        set => (field, _pollQueue) = (value, value.First);
+    } = QueueShare.All;
+
     public ref readonly DriverCounters Counters => ref _counters;
 
     public int Receive(Span<RxFrame> frames)
@@ -116,11 +122,11 @@ internal sealed unsafe class DpdkReceiver : IDisposable
     private int Fetch(int want)
     {
         _next = _ready = 0;
-        for (int i = 0; i < _port.Queues && _ready == 0; i++)
+        for (int i = Queues.First; i < _port.Queues && _ready == 0; i += Queues.Step)
         {
             _ready = NativeMethods.rum_dpdk_receive(_port.Id, (ushort)_pollQueue, _rx, (ushort)want);
-            if (++_pollQueue >= _port.Queues)
-                _pollQueue = 0;
+            if ((_pollQueue += Queues.Step) >= _port.Queues)
+                _pollQueue = Queues.First;
         }
         if (_ready > 0)
             _trace?.Note(Stage.Received);
@@ -147,8 +153,8 @@ internal sealed unsafe class DpdkReceiver : IDisposable
         }
         switch (_framing.Parse(ref at, ref length, mbuf.Flags, out _from))
         {
-            case EthernetFraming.Verdict.Arp when _control.TakeArp(at, length):
-            case EthernetFraming.Verdict.Ours when _control.TakeProbe(_from, at, length):
+            case EthernetFraming.Verdict.Arp when _control.TakeArp(at, length, Queues.First):
+            case EthernetFraming.Verdict.Ours when _control.TakeProbe(_from, at, length, Queues.First):
                 return false;
             case EthernetFraming.Verdict.Foreign or EthernetFraming.Verdict.Arp:
                 _counters.FramesForeign++;

@@ -54,8 +54,7 @@ internal sealed unsafe class DpdkSender : IDisposable
         NativeMethods.rum_dpdk_share(_shared);
     }
 
-    /// <summary>The queue of its engine, which looks after the paths if it is 0; null: it has all.</summary>
-    public ushort? Queue { get; set; }
+    public QueueShare Queues { get; set; } = QueueShare.All;
 
     public int MaxPayload { get; }
 
@@ -134,7 +133,7 @@ internal sealed unsafe class DpdkSender : IDisposable
             int bytes = FrameHeader.Size + frame.PayloadLength;
             bool samePeer = i > 0 && frame.Peer == frames[i - 1].Peer;
             if (!samePeer)
-                bytesMax = _control.BytesIn(Queue > 0 ? _control.KnownMtuTo(frame.Peer) : _control.Prepare(frame.Peer));
+                bytesMax = _control.BytesIn(_control.Prepare(frame.Peer, Queues.First));
             // The receiver finds the next one by what the header of the one before says.
             if (samePeer && _carriers[count - 1].Bytes + bytes <= bytesMax && SaysItsLength(frames[i - 1]))
             {
@@ -222,7 +221,8 @@ internal sealed unsafe class DpdkSender : IDisposable
     /// </summary>
     private int Transmit(int count)
     {
-        ushort queue = Queue ?? (_port.Queues == 1 ? (ushort)0 : (ushort)(_nextQueue++ % (uint)_port.Queues));
+        ushort queue =
+            Queues.Step > 1 || _port.Queues == 1 ? Queues.First : (ushort)(_nextQueue++ % (uint)_port.Queues);
         _trace?.Note(Stage.Sending);
         int sent = _port.Send(queue, _tx, count);
         _trace?.Note(Stage.Sent);

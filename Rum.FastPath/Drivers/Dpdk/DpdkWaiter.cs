@@ -11,6 +11,7 @@ namespace Rum.FastPath.Drivers.Dpdk;
 internal sealed unsafe class DpdkWaiter : IDisposable
 {
     private readonly DpdkPort _port;
+    private readonly QueueShare _queues;
     private readonly FileDescriptor _epoll = new(
         Polling.epoll_create1(Polling.EPOLL_CLOEXEC),
         nameof(Polling.epoll_create1)
@@ -18,9 +19,9 @@ internal sealed unsafe class DpdkWaiter : IDisposable
     private readonly WakeEvent _linkEvent = new();
     private int[] _watched = [];
 
-    public DpdkWaiter(DpdkPort port)
+    public DpdkWaiter(DpdkPort port, QueueShare queues)
     {
-        _port = port;
+        (_port, _queues) = (port, queues);
         Watch(_linkEvent.Descriptor);
         _ = NativeMethods.rum_dpdk_watch_link(port.Id, _linkEvent.Descriptor);
         WatchQueues();
@@ -39,16 +40,16 @@ internal sealed unsafe class DpdkWaiter : IDisposable
             WatchQueues();
         ClearEdges();
         bool armed = true;
-        for (int queue = 0; queue < _port.Queues && _port.Interrupts; queue++)
-            armed &= NativeMethods.rum_dpdk_interrupt_enable(_port.Id, (ushort)queue) == 0;
+        for (int queue = _queues.First; queue < _port.Queues && _port.Interrupts; queue += _queues.Step)
+            armed &= _port.TrySetInterrupt(queue, enabled: true);
         // A vhost port refuses while it has no peer, whose arrival is an event of the link.
         return armed || _port.InMemory;
     }
 
     public void Disarm()
     {
-        for (int queue = 0; queue < _port.Queues && _port.Interrupts; queue++)
-            _ = NativeMethods.rum_dpdk_interrupt_disable(_port.Id, (ushort)queue);
+        for (int queue = _queues.First; queue < _port.Queues && _port.Interrupts; queue += _queues.Step)
+            _ = _port.TrySetInterrupt(queue, enabled: false);
     }
 
     public void Dispose()
@@ -62,8 +63,8 @@ internal sealed unsafe class DpdkWaiter : IDisposable
     {
         foreach (int old in _watched)
             _ = Polling.epoll_ctl(_epoll.Value, Polling.EPOLL_CTL_DEL, old, null);
-        var now = new List<int>(_port.KernelSockets);
-        for (int queue = 0; queue < _port.Queues && _port.Interrupts; queue++)
+        var now = _port.KernelSockets.Where((_, queue) => queue % _queues.Step == _queues.First).ToList();
+        for (int queue = _queues.First; queue < _port.Queues && _port.Interrupts; queue += _queues.Step)
         {
             int descriptor = NativeMethods.rum_dpdk_interrupt_descriptor(_port.Id, (ushort)queue);
             if (descriptor >= 0)

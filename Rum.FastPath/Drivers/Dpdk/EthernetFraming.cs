@@ -31,7 +31,6 @@ internal sealed unsafe class EthernetFraming
     private readonly uint _ownAddress;
     private readonly bool _encapsulated;
     private readonly ushort _type;
-    private ushort _identification;
 
     public EthernetFraming(ulong mac, DpdkOptions options)
     {
@@ -82,11 +81,10 @@ internal sealed unsafe class EthernetFraming
         Unsafe.InitBlockUnaligned(ip, 0, DpdkPort.IpUdpHeaders);
         uint to = (uint)peer.High;
         ip[0] = 0x45;
-        ip[6] = 0x40; // Don't fragment.
+        ip[6] = 0x40; // Don't fragment, so the identification can stay 0 (RFC 6864) and engines share no counter.
         ip[8] = 64;
         ip[9] = 17;
         *(ushort*)(ip + 2) = BinaryPrimitives.ReverseEndianness((ushort)(bytes + DpdkPort.IpUdpHeaders));
-        *(ushort*)(ip + 4) = BinaryPrimitives.ReverseEndianness(_identification++);
         *(uint*)(ip + 12) = BinaryPrimitives.ReverseEndianness(_ownAddress);
         *(uint*)(ip + 16) = BinaryPrimitives.ReverseEndianness(to);
         *(ushort*)(ip + 10) = (ushort)~Sum(ip);

@@ -7,6 +7,10 @@ namespace Rum.FastPath.Drivers.Dpdk;
 /// <see cref="MtuTo"/> on, and only while frames are sent to it. Neither kind is authenticated: they choose a packet's
 /// size and next hop, which a host on the path can disturb anyway. docs/PROTOCOL.md, section 5.
 /// </summary>
+/// <remarks>
+/// All engines of a port use one, each with its own send queue. They read without a lock: at worst a packet has the
+/// size or next hop of an entry that is being replaced, and is lost.
+/// </remarks>
 internal sealed unsafe class LinkControl(DpdkPort port, EthernetFraming framing, DpdkOptions options)
 {
     private const ushort Magic = 0x4D52; // "RM"
@@ -15,37 +19,37 @@ internal sealed unsafe class LinkControl(DpdkPort port, EthernetFraming framing,
     private const long AskGatewayNs = 100_000_000,
         RefreshGatewayNs = 10_000_000_000;
 
+    private readonly Lock _gate = new();
     private readonly Neighbors _neighbors = new(port.Mtu);
     private readonly uint _own = (uint)framing.Address.High;
     private ulong _gatewayMac = options.Gateway;
     private long _gatewayDueNs;
 
+    // The send queue of the thread that holds the lock.
+    private ushort _queue;
+
     // The coarse clock: it is read for each burst.
     private static long NowNs => Environment.TickCount64 * 1_000_000;
 
     /// <summary>The MTU of the path to a peer, as far as it is known.</summary>
-    public int MtuTo(PeerAddress peer) => _neighbors[_neighbors.FindOrAdd(Neighbors.KeyOf(peer))].Mtu.Limit;
-
-    /// <summary>The same for other threads, which start no search. They may also use <see cref="NextHop"/>.</summary>
-    public int KnownMtuTo(PeerAddress peer) =>
-        _neighbors.Find(Neighbors.KeyOf(peer)) is >= 0 and var index
-            ? Math.Max(MtuMin, _neighbors[index].Mtu.Limit)
-            : port.Mtu;
+    public int MtuTo(PeerAddress peer)
+    {
+        int index = _neighbors.Find(Neighbors.KeyOf(peer));
+        if (index < 0)
+        {
+            lock (_gate)
+                index = _neighbors.FindOrAdd(Neighbors.KeyOf(peer));
+        }
+        return MtuAt(index);
+    }
 
     /// <summary>Before frames go to a peer: sends the probes that are due, and returns the path's MTU.</summary>
-    public int Prepare(PeerAddress peer)
+    public int Prepare(PeerAddress peer, ushort queue)
     {
-        if (options.GatewayAddress != 0 && IsRouted(peer) && NowNs >= _gatewayDueNs)
-        {
-            _gatewayDueNs = NowNs + AskGatewayNs;
-            Ask(options.GatewayAddress);
-        }
-        if (_neighbors.Find(Neighbors.KeyOf(peer)) is not (>= 0 and var index))
-            return port.Mtu;
-        ref Neighbor neighbor = ref _neighbors[index];
-        if (NowNs >= neighbor.Mtu.DueNs)
-            Probe(ref neighbor, peer);
-        return neighbor.Mtu.Limit;
+        int index = _neighbors.Find(Neighbors.KeyOf(peer));
+        if (IsGatewayDue(peer) || (index >= 0 && NowNs >= _neighbors[index].Mtu.DueNs))
+            SendDue(peer, queue);
+        return index < 0 ? port.Mtu : MtuAt(index);
     }
 
     /// <summary>
@@ -65,15 +69,17 @@ internal sealed unsafe class LinkControl(DpdkPort port, EthernetFraming framing,
     /// <summary>Updates the ARP caches of the link, where another NIC may have had this address before.</summary>
     public void Announce()
     {
+        using Lock.Scope held = Enter(queue: 0);
         if (_own != 0)
             Ask(_own);
     }
 
     /// <summary>Takes an ARP packet; false: it concerns other hosts.</summary>
-    public bool TakeArp(byte* at, int length)
+    public bool TakeArp(byte* at, int length, ushort queue)
     {
         if (ArpPacket.Read(at, length) is not { } arp || arp.Sender == _own)
             return false;
+        using Lock.Scope held = Enter(queue);
         if (arp.Sender != 0 && arp.Sender == options.GatewayAddress)
             (_gatewayMac, _gatewayDueNs) = (arp.SenderMac, NowNs + RefreshGatewayNs);
         if (_neighbors.Find(arp.Sender) is >= 0 and var index)
@@ -84,10 +90,11 @@ internal sealed unsafe class LinkControl(DpdkPort port, EthernetFraming framing,
     }
 
     /// <summary>Takes a packet if it is an MTU probe or its acknowledgement.</summary>
-    public bool TakeProbe(PeerAddress from, byte* at, int length)
+    public bool TakeProbe(PeerAddress from, byte* at, int length, ushort queue)
     {
         if (length < sizeof(Message) || ((Message*)at)->Magic != Magic)
             return false;
+        using Lock.Scope held = Enter(queue);
         Message message = *(Message*)at;
         int index = _neighbors.Find(Neighbors.KeyOf(from));
         if (message.Mtu == 0)
@@ -113,6 +120,31 @@ internal sealed unsafe class LinkControl(DpdkPort port, EthernetFraming framing,
 
     private bool IsRouted(PeerAddress peer) =>
         _own != 0 && (uint)peer.High != uint.MaxValue && ((uint)peer.High ^ _own) >> (32 - options.PrefixLength) != 0;
+
+    private bool IsGatewayDue(PeerAddress peer) =>
+        options.GatewayAddress != 0 && IsRouted(peer) && NowNs >= _gatewayDueNs;
+
+    // An entry that is being replaced may read as 0.
+    private int MtuAt(int index) => _neighbors[index].Mtu.Limit is > 0 and var limit ? limit : port.Mtu;
+
+    private Lock.Scope Enter(ushort queue)
+    {
+        Lock.Scope held = _gate.EnterScope();
+        _queue = queue;
+        return held;
+    }
+
+    private void SendDue(PeerAddress peer, ushort queue)
+    {
+        using Lock.Scope held = Enter(queue);
+        if (IsGatewayDue(peer))
+        {
+            _gatewayDueNs = NowNs + AskGatewayNs;
+            Ask(options.GatewayAddress);
+        }
+        if (_neighbors.Find(Neighbors.KeyOf(peer)) is >= 0 and var index && NowNs >= _neighbors[index].Mtu.DueNs)
+            Probe(ref _neighbors[index], peer);
+    }
 
     private void Probe(ref Neighbor neighbor, PeerAddress peer)
     {
@@ -166,7 +198,7 @@ internal sealed unsafe class LinkControl(DpdkPort port, EthernetFraming framing,
 
     private void Transmit(void* buffer)
     {
-        if (port.Send(0, &buffer, 1) == 0)
+        if (port.Send(_queue, &buffer, 1) == 0)
             NativeMethods.rum_dpdk_free(&buffer, 1);
     }
 

@@ -4,7 +4,7 @@ namespace Rum.FastPath.Drivers.Engines;
 
 /// <summary>
 /// One engine's driver of a port that all share. Frames that it receives for another are passed on before they are
-/// decrypted: those that the kernel has merged with one for this engine, and all of a NIC, which cannot steer by them.
+/// decrypted: those that the kernel has merged with one for this engine, and those that a NIC has spread by sender.
 /// </summary>
 internal unsafe class SteeredDriver(IDriver socket, EnginePlace place, FrameQueue strays) : IDriver
 {

@@ -19,6 +19,9 @@ internal sealed partial class SiloEngines
     private readonly ILogger _log;
     private readonly Action<int> _wake;
 
+    // Read before DPDK starts, which leaves a policy of its own.
+    private readonly bool _hasPolicy = MemoryPolicy.IsSet;
+
     // For each port that is steered, every engine's driver.
     private readonly List<IDriver[]> _ports = [];
 
@@ -57,7 +60,7 @@ internal sealed partial class SiloEngines
         return Listen(first, others);
     }
 
-    /// <summary>The same with a send queue each. A port in memory has only those that its peer uses.</summary>
+    /// <summary>The same with a receive and a send queue each. A port in memory has only those that its peer uses.</summary>
     public IDriver Listen(IDriver port) =>
         Listen(port, Count > 1 && port is DpdkDriver { Port.InMemory: false } nic ? nic.Share(Count) : []);
 
@@ -73,7 +76,7 @@ internal sealed partial class SiloEngines
             );
         EnginePlacement[] placements = EnginePlacement.Choose(topology, allowed, [.. pinned]);
         // The operator's policy (numactl) comes first.
-        if (Array.TrueForAll(placements, static one => one.Node < 0) || MemoryPolicy.IsSet)
+        if (Array.TrueForAll(placements, static one => one.Node < 0) || _hasPolicy)
             return Array.ConvertAll(placements, static one => one with { Node = -1 });
         LogNodes(string.Join(", ", placements.Select(static one => one.Node < 0 ? "any" : $"{one.Node}")));
         return placements;
@@ -93,11 +96,9 @@ internal sealed partial class SiloEngines
     {
         if (others.Length == 0)
             return ProcessKeys.Listen(first, () => _wake(0));
-        _ports.Add([
-            .. Links!
-                .Steer([first, .. others])
-                .Select((driver, engine) => ProcessKeys.Listen(driver, () => _wake(engine))),
-        ]);
+        _ports.Add(
+            Links!.Steer([first, .. others], (driver, engine) => ProcessKeys.Listen(driver, () => _wake(engine)))
+        );
         return _ports[^1][0];
     }
 

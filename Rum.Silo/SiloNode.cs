@@ -74,7 +74,7 @@ public sealed partial class SiloNode : IAsyncDisposable
         try
         {
             placements = _engines.Place(settings.Cpu, NodeOfNic());
-            pool = new PagePool(
+            pool = PagePool.ForEngines(
                 new PagePoolOptions
                 {
                     CapacityBytes = settings.Memory,

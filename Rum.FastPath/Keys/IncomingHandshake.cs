@@ -38,7 +38,9 @@ internal sealed class IncomingHandshake(Noise noise, long bornNs) : IDisposable
         random.Fill(ephemeral);
         uint number = random.NextKeyNumber(Numbers);
         if (noise.WriteSecond(ephemeral, BitConverter.GetBytes(number), Response))
-            Key = new FrameKey(noise, number, Theirs, initiated: false, Owner, bornNs) { Root = Root, Tenant = Tenant };
+            Key = Memory.CacheLines.Apart(() =>
+                new FrameKey(noise, number, Theirs, initiated: false, Owner, bornNs) { Root = Root, Tenant = Tenant }
+            );
         ephemeral.Clear();
         noise.Dispose();
     }

@@ -44,8 +44,7 @@ internal sealed class KeyTable : IDisposable
     /// <summary>The peer that knows its key by this number; looks through all.</summary>
     public SealedPeer? SearchPeer(uint theirs) => _peers.Values.FirstOrDefault(peer => peer.Key?.Theirs == theirs);
 
-    public SealedPeer GetOrAddPeer(PeerAddress address) =>
-        FindPeer(address) ?? (_last = _peers[address] = new SealedPeer(address));
+    public SealedPeer GetOrAddPeer(PeerAddress address) => FindPeer(address) ?? AddPeer(address);
 
     /// <summary>
     /// Erases expired, retired and revoked keys, and forgets peers with neither a key nor a private connection.
@@ -95,4 +94,7 @@ internal sealed class KeyTable : IDisposable
         _peers.Clear();
         _last = null;
     }
+
+    private SealedPeer AddPeer(PeerAddress address) =>
+        _last = _peers[address] = Memory.CacheLines.Apart(() => new SealedPeer(address));
 }

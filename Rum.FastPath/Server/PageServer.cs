@@ -3,6 +3,7 @@ using System.Runtime.InteropServices;
 using Rum.Core;
 using Rum.FastPath.Drivers;
 using Rum.FastPath.Drivers.Engines;
+using Rum.FastPath.Memory;
 
 namespace Rum.FastPath.Server;
 
@@ -35,13 +36,17 @@ public sealed partial class PageServer : IDisposable
         if (pool.Pools.Count > 1 && _options.Links is null)
             _options = _options with { Links = new EngineLinks(pool.Pools.Count) };
         // The first engine alone has the control plane, relays, and talks to other silos.
-        var first = new PageEngine(incarnation, pool, drivers, controlSink, _options, first: null);
+        PageEngine first = CacheLines.Apart(() =>
+            new PageEngine(incarnation, pool, drivers, controlSink, _options, first: null)
+        );
         PageServerOptions ofOthers = _options with { Forwarder = null, RelayedPagesPerMs = 0 };
         _engines =
         [
             first,
             .. from other in pool.Pools.Skip(1)
-            select new PageEngine(incarnation, other, _options.DriversOf(other.Place.Index), null, ofOthers, first),
+            select CacheLines.Apart(() =>
+                new PageEngine(incarnation, other, _options.DriversOf(other.Place.Index), null, ofOthers, first)
+            ),
         ];
     }
 

@@ -20,28 +20,32 @@ internal sealed unsafe class EngineRig : IDisposable
 
     private static readonly TimeSpan Patience = TimeSpan.FromMinutes(1);
 
-    private readonly PageServerThread _threads;
+    private readonly PageServerThread? _threads;
     private readonly PageCompletion[] _completions = new PageCompletion[Run];
     private readonly NativeRegion _images = new(2 * Run * Layout.PageSize);
     private readonly UdpDriver _socket;
 
-    public EngineRig(int engines, ClusterKeys keys)
+    /// <summary>Without threads, the engines run on the caller's while it waits for the client.</summary>
+    public EngineRig(int engines, ClusterKeys keys, bool hasThreads = true)
     {
         _socket = UdpDriver.Bind(new IPEndPoint(IPAddress.Loopback, 0));
         EngineLinks? links = engines > 1 ? new(engines) : null;
-        IDriver[] sockets = links is null ? [_socket] : links.Steer([_socket, .. _socket.Share(engines)]);
         var sealing = new SealedDriverOptions { Answers = true, Woken = () => Server?.WakeUp() };
+        IDriver Seal(IDriver socket, int _) => new SealedDriver(socket, keys, sealing);
+        IDriver[] drivers = links?.Steer([_socket, .. _socket.Share(engines)], Seal) ?? [Seal(_socket, 0)];
         Server = new PageServer(
             new Incarnation(0x1000),
-            new PagePool(new PagePoolOptions { CapacityBytes = 256 << 20, Engines = engines }),
-            [new SealedDriver(sockets[0], keys, sealing)],
-            options: new() { Links = links, DriversOf = engine => [new SealedDriver(sockets[engine], keys, sealing)] }
+            PagePool.ForEngines(new PagePoolOptions { CapacityBytes = 256 << 20, Engines = engines }),
+            [drivers[0]],
+            options: new() { Links = links, DriversOf = engine => [drivers[engine]] }
         );
-        _threads = new PageServerThread(Server, static defect => Environment.FailFast(defect.Message, defect));
+        if (hasThreads)
+            _threads = new PageServerThread(Server, static defect => Environment.FailFast(defect.Message, defect));
         var member = new Member(new SiloId(1), "silo", Server.Incarnation, "", "", "", "", "", "", 1 << 30, true);
         ShardView shard = new(1, ShardState.Served, [new Replica(member.Id, Server.Incarnation, ReplicaState.InSync)]);
         View = new ClusterView(Guid.Empty, 1, 1, [member], [.. Enumerable.Repeat(shard, Shards)], Shards);
-        Server.SetViewAsync(View).Wait();
+        for (Task set = Server.SetViewAsync(View); !set.IsCompleted; Thread.Yield())
+            PollEngines();
         ClientDriver = new SealedDriver(UdpDriver.Toward([Address]), keys);
         Client = new PageClient { Session = new SessionId(1) };
         Client.SetRoutes(
@@ -55,6 +59,9 @@ internal sealed unsafe class EngineRig : IDisposable
     }
 
     public PageServer Server { get; }
+
+    /// <summary>Without threads: the only engine that runs, or null for all.</summary>
+    public int? OnlyEngine { get; set; }
 
     public ClusterView View { get; }
 
@@ -81,9 +88,12 @@ internal sealed unsafe class EngineRig : IDisposable
     }
 
     /// <summary>Reads one of every shard. False: a page is not filled with its shard's number plus 1.</summary>
-    public bool ReadAll(long first)
+    public bool ReadAll(long first) => Read(Enumerable.Range(0, Shards), first);
+
+    /// <summary>The same for some shards.</summary>
+    public bool Read(IEnumerable<int> shards, long first)
     {
-        for (int shard = 0; shard < Shards; shard++)
+        foreach (int shard in shards)
             Invariant.Check(Client.TryRead(SegmentOf(shard), first, Run, (ulong)shard + 1));
         return Finish(static end =>
             end.Image != null && !new Span<byte>(end.Image, Layout.PageSize).ContainsAnyExcept((byte)end.Cookie)
@@ -93,8 +103,15 @@ internal sealed unsafe class EngineRig : IDisposable
     public void Dispose()
     {
         Client.Dispose();
-        _threads.Dispose();
+        (_threads ?? (IDisposable)Server).Dispose();
         _images.Dispose();
+    }
+
+    private void PollEngines()
+    {
+        for (int engine = 0; _threads is null && engine < Server.Engines.Count; engine++)
+            if ((OnlyEngine ?? engine) == engine)
+                Server.Engines[engine].Poll(FastPath.Linux.MonotonicClock.NowNs);
     }
 
     private bool Finish(Func<PageCompletion, bool> isRight)
@@ -105,6 +122,7 @@ internal sealed unsafe class EngineRig : IDisposable
         {
             if (Stopwatch.GetElapsedTime(begun) > Patience)
                 throw new TimeoutException($"{Client.Outstanding} page requests have not ended");
+            PollEngines();
             foreach (
                 PageCompletion end in _completions.AsSpan(
                     0,

@@ -14,13 +14,17 @@ internal sealed class EngineLinks : IDisposable
 
     public EngineLinks(int engines)
     {
-        _doorbells = [.. Enumerable.Range(0, engines).Select(static _ => new Doorbell())];
+        _doorbells =
+        [
+            .. Enumerable.Range(0, engines).Select(static _ => CacheLines.Apart(static () => new Doorbell())),
+        ];
         FrameQueue[] requests = NewQueue(),
             replies = NewQueue();
         _ends =
         [
             .. _doorbells.Select(
-                (doorbell, i) => new End(new EnginePlace(i, engines), doorbell, requests[i], replies[i], [])
+                (doorbell, i) =>
+                    CacheLines.Apart(() => new End(new EnginePlace(i, engines), doorbell, requests[i], replies[i], []))
             ),
         ];
     }
@@ -28,12 +32,20 @@ internal sealed class EngineLinks : IDisposable
     public End this[int engine] => _ends[engine];
 
     /// <summary>Joins each engine's driver of one port to the others', before the engines run.</summary>
-    public IDriver[] Steer(IReadOnlyList<IDriver> drivers)
+    /// <param name="drivers">One for each engine.</param>
+    /// <param name="wrap">Adds an engine's keys to its driver.</param>
+    public IDriver[] Steer(IReadOnlyList<IDriver> drivers, Func<IDriver, int, IDriver>? wrap = null)
     {
         FrameQueue[] strays = NewQueue();
         foreach (End end in _ends)
             end.Strays.Add(strays[end.Place.Index]);
-        return [.. drivers.Select((driver, i) => SteeredDriver.Of(driver, _ends[i].Place, strays[i]))];
+        wrap ??= static (driver, _) => driver;
+        return
+        [
+            .. drivers.Select(
+                (driver, i) => CacheLines.Apart(() => wrap(SteeredDriver.Of(driver, _ends[i].Place, strays[i]), i))
+            ),
+        ];
     }
 
     /// <summary>After all engines have stopped.</summary>
@@ -53,7 +65,8 @@ internal sealed class EngineLinks : IDisposable
         return
         [
             .. _doorbells.Select(
-                (_, engine) => new FrameQueue(_memory[^1].Start, _memory.Count - 1, engine, _doorbells)
+                (_, engine) =>
+                    CacheLines.Apart(() => new FrameQueue(_memory[^1].Start, _memory.Count - 1, engine, _doorbells))
             ),
         ];
     }

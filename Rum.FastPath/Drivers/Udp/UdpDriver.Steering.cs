@@ -1,6 +1,7 @@
 using System.Runtime.InteropServices;
 using Rum.FastPath.Frames;
 using Rum.FastPath.Linux;
+using Rum.FastPath.Memory;
 
 namespace Rum.FastPath.Drivers.Udp;
 
@@ -19,7 +20,9 @@ public sealed unsafe partial class UdpDriver
             if (!Sockets.TrySetOption(_fd, Sockets.SOL_SOCKET, SocketFilter.SO_REUSEPORT, 1))
                 return [];
             while (others.Count < engines - 1)
-                others.Add(new UdpDriver(LocalEndPoint, _maxPayload, _options, sharesPort: true));
+                others.Add(
+                    CacheLines.Apart(() => new UdpDriver(LocalEndPoint, _maxPayload, _options, sharesPort: true))
+                );
             if (TrySteer(engines))
                 return [.. others];
         }

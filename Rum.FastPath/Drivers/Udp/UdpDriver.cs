@@ -1,6 +1,7 @@
 using System.Net;
 using Rum.FastPath.Frames;
 using Rum.FastPath.Linux;
+using Rum.FastPath.Memory;
 
 namespace Rum.FastPath.Drivers.Udp;
 
@@ -124,15 +125,12 @@ public sealed unsafe partial class UdpDriver : IDriver
     public static UdpDriver Bind(IPEndPoint local, UdpDriverOptions? options = null)
     {
         options ??= new UdpDriverOptions();
-        return new UdpDriver(
-            local,
-            CheckPayload(
-                options.MaxPayload == 0
-                    ? Math.Min(UdpPath.MaxPayloadAllowed, UdpPath.MaxPayloadFrom(local.Address))
-                    : options.MaxPayload
-            ),
-            options
+        int payload = CheckPayload(
+            options.MaxPayload == 0
+                ? Math.Min(UdpPath.MaxPayloadAllowed, UdpPath.MaxPayloadFrom(local.Address))
+                : options.MaxPayload
         );
+        return CacheLines.Apart(() => new UdpDriver(local, payload, options));
     }
 
     /// <summary>

@@ -1,6 +1,7 @@
 using Rum.Core;
 using Rum.FastPath.Direct;
 using Rum.FastPath.Drivers;
+using Rum.FastPath.Memory;
 using Rum.FastPath.Server.Pool;
 
 namespace Rum.FastPath.Server;
@@ -58,13 +59,15 @@ public sealed unsafe partial class PagePool : IDisposable
         int extentMax = options.ExtentsMax > 0 ? options.ExtentsMax : Math.Max(1 << 18, ownMax);
         long slots = CapacityPages + ((long)engines * reserveSlots);
         _memory = first?._memory
-            ?? new PoolMemory(
-                slots,
-                engines * extentMax,
-                engines,
-                options.DirectReads,
-                options.WarmsAhead,
-                options.Nodes
+            ?? CacheLines.Apart(() =>
+                new PoolMemory(
+                    slots,
+                    engines * extentMax,
+                    engines,
+                    options.DirectReads,
+                    options.WarmsAhead,
+                    options.Nodes
+                )
             );
         int node = options.Nodes?[engine] ?? -1;
         _tables = new PageTables(new SlotCache(_memory.Tables, isShared: engines > 1, node));
@@ -95,11 +98,14 @@ public sealed unsafe partial class PagePool : IDisposable
         };
         _lists = new PoolLists(_segments, _index, _tables);
         _unlevel = new UnlevelLists(_segments, _index, _tables);
-        _pools = first?._pools ?? new PagePool[engines];
+        _pools = first?._pools ?? CacheLines.Apart(() => new PagePool[engines]);
         _pools[engine] = this;
         for (int other = 1; first is null && other < engines; other++)
-            _ = new PagePool(options, this, other);
+            _ = CacheLines.Apart(() => new PagePool(options, this, other));
     }
+
+    /// <summary>The same as the constructor, with the first engine's pool in cache lines of its own too.</summary>
+    internal static PagePool ForEngines(PagePoolOptions options) => CacheLines.Apart(() => new PagePool(options));
 
     /// <inheritdoc cref="DroppedTables.Produced"/>
     public long GarbageProduced => _dropped.Produced;

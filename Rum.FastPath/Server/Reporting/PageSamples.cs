@@ -13,7 +13,12 @@ public sealed class PageSamples
     /// <summary>How many notes there are at most, a power of two.</summary>
     public const int Kept = 4096;
 
-    private readonly (long AtNs, ulong Session, ulong Segment)[] _notes = new (long, ulong, ulong)[Kept];
+    // Empty notes at each end: the arrays of all engines lie side by side in the large object heap.
+    private const int Padding = 6;
+
+    private readonly (long AtNs, ulong Session, ulong Segment)[] _notes = new (long, ulong, ulong)[
+        Kept + (2 * Padding)
+    ];
     private readonly PageSamples[]? _parts;
     private int _next,
         _left = Every;
@@ -61,7 +66,7 @@ public sealed class PageSamples
     {
         for (_left -= pages; _left <= 0; _left += Every)
         {
-            _notes[_next] = (nowNs, session, segment);
+            _notes[Padding + _next] = (nowNs, session, segment);
             _next = (_next + 1) & (Kept - 1);
         }
     }

@@ -60,7 +60,7 @@ internal sealed partial class SiloEngines
         return Listen(first, others);
     }
 
-    /// <summary>The same with a receive and a send queue each. A port in memory has only those that its peer uses.</summary>
+    /// <summary>The same with queues for each. A port in memory has only those that its peer uses.</summary>
     public IDriver Listen(IDriver port) =>
         Listen(port, Count > 1 && port is DpdkDriver { Port.InMemory: false } nic ? nic.Share(Count) : []);
 

@@ -31,6 +31,7 @@ public sealed class CacheLineTests
         using var map = new MemoryMap(rig.Server.Engines, outside: static one =>
             one is EngineRig or HandshakeWorker or PageServerOptions
         );
+        Assert.Empty(map.ChangedBy(GC.Collect));
         HashSet<MemoryMap.Part> written = [];
         Dictionary<long, int> writers = [];
         for (int engine = 0; engine < engines; engine++)

@@ -33,11 +33,14 @@ internal sealed unsafe class MemoryMap : IDisposable
                 owners[one] = owner;
             foreach ((object one, int owner) in level)
             {
-                foreach (
-                    object reached in References(one)
-                        .Where(to => outside?.Invoke(to) != true && !owners.ContainsKey(to))
-                )
-                    next[reached] = next.GetValueOrDefault(reached, owner) == owner ? owner : Shared;
+                foreach (object reached in References(one).Where(to => !owners.ContainsKey(to)))
+                {
+                    // Were it moved, the reference to it would look like a write.
+                    if (reached is string or MemberInfo or Thread || outside?.Invoke(reached) == true)
+                        _pins.Add(new PinnedGCHandle<object>(reached));
+                    else
+                        next[reached] = next.GetValueOrDefault(reached, owner) == owner ? owner : Shared;
+                }
             }
             level = next;
         }
@@ -89,7 +92,6 @@ internal sealed unsafe class MemoryMap : IDisposable
         };
         return values
             .OfType<object>()
-            .Where(static value => value is not (string or MemberInfo or Thread))
             .SelectMany(static value => value.GetType().IsValueType ? References(value) : [value]);
     }
 

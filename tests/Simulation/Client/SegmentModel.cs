@@ -33,6 +33,9 @@ internal sealed class SegmentModel(string name, SegmentId id, IReadOnlyList<long
     /// <summary>Where it was cut off; from then on nobody opens it any more.</summary>
     public long CutAt { get; set; } = long.MaxValue;
 
+    /// <summary>The highest write token with which it was mapped.</summary>
+    public ulong NewestToken { get; set; }
+
     /// <summary>Just made: nobody has opened it since.</summary>
     public bool Fresh { get; set; }
 }

@@ -244,12 +244,17 @@ internal sealed partial class Workload(World world, Surroundings scenario)
         t.Ask(command);
         yield return VirtualThread.UntilWoken;
         if (command.Result == RumError.None)
-            process.Attachments.Add(
-                new Attachment(model, handle, command.ResultAddress, readOnly)
-                {
-                    Orphan = scenario.IsExpired(process.Session),
-                }
-            );
+        {
+            var at = new Attachment(model, handle, command.ResultAddress, readOnly)
+            {
+                Orphan = scenario.IsExpired(process.Session),
+            };
+            process.Attachments.Add(at);
+            model.NewestToken = Math.Max(model.NewestToken, opened.Token);
+            // The session has expired since it opened the segment. Its writes land until a successor fences them.
+            if (at.Orphan && !readOnly && model == scenario.Named && opened.Token == model.NewestToken)
+                Surroundings.LeftWithoutFlush(at);
+        }
         else if (!process.Revoked && !scenario.IsExpired(process.Session))
             throw World.Wrong($"{t.Name} can't map {model.Name}: {command.Result}");
     }

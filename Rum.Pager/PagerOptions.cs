@@ -59,6 +59,15 @@ public sealed record PagerOptions
     /// <summary>Where some of the faults are noted; null: nowhere. For traces.</summary>
     public FaultSamples? FaultSamples { get; init; }
 
+    /// <summary>The most engines. More than one need <see cref="OpenChannel"/> and a pager thread for faults.</summary>
+    internal int EnginesMax { get; init; } = 1;
+
+    /// <summary>The engines that start at once. The others start when the load asks for them.</summary>
+    internal int EnginesAtStart { get; init; } = 1;
+
+    /// <summary>Opens the channel of one more engine. It stays the caller's to dispose, after the pager.</summary>
+    internal Func<FastPath.Client.IPageChannel>? OpenChannel { get; init; }
+
     /// <summary>A planted defect for RUM's own tests. It has no effect in a release, and reads as None.</summary>
     public PagerDefect Defect
     {

@@ -55,4 +55,28 @@ public sealed record PagerStatistics
 
     /// <summary>Bytes allocated on the managed heap by the pager thread since its start; stays 0 per fault.</summary>
     public long ManagedBytesAllocated { get; init; }
+
+    /// <summary>Pager engines that are running.</summary>
+    internal int Engines { get; init; } = 1;
+
+    /// <summary>The figures of two engines together. Both report the limit and the pins of the whole cache.</summary>
+    internal PagerStatistics Add(PagerStatistics other) =>
+        this with
+        {
+            Faults = Faults + other.Faults,
+            ZeroFills = ZeroFills + other.ZeroFills,
+            PagesFetched = PagesFetched + other.PagesFetched,
+            PagesPrefetched = PagesPrefetched + other.PagesPrefetched,
+            PagesCopied = PagesCopied + other.PagesCopied,
+            Evictions = Evictions + other.Evictions,
+            WriteBacks = WriteBacks + other.WriteBacks,
+            Rescues = Rescues + other.Rescues,
+            Discards = Discards + other.Discards,
+            // Capacity may move between the two readings.
+            ResidentBytes = Math.Min(ResidentBytes + other.ResidentBytes, CacheBytes),
+            FaultsWaiting = FaultsWaiting + other.FaultsWaiting,
+            FaultNs = [.. FaultNs.Zip(other.FaultNs, static (a, b) => a + b)],
+            ManagedBytesAllocated = ManagedBytesAllocated + other.ManagedBytesAllocated,
+            Engines = Engines + other.Engines,
+        };
 }

@@ -7,7 +7,8 @@
 // --peers used meanwhile.
 //
 // The pattern store is a scan that writes, and blend is a scan with a random read after every fourth page. With
-// --silos, each thread has --mib of its own on one of them. With --ms, a scan lasts that long instead of --ops.
+// --silos, each thread has --mib of its own on one of them. With --apart, threads touch only their own part of the
+// memory, as they do in a scan. With --ms, a scan lasts that long instead of --ops.
 //
 // --trace FILE also notes when each fault began and ended, in the form of the pager's and the silo's own
 // (Rum.FastPath/Tracing): one thread.
@@ -19,7 +20,7 @@
 //
 // Usage: fault --pattern read|write|mixed|scan|store|blend|idle [--memory remote|local] [--mib 256] [--ops 200000]
 //              [--threads 1] [--cpu N] [--seed 1] [--peers PID,...] [--trace FILE] [--laps] [--small-pages]
-//              [--silos IP:PORT,...] [--ms N]
+//              [--silos IP:PORT,...] [--ms N] [--apart]
 #include <getopt.h>
 #include <pthread.h>
 #include <sys/prctl.h>
@@ -46,7 +47,7 @@ struct worker {
 
 static uint64_t pages, operations = 200000, lap_ns;
 static enum pattern pattern = READ;
-static int threads = 1, cpu = -1, local, by_turns;
+static int threads = 1, cpu = -1, local, by_turns, apart;
 static const char *peers, *trace_path, *silos;
 static uint64_t *trace;  // moments by twos; NULL: none
 static uint64_t traced;
@@ -110,13 +111,14 @@ static void *work(void *argument) {
         scan(w, share);
         return NULL;
     }
+    uint64_t length = apart ? pages / (uint64_t)threads : pages, first = apart ? length * (uint64_t)w->index : 0;
     for (uint64_t i = 0; i < share; i++) {
         uint64_t r = next_random(&w->seed);
         int store = pattern == WRITE || (pattern == MIXED && (r & 1));
         if (trace != NULL)
             touch_traced(w, (r >> 1) % pages, store);
         else
-            touch(w, (r >> 1) % pages, store);
+            touch(w, first + (r >> 1) % length, store);
     }
     return NULL;
 }
@@ -219,7 +221,7 @@ int main(int argc, char **argv) {
         {"pattern", 1, 0, 'p'}, {"memory", 1, 0, 'M'}, {"mib", 1, 0, 'm'},  {"ops", 1, 0, 'o'},
         {"threads", 1, 0, 't'}, {"cpu", 1, 0, 'c'},    {"seed", 1, 0, 's'}, {"peers", 1, 0, 'P'},
         {"trace", 1, 0, 'T'},   {"laps", 0, 0, 'l'},   {"small-pages", 0, 0, 'S'}, {"silos", 1, 0, 'a'},
-        {"ms", 1, 0, 'd'},      {0, 0, 0, 0}};
+        {"ms", 1, 0, 'd'},      {"apart", 0, 0, 'A'}, {0, 0, 0, 0}};
     uint64_t mib = 256, seed = 1;
     for (int o; (o = getopt_long(argc, argv, "", options, NULL)) != -1;) {
         switch (o) {
@@ -233,6 +235,7 @@ int main(int argc, char **argv) {
             case 'P': peers = optarg; break;
             case 'T': trace_path = optarg; break;
             case 'l': by_turns = 1; break;
+            case 'A': apart = 1; break;
             case 'a': silos = optarg; break;
             case 'd': lap_ns = strtoull(optarg, NULL, 10) * 1000000; break;
             case 'S': prctl(PR_SET_THP_DISABLE, 1, 0, 0, 0); break;

@@ -28,7 +28,8 @@
  * which pages are used, see docs/BENCHMARKS.md), RUM_KEY_FILE (the program's key, where the silos want one:
  * docs/SECURITY.md), RUM_METRICS (the port at which Prometheus finds the program's counters: docs/METRICS.md), RUM_OTLP
  * (a collector of OpenTelemetry for counters and traces, http://host:port: docs/METRICS.md), RUM_SHARE_CPU (auto, on,
- * off: whether the pager shares the CPU of a thread that faults, see docs/SETTINGS.md).
+ * off: whether the pager shares the CPU of a thread that faults, see docs/SETTINGS.md), RUM_PAGERS (threads that
+ * resolve faults, 1 to 16; auto starts them on load).
  *
  * RUM_FAULT=inline: the faulting thread fetches its page itself, out of SIGBUS, instead of waiting for a thread of the
  * library. Faster, and no privilege is needed; in return system calls on remote memory that isn't pinned (rum_pin) fail

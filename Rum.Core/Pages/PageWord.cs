@@ -166,6 +166,13 @@ public readonly record struct PageWord(ulong Bits)
         return new(Bits & ~WritingBit | DirtyBit);
     }
 
+    /// <summary>Present: another engine has the page now, as its resident <paramref name="entry"/>.</summary>
+    internal PageWord MoveEntry(int entry)
+    {
+        Invariant.Check(State == PageState.Present && !Writing);
+        return Make(PageState.Present, (uint)Bits, entry);
+    }
+
     /// <summary>One pin more; in any state (the pin then waits for the page).</summary>
     public PageWord Pin()
     {

@@ -22,5 +22,5 @@ internal static unsafe class HostExports
     private static void Hash(NativePageHash* hash) => PageHash.Use(hash);
 
     [UnmanagedCallersOnly(EntryPoint = "rum_managed_fault")]
-    private static int Fault(WaitingFault* fault) => Paging.Pager.DriveInline(fault);
+    private static int Fault(WaitingFault* fault) => Paging.PagerThread.DriveInline(fault);
 }

@@ -2,6 +2,7 @@ using System.Net;
 using Rum.Core;
 using Rum.Core.Configuration;
 using Rum.FastPath.Agent;
+using Rum.FastPath.Client;
 using Rum.FastPath.Drivers.Udp;
 using Rum.FastPath.Keys;
 using Rum.Pager.Paging;
@@ -53,6 +54,9 @@ internal sealed record ClientSettings
 
     /// <summary>RUM_PAGER: auto, move or copy.</summary>
     public string Pager { get; private init; } = "auto";
+
+    /// <summary>RUM_PAGERS: the pager engines; 0: as many as the load asks for.</summary>
+    public int Pagers { get; private init; }
 
     /// <summary>RUM_FAULT: handler or inline.</summary>
     public FaultMode Faults { get; private init; }
@@ -108,6 +112,7 @@ internal sealed record ClientSettings
             UdpPayload = Payload(variable, "RUM_UDP_PAYLOAD"),
             KeyFile = variable(ProcessKeys.Variable) ?? "",
             Pager = OneOf(variable, "RUM_PAGER", "auto", "move", "copy"),
+            Pagers = PagersOf(variable("RUM_PAGERS")),
             Faults = Enum.Parse<FaultMode>(OneOf(variable, "RUM_FAULT", "handler", "inline"), ignoreCase: true),
             FaultTimeout = Time(variable, "RUM_FAULT_TIMEOUT"),
             StartTimeout =
@@ -139,6 +144,11 @@ internal sealed record ClientSettings
         string.IsNullOrEmpty(text) ? AgentSocket.DefaultPath
         : AgentSocket.TryParse(text, out string? path) ? path
         : throw Wrong("RUM_AGENT", text, AgentSocket.Expected);
+
+    private static int PagersOf(string? text) =>
+        string.IsNullOrEmpty(text) || text.Equals("auto", StringComparison.OrdinalIgnoreCase) ? 0
+        : int.TryParse(text, out int pagers) && pagers is >= 1 and <= WriteSequence.ClientsMax ? pagers
+        : throw Wrong("RUM_PAGERS", text, $"auto, or 1 to {WriteSequence.ClientsMax}");
 
     private static byte CopiesOf(string? text)
     {

@@ -8,6 +8,7 @@ namespace Rum.Pager.Common;
 internal unsafe struct IdleWatch
 {
     internal const int CpuWords = Scheduling.CpusMax / 64;
+    internal const int LanesMax = 16;
 
     /// <summary>What <see cref="Host.WatchIdle"/> returns.</summary>
     internal const int Left = 0,
@@ -19,5 +20,6 @@ internal unsafe struct IdleWatch
     internal int Pager;
     internal int Call;
     internal int On;
-    internal int Uffd;
+    internal int Lanes;
+    internal fixed int Uffds[LanesMax];
 }

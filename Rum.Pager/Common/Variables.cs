@@ -17,6 +17,7 @@ internal static class Variables
         "RUM_AGENT",
         "RUM_UDP_PAYLOAD",
         "RUM_PAGER",
+        "RUM_PAGERS",
         "RUM_FAULT",
         "RUM_FAULT_TIMEOUT",
         "RUM_START_TIMEOUT",

@@ -12,7 +12,10 @@ namespace Rum.Pager.Floor;
 /// </summary>
 public sealed unsafe class FloorStore(long bytesAtFirstUse = 0) : IDisposable
 {
-    private readonly List<Store> _segments = [];
+    private readonly Lock _lock = new();
+
+    // Replaced and never changed: the channels of several engines read it.
+    private Store[] _segments = [];
 
     private readonly record struct Store(ulong Segment, long Pages, nint Memory, nint Written);
 
@@ -20,7 +23,9 @@ public sealed unsafe class FloorStore(long bytesAtFirstUse = 0) : IDisposable
     public void Add(SegmentId segment, long bytes)
     {
         long pages = Layout.PagesFor(bytes);
-        _segments.Add(new Store(segment.Value, pages, Reserve(pages << Layout.PageShift), Reserve(pages)));
+        var store = new Store(segment.Value, pages, Reserve(pages << Layout.PageShift), Reserve(pages));
+        lock (_lock)
+            _segments = [.. _segments, store];
     }
 
     /// <summary>The page as last written, null when it is all zeros.</summary>
@@ -53,7 +58,7 @@ public sealed unsafe class FloorStore(long bytesAtFirstUse = 0) : IDisposable
             SparseAreas.Unmap(store.Written, store.Pages);
         }
 
-        _segments.Clear();
+        _segments = [];
     }
 
     private static nint Reserve(long bytes) =>
@@ -70,13 +75,15 @@ public sealed unsafe class FloorStore(long bytesAtFirstUse = 0) : IDisposable
     // Apart from Find, whose every call would else allocate the closure.
     private Store AddAtFirstUse(SegmentId segment, long page)
     {
-        if (
-            page < 0
-            || page >= Layout.PagesFor(bytesAtFirstUse)
-            || _segments.Exists(store => store.Segment == segment.Value)
-        )
-            throw new ArgumentOutOfRangeException(nameof(page), $"page {page} of {segment} isn't in the store");
-        Add(segment, bytesAtFirstUse);
-        return _segments[^1];
+        lock (_lock)
+        {
+            int index = Array.FindIndex(_segments, store => store.Segment == segment.Value);
+            if (page < 0 || page >= (index < 0 ? Layout.PagesFor(bytesAtFirstUse) : _segments[index].Pages))
+                throw new ArgumentOutOfRangeException(nameof(page), $"page {page} of {segment} isn't in the store");
+            if (index >= 0)
+                return _segments[index];
+            Add(segment, bytesAtFirstUse);
+            return _segments[^1];
+        }
     }
 }

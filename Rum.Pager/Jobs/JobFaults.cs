@@ -49,7 +49,12 @@ internal sealed unsafe class JobFaults(
                     Wake(process, second);
                     break;
                 case UserfaultfdAbi.EventPagefault:
-                    placement?.Faulted(process.Faults, (int)message->Thread, counts.Pages.Prefetched, nowNs);
+                    placement?.Faulted(
+                        [process.Faults.Descriptor],
+                        (int)message->Thread,
+                        counts.Pages.Prefetched,
+                        nowNs
+                    );
                     _waiting.Enqueue(
                         new(process, second, (message->Flags & UserfaultfdAbi.PagefaultFlagWp) != 0, nowNs)
                     );

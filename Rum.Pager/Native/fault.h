@@ -1,5 +1,5 @@
 /*
- * Faults taken in the faulting thread (RUM_FAULT=inline): what fault.c shares with Paging/InlineFaults.cs, which
+ * Faults taken in the faulting thread (RUM_FAULT=inline): what fault.c shares with InlineFaults.cs, which
  * mirrors these layouts.
  */
 #ifndef RUM_NATIVE_FAULT_H

@@ -1,5 +1,5 @@
 /*
- * The dirty hash with 512-bit AES instructions, for which C# has no names yet: what hash.c gives Paging/PageHash.cs,
+ * The dirty hash with 512-bit AES instructions, for which C# has no names yet: what hash.c gives PageHash.cs,
  * which has the same in 128 bits.
  */
 #ifndef RUM_NATIVE_HASH_H

@@ -7,12 +7,14 @@
 
 #include <stdint.h>
 
+enum { RUM_LANES_MAX = 16 };
+
 /* Mirrored by Common/IdleWatch.cs. */
 struct rum_idle_watch {
     int64_t faults; /* the pager counts them */
     uint64_t cpus[16]; /* where it may run otherwise */
     int32_t pager, call, on; /* its thread; a descriptor that is readable when it wants to leave; 0 once it is to */
-    int32_t uffd; /* what it takes faults from */
+    int32_t lanes, uffds[RUM_LANES_MAX]; /* what it takes faults from */
 };
 
 enum { RUM_IDLE_LEFT, RUM_IDLE_REFUSED, RUM_IDLE_STRANDED };

@@ -1,5 +1,5 @@
 /*
- * The watchdog's part of Paging/IdleClass.cs. It is C because a collection of the runtime may wait for the very pager
+ * The watchdog's part of IdleClass.cs. It is C because a collection of the runtime may wait for the very pager
  * that starves, and stops all managed code meanwhile.
  */
 #define _GNU_SOURCE
@@ -26,35 +26,47 @@ static int64_t faults_of(const struct rum_idle_watch *watch)
     return __atomic_load_n(&watch->faults, __ATOMIC_RELAXED);
 }
 
-/* `info` is the kernel's file about the userfaultfd, which counts who waits. Where it can't be read, somebody may. */
-static int is_waited_for(int info)
+/* The kernel's file about each userfaultfd, which counts who waits. */
+struct infos {
+    int count, files[RUM_LANES_MAX];
+};
+
+/* Where a file can't be read, somebody may wait. */
+static int is_waited_for(const struct infos *infos)
 {
-    char text[256] = "";
-    return pread(info, text, sizeof text - 1, 0) <= 0 || strstr(text, "total:\t0\n") == NULL;
+    for (int i = 0; i < infos->count; i++) {
+        char text[256] = "";
+        if (pread(infos->files[i], text, sizeof text - 1, 0) <= 0 || strstr(text, "total:\t0\n") == NULL) return 1;
+    }
+    return 0;
 }
 
-static int starves(const struct rum_idle_watch *watch, int info)
+static int starves(const struct rum_idle_watch *watch, const struct infos *infos)
 {
     int64_t before = faults_of(watch);
-    if (!is_waited_for(info)) return 0;
+    if (!is_waited_for(infos)) return 0;
     nanosleep(&Grace, NULL);
-    return faults_of(watch) == before && is_waited_for(info);
+    return faults_of(watch) == before && is_waited_for(infos);
 }
 
 static void watch_while_it_serves(const struct rum_idle_watch *watch)
 {
-    char path[64];
-    snprintf(path, sizeof path, "/proc/thread-self/fdinfo/%d", watch->uffd);
-    int info = open(path, O_RDONLY | O_CLOEXEC);
+    struct infos infos = {.count = watch->lanes};
+    for (int i = 0; i < infos.count; i++) {
+        char path[64];
+        snprintf(path, sizeof path, "/proc/thread-self/fdinfo/%d", watch->uffds[i]);
+        infos.files[i] = open(path, O_RDONLY | O_CLOEXEC);
+    }
     struct pollfd call = {.fd = watch->call, .events = POLLIN};
     for (int quiet = 0; quiet < QUIET_TICKS_MAX;) {
         int64_t before = faults_of(watch);
         if (poll(&call, 1, TICK_MS) != 0) break;
         int64_t taken = faults_of(watch) - before;
-        if (taken < FAULTS_PER_TICK && starves(watch, info)) break;
+        if (taken < FAULTS_PER_TICK && starves(watch, &infos)) break;
         quiet = taken == 0 ? quiet + 1 : 0;
     }
-    if (info >= 0) close(info);
+    for (int i = 0; i < infos.count; i++)
+        if (infos.files[i] >= 0) close(infos.files[i]);
 }
 
 int rum_watch_idle(struct rum_idle_watch *watch)

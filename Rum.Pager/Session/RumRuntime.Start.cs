@@ -55,6 +55,9 @@ internal sealed partial class RumRuntime
                 Log = Host.Say,
                 ShouldReport = silos.ShouldReport,
                 Describe = silos.Describe,
+                EnginesMax = PagerCount.Choose(settings, silos.Bypasses, Environment.ProcessorCount),
+                EnginesAtStart = Math.Max(settings.Pagers, 1),
+                OpenChannel = silos.OpenChannel,
             };
             RumError error = Paging.Pager.Start(silos.Channel, options, out pager, out string why);
             if (error != RumError.None)
@@ -94,6 +97,8 @@ internal sealed partial class RumRuntime
     {
         if (settings.Log < LogLevel.Warn)
             yield break;
+        if (PagerCount.Warning(settings, Environment.ProcessorCount) is { } tooMany)
+            yield return tooMany;
         if (userModeOnly)
         {
             yield return "rum: userfaultfd is permitted here for user mode only: loads and stores work, "

@@ -33,9 +33,9 @@ internal sealed class SessionStatistics(
         DescribePager(text, paging());
         if (remoteHeap is not null)
             DescribeHeap(text, remoteHeap.Statistics);
-        DescribeClient(text, "network", silos.Client);
+        DescribeClient(text, "network", [.. silos.Clients.All]);
         if (files?.Client is { } ofFiles)
-            DescribeClient(text, "files", ofFiles);
+            DescribeClient(text, "files", [ofFiles]);
         return text.ToString();
     }
 
@@ -74,11 +74,11 @@ internal sealed class SessionStatistics(
     public IEnumerable<ClientMetric> Measure()
     {
         PagerStatistics pager = paging();
-        PageClientCounters client = silos.Client.Counters;
+        PageClient[] clients = [.. silos.Clients.All];
         (long sent, long received) = (0, 0);
         foreach (string driver in DriverNames)
         {
-            (long its, long back) = silos.Client.BytesOver(driver);
+            (long its, long back) = BytesOver(clients, driver);
             (sent, received) = (sent + its, received + back);
         }
         (double p50, double p99) = (
@@ -94,7 +94,7 @@ internal sealed class SessionStatistics(
                 "congestion_events_total",
                 "{event}",
                 "Times that packet loss has shrunk a congestion window",
-                client.CongestionEvents
+                clients.Sum(static client => client.Counters.CongestionEvents)
             ),
             new(
                 "dpdk.paths.failed",
@@ -113,7 +113,13 @@ internal sealed class SessionStatistics(
             new("pages.written", "pages_written_total", "{page}", "Dirty pages written to silos", pager.WriteBacks),
             new("pinned", "pinned_bytes", "By", "Bytes pinned", pager.PinnedBytes),
             new("bytes.received", "received_bytes_total", "By", "Bytes received from silos", received),
-            new("resends", "resends_total", "{request}", "Requests retransmitted after a timeout", client.Resends),
+            new(
+                "resends",
+                "resends_total",
+                "{request}",
+                "Requests retransmitted after a timeout",
+                clients.Sum(static client => client.Counters.Resends)
+            ),
             new("bytes.sent", "sent_bytes_total", "By", "Bytes sent to silos", sent),
         ];
     }
@@ -121,6 +127,7 @@ internal sealed class SessionStatistics(
     private static void DescribePager(StatisticsText text, PagerStatistics pager)
     {
         text.Begin("pager");
+        text.Add("engines", pager.Engines);
         text.Add("faults", pager.Faults);
         text.Add("zero_fills", pager.ZeroFills);
         text.Add("pages_fetched", pager.PagesFetched);
@@ -159,30 +166,38 @@ internal sealed class SessionStatistics(
         text.End();
     }
 
-    private static void DescribeClient(StatisticsText text, string group, PageClient source)
+    private static void DescribeClient(StatisticsText text, string group, PageClient[] clients)
     {
-        ref readonly PageClientCounters client = ref source.Counters;
         text.Begin(group);
-        text.Add("pages_read", client.PagesRead);
-        text.Add("zero_pages_read", client.ZeroPagesRead);
-        text.Add("pages_read_directly", client.PagesReadDirectly);
-        text.Add("direct_reads_asked", client.DirectReadsAsked);
-        text.Add("pages_written", client.PagesWritten);
-        text.Add("trims", client.Trims);
-        text.Add("resends", client.Resends);
-        text.Add("probes", client.Probes);
-        text.Add("congestion_events", client.CongestionEvents);
-        text.Add("rerouted", client.Rerouted);
-        text.Add("failed", client.Failed);
-        text.Add("relayed", client.Relayed);
-        text.Add("relays", client.Relays);
-        text.Add("silos_relayed", client.SilosRelayed);
+        Add("pages_read", static client => client.PagesRead);
+        Add("zero_pages_read", static client => client.ZeroPagesRead);
+        Add("pages_read_directly", static client => client.PagesReadDirectly);
+        Add("direct_reads_asked", static client => client.DirectReadsAsked);
+        Add("pages_written", static client => client.PagesWritten);
+        Add("trims", static client => client.Trims);
+        Add("resends", static client => client.Resends);
+        Add("probes", static client => client.Probes);
+        Add("congestion_events", static client => client.CongestionEvents);
+        Add("rerouted", static client => client.Rerouted);
+        Add("failed", static client => client.Failed);
+        Add("relayed", static client => client.Relayed);
+        Add("relays", static client => client.Relays);
+        text.Add("silos_relayed", clients.Max(static client => client.Counters.SilosRelayed));
         foreach (string driver in DriverNames)
         {
-            (long sent, long received) = source.BytesOver(driver);
+            (long sent, long received) = BytesOver(clients, driver);
             text.Add(driver + "_bytes_sent", sent);
             text.Add(driver + "_bytes_received", received);
         }
         text.End();
+
+        void Add(string name, Func<PageClientCounters, long> counter) =>
+            text.Add(name, clients.Sum(client => counter(client.Counters)));
     }
+
+    private static (long Sent, long Received) BytesOver(PageClient[] clients, string driver) =>
+        (
+            clients.Sum(client => client.BytesOver(driver).Sent),
+            clients.Sum(client => client.BytesOver(driver).Received)
+        );
 }

@@ -16,12 +16,13 @@ using Rum.Pager.Telemetry;
 
 namespace Rum.Pager.Session;
 
-/// <summary>A session with the cluster, the page client for its silos, and the telemetry about both.</summary>
+/// <summary>A session with the cluster, the page clients for its silos, and the telemetry about both.</summary>
 internal sealed class SiloConnection : IDisposable
 {
     private const long FloorBytes = 1L << 40;
 
     private readonly BypassRoutes? _bypass;
+    private readonly FloorStore? _floor;
     private readonly OtlpReporter? _reporter;
     private readonly Action<string> _warn;
     private WebListener? _metrics;
@@ -56,11 +57,11 @@ internal sealed class SiloConnection : IDisposable
                     Host.Say(news);
             },
         };
-        var client = new PageClient(settings.Relay ? silos : silos with { RelayAfter = 0 });
-        (Settings, Transports, Client, ClientOptions, Trace, _bypass, _warn) = (
+        var clients = new PageClients(settings.Relay ? silos : silos with { RelayAfter = 0 }, transports);
+        (Settings, Transports, Clients, ClientOptions, Trace, _bypass, _warn) = (
             settings,
             transports,
-            client,
+            clients,
             silos,
             trace,
             bypass,
@@ -88,14 +89,14 @@ internal sealed class SiloConnection : IDisposable
                 settings.StartTimeout,
                 view =>
                 {
-                    client.SetRoutes(transports.RoutesFor(view));
+                    clients.Follow(view);
                     ViewChanged?.Invoke();
                 },
                 () =>
                 {
                     // What holds from one heartbeat to the next: a link that was bad for a moment, or a silo that
                     // waited for a core, isn't worth a word.
-                    long now = client.Counters.SilosRelayed,
+                    long now = clients.All.Max(static client => client.Counters.SilosRelayed),
                         lasting = Math.Min(now, relayedBefore);
                     relayedBefore = now;
                     if (RelayNews(relayed, lasting) is { } news && settings.Log >= LogLevel.Warn)
@@ -103,13 +104,15 @@ internal sealed class SiloConnection : IDisposable
                     relayed = lasting;
                     foreach (string line in Waits.Over(MonotonicClock.NowNs))
                         Host.Say(line);
-                    return transports.Broken;
+                    return clients.Broken;
                 },
                 () => Expired?.Invoke()
             );
-            client.Session = session.Session;
+            clients.First.Session = session.Session;
             Session = session;
-            Channel = settings.Transport == ClientSettings.Floor ? Floor() : client;
+            // What the transport costs is the difference to this; the control plane is the same.
+            _floor = settings.Transport == ClientSettings.Floor ? new FloorStore(FloorBytes) : null;
+            Channel = _floor is null ? clients.First : new FloorChannel(_floor);
         }
         catch
         {
@@ -130,7 +133,10 @@ internal sealed class SiloConnection : IDisposable
 
     internal Transports Transports { get; }
 
-    internal PageClient Client { get; }
+    internal PageClients Clients { get; }
+
+    /// <summary>Whether pages may go through DPDK or the agent.</summary>
+    internal bool Bypasses => _bypass is not null;
 
     internal PageClientOptions ClientOptions { get; }
 
@@ -168,6 +174,12 @@ internal sealed class SiloConnection : IDisposable
     // A silo of this machine that was still starting had not left its key yet.
     private static bool KeyHasCome(SiloAddresses silos) =>
         ProcessKeys.Policy is null && NearbyKeys.Find(silos.Current) is not null;
+
+    /// <inheritdoc cref="PagerOptions.OpenChannel"/>
+    internal IPageChannel OpenChannel() =>
+        _floor is null
+            ? Clients.Add(new Transports(Settings.Transport, Settings.UdpPayload), mustMatch: Settings.Pagers == 0)
+            : new FloorChannel(_floor);
 
     /// <inheritdoc cref="PagerOptions.ShouldReport"/>
     internal bool ShouldReport(PageTrouble trouble) =>
@@ -218,7 +230,7 @@ internal sealed class SiloConnection : IDisposable
         _bypass?.Stop();
         session?.Close();
         session?.Dispose();
-        Client.Dispose();
+        Clients.Dispose();
         _bypass?.Dispose();
     }
 
@@ -256,9 +268,6 @@ internal sealed class SiloConnection : IDisposable
             throw new CallException(RumError.BadConfiguration, $"RUM_PAGE_TRACE: {failure.Message}");
         }
     }
-
-    // What the transport costs is the difference to this; the control plane is the same.
-    private static FloorChannel Floor() => new(new FloorStore(FloorBytes));
 
     private static SiloAddresses ReadAddresses(string machines, TimeSpan patience)
     {

@@ -15,6 +15,7 @@ internal static class BenchCatalog
         PageSteps.LongScan(),
         .. KeySteps.Sealing(),
         EngineSteps.Step(),
+        .. PagerSteps.All(),
         .. FileSteps.All(),
         .. DiskSteps.All(),
         .. S3Steps.All(),

@@ -72,6 +72,32 @@ public sealed class LostUpdateTests
     }
 
     [Theory]
+    [InlineData(PagerMode.Move, 2, false)]
+    [InlineData(PagerMode.Copy, 4, false)]
+    [InlineData(PagerMode.Move, 4, true)]
+    [InlineData(PagerMode.Move, 16, false)]
+    public void No_update_is_lost_while_engines_start_and_share_the_cache(PagerMode mode, int engines, bool first)
+    {
+        using LostUpdateStress stress = new(
+            new StressOptions
+            {
+                Seconds = Soak.Or(2, 20),
+                Mode = mode,
+                Engines = engines,
+                EnginesFirst = first,
+                Lends = 32,
+                Seed = 44,
+                PagesMin = PagesMin,
+            }
+        );
+        PagerFixture.Require(mode);
+        Assert.True(stress.Run() == RumError.None, stress.Skipped);
+        Assert.Null(stress.Violation);
+        Assert.Equal(engines, stress.Statistics!.Engines);
+        Assert.InRange(stress.Statistics.WriteBacks, PagesMin, long.MaxValue);
+    }
+
+    [Theory]
     [InlineData(PagerDefect.AbsentAtMoveOut)]
     [InlineData(PagerDefect.ShortHash)]
     public void A_broken_evictor_is_caught(PagerDefect defect)

@@ -19,6 +19,9 @@ internal static unsafe partial class Native
     [LibraryImport("libc", EntryPoint = "madvise")]
     internal static partial int Madvise(nint address, nuint bytes, int advice);
 
+    [LibraryImport("libc", EntryPoint = "mincore")]
+    internal static partial int Mincore(nint address, nuint bytes, byte* resident);
+
     [LibraryImport("libc", EntryPoint = "pipe", SetLastError = true)]
     internal static partial int Pipe(int* ends);
 

@@ -26,12 +26,23 @@ internal sealed class PagerFixture : IDisposable
     {
         Require(mode);
         Store = new FloorStore();
-        Channel = new FloorChannel(Store, requests, delayNs);
-        options = (options ?? new PagerOptions()) with { CacheBytes = cacheBytes, Mode = mode };
+        Channel = OpenChannel();
+        options = (options ?? new PagerOptions()) with
+        {
+            CacheBytes = cacheBytes,
+            Mode = mode,
+            OpenChannel = OpenChannel,
+        };
         options = options with { Log = options.Log ?? (text => Log.Enqueue(text)) };
         RumError error = PagerOfProcess.Start(Channel, options, out PagerOfProcess? pager, out string why);
         Assert.True(error == RumError.None, $"{error}: {why}");
         Pager = pager!;
+
+        FloorChannel OpenChannel()
+        {
+            Channels.Add(new FloorChannel(Store, requests, delayNs));
+            return Channels[^1];
+        }
     }
 
     /// <summary>Skips the test where the machine cannot run a pager in this mode.</summary>
@@ -48,6 +59,9 @@ internal sealed class PagerFixture : IDisposable
     internal FloorStore Store { get; }
 
     internal FloorChannel Channel { get; }
+
+    /// <summary>One for each engine.</summary>
+    internal List<FloorChannel> Channels { get; } = [];
 
     internal PagerOfProcess Pager { get; }
 

@@ -19,15 +19,16 @@ public sealed unsafe class SelfFaultHandlerTests
     public void Only_the_page_that_is_looked_at_is_filled_with_zeros()
     {
         Needs.Userfaultfd();
-        Assert.True(Userfaultfd.Open(false, out Userfaultfd? uffd, out string why) == RumError.None, why);
-        using (uffd)
-        using (LinuxPageMapper mapper = new(uffd!, Slots, uffd!.HasMove, null, null))
+        Assert.True(EngineContext.Open(new(), out EngineContext? context, out string why) == RumError.None, why);
+        Userfaultfd uffd = context!.Descriptors[0];
+        using (context)
+        using (LinuxPageMapper mapper = new(context, 0, Slots))
         {
             Assert.Equal(RumError.None, mapper.OpenRegion(Slots * Page, Slots * Page, false, out nint looked));
             nint other = looked + Page;
             ulong fromLooked = Stored,
                 fromOther = 0;
-            using (SelfFaultHandler handler = new(uffd, mapper))
+            using (SelfFaultHandler handler = new(context.Descriptors, LaneSet.Single, null, mapper))
             {
                 Thread pager = new(() =>
                 {

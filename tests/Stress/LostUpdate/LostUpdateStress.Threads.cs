@@ -8,7 +8,7 @@ namespace Rum.LostUpdate;
 public sealed unsafe partial class LostUpdateStress
 {
     /// <summary>Half of the touches go to few pages, some run front to back, the rest anywhere.</summary>
-    private static int Choose(Random random, ref int run)
+    private int Choose(Random random, ref int run)
     {
         int kind = random.Next(16);
         if (kind < 7)
@@ -46,10 +46,10 @@ public sealed unsafe partial class LostUpdateStress
     private void CheckFlush(int writer, int page, int word)
     {
         ulong mine = Word(writer, page, _stored[writer][page * WordsOfWriter + word]);
-        if (_pager.Flush(_memory + (nint)page * Page, Page) != RumError.None)
+        if (_pager.Flush(AddressOf(page), Page) != RumError.None)
             Fail("Flush failed");
-        byte* image = _store.Read(_segment.Segment, page);
-        long offset = WordAddress(writer, page, word) - (_memory + (nint)page * Page);
+        byte* image = _store.Read(_segment.Segment, PlaceOf(page));
+        long offset = WordAddress(writer, page, word) - AddressOf(page);
         ulong there = image is null ? 0 : *(ulong*)(image + offset);
         if (there != mine)
             Fail(
@@ -102,7 +102,7 @@ public sealed unsafe partial class LostUpdateStress
         }
 
         Random random = new(_options.Seed * 100 + 60);
-        nint area = _memory + (nint)Pages * Page;
+        nint area = AddressOf(Pages);
         while (!_stop && Violation is null)
         {
             int block = random.Next(PrivatePages);
@@ -138,7 +138,7 @@ public sealed unsafe partial class LostUpdateStress
             }
 
             next = Operations + 100;
-            nint at = _memory + (nint)random.Next(Pages - 64) * Page;
+            nint at = AddressOf(random.Next(Pages - 64));
             long length = (1 + random.Next(64)) * (long)Page;
             RumError error = random.Next(8) switch
             {
@@ -156,7 +156,7 @@ public sealed unsafe partial class LostUpdateStress
     private void DiscardAndPin()
     {
         Random random = new(_options.Seed * 100 + 80);
-        nint area = _memory + (nint)(Pages + PrivatePages) * Page;
+        nint area = AddressOf(Pages + PrivatePages);
         ulong[] stored = new ulong[PrivatePages];
         while (!_stop && Violation is null)
         {

@@ -1,4 +1,5 @@
 using System.Diagnostics;
+using System.Numerics;
 using Rum.Core;
 using Rum.FastPath.Client;
 using Rum.Pager;
@@ -9,22 +10,20 @@ using PagerOfProcess = Rum.Pager.Paging.Pager;
 namespace Rum.LostUpdate;
 
 /// <summary>
-/// Writers, readers, flushes, prefetches, discards, pins, direct I/O and a collecting runtime on sixteen times the
+/// Writers, readers, flushes, prefetches, discards, pins, direct I/O and a collecting runtime on many times the
 /// cache. Each writer owns words in every page and remembers what it stored last: whatever it reads back must be that.
 /// </summary>
 public sealed partial class LostUpdateStress : IDisposable
 {
     private const int Page = Layout.PageSize;
-    private const int CachePages = 256;
-    private const int Pages = 4096;
+    private const int GroupPages = 4096;
     private const int PrivatePages = 64;
     private const int Writers = 3;
     private const int WordsOfWriter = 4;
 
     private readonly StressOptions _options;
     private readonly FloorStore _store = new();
-    private readonly FloorChannel _channel;
-    private readonly LendingChannel _lending;
+    private readonly List<LendingChannel> _lending = [];
     private readonly SegmentHandle _segment = new(new SegmentId(1), 1, new ShardId(0), SegmentFlags.None);
     private readonly uint[][] _stored = new uint[Writers][];
     private PagerOfProcess _pager = null!;
@@ -37,9 +36,9 @@ public sealed partial class LostUpdateStress : IDisposable
     public LostUpdateStress(StressOptions options)
     {
         _options = options;
-        _channel = new FloorChannel(_store, 256, options.DelayUs * 1000, options.Seed);
-        _lending = new LendingChannel(_channel, options.Lends, options.Seed);
-        _store.Add(_segment.Segment, (Pages + 4 * PrivatePages) * (long)Page);
+        CachePages = options.Engines == 1 ? 256 : 1024 * options.Engines;
+        Pages = GroupPages * options.Engines;
+        _store.Add(_segment.Segment, Bytes);
         for (int w = 0; w < Writers; w++)
             _stored[w] = new uint[Pages * WordsOfWriter];
     }
@@ -51,7 +50,7 @@ public sealed partial class LostUpdateStress : IDisposable
     public string? Skipped { get; private set; }
 
     /// <summary>Pages that came in lent buffers.</summary>
-    public long Landed => _lending.Landed;
+    public long Landed => _lending.Sum(static channel => channel.Landed);
 
     /// <summary>Loads and stores made.</summary>
     public long Operations => Interlocked.Read(ref _operations);
@@ -69,9 +68,11 @@ public sealed partial class LostUpdateStress : IDisposable
             CacheBytes = CachePages * Page,
             Mode = _options.Mode,
             Defect = _options.Defect,
+            EnginesMax = _options.Engines,
+            EnginesAtStart = _options.EnginesFirst ? _options.Engines : 1,
+            OpenChannel = OpenChannel,
         };
-        IPageChannel channel = _options.Lends == 0 ? _channel : _lending;
-        RumError error = PagerOfProcess.Start(channel, options, out PagerOfProcess? pager, out string why);
+        RumError error = PagerOfProcess.Start(OpenChannel(), options, out PagerOfProcess? pager, out string why);
         if (error != RumError.None)
         {
             Skipped = why;
@@ -79,8 +80,7 @@ public sealed partial class LostUpdateStress : IDisposable
         }
 
         _pager = pager!;
-        long bytes = (Pages + 4 * PrivatePages) * (long)Page;
-        error = _pager.Map(new RegionOptions(_segment, bytes, bytes, false, true), out _memory);
+        error = _pager.Map(new RegionOptions(_segment, Bytes, Bytes, false, true), out _memory);
         if (error != RumError.None)
             return error;
         List<Thread> threads = [];
@@ -106,6 +106,8 @@ public sealed partial class LostUpdateStress : IDisposable
         )
         {
             threads[0].Join(50);
+            if (_pager.Statistics.Evictions > 0)
+                StartEngine();
             if (!_options.Verbose || Stopwatch.GetTimestamp() < next)
                 continue;
             next += 5 * Stopwatch.Frequency;
@@ -134,8 +136,15 @@ public sealed partial class LostUpdateStress : IDisposable
     public void Dispose()
     {
         _pager?.Dispose();
-        _channel.Dispose();
+        _store.Dispose();
     }
+
+    private int CachePages { get; }
+
+    /// <summary>The writers' pages. The private ones follow.</summary>
+    private int Pages { get; }
+
+    private long Bytes => (_options.Engines + 2) * Layout.ExtentSize;
 
     private bool HasDoneEnough
     {
@@ -143,14 +152,43 @@ public sealed partial class LostUpdateStress : IDisposable
         {
             PagerStatistics now = _pager.Statistics;
             return Math.Min(now.Evictions, now.WriteBacks) > _options.PagesMin
+                && now.Engines == _options.Engines
                 && (_options.Lends == 0 || Landed > _options.PagesMin);
         }
     }
 
+    private IPageChannel OpenChannel()
+    {
+        var floor = new FloorChannel(_store, 256, _options.DelayUs * 1000, _options.Seed);
+        if (_options.Lends == 0)
+            return floor;
+        _lending.Add(new LendingChannel(floor, _options.Lends, _options.Seed));
+        return _lending[^1];
+    }
+
+    // Halves the engine with the most lanes, while all threads go on.
+    private void StartEngine()
+    {
+        PagerThread widest = _pager.Engines.Engines.MaxBy(static engine => BitOperations.PopCount(engine.Lanes.Mask))!;
+        if (EngineLoad.Halve(widest.Lanes, new long[LaneSet.Max]) is var lanes and not 0)
+            _pager.Engines.TrySplit(widest, lanes);
+    }
+
+    /// <summary>
+    /// A page's number in the segment. Each group of pages lies around the end of an extent, as do the second private
+    /// ones, so that ranges and scans cross from one engine to the next.
+    /// </summary>
+    private long PlaceOf(int page) =>
+        page < Pages
+            ? (page / GroupPages + 1L) * Layout.PagesPerExtent - GroupPages / 2 + page % GroupPages
+            : (_options.Engines + 1L) * Layout.PagesPerExtent - 3 * PrivatePages / 2 + page - Pages;
+
+    private nint AddressOf(int page) => _memory + (nint)PlaceOf(page) * Page;
+
     private void Fail(string what) => Interlocked.CompareExchange(ref _violation, what, null);
 
     private nint WordAddress(int writer, int page, int word) =>
-        _memory + (nint)page * Page + (word * 1024 + writer * 264 + page % 16 * 8);
+        AddressOf(page) + (word * 1024 + writer * 264 + page % 16 * 8);
 
     private static ulong Word(int writer, int page, uint version) =>
         version == 0 ? 0 : (ulong)version << 32 | (uint)page << 8 | (uint)writer | 0x80;

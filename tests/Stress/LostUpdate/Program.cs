@@ -28,6 +28,9 @@ internal static class Program
                 case "--lends" when int.TryParse(value, out int lends):
                     options = options with { Lends = lends };
                     break;
+                case "--engines" when int.TryParse(value, out int engines) && engines is >= 1 and <= LaneSet.Max:
+                    options = options with { Engines = engines };
+                    break;
                 case "--delay-us" when long.TryParse(value, out long delay):
                     options = options with { DelayUs = delay };
                     break;
@@ -37,7 +40,7 @@ internal static class Program
                 default:
                     Console.Error.WriteLine(
                         "usage: lost-update [--seconds N] [--seed N] [--mode auto|move|copy] "
-                            + "[--delay-us N] [--lends N] [--defect AbsentAtMoveOut|ShortHash]"
+                            + "[--delay-us N] [--lends N] [--engines N] [--defect AbsentAtMoveOut|ShortHash]"
                     );
                     return 2;
             }
@@ -54,7 +57,8 @@ internal static class Program
             return 2;
         Console.WriteLine(
             $"{stress.Operations} operations, {stress.Statistics!.Faults} faults, {stress.Statistics.Evictions} "
-                + $"evictions, {stress.Statistics.WriteBacks} write-backs, {stress.Statistics.Rescues} rescues"
+                + $"evictions, {stress.Statistics.WriteBacks} write-backs, {stress.Statistics.Rescues} rescues, "
+                + $"{stress.Statistics.Engines} engines"
         );
         Console.WriteLine(stress.Violation is null ? "no update lost" : $"VIOLATION: {stress.Violation}");
         return stress.Violation is null ? 0 : 1;

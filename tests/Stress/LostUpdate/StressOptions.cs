@@ -30,6 +30,12 @@ public sealed record StressOptions
     /// <summary>Buffers that the channel wants lent to receive into, as UDP does; 0: none.</summary>
     public int Lends { get; init; }
 
+    /// <summary>The pager's engines. They start one after the other while the stress runs.</summary>
+    public int Engines { get; init; } = 1;
+
+    /// <summary>All engines start before the memory is mapped, so that no fault is forwarded.</summary>
+    public bool EnginesFirst { get; init; }
+
     /// <summary>Says what is going on.</summary>
     public bool Verbose { get; init; }
 }

@@ -21,7 +21,8 @@ public sealed class EnginePartsTests : IDisposable
             _memory,
             0,
             0,
-            new RegionOptions(segment, Layout.ExtentSize, Layout.ExtentSize, ReadOnly: false, Fresh: true)
+            new RegionOptions(segment, Layout.ExtentSize, Layout.ExtentSize, ReadOnly: false, Fresh: true),
+            LaneSet.Single
         );
     }
 
@@ -89,7 +90,7 @@ public sealed class EnginePartsTests : IDisposable
     public void Pages_are_neither_made_nor_lost_by_slots()
     {
         using var channel = new Rum.Pager.Floor.FloorChannel(new Rum.Pager.Floor.FloorStore(Layout.ExtentSize));
-        var cache = new CacheMemory(_memory, channel, CachePages, kept: 0, unbackRun: 8);
+        var cache = new CacheMemory(_memory, channel, CachePages, CachePages, kept: 0, unbackRun: 8);
         int slot = cache.Take(3, out int got);
         Assert.Equal((3, CachePages - 3, CachePages), (got, cache.Unbacked, cache.Pages));
         for (int i = 0; i < got; i++)

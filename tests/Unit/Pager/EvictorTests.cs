@@ -77,10 +77,10 @@ public sealed class EvictorTests
     {
         using var parts = new PagingParts();
         parts.Map([3]);
-        parts.Region.Hold(3, 4);
+        parts.Region.Shared.Hold(3, 4);
         Assert.Equal(0, parts.Evictor.EvictSome(1));
         Assert.Equal(parts.Memory.NowNs + Evictor.HeldRetryNs, parts.Alarm.NextNs);
-        parts.Region.EndHold(3, 4);
+        parts.Region.Shared.EndHold(3, 4);
         Assert.Equal(1, parts.Evictor.EvictSome(1));
     }
 
@@ -89,7 +89,7 @@ public sealed class EvictorTests
     {
         using var parts = new PagingParts(readOnly: true);
         parts.Map(Enumerable.Range(0, 32));
-        parts.Region.Hold(1, 2);
+        parts.Region.Shared.Hold(1, 2);
         Assert.Equal(1, parts.Evictor.EvictSome(2));
         Assert.Equal(2, parts.Evictor.EvictSome(2));
         Assert.Equal([0, 2, 3], Enumerable.Range(0, 32).Where(page => !parts.IsMapped(page)));

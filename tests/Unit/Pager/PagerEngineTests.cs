@@ -158,7 +158,7 @@ public sealed unsafe partial class PagerEngineTests : IPagerEvents, IDisposable
     {
         const int Cache = 16;
         Start(Cache, Cache, moves: false);
-        var cache = new CacheMemory(_memory, _channel, Cache, kept: 8, unbackRun);
+        var cache = new CacheMemory(_memory, _channel, Cache, Cache, kept: 8, unbackRun);
         int first = cache.Take(Cache, out int got);
         for (int i = 0; i < got; i++)
             cache.Give(first + i);

@@ -21,10 +21,16 @@ internal sealed unsafe class PagingParts : IPagerEvents, IDisposable
         Memory = new(CachePages) { Moves = moves };
         Memory.OpenRegion(Layout.ExtentSize, Layout.ExtentSize, readOnly, out nint address);
         var segment = new SegmentHandle(new SegmentId(1), 1, default, default);
-        Region = new(Memory, 0, address, new(segment, Layout.ExtentSize, Layout.ExtentSize, readOnly, Fresh: false));
+        Region = new(
+            Memory,
+            0,
+            address,
+            new(segment, Layout.ExtentSize, Layout.ExtentSize, readOnly, Fresh: false),
+            LaneSet.Single
+        );
         var regions = new RegionTable();
         regions.Add(Region);
-        Cache = new(Memory, Channel, CachePages, kept: 0, unbackRun: 1);
+        Cache = new(Memory, Channel, CachePages, CachePages, kept: 0, unbackRun: 1);
         var writes = new WriteBackTable(2 * WriteBacksPerSilo);
         var sender = new WriteBackSender(writes, Channel, Memory, Cache, _hash.OfZeros);
         var installer = new PageInstaller(Memory, Cache);

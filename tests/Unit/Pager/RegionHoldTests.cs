@@ -21,7 +21,8 @@ public sealed unsafe class RegionHoldTests : IDisposable
             Pages * Layout.PageSize,
             false,
             true
-        )
+        ),
+        LaneSet.Single
     );
 
     public RegionHoldTests()
@@ -33,23 +34,23 @@ public sealed unsafe class RegionHoldTests : IDisposable
     [Fact]
     public void A_page_that_is_held_can_be_used_while_its_neighbours_go()
     {
-        _region.Hold(Held, Held + 1);
-        Assert.Equal(Held, _region.Leave(0, Pages));
-        Assert.True(_region.TryHold(Held, Held + 1));
-        Assert.False(_region.TryHold(Held - 1, Held));
-        _region.Left();
+        _region.Shared.Hold(Held, Held + 1);
+        Assert.Equal(Held, _region.Shared.Leave(0, Pages));
+        Assert.True(_region.Shared.TryHold(Held, Held + 1));
+        Assert.False(_region.Shared.TryHold(Held - 1, Held));
+        _region.Shared.Left(0);
     }
 
     [Fact]
     public void A_page_that_goes_can_not_be_held_until_the_pager_has_said_where_it_is()
     {
-        Assert.Equal(Pages, _region.Leave(0, Pages));
-        Assert.False(_region.TryHold(Held, Held + 1));
-        _region.Left();
-        Assert.True(_region.TryHold(Held, Held + 1));
+        Assert.Equal(Pages, _region.Shared.Leave(0, Pages));
+        Assert.False(_region.Shared.TryHold(Held, Held + 1));
+        _region.Shared.Left(0);
+        Assert.True(_region.Shared.TryHold(Held, Held + 1));
     }
 
-    public void Dispose() => _region.CloseTables();
+    public void Dispose() => _region.Shared.Release();
 
     private sealed class Tables : IPageMapper
     {

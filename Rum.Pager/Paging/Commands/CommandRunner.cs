@@ -1,0 +1,252 @@
+using Rum.Core;
+using Rum.FastPath.Client;
+
+namespace Rum.Pager.Paging;
+
+/// <summary>Commands of application threads: each is carried on step by step until it ends.</summary>
+internal sealed partial class CommandRunner(
+    IPageMapper mapper,
+    IPageChannel channel,
+    IPagerEvents events,
+    PagerEngineOptions options,
+    RegionTable regions,
+    FetchTable fetches,
+    WriteBackTable writes,
+    TrimTable trims,
+    Evictor evictor,
+    ResidentPins pins,
+    PrefetchRanges ranges,
+    RegionCloser closer,
+    PagerAlarm alarm,
+    MapCommands mapping,
+    FlushCommands flushing,
+    DiscardCommands discarding,
+    PinCommands pinning,
+    CloneCommands cloning
+)
+{
+    private const int Slots = 256;
+
+    private readonly PagerCommand?[] _active = new PagerCommand?[Slots];
+    private int _activeCount;
+
+    /// <summary>Whether one is being carried out.</summary>
+    internal bool Any => _activeCount > 0;
+
+    /// <summary>A silo answered that was asked to drop pages.</summary>
+    internal void TrimEnded(ref PageCompletion c) => trims.Ended(ref c);
+
+    /// <summary>
+    /// Takes a command; it is completed through <see cref="IPagerEvents.Completed"/>, maybe before this returns.
+    /// </summary>
+    internal void Take(PagerCommand command)
+    {
+        command.Reset();
+        RumError error = Begin(command);
+        if (error != RumError.None || Advance(command))
+        {
+            if (error != RumError.None)
+                command.Result = error;
+            events.Completed(command);
+            return;
+        }
+
+        Invariant.Check(_activeCount < Slots);
+        command.Active = true;
+        command.ProgressNs = mapper.NowNs;
+        _active[_activeCount++] = command;
+        alarm.Arm(command.ProgressNs + PagerAlarm.TickNs);
+        channel.Submit();
+    }
+
+    private RumError Begin(PagerCommand command)
+    {
+        if (command.Kind == PagerCommandKind.Revoke)
+        {
+            Revoke(command.Why);
+            return RumError.None;
+        }
+
+        if (pins.Revoked != RumError.None)
+            return pins.Revoked;
+        if (command.Kind == PagerCommandKind.Map)
+            return mapping.BeginMap(command);
+        return Locate(command);
+    }
+
+    /// <summary>Finds the region and the pages of a command.</summary>
+    private RumError Locate(PagerCommand command)
+    {
+        if (command.Kind is PagerCommandKind.Unmap or PagerCommandKind.Resize or PagerCommandKind.Clone)
+        {
+            Region? whole = regions.StartingAt(command.Address);
+            if (whole is null)
+                return RumError.BadPointer;
+            command.At = whole;
+            command.End = whole.Pages;
+            if (command.Kind != PagerCommandKind.Resize)
+                return RumError.None;
+            if (command.Length < 0 || command.Length > whole.Reserved)
+                return RumError.InvalidArgument;
+            command.First = command.Cursor = Math.Min(Layout.PagesFor(command.Length), whole.Pages);
+            return RumError.None;
+        }
+
+        bool flush = command.Kind is PagerCommandKind.Flush or PagerCommandKind.FlushAndDrop;
+        if (flush && command.Length == 0)
+        {
+            command.All = true;
+            return RumError.None;
+        }
+
+        if (command.Length < 0 || command.Length == 0 && !flush)
+            return RumError.InvalidArgument;
+        Region? region = regions.Find(command.Address);
+        if (region is null || command.Length > (region.Pages << Layout.PageShift) - (command.Address - region.Address))
+            return RumError.BadPointer;
+        long offset = command.Address - region.Address;
+        command.At = region;
+        bool inward = command.Kind == PagerCommandKind.Discard;
+        command.First = command.Cursor = inward ? Layout.PagesFor(offset) : offset >> Layout.PageShift;
+        command.End = inward ? (offset + command.Length) >> Layout.PageShift : Layout.PagesFor(offset + command.Length);
+        return RumError.None;
+    }
+
+    /// <summary>Carries all on; returns whether one ended.</summary>
+    internal bool Advance()
+    {
+        bool any = false;
+        for (int i = 0; i < _activeCount; )
+        {
+            PagerCommand command = _active[i]!;
+            if (!Advance(command))
+            {
+                (long, int, int) reached = (
+                    command.Cursor,
+                    command.Writes + (command.Trims << 16),
+                    command.RegionCursor
+                );
+                if (reached != command.Reached)
+                    (command.Reached, command.ProgressNs) = (reached, mapper.NowNs);
+                i++;
+                continue;
+            }
+
+            Finish(i);
+            any = true;
+        }
+
+        return any;
+    }
+
+    private void Finish(int index)
+    {
+        PagerCommand command = _active[index]!;
+        _active[index] = _active[--_activeCount];
+        _active[_activeCount] = null;
+        command.Active = false;
+        events.Completed(command);
+    }
+
+    /// <summary>Carries a command on; true: it ended.</summary>
+    private bool Advance(PagerCommand command)
+    {
+        switch (command.Kind)
+        {
+            case PagerCommandKind.Flush:
+                return flushing.AdvanceFlush(command, false);
+            case PagerCommandKind.FlushAndDrop:
+                return flushing.AdvanceFlush(command, true);
+            case PagerCommandKind.Discard:
+                return discarding.AdvanceDiscard(command);
+            case PagerCommandKind.Resize:
+                return discarding.AdvanceResize(command);
+            case PagerCommandKind.Unmap:
+                if (command.WriteBack && !flushing.FlushRange(command))
+                    return false;
+                if ((command.WriteBack || command.Flushed) && !command.At!.ReadOnly && command.Result == RumError.None)
+                    channel.Settle(command.At.Segment);
+                closer.Close(command.At!);
+                return true;
+            case PagerCommandKind.Map:
+                return mapping.AdvanceMap(command);
+            case PagerCommandKind.Clone:
+                return cloning.AdvanceClone(command);
+            case PagerCommandKind.Prefetch:
+                if (command.Pages.IsEmpty)
+                    ranges.Add(command.At!, command.First, command.End);
+                foreach (int page in command.Pages.Span)
+                    ranges.Add(command.At!, command.First + page, Math.Min(command.First + page + 1, command.End));
+                return true;
+            case PagerCommandKind.Pin:
+                return pinning.AdvancePin(command);
+            case PagerCommandKind.Hold:
+                return pinning.AdvanceHold(command);
+            case PagerCommandKind.Unpin:
+                command.Result = pinning.Unpin(command);
+                return true;
+            default:
+                return true;
+        }
+    }
+
+    /// <inheritdoc cref="MapCommands.TakeOverEnded"/>
+    internal void TakeOverEnded(ref PageCompletion c)
+    {
+        foreach (PagerCommand? command in _active.AsSpan(0, _activeCount))
+            if (command!.Kind == PagerCommandKind.Map && command.Cookie == c.Cookie)
+                MapCommands.TakeOverEnded(command, c.Status);
+    }
+
+    /// <summary>The session is over: no silo will answer.</summary>
+    private void Revoke(RumError why)
+    {
+        pins.Revoked = why;
+        while (regions.Open.Length > 0)
+            Abandon(regions.Open[0], why);
+        trims.Cancel();
+        for (int i = 0; i < _activeCount; )
+        {
+            PagerCommand command = _active[i]!;
+            if (command.Kind != PagerCommandKind.Map)
+            {
+                i++;
+                continue;
+            }
+
+            channel.Cancel(command.Cookie);
+            command.Result = why;
+            Finish(i);
+        }
+
+        closer.CancelRequests();
+    }
+
+    /// <summary>Unmaps a region that can't go on; the commands at work on it end with <paramref name="why"/>.</summary>
+    internal void Abandon(Region region, RumError why)
+    {
+        closer.Close(region);
+        for (int i = 0; i < _activeCount; )
+        {
+            PagerCommand command = _active[i]!;
+            if (command.At != region && !(command.All && why == pins.Revoked && why != RumError.None))
+            {
+                i++;
+                continue;
+            }
+
+            command.Result = why;
+            Forget(command);
+            Finish(i);
+        }
+    }
+
+    /// <summary>Write-backs and trims that still name a command no longer count for it.</summary>
+    private void Forget(PagerCommand command)
+    {
+        for (int w = 0; w < writes.All.Length; w++)
+            if (writes[w].Command == command)
+                writes[w].Command = null;
+        trims.Forget(command);
+    }
+}

@@ -1,0 +1,229 @@
+using Rum.Core;
+using Rum.FastPath.Client;
+using Rum.FastPath.Linux;
+
+namespace Rum.Pager.Paging;
+
+// How an engine's thread is made and ended, and the calls that other threads make to it.
+internal sealed partial class PagerThread : IDisposable
+{
+    // A silo that needs longer is in trouble, and the faults of all others are waiting.
+    private const long QuiesceNs = 50_000_000;
+
+    private readonly EngineContext _context;
+    private readonly PagerOptions _options;
+    private readonly LaneSet _lanes;
+    private readonly IPageChannel _channel;
+    private readonly LinuxPageMapper _mapper;
+    private readonly FaultReader _reader;
+    private readonly CommandPages _commands;
+    private readonly LockTripwire _tripwire;
+    private readonly PagerReports _reports;
+    private readonly PagerEngine _engine;
+    private readonly Thread _thread;
+    private readonly SemaphoreSlim _resume = new(0);
+    private SelfFaultHandler? _selfFaults;
+    private CpuPlacement? _placement;
+    private long _managedBytes;
+    private bool _resumed;
+
+    internal PagerThread(EngineContext context, LaneSet lanes, IPageChannel channel)
+    {
+        (_context, _options, _lanes, _channel) = (context, context.Options, lanes, channel);
+        _faults = context.Inline?.Faults;
+        _commandUffd = context.Inline?.Commands ?? context.Descriptors[lanes.Home];
+        _mapper = new(context, lanes.Home, PagerEngine.SlotsFor(context.CachePages, LinuxPageMapper.PagesPerHuge))
+        {
+            IsChannelSlow = _options.EvictionBatch > 1,
+        };
+        bool startsOnLoad = _options.EnginesAtStart < lanes.Count;
+        _reader = new FaultReader(context.Descriptors, lanes, hasInbox: startsOnLoad && lanes.Home != 0);
+        _commands = new CommandPages(_commandUffd);
+        _tripwire = new LockTripwire(_commandUffd, _mapper);
+        _reports = new PagerReports(context, _commands);
+        _engine = new PagerEngine(
+            _mapper,
+            channel,
+            _reports,
+            new PagerEngineOptions
+            {
+                CachePages = context.CachePages,
+                FaultTimeoutNs = (long)(_options.FaultTimeout.TotalMilliseconds * 1e6),
+                GoneTimeoutNs = (long)(_options.GoneTimeout.TotalMilliseconds * 1e6),
+                EvictionBatch = _options.EvictionBatch,
+                WindowPages = _options.WindowPages,
+                HashKey = context.HashKey,
+                PageTrace = _options.PageTrace,
+                FaultSamples = _options.FaultSamples,
+                Defect = _options.Defect,
+                Lanes = lanes,
+                Pins = context.Pins,
+                Fenced = context.Alarm is { } alarm ? alarm.NoteFenced : null,
+            }
+        );
+        Load = startsOnLoad ? new EngineLoad(lanes, context.Descriptors.LaneOf) : null;
+        _thread = new Thread(RunWhenResumed)
+        {
+            IsBackground = true,
+            Name = lanes.Home == 0 ? "rum-pager" : $"rum-pager-{lanes.Home}",
+        };
+    }
+
+    internal PagerEngine Engine => _engine;
+
+    internal LaneSet Lanes => _lanes;
+
+    /// <summary>Null where the load starts no engines.</summary>
+    internal EngineLoad? Load { get; }
+
+    internal PagerStatistics Statistics => _engine.Statistics(Volatile.Read(ref _managedBytes));
+
+    /// <summary>Starts the threads, which can fail. The engine waits for <see cref="Resume"/>.</summary>
+    internal void Start()
+    {
+        if (_faults is not null)
+        {
+            _commandUffd.SetNonBlocking(true);
+            s_inline = this;
+        }
+        else
+        {
+            _mapper.SelfFaultHandler = _selfFaults = new SelfFaultHandler(
+                _context.Descriptors,
+                _lanes,
+                _reader.Inbox,
+                _mapper
+            );
+            if (_options.FollowFaults && _commandUffd.HasThreadId && IdleClass.Open(TakeOverThread) is { } idle)
+                _placement = new CpuPlacement(idle);
+        }
+
+        _thread.Start();
+    }
+
+    internal void Resume()
+    {
+        _engine.BlockAt = _context.BlockAt;
+        _resumed = true;
+        _resume.Release();
+    }
+
+    /// <summary>A command to fill in and pass to <see cref="Call(PagerCommand)"/>.</summary>
+    internal PagerCommand Claim(PagerCommandKind kind, nint address = 0, long length = 0)
+    {
+        PagerCommand command = _commands.Claim(kind);
+        (command.Address, command.Length) = (address, length);
+        return command;
+    }
+
+    internal RumError Call(PagerCommand command) => _commands.Call(command, out _, out _);
+
+    internal RumError Call(PagerCommand command, out nint address, out Incarnation silent) =>
+        _commands.Call(command, out address, out silent);
+
+    /// <inheritdoc cref="EngineShare.Attach"/>
+    internal RumError Attach(Region region) => (RumError)RunHere((engine, _) => (long)engine.Share.Attach(region));
+
+    /// <inheritdoc cref="EngineShare.CloseFenced"/>
+    internal void CloseFenced() => RunHere(static (engine, _) => engine.Share.CloseFenced());
+
+    /// <inheritdoc cref="EngineShare.Give"/>
+    internal int GiveCapacity(int pages) => (int)RunHere(static (engine, most) => engine.Share.Give((int)most), pages);
+
+    /// <inheritdoc cref="EngineShare.Take"/>
+    internal void TakeCapacity(int pages) => RunHere(static (engine, more) => engine.Share.Take((int)more), pages);
+
+    /// <summary>Moves the lanes of a waiting engine to it. False: requests did not end in time.</summary>
+    internal bool TryHandOver(PagerThread other) => RunHere((_, _) => HandOver(other) ? 1 : 0) != 0;
+
+    /// <summary>Ends the thread and leaves everything mapped.</summary>
+    internal void Stop()
+    {
+        if (_resumed)
+            Call(Claim(PagerCommandKind.Stop));
+        else
+            _resume.Release();
+        if (_thread.IsAlive)
+            _thread.Join();
+        _placement?.Dispose();
+    }
+
+    /// <summary>After <see cref="Stop"/>: closes every region, without writing back.</summary>
+    public void Dispose()
+    {
+        if (_faults is null)
+            _engine.Dispose();
+        else
+            EndInline();
+        _selfFaults?.Dispose();
+        _commands.Dispose();
+        _tripwire.Dispose();
+        _reader.Dispose();
+        _mapper.Dispose();
+        _resume.Dispose();
+    }
+
+    private void RunWhenResumed()
+    {
+        _resume.Wait();
+        if (!_resumed)
+            return;
+        if (_faults is null)
+            Run();
+        else
+            RunInline();
+    }
+
+    private long RunHere(Func<PagerEngine, long, long> work, long argument = 0)
+    {
+        PagerCommand command = Claim(default, length: argument);
+        command.Work = work;
+        Call(command, out nint result, out _);
+        return result;
+    }
+
+    // No fault is read meanwhile, so the requests come to an end.
+    private bool HandOver(PagerThread other)
+    {
+        for (long end = _mapper.NowNs + QuiesceNs; !_engine.Share.TryQuiesce(); )
+        {
+            if (_mapper.NowNs > end)
+                return false;
+            if (!_engine.Step(_mapper.NowNs))
+                _ = Scheduling.sched_yield();
+        }
+
+        if (!_engine.Share.TryHandOver(other._engine.Share, other._lanes.Mask, _context.SharePagesMin))
+            return false;
+        _context.Descriptors.Steers = true;
+        _reader.FollowLanes();
+        for (int lane = 0; lane < _lanes.Count; lane++)
+            if (other._lanes.Has(lane))
+                _context.Inboxes[lane] = other._reader.Inbox;
+        return true;
+    }
+
+    /// <summary>
+    /// The pager thread can't leave the idle class: after its next fault the calling one is the pager.
+    /// </summary>
+    private void TakeOverThread()
+    {
+        _retires = true;
+        _thread.Join();
+        _retires = false;
+        Thread.CurrentThread.Name = _thread.Name;
+        _selfFaults?.PagerChanged();
+        Run();
+    }
+
+    private static void Abort(PagerThread? pager, Exception failure)
+    {
+        if (ResourceLimits.Explain(failure) is not { } limit)
+            Environment.FailFast($"rum: internal error in the pager; aborting the process: {failure}", failure);
+        else
+            pager?._context.Log(
+                $"rum: exiting because remote pages can no longer be fetched: {limit} ({failure.Message})"
+            );
+        ResourceLimits.ExitNow(1);
+    }
+}

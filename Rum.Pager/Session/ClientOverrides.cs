@@ -24,5 +24,8 @@ internal static class ClientOverrides
 
     /// <summary>A setting as the next start sees it; null for unset.</summary>
     public static string? Read(string name) =>
-        Values.TryGetValue(name, out string? value) ? value : Environment.GetEnvironmentVariable(name);
+        Values.TryGetValue(name, out string? value) ? value
+        // A program that asks for inline faults, as rum-kvs and rum-s3 do, has chosen one pager.
+        : name == "RUM_PAGERS" && Values.GetValueOrDefault("RUM_FAULT") == "inline" ? null
+        : Environment.GetEnvironmentVariable(name);
 }

@@ -56,6 +56,30 @@ public sealed unsafe class EngineTests
     }
 
     [Fact]
+    public void More_pins_than_an_engine_has_command_slots_get_their_capacity()
+    {
+        const int Threads = 100,
+            Each = 32 * Page;
+        using PagerFixture rum = Start(PagerMode.Auto);
+        nint at = rum.Map(Engines * Extent, fresh: false);
+        int lane = rum.Pager.Engines.First.Engine.Regions.FindFromOutside(at)!.Shared.LaneOf(0);
+        nint start = at + (lane == 0 ? (nint)Extent : 0);
+        rum.Channels.ForEach(static channel => channel.Stalled = true);
+        var results = new RumError[Threads];
+        Thread[] threads =
+        [
+            .. Enumerable
+                .Range(0, Threads)
+                .Select(i => new Thread(() => results[i] = rum.Pager.Pin(start + (i * Each), Each))),
+        ];
+        Array.ForEach(threads, static thread => thread.Start());
+        Until(() => rum.Pager.Statistics.PinnedBytes >= 64 * Each);
+        rum.Channels.ForEach(static channel => channel.Stalled = false);
+        Assert.All(threads, static thread => Assert.True(thread.Join(PagerFixture.PatienceMs)));
+        Assert.All(results, static result => Assert.Equal(RumError.None, result));
+    }
+
+    [Fact]
     public void A_pin_or_unpin_across_engines_that_fails_changes_nothing()
     {
         using PagerFixture rum = Start(PagerMode.Auto);

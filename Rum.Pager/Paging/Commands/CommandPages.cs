@@ -11,7 +11,10 @@ namespace Rum.Pager.Paging;
 /// </summary>
 internal sealed unsafe class CommandPages : IDisposable
 {
-    private const int Count = 64;
+    // The last slot is for commands that never wait for others. Those that fill the rest may be waiting for one of
+    // them, as pins do for cache capacity.
+    private const int Count = 65,
+        Reserved = Count - 1;
     private const int Idle = 0,
         Posted = 1,
         Taken = 2;
@@ -22,6 +25,7 @@ internal sealed unsafe class CommandPages : IDisposable
     private readonly int[] _states = new int[Count];
     private readonly int[] _unused = new int[Count];
     private readonly object _lock = new();
+    private readonly Lock _reserved = new();
     private int _unusedCount;
 
     internal CommandPages(Userfaultfd uffd)
@@ -32,7 +36,8 @@ internal sealed unsafe class CommandPages : IDisposable
         for (int i = 0; i < Count; i++)
         {
             _commands[i] = new PagerCommand { Tag = i };
-            _unused[_unusedCount++] = i;
+            if (i != Reserved)
+                _unused[_unusedCount++] = i;
         }
     }
 
@@ -43,17 +48,15 @@ internal sealed unsafe class CommandPages : IDisposable
         {
             while (_unusedCount == 0)
                 Monitor.Wait(_lock);
-            PagerCommand command = _commands[_unused[--_unusedCount]];
-            command.Kind = kind;
-            command.Address = 0;
-            command.Length = 0;
-            command.Region = default;
-            command.WriteBack = false;
-            command.Why = RumError.None;
-            (command.Pages, command.Skipped, command.Work) = (default, null, null);
-            command.Flushed = command.SharesOnly = false;
-            return command;
+            return Prepare(_unused[--_unusedCount], kind);
         }
+    }
+
+    /// <summary>The same for a command that ends at once, however many others are waiting.</summary>
+    internal PagerCommand ClaimReserved(PagerCommandKind kind)
+    {
+        _reserved.Enter();
+        return Prepare(Reserved, kind);
     }
 
     /// <summary>Gives the command to the pager, waits for its end, and gives the slot back.</summary>
@@ -67,6 +70,12 @@ internal sealed unsafe class CommandPages : IDisposable
         RumError result = command.Result;
         address = command.ResultAddress;
         silent = command.Silent;
+        if (command.Tag == Reserved)
+        {
+            _reserved.Exit();
+            return result;
+        }
+
         lock (_lock)
         {
             _unused[_unusedCount++] = command.Tag;
@@ -98,6 +107,15 @@ internal sealed unsafe class CommandPages : IDisposable
 
     /// <inheritdoc/>
     public void Dispose() => SparseAreas.Unmap(_pages, Count << Layout.PageShift);
+
+    private PagerCommand Prepare(int slot, PagerCommandKind kind)
+    {
+        PagerCommand command = _commands[slot];
+        (command.Kind, command.Address, command.Length, command.Region) = (kind, 0, 0, default);
+        (command.Why, command.Pages, command.Skipped, command.Work) = (RumError.None, default, null, null);
+        command.WriteBack = command.Flushed = command.SharesOnly = false;
+        return command;
+    }
 
     private nint PageOf(int index) => _pages + (index << Layout.PageShift);
 }

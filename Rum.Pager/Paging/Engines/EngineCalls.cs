@@ -112,11 +112,7 @@ internal sealed class EngineCalls(EngineGroup group)
     {
         using EngineGroup.Call call = group.Enter();
         foreach (PagerThread engine in call.Engines)
-        {
-            PagerCommand command = engine.Claim(PagerCommandKind.Revoke);
-            command.Why = why;
-            engine.Call(command);
-        }
+            engine.Revoke(why);
     }
 
     private static long BytesOf(Region region) => region.Pages << Layout.PageShift;

@@ -121,6 +121,14 @@ internal sealed partial class PagerThread : IDisposable
     internal RumError Call(PagerCommand command, out nint address, out Incarnation silent) =>
         _commands.Call(command, out address, out silent);
 
+    /// <inheritdoc cref="IPager.Revoke"/>
+    internal void Revoke(RumError why)
+    {
+        PagerCommand command = _commands.ClaimReserved(PagerCommandKind.Revoke);
+        command.Why = why;
+        Call(command);
+    }
+
     /// <inheritdoc cref="EngineShare.Attach"/>
     internal RumError Attach(Region region) => (RumError)RunHere((engine, _) => (long)engine.Share.Attach(region));
 
@@ -140,7 +148,7 @@ internal sealed partial class PagerThread : IDisposable
     internal void Stop()
     {
         if (_resumed)
-            Call(Claim(PagerCommandKind.Stop));
+            Call(_commands.ClaimReserved(PagerCommandKind.Stop));
         else
             _resume.Release();
         if (_thread.IsAlive)
@@ -176,8 +184,8 @@ internal sealed partial class PagerThread : IDisposable
 
     private long RunHere(Func<PagerEngine, long, long> work, long argument = 0)
     {
-        PagerCommand command = Claim(default, length: argument);
-        command.Work = work;
+        PagerCommand command = _commands.ClaimReserved(default);
+        (command.Work, command.Length) = (work, argument);
         Call(command, out nint result, out _);
         return result;
     }

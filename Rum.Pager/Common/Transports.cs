@@ -55,7 +55,7 @@ internal sealed class Transports(string wish, int datagramBytes, BypassRoutes? b
     /// The routes for a view; the page client disposes of drivers that are no longer in them. The first call throws
     /// <see cref="CallException"/> if DPDK is mandatory and does not work.
     /// </summary>
-    public ClientRoutes RoutesFor(ClusterView view)
+    public ClientRoutes RoutesFor(ClusterView view, ShardMap? map = null)
     {
         var routes = new List<SiloRoute>();
         var remote = new List<Member>();
@@ -105,7 +105,7 @@ internal sealed class Transports(string wish, int datagramBytes, BypassRoutes? b
             : wish == DpdkDriver.Name ? wish
             : "udp";
         Volatile.Write(ref _view, view);
-        return new ClientRoutes(new ShardMap(view), routes);
+        return new ClientRoutes(map ?? new ShardMap(view), routes);
     }
 
     /// <summary>

@@ -42,8 +42,9 @@ internal sealed class PageClients : IDisposable
         lock (_lock)
         {
             Volatile.Write(ref _view, view);
+            var map = new ShardMap(view);
             foreach ((PageClient client, Transports transports) in _all)
-                client.SetRoutes(transports.RoutesFor(view));
+                client.SetRoutes(transports.RoutesFor(view, map));
         }
     }
 

@@ -56,6 +56,23 @@ public sealed unsafe class EngineTests
     }
 
     [Fact]
+    public void Idle_engines_give_up_what_they_fetched_ahead_for_a_pin()
+    {
+        using PagerFixture rum = Start(PagerMode.Auto);
+        nint at = rum.Map(Engines * Extent, fresh: false);
+        Until(() =>
+        {
+            for (long scan = 0; scan < Engines * Extent; scan += Extent / 4)
+            for (int page = 0; page < 100; page++)
+                Native.Load(at + (nint)scan + (page * Page));
+            return rum.Pager.Engines.Engines.All(static engine => engine.Engine.Share.Usage.Share > CachePages / 8);
+        });
+        Task<RumError> pin = Task.Run(() => rum.Pager.Pin(at + (nint)(Extent / 2), CachePages * 7 / 8 * Page));
+        Until(() => pin.IsCompleted);
+        Assert.Equal(CachePages * 7 / 8 * Page, rum.Pager.Statistics.PinnedBytes);
+    }
+
+    [Fact]
     public void More_pins_than_an_engine_has_command_slots_get_their_capacity()
     {
         const int Threads = 100,

@@ -52,11 +52,11 @@ internal sealed class CacheShares(int cachePages, int sharePagesMin)
 
     /// <summary>Records the pages that an engine really got or gave.</summary>
     internal void Moved(int engine, int pages) =>
-        _credit[engine] = pages > 0 ? Math.Max(_credit[engine] - pages, 0) : Math.Min(_credit[engine] - pages, 0);
+        _credit[engine] -= Math.Clamp(pages, Math.Min(_credit[engine], 0), Math.Max(_credit[engine], 0));
 
     // Its pages are all pinned, or wait for a silo.
     private static bool IsBlocked(in Usage now, in Usage before) =>
-        now.LacksCapacity && before.LacksCapacity && now.Demand == before.Demand;
+        now.LacksCapacity && before.LacksCapacity && now.Evictions == before.Evictions;
 
     // Those with more than the mean give, but only to one that is running out.
     private static int ShareOfUnused(in Usage now, in Usage before, int mean) =>
@@ -66,6 +66,7 @@ internal sealed class CacheShares(int cachePages, int sharePagesMin)
     /// <param name="Share">The pages that it may use.</param>
     /// <param name="Unused">Those that it could give without evicting.</param>
     /// <param name="Demand">Rises with each page that it maps.</param>
+    /// <param name="Evictions">The pages that it has evicted.</param>
     /// <param name="LacksCapacity">Whether a fetch or a command is waiting while no page is free.</param>
-    internal readonly record struct Usage(int Share, int Unused, long Demand, bool LacksCapacity);
+    internal readonly record struct Usage(int Share, int Unused, long Demand, long Evictions, bool LacksCapacity);
 }

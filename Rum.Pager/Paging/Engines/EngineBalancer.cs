@@ -42,12 +42,19 @@ internal sealed class EngineBalancer : IDisposable
 
     private void Run()
     {
-        while (!_stop)
+        try
         {
-            if (_alarm.TakeFenced())
-                _group.CloseFenced();
-            StartEngineIfAsked();
-            _alarm.Wait(Balance() ? RoundNs : -1);
+            while (!_stop)
+            {
+                if (_alarm.TakeFenced())
+                    _group.CloseFenced();
+                StartEngineIfAsked();
+                _alarm.Wait(Balance() ? RoundNs : -1);
+            }
+        }
+        catch (Exception e)
+        {
+            PagerThread.Abort(_group.First, e);
         }
     }
 
@@ -63,8 +70,9 @@ internal sealed class EngineBalancer : IDisposable
                 _retryNs = _group.TrySplit(engine, lanes) ? 0 : Math.Clamp(2 * _retryNs, RetryNsMin, RetryNsMax);
                 _nextStartNs = MonotonicClock.NowNs + _retryNs;
             }
-            catch (Exception e) when (e is OutOfMemoryException or IOException or CallException)
+            catch (Exception e)
             {
+                // Only the preparation runs on this thread, and it has changed nothing.
                 _nextStartNs = long.MaxValue;
                 _log($"rum: continuing without more pager threads: {ResourceLimits.Explain(e) ?? e.Message}");
             }

@@ -1,6 +1,5 @@
 using Rum.Core;
 using Rum.FastPath.Client;
-using Rum.FastPath.Linux;
 
 namespace Rum.Pager.Paging;
 
@@ -11,7 +10,9 @@ namespace Rum.Pager.Paging;
 internal sealed class EngineGroup : IDisposable
 {
     private const int Splitting = 1 << 30;
-    private const long CallsEndNs = 2_000_000;
+
+    // New calls wait so long at most for those that are under way.
+    private const int CallsEndMs = 100;
 
     private readonly EngineContext _context;
     private readonly Lock _starting = new();
@@ -134,19 +135,11 @@ internal sealed class EngineGroup : IDisposable
     {
         lock (_split)
         {
-            for (
-                long end = MonotonicClock.NowNs + CallsEndNs;
-                Interlocked.CompareExchange(ref _calls, Splitting, 0) != 0;
-
-            )
-            {
-                if (MonotonicClock.NowNs > end)
-                    return false;
-                Thread.Yield();
-            }
-
+            Interlocked.Add(ref _calls, Splitting);
             try
             {
+                if (!SpinWait.SpinUntil(() => Volatile.Read(ref _calls) == Splitting, CallsEndMs))
+                    return false;
                 PagerThread[] engines = [.. _engines, to];
                 if (!from.TryHandOver(to))
                     return false;

@@ -17,7 +17,8 @@ internal sealed class EngineShare(
     WriteBackTable writes,
     Fetcher fetcher,
     Evictor evictor,
-    CommandRunner commands
+    CommandRunner commands,
+    PagerCounts counts
 )
 {
     // Faults wait meanwhile.
@@ -31,6 +32,7 @@ internal sealed class EngineShare(
             cache.Share,
             Math.Max(Math.Min(Unused, cache.Share - _pagesMin), 0),
             residents.Demand,
+            counts.Evictions,
             cache.Room <= cache.Kept + 1 && IsWaitedFor
         );
 
@@ -68,7 +70,8 @@ internal sealed class EngineShare(
         for (int evicted = 0; evicted < EvictionsPerCallMax && Unused + evictor.UnderWay < wanted; )
         {
             int gone = evictor.EvictSome(Math.Min(wanted - Unused - evictor.UnderWay, SlotPool.Run));
-            if (gone == 0)
+            // An idle engine would otherwise keep what it has fetched ahead for good.
+            if (gone == 0 && !fetcher.DropOneAhead())
                 break;
             evicted += gone;
         }

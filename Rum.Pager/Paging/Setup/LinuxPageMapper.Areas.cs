@@ -23,14 +23,22 @@ internal sealed unsafe partial class LinuxPageMapper
         _faults = context.Inline?.Faults;
         Moves = context.Moves;
         _slotBytes = (long)slots << Layout.PageShift;
-        _slots = Reserve(_slotBytes, ProtRead | ProtWrite);
-        _zeros = (byte*)Reserve(ZeroRun * Layout.PageSize, ProtRead | ProtWrite);
-        _looked = (byte*)Reserve(ZeroRun * Layout.PageSize, ProtRead | ProtWrite);
-        _copy = OpenWindow();
-        if (!Moves)
-            return;
-        Require(_uffd.RegisterRange(_slots, _slotBytes, false), "UFFDIO_REGISTER");
-        CopiesFaster = ProbeCopies();
+        try
+        {
+            _slots = Reserve(_slotBytes, ProtRead | ProtWrite);
+            _zeros = (byte*)Reserve(ZeroRun * Layout.PageSize, ProtRead | ProtWrite);
+            _looked = (byte*)Reserve(ZeroRun * Layout.PageSize, ProtRead | ProtWrite);
+            _copy = OpenWindow();
+            if (!Moves)
+                return;
+            Require(_uffd.RegisterRange(_slots, _slotBytes, false), "UFFDIO_REGISTER");
+            CopiesFaster = ProbeCopies();
+        }
+        catch
+        {
+            Dispose();
+            throw;
+        }
     }
 
     public RumError OpenRegion(long reservedBytes, long bytes, bool readOnly, out nint address)
@@ -110,10 +118,10 @@ internal sealed unsafe partial class LinuxPageMapper
 
     public void Dispose()
     {
-        SparseAreas.Unmap(_slots, _slotBytes);
-        SparseAreas.Unmap((nint)_zeros, ZeroRun * Layout.PageSize);
-        SparseAreas.Unmap((nint)_looked, ZeroRun * Layout.PageSize);
-        SparseAreas.Unmap((nint)_copy, Layout.PageSize);
+        UnmapIfMapped(_slots, _slotBytes);
+        UnmapIfMapped((nint)_zeros, ZeroRun * Layout.PageSize);
+        UnmapIfMapped((nint)_looked, ZeroRun * Layout.PageSize);
+        UnmapIfMapped((nint)_copy, Layout.PageSize);
         CloseNursery();
         if (_memory >= 0)
             PagerNative.Close(_memory);
@@ -162,6 +170,12 @@ internal sealed unsafe partial class LinuxPageMapper
         }
 
         return moving > 2 * copying;
+    }
+
+    private static void UnmapIfMapped(nint address, long bytes)
+    {
+        if (address != 0)
+            SparseAreas.Unmap(address, bytes);
     }
 
     private static void Vacate(nint address, long bytes)

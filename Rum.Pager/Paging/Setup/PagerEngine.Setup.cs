@@ -112,7 +112,8 @@ public sealed partial class PagerEngine
             writes,
             _fetcher,
             _evictor,
-            _commands
+            _commands,
+            _counts
         );
         _waiters.Failed += _commands.FailPins;
         _writeBacks.Fenced += region =>

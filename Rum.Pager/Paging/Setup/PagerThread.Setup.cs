@@ -32,35 +32,44 @@ internal sealed partial class PagerThread : IDisposable
         (_context, _options, _lanes, _channel) = (context, context.Options, lanes, channel);
         _faults = context.Inline?.Faults;
         _commandUffd = context.Inline?.Commands ?? context.Descriptors[lanes.Home];
-        _mapper = new(context, lanes.Home, PagerEngine.SlotsFor(context.CachePages, LinuxPageMapper.PagesPerHuge))
-        {
-            IsChannelSlow = _options.EvictionBatch > 1,
-        };
         bool startsOnLoad = _options.EnginesAtStart < lanes.Count;
-        _reader = new FaultReader(context.Descriptors, lanes, hasInbox: startsOnLoad && lanes.Home != 0);
-        _commands = new CommandPages(_commandUffd);
-        _tripwire = new LockTripwire(_commandUffd, _mapper);
-        _reports = new PagerReports(context, _commands);
-        _engine = new PagerEngine(
-            _mapper,
-            channel,
-            _reports,
-            new PagerEngineOptions
+        try
+        {
+            _mapper = new(context, lanes.Home, PagerEngine.SlotsFor(context.CachePages, LinuxPageMapper.PagesPerHuge))
             {
-                CachePages = context.CachePages,
-                FaultTimeoutNs = (long)(_options.FaultTimeout.TotalMilliseconds * 1e6),
-                GoneTimeoutNs = (long)(_options.GoneTimeout.TotalMilliseconds * 1e6),
-                EvictionBatch = _options.EvictionBatch,
-                WindowPages = _options.WindowPages,
-                HashKey = context.HashKey,
-                PageTrace = _options.PageTrace,
-                FaultSamples = _options.FaultSamples,
-                Defect = _options.Defect,
-                Lanes = lanes,
-                Pins = context.Pins,
-                Fenced = context.Alarm is { } alarm ? alarm.NoteFenced : null,
-            }
-        );
+                IsChannelSlow = _options.EvictionBatch > 1,
+            };
+            _reader = new FaultReader(context.Descriptors, lanes, hasInbox: startsOnLoad && lanes.Home != 0);
+            _commands = new CommandPages(_commandUffd);
+            _tripwire = new LockTripwire(_commandUffd, _mapper);
+            _reports = new PagerReports(context, _commands);
+            _engine = new PagerEngine(
+                _mapper,
+                channel,
+                _reports,
+                new PagerEngineOptions
+                {
+                    CachePages = context.CachePages,
+                    FaultTimeoutNs = (long)(_options.FaultTimeout.TotalMilliseconds * 1e6),
+                    GoneTimeoutNs = (long)(_options.GoneTimeout.TotalMilliseconds * 1e6),
+                    EvictionBatch = _options.EvictionBatch,
+                    WindowPages = _options.WindowPages,
+                    HashKey = context.HashKey,
+                    PageTrace = _options.PageTrace,
+                    FaultSamples = _options.FaultSamples,
+                    Defect = _options.Defect,
+                    Lanes = lanes,
+                    Pins = context.Pins,
+                    Fenced = context.Alarm is { } alarm ? alarm.NoteFenced : null,
+                }
+            );
+        }
+        catch
+        {
+            DisposeParts();
+            throw;
+        }
+
         Load = startsOnLoad ? new EngineLoad(lanes, context.Descriptors.LaneOf) : null;
         _thread = new Thread(RunWhenResumed)
         {
@@ -163,11 +172,17 @@ internal sealed partial class PagerThread : IDisposable
             _engine.Dispose();
         else
             EndInline();
+        DisposeParts();
+    }
+
+    // Also after a constructor that failed, when some are missing.
+    private void DisposeParts()
+    {
         _selfFaults?.Dispose();
-        _commands.Dispose();
-        _tripwire.Dispose();
-        _reader.Dispose();
-        _mapper.Dispose();
+        _commands?.Dispose();
+        _tripwire?.Dispose();
+        _reader?.Dispose();
+        _mapper?.Dispose();
         _resume.Dispose();
     }
 
@@ -224,7 +239,7 @@ internal sealed partial class PagerThread : IDisposable
         Run();
     }
 
-    private static void Abort(PagerThread? pager, Exception failure)
+    internal static void Abort(PagerThread? pager, Exception failure)
     {
         if (ResourceLimits.Explain(failure) is not { } limit)
             Environment.FailFast($"rum: internal error in the pager; aborting the process: {failure}", failure);

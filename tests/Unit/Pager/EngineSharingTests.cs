@@ -61,10 +61,20 @@ public sealed class EngineSharingTests
     {
         int[] moves = new int[3];
         new CacheShares(Cache, 512).Plan(
-            [new(60_000, 30_000, 0, false), new(2768, 0, 100, false), new(2768, 0, 0, false)],
+            [new(60_000, 30_000, 0, 0, false), new(2768, 0, 100, 0, false), new(2768, 0, 0, 0, false)],
             moves
         );
         Assert.Equal([-20_000, 10_000, 0], moves);
+    }
+
+    [Fact]
+    public void An_engine_that_cannot_evict_gets_capacity_for_as_long_as_it_lacks_some()
+    {
+        var planner = new CacheShares(Cache, 512);
+        int[] moves = new int[2];
+        for (int round = 0; round < 3; round++)
+            planner.Plan([new(4000, 0, round, 7, true), new(Cache - 4000, 0, 0, 0, false)], moves);
+        Assert.Equal([4000, -(Cache - 4000) / 4], moves);
     }
 
     [Fact]
@@ -76,7 +86,9 @@ public sealed class EngineSharingTests
         for (int round = 0; round < 2000; round++)
         {
             demand += 500;
-            Assert.True(planner.Plan([new(first, 0, 3 * demand, false), new(Cache - first, 0, demand, false)], moves));
+            Assert.True(
+                planner.Plan([new(first, 0, 3 * demand, 0, false), new(Cache - first, 0, demand, 0, false)], moves)
+            );
             int moved = Math.Max(Math.Min(moves[0], -moves[1]), 0) - Math.Max(Math.Min(moves[1], -moves[0]), 0);
             first += moved;
             planner.Moved(0, moved);
@@ -84,7 +96,9 @@ public sealed class EngineSharingTests
         }
 
         Assert.InRange(first, Cache * 0.74, Cache * 0.76);
-        Assert.False(planner.Plan([new(first, 0, 3 * demand, false), new(Cache - first, 0, demand, false)], moves));
+        Assert.False(
+            planner.Plan([new(first, 0, 3 * demand, 0, false), new(Cache - first, 0, demand, 0, false)], moves)
+        );
     }
 
     [Theory]

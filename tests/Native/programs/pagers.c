@@ -41,7 +41,7 @@ static void update_until(long long engines)
     double end = now_s() + PATIENCE_S;
     for (long long goal = -1; goal < 0 || stat_of("pager", "write_backs") < goal; usleep(10000)) {
         CHECK(now_s() < end, "%lld engines", stat_of("pager", "engines"));
-        if (goal < 0 && stat_of("pager", "engines") >= engines) goal = stat_of("pager", "write_backs") + 2 * USED;
+        if (goal < 0 && stat_of("pager", "engines") >= engines) goal = stat_of("pager", "write_backs") + 2LL * USED;
     }
     stop = 1;
     for (size_t i = 0; i < THREADS; i++) pthread_join(threads[i], NULL);
@@ -64,7 +64,7 @@ static void allocate(const HASH_TYPE *key)
 static void one_thread_keeps_one_engine_and_more_start_another(void)
 {
     allocate(NULL);
-    for (uint64_t turn = 0; turn < 4 * USED; turn++) {
+    for (uint64_t turn = 0; turn < 4ULL * USED; turn++) {
         size_t page = mix(turn) % USED;
         *word_of(memory, 0, page) = ++versions[0][page];
     }

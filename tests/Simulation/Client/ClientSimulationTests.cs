@@ -122,7 +122,7 @@ public sealed class ClientSimulationTests
     public void Silos_that_never_ask_what_was_cut_off_are_caught() =>
         Caught(
             new Broken { NeverAuditsExtents = true, Shows = 133 },
-            seeds: 400,
+            seeds: 600,
             Trouble.Pauses | Trouble.Expiry | Trouble.Cut
         );
 

@@ -11,18 +11,20 @@ internal sealed unsafe class ChangeOrder(RequestTable slots, WriteSequence seque
     // Reading the other clients' bounds costs a cache miss each, and an older mark is still true.
     private const int MarksPerRefresh = 16;
 
-    private readonly int _client = sequence.Join();
     private ulong _others;
     private int _marks;
     private int _clones;
     private int _oldest = -1,
         _newest = -1;
 
+    /// <summary>This client's number among those that share the sequence.</summary>
+    public int Client { get; } = sequence.Join();
+
     /// <summary>Gives a change its sequence.</summary>
     public void Add(int index)
     {
         RequestSlot* slot = slots[index];
-        slot->Sequence = sequence.Next(_client);
+        slot->Sequence = sequence.Next(Client);
         if (slot->Source != 0)
             _clones++;
         slot->PreviousWrite = _newest;
@@ -47,7 +49,7 @@ internal sealed unsafe class ChangeOrder(RequestTable slots, WriteSequence seque
         else
         {
             _oldest = slot->NextWrite;
-            sequence.SetOldest(_client, _oldest < 0 ? 0 : slots[_oldest]->Sequence);
+            sequence.SetOldest(Client, _oldest < 0 ? 0 : slots[_oldest]->Sequence);
         }
         if (slot->NextWrite >= 0)
             slots[slot->NextWrite]->PreviousWrite = slot->PreviousWrite;
@@ -82,14 +84,14 @@ internal sealed unsafe class ChangeOrder(RequestTable slots, WriteSequence seque
     public ulong ConfirmedBy(RequestSlot* slot)
     {
         if (!sequence.IsShared || _marks++ % MarksPerRefresh == 0)
-            _others = sequence.AcknowledgedByOthers(_client);
+            _others = sequence.AcknowledgedByOthers(Client);
         return slot->Unlevel ? 0 : Below(_oldest, slot->Token);
     }
 
     /// <summary>The mark of one segment, whatever this client has outstanding of others.</summary>
     public ulong ConfirmedOf(in SegmentHandle segment)
     {
-        _others = sequence.AcknowledgedByOthers(_client);
+        _others = sequence.AcknowledgedByOthers(Client);
         int oldest = _oldest;
         while (oldest >= 0 && slots[oldest]->Segment != segment.Segment.Value)
             oldest = slots[oldest]->NextWrite;

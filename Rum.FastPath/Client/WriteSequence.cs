@@ -25,14 +25,10 @@ internal sealed class WriteSequence
     private int _unsureCount;
     private ulong _unsureFrom = ulong.MaxValue;
     private int _clients;
-    private int _numbered;
 
     internal bool IsShared => Volatile.Read(ref _clients) > 1;
 
-    /// <summary>A number that tells a client from the others on the wire, from 0.</summary>
-    internal int TakeClientNumber() => Interlocked.Increment(ref _numbered) - 1;
-
-    /// <summary>Adds a client and returns its number.</summary>
+    /// <summary>Adds a client and returns its number, from 0.</summary>
     internal int Join()
     {
         lock (_lock)

@@ -195,9 +195,9 @@ internal sealed class SessionStatistics(
             text.Add(name, clients.Sum(client => counter(client.Counters)));
     }
 
-    private static (long Sent, long Received) BytesOver(PageClient[] clients, string driver) =>
-        (
-            clients.Sum(client => client.BytesOver(driver).Sent),
-            clients.Sum(client => client.BytesOver(driver).Received)
-        );
+    private static (long Sent, long Received) BytesOver(PageClient[] clients, string driver)
+    {
+        (long Sent, long Received)[] each = Array.ConvertAll(clients, client => client.BytesOver(driver));
+        return (each.Sum(static one => one.Sent), each.Sum(static one => one.Received));
+    }
 }

@@ -40,8 +40,8 @@ public sealed partial class PageClient
         ArgumentOutOfRangeException.ThrowIfNegativeOrZero(_options.Requests, nameof(options));
         _slots = new RequestTable(_options.Requests);
         _assemblies = new PageAssemblies(_options.AssembliesMax);
-        _routes = new RouteTable(_options, checked((byte)(_options.FirstClientNumber + sequence.TakeClientNumber())));
         _changes = new ChangeOrder(_slots, sequence);
+        _routes = new RouteTable(_options, checked((byte)(_options.FirstClientNumber + _changes.Client)));
         _states = new RequestStates(_options, _slots, _assemblies, _changes, _routes);
         _relays = new Relays(_options, _routes, _counts);
         var lengths = new FrameLengths(_options, _counts);

@@ -23,17 +23,17 @@ internal sealed unsafe class ResidentPins(RegionTable regions, CacheMemory cache
     /// <summary>Owner: pins pages, unless they are too many.</summary>
     internal bool TryAdd(int pages)
     {
-        if (counts.AddByEngine(pages) <= Budget)
+        if (counts.Add(pages) <= Budget)
             return true;
-        counts.AddByEngine(-pages);
+        counts.Add(-pages);
         return false;
     }
 
     /// <summary>Owner: a page is pinned no more.</summary>
-    internal void Remove() => counts.AddByEngine(-1);
+    internal void Remove() => counts.Add(-1);
 
     /// <summary>Owner: a region is gone, with what the program has pinned there.</summary>
-    internal void Forget(Region region) => counts.AddByProgram(-region.Shared.TakeTriedPins());
+    internal void Forget(Region region) => counts.Add(-region.Shared.TakeTriedPins());
 
     /// <inheritdoc cref="IResidentAccess.PinsLeaveRoom"/>
     internal bool LeaveRoom => Count <= LastingBudget;
@@ -48,14 +48,14 @@ internal sealed unsafe class ResidentPins(RegionTable regions, CacheMemory cache
         if (error != RumError.None)
             return error;
         int pages = (int)(end - first);
-        if (counts.AddByProgram(pages) > LastingBudget)
+        if (counts.Add(pages) > LastingBudget)
             error = RumError.PinBudgetExceeded;
         else if (!region!.Shared.TryHold(first, end))
             error = RumError.Pending;
         if (error == RumError.None)
             region!.Shared.CountTriedPins(pages);
         else
-            counts.AddByProgram(-pages);
+            counts.Add(-pages);
         region!.Shared.EndUse();
         return error;
     }
@@ -68,7 +68,7 @@ internal sealed unsafe class ResidentPins(RegionTable regions, CacheMemory cache
         int pages = (int)(end - first);
         region!.Shared.EndHold(first, end);
         region.Shared.CountTriedPins(-pages);
-        counts.AddByProgram(-pages);
+        counts.Add(-pages);
         region.Shared.EndUse();
     }
 

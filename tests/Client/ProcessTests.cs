@@ -93,11 +93,11 @@ public sealed class ProcessTests(Silo silo)
                 "the silo ends the session",
                 () => silo.Log
             );
-        await child.SaysAsync("lost: SessionExpiredException");
-        await child.SaysAsync("again");
+        Assert.True(await child.ExitAsync() == 0, child.Said);
+        Assert.Contains("lost: SessionExpiredException", child.Said);
         Assert.Matches("refused: the session ended.*Dispose the client", child.Said);
+        Assert.Contains("\nagain\n", child.Said);
         Assert.DoesNotContain("rum_", child.Said);
-        Assert.Equal(0, await child.ExitAsync());
     }
 
     [Fact]

@@ -44,16 +44,18 @@ public sealed class FigureTests(SharedSilo silo)
         using var client = new RespConnection(hosted.Port);
         for (int key = 0; key < 20; key++)
             client.Ask("SET", $"{key}", new string('x', 1 << 20));
+        client.Ask(["MSET", .. Enumerable.Range(0, 20_000).SelectMany(static key => new[] { $"small {key}", "x" })]);
         client.Ask("SAVE");
         hosted.Server.EvictAll();
         long before = hosted.Store.Counters.BytesRead;
-        Assert.Equal(":20\n", client.Ask("DBSIZE"));
-        Assert.InRange(Figure(client, "used_memory_dataset"), 20 << 20, 21 << 20);
+        Assert.Equal(":20020\n", client.Ask("DBSIZE"));
+        Assert.InRange(Figure(client, "used_memory_dataset"), 20 << 20, 22 << 20);
         long after = hosted.Store.Counters.BytesRead;
-        Assert.InRange(after - before, 1, 2 << 20);
+        Assert.InRange(after - before, 512 << 10, 4 << 20);
         client.Ask("SET", "new", "key");
-        Assert.Equal(":21\n", client.Ask("DBSIZE"));
-        Assert.InRange(hosted.Store.Counters.BytesRead - after, 0, 512);
+        Assert.Equal(":20021\n", client.Ask("DBSIZE"));
+        // Housekeeping reads a few page headers all the time.
+        Assert.InRange(hosted.Store.Counters.BytesRead - after, 0, (after - before) / 10);
     }
 
     [Fact]

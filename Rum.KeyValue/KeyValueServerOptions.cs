@@ -31,7 +31,7 @@ internal sealed record KeyValueServerOptions
     /// <summary>How often a checkpoint is made, at whole seconds.</summary>
     public TimeSpan Checkpoint { get; init; } = TimeSpan.FromMinutes(10);
 
-    /// <summary>What INFO reports, for clients that choose their commands by it; null: the engine's version.</summary>
+    /// <summary>What INFO reports, and whose form scores have; null: the engine's version.</summary>
     public Version? RedisVersion { get; init; }
 
     /// <summary>The password of the default user; empty: none is asked for.</summary>

@@ -62,7 +62,9 @@ internal static class Permissions
                 return rules.AllowsKey(command[1], KeyUse.Read) && rules.AllowsKey(command[2], KeyUse.Write);
             case "move":
                 return rules.AllowsKey(command[1], KeyUse.Both);
-            case "coscan":
+            case "xadd":
+                return rules.AllowsKey(command[1], KeyUse.Write);
+            case "coscan" or "xlen" or "xrange" or "xrevrange":
                 return rules.AllowsKey(command[1], KeyUse.Read);
             case "object" or "memory":
                 return command.Count < 3 || rules.AllowsKey(command[2], KeyUse.Read);

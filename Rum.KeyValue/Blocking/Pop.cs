@@ -42,8 +42,7 @@ internal sealed record Pop(ValueKind Kind, byte[][] Keys, string End)
         return true;
     }
 
-    private static bool IsList(EngineSession engine, byte[] key) =>
-        engine.Ask(engine.Question(2).Add("TYPE"u8).Add(key)).Text.SequenceEqual("list"u8);
+    private static bool IsList(EngineSession engine, byte[] key) => engine.AskType(key).Text.SequenceEqual("list"u8);
 
     private CommandWriter Question(EngineSession engine, byte[] key)
     {

@@ -24,7 +24,6 @@ internal static class BlockingCommands
             Of("bzmpop", -5, static words => (Many(ValueKind.SortedSet, words), words[1])),
             Of("blmove", 6, static words => (Move(words, Upper(words[3]), words[4]), words[5]), needsRoom: true),
             Of("brpoplpush", 4, static words => (Move(words, "RIGHT", [.. "LEFT"u8]), words[3]), needsRoom: true),
-            new("zmpop", -4, PopMany),
         ];
 
     /// <summary>Where a command names a list or sorted set that it may create; -1: anywhere; 0: nowhere.</summary>
@@ -109,15 +108,5 @@ internal static class BlockingCommands
             reply.Error("ERR cannot block: the server has reached its limit of threads (ulimit -u, pids.max)");
         else
             session.Block(pop, timeoutMs, reply);
-    }
-
-    // In RESP2 clients tell a missing array from a missing string.
-    private static void PopMany(ClientSession session, CommandFrame command, ReplyWriter reply)
-    {
-        Reply answer = session.Engine.Ask(command);
-        if (answer.IsNull)
-            reply.NullArray();
-        else
-            reply.Raw(answer.Bytes);
     }
 }

@@ -48,6 +48,8 @@ internal static class Catalog
                     .. GeoSearch.All,
                     .. SetAlgebra.All,
                     .. IncrementCommand.All,
+                    .. ScoreCommands.All,
+                    .. StreamCommands.All,
                     .. DeleteCommands.All,
                     .. GrowCommands.All,
                     .. BitOpCommand.All,

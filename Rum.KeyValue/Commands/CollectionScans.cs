@@ -40,7 +40,7 @@ internal static class CollectionScans
         else if (all.Count > 0 && Read(command.ToArrays(), kind, ref options) is { } wrong)
             reply.Error(wrong);
         else
-            Step(all, StoredValue.WidthOf(kind), Math.Min(cursor, Hashes), options, reply);
+            Step(all, kind, Math.Min(cursor, Hashes), options, reply);
         session.Server.Engine.Return(engine, session.Database);
     }
 
@@ -64,12 +64,13 @@ internal static class CollectionScans
         return null;
     }
 
-    private static void Step(Reply all, int width, ulong from, Options options, ReplyWriter reply)
+    private static void Step(Reply all, ValueKind kind, ulong from, Options options, ReplyWriter reply)
     {
+        int width = StoredValue.WidthOf(kind);
         long members = all.Count / width,
             steps = members <= WholeUpTo ? 1 : Math.Clamp(members / options.Count, 1, StepsMax);
         ulong until = from + ((Hashes + (ulong)steps - 1) / (ulong)steps);
-        var found = new ReplyWriter();
+        var found = new ReplyWriter { HasLongScores = reply.HasLongScores };
         int count = 0;
         for (ReadOnlySpan<byte> rest = all.Elements; !rest.IsEmpty; )
         {
@@ -83,7 +84,9 @@ internal static class CollectionScans
             )
                 continue;
             found.Raw(member.Bytes);
-            if (options.Width == 2)
+            if (kind == ValueKind.SortedSet)
+                found.Score(value.Text);
+            else if (options.Width == 2)
                 found.Raw(value.Bytes);
             count += options.Width;
         }

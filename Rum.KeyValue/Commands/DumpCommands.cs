@@ -89,7 +89,7 @@ internal static class DumpCommands
         commands.Begin(1).Add("MULTI"u8).Begin(2).Add("DEL"u8).Add(words[1]);
         if (expiresMs == RdbEntry.Never || expiresMs > now)
             KeyValues.Describe(value, expiresMs, words[1], commands);
-        return TryExecute(engine, database, commands.Begin(1).Add("EXEC"u8), replaces ? null : words[1])
+        return TryStore(engine, database, value, commands.Begin(1).Add("EXEC"u8), replaces ? null : words[1])
             ? null
             : Exists;
     }
@@ -123,7 +123,13 @@ internal static class DumpCommands
     }
 
     // False: the key that must be absent exists.
-    private static bool TryExecute(GarnetEngine engine, int database, CommandWriter transaction, byte[]? absent)
+    private static bool TryStore(
+        GarnetEngine engine,
+        int database,
+        StoredValue value,
+        CommandWriter transaction,
+        byte[]? absent
+    )
     {
         EngineSession session = engine.Borrow(database);
         bool isFree = true;
@@ -133,7 +139,7 @@ internal static class DumpCommands
                 continue;
             engine.Watch(session, database, absent);
             isFree = session.Ask(session.Question(2).Add("EXISTS"u8).Add(absent)).Integer == 0;
-        } while (isFree && !session.TryExecute(transaction));
+        } while (isFree && !KeyValues.TryStore(session, value, transaction));
         if (!isFree)
             session.Ask(session.Question(1).Add("UNWATCH"u8));
         engine.Return(session, database);

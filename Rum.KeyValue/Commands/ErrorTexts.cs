@@ -11,11 +11,6 @@ internal static class ErrorTexts
     /// <summary>For a command that needs room while there is none.</summary>
     public const string NoRoom = "OOM command not allowed when used memory > 'maxmemory'.";
 
-    /// <summary>For the command with which every user of streams begins to write.</summary>
-    public const string NoStreams =
-        "ERR unknown command 'XADD': rum-kvs has no streams. For RQ, start it with --redis-version 4.0.0; "
-        + "otherwise run redis-server under rum run";
-
     public const string Syntax = "ERR syntax error",
         NoInteger = "ERR value is not an integer or out of range",
         NoFloat = "ERR value is not a valid float",
@@ -27,6 +22,11 @@ internal static class ErrorTexts
         WrongType = "WRONGTYPE Operation against a key holding the wrong kind of value";
 
     private const string WrongNumber = "ERR wrong number of arguments for '";
+
+    private static readonly FrozenSet<string> s_ofStreams =
+        "xack xautoclaim xclaim xdel xgroup xinfo xpending xread xreadgroup xsetid xtrim"
+            .Split(' ')
+            .ToFrozenSet(StringComparer.OrdinalIgnoreCase);
 
     private static readonly FrozenDictionary<string, string> s_texts = new Dictionary<string, string>
     {
@@ -51,6 +51,13 @@ internal static class ErrorTexts
     }.ToFrozenDictionary();
 
     public static string WrongCount(string command) => $"{WrongNumber}{command}' command";
+
+    /// <summary>For the commands of streams that there aren't; null for any other name.</summary>
+    public static string? OfStreams(ReadOnlySpan<byte> name) =>
+        s_ofStreams.Contains(name.Shown())
+            ? $"ERR unknown command '{name.Shown()}': for streams rum-kvs has only XADD, XLEN, XRANGE and XREVRANGE. "
+                + "Run redis-server under rum run for the others"
+            : null;
 
     /// <summary>The words for an error of the engine; the same ones where they are Redis's.</summary>
     public static string Of(ReadOnlySpan<byte> engine)

@@ -38,8 +38,8 @@ internal static class GeoCommands
     public static void Write(Position point, ReplyWriter reply)
     {
         reply.Array(2);
-        reply.Score(DegreesText(point.Longitude));
-        reply.Score(DegreesText(point.Latitude));
+        reply.Float(DegreesText(point.Longitude));
+        reply.Float(DegreesText(point.Latitude));
     }
 
     private static CommandEntry Of(string name, int arity, GeoCommand run, bool needsRoom = false) =>

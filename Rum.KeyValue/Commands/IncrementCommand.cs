@@ -4,14 +4,14 @@ using Rum.KeyValue.Sessions;
 
 namespace Rum.KeyValue.Commands;
 
-/// <summary>ZADD with INCR and a condition. Where that fails, the engine may reply with a score, not null.</summary>
+/// <summary>ZADD with INCR. Where a condition fails, the engine may reply with a score, not null.</summary>
 internal static class IncrementCommand
 {
     public static IEnumerable<CommandEntry> All =>
         [
             new("zadd", -4, Run, NeedsRoom: true)
             {
-                OnlyIf = static command => command.Count > 5 && Has(command, "INCR"),
+                OnlyIf = static command => command.Count > 4 && Has(command, "INCR"),
             },
         ];
 

@@ -1,4 +1,5 @@
 using Rum.KeyValue.Dumps;
+using Rum.KeyValue.Engine;
 using Rum.KeyValue.Protocol;
 using Rum.KeyValue.Sessions;
 
@@ -16,7 +17,7 @@ internal static class KeyValues
         while (true)
         {
             expiresMs = Math.Max(RdbEntry.Never, from.Ask(from.Question(2).Add("PEXPIRETIME"u8).Add(key)).Integer);
-            ValueKind? kind = from.Ask(from.Question(2).Add("TYPE"u8).Add(key)).ToString() switch
+            ValueKind? kind = from.AskType(key).ToString() switch
             {
                 "none" => null,
                 "string" => ValueKind.String,
@@ -24,6 +25,7 @@ internal static class KeyValues
                 "set" => ValueKind.Set,
                 "hash" => ValueKind.Hash,
                 "zset" => ValueKind.SortedSet,
+                "stream" => ValueKind.Stream,
                 string other => throw new InvalidOperationException($"cannot copy values of the type {other}"),
             };
             if (kind is null)
@@ -46,6 +48,7 @@ internal static class KeyValues
                 ValueKind.List => from.Question(4).Add("LRANGE"u8).Add(key).Add(0).Add(-1),
                 ValueKind.Set => from.Question(2).Add("SMEMBERS"u8).Add(key),
                 ValueKind.Hash => from.Question(2).Add("HGETALL"u8).Add(key),
+                ValueKind.Stream => from.Question(3).Add(StreamFunctions.Read).Add(key).Add("DUMP"u8),
                 _ => from.Question(5).Add("ZRANGE"u8).Add(key).Add(0).Add(-1).Add("WITHSCORES"u8),
             }
         );
@@ -78,6 +81,20 @@ internal static class KeyValues
     /// <summary>Adds the commands that make a value under a key that does not exist.</summary>
     public static void Describe(StoredValue value, long expiresMs, ReadOnlySpan<byte> key, CommandWriter to)
     {
+        if (value.Kind == ValueKind.Stream)
+            to.Begin(4).Add(StreamFunctions.Write).Add(key).Add("RESTORE"u8).Add(value.Strings[0]);
+        else
+            DescribeStrings(value, key, to);
+        if (expiresMs != RdbEntry.Never)
+            to.Begin(3).Add("PEXPIREAT"u8).Add(key).Add(expiresMs);
+    }
+
+    /// <summary>Carries out a transaction that describes a value. False: a watched key has changed.</summary>
+    public static bool TryStore(EngineSession to, StoredValue value, CommandWriter transaction) =>
+        value.Kind == ValueKind.Stream ? to.TryExecuteAlone(transaction) : to.TryExecute(transaction);
+
+    private static void DescribeStrings(StoredValue value, ReadOnlySpan<byte> key, CommandWriter to)
+    {
         ReadOnlySpan<byte> command = value.Kind switch
         {
             ValueKind.String => "SET"u8,
@@ -94,7 +111,5 @@ internal static class KeyValues
                 to.Begin(2 + Math.Min(StringsMax, value.Strings.Count - i)).Add(command).Add(key);
             to.Add(value.Strings[i ^ swap]);
         }
-        if (expiresMs != RdbEntry.Never)
-            to.Begin(3).Add("PEXPIREAT"u8).Add(key).Add(expiresMs);
     }
 }

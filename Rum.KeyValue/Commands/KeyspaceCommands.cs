@@ -10,6 +10,7 @@ internal static class KeyspaceCommands
     public static IEnumerable<CommandEntry> All =>
         [
             new("dbsize", 1, CountKeys),
+            new("type", 2, static (session, command, reply) => reply.Raw(session.Engine.AskType(command[1]).Bytes)),
             new("copy", -3, Copy, NeedsRoom: true) { LastKey = 2 },
             new("move", 3, Move) { LastKey = 1 },
             new("swapdb", 3, RefuseSwap),

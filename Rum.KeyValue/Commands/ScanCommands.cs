@@ -145,6 +145,7 @@ internal static class ScanCommands
             ListObject => "list",
             SetObject => "set",
             SortedSetObject => "zset",
+            StreamObject => "stream",
             _ => "string",
         };
 

@@ -103,7 +103,7 @@ internal sealed class SetAlgebra(EngineSession engine, string name)
 
     private Source Open(byte[] key)
     {
-        bool isPlain = engine.Ask(engine.Question(2).Add("TYPE"u8).Add(key)).Text.SequenceEqual("set"u8);
+        bool isPlain = engine.AskType(key).Text.SequenceEqual("set"u8);
         long size = engine.Expect(engine.Question(2).Add(isPlain ? "SCARD"u8 : "ZCARD"u8).Add(key)).Integer;
         return new Source(key, isPlain, size, Weight: 1);
     }

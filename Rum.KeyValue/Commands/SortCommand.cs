@@ -58,7 +58,7 @@ internal static class SortCommand
     {
         elements = [];
         EngineSession engine = session.Engine;
-        Reply type = engine.Ask(engine.Question(2).Add("TYPE"u8).Add(options.Key));
+        Reply type = engine.AskType(options.Key);
         if (type.Text.SequenceEqual("none"u8))
             return true;
         bool isSorted = type.Text.SequenceEqual("zset"u8),

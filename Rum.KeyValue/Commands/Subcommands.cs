@@ -44,6 +44,7 @@ internal static class Subcommands
         ["latency|latest"] = static (_, _, reply) => reply.Array(0),
         ["latency|reset"] = static (_, _, reply) => reply.Integer(0),
         ["module|list"] = static (_, _, reply) => reply.Array(0),
+        ["object|encoding"] = StreamCommands.TellEncoding,
         ["command|list"] = CommandLists.List,
         ["acl|cat"] = CommandLists.OfCategory,
     };

@@ -44,7 +44,7 @@ internal static class ValueCopy
                 if (delete && to == from)
                     commands.Begin(2).Add("DEL"u8).Add(fromKey);
                 commands.Begin(1).Add("EXEC"u8);
-                if (!to.TryExecute(commands))
+                if (!KeyValues.TryStore(to, value, commands))
                     continue;
                 if (!delete || to == from)
                     return true;

@@ -10,7 +10,7 @@ namespace Rum.KeyValue.Dumps;
 /// </summary>
 internal static class PackedStrings
 {
-    private const byte End = 0xFF;
+    public const byte End = 0xFF;
 
     public static byte[] Text(long number) => Encoding.ASCII.GetBytes(number.ToString(CultureInfo.InvariantCulture));
 
@@ -81,22 +81,22 @@ internal static class PackedStrings
                     _ => throw Damaged(),
                 }
             );
-            // The entry's own length, for walking backwards.
-            Take(
-                ref rest,
-                (before - rest.Length) switch
-                {
-                    <= 127 => 1,
-                    < 16_383 => 2,
-                    < 2_097_151 => 3,
-                    < 268_435_455 => 4,
-                    _ => 5,
-                }
-            );
+            Take(ref rest, BackLengthBytes(before - rest.Length));
         }
         if (!rest.IsEmpty)
             throw Damaged();
     }
+
+    /// <summary>The bytes in which a listpack's entry repeats its length, for walking backwards.</summary>
+    public static int BackLengthBytes(int length) =>
+        length switch
+        {
+            <= 127 => 1,
+            < 16_383 => 2,
+            < 2_097_151 => 3,
+            < 268_435_455 => 4,
+            _ => 5,
+        };
 
     /// <summary>Undoes LZF: runs of literal bytes, and references to earlier output.</summary>
     public static byte[] Expand(ReadOnlySpan<byte> rest, long length)

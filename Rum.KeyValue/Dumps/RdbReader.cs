@@ -37,6 +37,12 @@ internal sealed class RdbReader(Stream input)
 
     public long ReadLength() => ReadLength(ReadByte());
 
+    /// <summary>A number in the form of a length, which may need all 64 bits.</summary>
+    public ulong ReadUnsigned() =>
+        ReadByte() is var head && head == 0x81
+            ? BinaryPrimitives.ReadUInt64BigEndian(ReadWord(8))
+            : (ulong)ReadLength(head);
+
     public byte[] ReadString()
     {
         byte head = ReadByte();
@@ -67,7 +73,7 @@ internal sealed class RdbReader(Stream input)
             16 => Packed(ValueKind.Hash, PackedStrings.ReadListpack),
             17 => Packed(ValueKind.SortedSet, PackedStrings.ReadListpack),
             20 => Packed(ValueKind.Set, PackedStrings.ReadListpack),
-            15 or 19 or 21 => throw new InvalidDataException("streams are not supported"),
+            15 or 19 or 21 => new(ValueKind.Stream, [RdbStream.Read(this, hasCounters: type > 15).ToBytes()]),
             6 or 7 => throw new InvalidDataException("values of modules are not supported"),
             >= 22 and <= 25 => throw new InvalidDataException("hashes with expiring fields are not supported"),
             _ => throw new InvalidDataException($"the type {type} is unknown"),

@@ -1,4 +1,5 @@
 using System.Buffers.Binary;
+using Rum.KeyValue.Streams;
 
 namespace Rum.KeyValue.Dumps;
 
@@ -32,6 +33,13 @@ internal sealed class RdbWriter(Stream output)
             Write(0x80, (byte)(length >> 24), (byte)(length >> 16), (byte)(length >> 8), (byte)length);
     }
 
+    /// <summary>A number in the widest form of a length.</summary>
+    public void WriteUnsigned(ulong number)
+    {
+        Write(0x81);
+        WriteInt64((long)BinaryPrimitives.ReverseEndianness(number));
+    }
+
     public void WriteString(ReadOnlySpan<byte> text)
     {
         WriteLength(text.Length);
@@ -41,6 +49,11 @@ internal sealed class RdbWriter(Stream output)
     /// <summary>Without its type.</summary>
     public void WriteValue(StoredValue value)
     {
+        if (value.Kind == ValueKind.Stream)
+        {
+            RdbStream.Write(StreamValue.Read(value.Strings[0]), this);
+            return;
+        }
         if (value.Kind != ValueKind.String)
             WriteLength(value.Strings.Count / value.Width);
         for (int i = 0; i < value.Strings.Count; i++)

@@ -2,7 +2,9 @@ namespace Rum.KeyValue.Dumps;
 
 /// <summary>A key's value, outside of the engine.</summary>
 /// <param name="Kind">Its type.</param>
-/// <param name="Strings">The string, the elements, fields and values by turns, or members and scores by turns.</param>
+/// <param name="Strings">
+/// The string, the elements, fields and values by turns, members and scores by turns, or a stream's stored form.
+/// </param>
 internal sealed record StoredValue(ValueKind Kind, List<byte[]> Strings)
 {
     /// <summary>How many strings make one element.</summary>

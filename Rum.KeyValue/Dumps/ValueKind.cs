@@ -8,4 +8,5 @@ internal enum ValueKind : byte
     Set = 2,
     Hash = 4,
     SortedSet = 5,
+    Stream = 15,
 }

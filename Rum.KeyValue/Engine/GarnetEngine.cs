@@ -45,6 +45,7 @@ internal sealed class GarnetEngine : GarnetServer
             () => new FlushProcedure(this),
             new RespCommandsInfo { Name = FlushProcedure.Name, Arity = -2 }
         );
+        StreamFunctions.Register(Register);
     }
 
     /// <summary>What it holds.</summary>

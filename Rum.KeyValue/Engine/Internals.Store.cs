@@ -32,6 +32,9 @@ internal static unsafe partial class Internals
             throw new InvalidOperationException("The index changed while it was recovered.");
     }
 
+    [UnsafeAccessor(UnsafeAccessorKind.Field, Name = "flags")]
+    public static extern ref RespInputFlags FlagsOf(ref RespInputHeader header);
+
     /// <summary>The versions of a database's watched keys.</summary>
     [UnsafeAccessor(UnsafeAccessorKind.Field, Name = "<VersionMap>k__BackingField")]
     public static extern ref WatchVersionMap VersionsOf(GarnetDatabase database);

@@ -38,6 +38,7 @@ internal sealed record LookupRule(Evidence Evidence, int FirstKey = 1, int Keys 
         ("zrange zrangebyscore zrangebylex zrevrange zrevrangebyscore zrevrangebylex", new(Evidence.OfHits)),
         ("zcount zlexcount geopos geodist geohash geosearch", new(Evidence.OfHits)),
         ("georadius georadius_ro georadiusbymember georadiusbymember_ro", new(Evidence.OfHits)),
+        ("xlen xrange xrevrange", new(Evidence.OfHits)),
         ("zrangestore geosearchstore", new(Evidence.OfHits, FirstKey: 2)),
         ("sinter", new(Evidence.OfHits, Keys: Rest)),
         ("sinterstore", new(Evidence.OfHits, FirstKey: 2, Rest)),

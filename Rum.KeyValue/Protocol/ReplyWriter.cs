@@ -12,6 +12,9 @@ internal sealed class ReplyWriter
     /// <summary>Whether the client asked for RESP3, which has a null of its own.</summary>
     public bool IsResp3 { get; set; }
 
+    /// <summary>Whether scores have 17 digits, as before Redis 7.2, instead of the fewest that identify them.</summary>
+    public bool HasLongScores { get; init; }
+
     public ReadOnlySpan<byte> Written => _bytes.WrittenSpan;
 
     public void Clear() => _bytes.ResetWrittenCount();
@@ -65,13 +68,19 @@ internal sealed class ReplyWriter
     }
 
     /// <summary>A floating-point number, given as text.</summary>
-    public void Score(ReadOnlySpan<byte> text)
+    public void Float(ReadOnlySpan<byte> text)
     {
         if (IsResp3)
-            Line((byte)',', Encoding.ASCII.GetString(text));
+            Raw(","u8);
         else
-            Bulk(text);
+            Header((byte)'$', text.Length);
+        Raw(text);
+        Raw("\r\n"u8);
     }
+
+    /// <summary>A score, given as the engine or .NET writes it.</summary>
+    public void Score(ReadOnlySpan<byte> text) =>
+        Float(ScoreText.Of(text, HasLongScores, stackalloc byte[ScoreText.BytesMax]));
 
     // A line break would end the reply before its end.
     private void Line(byte kind, string text)

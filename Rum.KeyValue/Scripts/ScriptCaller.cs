@@ -18,7 +18,7 @@ internal sealed class ScriptCaller(ServerContext server, LuaInterpreter interpre
 {
     private const int NoSlot = -1;
 
-    private readonly ReplyWriter _reply = new();
+    private readonly ReplyWriter _reply = new() { HasLongScores = server.HasLongScores };
     private readonly CommandFigures.Batch _calls = new(server.Commands);
     private ClientSession? _session;
     private UserHandle? _ownUser;
@@ -136,7 +136,7 @@ internal sealed class ScriptCaller(ServerContext server, LuaInterpreter interpre
     // The engine checks that the other keys of a command have the slot of its first.
     private bool IsInSlot(CommandEntry entry, CommandFrame command)
     {
-        int at = EngineCommands.FirstKeyOf(entry.Name);
+        int at = entry.LastKey == 0 ? EngineCommands.FirstKeyOf(entry.Name) : entry.FirstKey;
         if (at == 0 || at >= command.Count)
             return true;
         int slot = HashSlotUtils.HashSlot(command[at]);

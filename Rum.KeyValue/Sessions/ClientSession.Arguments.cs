@@ -71,7 +71,7 @@ internal sealed unsafe partial class ClientSession
     private string TypeOf(byte[] key)
     {
         using Loan loan = Borrow();
-        Reply type = loan.Engine.Ask("TYPE"u8, key);
+        Reply type = loan.Engine.AskType(key);
         return type.IsError ? "none" : type.ToString();
     }
 

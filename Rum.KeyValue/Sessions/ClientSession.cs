@@ -19,7 +19,7 @@ internal sealed unsafe partial class ClientSession : IMessageConsumer
 {
     private readonly ReplySender _sender;
     private readonly Func<INetworkSender, IMessageConsumer> _open;
-    private readonly ReplyWriter _reply = new();
+    private readonly ReplyWriter _reply;
     private readonly CommandFigures.Batch _batch;
     private readonly LookupCounter _lookups;
     private FrameReader _reader;
@@ -34,6 +34,7 @@ internal sealed unsafe partial class ClientSession : IMessageConsumer
     public ClientSession(INetworkSender network, Func<INetworkSender, IMessageConsumer> open, ServerContext server)
     {
         _open = open;
+        _reply = new ReplyWriter { HasLongScores = server.HasLongScores };
         _socket = (network as ClientConnection)?.Socket;
         _batch = new CommandFigures.Batch(server.Commands);
         _lookups = new LookupCounter(server.Lookups, server.Engine);
@@ -392,8 +393,8 @@ internal sealed unsafe partial class ClientSession : IMessageConsumer
     private static string Unknown(CommandFrame command)
     {
         const int shown = 128;
-        if (command[0].Is("XADD"))
-            return ErrorTexts.NoStreams;
+        if (ErrorTexts.OfStreams(command[0]) is { } refusal)
+            return refusal;
         var text = new StringBuilder();
         int i = 0;
         foreach (ReadOnlySpan<byte> argument in command)

@@ -45,6 +45,15 @@ internal sealed unsafe class EngineSession(ReplySender sender, IMessageConsumer 
     /// <summary>Asks a command that takes only a key.</summary>
     public Reply Ask(ReadOnlySpan<byte> name, ReadOnlySpan<byte> key) => Ask(Question(2).Add(name).Add(key));
 
+    /// <summary>Asks TYPE, to which the engine gives no reply for a <see cref="StreamObject"/>.</summary>
+    public Reply AskType(ReadOnlySpan<byte> key)
+    {
+        ReadOnlySpan<byte> replies = AskAll(Question(2).Add("TYPE"u8).Add(key).Written);
+        if (replies.IsEmpty)
+            replies = "+stream\r\n"u8;
+        return Reply.Take(ref replies);
+    }
+
     /// <summary>Asks one thing for a client's command, which an error ends.</summary>
     public Reply Expect(CommandWriter command) =>
         Ask(command) is var answer && answer.IsError ? throw new CommandException(answer.ToString()) : answer;
@@ -71,7 +80,23 @@ internal sealed unsafe class EngineSession(ReplySender sender, IMessageConsumer 
     /// </summary>
     public bool TryExecute(CommandWriter transaction) => !Execute(transaction).IsNull;
 
-    /// <summary>The same; it returns the reply to EXEC.</summary>
+    /// <summary>
+    /// The same for one that has <see cref="StreamFunctions"/>. Nobody sees a part of it, but a crash may leave one.
+    /// </summary>
+    public bool TryExecuteAlone(CommandWriter transaction)
+    {
+        ReadOnlySpan<byte> multi = "*1\r\n$5\r\nMULTI\r\n"u8,
+            exec = "*1\r\n$4\r\nEXEC\r\n"u8;
+        using EngineGate.Alone alone = gate.EnterAlone();
+        if (!TryExecute(Question(1).Add("MULTI"u8).Begin(1).Add("EXEC"u8)))
+            return false;
+        for (ReadOnlySpan<byte> replies = AskAll(transaction.Written[multi.Length..^exec.Length]); !replies.IsEmpty; )
+            if (Reply.Take(ref replies) is { IsError: true } error)
+                throw new InvalidOperationException(error.ToString());
+        return true;
+    }
+
+    /// <summary>Carries out a transaction, and returns the reply to EXEC.</summary>
     public Reply Execute(CommandWriter transaction)
     {
         ReadOnlySpan<byte> replies = AskAll(transaction.Written);

@@ -99,6 +99,9 @@ internal sealed class ServerContext(CommandTable table, SiloStore? silos, string
     /// <inheritdoc cref="KeyValueServerOptions.RedisVersion"/>
     public Version? RedisVersion { get; init; }
 
+    /// <inheritdoc cref="Protocol.ReplyWriter.HasLongScores"/>
+    public bool HasLongScores => RedisVersion is { Major: < 7 } or { Major: 7, Minor: < 2 };
+
     /// <summary>Called when a client says SHUTDOWN.</summary>
     public Action Stop { get; init; } = static () => { };
 

@@ -38,7 +38,7 @@ internal static class KvsSetting
                 (
                     "redis-version",
                     "x.y.z",
-                    "The Redis version that INFO reports. With 4.0.0, clients such as RQ do without streams "
+                    "The Redis version that INFO reports. Below 7.2.0, scores have 17 digits, as they had then "
                         + "(default: the engine's, 7.4)"
                 ),
                 ("password", "secret", "The password for AUTH; this or --acl is required unless bound to loopback"),

@@ -18,6 +18,8 @@ public sealed class AclTests(SharedServer server, SharedSilo silo) : IClassFixtu
     [InlineData("ZUNIONSTORE app:z 2 app:none @")]
     [InlineData("GEORADIUS app:geo 0 0 1 km STORE app:x STORE @")]
     [InlineData("SORT app:none STORE @")]
+    [InlineData("XADD @ NOMKSTREAM * a 1")]
+    [InlineData("XRANGE @ - +")]
     [InlineData("OBJECT ENCODING @")]
     [InlineData("MEMORY USAGE @")]
     [InlineData("PUBLISH @ text")]

@@ -75,11 +75,10 @@ public sealed class ClientTests(SharedServer server, SharedSilo silo) : IClassFi
     }
 
     [Fact]
-    public async Task A_client_that_wants_streams_is_told_the_setting_that_reports_a_version_without_them()
+    public async Task The_version_that_INFO_reports_can_be_set()
     {
         using var client = new RespConnection(server.Port);
         Assert.Contains("redis_version:7.", client.Ask("INFO", "server"));
-        Assert.Matches("^-ERR unknown command .* --redis-version 4.0.0", client.Ask("xadd", "results", "*", "a", "1"));
 
         using KvsProcess wrong = silo.Start("no version", "--redis-version", "4");
         await wrong.SaysAsync("three numbers such as 4.0.0");

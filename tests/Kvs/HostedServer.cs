@@ -10,13 +10,14 @@ internal sealed class HostedServer : IAsyncDisposable
 {
     private readonly IAsyncDisposable[] _parts;
 
-    private HostedServer(RumClient client, RumDirectory files, SiloStore store, long memory)
+    private HostedServer(RumClient client, RumDirectory files, SiloStore store, long memory, Version? version)
     {
         Server = new KeyValueServer(
             new KeyValueServerOptions
             {
                 Addresses = [new(IPAddress.Loopback, Port)],
                 Memory = memory,
+                RedisVersion = version,
                 Devices = store,
             },
             NullLoggerFactory.Instance
@@ -34,7 +35,12 @@ internal sealed class HostedServer : IAsyncDisposable
 
     public RumDirectory Files { get; }
 
-    public static async Task<HostedServer> StartAsync(SharedSilo silo, string name, long memory)
+    public static async Task<HostedServer> StartAsync(
+        SharedSilo silo,
+        string name,
+        long memory,
+        Version? version = null
+    )
     {
         RumClient client = await RumClient.ConnectAsync(
             new RumClientOptions
@@ -46,7 +52,7 @@ internal sealed class HostedServer : IAsyncDisposable
         );
         RumDirectory files = await client.OpenDirectoryAsync(name);
         SiloStore store = await SiloStore.OpenAsync(files, TimeSpan.FromSeconds(10), NullLogger.Instance);
-        return new HostedServer(client, files, store, memory);
+        return new HostedServer(client, files, store, memory, version);
     }
 
     public async ValueTask DisposeAsync()

@@ -23,10 +23,8 @@ fi
 [ $# -gt 0 ] || set -- rq bull celery sidekiq
 status=0
 for queue in "$@"; do
-    # RQ stores results in streams unless the server reports a version without them.
     settings=(--port "$(free_port)")
     [ "${PEER:-}" = redis ] || settings+=(--name "$queue")
-    [ "${PEER:-}" = redis ] || [ "$queue" != rq ] || settings+=(--redis-version 4.0.0)
     "${server[@]}" "${settings[@]}" > "$directory/$queue-server.log" 2>&1 &
     pids+=($!)
     wait_for "$directory/$queue-server.log" "$ready" $!

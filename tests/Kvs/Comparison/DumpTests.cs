@@ -25,6 +25,20 @@ public sealed class DumpTests(DumpTests.Servers servers) : IClassFixture<DumpTes
         ["HSET", "hash", .. s_texts, .. s_many],
         ["ZADD", "small zset", "1.5", "a", "-inf", "b", "inf", "c", "-7", "12"],
         ["ZADD", "zset", .. s_many.SelectMany((member, i) => (string[])[$"{i}.25", member])],
+        ["XADD", "stream", "5-3", .. s_texts, .. s_numbers],
+        ["XADD", "empty stream", "MAXLEN", "0", "18446744073709551615-7", "a", "1"],
+        ["XADD", "long stream", "1-1", "usual", "field"],
+    ];
+
+    // In several blocks, with falling sequence numbers, other fields, and an entry that Redis only marks as deleted.
+    private static readonly string[][] s_entries =
+    [
+        .. Enumerable
+            .Range(2, 250)
+            .Select(static i =>
+                (string[])["XADD", "long stream", $"{i}-{999 - i}", i % 3 == 0 ? "other" : "usual", $"{i}"]
+            ),
+        ["XDEL", "long stream", "7-992"],
     ];
 
     private readonly RespConnection _redis = new(servers.Redis.Port),
@@ -109,7 +123,7 @@ public sealed class DumpTests(DumpTests.Servers servers) : IClassFixture<DumpTes
     private string Fill()
     {
         Assert.Equal("+OK\n+OK\n", _ours.Ask("FLUSHALL") + _redis.Ask("FLUSHALL"));
-        Assert.All(s_values, value => Assert.NotEqual('-', _redis.Ask(value)[0]));
+        Assert.All([.. s_values, .. s_entries], value => Assert.NotEqual('-', _redis.Ask(value)[0]));
         string digest = _redis.Ask("DEBUG", "DIGEST");
         Assert.StartsWith("+", digest);
         return digest;

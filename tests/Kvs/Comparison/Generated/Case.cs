@@ -26,7 +26,13 @@ internal sealed record Case(CommandDoc[] Docs, string[][] Commands, Setting Sett
                 Docs[0].Name switch
                 {
                     "sort" or "sort_ro" => ["text2", "hash1"],
-                    "keys" or "scan" or "randomkey" or "dbsize" or "flushdb" or "flushall" => ["text", "list", "zset"],
+                    "keys" or "scan" or "randomkey" or "dbsize" or "flushdb" or "flushall" =>
+                    [
+                        "text",
+                        "list",
+                        "zset",
+                        "stream",
+                    ],
                     _ => Docs[0].Group == "scripting" ? (string[])["new"] : [],
                 }
             )
@@ -42,7 +48,7 @@ internal sealed record Case(CommandDoc[] Docs, string[][] Commands, Setting Sett
         {
             (not "", _, _) or (_, 0, _) => key,
             (_, 1, _) => "none",
-            (_, _, "list" or "set" or "hash" or "geo") => Docs[0].Group,
+            (_, _, "list" or "set" or "hash" or "geo" or "stream") => Docs[0].Group,
             (_, _, "sorted-set") => "lex",
             (_, _, "hyperloglog") => "log",
             _ => "list",

@@ -21,6 +21,7 @@ internal sealed class CaseRunner(int port) : IDisposable
         ["SMEMBERS"],
         ["HGETALL"],
         ["ZRANGE", "0", "-1", "WITHSCORES"],
+        ["XRANGE", "-", "+"],
     ];
     private static readonly string[][] s_readsOfLogs =
     [

@@ -118,6 +118,7 @@ internal sealed class CommandGenerator(Random random)
         return name switch
         {
             "lpos" when number == long.MinValue => $"{-long.MaxValue}",
+            "xadd" when word == "*" => "9-*",
             "wait" when at == 1 && number > 0 => "0",
             "blmpop" or "bzmpop" => mayBlock && at == 1 ? Brief(word) : word,
             "blpop" or "brpop" or "blmove" or "brpoplpush" or "bzpopmin" or "bzpopmax" => mayBlock

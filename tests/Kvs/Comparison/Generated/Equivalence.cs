@@ -1,5 +1,3 @@
-using System.Globalization;
-
 namespace Rum.Tests;
 
 /// <summary>Which replies count as equal: byte for byte, except where Redis itself promises less.</summary>
@@ -62,25 +60,9 @@ internal static class Equivalence
         && !doc.Tokens.Contains("ANY")
         && !doc.Name.StartsWith("sort", StringComparison.Ordinal);
 
-    /// <summary>Redis writes a score with 17 digits, and rum-kvs with the fewest. Zero may have a sign.</summary>
-    public static RespValue WithShortScores(RespValue value) =>
-        value.Kind is '$' or ','
-        && double.TryParse(value.Text, CultureInfo.InvariantCulture, out double score)
-        && value.Text == score.ToString("g17", CultureInfo.InvariantCulture)
-            ? value with
-            {
-                Text = (score == 0 ? 0 : score).ToString(CultureInfo.InvariantCulture),
-            }
-            : value with
-            {
-                Items = [.. value.Items.Select(WithShortScores)],
-            };
-
     public static bool SameReply(Case test, int at, RespValue redis, RespValue ours)
     {
         (CommandDoc doc, string[] words) = (test.Docs[at], test.Commands[at]);
-        if (doc.Group is "sorted-set" or "geo")
-            (redis, ours) = (WithShortScores(redis), WithShortScores(ours));
         if (redis.IsError || ours.IsError)
             return Same(redis, ours);
         if (s_ownFacts.Contains(doc.Name) || doc.Name.EndsWith(" help", StringComparison.Ordinal))
@@ -119,8 +101,6 @@ internal static class Equivalence
                 continue;
             // The last status before it is the reply to TYPE.
             int type = Array.FindLastIndex(redis, i, static one => one.Kind == '+');
-            if (redis[type].Text == "zset" && Same(WithShortScores(redis[i]), WithShortScores(ours[i])))
-                continue;
             int width = redis[type].Text switch
             {
                 "set" => 1,

@@ -59,15 +59,14 @@ internal sealed class GeneratedComparison(int redisPort, int ourPort, int seed, 
     private readonly Random _random = new(seed);
     private readonly SortedDictionary<string, int> _refusals = new(StringComparer.Ordinal);
     private int _cases,
-        _commands,
-        _shortScores;
+        _commands;
 
     /// <summary>The cases that differ in another way.</summary>
     public List<string> Faults { get; } = [];
 
     public string Summary =>
         $"Seed {seed}: {_cases} cases of {_commands} commands; {_refusals.Values.Sum()} differ by a listed refusal, "
-        + $"{_shortScores} by the digits of scores, {Faults.Count} otherwise. "
+        + $"{Faults.Count} otherwise. "
         + $"Refusals: {string.Join(", ", _refusals.Select(static one => $"{one.Key} {one.Value}"))}";
 
     /// <summary>
@@ -92,7 +91,7 @@ internal sealed class GeneratedComparison(int redisPort, int ourPort, int seed, 
                     && !other.Tokens.Contains("BYLEX")
                 ),
             ];
-            HashSet<string> untried = [.. doc.Tokens];
+            HashSet<string> untried = [.. doc.Tokens.Except(["*"])];
             bool isSimple = !doc.IsData || _listed.EntryFor(doc) is not null;
             int count = Math.Max(
                 settings.Length,
@@ -147,7 +146,7 @@ internal sealed class GeneratedComparison(int redisPort, int ourPort, int seed, 
     private string[] ReadPayloads()
     {
         using var client = new RespConnection(redisPort);
-        string[] keys = ["text", "ten", "list", "set", "numbers", "hash", "zset"];
+        string[] keys = ["text", "ten", "list", "set", "numbers", "hash", "zset", "stream"];
         foreach (string key in keys)
             client.Ask(Samples.Keys[key]);
         string[] payloads = [.. keys.Select(key => RespValue.Parse(client.Ask("DUMP", key)).Text)];
@@ -159,7 +158,8 @@ internal sealed class GeneratedComparison(int redisPort, int ourPort, int seed, 
     {
         _cases++;
         CommandDoc doc = test.Docs[0];
-        if (s_oursOnly.Contains(doc.Name) || s_partlyOursOnly.Contains(doc.Name) || doc.Group == "stream")
+        bool isRefusedStream = doc.Group == "stream" && _listed.EntryFor(doc) is not null;
+        if (s_oursOnly.Contains(doc.Name) || s_partlyOursOnly.Contains(doc.Name) || isRefusedStream)
         {
             RespValue reply = Run(_ours, test).Replies[0];
             if (_listed.EntryFor(doc, reply) is { } entry)
@@ -174,19 +174,6 @@ internal sealed class GeneratedComparison(int redisPort, int ourPort, int seed, 
         _redis.Send(test);
         Outcome ours = Run(_ours, test);
         Outcome redis = _redis.Receive(test);
-        if (
-            doc.Group is "sorted-set" or "geo"
-            && redis
-                .Replies.Zip(ours.Replies)
-                .Any(static pair =>
-                    !Equivalence.Same(pair.First, pair.Second)
-                    && Equivalence.Same(
-                        Equivalence.WithShortScores(pair.First),
-                        Equivalence.WithShortScores(pair.Second)
-                    )
-                )
-        )
-            _shortScores++;
         if (Judge(test, redis, ours) is { } refusal)
             _refusals[refusal] = _refusals.GetValueOrDefault(refusal) + 1;
     }

@@ -7,6 +7,9 @@ public sealed class GeneratedTests(SharedSilo silo)
     // Makes Redis notice the short timeouts of blocking commands soon.
     private static readonly string[] s_redisOptions = ["--hz", "500"];
 
+    // Debian's, whose scores have 17 digits.
+    private static readonly Version s_version = new(7, 0, 15);
+
     public static TheoryData<int> Seeds => [.. Enumerable.Range(1, Soak.Or(1, 3))];
 
     [Theory, MemberData(nameof(Seeds))]
@@ -14,7 +17,7 @@ public sealed class GeneratedTests(SharedSilo silo)
     {
         using var directory = new TemporaryDirectory();
         using RedisServer redis = await RedisServer.StartAsync(directory.Path, s_redisOptions);
-        using KvsProcess ours = await silo.ServeAsync($"generated {seed}");
+        using KvsProcess ours = await silo.ServeAsync($"generated {seed}", "--redis-version", $"{s_version}");
         using var comparison = new GeneratedComparison(redis.Port, ours.Port, seed);
         comparison.Run(Soak.Or(6, 40), static _ => true, Enum.GetValues<Setting>());
         Check(comparison);
@@ -25,7 +28,7 @@ public sealed class GeneratedTests(SharedSilo silo)
     {
         using var directory = new TemporaryDirectory();
         using RedisServer redis = await RedisServer.StartAsync(directory.Path, s_redisOptions);
-        await using HostedServer ours = await HostedServer.StartAsync(silo, "generated cold", memory: 64 << 20);
+        await using HostedServer ours = await HostedServer.StartAsync(silo, "generated cold", 64 << 20, s_version);
         using var comparison = new GeneratedComparison(redis.Port, ours.Port, seed: 0, ours.Server.EvictAll);
         comparison.Run(Soak.Or(0, 4), static doc => doc.IsData, Setting.Plain, Setting.Transaction);
         Check(comparison);

@@ -42,6 +42,8 @@ internal static class Samples
             $"ZADD,lex,0,a,0,b,0,c,0,aa,0,,0,-,0,+,0,{Binary}",
             "GEOADD,geo,13.361389,38.115556,a,15.087269,37.502669,b,12.5,41.9,c,-122.27,37.8,d,179.9,-16.5,,"
                 + "-179.9,-16.6,1",
+            $"XADD,stream,5-3,a,1,{Binary},",
+            "XADD,stream0,MAXLEN,0,9-7,a,1",
             "PFADD,log,a,b,c",
             "PFADD,log2,c,d",
         }
@@ -130,6 +132,8 @@ internal static class Samples
         s_scores = ["-inf", "+inf", "0", "1", "2", "(1", "(2", "-1.5", "0.1", "5"],
         s_bounds = ["-", "+", "[a", "(a", "[b", "(c", "[z", "[", "(", "[aa"],
         s_oddBounds = ["", "a", "-a", "+a", "[-", "(-", "[+", "(+", $"[{Binary}", "1"],
+        s_ids = ["0-1", "5", "5-3", "5-4", "5-*", "6-*", "9-*", "10-0", "18446744073709551615-18446744073709551615"],
+        s_oddIds = ["0-0", "0-*", "-", "+", "(-", "(", "(0-0", "5-", "-5", "5--1", "5-+4", "7-1-1", "*-1", "7-**"],
         s_indexes = ["0", "0", "1", "2", "3", "7", "20", "-1", "-1", "-2", "-3", "-20"];
 
     /// <summary>Values that an argument usually has.</summary>
@@ -138,6 +142,9 @@ internal static class Samples
         {
             ("destination" or "destkey" or "dst" or "newkey", _) => [.. KeysOf(command), "new", "new", "text"],
             (_, "key") => KeysOf(command),
+            ("threshold", _) => ["0", "1", "2", "6"],
+            ("id", _) when command.Group == "stream" => s_ids,
+            ("start" or "end", _) when command.Group == "stream" => [.. s_ids, "-", "-", "+", "+", "(5-3", "(5", "(4"],
             ("min" or "max" or "start" or "stop", "string") when command.Name is "zrange" or "zrangestore" => s_indexes,
             ("min" or "max", "string") => s_bounds,
             ("min" or "max", _) => s_scores,
@@ -153,7 +160,7 @@ internal static class Samples
             ("offset", _) when command.Group == "bitmap" => ["0", "1", "7", "20", "100", "#1", "300"],
             ("bit", _) or ("value", "integer") when command.Name != "bitfield" => ["0", "1"],
             ("operation", _) => ["AND", "OR", "XOR", "NOT"],
-            ("type", _) => ["string", "list", "set", "zset", "hash"],
+            ("type", _) => ["string", "list", "set", "zset", "hash", "stream"],
             ("protover", _) => ["2", "3"],
             ("script", _) => ["return 1", "return {KEYS[1], ARGV[1]}", "return redis.pcall('set', 'new', 1)"],
             ("command-name" or "command", _) => ["get", "set"],
@@ -179,6 +186,7 @@ internal static class Samples
         (argument.Name, argument.Type) switch
         {
             (_, "key") => [.. KeyNames, .. Enumerable.Repeat("", 8)],
+            ("id" or "threshold" or "start" or "end", "string") => [.. s_oddIds, .. s_oddIntegers],
             ("min" or "max" or "start" or "stop", "string") => [.. s_oddBounds, .. s_oddIntegers, .. s_oddFloats],
             ("encoding", _) => ["", "u64", "i65", "i0", "U8", "I8", "x8", "u", "u-1", "i08"],
             ("increment" or "weight", _) when command.Group == "sorted-set" => s_oddFloats,
@@ -226,6 +234,7 @@ internal static class Samples
             "sorted-set" => ["zset", "zset", "zset2", "zset1", "none"],
             "geo" => ["geo", "geo", "geo", "none"],
             "hyperloglog" => ["log", "log2", "none"],
-            _ => ["text", "list", "list2", "numbers", "set1", "hash", "zset", "none"],
+            "stream" => ["stream", "stream", "stream0", "none"],
+            _ => ["text", "list", "list2", "numbers", "set1", "hash", "zset", "stream", "none"],
         };
 }

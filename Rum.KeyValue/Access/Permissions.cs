@@ -1,6 +1,7 @@
 using System.Collections.Frozen;
 using Garnet.server;
 using Rum.KeyValue.Commands;
+using Rum.KeyValue.Engine;
 using Rum.KeyValue.Protocol;
 
 namespace Rum.KeyValue.Access;
@@ -12,7 +13,11 @@ internal static class Permissions
         NoChannel = "NOPERM this user has no permissions to access one of the channels used as arguments";
 
     // Where the engine says that each command has its keys.
-    private static readonly FrozenDictionary<string, RespCommandKeySpecification[]> s_specs = ReadSpecs();
+    private static readonly FrozenDictionary<string, RespCommandKeySpecification[]> s_specs =
+        AddedCommands.WithEngines.ToFrozenDictionary(
+            static info => info.Name.ToLowerInvariant(),
+            static info => info.KeySpecifications ?? []
+        );
 
     /// <summary>The error for a command with a valid number of arguments; null when it is allowed.</summary>
     public static string? RefusalOf(ScopedUser user, CommandEntry entry, CommandFrame command)
@@ -29,18 +34,6 @@ internal static class Permissions
                 : NoChannel,
             _ => AllowsKeys(rules, entry, command) ? null : NoKey,
         };
-    }
-
-    private static FrozenDictionary<string, RespCommandKeySpecification[]> ReadSpecs()
-    {
-        RespCommandsInfo.TryGetRespCommandsInfo(
-            out IReadOnlyDictionary<string, RespCommandsInfo> all,
-            externalOnly: true
-        );
-        return all.Values.ToFrozenDictionary(
-            static info => info.Name.ToLowerInvariant(),
-            static info => info.KeySpecifications ?? []
-        );
     }
 
     private static bool AllowsChannels(KeyRules rules, CommandFrame command, bool arePatterns)
@@ -62,9 +55,7 @@ internal static class Permissions
                 return rules.AllowsKey(command[1], KeyUse.Read) && rules.AllowsKey(command[2], KeyUse.Write);
             case "move":
                 return rules.AllowsKey(command[1], KeyUse.Both);
-            case "xadd":
-                return rules.AllowsKey(command[1], KeyUse.Write);
-            case "coscan" or "xlen" or "xrange" or "xrevrange":
+            case "coscan":
                 return rules.AllowsKey(command[1], KeyUse.Read);
             case "object" or "memory":
                 return command.Count < 3 || rules.AllowsKey(command[2], KeyUse.Read);

@@ -1,4 +1,5 @@
 using System.Text;
+using Garnet.server;
 using Garnet.server.ACL;
 using Rum.KeyValue.Engine;
 
@@ -50,6 +51,14 @@ internal sealed class ScopedUser(User user, KeyRules rules) : User(user)
         string known = rule.ToUpperInvariant();
         if (known is ['(', ..])
             throw new FormatException("selectors are not supported");
+        // The engine has no command of this category, and fails for it.
+        if (known is "+@STREAM" or "-@STREAM")
+        {
+            foreach (RespCommandsInfo info in AddedCommands.All)
+                if (info.AclCategories.HasFlag(RespAclCategories.Stream))
+                    Internals.ApplyRule(null, ref user, $"{rule[0]}{info.Name}");
+            return patterns;
+        }
         // The first two are about RESTORE of collections, which this server refuses anyway.
         if (known is not ("SANITIZE-PAYLOAD" or "SKIP-SANITIZE-PAYLOAD" or "CLEARSELECTORS"))
             Internals.ApplyRule(

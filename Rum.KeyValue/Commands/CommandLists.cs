@@ -1,6 +1,7 @@
 using System.Text;
 using Garnet.server;
 using Rum.KeyValue.Access;
+using Rum.KeyValue.Engine;
 using Rum.KeyValue.Protocol;
 using Rum.KeyValue.Sessions;
 
@@ -43,13 +44,9 @@ internal static class CommandLists
     private static string[] InCategory(string name)
     {
         RespAclCategories category = CategoryOf(name);
-        RespCommandsInfo.TryGetRespCommandsInfo(
-            out IReadOnlyDictionary<string, RespCommandsInfo> all,
-            externalOnly: true
-        );
         return
         [
-            .. from command in all.Values
+            .. from command in AddedCommands.WithEngines
             from one in (RespCommandsInfo[])[command, .. command.SubCommands ?? []]
             where (one.AclCategories & category) != 0
             select one.Name.ToLowerInvariant(),

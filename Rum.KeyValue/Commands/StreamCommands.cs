@@ -38,7 +38,7 @@ internal static class StreamCommands
 
     private static void Add(ClientSession session, CommandFrame command, ReplyWriter reply)
     {
-        using Loan loan = session.Borrow();
+        using Loan loan = Borrow(session);
         if (!session.MayRun(RespCommand.RPUSH, "xadd", reply))
             return;
         byte[][] words = command.ToArrays();
@@ -62,7 +62,7 @@ internal static class StreamCommands
 
     private static void Read(ClientSession session, string name, CommandFrame command, ReplyWriter reply)
     {
-        using Loan loan = session.Borrow();
+        using Loan loan = Borrow(session);
         if (!session.MayRun(RespCommand.LRANGE, name, reply))
             return;
         byte[][] words = command.ToArrays();
@@ -74,6 +74,9 @@ internal static class StreamCommands
         else
             reply.Raw(read.Bytes);
     }
+
+    // Whether the key is this server's was checked before, which used up the client's ASKING.
+    private static Loan Borrow(ClientSession session) => new(session.Server.Engine, session.Database, isAsking: true);
 
     // The engine takes the key first.
     private static CommandWriter AddWords(CommandWriter to, byte[][] words)

@@ -45,6 +45,7 @@ internal static class Subcommands
         ["latency|reset"] = static (_, _, reply) => reply.Integer(0),
         ["module|list"] = static (_, _, reply) => reply.Array(0),
         ["object|encoding"] = StreamCommands.TellEncoding,
+        ["cluster|migrate"] = ArrivingKeys.Receive,
         ["command|list"] = CommandLists.List,
         ["acl|cat"] = CommandLists.OfCategory,
     };
@@ -62,7 +63,11 @@ internal static class Subcommands
         foreach (
             RespCommandsInfo info in engines.GetValueOrDefault(container.Name.ToUpperInvariant())?.SubCommands ?? []
         )
-            all[info.Name[(container.Name.Length + 1)..]] = new(info.Name.ToLowerInvariant(), -2);
+            all[info.Name[(container.Name.Length + 1)..]] = new(
+                info.Name.ToLowerInvariant(),
+                -2,
+                s_own.GetValueOrDefault(info.Name.ToLowerInvariant())
+            );
         List<string> help = [$"{container.Name.ToUpperInvariant()} <subcommand> [<arg> ...]. Subcommands are:"];
         foreach (string[] one in listed.Split(", ").Select(static one => one.Split(' ')))
         {

@@ -46,6 +46,7 @@ internal sealed class GarnetEngine : GarnetServer
             new RespCommandsInfo { Name = FlushProcedure.Name, Arity = -2 }
         );
         StreamFunctions.Register(Register);
+        AddedCommands.Register(Register);
     }
 
     /// <summary>What it holds.</summary>
@@ -184,9 +185,17 @@ internal sealed class GarnetEngine : GarnetServer
     /// <summary>When a key expires, in milliseconds since 1970; negative: never, or there is none.</summary>
     public long ExpiresAt(int database, byte[] key) => Ask(database, "PEXPIRETIME"u8, key);
 
-    /// <summary>Takes a session that may do everything, on a database, for a moment.</summary>
-    public EngineSession Borrow(int database) =>
-        _idle.GetOrAdd(database, static _ => []).TryTake(out EngineSession? idle) ? idle : OpenOwn(database);
+    /// <summary>
+    /// Takes a session that may do everything, on a database, for a moment. It also reaches the keys of a slot that is
+    /// being imported: the caller has checked that its client may.
+    /// </summary>
+    public EngineSession Borrow(int database)
+    {
+        if (!_idle.GetOrAdd(database, static _ => []).TryTake(out EngineSession? session))
+            session = OpenOwn(database);
+        SessionState.SetAsking(session.Engine, byte.MaxValue);
+        return session;
+    }
 
     /// <summary>Gives it back, without keys that are watched or a transaction that is open.</summary>
     public void Return(EngineSession session, int database) => _idle[database].Add(session);

@@ -25,8 +25,12 @@ internal sealed class KeyScan(GarnetDatabase database, EngineGate gate)
     /// <summary>Shows all keys; one that is written meanwhile may come twice. Between calls of the engine.</summary>
     public void All(KeyVisitor visitor) => Until(static () => false, visitor);
 
+    /// <summary>Shows the keys whose records were appended since the log ended at an address.</summary>
+    public void Since(long address, KeyVisitor visitor) =>
+        TryReachEnd(ref address, long.MaxValue, new Reader(visitor, long.MaxValue));
+
     /// <summary>
-    /// The same from a cursor on, in steps that find about <paramref name="count"/>, until one has made it
+    /// Shows keys from a cursor on, in steps that find about <paramref name="count"/>, until one has made it
     /// <paramref name="enough"/>.
     /// </summary>
     public void Until(Func<bool> enough, KeyVisitor visitor, long count = ShownMax, long cursor = 0)

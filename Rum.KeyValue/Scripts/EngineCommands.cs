@@ -1,6 +1,7 @@
 using System.Collections.Frozen;
 using System.Text;
 using Garnet.server;
+using Rum.KeyValue.Engine;
 using Rum.KeyValue.Protocol;
 
 namespace Rum.KeyValue.Scripts;
@@ -8,9 +9,10 @@ namespace Rum.KeyValue.Scripts;
 /// <summary>What the engine's table says of the commands that scripts call.</summary>
 internal static class EngineCommands
 {
-    private static readonly FrozenDictionary<string, RespCommandsInfo> s_all = Read();
+    private static readonly FrozenDictionary<string, RespCommandsInfo> s_all =
+        AddedCommands.WithEngines.ToFrozenDictionary(static info => info.Name, StringComparer.OrdinalIgnoreCase);
 
-    /// <summary>Where a command has its first key; 0: it has none, or the engine lacks it.</summary>
+    /// <summary>Where a command has its first key; 0: it has none.</summary>
     public static int FirstKeyOf(string name) =>
         s_all.GetValueOrDefault(name)?.KeySpecifications is [{ BeginSearch: BeginSearchIndex begin } first, ..]
             ? begin.Index + (first.FindKeys is FindKeysKeyNum counted ? counted.FirstKey : 0)
@@ -24,15 +26,6 @@ internal static class EngineCommands
         RespCommandsInfo? subcommand = info?.SubCommands?.FirstOrDefault(one =>
             one.Name.Equals(full, StringComparison.OrdinalIgnoreCase)
         );
-        return (subcommand ?? info)?.Command;
-    }
-
-    private static FrozenDictionary<string, RespCommandsInfo> Read()
-    {
-        RespCommandsInfo.TryGetRespCommandsInfo(
-            out IReadOnlyDictionary<string, RespCommandsInfo> all,
-            externalOnly: true
-        );
-        return all.ToFrozenDictionary(StringComparer.OrdinalIgnoreCase);
+        return (subcommand ?? info)?.Command is { } right and not RespCommand.NONE ? right : null;
     }
 }

@@ -136,7 +136,7 @@ internal sealed class ScriptCaller(ServerContext server, LuaInterpreter interpre
     // The engine checks that the other keys of a command have the slot of its first.
     private bool IsInSlot(CommandEntry entry, CommandFrame command)
     {
-        int at = entry.LastKey == 0 ? EngineCommands.FirstKeyOf(entry.Name) : entry.FirstKey;
+        int at = EngineCommands.FirstKeyOf(entry.Name);
         if (at == 0 || at >= command.Count)
             return true;
         int slot = HashSlotUtils.HashSlot(command[at]);

@@ -16,7 +16,8 @@ internal readonly ref struct Loan
     public Loan(GarnetEngine owner, int database, bool isAsking)
     {
         (_owner, _database, Engine) = (owner, database, owner.Borrow(database));
-        SessionState.SetAsking(Engine.Engine, isAsking ? byte.MaxValue : (byte)0);
+        if (!isAsking)
+            SessionState.SetAsking(Engine.Engine, 0);
     }
 
     public EngineSession Engine { get; }
@@ -35,9 +36,5 @@ internal readonly ref struct Loan
         return !found.IsError;
     }
 
-    public void Dispose()
-    {
-        SessionState.SetAsking(Engine.Engine, 0);
-        _owner.Return(Engine, _database);
-    }
+    public void Dispose() => _owner.Return(Engine, _database);
 }

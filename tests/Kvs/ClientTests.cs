@@ -87,6 +87,21 @@ public sealed class ClientTests(SharedServer server, SharedSilo silo) : IClassFi
         Assert.Contains("redis_version:4.0.0\r", worker.Ask("INFO", "server"));
     }
 
+    // Clients of a cluster send no command that it leaves out.
+    [Fact]
+    public void COMMAND_describes_every_command_and_finds_its_keys()
+    {
+        using var client = new RespConnection(server.Port);
+        string[] described = [.. RespValue.Parse(client.Ask("COMMAND")).Items.Select(static one => one.Items[0].Text)];
+        string[] listed = [.. RespValue.Parse(client.Ask("COMMAND", "LIST")).Items.Select(static one => one.Text)];
+        Assert.Empty(
+            listed.Where(static name => !name.Contains('|')).Except(described, StringComparer.OrdinalIgnoreCase)
+        );
+        Assert.Equal("*1\n$1\ns\n", client.Ask("COMMAND", "GETKEYS", "xadd", "s", "*", "a", "1"));
+        Assert.Equal("*2\n$1\na\n$1\nb\n", client.Ask("COMMAND", "GETKEYS", "copy", "a", "b", "REPLACE"));
+        Assert.Equal("*1\n$1\nk\n", client.Ask("COMMAND", "GETKEYS", "eval_ro", "return 1", "1", "k", "v"));
+    }
+
     private static string Script(string name) => Path.Combine(AppContext.BaseDirectory, "Clients", name);
 
     private async Task RunWorkloadAsync(Func<string, Task<(int, string)>> workload) =>

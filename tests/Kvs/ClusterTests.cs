@@ -6,6 +6,8 @@ namespace Rum.Tests;
 /// <summary>Servers that share the keys, put together by the real redis-cli.</summary>
 public sealed class ClusterTests
 {
+    private const string Expiry = "4000000000600";
+
     [Fact]
     public async Task A_spare_takes_over_what_a_dead_server_had()
     {
@@ -81,6 +83,7 @@ public sealed class ClusterTests
                 Ask(server.Port, "CLUSTER", "MYID").Split('\n')[1]
             ),
         ];
+        string[] collections = MoveCollections(first.Port, second.Port, ids, keys.First(static key => Slot(key) == 0));
         await RunCliAsync(
             "reshard",
             $"127.0.0.1:{first.Port}",
@@ -107,6 +110,7 @@ public sealed class ClusterTests
             using var client = new RespConnection(port);
             foreach (string key in moved)
                 Assert.Equal(Value(key), client.Ask("GET", key));
+            Assert.All(collections, key => Assert.Equal($":{Expiry}\n", client.Ask("PEXPIRETIME", key)));
             Assert.StartsWith(
                 "-MOVED",
                 client.Ask("GET", keys.First(static key => Slot(key) >= slots)),
@@ -126,6 +130,38 @@ public sealed class ClusterTests
         }
 
         static string Value(string key) => $"${key.Length + 3}\nof {key}\n";
+    }
+
+    // Moves two keys of slot 0 ahead of the rest, and works on them meanwhile. Returns them; they expire.
+    private static string[] MoveCollections(int fromPort, int toPort, string[] ids, string tag)
+    {
+        using RespConnection from = new(fromPort),
+            to = new(toPort);
+        string[] keys = [$"{{{tag}}}stream", $"{{{tag}}}set"];
+        from.Ask("XADD", keys[0], "1", "a", "1");
+        from.Ask("SADD", keys[1], "a", "b");
+        Assert.All(keys, key => Assert.Equal(":1\n", from.Ask("PEXPIREAT", key, Expiry)));
+        Assert.Equal("+OK\n", to.Ask("CLUSTER", "SETSLOT", "0", "IMPORTING", ids[0]));
+        Assert.Equal("+OK\n", from.Ask("CLUSTER", "SETSLOT", "0", "MIGRATING", ids[1]));
+        Assert.Equal("+OK\n", from.Ask(["MIGRATE", "127.0.0.1", $"{toPort}", "", "0", "60000", "KEYS", .. keys]));
+        string[][] commands =
+        [
+            ["XADD", keys[0], "2", "a", "2"],
+            ["XLEN", keys[0]],
+            ["DUMP", keys[0]],
+            ["SPOP", keys[1]],
+            ["SSCAN", keys[1], "0"],
+            ["COPY", keys[1], keys[0]],
+        ];
+        foreach (string[] command in commands)
+        {
+            Assert.StartsWith("-ASK", from.Ask(command));
+            Assert.StartsWith("-MOVED", to.Ask(command));
+            Assert.Matches("^\\+OK\n[^-]", to.Ask("ASKING") + to.Ask(command));
+        }
+        Assert.Equal("+OK\n", to.Ask("CLUSTER", "SETSLOT", "0", "STABLE"));
+        Assert.Equal("+OK\n", from.Ask("CLUSTER", "SETSLOT", "0", "STABLE"));
+        return keys;
     }
 
     private static async Task RunCliAsync(params string[] arguments)

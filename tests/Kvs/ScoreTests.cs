@@ -2,7 +2,7 @@ using System.Text.RegularExpressions;
 
 namespace Rum.Tests;
 
-/// <summary>By default a score has the fewest digits, and an exponent only where C's printf would write one.</summary>
+/// <summary>By default a score has the fewest digits, and a timestamp has no exponent.</summary>
 public sealed class ScoreTests(SharedServer server) : IClassFixture<SharedServer>
 {
     [Theory]
@@ -12,7 +12,8 @@ public sealed class ScoreTests(SharedServer server) : IClassFixture<SharedServer
     [InlineData("-1.1e-07")]
     [InlineData("1798531200123450")]
     [InlineData("-70000000000000000")]
-    [InlineData("1e+17")]
+    [InlineData("1798531200123456768")]
+    [InlineData("1e+19")]
     [InlineData("1.1e+300")]
     [InlineData("-inf")]
     public void Every_command_returns_it_as_it_was_written(string score)

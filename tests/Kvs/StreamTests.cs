@@ -56,14 +56,17 @@ public sealed class StreamTests(SharedServer server, SharedSilo silo) : IClassFi
         }
     }
 
-    [Fact]
-    public void A_reader_may_not_append()
+    [Theory]
+    [InlineData("+@all -@write", "-NOPERM", ":0")]
+    [InlineData("+@all -@stream", "-NOPERM", "-NOPERM")]
+    [InlineData("-@all +@stream", "$-1", ":0")]
+    public void Categories_of_rights_cover_them(string rules, string toAppend, string toRead)
     {
         using var client = new RespConnection(server.Port);
-        client.Ask("ACL", "SETUSER", "reader", "on", ">secret", "+@all", "-@write");
-        Assert.Equal("+OK\n", client.Ask("AUTH", "reader", "secret"));
-        Assert.StartsWith("-NOPERM", client.Ask("XADD", "guarded", "*", "a", "1"));
-        Assert.Equal(":0\n", client.Ask("XLEN", "guarded"));
+        Assert.Equal("+OK\n", client.Ask(["ACL", "SETUSER", rules[7..], "on", ">secret", .. rules.Split(' ')]));
+        Assert.Equal("+OK\n", client.Ask("AUTH", rules[7..], "secret"));
+        Assert.StartsWith(toAppend, client.Ask("XADD", "guarded", "NOMKSTREAM", "*", "a", "1"));
+        Assert.StartsWith(toRead, client.Ask("XLEN", "guarded"));
     }
 
     [Fact]

@@ -96,7 +96,7 @@ public sealed class ProcessTests(Silo silo)
         Assert.True(await child.ExitAsync() == 0, child.Said);
         Assert.Contains("lost: SessionExpiredException", child.Said);
         Assert.Matches("refused: the session ended.*Dispose the client", child.Said);
-        Assert.Contains("\nagain\n", child.Said);
+        Assert.Matches("(?m)^again$", child.Said);
         Assert.DoesNotContain("rum_", child.Said);
     }
 

@@ -115,7 +115,7 @@ public sealed class ClusterSimulationTests
     public void A_leader_that_takes_segments_from_programs_that_live_is_caught() =>
         Caught(
             new BrokenCluster { Seat = SeatDefect.TakesFromTheLiving, Shows = 30 },
-            seeds: 40,
+            seeds: 300,
             ClusterTrouble.Clients,
             "within the lease"
         );

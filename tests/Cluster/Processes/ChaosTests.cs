@@ -65,7 +65,8 @@ public sealed partial class ChaosTests
                 var environment = new Dictionary<string, string>
                 {
                     ["RUM_MACHINES"] = cluster.Machines,
-                    ["RUM_CACHE"] = "4M",
+                    ["RUM_PAGERS"] = $"{1 << client}",
+                    ["RUM_CACHE"] = $"{4 << client}M",
                     ["RUM_COPIES"] = "2",
                     ["RUM_KEY_FILE"] = own,
                 };

@@ -28,10 +28,10 @@ internal static class ScoreCommands
             },
         ];
 
-    private static void OfScores(Reply answer, ReplyWriter reply) => Copy(answer, isScore: true, reply);
+    private static void OfScores(Reply answer, ReplyWriter reply) => Amend(answer, isScore: true, reply);
 
     // In RESP2 every second string is a score.
-    private static void OfPairs(Reply answer, ReplyWriter reply) => Copy(answer, isScore: false, reply);
+    private static void OfPairs(Reply answer, ReplyWriter reply) => Amend(answer, isScore: false, reply);
 
     // In RESP2 clients tell a missing array from a missing string.
     private static void OfPopped(Reply answer, ReplyWriter reply)
@@ -40,6 +40,14 @@ internal static class ScoreCommands
             reply.NullArray();
         else
             OfPairs(answer, reply);
+    }
+
+    private static void Amend(Reply answer, bool isScore, ReplyWriter reply)
+    {
+        if (reply.HasLongScores || answer.Bytes.IndexOf("E+"u8) >= 0 || answer.Bytes.IndexOf("E-"u8) >= 0)
+            Copy(answer, isScore, reply);
+        else
+            reply.Raw(answer.Bytes);
     }
 
     private static void Copy(Reply answer, bool isScore, ReplyWriter reply)

@@ -26,7 +26,7 @@ HEADERS       := $(patsubst include/%,$(OUT)/include/%,$(wildcard include/*.h))
 export DOTNET_CLI_TELEMETRY_OPTOUT := 1
 export DOTNET_NOLOGO := 1
 
-.PHONY: all install packages deb try-deb image try-image try-monitoring try-manifests test-kubernetes helm dotnet native apps benches demo demo-kvs demo-s3 demo-power-cut demo-lua test soak test-orleans chaos fuzz dpdk-soak bench bench-cache format lint api clean help install-packages
+.PHONY: all install packages deb try-deb image try-image try-monitoring try-manifests test-kubernetes helm dotnet native apps benches demo demo-kvs demo-s3 demo-power-cut demo-lua test test-long soak test-orleans chaos fuzz dpdk-soak bench bench-cache format lint api clean help install-packages
 .DEFAULT_GOAL := all
 
 # INSTALL=no: say what would be installed, and do nothing else.
@@ -164,10 +164,13 @@ demo-power-cut: all ## Kill three silos and their servers, start them again, and
 demo-lua: all ## Compare rum-lua with lua5.4 on a script eight times larger than its cache; DEMO_LUA_CACHE=8M
 	$(if $(ONLY_LIST),@:,@eng/install.sh lua && { test -x $(OUT)/bin/rum-lua || $(MAKE) --no-print-directory $(OUT)/bin/rum-lua; } && eng/demo-lua.sh)
 
-test: ## Build and run every test that this machine can run
+test: ## Build, lint and run the tests, without the long scenarios
 	@eng/test.sh
 
-soak: ## Run the long forms of the tests and the upgrade tests (an hour or more)
+test-long: ## Run the long scenarios, such as rolling restarts and kills under load
+	@LONG=only eng/test.sh
+
+soak: ## Run all tests in their long forms, and the upgrade tests (an hour or more)
 	@RUM_SOAK=1 eng/test.sh
 
 test-orleans: dotnet ## Run only the tests of the Orleans plane

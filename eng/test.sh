@@ -1,6 +1,7 @@
 #!/bin/bash
-# Builds and runs every test that this machine can run. The last line is "RESULT: N passed, N failed, N skipped";
-# the exit code is 0 only when something ran and nothing failed.
+# Builds and runs the tests that this machine can run: without those of the kind "long", with LONG=only just those, and
+# with RUM_SOAK=1 all. The last line is "RESULT: N passed, N failed, N skipped"; the exit code is 0 only when something
+# ran and nothing failed.
 set -uo pipefail
 cd "$(dirname "$0")/.."
 . eng/steps.sh
@@ -98,7 +99,11 @@ fi
 
 # run_module NAME: its tests, with the whole output and the exit code in artifacts/test.
 run_module() {
-    dotnet test --test-modules "artifacts/bin/Rum.$1.Tests/${CONFIGURATION,,}/Rum.$1.Tests.dll" --no-ansi --output Detailed --no-progress 2>&1 \
+    local which=(--filter-not-trait kind=long)
+    # 8: the module has no such test.
+    [ "${LONG:-}" != only ] || which=(--filter-trait kind=long --ignore-exit-code 8)
+    [ -z "${RUM_SOAK:-}" ] || which=()
+    dotnet test --test-modules "artifacts/bin/Rum.$1.Tests/${CONFIGURATION,,}/Rum.$1.Tests.dll" --no-ansi --output Detailed --no-progress "${which[@]}" 2>&1 \
         | tee "artifacts/test/$1.log" | grep --line-buffered -Ev '^passed |^  from '
     echo "${PIPESTATUS[0]}" > "artifacts/test/$1.code"
 }
@@ -140,4 +145,5 @@ echo "The slowest tests:"
 sed -nE 's/^(passed|failed) (.*) \(([0-9hms ]+)\)$/\3\t\2/p' "$log" \
     | awk -F'\t' '{ s = 0; n = split($1, parts, " "); for (i = 1; i <= n; i++) s += parts[i] * (parts[i] ~ /ms$/ ? 0.001 : parts[i] ~ /h$/ ? 3600 : parts[i] ~ /m$/ ? 60 : 1); printf "%8.1f s  %s\n", s, $2 }' \
     | sort -rn | head -20
+[ -n "${LONG:-}${RUM_SOAK:-}" ] || printf '\nThe long scenarios were not run: make test-long\n'
 finish

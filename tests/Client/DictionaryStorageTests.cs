@@ -9,6 +9,7 @@ public sealed class DictionaryStorageTests(Silo silo)
     private readonly string _name = $"dictionary {Guid.NewGuid()}";
 
     [Fact]
+    [Trait("kind", "long")]
     public async Task Readers_and_the_successor_of_a_killed_writer_find_it_as_of_a_flush()
     {
         for (int kill = 1, round = 0; kill <= Soak.Or(2, 30); kill++)

@@ -141,6 +141,7 @@ public sealed class DictionaryTests(Silo silo)
     }
 
     [Fact]
+    [Trait("kind", "long")]
     public async Task A_lookup_fetches_one_page_and_allocates_nothing()
     {
         const int entries = 400_000,

@@ -63,6 +63,7 @@ public sealed partial class FileProcessTests
     [Theory]
     [InlineData("auto")]
     [InlineData("udp")]
+    [Trait("kind", "long")]
     public async Task A_writer_that_was_away_for_longer_than_its_lease_is_told_and_writes_nothing_any_more(
         string transport
     )
@@ -206,6 +207,7 @@ public sealed partial class FileProcessTests
     }
 
     [Fact]
+    [Trait("kind", "long")]
     public async Task Directories_come_back_from_snapshots()
     {
         using var cluster = new TestCluster(2) { Transport = "auto", Seats = true };

@@ -15,6 +15,7 @@ public sealed partial class InterruptTests
     [Theory]
     [InlineData(Interrupt)]
     [InlineData(KillSignal)]
+    [Trait("kind", "long")]
     public async Task Nothing_is_left_of_tests_that_are_interrupted(int signal)
     {
         // Skips where the machine can't do it.

@@ -12,6 +12,7 @@ public sealed class KeyTests
     [InlineData("sealed af_packet-bridged")]
     [InlineData("sealed af_packet-threads")]
     [InlineData("sealed af_xdp")]
+    [Trait("kind", "long")]
     public async Task No_update_is_lost(string name)
     {
         Way way = Way.Of(name);

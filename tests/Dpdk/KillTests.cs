@@ -50,6 +50,7 @@ public sealed class KillTests
     [InlineData("vhost")]
     [InlineData("sealed vhost")]
     [InlineData("af_packet-9000")]
+    [Trait("kind", "long")]
     public async Task A_client_whose_silo_is_killed_is_told_and_the_next_one_works(string way)
     {
         await using DpdkCluster cluster = await DpdkCluster.StartAsync(Way.Of(way));

@@ -12,6 +12,7 @@ public sealed class CleaningTests(SharedSilo silo)
     private const int Memory = 32 << 20;
 
     [Fact]
+    [Trait("kind", "long")]
     public async Task Nothing_that_was_flushed_is_copied_back()
     {
         const int Keys = 5000,

@@ -9,6 +9,7 @@ public sealed class ClusterTests
     private const string Expiry = "4000000000600";
 
     [Fact]
+    [Trait("kind", "long")]
     public async Task A_spare_takes_over_what_a_dead_server_had()
     {
         using var cluster = new TestCluster(1) { CouncilMemory = "1G" };

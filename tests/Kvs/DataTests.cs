@@ -11,6 +11,7 @@ public sealed class DataTests
     private const string LeastMemory = "32M";
 
     [Fact]
+    [Trait("kind", "long")]
     public async Task Values_have_from_nothing_to_512_MiB()
     {
         using var cluster = new TestCluster(1) { CouncilMemory = "3G" };

@@ -36,6 +36,7 @@ public sealed class DurabilityTests(SharedSilo silo)
     [Theory]
     [InlineData("64M", "1G", "32M", "256M")]
     [InlineData("1G", "32M", "256M")]
+    [Trait("kind", "long")]
     public async Task All_is_there_with_more_memory_and_with_less(params string[] memories)
     {
         const int keys = 1000;
@@ -63,6 +64,7 @@ public sealed class DurabilityTests(SharedSilo silo)
 
     // Another machine has a file of its own, which may name other silos of the same cluster.
     [Fact]
+    [Trait("kind", "long")]
     public async Task All_is_there_with_another_machines_file()
     {
         using var cluster = new TestCluster(3);

@@ -10,6 +10,7 @@ public sealed class FigureTests(SharedSilo silo)
     private const int Memory = 32 << 20;
 
     [Fact]
+    [Trait("kind", "long")]
     public async Task The_count_is_exact_through_evictions_flushes_and_restarts()
     {
         var random = new Random(1);

@@ -12,6 +12,7 @@ public sealed class MovedSiloTests : IDisposable
         _port = Ports.Free();
 
     [Fact]
+    [Trait("kind", "long")]
     public async Task It_exits_when_its_pages_are_gone_and_its_successor_has_the_snapshot()
     {
         Assert.SkipUnless(Environment.IsPrivilegedProcess, "only root may give a process names of its own");

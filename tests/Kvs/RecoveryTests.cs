@@ -128,6 +128,7 @@ public sealed class RecoveryTests(SharedSilo silo)
         );
 
     [Fact]
+    [Trait("kind", "long")]
     public Task A_database_takes_many_times_the_keys_that_its_index_was_made_for()
     {
         // It has 4 MiB, for some 400,000.

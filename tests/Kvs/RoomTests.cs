@@ -25,6 +25,7 @@ public sealed class RoomTests(ITestOutputHelper output)
             : [("SET", ValueBytes, 2), ("HSET", 16 * ValueBytes, 2)];
 
     [Fact]
+    [Trait("kind", "long")]
     public async Task Full_silos_refuse_writes_and_serve_reads_until_keys_are_deleted()
     {
         int capacity = Soak.Or(240, 600);
@@ -69,6 +70,7 @@ public sealed class RoomTests(ITestOutputHelper output)
     }
 
     [Theory, MemberData(nameof(Overwrites))]
+    [Trait("kind", "long")]
     public async Task Data_that_is_written_over_and_over_takes_less_than_twice_its_room(
         string command,
         int bytes,

@@ -22,6 +22,7 @@ public sealed class ClusterTests(NativePrograms programs, SharedSilos shared)
     [InlineData("udp", "handler")]
     [InlineData("auto", "inline")]
     [InlineData("udp", "inline")]
+    [Trait("kind", "long")]
     public async Task A_page_of_a_stalled_silo_is_named_and_given_up_after_the_fault_timeout(
         string transport,
         string fault

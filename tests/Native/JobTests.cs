@@ -15,6 +15,7 @@ public sealed partial class JobTests(NativePrograms programs) : IClassFixture<Na
     [Theory]
     [InlineData(1, "auto")]
     [InlineData(2, "copy")]
+    [Trait("kind", "long")]
     public void Mappings_threads_and_forks_give_the_same_results_as_without_RUM(int firstSeed, string pager)
     {
         for (int seed = firstSeed; seed <= Soak.Or(2, 200); seed += 2)

@@ -18,6 +18,7 @@ public sealed class SqliteTests(NativePrograms programs) : IClassFixture<NativeP
     }
 
     [Fact]
+    [Trait("kind", "long")]
     public void A_kill_at_a_random_moment_leaves_what_it_would_on_a_local_file() =>
         Assert.Equal("12 settings keep their commits\n", Try("kills", $"{Soak.Or(1, 8)}"));
 

@@ -96,6 +96,7 @@ public sealed class ClientTests(ServerFixture fixture) : IClassFixture<ServerFix
     }
 
     [Fact]
+    [Trait("kind", "long")]
     public async Task S3cmds_rarer_commands_work_or_are_refused_in_S3s_words()
     {
         using var directory = new TemporaryDirectory();

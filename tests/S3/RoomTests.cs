@@ -17,6 +17,7 @@ public sealed class RoomTests
     private const string Used = "rum_silo_memory_used_bytes ";
 
     [Fact]
+    [Trait("kind", "long")]
     public async Task Small_objects_take_little_more_than_their_bytes()
     {
         int objects = Soak.Or(25_000, 1_000_000);

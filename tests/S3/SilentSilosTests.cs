@@ -9,6 +9,7 @@ namespace Rum.Tests;
 public sealed class SilentSilosTests
 {
     [Fact]
+    [Trait("kind", "long")]
     public async Task An_upload_hears_that_the_silos_are_silent_before_its_client_gives_up()
     {
         using var cluster = new TestCluster(1);

@@ -11,6 +11,7 @@ public sealed class StandbyTests
     private const int Clients = 16;
 
     [Fact]
+    [Trait("kind", "long")]
     public async Task A_spare_takes_over_amid_uploads_and_has_what_was_acknowledged()
     {
         using var cluster = new TestCluster(1) { CouncilMemory = "512M" };

@@ -76,6 +76,7 @@ public sealed class LostUpdateTests
     [InlineData(PagerMode.Copy, 4, false)]
     [InlineData(PagerMode.Move, 4, true)]
     [InlineData(PagerMode.Move, 16, false)]
+    [Trait("kind", "long")]
     public void No_update_is_lost_while_engines_start_and_share_the_cache(PagerMode mode, int engines, bool first)
     {
         using LostUpdateStress stress = new(

@@ -10,6 +10,7 @@ namespace Rum.Tests.Web;
 public sealed class DashboardTests
 {
     [Fact]
+    [Trait("kind", "long")]
     public async Task ShowsEachSilosMemoryAndLeadsToTheGrainOfASegment()
     {
         Browser.Require();
@@ -101,6 +102,7 @@ public sealed class DashboardTests
     }
 
     [Fact]
+    [Trait("kind", "long")]
     public async Task TheTokenAndThePasswordEachOpenBothPages()
     {
         Browser.Require();

@@ -17,6 +17,7 @@ public sealed class BenchProcessTests
     }
 
     [Fact]
+    [Trait("kind", "long")]
     public async Task OneObjectALine()
     {
         using RumProcess rum = Start("--quick", "--only", "memcpy,floor.pager.inline", "--json");
@@ -47,6 +48,7 @@ public sealed class BenchProcessTests
     }
 
     [Fact]
+    [Trait("kind", "long")]
     public async Task StoppedItKeepsWhatItMeasured()
     {
         using var directory = new TemporaryDirectory();

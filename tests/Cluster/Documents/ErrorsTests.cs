@@ -218,6 +218,7 @@ public sealed partial class ErrorsTests
     }
 
     [Fact]
+    [Trait("kind", "long")]
     public async Task WhatStrangersSay()
     {
         using var directory = new TemporaryDirectory();

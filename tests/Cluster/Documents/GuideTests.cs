@@ -7,6 +7,7 @@ namespace Rum.Cluster.Tests.Documents;
 public sealed class GuideTests
 {
     [Fact]
+    [Trait("kind", "long")]
     public async Task ItsCommandsBuildRepairAndRestoreACluster()
     {
         string programs = Path.Combine(Repository.Root, "out", "bin");

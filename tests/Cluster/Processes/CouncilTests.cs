@@ -87,6 +87,7 @@ public sealed class CouncilTests
     }
 
     [Fact]
+    [Trait("kind", "long")]
     public async Task ALostMajorityIsRecoveredFromOneDiskOnlyWhenNobodyAnswers()
     {
         using var cluster = new TestCluster(3) { Seats = true };
@@ -131,6 +132,7 @@ public sealed class CouncilTests
     }
 
     [Fact]
+    [Trait("kind", "long")]
     public async Task ThreeWitnessesDecideAndTheDeathOfTheirLeaderCostsNoLiveClientItsMemory()
     {
         using var directory = new TemporaryDirectory();

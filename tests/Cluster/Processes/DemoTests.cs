@@ -40,6 +40,7 @@ public sealed class DemoTests
     }
 
     [Fact]
+    [Trait("kind", "long")]
     public async Task WritesFiguresAndAPicture()
     {
         (int exit, string output, TemporaryDirectory directory) = await RunAsync(0);

@@ -18,6 +18,7 @@ public sealed class FullDiskTests
     }
 
     [Fact]
+    [Trait("kind", "long")]
     public async Task TheOnlySeatsSiloServesPagesOnAFullDiskAndDecidesAgainWhenThereIsRoom()
     {
         using var directory = new TemporaryDirectory();

@@ -4,6 +4,7 @@ namespace Rum.Cluster.Tests.Processes;
 public sealed class HttpRestTests
 {
     [Fact]
+    [Trait("kind", "long")]
     public async Task TheWebServerRestsWhenNobodyAsksAndComesBack()
     {
         using var cluster = new TestCluster(1);

@@ -16,6 +16,7 @@ public sealed class IdleTests
         FewMore = 6;
 
     [Fact]
+    [Trait("kind", "long")]
     public async Task AnIdleClientAndItsSiloWakeForHeartbeatsOnly()
     {
         using var directory = new TemporaryDirectory();

@@ -44,6 +44,7 @@ public sealed partial class KeyTests
     /// Two programs share a key over shared memory and UDP; only one of them gets the next generation.
     /// </summary>
     [Fact]
+    [Trait("kind", "long")]
     public async Task A_revoked_key_is_refused_and_the_next_generation_keeps_the_data()
     {
         using var directory = new TemporaryDirectory();
@@ -81,6 +82,7 @@ public sealed partial class KeyTests
     }
 
     [Fact]
+    [Trait("kind", "long")]
     public async Task The_root_key_is_rotated_under_load_and_status_names_who_is_behind()
     {
         using var directory = new TemporaryDirectory();

@@ -170,6 +170,7 @@ public sealed partial class KeyTests
     /// program that writes all the while.
     /// </summary>
     [Fact]
+    [Trait("kind", "long")]
     public async Task A_running_cluster_gets_keys_and_other_ones()
     {
         using var directory = new TemporaryDirectory();

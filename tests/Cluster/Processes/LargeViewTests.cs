@@ -20,6 +20,7 @@ public sealed class LargeViewTests
     private readonly int _nobody = Ports.Free();
 
     [Fact]
+    [Trait("kind", "long")]
     public async Task AProgramOpensASessionAndHearsOfWhoJoinsLater()
     {
         using var directory = new TemporaryDirectory();

@@ -6,6 +6,7 @@ namespace Rum.Cluster.Tests.Processes;
 public sealed class OneWayTests
 {
     [Fact]
+    [Trait("kind", "long")]
     public async Task A_deaf_or_mute_silo_is_missed_whatever_its_role()
     {
         if (

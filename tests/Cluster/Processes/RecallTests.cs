@@ -8,6 +8,7 @@ namespace Rum.Cluster.Tests.Processes;
 public sealed class RecallTests
 {
     [Fact]
+    [Trait("kind", "long")]
     public async Task What_a_snapshot_has_of_unchanged_pages_is_not_fetched()
     {
         using var directory = new TemporaryDirectory();

@@ -10,6 +10,7 @@ namespace Rum.Cluster.Tests.Processes;
 public sealed class ReplicaTests
 {
     [Fact]
+    [Trait("kind", "long")]
     public async Task Two_deaths_one_after_the_other_and_a_drain_lose_nothing()
     {
         using var directory = new TemporaryDirectory();

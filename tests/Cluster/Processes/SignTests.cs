@@ -8,6 +8,7 @@ namespace Rum.Cluster.Tests.Processes;
 public sealed class SignTests
 {
     [Fact]
+    [Trait("kind", "long")]
     public async Task AStoppedSiloAndOneWhoseControlPlaneHangsAreMissedUntilTheyGoOn()
     {
         using var directory = new TemporaryDirectory();

@@ -16,6 +16,7 @@ public abstract class SnapshotSuite
     protected abstract string[] Plane { get; }
 
     [Fact]
+    [Trait("kind", "long")]
     public async Task ASnapshotUnderWritesComesBackOnFewerSilosWithEveryByteInOrder()
     {
         using var directory = new TemporaryDirectory();

@@ -17,6 +17,7 @@ public sealed class SnapshotTests : SnapshotSuite
     /// order, or it says why not and leaves nothing behind.
     /// </summary>
     [Fact]
+    [Trait("kind", "long")]
     public async Task AnotherLeaderDuringTheCutMakesItAnewAndNoneIsHalf()
     {
         using var directory = new TemporaryDirectory();
@@ -81,6 +82,7 @@ public sealed class SnapshotTests : SnapshotSuite
     }
 
     [Fact]
+    [Trait("kind", "long")]
     public async Task ARestoreThatIsKilledLeavesWhatWasThereAndNothingHalf()
     {
         using var directory = new TemporaryDirectory();

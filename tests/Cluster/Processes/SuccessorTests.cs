@@ -11,6 +11,7 @@ public sealed class SuccessorTests
     private const string Name = "an inheritance";
 
     [Fact]
+    [Trait("kind", "long")]
     public async Task A_successor_reads_the_same_from_whichever_replica()
     {
         using var directory = new TemporaryDirectory();

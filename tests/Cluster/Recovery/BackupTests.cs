@@ -11,6 +11,7 @@ public sealed class BackupTests : IDisposable
     public void Dispose() => _directory.Dispose();
 
     [Fact]
+    [Trait("kind", "long")]
     public async Task An_export_carries_a_chain_of_snapshots_with_tenants_and_quotas_to_another_cluster()
     {
         string program = NativeProgram.CompileOwn("moments", _directory),

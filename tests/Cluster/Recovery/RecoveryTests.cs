@@ -45,6 +45,7 @@ public sealed class RecoveryTests : IDisposable
 
     // Segment numbers begin with the tenant's, so they do not rise in the order of creation.
     [Fact]
+    [Trait("kind", "long")]
     public async Task The_segments_of_several_tenants_and_of_the_operator_all_return()
     {
         string root = _directory.File("root.key"),
@@ -96,6 +97,7 @@ public sealed class RecoveryTests : IDisposable
     }
 
     [Fact]
+    [Trait("kind", "long")]
     public async Task With_recovery_off_the_schedule_keeps_the_last_good_copy_until_its_segment_is_freed()
     {
         string[] settings = ["--snapshot-recovery", "off", "--snapshot-every", "1s", "--snapshot-keep", "1"];
@@ -120,6 +122,7 @@ public sealed class RecoveryTests : IDisposable
     }
 
     [Fact]
+    [Trait("kind", "long")]
     public async Task A_damaged_file_costs_only_the_changes_that_it_held()
     {
         using var cluster = new TestCluster(1);

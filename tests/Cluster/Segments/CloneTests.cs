@@ -40,6 +40,7 @@ public sealed class CloneTests
     [Theory]
     [InlineData("static")]
     [InlineData("orleans")]
+    [Trait("kind", "long")]
     public async Task Clones_survive_a_killed_silo_a_drain_and_in_soak_a_power_cut(string plane)
     {
         Assert.SkipUnless(plane == "static" || Soak.Runs, "it starts Orleans six times: make soak");

@@ -11,6 +11,7 @@ public sealed class RandomTests
     public static TheoryData<int> Seeds => [.. Enumerable.Range(1, Soak.Or(1, 5))];
 
     [Theory, MemberData(nameof(Seeds))]
+    [Trait("kind", "long")]
     public async Task Replies_are_those_of_Redis_across_checkpoints_and_kills(int seed)
     {
         using var directory = new TemporaryDirectory();

@@ -47,6 +47,7 @@ public abstract class ApplicationConformance(string program, NativePrograms prog
     }
 
     [Fact]
+    [Trait("kind", "long")]
     public async Task One_of_a_name_runs_and_a_standby_takes_over_when_that_is_stopped_or_killed()
     {
         int port = Ports.Free();

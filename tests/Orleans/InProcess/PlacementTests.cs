@@ -30,6 +30,7 @@ public sealed class PlacementTests
     }
 
     [Fact]
+    [Trait("kind", "long")]
     public async Task An_activation_off_the_ring_moves_when_membership_changes_and_a_pinned_segment_stays()
     {
         await using Grid grid = await Grid.StartAsync(2);

@@ -11,6 +11,7 @@ namespace Rum.Grains.Tests.InProcess;
 public sealed class SessionTests
 {
     [Fact]
+    [Trait("kind", "long")]
     public async Task Hundreds_of_sessions_that_fall_silent_at_once_are_each_ended_once()
     {
         const int leaseMs = 4000;
@@ -52,6 +53,7 @@ public sealed class SessionTests
     }
 
     [Fact]
+    [Trait("kind", "long")]
     public async Task A_second_activation_that_hears_no_heartbeat_ends_no_live_session()
     {
         const int leaseMs = 4000;

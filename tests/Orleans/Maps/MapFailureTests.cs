@@ -26,6 +26,7 @@ public sealed class MapFailureTests(MapCluster cluster, ITestOutputHelper output
 
     /// <summary>The first round kills the council's leader. In the long form, every third stalls a silo.</summary>
     [Fact]
+    [Trait("kind", "long")]
     public async Task The_map_is_linearizable_and_loses_no_acknowledged_write_while_silos_are_killed()
     {
         var written = new Dictionary<string, long>();

@@ -25,6 +25,7 @@ public sealed class MapSampleTests(MapCluster cluster, ITestOutputHelper output)
 
     /// <summary>Ten times its memory is over a gigabyte, which only the long form stores.</summary>
     [Fact]
+    [Trait("kind", "long")]
     public async Task The_Orleans_sample_verifies_state_that_is_a_multiple_of_its_memory()
     {
         string times = Soak.Runs ? "10" : "0.1";

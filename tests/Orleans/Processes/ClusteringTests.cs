@@ -13,6 +13,7 @@ namespace Rum.Grains.Tests.Processes;
 public sealed class ClusteringTests
 {
     [Fact]
+    [Trait("kind", "long")]
     public async Task PostgreSQL_may_go_away_and_come_back()
     {
         string folder = Directory.Exists("/usr/lib/postgresql")
@@ -76,6 +77,7 @@ public sealed class ClusteringTests
     }
 
     [Fact]
+    [Trait("kind", "long")]
     public async Task Redis_may_go_away_and_come_back_and_clusters_that_share_it_stay_apart()
     {
         string redis = Find("redis-server", "/usr/bin");

@@ -21,6 +21,7 @@ public sealed class CohostTests(ThreeSilos shared)
     private static readonly TimeSpan StoodStill = TimeSpan.FromSeconds(StallSeconds / 2.0);
 
     [Fact]
+    [Trait("kind", "long")]
     public async Task A_silo_whose_threads_all_wait_five_seconds_for_a_page_is_not_declared_dead()
     {
         OrleansProcesses silos = shared.Processes;
@@ -103,6 +104,7 @@ public sealed class CohostTests(ThreeSilos shared)
     }
 
     [Fact]
+    [Trait("kind", "long")]
     public async Task A_silo_that_Orleans_declared_dead_keeps_its_pages_and_rejoins()
     {
         using var directory = new TemporaryDirectory();

@@ -4,6 +4,7 @@ namespace Rum.Grains.Tests.Processes;
 public sealed class FailureTests(ThreeSilos shared)
 {
     [Fact]
+    [Trait("kind", "long")]
     public async Task Neither_the_death_of_a_silo_nor_a_rolling_restart_is_an_error_to_a_client()
     {
         OrleansProcesses silos = shared.Processes;

@@ -93,6 +93,7 @@ public sealed class KeyTests : IDisposable
     }
 
     [Fact]
+    [Trait("kind", "long")]
     public async Task Links_end_when_keys_become_required_and_when_theirs_is_retired()
     {
         // Late in a rotation: the silos speak by the second of two root keys.

@@ -50,6 +50,7 @@ public sealed class PlaneTests
     }
 
     [Fact]
+    [Trait("kind", "long")]
     public async Task A_cluster_without_a_record_is_static_until_it_is_switched_under_load()
     {
         using var cluster = new TestCluster(2);
@@ -105,6 +106,7 @@ public sealed class PlaneTests
     }
 
     [Fact]
+    [Trait("kind", "long")]
     public async Task Commands_bypass_grains_on_a_silo_that_hangs()
     {
         using var cluster = new TestCluster(2, s_follow);

@@ -33,6 +33,7 @@ public sealed class TlsTests
     }
 
     [Fact]
+    [Trait("kind", "long")]
     public async Task Where_both_ends_show_certificates_one_without_or_of_a_stranger_is_refused()
     {
         using var directory = new TemporaryDirectory();

@@ -36,6 +36,7 @@ public sealed class ClusterSimulationTests
         );
 
     [Fact]
+    [Trait("kind", "long")]
     public void Clients_that_die_or_are_away_for_too_long_leave_nothing_behind() =>
         RunAll(ClusterTrouble.Clients, Seeds / 2, nameof(Expire));
 
@@ -72,6 +73,7 @@ public sealed class ClusterSimulationTests
         RunAll(ClusterTrouble.Snapshots, SeedCount.Or(2, 6), "snapshots", "deaths");
 
     [Fact]
+    [Trait("kind", "long")]
     public void Clocks_that_jump_or_stand_still_harm_nobody() =>
         RunAll(
             ClusterTrouble.Clocks | ClusterTrouble.Snapshots,
@@ -81,6 +83,7 @@ public sealed class ClusterSimulationTests
         );
 
     [Fact]
+    [Trait("kind", "long")]
     public void Sealed_frames_change_nothing_of_all_this() =>
         RunAll(ClusterTrouble.Keys, SeedCount.Or(2, 20), "deaths");
 
@@ -100,6 +103,7 @@ public sealed class ClusterSimulationTests
     [Theory]
     [InlineData(ClusterTrouble.None)]
     [InlineData(ClusterTrouble.Snapshots | ClusterTrouble.Clocks)]
+    [Trait("kind", "long")]
     internal void A_seed_replays(ClusterTrouble trouble) => Assert.Equal(Hash(3, trouble), Hash(3, trouble));
 
     [Fact]
@@ -147,6 +151,7 @@ public sealed class ClusterSimulationTests
         );
 
     [Fact]
+    [Trait("kind", "long")]
     public void A_silo_that_answers_only_once_is_caught() =>
         Caught(
             new BrokenCluster { Server = driver => new AnswersOnce(driver), Shows = 2 },

@@ -63,6 +63,7 @@ public sealed class ReplicaSimulationTests
     public void A_successor_that_levels_nothing_is_caught() => Caught(BrokenReplica.LevelsNothing);
 
     [Fact]
+    [Trait("kind", "long")]
     public void A_client_that_takes_a_lower_epoch_is_caught() => Caught(BrokenReplica.TakesLowerEpoch, shows: 33);
 
     [Fact]

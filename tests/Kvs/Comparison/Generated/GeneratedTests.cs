@@ -24,6 +24,7 @@ public sealed class GeneratedTests(SharedSilo silo)
     }
 
     [Fact]
+    [Trait("kind", "long")]
     public async Task So_they_are_with_nothing_in_memory()
     {
         using var directory = new TemporaryDirectory();

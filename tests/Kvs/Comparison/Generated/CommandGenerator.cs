@@ -118,6 +118,11 @@ internal sealed class CommandGenerator(Random random)
         return name switch
         {
             "lpos" when number == long.MinValue => $"{-long.MaxValue}",
+            // Redis stores 0 for a new member, but replies -0. The manual lists that difference.
+            "zincrby"
+            or "zadd"
+                when word == "-0" && (name == "zincrby" || words.Contains("INCR", StringComparer.OrdinalIgnoreCase)) =>
+                "0",
             "xadd" when word == "*" => "9-*",
             "wait" when at == 1 && number > 0 => "0",
             "blmpop" or "bzmpop" => mayBlock && at == 1 ? Brief(word) : word,

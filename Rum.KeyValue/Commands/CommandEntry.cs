@@ -55,6 +55,9 @@ internal sealed record CommandEntry(
     /// </summary>
     public Action<Reply, ReplyWriter>? After { get; init; }
 
+    /// <summary>For which commands <see cref="After"/> is not enough, so that they need <see cref="Own"/>.</summary>
+    public Predicate<CommandFrame>? NotAfterIf { get; init; }
+
     /// <inheritdoc cref="BlockingCommands.FedKeyOf"/>
     public int FedKey { get; init; }
 

@@ -12,8 +12,12 @@ internal static class IncrementCommand
             new("zadd", -4, Run, NeedsRoom: true)
             {
                 OnlyIf = static command => command.Count > 4 && Has(command, "INCR"),
+                After = ScoreCommands.OfScores,
+                NotAfterIf = HasCondition,
             },
         ];
+
+    private static bool HasCondition(CommandFrame command) => command.Count > 5 && Has(command, "INCR");
 
     private static bool Has(CommandFrame command, string option)
     {
@@ -29,6 +33,11 @@ internal static class IncrementCommand
 
     private static void Run(ClientSession session, CommandFrame command, ReplyWriter reply)
     {
+        if (!HasCondition(command))
+        {
+            ScoreCommands.OfScores(session.Engine.Ask(command), reply);
+            return;
+        }
         using Loan loan = session.Borrow();
         if (!session.MayRun(command[0], reply) || !loan.HasKeys([command[1].ToArray()], reply))
             return;

@@ -28,7 +28,8 @@ internal static class ScoreCommands
             },
         ];
 
-    private static void OfScores(Reply answer, ReplyWriter reply) => Amend(answer, isScore: true, reply);
+    /// <summary>Amends a reply whose strings are all scores.</summary>
+    public static void OfScores(Reply answer, ReplyWriter reply) => Amend(answer, isScore: true, reply);
 
     // In RESP2 every second string is a score.
     private static void OfPairs(Reply answer, ReplyWriter reply) => Amend(answer, isScore: false, reply);

@@ -58,6 +58,7 @@ internal sealed class TransactionRunner(ClientSession session, LookupCounter loo
         CommandFrame command = transaction.Command(at);
         return session.RefusalOf(entry, command) is not null || transaction.Review(at) is { IsOpen: true } ? Role.Own
             : transaction.Review(at) is not null ? Role.Wrong
+            : entry.NotAfterIf?.Invoke(command) == true ? Role.Own
             : entry is not { Before: null, After: null } || !session.NeedsOwn(entry, command) ? Role.Engine
             : entry.Planner is not null ? Role.Planned
             : Role.Own;

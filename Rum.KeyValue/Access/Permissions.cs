@@ -1,4 +1,3 @@
-using System.Collections.Frozen;
 using Garnet.server;
 using Rum.KeyValue.Commands;
 using Rum.KeyValue.Engine;
@@ -11,13 +10,6 @@ internal static class Permissions
 {
     private const string NoKey = "NOPERM this user has no permissions to access one of the keys used as arguments",
         NoChannel = "NOPERM this user has no permissions to access one of the channels used as arguments";
-
-    // Where the engine says that each command has its keys.
-    private static readonly FrozenDictionary<string, RespCommandKeySpecification[]> s_specs =
-        AddedCommands.WithEngines.ToFrozenDictionary(
-            static info => info.Name.ToLowerInvariant(),
-            static info => info.KeySpecifications ?? []
-        );
 
     /// <summary>The error for a command with a valid number of arguments; null when it is allowed.</summary>
     public static string? RefusalOf(ScopedUser user, CommandEntry entry, CommandFrame command)
@@ -65,7 +57,7 @@ internal static class Permissions
             case "migrate" or "runtxp" or "debug" or "module" or "registercs":
                 return rules.HasAllKeys(KeyUse.Both);
         }
-        if (!s_specs.TryGetValue(entry.Name, out RespCommandKeySpecification[]? specs))
+        if (AddedCommands.WithEngines.GetValueOrDefault(entry.Name)?.KeySpecifications is not { } specs)
             return true;
         foreach (RespCommandKeySpecification spec in specs)
             if (!AllowsSpec(rules, spec, UseOf(spec.Flags, entry.Writes), command))

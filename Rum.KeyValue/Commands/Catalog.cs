@@ -1,4 +1,5 @@
 using Garnet.server;
+using Rum.KeyValue.Engine;
 using Rum.KeyValue.Events;
 using Rum.KeyValue.Scripts;
 using Rum.KeyValue.Syntax;
@@ -11,15 +12,8 @@ internal static class Catalog
     /// <summary>Makes the table.</summary>
     public static CommandTable Build()
     {
-        if (
-            !RespCommandsInfo.TryGetRespCommandsInfo(
-                out IReadOnlyDictionary<string, RespCommandsInfo> engine,
-                externalOnly: true
-            )
-        )
-            throw new InvalidOperationException("Cannot read the engine's command table.");
         Dictionary<string, CommandEntry> all = [];
-        foreach (RespCommandsInfo info in engine.Values)
+        foreach (RespCommandsInfo info in AddedCommands.OfEngine)
             all[info.Name.ToLowerInvariant()] = new CommandEntry(
                 info.Name.ToLowerInvariant(),
                 info.Arity,

@@ -46,7 +46,7 @@ internal static class CommandLists
         RespAclCategories category = CategoryOf(name);
         return
         [
-            .. from command in AddedCommands.WithEngines
+            .. from command in AddedCommands.OfEngine.Concat(AddedCommands.All)
             from one in (RespCommandsInfo[])[command, .. command.SubCommands ?? []]
             where (one.AclCategories & category) != 0
             select one.Name.ToLowerInvariant(),

@@ -1,3 +1,4 @@
+using System.Collections.Frozen;
 using Garnet.common;
 using Garnet.server;
 using static Garnet.server.RespAclCategories;
@@ -30,14 +31,18 @@ internal static class AddedCommands
         OfScript("EVALSHA_RO"),
     ];
 
-    /// <summary>These and the engine's own.</summary>
-    public static IEnumerable<RespCommandsInfo> WithEngines =>
+    /// <summary>The engine's own.</summary>
+    public static IEnumerable<RespCommandsInfo> OfEngine =>
         RespCommandsInfo.TryGetRespCommandsInfo(
             out IReadOnlyDictionary<string, RespCommandsInfo> engines,
             externalOnly: true
         )
-            ? engines.Values.Concat(All)
+            ? engines.Values
             : throw new InvalidOperationException("Cannot read the engine's command table.");
+
+    /// <summary>These and the engine's own, by their names in whatever case.</summary>
+    public static FrozenDictionary<string, RespCommandsInfo> WithEngines { get; } =
+        OfEngine.Concat(All).ToFrozenDictionary(static info => info.Name, StringComparer.OrdinalIgnoreCase);
 
     /// <summary>The engine describes only what is registered. It never gets one of these to run.</summary>
     public static void Register(RegisterApi engine)

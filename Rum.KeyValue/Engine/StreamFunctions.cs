@@ -42,8 +42,7 @@ internal sealed class StreamFunctions : CustomObjectFunctions
         ref RespMemoryWriter writer
     )
     {
-        byte[][] words = WordsOf(ref input);
-        bool creates = words[0].Is("RESTORE") || new StreamAppend(words.AsSpan(1..^1)).Creates;
+        bool creates = GetFirstArg(ref input).Is("RESTORE") || AppendOf(WordsOf(ref input)).Creates;
         if (!creates)
             writer.WriteNull();
         return creates;
@@ -81,11 +80,9 @@ internal sealed class StreamFunctions : CustomObjectFunctions
         ref ReadInfo readInfo
     )
     {
-        (StreamValue stream, byte[][] words, var reply) = (
-            ((StreamObject)value).Value,
-            WordsOf(ref input),
-            new ReplyWriter()
-        );
+        StreamValue stream = ((StreamObject)value).Value;
+        byte[][] words = WordsOf(ref input);
+        var reply = new ReplyWriter();
         if (words[0].Is("XLEN"))
             reply.Integer(stream.Entries.Count);
         else if (words[0].Is("DUMP"))
@@ -119,11 +116,14 @@ internal sealed class StreamFunctions : CustomObjectFunctions
         }
         int before = stream.Value.Entries.Count;
         ulong nowMs = ulong.Parse(words[^1], CultureInfo.InvariantCulture);
-        stream.Value = new StreamAppend(words.AsSpan(1..^1)).ApplyTo(stream.Value, nowMs);
+        stream.Value = AppendOf(words).ApplyTo(stream.Value, nowMs);
         reply.Array(2);
         reply.Bulk(StreamId.Text(stream.Value.Last));
         reply.Integer(before + 1 - stream.Value.Entries.Count);
     }
+
+    // Between the name and the time.
+    private static StreamAppend AppendOf(byte[][] words) => new(words.AsSpan(1..^1));
 
     private static byte[][] WordsOf(ref ObjectInput input)
     {

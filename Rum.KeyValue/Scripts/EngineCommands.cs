@@ -1,4 +1,3 @@
-using System.Collections.Frozen;
 using System.Text;
 using Garnet.server;
 using Rum.KeyValue.Engine;
@@ -9,19 +8,17 @@ namespace Rum.KeyValue.Scripts;
 /// <summary>What the engine's table says of the commands that scripts call.</summary>
 internal static class EngineCommands
 {
-    private static readonly FrozenDictionary<string, RespCommandsInfo> s_all =
-        AddedCommands.WithEngines.ToFrozenDictionary(static info => info.Name, StringComparer.OrdinalIgnoreCase);
-
     /// <summary>Where a command has its first key; 0: it has none.</summary>
     public static int FirstKeyOf(string name) =>
-        s_all.GetValueOrDefault(name)?.KeySpecifications is [{ BeginSearch: BeginSearchIndex begin } first, ..]
+        AddedCommands.WithEngines.GetValueOrDefault(name)?.KeySpecifications
+            is [{ BeginSearch: BeginSearchIndex begin } first, ..]
             ? begin.Index + (first.FindKeys is FindKeysKeyNum counted ? counted.FirstKey : 0)
             : 0;
 
     /// <summary>The right that a command or its subcommand needs; null: the engine lacks the command.</summary>
     public static RespCommand? RightFor(string name, CommandFrame command)
     {
-        RespCommandsInfo? info = s_all.GetValueOrDefault(name);
+        RespCommandsInfo? info = AddedCommands.WithEngines.GetValueOrDefault(name);
         string full = command.Count > 1 ? $"{name}|{Encoding.UTF8.GetString(command[1])}" : "";
         RespCommandsInfo? subcommand = info?.SubCommands?.FirstOrDefault(one =>
             one.Name.Equals(full, StringComparison.OrdinalIgnoreCase)

@@ -54,12 +54,14 @@ internal sealed class KeyCensus(GarnetDatabase database, ILogger logger)
         lock (_gate)
         {
             long begun = Environment.TickCount64,
+                // Before the pass, which may miss an expiry that is set while it runs.
+                nowTicks = DateTimeOffset.UtcNow.Ticks,
                 appended = database.AppendOnlyFile.Log.TailAddress[0];
             bool wasBehind = IsFarBehind;
             if (appended != _appended || Volatile.Read(ref _isFlushed) != 0)
                 ReadAll();
             ObjectDisposedException.ThrowIf(_stops, typeof(RumKeyValueStore));
-            (_appended, _figures) = (appended, _table.Sweep(DateTimeOffset.UtcNow.Ticks));
+            (_appended, _figures) = (appended, _table.Sweep(nowTicks));
             long took = Environment.TickCount64 - begun;
             _restUntilMs = took < LongMs || wasBehind ? 0 : Environment.TickCount64 + (RestFactor * took);
             return Figures;

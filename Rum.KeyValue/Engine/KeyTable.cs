@@ -17,19 +17,26 @@ internal sealed class KeyTable(long nowTicks)
     private const long Never = 0;
 
     private readonly Shard[] _shards = new Shard[1 << ShardBits];
+    private readonly long _startedTicks = nowTicks;
     private long _keys,
         _expiring,
         _bytes,
         _expired;
     private Int128 _expirySum;
 
-    // Every key that expires before this has been removed and counted.
+    // Every key that was entered and expires before this has been removed and counted.
     private long _sweptTicks = nowTicks;
 
-    /// <summary>Adds a key or replaces it; <paramref name="expiresTicks"/> is 0 if it never expires.</summary>
-    public void Set(ulong hash, long bytes, long expiresTicks)
+    /// <summary>Adds a key or replaces it.</summary>
+    /// <param name="hash">The hash of the key.</param>
+    /// <param name="bytes">Its size.</param>
+    /// <param name="expiresTicks">0 if it never expires.</param>
+    /// <param name="isFirst">
+    /// Whether its record is entered for the first time. Then no sweep has counted it, even if it expired before one.
+    /// </param>
+    public void Set(ulong hash, long bytes, long expiresTicks, bool isFirst)
     {
-        if (expiresTicks != Never && expiresTicks < _sweptTicks)
+        if (expiresTicks != Never && expiresTicks < (isFirst ? _startedTicks : _sweptTicks))
         {
             Remove(hash);
             return;

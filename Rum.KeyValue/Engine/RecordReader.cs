@@ -19,6 +19,9 @@ internal sealed unsafe class RecordReader(GarnetDatabase database, KeyTable tabl
     private readonly Func<long, LogRecord> _recordAt = Internals.RecordsOf(database.Store.Log);
     private byte[]? _page;
 
+    // The address of the last record of the log that was entered. Those that may still change are entered again.
+    private long _enteredLast;
+
     /// <summary>
     /// Reads whole records from an address on, at most to the end of its page, and returns where it ended. It returns
     /// the same address if the log has ceased to hold it.
@@ -56,15 +59,15 @@ internal sealed unsafe class RecordReader(GarnetDatabase database, KeyTable tabl
             LogRecord record = _recordAt(address);
             RecordDataHeader header = record.DataHeader;
             if (record.Info.Valid && header.RecordIsInline && (address < mutable || !header.HasExpiration))
-                Enter(record, record.Key, 0, header.HasExpiration ? record.Expiration : 0);
+                Enter(address, record, record.Key, 0, header.HasExpiration ? record.Expiration : 0);
             else if (record.Info.Valid)
-                EnterChanging(record);
+                EnterChanging(address, record);
             address += record.AllocatedSize;
         }
     }
 
     // A writer may move the expiry within the record, and free its objects.
-    private void EnterChanging(LogRecord record)
+    private void EnterChanging(long address, LogRecord record)
     {
         for (int tries = 1; tries <= Tries && record.Info.Valid; tries++, Thread.Yield())
         {
@@ -77,7 +80,7 @@ internal sealed unsafe class RecordReader(GarnetDatabase database, KeyTable tabl
                 if (!isLocked && tries < Tries)
                     continue;
                 if (record.Info.Valid)
-                    Enter(record, key, record.CalculateHeapMemorySize(), record.Expiration);
+                    Enter(address, record, key, record.CalculateHeapMemorySize(), record.Expiration);
                 return;
             }
             catch (Exception e) when (e is NullReferenceException or IndexOutOfRangeException or TsavoriteException)
@@ -106,13 +109,13 @@ internal sealed unsafe class RecordReader(GarnetDatabase database, KeyTable tabl
                 if (record.Info.IsNull || !record.Info.Valid)
                     continue;
                 _ = Internals.SavedObjectsOf(ref record, out int keyBytes, out ulong valueBytes);
-                Enter(record, _saved.KeyOf(record), keyBytes + (long)valueBytes, record.Expiration);
+                Enter(first + at, record, _saved.KeyOf(record), keyBytes + (long)valueBytes, record.Expiration);
             }
         }
         return true;
     }
 
-    private void Enter(LogRecord record, ReadOnlySpan<byte> key, long objectBytes, long expiresTicks)
+    private void Enter(long address, LogRecord record, ReadOnlySpan<byte> key, long objectBytes, long expiresTicks)
     {
         // Records with a namespace are parts of other keys' values.
         if (record.Info.IsNull || record.HasNamespace)
@@ -120,6 +123,7 @@ internal sealed unsafe class RecordReader(GarnetDatabase database, KeyTable tabl
         if (record.Info.Tombstone)
             table.Remove(XxHash3.HashToUInt64(key));
         else
-            table.Set(XxHash3.HashToUInt64(key), record.ActualSize + objectBytes, expiresTicks);
+            table.Set(XxHash3.HashToUInt64(key), record.ActualSize + objectBytes, expiresTicks, address > _enteredLast);
+        _enteredLast = Math.Max(_enteredLast, address);
     }
 }

@@ -30,7 +30,7 @@ public sealed class KeyTableTests
                     expires = random.Next(3) == 0 ? now + random.Next(200_000) : 0;
                 if (random.Next(10) < adds)
                 {
-                    table.Set(hash, bytes, expires);
+                    table.Set(hash, bytes, expires, isFirst: random.Next(2) == 0);
                     model[hash] = (bytes, expires);
                 }
                 else
@@ -49,6 +49,20 @@ public sealed class KeyTableTests
             KeyFigures figures = table.Sweep(now);
             Assert.Equal(new KeyFigures(model.Count, left.Length, meanMs, figures.Bytes, expired), figures);
             Assert.InRange(figures.Bytes, all - (all / 500), all);
+        }
+    }
+
+    [Theory]
+    [InlineData(99, 0), InlineData(150, 1), InlineData(250, 1)]
+    public void An_expiry_after_the_start_counts_once_also_when_a_sweep_came_before_its_record(long expires, int count)
+    {
+        const ulong Hash = 1UL << 40;
+        var table = new KeyTable(100);
+        table.Sweep(200);
+        for (int pass = 0; pass < 3; pass++)
+        {
+            table.Set(Hash, 10, expires, isFirst: pass == 0);
+            Assert.Equal(new KeyFigures(0, 0, 0, 0, count), table.Sweep(300 + pass));
         }
     }
 }

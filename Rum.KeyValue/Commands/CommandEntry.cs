@@ -32,8 +32,11 @@ internal sealed record CommandEntry(
     /// <summary>What carries it out within MULTI, instead of <see cref="Own"/>.</summary>
     public Planner? Planner { get; init; }
 
+    /// <summary>The batches that it may be part of. In one of scores it needs no <see cref="Own"/>.</summary>
+    public BatchKind Batch { get; init; }
+
     /// <summary>Whether it is one of the <see cref="Counters"/>.</summary>
-    public bool Counts { get; init; }
+    public bool Counts => Batch == BatchKind.Counters;
 
     /// <summary>Whether <see cref="Own"/> is needed only for clients that speak RESP3.</summary>
     public bool OnlyResp3 { get; init; }

@@ -26,5 +26,6 @@ internal static class Counters
             reply.Raw(answer.Bytes);
     }
 
-    private static CommandEntry Of(string name, int arity) => new(name, arity, NeedsRoom: true) { Counts = true };
+    private static CommandEntry Of(string name, int arity) =>
+        new(name, arity, NeedsRoom: true) { Batch = BatchKind.Counters };
 }

@@ -7,9 +7,9 @@ internal static class ScoreCommands
 {
     public static IEnumerable<CommandEntry> All =>
         [
-            CommandEntry.Amended("zscore", 3, OfScores),
-            CommandEntry.Amended("zmscore", -3, OfScores),
-            CommandEntry.Amended("zincrby", 4, OfScores) with
+            Batched("zscore", 3),
+            Batched("zmscore", -3),
+            Batched("zincrby", 4) with
             {
                 NeedsRoom = true,
             },
@@ -30,6 +30,13 @@ internal static class ScoreCommands
 
     /// <summary>Amends a reply whose strings are all scores.</summary>
     public static void OfScores(Reply answer, ReplyWriter reply) => Amend(answer, isScore: true, reply);
+
+    // A batch's replies are all held at once, so only for commands whose replies are about as short as they are.
+    private static CommandEntry Batched(string name, int arity) =>
+        CommandEntry.Amended(name, arity, OfScores) with
+        {
+            Batch = BatchKind.Scores,
+        };
 
     // In RESP2 every second string is a score.
     private static void OfPairs(Reply answer, ReplyWriter reply) => Amend(answer, isScore: false, reply);

@@ -25,8 +25,8 @@ internal sealed unsafe partial class ClientSession : IMessageConsumer
     private FrameReader _reader;
     private Transaction? _transaction;
     private Subscriber? _subscriber;
+    private BatchKind _batchKind;
     private bool _ended,
-        _counts,
         _feeds,
         _commits;
 
@@ -99,15 +99,15 @@ internal sealed unsafe partial class ClientSession : IMessageConsumer
                     && !(deniesWrites && entry.NeedsRoom)
                     && entry.Subcommands is null
                     && entry.IsUsual(command)
-                    && !entry.NeedsOwn(command, hasCold, IsResp3)
+                    && (entry.Batch == BatchKind.Scores || !entry.NeedsOwn(command, hasCold, IsResp3))
                     && RefusalOf(entry, command) is null
                     && !IsAwaited(entry, command)
                 )
                 {
-                    if (entry.Counts != _counts || _lookups.IsFull)
+                    if (entry.Batch != _batchKind || _lookups.IsFull)
                     {
                         PassBetween(reqBuffer + passed, at - passed);
-                        (passed, _counts) = (at, entry.Counts);
+                        (passed, _batchKind) = (at, entry.Batch);
                     }
                     Note(entry, command);
                     // A single command gains nothing.
@@ -289,17 +289,22 @@ internal sealed unsafe partial class ClientSession : IMessageConsumer
     {
         if (length == 0 || _ended)
             return;
-        if (!(collects || _counts) || _reply.Written.Length > ServingThread.BufferSize)
+        collects |= _batchKind != BatchKind.Plain;
+        if (!collects || _reply.Written.Length > ServingThread.BufferSize)
             SendReplies();
         if (_commits)
             ServingThread.MayBlock();
-        if (_counts)
+        if (_batchKind == BatchKind.Counters)
             RunCounters(new(commands, length), _reply);
         else if (collects)
         {
             ReadOnlySpan<byte> replies = Engine.AskAll(new(commands, length));
             _lookups.See(replies);
-            _reply.Raw(replies);
+            if (_batchKind == BatchKind.Plain)
+                _reply.Raw(replies);
+            else
+                while (!replies.IsEmpty)
+                    ScoreCommands.OfScores(Reply.Take(ref replies), _reply);
         }
         else
             Engine.Pass(commands, length);
@@ -374,7 +379,7 @@ internal sealed unsafe partial class ClientSession : IMessageConsumer
             && !(entry.Event is not null && Server.Events.IsOn)
         )
         {
-            _counts = entry.Counts;
+            _batchKind = entry.Batch;
             Note(entry, command);
             fixed (byte* start = command.Bytes)
                 Pass(start, command.Bytes.Length);

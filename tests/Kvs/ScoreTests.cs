@@ -43,6 +43,39 @@ public sealed class ScoreTests(SharedServer server) : IClassFixture<SharedServer
         }
     }
 
+    [Theory]
+    [InlineData("2"), InlineData("3")]
+    public void A_pipeline_gets_the_replies_of_its_commands_sent_one_by_one(string protocol)
+    {
+        string[] commands =
+        [
+            "ZINCRBY p 0.00001 a",
+            "ZINCRBY p 1e19 b",
+            "ZINCRBY p wrong a",
+            "ZSCORE p a",
+            "ZSCORE p none",
+            "ZSCORE text a",
+            "ZMSCORE p a none b",
+            "ZRANGE p 0 -1 WITHSCORES",
+            "ZREM p a b",
+            "INCR counter",
+            "GET text",
+        ];
+        var random = new Random(1);
+        string[][] lines =
+        [
+            ["DEL", "p", "counter"],
+            ["SET", "text", "1E+15"],
+            .. random.GetItems(commands, 2000).Select(static line => line.Split(' ')),
+        ];
+        using var client = new RespConnection(server.Port);
+        client.Ask("HELLO", protocol);
+        string[] alone = [.. lines.Select(line => client.Ask(line))];
+        client.Write(string.Concat(lines.Select(static line => RespConnection.Form(line))));
+        string[] pipelined = [.. lines.Select(_ => client.Read())];
+        Assert.Equal(alone[1..], pipelined[1..]);
+    }
+
     [Fact]
     public void A_member_that_looks_like_a_score_is_left_alone()
     {

@@ -151,6 +151,21 @@ public sealed unsafe class EngineTests
     }
 
     [Fact]
+    public void An_engine_that_fails_to_start_leaves_all_memory_to_the_first()
+    {
+        using PagerFixture rum = Start(PagerMode.Auto, atStart: 1);
+        rum.RefusesChannels = true;
+        nint at = rum.Map(Engines * Extent);
+        for (int extent = 0; extent < Engines; extent++)
+            Touch(at + (nint)(extent * Extent), 1);
+        Assert.Throws<IOException>(() => rum.Pager.Engines.TrySplit(rum.Pager.Engines.First, 0b1010));
+        Assert.Equal(RumError.None, rum.Pager.FlushAndDrop(0, 0));
+        Assert.Equal(Engines, Assert.Single(rum.Pager.Engines.Engines).Statistics.Evictions);
+        for (int extent = 0; extent < Engines; extent++)
+            Assert.Equal(1UL, Native.Load(at + (nint)(extent * Extent)));
+    }
+
+    [Fact]
     public void No_engine_starts_while_a_silo_holds_a_request_up()
     {
         using PagerFixture rum = Start(PagerMode.Auto, atStart: 1);

@@ -40,6 +40,8 @@ internal sealed class PagerFixture : IDisposable
 
         FloorChannel OpenChannel()
         {
+            if (RefusesChannels)
+                throw new IOException("no more channels");
             Channels.Add(new FloorChannel(Store, requests, delayNs));
             return Channels[^1];
         }
@@ -62,6 +64,9 @@ internal sealed class PagerFixture : IDisposable
 
     /// <summary>One for each engine.</summary>
     internal List<FloorChannel> Channels { get; } = [];
+
+    /// <summary>Whether a further engine fails to get its channel.</summary>
+    internal bool RefusesChannels { get; set; }
 
     internal PagerOfProcess Pager { get; }
 

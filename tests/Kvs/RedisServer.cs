@@ -17,6 +17,9 @@ internal sealed class RedisServer : TestProcess
                 "",
                 "--appendonly",
                 "no",
+                // As in rum-kvs. On a busy machine any command can be slow.
+                "--slowlog-log-slower-than",
+                "-1",
                 "--dir",
                 directory,
                 .. more,

@@ -1,5 +1,5 @@
+using System.Collections.Concurrent;
 using System.Diagnostics;
-using System.Text;
 
 namespace Rum.Tests;
 
@@ -77,13 +77,19 @@ internal static class ClientProgram
         )
             start.Environment[name] = value;
         using var process = Process.Start(start)!;
-        var said = new StringBuilder();
-        process.OutputDataReceived += (_, line) => said.AppendLine(line.Data);
-        process.ErrorDataReceived += (_, line) => said.AppendLine(line.Data);
+        ConcurrentQueue<string?> said = [];
+        process.OutputDataReceived += (_, line) => said.Enqueue(line.Data);
+        process.ErrorDataReceived += (_, line) => said.Enqueue(line.Data);
         process.BeginOutputReadLine();
         process.BeginErrorReadLine();
-        using var patience = new CancellationTokenSource(TimeSpan.FromMinutes(3));
-        await process.WaitForExitAsync(patience.Token);
-        Assert.True(process.ExitCode == 0, $"{program} ended with {process.ExitCode}:\n{said}");
+        // The longest takes half a minute on an idle machine, and five times that on a busy one.
+        using var patience = new CancellationTokenSource(TimeSpan.FromMinutes(10));
+        await process.WaitForExitAsync(patience.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        if (!process.HasExited)
+        {
+            process.Kill(entireProcessTree: true);
+            Assert.Fail($"{program} did not end within ten minutes:\n{string.Join('\n', said)}");
+        }
+        Assert.True(process.ExitCode == 0, $"{program} ended with {process.ExitCode}:\n{string.Join('\n', said)}");
     }
 }

@@ -88,6 +88,8 @@ public sealed class DurabilityTests
         using (S3Process server = S3Process.Start("--machines", cluster.Machines))
         {
             await server.SaysAsync("serves at");
+            // On the other stream, which is read separately.
+            await server.SaysAsync("secret key ");
             words = server.Output.Split(' ', '\n');
             using AmazonS3Client client = server.Client(words[2], words[5]);
             await client.PutBucketAsync("mine");

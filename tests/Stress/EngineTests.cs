@@ -207,6 +207,8 @@ public sealed unsafe class EngineTests
                     Native.Load(other + (nint)offset);
                 return rum.Pager.Engines.Engines.All(static engine => engine.Engine.Regions.Open.Length == 1);
             });
+            // An engine answers a command only when it has finished closing.
+            Assert.Equal(RumError.None, rum.Pager.Flush(other, Engines * Extent));
         }
 
         Assert.Equal(0, ResidentPages(at, Engines * Extent));

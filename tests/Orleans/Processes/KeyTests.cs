@@ -86,7 +86,21 @@ public sealed class KeyTests : IDisposable
             Assert.Equal(RumError.InvalidArgument, Assert.IsType<CommandAnswer>(answer).Result.Error);
         }
         await RunProgramAsync(gateway, "operator", static async rum => Assert.True(await rum.DeleteAsync("orders")));
-        Assert.InRange((await silos.GrainCountersAsync())["segment.create"], 1, int.MaxValue);
+        // A silo whose grains are slow takes commands to the council itself for a while.
+        await Eventually.Async(
+            async () =>
+            {
+                if ((await silos.GrainCountersAsync())["segment.create"] > 0)
+                    return true;
+                await RunProgramAsync(gateway, "web", static async rum =>
+                {
+                    await (await rum.AllocateAsync(1 << 20, RumAllocation.Named("again"))).DisposeAsync();
+                    Assert.True(await rum.DeleteAsync("again"));
+                });
+                return false;
+            },
+            "a grain creates a tenant's segment"
+        );
 
         // Commands that no grain knows go straight to the council.
         await CommandAsync(silos, "tenant", "quota", "web", "--sessions", "5");

@@ -23,6 +23,9 @@ internal sealed class Waiters(GarnetEngine engine) : IDisposable
     // Keys that may have got elements, and how many of them have not been served completely.
     private readonly ConcurrentDictionary<byte[], bool> _isReady = new(ByteArrayComparer.Instance);
     private readonly ConcurrentQueue<byte[]> _ready = new();
+
+    // With it, a caller that finds a key marked also finds it in the queue.
+    private readonly Lock _signalling = new();
     private int _unserved;
     private volatile int _count;
     private bool _isDisposed;
@@ -38,11 +41,13 @@ internal sealed class Waiters(GarnetEngine engine) : IDisposable
     {
         if (!_lines.GetAlternateLookup<ReadOnlySpan<byte>>().TryGetValue(key, out byte[]? name, out _))
             return;
-        Interlocked.Increment(ref _unserved);
-        if (_isReady.TryAdd(name, true))
+        lock (_signalling)
+        {
+            if (!_isReady.TryAdd(name, true))
+                return;
+            Interlocked.Increment(ref _unserved);
             _ready.Enqueue(name);
-        else
-            Interlocked.Decrement(ref _unserved);
+        }
     }
 
     /// <summary>Hands out the elements of the keys that were signalled.</summary>

@@ -7,7 +7,7 @@ using Rum.KeyValue.Sessions;
 
 namespace Rum.KeyValue.Commands;
 
-/// <summary>COMMAND LIST and ACL CAT.</summary>
+/// <summary>COMMAND LIST, COMMAND GETKEYS and ACL CAT.</summary>
 internal static class CommandLists
 {
     public static void List(ClientSession session, CommandFrame command, ReplyWriter reply)
@@ -23,6 +23,15 @@ internal static class CommandLists
             reply.Array(0);
         else
             reply.Error(ErrorTexts.Syntax);
+    }
+
+    /// <summary>The engine would take a number for the command that has it in its own table.</summary>
+    public static void KeysOf(ClientSession session, CommandFrame command, ReplyWriter reply)
+    {
+        if (session.Server.Table.Find(command[2]) is null)
+            reply.Error("ERR Invalid command specified");
+        else
+            reply.Raw(session.Engine.Ask(command).Bytes);
     }
 
     public static void OfCategory(ClientSession session, CommandFrame command, ReplyWriter reply)

@@ -47,6 +47,8 @@ internal static class Subcommands
         ["object|encoding"] = StreamCommands.TellEncoding,
         ["cluster|migrate"] = ArrivingKeys.Receive,
         ["command|list"] = CommandLists.List,
+        ["command|getkeys"] = CommandLists.KeysOf,
+        ["command|getkeysandflags"] = CommandLists.KeysOf,
         ["acl|cat"] = CommandLists.OfCategory,
     };
 

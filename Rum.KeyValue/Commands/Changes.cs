@@ -10,6 +10,8 @@ internal sealed class Changes
 
     public int Count { get; private set; }
 
+    public ReadOnlySpan<byte> Written => _commands.Written;
+
     /// <summary>Begins a command of so many strings.</summary>
     public CommandWriter Begin(int strings)
     {

@@ -35,6 +35,9 @@ internal sealed record CommandEntry(
     /// <summary>The batches that it may be part of. In one of scores it needs no <see cref="Own"/>.</summary>
     public BatchKind Batch { get; init; }
 
+    /// <summary>Whether it is GET, whose keys are read ahead.</summary>
+    public bool IsGet { get; } = Name == "get";
+
     /// <summary>Whether it is one of the <see cref="Counters"/>.</summary>
     public bool Counts => Batch == BatchKind.Counters;
 

@@ -25,6 +25,7 @@ internal static class ConfigCommand
         ["notify-keyspace-events"] = new(static server => server.Events.Classes.ToString(), ParseEvents),
         ["databases"] = new(static server => $"{server.Engine.DatabasesMax}"),
         ["appendonly"] = Only("yes"),
+        ["sg-get"] = Only("no"),
         ["latency-monitor-threshold"] = Only("0"),
     };
 

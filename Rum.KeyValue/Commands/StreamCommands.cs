@@ -46,6 +46,7 @@ internal static class StreamCommands
         // The engine would copy a collection of another type before it refuses, which fails those who watch it.
         if (loan.Engine.AskType(words[1]).ToString() is not ("stream" or "none"))
             throw new CommandException(ErrorTexts.WrongType);
+        PendingEvent? pending = session.Server.Events.Begin(s_added, session.Database, command);
         CommandWriter add = loan.Engine.Question(words.Length + 2).Add(StreamFunctions.Write);
         Reply added = loan.Engine.Expect(AddWords(add, words).Add(DateTimeOffset.UtcNow.ToUnixTimeMilliseconds()));
         if (added.IsNull)
@@ -56,8 +57,8 @@ internal static class StreamCommands
         ReadOnlySpan<byte> parts = added.Elements;
         reply.Raw(Reply.Take(ref parts).Bytes);
         KeyEventRule happened = Reply.Take(ref parts).Integer > 0 ? s_trimmed : s_added;
-        if (session.Server.Events.IsOn)
-            session.Server.Events.Publish(happened, session.Database, command, added);
+        if (pending is { } begun)
+            session.Server.Events.Publish(begun with { Rule = happened }, session.Database, command, added);
     }
 
     private static void Read(ClientSession session, string name, CommandFrame command, ReplyWriter reply)

@@ -8,6 +8,14 @@ internal static class Words
 {
     public static bool Is(this ReadOnlySpan<byte> word, string name) => Ascii.EqualsIgnoreCase(word, name);
 
+    public static bool IsAny(this ReadOnlySpan<byte> word, params ReadOnlySpan<string> names)
+    {
+        foreach (string name in names)
+            if (word.Is(name))
+                return true;
+        return false;
+    }
+
     /// <summary>Whether a command has an option at a position or after it.</summary>
     public static bool Has(this CommandFrame command, string option, int from)
     {

@@ -47,6 +47,8 @@ internal static class EngineOptions
             EnableReadCache = true,
             ReadCacheMemorySize = Size(plan.ReadCache),
             ReadCachePageSize = Size(plan.Page),
+            // See ReadAhead.
+            EnableScatterGatherGet = false,
             // A record is read with the first request when it isn't larger.
             InitialIORecordSize = "2k",
             // For its side effect: a deleted key keeps its tombstone. Else the engine takes a lone one out of log and

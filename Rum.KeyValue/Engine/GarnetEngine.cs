@@ -153,6 +153,13 @@ internal sealed class GarnetEngine : GarnetServer
         storeWrapper.TryGetDatabase(database, out GarnetDatabase found)
         && found.Store.Log.ReadOnlyAddress > found.Store.Log.BeginAddress;
 
+    /// <summary>A database if some of its keys may be in the silos only; otherwise null.</summary>
+    public GarnetDatabase? DatabaseWithEvictedKeys(int database) =>
+        storeWrapper.TryGetDatabase(database, out GarnetDatabase found)
+        && found.Store.Log.HeadAddress > found.Store.Log.BeginAddress
+            ? found
+            : null;
+
     /// <summary>Leaves nothing of the databases in memory.</summary>
     public void EvictAll()
     {
@@ -184,6 +191,15 @@ internal sealed class GarnetEngine : GarnetServer
 
     /// <summary>When a key expires, in milliseconds since 1970; negative: never, or there is none.</summary>
     public long ExpiresAt(int database, byte[] key) => Ask(database, "PEXPIRETIME"u8, key);
+
+    /// <summary>The replies to commands that only read.</summary>
+    public byte[] AskAll(int database, ReadOnlySpan<byte> commands)
+    {
+        EngineSession session = Borrow(database);
+        byte[] replies = session.AskAll(commands).ToArray();
+        Return(session, database);
+        return replies;
+    }
 
     /// <summary>
     /// Takes a session that may do everything, on a database, for a moment. It also reaches the keys of a slot that is

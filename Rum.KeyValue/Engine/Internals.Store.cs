@@ -23,6 +23,9 @@ internal static unsafe partial class Internals
         return FindTag(database.Store, ref entry) && !IsReadCache(ref entry) ? AddressThen(ref entry) : 0;
     }
 
+    /// <summary>What reads for an engine's session, in its selected database and outside of transactions.</summary>
+    public static IGarnetAdvancedApi ReaderOf(object session) => (IGarnetAdvancedApi)Store.Api.GetValue(session)!;
+
     /// <summary>During recovery: has the index name a record, unless it has a later one for the key's hash.</summary>
     public static void Enter(GarnetDatabase database, long hash, long address)
     {
@@ -131,6 +134,10 @@ internal static unsafe partial class Internals
             IndexStart = FieldOf(IndexInfo.FieldType, "startLogicalAddress", typeof(long)),
             Manager = FieldOf(typeof(StoreWrapper), "databaseManager", typeof(IDatabaseManager)),
             Watched = FieldOf(typeof(TransactionManager), "watchContainer"),
+            Api = FieldOf(
+                typeof(StoreWrapper).Assembly.GetType("Garnet.server.RespServerSession", throwOnError: true)!,
+                "basicGarnetApi"
+            ),
             FlushTask =
                 TypeOf("StateMachineTaskType").GetField("FoldOverSMTaskHybridLogFlushed")
                 ?? throw new MissingFieldException("StateMachineTaskType", "FoldOverSMTaskHybridLogFlushed");

@@ -12,6 +12,7 @@ namespace Rum.KeyValue.Events;
 internal sealed class Expiries : IAsyncDisposable
 {
     private const int StaleMax = 1000;
+    private const long Gone = -2;
 
     private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(100);
 
@@ -33,29 +34,44 @@ internal sealed class Expiries : IAsyncDisposable
         );
     }
 
-    /// <summary>Learns a key's time, which may have changed.</summary>
-    public void Look(int database, byte[] key)
+    private static long NowMs => DateTimeOffset.UtcNow.ToUnixTimeMilliseconds();
+
+    /// <summary>Learns a key's time after a command, which may have given it <paramref name="givenMs"/>.</summary>
+    public void Look(int database, byte[] key, long? givenMs = null)
     {
         long time = _engine().ExpiresAt(database, key);
         (int, string) name = (database, Encoding.Latin1.GetString(key));
         lock (_times)
         {
-            if (time <= 0)
-            {
-                _times.Remove(name);
-                return;
-            }
-            if (_times.TryGetValue(name, out long known) && known == time)
-                return;
-            _times[name] = time;
-            _due.Enqueue(name, time);
-            // Each new time of a key leaves the one before behind: a session that lives for a day and is touched each
-            // second would have thousands.
-            if (_due.Count <= (2 * _times.Count) + StaleMax)
-                return;
-            _due.Clear();
-            _due.EnqueueRange(_times.Select(static one => (one.Key, one.Value)));
+            long? known = _times.TryGetValue(name, out long noted) ? noted : null;
+            // It has expired since the command.
+            if (time == Gone && (givenMs ?? known) is { } passed && passed <= NowMs)
+                time = Math.Max(1, passed);
+            if (time != known)
+                Note(name, time);
         }
+    }
+
+    /// <summary>Tells of a key that has expired, unless that was done.</summary>
+    public void PublishIfDue(int database, byte[] key)
+    {
+        (int, string) name = (database, Encoding.Latin1.GetString(key));
+        long due;
+        lock (_times)
+        {
+            if (!_times.TryGetValue(name, out due) || due > NowMs)
+                return;
+        }
+        // It may have got another time just now, or none.
+        long time = _engine().ExpiresAt(database, key);
+        lock (_times)
+        {
+            if (_times.GetValueOrDefault(name) != due)
+                return;
+            Note(name, time);
+        }
+        if (time == Gone)
+            _expired(database, key);
     }
 
     /// <summary>Forgets a database's keys.</summary>
@@ -71,19 +87,29 @@ internal sealed class Expiries : IAsyncDisposable
     /// <summary>Ends when nobody is being told any more: until then the engine is needed.</summary>
     public ValueTask DisposeAsync() => _timer.DisposeAsync();
 
+    private void Note((int Database, string Key) name, long time)
+    {
+        if (time <= 0)
+        {
+            _times.Remove(name);
+            return;
+        }
+        _times[name] = time;
+        _due.Enqueue(name, time);
+        // Each new time of a key leaves the one before behind: a session that lives for a day and is touched each
+        // second would have thousands.
+        if (_due.Count <= (2 * _times.Count) + StaleMax)
+            return;
+        _due.Clear();
+        _due.EnqueueRange(_times.Select(static one => (one.Key, one.Value)));
+    }
+
     private void PublishDue()
     {
         try
         {
             while (TryTake(out (int Database, string Key) name))
-            {
-                byte[] key = Encoding.Latin1.GetBytes(name.Key);
-                // It may have got another time just now, or none.
-                if (_engine().HasKey(name.Database, key))
-                    Look(name.Database, key);
-                else
-                    _expired(name.Database, key);
-            }
+                PublishIfDue(name.Database, Encoding.Latin1.GetBytes(name.Key));
         }
         catch (Exception e) when (e is not OutOfMemoryException)
         {
@@ -100,18 +126,9 @@ internal sealed class Expiries : IAsyncDisposable
         }
     }
 
-    // What is behind its time, unless it got another one since it was put there.
     private bool TryTake(out (int Database, string Key) name)
     {
         lock (_times)
-        {
-            while (_due.TryPeek(out name, out long time) && time <= DateTimeOffset.UtcNow.ToUnixTimeMilliseconds())
-            {
-                _due.Dequeue();
-                if (_times.TryGetValue(name, out long now) && now == time)
-                    return _times.Remove(name);
-            }
-            return false;
-        }
+            return _due.TryPeek(out name, out long time) && time <= NowMs && _due.TryDequeue(out name, out _);
     }
 }

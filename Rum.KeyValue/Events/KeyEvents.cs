@@ -13,8 +13,6 @@ namespace Rum.KeyValue.Events;
 /// </summary>
 internal sealed class KeyEvents(Func<GarnetEngine> engine, Broker broker, ILogger logger) : IDisposable
 {
-    private static readonly string[] s_times = ["EX", "PX", "EXAT", "PXAT"];
-
     private readonly Lock _gate = new();
     private Expiries? _expiries;
 
@@ -43,24 +41,41 @@ internal sealed class KeyEvents(Func<GarnetEngine> engine, Broker broker, ILogge
         }
     }
 
-    /// <summary>Tells of a command that was carried out.</summary>
-    public void Publish(KeyEventRule rule, int database, CommandFrame command, Reply reply)
+    /// <summary>
+    /// Called before a command is carried out; null: it causes no event. Within a transaction nothing is probed, since
+    /// the commands before it have not run yet.
+    /// </summary>
+    public PendingEvent? Begin(KeyEventRule? rule, int database, CommandFrame command, bool inTransaction = false)
     {
-        if (reply.IsError || !Happened(rule.When, command, reply))
+        if (!IsOn || (rule?.Form is { } form ? form(rule, command) : rule) is not { } chosen)
+            return null;
+        PublishExpired(chosen, database, command);
+        KeyEventRule last = chosen.Then ?? chosen;
+        bool probes = !inTransaction && Classes.Has(last.When == KeyEventWhen.Stored ? 'g' : last.Class);
+        byte[]? probed = probes && last.Probe is { } probe ? Ask(probe, database, command) : null;
+        return new(chosen, DateTimeOffset.UtcNow.ToUnixTimeMilliseconds(), probed);
+    }
+
+    /// <summary>Tells of a command that was carried out.</summary>
+    public void Publish(PendingEvent pending, int database, CommandFrame command, Reply reply)
+    {
+        if (reply.IsError || !Happened(pending.Rule.When, command, reply))
             return;
-        for (KeyEventRule? next = rule; next is not null; next = next.Then)
+        if (ExpiryArgument.Of(command, pending.BeganMs) is { } expiresMs)
         {
-            string name = char.IsAsciiDigit(next.Name[0])
-                ? char.ToLowerInvariant((char)command[next.Name[0] - '0'][0]) + next.Name[1..]
-                : next.Name;
-            byte[] key = next.Key == 0 ? First(reply) : command[next.Key].ToArray();
-            int where = name is "move_to" or "copy_to" ? Target(command, database) : database;
-            Publish(next, where, name, key);
-            for (int at = next.Key + next.Step; next.Step > 0 && at < command.Count; at += next.Step)
-                Publish(next, where, name, command[at].ToArray());
+            PublishExpiry(pending.Rule, database, command[1].ToArray(), expiresMs, expiresMs <= pending.BeganMs);
+            return;
         }
-        if (rule.When == KeyEventWhen.Set && Has(command, s_times))
-            Publish(database, 'g', "expire", command[1]);
+        for (KeyEventRule? rule = pending.Rule; rule is not null; rule = rule.Then)
+        {
+            bool isStored = rule.When == KeyEventWhen.Stored && reply.Integer > 0;
+            if (!isStored && ChangedNothing(rule.Probe, pending.Probed, database, command))
+                continue;
+            if (isStored || rule.When != KeyEventWhen.Stored)
+                PublishChange(rule, database, command, reply);
+            else
+                PublishChange(new('g', "del", Key: rule.Key), database, command, reply);
+        }
     }
 
     /// <summary>A database was emptied: none of its keys expires any more.</summary>
@@ -83,12 +98,53 @@ internal sealed class KeyEvents(Func<GarnetEngine> engine, Broker broker, ILogge
         return ended;
     }
 
+    private void PublishExpiry(KeyEventRule rule, int database, byte[] key, long expiresMs, bool isPast)
+    {
+        if (rule.Name == "set")
+            Publish(database, rule.Class, rule.Name, key);
+        // A time in the past deletes at once, but what is written with one expires.
+        bool deletes = isPast && rule.Name != "set";
+        Publish(database, 'g', deletes ? "del" : "expire", key);
+        _expiries?.Look(database, key, deletes ? null : expiresMs);
+    }
+
+    // A command may write them anew before the timer has found them.
+    private void PublishExpired(KeyEventRule? rule, int database, CommandFrame command)
+    {
+        for (; rule is { Key: > 0 } && _expiries is { } expiries; rule = rule.Then)
+        {
+            foreach (byte[] key in KeysOf(rule, command))
+                expiries.PublishIfDue(database, key);
+        }
+    }
+
+    private bool ChangedNothing(Probe? probe, byte[]? before, int database, CommandFrame command) =>
+        probe is not null
+        && before is not null
+        && (probe.Idle is { } idle ? Ascii.Equals(before, idle) : before.SequenceEqual(Ask(probe, database, command)));
+
+    private byte[] Ask(Probe probe, int database, CommandFrame command)
+    {
+        var reads = new CommandWriter();
+        probe.Write(command.ToArrays(), reads);
+        return engine().AskAll(database, reads.Written);
+    }
+
+    private void PublishChange(KeyEventRule rule, int database, CommandFrame command, Reply reply)
+    {
+        string name = char.IsAsciiDigit(rule.Name[0])
+            ? char.ToLowerInvariant((char)command[rule.Name[0] - '0'][0]) + rule.Name[1..]
+            : rule.Name;
+        int where = name is "move_to" or "copy_to" ? Target(command, database) : database;
+        foreach (byte[] key in rule.Key == 0 ? [First(reply)] : KeysOf(rule, command))
+            Publish(rule, where, name, key);
+    }
+
     private void Publish(KeyEventRule rule, int database, string name, byte[] key)
     {
-        bool isGone = (rule.Empties || name == "expire") && !engine().HasKey(database, key);
-        // A time in the past deletes at once.
-        Publish(database, rule.Class, isGone && name == "expire" ? "del" : name, key);
-        if (isGone && rule.Empties)
+        bool isEmptied = rule.Empties && !engine().HasKey(database, key);
+        Publish(database, rule.Class, name, key);
+        if (isEmptied)
             Publish(database, 'g', "del", key);
         _expiries?.Look(database, key);
     }
@@ -101,26 +157,34 @@ internal sealed class KeyEvents(Func<GarnetEngine> engine, Broker broker, ILogge
             // With GET the reply is the old value, whether there is a new one or not.
             KeyEventWhen.Set => reply.IsOk
                 || (Has(command, "GET") && (Has(command, "NX") ? reply.IsNull : !Has(command, "XX") || !reply.IsNull)),
+            KeyEventWhen.Fields => HasWrittenField(command, reply),
             _ => true,
         };
 
-    private static bool Has(CommandFrame command, params ReadOnlySpan<string> options)
+    private static bool HasWrittenField(CommandFrame command, Reply reply)
     {
-        int i = 0;
-        foreach (ReadOnlySpan<byte> word in command)
-        {
-            if (i++ < 3)
-                continue;
-            foreach (string option in options)
-            {
-                if (Ascii.EqualsIgnoreCase(word, option))
-                    return true;
-            }
-        }
-        return false;
+        int written = command.ToArrays().Skip(2).Count(static word => word.IsAny("SET", "INCRBY"));
+        for (ReadOnlySpan<byte> rest = reply.Elements; !rest.IsEmpty; )
+            written -= Reply.Take(ref rest).IsNull ? 1 : 0;
+        return written > 0;
     }
 
-    // MOVE key 3, COPY from to DB 3: the only number among their strings behind the keys. MOVE has one key.
+    private static bool Has(CommandFrame command, string option) => command.Has(option, from: 3);
+
+    private static List<byte[]> KeysOf(KeyEventRule rule, CommandFrame command)
+    {
+        List<byte[]> keys = [];
+        int at = -rule.Key;
+        foreach (ReadOnlySpan<byte> word in command)
+        {
+            if (at == 0 || (at > 0 && rule.Step > 0 && at % rule.Step == 0))
+                keys.Add(word.ToArray());
+            at++;
+        }
+        return keys;
+    }
+
+    // MOVE key 3, COPY from to DB 3: the last number among their strings behind the keys. MOVE has one key.
     private static int Target(CommandFrame command, int database)
     {
         bool isNext = Ascii.EqualsIgnoreCase(command[0], "MOVE");
@@ -130,7 +194,7 @@ internal sealed class KeyEvents(Func<GarnetEngine> engine, Broker broker, ILogge
             if (i++ < 2)
                 continue;
             if (isNext && Numbers.TryRead(word, out long number))
-                return (int)number;
+                database = (int)number;
             isNext = i > 3 && Ascii.EqualsIgnoreCase(word, "DB");
         }
         return database;

@@ -4,6 +4,7 @@ using Rum.KeyValue.Access;
 using Rum.KeyValue.Channels;
 using Rum.KeyValue.Commands;
 using Rum.KeyValue.Engine;
+using Rum.KeyValue.Events;
 using Rum.KeyValue.Lookups;
 using Rum.KeyValue.Network;
 using Rum.KeyValue.Protocol;
@@ -40,6 +41,7 @@ internal sealed unsafe partial class ClientSession : IMessageConsumer
         _lookups = new LookupCounter(server.Lookups, server.Engine);
         _sender = new ReplySender(network, _lookups);
         Server = server;
+        ReadAhead = new ReadAhead(server.Engine, server.Gate);
         Engine = new EngineSession(_sender, open(_sender), server.Gate);
     }
 
@@ -48,6 +50,9 @@ internal sealed unsafe partial class ClientSession : IMessageConsumer
 
     /// <summary>The engine's session for it.</summary>
     public EngineSession Engine { get; private set; }
+
+    /// <summary>For the GETs of the batch or the transaction that is being gathered.</summary>
+    public ReadAhead ReadAhead { get; }
 
     /// <summary>The client's subscriptions.</summary>
     public Subscriber Subscriber => _subscriber ??= new Subscriber(_sender, Server.Broker, _reply);
@@ -110,6 +115,8 @@ internal sealed unsafe partial class ClientSession : IMessageConsumer
                         (passed, _batchKind) = (at, entry.Batch);
                     }
                     Note(entry, command);
+                    if (entry.IsGet && hasCold)
+                        ReadAhead.Add(at + length - passed, _reader.KeyLength);
                     // A single command gains nothing.
                     if (length < bytesRead)
                         Server.Index?.Fetch(new ReadOnlySpan<byte>(reqBuffer + at + _reader.KeyAt, _reader.KeyLength));
@@ -207,7 +214,8 @@ internal sealed unsafe partial class ClientSession : IMessageConsumer
             bool isOwn = NeedsOwn(entry, command);
             if (isOwn && Server.Engine.IsCluster && entry.LastKey != 0 && !IsHere(entry, command, reply))
                 return;
-            CommandFrame told = Server.Events.IsOn && entry.Deletes ? Existing(command) : command;
+            PendingEvent? pending = Server.Events.Begin(entry.Event, Database, command);
+            CommandFrame told = pending is not null && entry.Deletes ? Existing(command) : command;
             if (isOwn)
                 entry.Own!(this, command, reply);
             else if (entry.Counts)
@@ -217,7 +225,7 @@ internal sealed unsafe partial class ClientSession : IMessageConsumer
             Signal(entry, command);
             if (entry.Lookup is { } lookup)
                 _lookups.Count(lookup, command, reply.Written[before..], Database);
-            if (entry.Event is not { } happened || !Server.Events.IsOn)
+            if (pending is not { } happened)
                 return;
             ReadOnlySpan<byte> said = reply.Written[before..];
             Server.Events.Publish(happened, Database, told, Reply.Take(ref said));
@@ -268,7 +276,9 @@ internal sealed unsafe partial class ClientSession : IMessageConsumer
     // A command that deletes keys, with those that there are.
     private CommandFrame Existing(CommandFrame command)
     {
-        byte[][] words = [.. command.ToArrays().Where((word, i) => i == 0 || Server.Engine.HasKey(Database, word))];
+        byte[][] all = command.ToArrays();
+        IEnumerable<byte[]> keys = all.Skip(1).DistinctBy(Convert.ToBase64String);
+        byte[][] words = [all[0], .. keys.Where(key => Server.Engine.HasKey(Database, key))];
         var existing = new CommandWriter();
         existing.Begin(words.Length);
         foreach (byte[] word in words)
@@ -294,6 +304,7 @@ internal sealed unsafe partial class ClientSession : IMessageConsumer
             SendReplies();
         if (_commits)
             ServingThread.MayBlock();
+        ReadAhead.Run(Engine.Engine, Database, new(commands, length));
         if (_batchKind == BatchKind.Counters)
             RunCounters(new(commands, length), _reply);
         else if (collects)

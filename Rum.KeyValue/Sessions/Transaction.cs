@@ -1,4 +1,5 @@
 using Rum.KeyValue.Commands;
+using Rum.KeyValue.Events;
 using Rum.KeyValue.Protocol;
 using Rum.KeyValue.Syntax;
 
@@ -30,8 +31,8 @@ internal sealed class Transaction(Changes changes, ReplyWriter planned)
     /// <summary>The replies of that part that do not come from the engine.</summary>
     public ReplyWriter Planned => planned;
 
-    /// <summary>For each command of that part: how many changes it has, and where its planned reply is.</summary>
-    public List<(int Changes, Range Planned)> Steps { get; } = [];
+    /// <summary>For each command of that part: its number of changes, its planned reply and its event.</summary>
+    public List<(int Changes, Range Planned, PendingEvent? Event)> Steps { get; } = [];
 
     /// <summary>The command at a place.</summary>
     public CommandEntry Entry(int index) => _commands[index].Entry;
@@ -62,9 +63,9 @@ internal sealed class Transaction(Changes changes, ReplyWriter planned)
     }
 
     /// <summary>The changes and the planned reply since the last step belong to one command.</summary>
-    public void EndStep()
+    public void EndStep(PendingEvent? pending)
     {
-        Steps.Add((changes.Count - _changesBefore, _plannedBefore..planned.Written.Length));
+        Steps.Add((changes.Count - _changesBefore, _plannedBefore..planned.Written.Length, pending));
         (_changesBefore, _plannedBefore) = (changes.Count, planned.Written.Length);
     }
 }

@@ -2,6 +2,7 @@ using Garnet.server;
 using Rum.KeyValue.Channels;
 using Rum.KeyValue.Commands;
 using Rum.KeyValue.Engine;
+using Rum.KeyValue.Events;
 using Rum.KeyValue.Lookups;
 using Rum.KeyValue.Protocol;
 
@@ -81,6 +82,7 @@ internal sealed class TransactionRunner(ClientSession session, LookupCounter loo
         for (int from = 0, next; from == 0 || from < transaction.Count; from = Math.Max(next, 1))
         {
             next = from + Gather(transaction, from);
+            session.ReadAhead.Run(session.Engine.Engine, session.Database, transaction.Changes.Written);
             Relay.BeginCounting();
             // The first part is needed even if it is empty: it fails when a watched key has changed.
             Reply result = from == 0 || next > from ? transaction.Changes.Execute(session.Engine) : default;
@@ -121,16 +123,20 @@ internal sealed class TransactionRunner(ClientSession session, LookupCounter loo
                 earlier.Affect(entry.Planner!, command, harmless: []) || !TryPlan(entry.Planner!, command, transaction)
             )
                 break;
-            transaction.EndStep();
+            transaction.EndStep(
+                session.Server.Events.Begin(entry.Event, session.Database, command, inTransaction: true)
+            );
             earlier?.Add(entry, command);
         }
         return transaction.Steps.Count;
     }
 
-    private static void AddAsItIs(CommandEntry entry, CommandFrame command, Changes changes)
+    private void AddAsItIs(CommandEntry entry, CommandFrame command, Changes changes)
     {
         entry.Before?.Invoke(command, changes);
         changes.Add(command);
+        if (entry.IsGet)
+            session.ReadAhead.Add(changes.Written.Length, command[1].Length);
         if (entry.Counts)
             Counters.AddLook(changes.Begin(4), command);
     }
@@ -152,7 +158,7 @@ internal sealed class TransactionRunner(ClientSession session, LookupCounter loo
     private void AddResults(Transaction transaction, int at, Reply result, ReplyWriter reply)
     {
         ReadOnlySpan<byte> rest = result.Elements;
-        foreach ((int changes, Range planned) in transaction.Steps)
+        foreach ((int changes, Range planned, PendingEvent? pending) in transaction.Steps)
         {
             CommandEntry entry = transaction.Entry(at);
             CommandFrame command = transaction.Command(at++);
@@ -177,7 +183,7 @@ internal sealed class TransactionRunner(ClientSession session, LookupCounter loo
             session.Signal(entry, command);
             if (entry.Lookup is { } lookup)
                 lookups.Count(lookup, command, reply.Written[before..], session.Database);
-            if (entry.Event is not { } happened || !session.Server.Events.IsOn)
+            if (pending is not { } happened)
                 continue;
             ReadOnlySpan<byte> said = reply.Written[before..];
             session.Server.Events.Publish(happened, session.Database, command, Reply.Take(ref said));

@@ -23,4 +23,37 @@ public sealed class ColdTests(SharedSilo silo)
                 + $"{string.Join('\n', comparison.Differences)}"
         );
     }
+
+    [Theory]
+    [InlineData(false), InlineData(true)]
+    public async Task Gets_in_a_row_tell_a_key_of_another_type_from_a_missing_one(bool evicts)
+    {
+        using var directory = new TemporaryDirectory();
+        using RedisServer redis = await RedisServer.StartAsync(directory.Path);
+        await using HostedServer hosted = await HostedServer.StartAsync(silo, $"gets {evicts}", memory: 64 << 20);
+        using var twin = new RedisTwin(redis);
+        using var client = new RespConnection(hosted.Port);
+        string[][] gets = [.. from key in "list a none hash hash b list".Split(' ') select new[] { "GET", key }];
+        string[][][] batches =
+        [
+            [
+                ["MSET", "a", "1", "b", "2"],
+                ["RPUSH", "list", "1"],
+                ["HSET", "hash", "field", "1"],
+            ],
+            gets,
+            [
+                ["MULTI"],
+                .. gets,
+                ["EXEC"],
+            ],
+            [.. gets, ["DEL", "list"], ["SADD", "none", "1"], .. gets],
+        ];
+        foreach (string[][] batch in batches)
+        {
+            await twin.CompareAsync(client, batch, static () => "in a pipeline");
+            if (evicts)
+                hosted.Server.EvictAll();
+        }
+    }
 }

@@ -53,6 +53,17 @@ public sealed class ComparisonTests(ComparisonTests.Servers servers) : IClassFix
             "exec",
             "eval redis.call('incr','ev:x') 0",
             "unlink ev:x",
+            "setex ev:y 100 1",
+            "getex ev:y",
+            "getex ev:y ex 200",
+            "getex ev:y pxat 1",
+            "psetex ev:y 100000 1",
+            "expireat ev:y 1",
+            "multi",
+            "set ev:y ex",
+            "pexpire ev:y 100000",
+            "del ev:y",
+            "exec",
             "set ev:e 1 px 50",
         ];
         List<string>[] heard =
@@ -78,6 +89,9 @@ public sealed class ComparisonTests(ComparisonTests.Servers servers) : IClassFix
             do messages.Add(listener.Read());
             while (!messages[^1].Contains("__:expired", StringComparison.Ordinal) && messages[^1][0] == '*');
             Assert.Equal("+OK\n", client.Ask("CONFIG", "SET", "notify-keyspace-events", ""));
+            // A closed connection's pattern would still count for a moment, in the next test.
+            listener.Write(RespConnection.Form("PUNSUBSCRIBE"));
+            while (listener.Read().Contains("pmessage", StringComparison.Ordinal)) { }
         }
         Assert.Equal(heard[0], heard[1]);
     }

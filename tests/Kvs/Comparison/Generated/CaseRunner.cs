@@ -5,10 +5,11 @@ namespace Rum.Tests;
 /// <summary>What a server made of a case.</summary>
 /// <param name="Replies">The reply of each command, then any further ones.</param>
 /// <param name="Data">For each key: its type, its expiry and its value.</param>
-internal sealed record Outcome(RespValue[] Replies, RespValue[] Data);
+/// <param name="Events">The keyspace events of the commands, where they were listened to.</param>
+internal sealed record Outcome(RespValue[] Replies, RespValue[] Data, string[] Events);
 
 /// <summary>Runs cases on one server, each in one round trip.</summary>
-internal sealed class CaseRunner(int port) : IDisposable
+internal sealed class CaseRunner(int port, bool listens) : IDisposable
 {
     private const string Mark = "end of part";
 
@@ -31,6 +32,7 @@ internal sealed class CaseRunner(int port) : IDisposable
     ];
 
     private readonly StringBuilder _text = new();
+    private readonly EventListener? _listener = listens ? new(port) : null;
     private RespConnection _client = new(port);
 
     /// <summary>Called when the keys are there, before the commands are sent.</summary>
@@ -47,6 +49,8 @@ internal sealed class CaseRunner(int port) : IDisposable
             if ((test.Expiring >> i & 1) != 0)
                 Add("PEXPIREAT", test.Keys[i], "4000000000600");
         }
+        if (listens)
+            Add(EventListener.Mark);
         Add("ECHO", Mark);
         if (Prepared is not null)
         {
@@ -57,6 +61,8 @@ internal sealed class CaseRunner(int port) : IDisposable
         }
         AddCommands(test);
         Add("ECHO", Mark);
+        if (listens)
+            Add(EventListener.Mark);
         AddReads(test);
         Add("ECHO", Mark);
         Flush();
@@ -70,18 +76,22 @@ internal sealed class CaseRunner(int port) : IDisposable
             RespValue[] replies = ReadPart();
             if (test.Setting == Setting.Transaction)
                 replies = OfTransaction(replies, test.Commands.Length);
-            return new(replies, ReadPart());
+            return new(replies, ReadPart(), _listener?.Read() ?? []);
         }
         catch (IOException e)
         {
             _client.Dispose();
             _client = new RespConnection(port);
             _client.Ask("FLUSHALL");
-            return new([new('!', e.Message, [])], []);
+            return new([new('!', e.Message, [])], [], []);
         }
     }
 
-    public void Dispose() => _client.Dispose();
+    public void Dispose()
+    {
+        _client.Dispose();
+        _listener?.Dispose();
+    }
 
     // MULTI, each command's QUEUED, and EXEC's array stand for that array.
     private static RespValue[] OfTransaction(RespValue[] replies, int count) =>

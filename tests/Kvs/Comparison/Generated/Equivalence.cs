@@ -83,6 +83,19 @@ internal static class Equivalence
         return width == 0 ? Same(redis, ours) : Same(Sorted(redis, width), Sorted(ours, width));
     }
 
+    /// <summary>
+    /// As docs/KVS.md says, a transaction may publish more, and omit the deletion of a key that it fills again.
+    /// </summary>
+    public static bool SameEvents(Case test, string[] redis, string[] ours)
+    {
+        if (test.Setting != Setting.Transaction)
+            return redis.SequenceEqual(ours);
+        int at = -1;
+        return redis
+            .Where(one => test.Commands.Length == 1 || !one.Contains("__:del ", StringComparison.Ordinal))
+            .All(one => (at = Array.IndexOf(ours, one, at + 1)) >= 0);
+    }
+
     /// <summary>Where the data differ, or -1.</summary>
     public static int DifferenceInData(Case test, RespValue[] redis, RespValue[] ours)
     {

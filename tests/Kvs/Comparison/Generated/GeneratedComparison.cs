@@ -4,7 +4,13 @@ namespace Rum.Tests;
 /// Sends commands that are generated from Redis's documentation to Redis and to rum-kvs, and compares the replies and
 /// the data. A case may differ only by a refusal that docs/KVS.md lists and that changes nothing.
 /// </summary>
-internal sealed class GeneratedComparison(int redisPort, int ourPort, int seed, Action? prepared = null) : IDisposable
+internal sealed class GeneratedComparison(
+    int redisPort,
+    int ourPort,
+    int seed,
+    Action? prepared = null,
+    bool comparesEvents = false
+) : IDisposable
 {
     // These stop or reconfigure a server, or connect to another. Other tests have them.
     private static readonly string[] s_leftOut =
@@ -53,8 +59,8 @@ internal sealed class GeneratedComparison(int redisPort, int ourPort, int seed, 
         "bzpopmax",
     ];
 
-    private readonly CaseRunner _redis = new(redisPort),
-        _ours = new(ourPort) { Prepared = prepared };
+    private readonly CaseRunner _redis = new(redisPort, comparesEvents),
+        _ours = new(ourPort, comparesEvents) { Prepared = prepared };
     private readonly ListedRefusals _listed = new();
     private readonly Random _random = new(seed);
     private readonly SortedDictionary<string, int> _refusals = new(StringComparer.Ordinal);
@@ -200,6 +206,8 @@ internal sealed class GeneratedComparison(int redisPort, int ourPort, int seed, 
             Judge(test, Run(_redis, test.Without(i)), ours, i + 1 < test.Commands.Length ? i + 1 : int.MaxValue);
             return entry;
         }
+        if (!Equivalence.SameEvents(test, redis.Events, ours.Events))
+            return Fault(test, "events", string.Join(", ", redis.Events), string.Join(", ", ours.Events));
         int at = Equivalence.DifferenceInData(test, redis.Data, ours.Data);
         return at < 0
             ? null

@@ -23,6 +23,17 @@ public sealed class GeneratedTests(SharedSilo silo)
         Check(comparison);
     }
 
+    [Theory, MemberData(nameof(Seeds))]
+    public async Task Keyspace_events_are_those_of_Redis(int seed)
+    {
+        using var directory = new TemporaryDirectory();
+        using RedisServer redis = await RedisServer.StartAsync(directory.Path, s_redisOptions);
+        using KvsProcess ours = await silo.ServeAsync($"generated events {seed}", "--redis-version", $"{s_version}");
+        using var comparison = new GeneratedComparison(redis.Port, ours.Port, seed, comparesEvents: true);
+        comparison.Run(Soak.Or(2, 40), static doc => doc.IsData, Enum.GetValues<Setting>());
+        Check(comparison);
+    }
+
     [Fact]
     [Trait("kind", "long")]
     public async Task So_they_are_with_nothing_in_memory()

@@ -11,6 +11,10 @@ internal static class DeleteCommands
 {
     public static IEnumerable<CommandEntry> All => [Of("del"), Of("unlink")];
 
+    /// <summary>Each key of a command once.</summary>
+    public static IEnumerable<byte[]> KeysOf(CommandFrame command) =>
+        command.ToArrays().Skip(1).DistinctBy(Convert.ToBase64String);
+
     private static CommandEntry Of(string name) => new(name, -2, Delete) { Before = AddCount, Deletes = true };
 
     // Adds what counts the keys that a command will delete.
@@ -21,7 +25,7 @@ internal static class DeleteCommands
             changes.Begin(2).Add("EXISTS"u8).Add(command[1]);
             return;
         }
-        byte[][] keys = [.. command.ToArrays().Skip(1).DistinctBy(Convert.ToBase64String)];
+        byte[][] keys = [.. KeysOf(command)];
         CommandWriter to = changes.Begin(1 + keys.Length).Add("EXISTS"u8);
         foreach (byte[] key in keys)
             to.Add(key);

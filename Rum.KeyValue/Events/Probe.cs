@@ -40,7 +40,7 @@ internal sealed record Probe(Action<byte[][], CommandWriter> Write, string? Idle
     private static void AddFields(byte[][] words, CommandWriter to)
     {
         for (int at = 2; at + 2 < words.Length; at++)
-            if ((words[at].Is("SET") || words[at].Is("INCRBY")) && BitField.TryReadWidth(words[at + 1], out int bits))
+            if (words[at].IsAny("SET", "INCRBY") && BitField.TryReadWidth(words[at + 1], out int bits))
                 AddBytes(to, words[1], words[at + 2], bits);
     }
 

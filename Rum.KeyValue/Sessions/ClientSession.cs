@@ -276,9 +276,8 @@ internal sealed unsafe partial class ClientSession : IMessageConsumer
     // A command that deletes keys, with those that there are.
     private CommandFrame Existing(CommandFrame command)
     {
-        byte[][] all = command.ToArrays();
-        IEnumerable<byte[]> keys = all.Skip(1).DistinctBy(Convert.ToBase64String);
-        byte[][] words = [all[0], .. keys.Where(key => Server.Engine.HasKey(Database, key))];
+        IEnumerable<byte[]> keys = DeleteCommands.KeysOf(command).Where(key => Server.Engine.HasKey(Database, key));
+        byte[][] words = [command[0].ToArray(), .. keys];
         var existing = new CommandWriter();
         existing.Begin(words.Length);
         foreach (byte[] word in words)

@@ -23,7 +23,12 @@ internal sealed class LocalDisk : ISnapshotDisk
         DurableFile.SyncDirectory(parent);
     }
 
-    public IFileWriter Create(string path) => new Writer(path);
+    // The pages are not encrypted. A file that is already there would keep its mode and its readers, so it is replaced.
+    public IFileWriter Create(string path)
+    {
+        File.Delete(path);
+        return new Writer(path);
+    }
 
     public IFileReader Open(string path)
     {
@@ -60,21 +65,21 @@ internal sealed class LocalDisk : ISnapshotDisk
 
     private sealed class Writer(string path) : IFileWriter
     {
-        private readonly SafeFileHandle _file = File.OpenHandle(
+        private readonly FileStream _file = new(
             path,
-            FileMode.Create,
-            FileAccess.Write,
-            FileShare.None
+            new FileStreamOptions
+            {
+                Mode = FileMode.CreateNew,
+                Access = FileAccess.Write,
+                Share = FileShare.None,
+                BufferSize = 0,
+                UnixCreateMode = UnixFileMode.UserRead | UnixFileMode.UserWrite,
+            }
         );
-        private long _length;
 
-        public void Append(ReadOnlySpan<byte> bytes)
-        {
-            RandomAccess.Write(_file, bytes, _length);
-            _length += bytes.Length;
-        }
+        public void Append(ReadOnlySpan<byte> bytes) => _file.Write(bytes);
 
-        public void Sync() => DurableFile.SyncData(_file, path);
+        public void Sync() => DurableFile.SyncData(_file.SafeFileHandle, path);
 
         public void Dispose() => _file.Dispose();
     }

@@ -46,11 +46,10 @@ public sealed class SnapshotFilesTests
     {
         using var directory = new TemporaryDirectory();
         string path = directory.File("1.rumsnap");
-        File.CreateSymbolicLink(path + ".part", "/dev/full");
 
         Assert.Throws<IOException>(() =>
             new SnapshotWriter(
-                LocalDisk.Instance,
+                new FullSnapshotDisk(),
                 path,
                 new SnapshotHeader(Guid.NewGuid(), 1, "full", 1, 1, "silo", 64, [], [], [])
             )

@@ -135,9 +135,9 @@ internal static partial class SiloMemberCommands
                 said = (problem, now.ShardsInUse);
                 if (!quiet)
                     Console.WriteLine(
-                        problem.Length > 0
-                            ? problem
-                            : $"{now.ShardsInUse} shards in use remain, {cluster.Shards.Learning} are being copied"
+                        problem.Length > 0 ? problem
+                        : now.ShardsInUse == 0 ? "the pages have moved; taking a snapshot that does not need its disk"
+                        : $"{now.ShardsInUse} shards in use remain, {cluster.Shards.Learning} are being copied"
                     );
             }
             await Task.Delay(Pause, cancellation);

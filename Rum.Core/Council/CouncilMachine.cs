@@ -87,7 +87,7 @@ public sealed partial class CouncilMachine
         _quotas = new TenantQuotas(_decrees, _tenants, _segments, _sessions, _placement);
         _snapshots = new SnapshotTable(_decrees, _policy, _silos, _segments, _shards);
         _restores = new RestoreState(_decrees, _policy, _tenants, _segments, _sessions);
-        _siloLifecycle = new SiloLifecycle(_decrees, _silos, _seats, _drops, _shards, _snapshots);
+        _siloLifecycle = new SiloLifecycle(_decrees, _policy, _silos, _seats, _drops, _shards, _snapshots);
         _segmentLifecycle = new SegmentLifecycle(
             _decrees,
             _segments,
@@ -306,7 +306,8 @@ public sealed partial class CouncilMachine
 
     private Result Raise(RaiseLevel raise)
     {
-        if (!_policy.TryRaise(raise.Level))
+        int before = Level;
+        if (!_policy.TryRaise(raise.Level) || before >= FeatureLevel.V02)
             return _decrees.Done();
         _tenantLifecycle.BindReleased();
         // From now on copies go to different machines.
@@ -318,6 +319,8 @@ public sealed partial class CouncilMachine
     {
         long changes = _decrees.ViewChanges;
         Result result = Dispatch(command);
+        if (Level >= FeatureLevel.V03 && command is CutSnapshot or SavedSnapshot or FailSnapshot or DeleteSnapshot)
+            _siloLifecycle.LeaveWhenDrained();
         _recoveryLifecycle.Follow(command, _decrees.ViewChanges != changes);
         return result;
     }

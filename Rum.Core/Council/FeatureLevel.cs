@@ -14,8 +14,11 @@ internal static class FeatureLevel
     /// <summary>What version 0.2 added.</summary>
     public const int V02 = 1;
 
+    /// <summary>What version 0.3 added.</summary>
+    public const int V03 = 2;
+
     /// <summary>The highest level that this build supports.</summary>
-    public const int Supported = V02;
+    public const int Supported = V03;
 
     /// <summary>The version of every silo that does not report one.</summary>
     public const string ReleasedVersion = "0.1.0";
@@ -28,7 +31,13 @@ internal static class FeatureLevel
         ?? "unknown";
 
     /// <summary>The first product version that supports a level.</summary>
-    public static string FirstVersionOf(int level) => level == Released ? "0.1" : "0.2";
+    public static string FirstVersionOf(int level) =>
+        level switch
+        {
+            Released => "0.1",
+            V02 => "0.2",
+            _ => "0.3",
+        };
 }
 
 /// <summary>Raises the cluster's feature level for good. Only the leader proposes it.</summary>

@@ -60,7 +60,7 @@ internal sealed class SiloVersions(SeatState seat)
         }
         if (command.RequiredLevel <= level)
             return null;
-        string[] names = [.. Outdated([])];
+        string[] names = [.. Outdated([], command.RequiredLevel)];
         return new Result(
             RumError.Incompatible,
             $"this operation needs RUM {FeatureLevel.FirstVersionOf(command.RequiredLevel)} on every silo. "
@@ -75,7 +75,7 @@ internal sealed class SiloVersions(SeatState seat)
     }
 
     /// <summary>
-    /// Appends the command that raises the level, if every member and voter supports it after these proposals. A new
+    /// Appends the command that raises the level to what every member and voter supports after these proposals. A new
     /// cluster thus gets the level in the log entry of its first join.
     /// </summary>
     public void ProposeLevel(List<Proposal> proposals)
@@ -85,16 +85,20 @@ internal sealed class SiloVersions(SeatState seat)
         Member[] joining = [.. proposals.Select(static it => it.Command).OfType<Join>().Select(static it => it.Silo)];
         if (
             proposals.Exists(static it => it.Command is ChangeCouncil)
-            || !joining.All(IsCurrent)
             || (joining.Length == 0 && seat.Machine.View.Members.Count == 0)
-            || Outdated(joining).Any()
         )
             return;
-        proposals.Add(new Proposal(default, new RaiseLevel(FeatureLevel.Supported)));
+        for (int level = FeatureLevel.Supported; level > seat.Machine.Level; level--)
+        {
+            if (joining.Any(silo => LevelOf(silo) < level) || Outdated(joining, level).Any())
+                continue;
+            proposals.Add(new Proposal(default, new RaiseLevel(level)));
+            return;
+        }
     }
 
-    // Members and voters that are not known to support this build's level, except an only silo that is restarting.
-    private IEnumerable<string> Outdated(Member[] joining)
+    // Members and voters that are not known to support a level, except an only silo that is restarting.
+    private IEnumerable<string> Outdated(Member[] joining, int level)
     {
         CouncilSeat[] voters = [.. seat.Machine.CouncilSeats().Where(it => it.Seated && it.Seat != seat.Core.Seat)];
         foreach (Member member in seat.Machine.View.Members)
@@ -102,7 +106,7 @@ internal sealed class SiloVersions(SeatState seat)
             bool votes = voters.Any(voter => voter.Silo == member.Id);
             if (
                 (member.State != MemberState.Left || votes)
-                && !IsCurrent(member)
+                && LevelOf(member) < level
                 && !(seat.Machine.View.Members.Count == 1 && joining.Any(silo => silo.Name == member.Name))
             )
                 yield return member.Name;
@@ -110,8 +114,6 @@ internal sealed class SiloVersions(SeatState seat)
         foreach (CouncilSeat voter in voters.Where(static voter => voter.Silo.Value == 0))
             yield return $"voter {voter.Seat:x16}";
     }
-
-    private bool IsCurrent(Member silo) => LevelOf(silo) >= FeatureLevel.Supported;
 
     private int LevelOf(Member silo) => _facts.GetValueOrDefault(silo.Incarnation, SiloFacts.OfRelease).Level;
 }

@@ -41,6 +41,10 @@ public static class Problems
     /// <summary>Why a silo that is being emptied can't be, or empty: it isn't, or its pages are on their way.</summary>
     public static string Drain(ClusterReport cluster, SiloReport silo)
     {
+        if (silo is { State: "draining", ShardsInUse: 0 } && cluster is { Snapshot: null, LastSnapshot: not null })
+            return $"silo {silo.Name} is empty, but its disk is needed until a new snapshot holds every segment. "
+                + "rum snapshot list says why the last attempt failed, or which lost segments it lacks. Fix the "
+                + $"cause, or cancel the drain with rum silo drain {silo.Name} --undo.";
         // While somebody learns it goes on, and what is still to be dropped makes room. But sparse pages are not
         // charged in advance, so a silo can fill up before it has all of them.
         bool Receives(SiloReport one) => one.ShardsLearning > 0 && (silo.SparseBytes == 0 || Free(one) > 0);

@@ -73,7 +73,7 @@ public sealed partial class SnapshotKeeper
         {
             if (member.State == MemberState.Left || membership.PeerOf(member) is not { } peer)
                 continue;
-            if (member.State == MemberState.Silent && !Serves(view, member.Id))
+            if (member.State is MemberState.Silent or MemberState.Draining && !Serves(view, member.Id))
                 continue;
             silos.Add(new CutSilo(peer, member.Incarnation, member.Name));
         }

@@ -168,16 +168,28 @@ public sealed partial class SnapshotKeeper(
             await server.EndCutAsync(kept);
         if (council.LeadsHere)
             await RetireAsync(all, stop);
+        // Every silo keeps looking, because any may become the leader during the drain.
+        if (map.View.Members.Any(static it => it.State == MemberState.Draining))
+        {
+            if (council.LeadsHere && !await BeginForDrainAsync(all, stop) && options.Every > TimeSpan.Zero)
+                await ScheduleAsync(all, stop);
+            return BusyPause;
+        }
         if (options.Every <= TimeSpan.Zero)
             return Shelf?.HasPins == true ? IdlePause : Timeout.InfiniteTimeSpan;
         return Min(council.LeadsHere ? await ScheduleAsync(all, stop) : options.Every, IdlePause);
     }
 
-    // Deletes the scheduled snapshots, and those of stopping silos, beyond the newest of each kind, unless one holds
+    // Deletes the scheduled snapshots, and those of stops and drains, beyond the newest of each kind, unless one holds
     // the last good copy of a segment.
     private async Task RetireAsync(IReadOnlyList<SnapshotInfo> all, CancellationToken stop)
     {
-        SnapshotInfo[] old = [.. Beyond(StopPrefix), .. options.Every > TimeSpan.Zero ? Beyond(AutoPrefix) : []];
+        SnapshotInfo[] old =
+        [
+            .. Beyond(StopPrefix),
+            .. Beyond(DrainPrefix),
+            .. options.Every > TimeSpan.Zero ? Beyond(AutoPrefix) : [],
+        ];
         if (old.Length == 0 || await council.AskAsync(new GetRetention(), stop) is not RetentionAnswer retention)
             return;
         foreach (SnapshotInfo snapshot in old.Where(it => !retention.Kept.Contains(it.Id)))

@@ -3,6 +3,7 @@ namespace Rum.Core.Council.Machine;
 /// <summary>Silos join, restart, fall silent, are drained and leave; their shards follow.</summary>
 internal sealed class SiloLifecycle(
     DecreeCounter decrees,
+    ClusterPolicy policy,
     SiloTable silos,
     SeatTable seats,
     DropQueues drops,
@@ -179,7 +180,9 @@ internal sealed class SiloLifecycle(
         return decrees.Done();
     }
 
-    /// <summary>An emptied silo has left: this decree is what makes it safe to stop.</summary>
+    /// <summary>
+    /// An emptied silo leaves once a recovery would not need its disk: this decree is what makes it safe to stop.
+    /// </summary>
     public void LeaveWhenDrained()
     {
         bool left = false;
@@ -187,7 +190,15 @@ internal sealed class SiloLifecycle(
         {
             if (silo.Member.State != MemberState.Draining || shards.HasExtentsOn(silo.Member.Id))
                 continue;
+            if (policy.Level >= FeatureLevel.V03 && snapshots.NeedsDiskOf(silo.Member.Id))
+            {
+                // The leader then takes a snapshot, in which the empty silo has no part.
+                snapshots.Announce();
+                continue;
+            }
             End(silo);
+            if (policy.Level >= FeatureLevel.V03)
+                snapshots.NoteDrained(silo.Member);
             left = true;
         }
         if (left)

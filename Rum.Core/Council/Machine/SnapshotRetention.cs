@@ -13,7 +13,7 @@ internal sealed class SnapshotRetention(
     public RetentionAnswer Answer()
     {
         SortedSet<ulong> lastCopies = [],
-            kept = [.. Newest().Select(static snapshot => snapshot.Info.Id)];
+            kept = [.. snapshots.Newest().Select(static snapshot => snapshot.Info.Id)];
         var unsaved = new HashSet<(KeyOwner, UInt128)>();
         foreach ((SegmentRecord segment, _) in assessor.AnyLoss && kept.Count > 0 ? assessor.LostSegments() : [])
         {
@@ -45,19 +45,5 @@ internal sealed class SnapshotRetention(
     }
 
     /// <summary>The oldest snapshot to which a segment would return after a power cut now.</summary>
-    public SnapshotLabel Fallback() => Newest().MinBy(static it => it.Info.Id)?.Label ?? SnapshotLabel.None;
-
-    // The newest complete snapshot, and the newest good copy of each segment that it lacks and that still exists.
-    private IEnumerable<SnapshotRecord> Newest()
-    {
-        if (snapshots.Complete.FirstOrDefault() is not { } newest)
-            return [];
-        return newest
-            .Missing(shards.RingShards)
-            .Where(segments.ContainsKey)
-            .Select(number => snapshots.HoldingWhole(new SegmentId(number)).FirstOrDefault())
-            .OfType<SnapshotRecord>()
-            .Append(newest)
-            .Distinct();
-    }
+    public SnapshotLabel Fallback() => snapshots.Newest().MinBy(static it => it.Info.Id)?.Label ?? SnapshotLabel.None;
 }

@@ -47,6 +47,41 @@ internal sealed class SnapshotTable(
             snapshot.IndexOf(id) >= 0 && !snapshot.Missing(shards.RingShards).Contains(id.Value)
         );
 
+    /// <summary>The newest complete one, and the newest good copy of each existing segment that it lacks.</summary>
+    public IEnumerable<SnapshotRecord> Newest()
+    {
+        if (Complete.FirstOrDefault() is not { } newest)
+            return [];
+        return newest
+            .Missing(shards.RingShards)
+            .Where(segments.ContainsKey)
+            .Select(number => HoldingWhole(new SegmentId(number)).FirstOrDefault())
+            .OfType<SnapshotRecord>()
+            .Append(newest)
+            .Distinct();
+    }
+
+    /// <summary>Whether a silo has a part in what a power cut would return to, now or after the running one.</summary>
+    public bool NeedsDiskOf(SiloId silo) =>
+        Newest()
+            .Concat(Records.Where(static it => it.UnderWay))
+            .Any(it => it.Info.Parts.Any(part => part.Silo == silo));
+
+    /// <summary>Marks the earlier snapshots that the members cannot restore without a silo that has left.</summary>
+    public void NoteDrained(Member silo)
+    {
+        const string Note = "has parts on the disks of drained silos";
+        foreach (SnapshotRecord snapshot in Complete.Where(it => it.Shards.Values.Any(LeftWithIt)))
+        {
+            string before = snapshot.Info.Reason;
+            if (!before.EndsWith(Note, StringComparison.Ordinal))
+                snapshot.Info = snapshot.Info with { Reason = before.Length == 0 ? Note : $"{before}; {Note}" };
+        }
+
+        bool LeftWithIt(SiloSet savers) =>
+            savers.Contains(silo.Id) && Enumerable.Range(0, savers.Count).All(i => !silos[savers[i].Value].Up);
+    }
+
     /// <summary>Makes the silos look at snapshots and recovery again.</summary>
     public void Announce() => ChangedIn = decrees.Current;
 

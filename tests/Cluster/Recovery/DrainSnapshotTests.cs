@@ -1,0 +1,43 @@
+using Rum.Cluster.Tests.Programs;
+
+namespace Rum.Cluster.Tests.Recovery;
+
+/// <summary>A drained silo's disk is not needed after a power cut.</summary>
+public sealed class DrainSnapshotTests
+{
+    [Fact]
+    [Trait("kind", "long")]
+    public async Task A_drain_waits_for_a_snapshot_without_its_disk()
+    {
+        using var directory = new TemporaryDirectory();
+        using var cluster = new TestCluster(2, "--plane", "static")
+        {
+            Seats = true,
+            CouncilMemory = "1G",
+            Memory = "2G",
+        };
+        var moments = new Moments(NativeProgram.CompileOwn("moments", directory), cluster);
+        await cluster.StartAllAsync();
+        await moments.CreateAsync("orders", copies: 1);
+        await moments.CreateAsync("users", copies: 1);
+        await moments.RumAsync(0, "snapshot", "create", "monday");
+        string silo = cluster.Address(1).ToString(),
+            snapshots = Path.Combine(cluster.DataOf(0), "snapshots");
+        Assert.Contains((await cluster.StatusAsync()).LastSnapshot!.Parts, part => part.Name == silo);
+
+        // While the other silo cannot save, the drain waits and says why.
+        Directory.CreateDirectory(snapshots).MoveTo(snapshots + ".aside");
+        await File.WriteAllTextAsync(snapshots, "", TestContext.Current.CancellationToken);
+        using RumProcess drain = moments.StartRum("silo", "drain", silo);
+        await drain.SaysAsync("its disk is needed");
+        File.Delete(snapshots);
+        Directory.Move(snapshots + ".aside", snapshots);
+        Assert.True(await drain.ExitAsync() == 0, drain.Said);
+
+        Assert.Equal(0, await cluster.Silo(1).ExitAsync());
+        Assert.Matches("monday.*disks of drained silos", await moments.RumAsync(0, "snapshot", "list"));
+        await cluster.RestartAsync(0);
+        Assert.Equal(Moments.First, await moments.VerifyAsync("orders"));
+        Assert.Equal(Moments.First, await moments.VerifyAsync("users"));
+    }
+}

@@ -145,6 +145,7 @@ public sealed partial class SiloNode : IAsyncDisposable
             DpdkLinksDown = () => _dpdk.LinksDown,
             Secured = Obey,
             Plane = Plane,
+            Pause = new WritePauseFeed(_council, _server, _log),
             StartedMs = HostIdentity.ProcessStartedMs,
             Keys = Security is null ? null : new KeyFeed(Security, () => _membership?.News()),
             Viewed = view =>
@@ -330,11 +331,8 @@ public sealed partial class SiloNode : IAsyncDisposable
             {
                 LogLastSnapshot();
                 using var patience = new CancellationTokenSource(LastSnapshotPatience);
-                bool made = await _snapshots.MakeAsync(
-                    $"{SnapshotKeeper.StopPrefix}{DateTimeOffset.UtcNow:yyyyMMdd-HHmmss}-{_self.Value}",
-                    patience.Token
-                );
-                if (!made)
+                var last = new LastSnapshot(_council, _snapshots, _membership, new SiloLife(_self, _incarnation));
+                if (!await last.MakeAsync(patience.Token))
                     LogNoLastSnapshot("rum snapshot list says why");
             }
         }

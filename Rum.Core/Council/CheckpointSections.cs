@@ -15,7 +15,7 @@ internal enum CheckpointSections
     Quotas = 4,
     Security = 8,
 
-    /// <summary>The feature level, and the tables that level 1 added.</summary>
+    /// <summary>The feature level, and the tables that the levels up to it added.</summary>
     Level = 16,
 
     /// <summary>The choice of control plane, and Orleans' membership table.</summary>

@@ -59,6 +59,9 @@ public sealed partial class CouncilMachine
     /// <summary>What the leader needs to know about lost segments.</summary>
     internal RecoveryQueries Recovery { get; }
 
+    /// <summary>The segments whose writes wait because of an orderly stop.</summary>
+    internal WritePause Pause { get; }
+
     /// <inheritdoc cref="SeatTable.Council"/>
     public IReadOnlyList<ulong> Council => _seats.Council;
 
@@ -158,6 +161,8 @@ public sealed partial class CouncilMachine
                 return _snapshots.Duty(duty);
             case GetSnapshotExtras extras:
                 return _snapshots.Extras(extras, ExportTenants());
+            case GetWritePause get:
+                return Pause.Answer(get);
             case GetRetention:
                 return _retention.Answer();
             case GetRecoveryDuty duty:

@@ -66,6 +66,8 @@ public sealed partial class CouncilMachine
             _tenants.Write(ref to);
             _stops.Write(ref to);
             _silos.WriteReservations(ref to);
+            if (Level >= FeatureLevel.V03)
+                Pause.Write(ref to);
         }
         _restores.Write(ref to);
         if (_quotas.HasQuotas)
@@ -141,7 +143,8 @@ public sealed partial class CouncilMachine
         _policy.ReadLevel(ref from)
         && _tenants.Read(ref from)
         && _stops.Read(ref from)
-        && _silos.ReadReservations(ref from);
+        && _silos.ReadReservations(ref from)
+        && (Level < FeatureLevel.V03 || Pause.Read(ref from));
 
     // Computes what wasn't written; false when the tables contradict each other.
     private bool Rebuild()

@@ -141,6 +141,7 @@ public sealed partial class CouncilMachine
         _stops = new StopPermits(_decrees, _silos, _seats, _shards);
         _recoveries = new RecoveryTable(_silos, _segments, _shards, _snapshots);
         var assessor = new LossAssessor(_silos, _segments, _shards, _snapshots);
+        Pause = new WritePause(_decrees, _silos, _seats, _segments, _shards, _snapshots, assessor);
         var planner = new RecoveryPlanner(_silos, _drops, _shards, _ledger, assessor);
         _recoveryStart = new RecoveryStart(
             _decrees,
@@ -260,6 +261,8 @@ public sealed partial class CouncilMachine
         Generation++;
         _decrees.Advance(_decrees.Current + UnseenMax);
         _seats.Found(seat);
+        if (Level >= FeatureLevel.V03)
+            Pause.Refound();
         _decrees.ViewChanged();
     }
 
@@ -352,6 +355,8 @@ public sealed partial class CouncilMachine
             PermitStop it => _stops.Execute(it),
             PermitAllStops => _stops.PermitAll(),
             ExpireStop it => _stops.Execute(it),
+            BeginStop it => Pause.Execute(it),
+            ResumeWrites it => Pause.Execute(it),
             OfferSeat it => _seats.Execute(it),
             ChangeCouncil it => _seats.Execute(it),
             LimitCouncil it => _seats.Execute(it),

@@ -63,6 +63,7 @@ public static class Rights
                     or AdmitTenant
                     or ReserveSparse
                     or MembershipCommand
+                    or BeginStop
                     or CutSnapshot
                     or SavedSnapshot
                     or ReportRecovery
@@ -76,6 +77,7 @@ public static class Rights
             or JudgeLeases
             or SiloHeartbeat
             or DoubtSilo
+            or GetWritePause
             or GetRecoveryDuty
             or GetSnapshotExtras
             or GetSnapshotDuty => true,

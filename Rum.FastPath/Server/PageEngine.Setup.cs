@@ -106,6 +106,8 @@ internal sealed partial class PageEngine
         _gate.Set(view);
     }
 
+    public void PauseWrites(HashSet<ulong> segments) => _gate.Paused = segments.Count == 0 ? null : segments;
+
     public void StartSigns(SiloId silo, PeerAddress[] peers) => _signs.Start(silo, peers, _state.NowNs);
 
     public void EndCut(ulong cut)

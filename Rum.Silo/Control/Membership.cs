@@ -98,6 +98,9 @@ public sealed partial class Membership
     /// <summary>Null for a silo without keys.</summary>
     internal KeyFeed? Keys { get; init; }
 
+    /// <summary>Followed before each view is served; null in simulators.</summary>
+    internal WritePauseFeed? Pause { get; init; }
+
     /// <summary>Reported to the council, and told of the council's record.</summary>
     internal PlaneState? Plane { get; init; }
 
@@ -331,6 +334,8 @@ public sealed partial class Membership
         {
             _snapshotsDecree = beat.SnapshotsDecree;
             SnapshotsChanged?.Invoke();
+            if (Pause is not null)
+                await Pause.FollowAsync(_viewDecree, stop);
         }
         if (Seat?.Invoke() is > 0 and ulong seat && seat != _offered)
             await OfferAsync(seat, stop);
@@ -361,6 +366,8 @@ public sealed partial class Membership
         if (view is null)
             return;
         Viewed?.Invoke(view);
+        if (Pause is not null)
+            await Pause.FollowAsync(view.Decree, stop);
         await _server.SetViewAsync(view);
         await GiveSignsAsync(view);
         Volatile.Write(ref _map, new ShardMap(view));

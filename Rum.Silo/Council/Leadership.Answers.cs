@@ -108,6 +108,15 @@ internal sealed partial class Leadership
         );
     }
 
+    private MissingSilos FindMissing()
+    {
+        Absences absent = FindAbsences();
+        return new MissingSilos(
+            [.. absent.Unresponsive.Union(Recovery.Unseen()).OrderBy(static it => it.Value)],
+            [.. from it in seat.Machine.CouncilSeats() where absent.NotVoting.Contains(it.Seat) select it.Silo]
+        );
+    }
+
     private SeatStatus Describe(CouncilSeat one, long now)
     {
         if (one.Seat == seat.Core.Seat)

@@ -24,6 +24,7 @@ internal sealed partial class Leadership(SeatState seat, SiloSigns signs, SeatPo
     private readonly SparseContention _contention = new(seat);
     private StopPermitWatch? _permits;
     private RecoveryWatch? _recovery;
+    private WritePauseWatch? _pause;
     private readonly List<Asked> _commands = [];
     private readonly List<(Asked Asked, ulong Confirm)> _reads = [];
     private readonly List<Asked> _judges = [];
@@ -51,6 +52,8 @@ internal sealed partial class Leadership(SeatState seat, SiloSigns signs, SeatPo
 
     private RecoveryWatch Recovery => _recovery ??= new RecoveryWatch(seat, signs, _silos, _versions);
 
+    private WritePauseWatch Pause => _pause ??= new WritePauseWatch(seat, FindMissing);
+
     /// <summary>When there is something to do though nobody asks.</summary>
     public long DueNs
     {
@@ -63,6 +66,7 @@ internal sealed partial class Leadership(SeatState seat, SiloSigns signs, SeatPo
             if (!seat.Core.CanPropose)
                 return _silos.DueNs;
             long due = Math.Min(Math.Min(_sessions.DueNs, _silos.DueNs), Math.Min(Permits.DueNs, Recovery.DueNs));
+            due = Math.Min(due, Pause.DueNs);
             return !post.HasOthers || seat.Machine.CouncilSeats().Count < 2 ? due : Math.Min(due, _plan.DueNs);
         }
     }
@@ -219,7 +223,7 @@ internal sealed partial class Leadership(SeatState seat, SiloSigns signs, SeatPo
         request switch
         {
             GetView get => get.Session.Value == 0 || seat.Machine.IsOpen(get.Session),
-            GetDrops or SiloHeartbeat or DoubtSilo => true,
+            GetDrops or SiloHeartbeat or DoubtSilo or GetWritePause => true,
             _ => false,
         };
 
@@ -236,12 +240,12 @@ internal sealed partial class Leadership(SeatState seat, SiloSigns signs, SeatPo
             var request = (CommandRequest)asked.Request;
             if (request.Command is OfferSeat offer)
                 _plan.NoteOffer(offer);
-            Command command = request.Command is OpenSession { LeaseMs: 0 } open
-                ? open with
-                {
-                    LeaseMs = seat.LeaseMs,
-                }
-                : request.Command;
+            Command command = request.Command switch
+            {
+                OpenSession { LeaseMs: 0 } open => open with { LeaseMs = seat.LeaseMs },
+                BeginStop stop => stop with { Missing = FindMissing() },
+                _ => request.Command,
+            };
             _proposals.Add(new Proposal(request.Id, command));
         }
         ProposeJudged(now);
@@ -256,6 +260,7 @@ internal sealed partial class Leadership(SeatState seat, SiloSigns signs, SeatPo
         Permits.ProposeExpiry(now, _proposals);
         _versions.ProposeLevel(_proposals);
         Recovery.Propose(_proposals);
+        Pause.Propose(_proposals);
         if (_proposals.Count == 0)
             return;
         if (_batch.Length == 0)
@@ -289,7 +294,8 @@ internal sealed partial class Leadership(SeatState seat, SiloSigns signs, SeatPo
             Command command = ((CommandRequest)_commands[i].Request).Command;
             Result? refused = _versions.Objection(command)
                 ?? seat.Machine.Objection(command)
-                ?? Recovery.Objection(command);
+                ?? Recovery.Objection(command)
+                ?? Pause.Objection(command);
             if (refused is null && command is PermitStop stop)
             {
                 // One in each log entry: the next is judged with this one's permit in the state.

@@ -145,7 +145,7 @@ internal sealed partial class RecoveryWatch(SeatState seat, SiloSigns signs, Sil
         );
 
     // Members from which this process has never heard. Later members are heard when they join, so it only shrinks.
-    private HashSet<SiloId> Unseen()
+    public HashSet<SiloId> Unseen()
     {
         if (_unseen is { Count: 0 })
             return _unseen;

@@ -107,13 +107,16 @@ public sealed partial class SnapshotKeeper(
     /// Takes a snapshot and waits for its end; false if it failed. A snapshot that is under way serves instead if its
     /// snapshot point is still to come, or if another stopping silo requested it: that silo will not wait for a second.
     /// </summary>
-    public async Task<bool> MakeAsync(string name, CancellationToken patience)
+    public Task<bool> MakeAsync(string name, CancellationToken patience) => MakeAsync(name, 0, patience);
+
+    /// <summary>The same, where no snapshot with a number below <paramref name="lowest"/> serves.</summary>
+    internal async Task<bool> MakeAsync(string name, ulong lowest, CancellationToken patience)
     {
         ulong passed = (await ListAsync(patience)).LastOrDefault(static it => !IsUsable(it))?.Id ?? 0;
         var begin = new BeginSnapshot(name, _time.GetUtcNow().ToUnixTimeMilliseconds());
         for (; ; await Task.Delay(BusyPause, _time, patience))
         {
-            SnapshotInfo[] later = [.. (await ListAsync(patience)).Where(it => it.Id > passed)];
+            SnapshotInfo[] later = [.. (await ListAsync(patience)).Where(it => it.Id > passed && it.Id >= lowest)];
             if (Array.Exists(later, static it => it.State == SnapshotState.Complete))
                 return true;
             if (Array.Exists(later, static it => it.State == SnapshotState.Failed))

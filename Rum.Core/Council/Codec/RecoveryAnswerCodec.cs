@@ -14,6 +14,7 @@ internal static class RecoveryAnswerCodec
         Extras = 101,
         Retention = 102,
         Bytes = 103,
+        WritePause = 104,
     }
 
     /// <summary>The kind of an answer; 0 if it is not one of recovery.</summary>
@@ -25,6 +26,7 @@ internal static class RecoveryAnswerCodec
                 SnapshotExtrasAnswer => Kind.Extras,
                 RetentionAnswer => Kind.Retention,
                 SnapshotBytesAnswer => Kind.Bytes,
+                WritePauseAnswer => Kind.WritePause,
                 _ => Kind.None,
             }
         );
@@ -43,6 +45,12 @@ internal static class RecoveryAnswerCodec
             case RetentionAnswer it:
                 RecoveryCodec.WriteNumbers(ref to, it.Kept);
                 RecoveryCodec.WriteNumbers(ref to, it.LastCopies);
+                break;
+            case WritePauseAnswer it:
+                to.U64(it.ChangedIn);
+                to.Bool(it.IsTotal);
+                to.U64(it.NeededSnapshot);
+                RecoveryCodec.WriteNumbers(ref to, it.Segments);
                 break;
             case SnapshotBytesAnswer it:
                 to.String(it.Path);
@@ -66,6 +74,14 @@ internal static class RecoveryAnswerCodec
                 decree,
                 view,
                 RecoveryCodec.ReadNumbers(ref from),
+                RecoveryCodec.ReadNumbers(ref from)
+            ),
+            Kind.WritePause => new WritePauseAnswer(
+                decree,
+                view,
+                from.U64(),
+                from.Bool(),
+                from.U64(),
                 RecoveryCodec.ReadNumbers(ref from)
             ),
             Kind.Bytes => new SnapshotBytesAnswer(from.String(), from.I64(), ReadBytes(ref from)),

@@ -12,6 +12,8 @@ internal static class RecoveryCodec
         Report = 73,
         Fail = 74,
         RollBack = 75,
+        BeginStop = 76,
+        ResumeWrites = 77,
     }
 
     private enum RequestKind : byte
@@ -20,6 +22,7 @@ internal static class RecoveryCodec
         Extras = 101,
         Retention = 102,
         ReadFile = 103,
+        WritePause = 104,
     }
 
     public static void Write(ref SpanWriter to, RecoveryCommand command)
@@ -29,9 +32,7 @@ internal static class RecoveryCodec
             case BeginRecovery it:
                 to.U8((byte)CommandKind.Begin);
                 to.Bool(it.Rules.Automatic);
-                to.U32((uint)it.Rules.Away.Count);
-                foreach (SiloId silo in it.Rules.Away)
-                    to.U16(silo.Value);
+                WriteSilos(ref to, it.Rules.Away);
                 to.U32((uint)it.Rules.Sparse.Count);
                 foreach ((SiloId silo, long bytes) in it.Rules.Sparse)
                 {
@@ -57,6 +58,15 @@ internal static class RecoveryCodec
                 to.String(it.Reason);
                 WriteNumbers(ref to, [.. it.Segments.Select(static id => id.Value)]);
                 break;
+            case BeginStop it:
+                to.U8((byte)CommandKind.BeginStop);
+                Write(ref to, it.Silo);
+                WriteMissing(ref to, it.Missing);
+                break;
+            case ResumeWrites it:
+                to.U8((byte)CommandKind.ResumeWrites);
+                WriteMissing(ref to, it.Missing);
+                break;
             case RollBack it:
                 to.U8((byte)CommandKind.RollBack);
                 to.U64(it.Segment.Value);
@@ -80,6 +90,8 @@ internal static class RecoveryCodec
                 from.String(),
                 ReadSegments(ref from)
             ),
+            CommandKind.BeginStop => new BeginStop(ReadLife(ref from), ReadMissing(ref from)),
+            CommandKind.ResumeWrites => new ResumeWrites(ReadMissing(ref from)),
             CommandKind.RollBack => new RollBack(new SegmentId(from.U64()), from.U64()),
             _ => null,
         };
@@ -97,6 +109,11 @@ internal static class RecoveryCodec
             case GetSnapshotExtras it:
                 to.U8((byte)RequestKind.Extras);
                 to.U64(it.Snapshot);
+                return true;
+            case GetWritePause it:
+                to.U8((byte)RequestKind.WritePause);
+                to.U64(it.Known);
+                to.U64(it.After);
                 return true;
             case GetRetention:
                 to.U8((byte)RequestKind.Retention);
@@ -119,6 +136,7 @@ internal static class RecoveryCodec
         {
             RequestKind.Duty => new GetRecoveryDuty(ReadLife(ref from), new SegmentId(from.U64())),
             RequestKind.Extras => new GetSnapshotExtras(from.U64()),
+            RequestKind.WritePause => new GetWritePause(from.U64(), from.U64()),
             RequestKind.Retention => new GetRetention(),
             RequestKind.ReadFile
                 when new ReadSnapshotFile(from.U64(), from.U64(), from.I64(), (int)from.U32())
@@ -152,13 +170,28 @@ internal static class RecoveryCodec
     public static SegmentId[] ReadSegments(ref SpanReader from) =>
         [.. ReadNumbers(ref from).Select(static number => new SegmentId(number))];
 
-    private static SiloId[] ReadSilos(ref SpanReader from)
+    public static void WriteSilos(ref SpanWriter to, IReadOnlyList<SiloId> silos)
+    {
+        to.U32((uint)silos.Count);
+        foreach (SiloId silo in silos)
+            to.U16(silo.Value);
+    }
+
+    public static SiloId[] ReadSilos(ref SpanReader from)
     {
         var silos = new SiloId[from.Count(sizeof(ushort))];
         for (int i = 0; i < silos.Length; i++)
             silos[i] = new SiloId(from.U16());
         return silos;
     }
+
+    private static void WriteMissing(ref SpanWriter to, MissingSilos missing)
+    {
+        WriteSilos(ref to, missing.Unresponsive);
+        WriteSilos(ref to, missing.NotVoting);
+    }
+
+    private static MissingSilos ReadMissing(ref SpanReader from) => new(ReadSilos(ref from), ReadSilos(ref from));
 
     private static (SiloId, long)[] ReadSparse(ref SpanReader from)
     {

@@ -180,7 +180,7 @@ public static class RequestCodec
                 RequestId id = CommandCodec.ReadId(ref from);
                 request = CommandCodec.Read(ref from)
                     is { } command
-                        and not (Expire or ChangeCouncil or RaiseLevel or BeginRecovery or ExpireStop)
+                        and not (Expire or ChangeCouncil or RaiseLevel or BeginRecovery or ExpireStop or ResumeWrites)
                     ? new CommandRequest(id, command) { Carried = kind == Kind.CarriedCommand }
                     : null;
                 break;

@@ -239,8 +239,8 @@ internal sealed class Ledger(SiloTable silos, DropQueues drops, ShardTable shard
         + "Start one: rum silo run --memory 4G.";
 
     private string AboutToStop(in ShardRecord shard) =>
-        $"silo {silos[shard.Replicas[0].Silo.Value].Member.Name} would hold the memory, and is about to stop "
-        + "(rum silo wait). Try again when it has stopped, or when its permit has expired after a minute.";
+        $"silo {silos[shard.Replicas[0].Silo.Value].Member.Name} would hold the memory, and is about to stop. "
+        + "Try again when it has stopped, or when its permit from rum silo wait has expired after a minute.";
 
     private string LostShard(ShardId id, in ShardRecord shard) =>
         $"{shards.WhyLost(id, shard)} Delete the segments that lost pages (rum segment list).";

@@ -51,6 +51,9 @@ internal sealed class SiloRecord(Member member)
     /// </summary>
     public bool MayStop;
 
+    /// <summary>Whether it has sent <see cref="BeginStop"/>. No pages may come to depend on it then either.</summary>
+    public bool IsStopping;
+
     /// <summary>In the order of their sequences.</summary>
     public List<Drop> Drops = [];
 
@@ -66,7 +69,8 @@ internal sealed class SiloRecord(Member member)
     public long Unallocated => Up ? Member.Capacity - Charged - Loading : 0;
 
     /// <summary>The incarnation has ended, and its reservation and its permit with it.</summary>
-    public void EndGrants() => (Reserved, ReservedBy, ReservationIsContended, MayStop) = (0, 0, false, false);
+    public void EndGrants() =>
+        (Reserved, ReservedBy, ReservationIsContended, MayStop, IsStopping) = (0, 0, false, false, false);
 
     /// <summary>Remembers the present incarnation as a former one, before another takes its place.</summary>
     public void RetireIncarnation()

@@ -47,12 +47,13 @@ internal sealed class SiloTable
 
     public bool IsResponsive(in Replica replica) => _silos[replica.Silo.Value].Member.State != MemberState.Silent;
 
-    /// <summary>Whether pages with these replicas would be lost by stops that have been permitted.</summary>
+    /// <summary>Whether pages with these replicas would be lost by stops that are permitted or have begun.</summary>
     public bool AllMayStop(Replica[] replicas)
     {
         foreach (Replica replica in replicas)
         {
-            if (replica.State == ReplicaState.InSync && !_silos[replica.Silo.Value].MayStop)
+            SiloRecord silo = _silos[replica.Silo.Value];
+            if (replica.State == ReplicaState.InSync && !silo.MayStop && !silo.IsStopping)
                 return false;
         }
         return true;

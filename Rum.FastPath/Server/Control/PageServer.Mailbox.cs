@@ -20,6 +20,9 @@ public sealed partial class PageServer
         return OnAll(engine => engine.SetView(laidOut));
     }
 
+    /// <summary>Refuses writes to exactly these segments when the task ends. The set must not change.</summary>
+    internal Task PauseWritesAsync(HashSet<ulong> segments) => OnAll(engine => engine.PauseWrites(segments));
+
     /// <summary>Forgets a freed segment. When the task ends its slots are free again.</summary>
     public Task DropSegmentAsync(SegmentId segment) => DropAsync(_engines, (_, pool) => pool.DropSegment(segment));
 

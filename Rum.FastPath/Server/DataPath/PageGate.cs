@@ -23,9 +23,14 @@ internal sealed unsafe class PageGate(
     /// <summary>Null before the first. Any thread.</summary>
     public ServerView? View => Volatile.Read(ref _view);
 
+    /// <summary>Segments whose writers must retry until an orderly stop is over; null for none.</summary>
+    public HashSet<ulong>? Paused { get; set; }
+
     public PageStatus Check(FrameHeader* header)
     {
         PageStatus status = CheckView(header);
+        if (Paused is not null && status == PageStatus.Ok && IsPaused(header))
+            return PageStatus.NotReady;
         bool isTooLong = header->Type == FrameType.Read && ((ReadRequest*)header)->PageCount > FrameCodec.ReadPagesMax;
         return status == PageStatus.Ok && isTooLong ? PageStatus.Malformed : status;
     }
@@ -76,6 +81,10 @@ internal sealed unsafe class PageGate(
         Volatile.Write(ref _view, view);
         learner.Begin(view);
     }
+
+    private bool IsPaused(FrameHeader* header) =>
+        (header->Type == FrameType.Write && Paused!.Contains(((WriteRequest*)header)->Segment))
+        || (header->Type == FrameType.Trim && Paused!.Contains(((TrimRequest*)header)->Segment));
 
     private static ulong RequiredViewIndex(FrameHeader* header) =>
         header->Type == FrameType.Fence

@@ -78,6 +78,7 @@ public static class RumSiloBuilderExtensions
         builder.Services.AddSingleton<ILifecycleParticipant<ISiloLifecycle>, GatewayOpener>();
         builder.Services.AddSingleton<MapStorage>();
         builder.Services.AddSingleton<LocalPartitions>();
+        builder.Services.AddSingleton<MapBuffers>();
         builder.Services.AddSingleton<ILifecycleParticipant<ISiloLifecycle>, MapEndpoint>();
         return builder.AddPlacementDirector<RingPlacement, RingPlacementDirector>();
     }

@@ -1,6 +1,7 @@
 using Orleans.Concurrency;
 using Orleans.Placement;
 using Rum.Grains.Placement;
+using Rum.SharedMap.Wire;
 
 namespace Rum.Grains.Maps;
 
@@ -10,7 +11,7 @@ namespace Rum.Grains.Maps;
 [HashBasedPlacement]
 [Immovable]
 [Reentrant]
-internal sealed class MapPartitionGrain(MapStorage storage, LocalPartitions local, GrainRing ring)
+internal sealed class MapPartitionGrain(MapStorage storage, LocalPartitions local, MapBuffers buffers, GrainRing ring)
     : Grain,
         IMapPartitionGrain
 {
@@ -36,9 +37,31 @@ internal sealed class MapPartitionGrain(MapStorage storage, LocalPartitions loca
 
     public async Task<MapFrames> ExecuteAsync(MapFrames requests)
     {
-        if (Environment.TickCount64 >= _checkAtMs)
-            await FollowRingAsync();
-        return new MapFrames(await _partition.ExecuteAsync(requests.Bytes));
+        int bytes = BufferedBytes(requests.Bytes);
+        if (!buffers.Forwarded.TryReserve(bytes))
+            return new(
+                MapPartition.Refuse(requests.Bytes, MapStatus.Unavailable, "its partition's silo is overloaded")
+            );
+        try
+        {
+            if (Environment.TickCount64 >= _checkAtMs)
+                await FollowRingAsync();
+            byte[] replies = await _partition.ExecuteAsync(requests.Bytes);
+            await buffers.Garbage.CountAsync(requests.Bytes.Length + replies.Length);
+            return new MapFrames(replies);
+        }
+        finally
+        {
+            buffers.Forwarded.Release(bytes);
+        }
+    }
+
+    private static int BufferedBytes(ReadOnlyMemory<byte> frames)
+    {
+        long bytes = frames.Length;
+        while (!frames.IsEmpty)
+            bytes += MapRequest.Take(ref frames).ValueBytesMax;
+        return (int)Math.Min(bytes, MapBuffers.PartBytes);
     }
 
     private async Task FollowRingAsync()

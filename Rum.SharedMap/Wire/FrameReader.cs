@@ -16,13 +16,18 @@ internal sealed class FrameReader(Stream stream)
     public long Reads => Volatile.Read(ref _reads);
 
     /// <summary>One or more complete frames, valid until the next call.</summary>
+    /// <param name="reserve">Awaited before the buffer grows for a large frame, which is then returned alone.</param>
     /// <exception cref="IOException">The stream has ended.</exception>
     /// <exception cref="InvalidDataException">A length is out of range.</exception>
-    public async ValueTask<ReadOnlyMemory<byte>> ReadAsync()
+    public async ValueTask<ReadOnlyMemory<byte>> ReadAsync(Func<int, Task>? reserve = null)
     {
         DropReturned();
-        while (NeedsBytes())
-            Advance(await stream.ReadAsync(_buffer.AsMemory(_filled)).ConfigureAwait(false));
+        while (NeedsBytes(out int length))
+        {
+            if (length > _buffer.Length && reserve is not null)
+                await reserve(length).ConfigureAwait(false);
+            Advance(await stream.ReadAsync(SpaceFor(length)).ConfigureAwait(false));
+        }
         return _buffer.AsMemory(0, _returned);
     }
 
@@ -30,8 +35,8 @@ internal sealed class FrameReader(Stream stream)
     public ReadOnlyMemory<byte> Read()
     {
         DropReturned();
-        while (NeedsBytes())
-            Advance(stream.Read(_buffer.AsSpan(_filled)));
+        while (NeedsBytes(out int length))
+            Advance(stream.Read(SpaceFor(length).Span));
         return _buffer.AsMemory(0, _returned);
     }
 
@@ -43,13 +48,13 @@ internal sealed class FrameReader(Stream stream)
         _buffer = kept;
     }
 
-    private bool NeedsBytes()
+    private bool NeedsBytes(out int nextLength) => (_returned = CompleteBytes(out nextLength)) == 0;
+
+    private Memory<byte> SpaceFor(int nextLength)
     {
-        if ((_returned = CompleteBytes(out int nextLength)) > 0)
-            return false;
         if (nextLength > _buffer.Length)
             Array.Resize(ref _buffer, nextLength);
-        return true;
+        return _buffer.AsMemory(_filled);
     }
 
     private void Advance(int read)

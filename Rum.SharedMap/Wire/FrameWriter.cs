@@ -46,20 +46,6 @@ internal sealed class FrameWriter(Stream stream) : IThreadPoolWorkItem
         BeginFlush(gather);
     }
 
-    /// <summary>The same for encoded frames.</summary>
-    public void Write(ReadOnlySpan<byte> frames, bool gather)
-    {
-        lock (_lock)
-        {
-            if (_failed)
-                return;
-            _queued.Write(frames);
-            if (Interlocked.Exchange(ref _flushing, true))
-                return;
-        }
-        BeginFlush(gather);
-    }
-
     void IThreadPoolWorkItem.Execute() => _ = FlushAsync();
 
     private void BeginFlush(bool gather)

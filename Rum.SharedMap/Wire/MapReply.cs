@@ -15,6 +15,12 @@ internal readonly record struct MapReply(uint Id, MapStatus Status, long Version
 
     public string Reason => Encoding.UTF8.GetString(Payload.Span);
 
+    /// <summary>The value's length if this reply is <see cref="Oversized"/>; otherwise 0.</summary>
+    public long OversizedBytes => Status == MapStatus.Deferred ? Version : 0;
+
+    /// <summary>The value exceeds <see cref="MapRequest.ValueBytesMax"/>. Only silos receive this reply.</summary>
+    public static MapReply Oversized(uint id, int valueBytes) => new(id, MapStatus.Deferred, valueBytes, default);
+
     public static MapReply Failure(uint id, MapStatus status, string reason) =>
         new(id, status, 0, Encoding.UTF8.GetBytes(reason));
 

@@ -20,6 +20,16 @@ internal readonly record struct MapRequest(MapOperation Operation, ReadOnlyMemor
     /// <summary>The version that a conditional write requires, 0 for an absent key; or a partition's number.</summary>
     public long Expected { get; init; }
 
+    /// <summary>
+    /// The longest value that a get may return; 0 for any. The client's silo sets it, in the field of
+    /// <see cref="Expected"/>, which silos of 0.2.0 ignore in a get.
+    /// </summary>
+    public long ValueBytesMax
+    {
+        get => Operation == MapOperation.Get ? Math.Clamp(Expected, 0, MapLimits.ValueBytesMax) : 0;
+        init => Expected = value;
+    }
+
     /// <summary>The version that a set stores. The client draws it, so that a repetition can recognize it.</summary>
     public long Version { get; init; }
 

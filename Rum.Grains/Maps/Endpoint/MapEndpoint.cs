@@ -13,6 +13,7 @@ internal sealed partial class MapEndpoint(
     SiloNode node,
     IGrainFactory grains,
     LocalPartitions local,
+    MapBuffers buffers,
     IClusterMembershipService membership,
     ILogger<MapEndpoint> log
 ) : ILifecycleParticipant<ISiloLifecycle>, IDisposable
@@ -100,11 +101,14 @@ internal sealed partial class MapEndpoint(
                 return;
             if (Count(counted = caller.Tenant?.Name ?? "", 1) > ConnectionsPerTenantMax)
                 throw new IOException($"its tenant has {ConnectionsPerTenantMax} connections already");
+            EndPoint? client = socket.RemoteEndPoint;
             await new MapPeer(
                 tls,
                 new RequestPoller(socket),
+                buffers,
                 () => caller.IsAllowedBy(node.Security),
-                index => new PartitionCaller(caller.Partition(index), grains, local, changes)
+                index => new PartitionCaller(caller.Partition(index), grains, local, changes),
+                () => LogStalled(client, caller.Map, MapPeer.StalledSecondsMax)
             ).RunAsync();
         }
         catch (Exception e)
@@ -144,4 +148,12 @@ internal sealed partial class MapEndpoint(
 
     [LoggerMessage(872, LogLevel.Debug, "closed a connection of a shared map: {Reason}")]
     private partial void LogClosed(string reason);
+
+    [LoggerMessage(
+        873,
+        LogLevel.Warning,
+        "disconnected client {Client} of map {Map}: its transfer stalled for {Seconds} s while other clients waited "
+            + "for buffers. Check that client and its network"
+    )]
+    private partial void LogStalled(EndPoint? client, string map, int seconds);
 }

@@ -9,7 +9,7 @@ namespace Rum.Grains.Maps.Store;
 /// </summary>
 internal sealed class MapTable
 {
-    // A batch defers further gets once it returns so many bytes of large values.
+    // Silos of 0.2.0 set no limit on their gets. A batch defers those once it returns so many bytes of large values.
     private const int ReplyBytesMax = 4 << 20;
 
     // For each set, so many buckets are checked for expired entries, which therefore cannot pile up.
@@ -124,7 +124,9 @@ internal sealed class MapTable
         }
         else if (request.Operation == MapOperation.Get)
         {
-            if (_replyBytes >= ReplyBytesMax)
+            if (request.ValueBytesMax > 0 && entry.ValueLength > request.ValueBytesMax)
+                return MapReply.Oversized(request.Id, entry.ValueLength);
+            if (request.ValueBytesMax == 0 && _replyBytes >= ReplyBytesMax)
                 return MapReply.Failure(request.Id, MapStatus.Deferred, "too many large values are being read");
             _replyBytes += entry.ValueLength;
             _pages.Transfer(entry.Run, value = new byte[entry.ValueLength], writes: false);

@@ -19,6 +19,9 @@ public sealed partial class SiloNode
     // In the data directory of a silo whose cluster wants keys: it isn't started without one by mistake.
     private const string SecuredFileName = "secured";
 
+    // In the data directory of a silo that looks for its key on loopback too. The Debian package creates it.
+    private const string UseKeyFileName = "use-key";
+
     private KeyFileWatch? _keyFile;
     private bool _saidSecured;
 
@@ -59,8 +62,10 @@ public sealed partial class SiloNode
     {
         if (settings.Dev)
             return ClusterKeys.WhyUnusable is null ? FindOwnKey(settings) : null;
+        if (settings.DataDirectory is not { } data)
+            return null;
         // Where only this machine reaches it, it may be one of several that were never told of a key.
-        if (settings.DataDirectory is not { } data || IPAddress.IsLoopback(settings.Listen.Address))
+        if (IPAddress.IsLoopback(settings.Listen.Address) && !File.Exists(Path.Combine(data, UseKeyFileName)))
             return null;
         string file = Path.Combine(data, KeyFileName);
         if (File.Exists(file))
@@ -117,6 +122,11 @@ public sealed partial class SiloNode
             LogSealed(_settings.KeyFile!);
         else if (!IPAddress.IsLoopback(_settings.Listen.Address))
             LogNoKeys(_settings.Listen);
+        else if (
+            _settings is { FindsKey: true, KeyFile: null, DataDirectory: { } data }
+            && File.Exists(Path.Combine(data, KeyFileName))
+        )
+            LogIgnoresKey(Path.Combine(data, KeyFileName));
     }
 
     /// <summary>Does with who has no key what the council has decreed, where it has; without a restart.</summary>
@@ -219,6 +229,14 @@ public sealed partial class SiloNode
             + "docs/SECURITY.md"
     )]
     private partial void LogNoKeys(IPEndPoint address);
+
+    [LoggerMessage(
+        29,
+        LogLevel.Warning,
+        "the cluster key {File} is not used, because this silo listens on loopback: any local user can read, change "
+            + "and free all memory, and manage the cluster. Pass it with --key-file, or confirm with --security none"
+    )]
+    private partial void LogIgnoresKey(string file);
 
     [LoggerMessage(
         20,

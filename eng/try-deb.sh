@@ -49,8 +49,11 @@ dpkg -i rum.deb
 for page in rum rum-silo rum-kvs rum-s3; do [ -s /usr/share/man/man1/$page.1.gz ]; done
 sed -i 's/"4G"/"512M"/' /etc/rum/silo.json
 setpriv --reuid rum --regid rum --clear-groups rum cluster init --data /var/lib/rum
+rum key operator --key-file /var/lib/rum/cluster.key > operator.key
+export RUM_KEY_FILE=/try/operator.key
 systemctl enable --now rum
 up
+grep -q 'clients without a key are refused' status
 say "systemctl is-active rum" "$(systemctl is-active rum)"
 say "rum status" "$(grep '^silos' status)"
 for program in program keeper; do gcc $program.c -o $program $(pkg-config --cflags --libs rum); done

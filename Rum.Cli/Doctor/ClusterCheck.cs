@@ -47,6 +47,8 @@ internal static class ClusterCheck
         results.AddRange(
             Problems.Of(cluster).Select(static problem => new CheckResult("cluster", CheckState.Bad, problem))
         );
+        foreach (string warning in Problems.OpenToLocalUsers(SiloUse.AddTo(cluster)))
+            results.Add(new CheckResult("security", CheckState.Note, warning));
         results.AddRange(Compare(await AskAsync(cluster, cancellation)));
         return (results, cluster);
     }

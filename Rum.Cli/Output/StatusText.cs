@@ -79,6 +79,7 @@ internal static class StatusText
             ("survives", cluster.Survivable),
             .. cluster.Warnings.Select(static warning => ("warning", warning)),
             .. Security(cluster),
+            .. Problems.OpenToLocalUsers(cluster).Select(static warning => ("warning", warning)),
             .. Keys(cluster),
             .. cluster.Tenants.Select(static tenant => ("tenant", Tenant(tenant))),
             ("snapshot", Snapshots(cluster)),

@@ -74,10 +74,24 @@ public static class Problems
             + $"{silo.Name} --undo.";
     }
 
-    /// <summary>
-    /// What strangers may do, where silos say that they serve them on a network; what only this machine reaches is no
-    /// matter.
-    /// </summary>
+    /// <summary>A warning about silos on loopback without keys. A machine with one user may intend that.</summary>
+    internal static IEnumerable<string> OpenToLocalUsers(ClusterReport cluster)
+    {
+        SiloReport[] open =
+        [
+            .. cluster.Silos.Where(static silo =>
+                silo.Security == "none"
+                && IPEndPoint.TryParse(silo.Endpoint, out IPEndPoint? address)
+                && IPAddress.IsLoopback(address.Address)
+            ),
+        ];
+        if (open.Length > 0)
+            yield return $"no key is required at {PlaneReports.Names(open)}, so any local user can read, change and "
+                + "free all memory, and manage the cluster. On loopback, a silo ignores cluster.key in its data "
+                + "directory by default: pass it with --key-file.";
+    }
+
+    /// <summary>What unauthenticated peers may do at silos that serve them on a network.</summary>
     private static string Open(ClusterReport cluster)
     {
         SiloReport[] open =

@@ -45,7 +45,7 @@ internal sealed class BenchCluster : IDisposable
         int? cpu,
         bool council = false,
         string memory = "512M",
-        string plane = "static",
+        string? plane = null,
         BenchWire? wire = null
     )
     {
@@ -75,8 +75,7 @@ internal sealed class BenchCluster : IDisposable
                     memory,
                     "--transport",
                     transport == "udp" ? "udp" : "auto",
-                    "--plane",
-                    plane,
+                    .. plane is null ? [] : (string[])["--plane", plane],
                     "--http",
                     "off",
                     "--log-level",
@@ -146,8 +145,7 @@ internal sealed class BenchCluster : IDisposable
     public void Dispose()
     {
         // Each would wait for the council, and warn of the pages that it still holds.
-        if (_wire is not null)
-            _silos.ForEach(static silo => silo.Kill());
+        _silos.ForEach(static silo => silo.Kill());
         foreach (SiloProcess silo in _silos)
             silo.StopAsync().GetAwaiter().GetResult();
         Directory.Delete(_directory, recursive: true);
@@ -181,5 +179,5 @@ internal sealed class BenchCluster : IDisposable
     private bool RunsItsPlane(ClusterStatus status, MemberStatus silo) =>
         silo.SilentMs == 0
         && status.Details?.Silos.GetValueOrDefault(silo.Member.Id)?.Plane is { Trouble.Length: 0 } plane
-        && (!_arguments[0].Contains("orleans") || plane.ActiveSilos == Count);
+        && (plane.Running.PlaneName == "static" || plane.ActiveSilos == Count);
 }

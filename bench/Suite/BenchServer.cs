@@ -78,7 +78,7 @@ internal sealed class BenchServer : IDisposable
         string rum = Path.Combine(outDirectory, "bin", "rum");
         List<string> command = kind switch
         {
-            "silo" or "silo.sealed" or "silo.sealed.large" or "orleans" =>
+            "silo" or "silo.static" or "silo.sealed" or "silo.sealed.large" or "orleans" =>
             [
                 rum,
                 "silo",
@@ -95,8 +95,7 @@ internal sealed class BenchServer : IDisposable
                 kind is "orleans" or "silo.sealed.large" ? "4G" : "2G",
                 "--http",
                 http,
-                "--plane",
-                kind == "orleans" ? "orleans" : "static",
+                .. kind == "silo.static" ? (string[])["--plane", "static"] : [],
             ],
             _ when isSilo =>
             [
@@ -114,8 +113,6 @@ internal sealed class BenchServer : IDisposable
                 "2G",
                 "--http",
                 http,
-                "--plane",
-                "static",
                 .. kind.EndsWith(".veth", StringComparison.Ordinal)
                     ? (string[])["--transport", "udp"]
                     :

@@ -43,7 +43,7 @@ internal static class PlaneSteps
 
     private static IReadOnlyDictionary<string, Sample> Faults(BenchContext context, BenchLayout layout)
     {
-        BenchServer[] silos = [context.Server("silo", layout), context.Server("orleans", layout, beside: true)];
+        BenchServer[] silos = [context.Server("silo.static", layout), context.Server("orleans", layout, beside: true)];
         string peers = string.Join(',', silos.Select(static silo => Text(silo.ProcessId)));
         BenchProgram Program(BenchServer silo) =>
             PagePrograms.FaultProgram(

@@ -16,7 +16,7 @@ OPTIONAL=()
 VECTORS=(python3-cryptography-vectors golang-github-cloudflare-circl-dev)
 for group in "$@"; do
     case $group in
-        bench) OPTIONAL+=(redis-server memcached sqlite3 iproute2 ethtool python3-pandas default-jdk-headless fio nbdkit) ;;
+        bench) OPTIONAL+=(redis-server memcached sqlite3 iproute2 ethtool python3-pandas default-jdk-headless fio nbdkit libssl-dev) ;;
         deb) OPTIONAL+=(mmdebstrap systemd-container) ;;
         disk) OPTIONAL+=(qemu-system-x86 busybox-static cpio kmod iproute2 jq nbd-client e2fsprogs golang-go postgresql systemd) ;;
         helm) OPTIONAL+=(nodejs npm) ;;

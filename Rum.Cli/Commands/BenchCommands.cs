@@ -60,7 +60,18 @@ internal static partial class BenchCommands
             Description = "Measure the figures that this Markdown file names, and rewrite its tables",
             HelpName = "file",
         };
-        Option[] ofLocal = [only, layout, quick, repeats, output, charts, page];
+        var against = new Option<string?>("--against")
+        {
+            Description = "For beside-swap: also run the silo and client of the build in this directory, by turns",
+            HelpName = "directory",
+        };
+        var variants = new Option<string[]>("--variants")
+        {
+            Description = $"For beside-swap: run only these of {string.Join(", ", Variants.All)}",
+            HelpName = "name,...",
+            AllowMultipleArgumentsPerToken = true,
+        };
+        Option[] ofLocal = [only, layout, quick, repeats, output, charts, page, against, variants];
         foreach (Option option in (Option[])[.. ofLocal, cluster])
             command.Options.Add(option);
         target.AddTo(command);
@@ -92,6 +103,10 @@ internal static partial class BenchCommands
                 Repeats = parsed.GetValue(repeats),
                 ChartDirectory = parsed.GetValue(charts)!,
                 PageFile = parsed.GetValue(page),
+                OtherBuild = parsed.GetValue(against) is { } other
+                    ? Path.GetFullPath(other, Environment.CurrentDirectory)
+                    : null,
+                VariantNames = parsed.GetValue(variants) ?? [],
             }.Run();
         });
         command.Subcommands.Add(BuildReport());

@@ -35,6 +35,12 @@ internal sealed class BenchCommand
     /// <summary>A page whose figures are measured and whose tables are rewritten; null for none.</summary>
     public string? PageFile { get; init; }
 
+    /// <summary>The directory of another build for <c>beside-swap</c> to run by turns; null for none.</summary>
+    public string? OtherBuild { get; init; }
+
+    /// <summary>The values of <c>--variants</c>; empty for all.</summary>
+    public IReadOnlyList<string> VariantNames { get; init; } = [];
+
     /// <summary>
     /// Runs the chosen steps; what was measured until the user stopped it is printed like everything else.
     /// </summary>
@@ -67,6 +73,7 @@ internal sealed class BenchCommand
             );
             return ExitCode.Usage;
         }
+        string[] variants = ReadVariants(plan);
         if (!File.Exists(Path.Combine(OutDirectory, "bin", "bench", "fault")))
         {
             Console.Error.WriteLine(
@@ -75,7 +82,13 @@ internal sealed class BenchCommand
             );
             return ExitCode.Failed;
         }
-        using var context = new BenchContext(OutDirectory, Quick);
+        IReadOnlySet<string> wanted = Names.Wanted(BenchCatalog.Steps);
+        using var context = new BenchContext(OutDirectory, Quick)
+        {
+            OtherBuild = OtherBuild,
+            Variants = variants,
+            Wants = wanted.Contains,
+        };
         void Stop(PosixSignalContext signal)
         {
             signal.Cancel = true;
@@ -89,7 +102,6 @@ internal sealed class BenchCommand
         );
         if (!Json)
             Console.WriteLine($"{BenchTable.Machine()}\n\n{BenchTable.Head}");
-        IReadOnlySet<string> wanted = Names.Wanted(BenchCatalog.Steps);
         Measure(plan, context, runner, figure =>
         {
             if (!wanted.Contains(figure.Name))
@@ -104,10 +116,14 @@ internal sealed class BenchCommand
             Console.Error.Write("\r\x1b[K");
         foreach ((string name, string why) in runner.Skipped)
             Console.Error.WriteLine($"not measured: {name}: {why}");
+        foreach (string note in context.Notes)
+            Console.Error.WriteLine(note);
         if (context.Stopped)
             Console.Error.WriteLine("interrupted; the figures above are complete");
         if (!Json && runner.Figures.Count > 0)
         {
+            foreach (string line in ProgramTables.Lines(runner.Figures))
+                Console.WriteLine(line);
             Console.WriteLine();
             foreach (string path in ChartSet.Write(ChartDirectory, runner.Figures))
                 Console.WriteLine(path);
@@ -125,8 +141,26 @@ internal sealed class BenchCommand
             Console.Error.WriteLine($"wrote the tables of {PageFile}");
         }
         return context.Stopped ? ExitCode.Interrupted
-            : runner.Figures.Count > 0 ? ExitCode.Ok
+            : runner.Figures.Any(figure => wanted.Contains(figure.Name)) ? ExitCode.Ok
             : ExitCode.Failed;
+    }
+
+    private string[] ReadVariants(IReadOnlyList<(BenchStep Step, BenchLayout)> plan)
+    {
+        bool applies =
+            !(Quick && Names.All) && plan.Any(static one => one.Step.Names[0].Split('.')[0] == BesideSwapSteps.Group);
+        if (!applies && (OtherBuild is not null || VariantNames.Count > 0))
+            throw new CommandFailedException(ExitCode.Usage, "--against and --variants need --only beside-swap");
+        string[] variants = Variants.Parse(VariantNames, OtherBuild is not null);
+        foreach (string program in (string[])["bin/rum", "bin/bench/fault"])
+        {
+            if (OtherBuild is not null && !File.Exists(Path.Combine(OtherBuild, program)))
+                throw new CommandFailedException(
+                    ExitCode.Usage,
+                    $"--against: {OtherBuild} has no {program}; run `make` in that checkout, and name its directory out"
+                );
+        }
+        return variants;
     }
 
     private BenchPage? ReadPage()

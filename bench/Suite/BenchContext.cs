@@ -22,6 +22,22 @@ internal sealed class BenchContext(string outDirectory, bool quick) : IDisposabl
     /// <summary>Whether a whole run must end within a minute.</summary>
     public bool Quick => quick;
 
+    /// <summary>The directory of the build that <c>beside-swap</c> compares this one with, or null.</summary>
+    public string? OtherBuild { get; init; }
+
+    /// <summary>The variants that <c>beside-swap</c> runs.</summary>
+    public IReadOnlyList<string> Variants { get; init; } = [];
+
+    /// <summary>Whether a figure will be reported. A step may leave out the others.</summary>
+    public Func<string, bool> Wants { get; init; } = static _ => true;
+
+    /// <summary>What steps left out or did differently, to be printed once at the end.</summary>
+    public SortedSet<string> Notes { get; } = new(StringComparer.Ordinal);
+
+    /// <summary>Of the servers that stand by, for the accounting of foreign CPU time.</summary>
+    public string ServerProcessIds =>
+        string.Join(',', _servers.Values.Select(static it => it.ProcessId).DefaultIfEmpty());
+
     /// <summary>Whether the user wants no more.</summary>
     public bool Stopped => _stopped;
 
@@ -45,20 +61,20 @@ internal sealed class BenchContext(string outDirectory, bool quick) : IDisposabl
 
     /// <summary>
     /// The server of this kind on this CPU, started at first use and kept until another one is wanted, but for one that
-    /// is wanted <paramref name="beside"/> it.
+    /// is wanted <paramref name="beside"/> it. It is of this build unless <paramref name="build"/> names another.
     /// </summary>
-    public BenchServer Server(string kind, BenchLayout layout, bool beside = false)
+    public BenchServer Server(string kind, BenchLayout layout, bool beside = false, string? build = null)
     {
-        string key = kind + layout.ServerCpu();
+        string key = kind + layout.ServerCpu() + build;
         // One at a time: an idle server still wakes up now and then, and some poll without end.
         if (!beside)
-            StopServers(except: key);
+            StopServers(keeps: other => other == key);
         if (_servers.TryGetValue(key, out BenchServer? running))
             return running;
         BenchServer server = BenchServer.Start(
             kind,
             layout.ServerCpu(),
-            outDirectory,
+            build ?? outDirectory,
             BenchServer.NeedsWire(kind) ? WireOf(kind) : null
         );
         _servers.Add(key, server);
@@ -259,11 +275,14 @@ internal sealed class BenchContext(string outDirectory, bool quick) : IDisposabl
     }
 
     /// <summary>Ends the servers that stand by.</summary>
-    public void StopServers() => StopServers(except: "");
+    public void StopServers() => StopServers(keeps: static _ => false);
 
-    private void StopServers(string except)
+    /// <summary>The same, but those of one kind stay, of whichever build.</summary>
+    public void StopServersOfOtherKinds(string kind) => StopServers(keeps: key => _servers[key].Kind == kind);
+
+    private void StopServers(Func<string, bool> keeps)
     {
-        foreach (string key in _servers.Keys.Where(key => key != except).ToArray())
+        foreach (string key in _servers.Keys.Where(key => !keeps(key)).ToArray())
         {
             _servers.Remove(key, out BenchServer? server);
             server!.Dispose();

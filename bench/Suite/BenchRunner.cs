@@ -40,6 +40,8 @@ internal sealed class BenchRunner(BenchContext context, int repeats, int extraRu
         foreach (string name in runs[0].Keys)
         {
             Figure figure = ToFigure(step, name, layout, runs);
+            RunCounts[] counts = [.. runs.Select(run => run[name].Counts).OfType<RunCounts>()];
+            figure.Counts = counts.Length > 0 ? counts : null;
             _figures.Add(figure);
             figures(figure);
         }

@@ -35,6 +35,9 @@ internal sealed class BenchServer : IDisposable
     /// <summary>A silo's web address.</summary>
     public required string Http { get; init; }
 
+    /// <summary>The directory that <c>make</c> filled with its program.</summary>
+    public required string Build { get; init; }
+
     /// <summary>The process id, for the accounting of foreign CPU time.</summary>
     public int ProcessId => _process.Id;
 
@@ -183,7 +186,7 @@ internal sealed class BenchServer : IDisposable
         foreach (string argument in command.Skip(1))
             start.ArgumentList.Add(argument);
         Process process = Process.Start(start)!;
-        var server = new BenchServer(kind, process, port, directory) { Http = http };
+        var server = new BenchServer(kind, process, port, directory) { Http = http, Build = outDirectory };
         process.OutputDataReceived += (_, line) => server.Keep(line.Data);
         process.ErrorDataReceived += (_, line) => server.Keep(line.Data);
         process.BeginOutputReadLine();

@@ -7,6 +7,9 @@ namespace Rum.Bench;
 /// </summary>
 internal readonly record struct CpuAccount(long Busy, long Steal, long All, long Ours)
 {
+    /// <summary>USER_HZ, which is fixed on x86-64.</summary>
+    public const double TicksPerSecond = 100;
+
     // Of a process's stat file, counted from its state: user time, which system time follows.
     private const int OwnField = 11,
         ChildrenField = 13;

@@ -24,6 +24,12 @@ public sealed record Figure(
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     internal double? Mib { get; set; }
 
+    /// <summary>What each finished run of a workload cost.</summary>
+    [JsonInclude]
+    [JsonPropertyName("counts")]
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    internal RunCounts[]? Counts { get; set; }
+
     /// <summary>Why the figure has no result: one of its runs failed.</summary>
     [JsonInclude]
     [JsonPropertyName("failure")]

@@ -44,6 +44,8 @@ internal static class FigureReport
         Console.WriteLine(BenchTable.Head);
         foreach (Figure figure in figures)
             Console.WriteLine(BenchTable.Line(figure));
+        foreach (string line in ProgramTables.Lines(figures))
+            Console.WriteLine(line);
         Console.WriteLine();
         foreach (string path in ChartSet.Write(chartDirectory, figures))
             Console.WriteLine(path);

@@ -28,6 +28,9 @@ public readonly record struct Sample(
     /// <summary>The result of a figure that is a size instead of a time or a rate.</summary>
     internal double? Mib { get; init; }
 
+    /// <summary>What a run of a workload cost.</summary>
+    internal RunCounts? Counts { get; init; }
+
     /// <summary>Why the run has no result, such as a program that was killed.</summary>
     internal string? Failure { get; init; }
 

@@ -1,11 +1,15 @@
 #!/bin/sh
 # Builds a workload's program or input in the current directory. bench/Suite/BesideSwap/Workload.cs has the commands.
-# usage: prepare.sh graph|dataframe|sql|threads|compiler|jvm|sort|fork
+# usage: prepare.sh graph|dataframe|sql|threads|compiler|jvm|sort|fork|block-pager
 set -eu
 sources=$(dirname "$0")
 
 case ${1:-} in
     graph | threads | fork) gcc -O2 -pthread -o "$1" "$sources/$1.c" ;;
+    block-pager)
+        gcc -O3 -march=native -shared -fPIC -o block-pager.so "$sources/$1.c" -lcrypto -lpthread
+        gcc -O3 -march=native -DSERVER -o block-server "$sources/$1.c"
+        ;;
     dataframe) cp "$sources/dataframe.py" . ;;
     sql) cp "$sources/orders.sql" . ;;
     compiler) cp "$sources/report.cpp" . ;;
@@ -19,7 +23,7 @@ case ${1:-} in
         }' > lines.txt
         ;;
     *)
-        echo "usage: prepare.sh graph|dataframe|sql|threads|compiler|jvm|sort|fork" >&2
+        echo "usage: prepare.sh graph|dataframe|sql|threads|compiler|jvm|sort|fork|block-pager" >&2
         exit 2
         ;;
 esac

@@ -6,7 +6,7 @@ internal sealed class SwapFile : IDisposable
     // The highest priority, so that it is used before the machine's own swap.
     private const string TurnOn = """
         PATH=$PATH:/sbin; umask 077
-        fallocate -l 1G "$1" && mkswap -q "$1" && swapon -p 32767 "$1"
+        fallocate -l 1G "$1" && mkswap -q "$1" && swapon -p 32767 "$1" && stat -c '"%Hd:%Ld"' "$1"
         """;
 
     private const string TurnOff = """
@@ -23,7 +23,7 @@ internal sealed class SwapFile : IDisposable
         _cleanup = new SystemCleanup(TurnOff, path);
         try
         {
-            context.RunProgram("sh", ["-c", TurnOn, "sh", path]);
+            Device = context.RunProgram("sh", ["-c", TurnOn, "sh", path])[^1].GetString()!;
         }
         catch (BenchException)
         {
@@ -31,6 +31,9 @@ internal sealed class SwapFile : IDisposable
             throw;
         }
     }
+
+    /// <summary>The numbers of its disk, as major:minor.</summary>
+    public string Device { get; }
 
     /// <inheritdoc/>
     public void Dispose() => _cleanup.Dispose();

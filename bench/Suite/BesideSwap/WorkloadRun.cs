@@ -5,11 +5,19 @@ namespace Rum.Bench;
 
 /// <summary>What one run of a workload did.</summary>
 /// <param name="Elapsed">Its elapsed time, as one operation.</param>
+/// <param name="CpuSeconds">The CPU time of its processes.</param>
 /// <param name="PeakBytes">The peak resident memory of its largest process.</param>
 /// <param name="Status">Its exit status as a shell reports it.</param>
 /// <param name="Checksum">The checksum and length of its standard output.</param>
 /// <param name="Errors">Its standard error.</param>
-internal sealed record WorkloadRun(Sample Elapsed, long PeakBytes, int Status, string Checksum, string Errors)
+internal sealed record WorkloadRun(
+    Sample Elapsed,
+    double CpuSeconds,
+    long PeakBytes,
+    int Status,
+    string Checksum,
+    string Errors
+)
 {
     private const int SecondsMax = 180;
 
@@ -22,32 +30,31 @@ internal sealed record WorkloadRun(Sample Elapsed, long PeakBytes, int Status, s
         } | cksum > checksum
         """;
 
-    /// <summary>Runs a prepared workload, in a cgroup if one is given, and under <c>rum run</c> if a silo is.</summary>
+    public double Seconds => Elapsed.P50Us / 1e6;
+
+    /// <summary>Runs a prepared workload through a launcher such as <c>rum run</c>, and in a cgroup if given.</summary>
     public static WorkloadRun Of(
         BenchContext context,
         Workload workload,
         string directory,
-        MemoryCgroup? cgroup = null,
-        BenchServer? silo = null
+        string[] launcher,
+        MemoryCgroup? cgroup = null
     )
     {
-        string[] rum = silo is null ? [] : [context.Server("rum"), "run", "--"];
-        (string, string)[] cluster = silo is null
-            ? []
-            : [("RUM_MACHINES", silo.MachinesFile), ("RUM_KEY_FILE", silo.KeyFile), ("RUM_TRANSPORT", "udp")];
         JsonElement timed = context.RunProgram(
             context.Program("timed"),
             [
-                .. (string[])["--peers", StepTools.Text(silo?.ProcessId ?? 0), "--", "env", "-C", directory],
+                .. (string[])["--peers", context.ServerProcessIds, "--", "env", "-C", directory],
                 .. (string[])["sh", "-c", Script, "sh", StepTools.Text(SecondsMax), cgroup?.ProcessesFile ?? ""],
-                .. rum,
+                .. launcher,
                 .. workload.Command,
             ],
-            [("LC_ALL", "C"), .. cluster]
+            ("LC_ALL", "C")
         )[^1];
         string Read(string name) => File.ReadAllText(Path.Combine(directory, name)).Trim();
         return new(
             BenchContext.ToSample(timed),
+            timed.GetProperty("cpu_us").GetDouble() / 1e6,
             timed.GetProperty("memory_kib").GetInt64() << 10,
             int.Parse(Read("status"), CultureInfo.InvariantCulture),
             Read("checksum"),

@@ -26,7 +26,7 @@ HEADERS       := $(patsubst include/%,$(OUT)/include/%,$(wildcard include/*.h))
 export DOTNET_CLI_TELEMETRY_OPTOUT := 1
 export DOTNET_NOLOGO := 1
 
-.PHONY: all install packages deb try-deb image try-image try-monitoring try-manifests test-kubernetes helm dotnet native apps benches demo demo-kvs demo-s3 demo-power-cut demo-lua test test-long soak test-orleans chaos fuzz dpdk-soak bench bench-cache format lint api clean help install-packages
+.PHONY: all install packages deb try-deb image try-image try-monitoring try-manifests test-kubernetes helm dotnet native apps benches demo demo-programs demo-kvs demo-s3 demo-power-cut demo-lua test test-long soak test-orleans chaos fuzz dpdk-soak bench bench-cache format lint api clean help install-packages
 .DEFAULT_GOAL := all
 
 # INSTALL=no: say what would be installed, and do nothing else.
@@ -151,6 +151,9 @@ $(OUT)/bin/bench/%: bench/%.c $(wildcard bench/*.h) $(HEADERS) | native
 demo: install-packages ## Run a program on three local silos; DEMO_MIB=512 DEMO_CACHE_MIB=64 DEMO_COPIES=1 PLANE=static
 	$(if $(ONLY_LIST),@:,@$(MAKE) --no-print-directory -o install-packages ONLY_RUM=yes $(OUT)/bin/demo)
 	$(if $(ONLY_LIST),@:,@$(OUT)/bin/rum demo)
+
+demo-programs: all ## Time unmodified programs at half of their memory on RUM and (as root) on swap; PROGRAMS="graph sort"
+	$(if $(ONLY_LIST),@:,@eng/install.sh programs && $(OUT)/bin/rum bench --quick --variants local swap rum --charts artifacts/demo-programs --only $(patsubst %,'beside-swap.%.50',$(or $(PROGRAMS),*)))
 
 demo-kvs: all ## Run rum-kvs with eight times more data than memory, and kill it; DEMO_KVS_MIB=512 DEMO_KVS_MEMORY=64M
 	$(if $(ONLY_LIST),@:,@eng/install.sh kvs && eng/demo-kvs.sh)

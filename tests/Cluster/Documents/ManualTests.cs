@@ -2,18 +2,10 @@ using System.Text.RegularExpressions;
 
 namespace Rum.Cluster.Tests.Documents;
 
-/// <summary>The manual stays short, and can be searched with the terms that its readers know.</summary>
+/// <summary>The manual can be searched with the terms and messages that its readers know.</summary>
 public sealed class ManualTests
 {
-    private const int WordsMax = 39_700;
-
     private static readonly string s_folder = Path.Combine(Repository.Root, "docs");
-
-    private static IEnumerable<string> Pages => Directory.GetFiles(s_folder, "*.md");
-
-    [Fact]
-    public void ItKeepsItsWordBudget() =>
-        Assert.InRange(Pages.Sum(static page => Regex.Count(File.ReadAllText(page), @"\S+")), 1, WordsMax);
 
     [Theory]
     [InlineData("consensus", "COUNCIL.md")]

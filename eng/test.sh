@@ -25,7 +25,7 @@ finish() {
         sed 's/^/  /' "$failures"
     fi
     [ $((passed + failed)) -gt 0 ] || { echo "No test ran."; failed=1; }
-    echo "RESULT: $passed passed, $failed failed, $skipped skipped"
+    echo "RESULT: $passed passed, $failed failed, $skipped skipped" | tee artifacts/test/result.txt
     [ "$failed" -eq 0 ] || exit 1
     exit 0
 }
@@ -55,17 +55,19 @@ PATH=$PATH:$PWD/artifacts/kubectl/bin
 if [ "${INSTALL:-yes}" = no ]; then exec eng/install.sh tests; fi
 step "Packages" eng/install.sh tests || { fail "packages"; finish; }
 
-# Beside the build, of which they need nothing.
-{ dotnet tool restore && dotnet csharpier check .; } > artifacts/test/formatter.log 2>&1 &
-formatter=$!
-if command -v npm > /dev/null; then
-    eng/typecheck.sh > artifacts/test/types.log 2>&1 &
-    types=$!
-else
-    missing "type check of the HTTP pages: npm is missing"
+# The formatter and the linters run alongside the build, of which they need nothing. make test-long leaves them out.
+if [ "${LONG:-}" != only ]; then
+    { dotnet tool restore && dotnet csharpier check .; } > artifacts/test/formatter.log 2>&1 &
+    formatter=$!
+    if command -v npm > /dev/null; then
+        eng/typecheck.sh > artifacts/test/types.log 2>&1 &
+        types=$!
+    else
+        missing "type check of the HTTP pages: npm is missing"
+    fi
+    eng/lint.sh > artifacts/test/lint.log 2>&1 &
+    linters=$!
 fi
-eng/lint.sh > artifacts/test/lint.log 2>&1 &
-linters=$!
 
 # check PROCESS LOG WHAT: how a check ended that runs beside.
 check() {
@@ -78,14 +80,16 @@ check() {
 }
 
 step "Build" make --no-print-directory -j "$(nproc)" all || { fail "build"; finish; }
-check "$formatter" artifacts/test/formatter.log "formatter: run make format"
-[ -z "${types:-}" ] || check "$types" artifacts/test/types.log "type check of the HTTP pages"
-wait "$linters"
-case $? in
-    0) passed=$((passed + 1)) ;;
-    2) missing "linters: $(tail -n 1 artifacts/test/lint.log)" ;;
-    *) cat artifacts/test/lint.log; fail "linters: run make lint" ;;
-esac
+if [ "${LONG:-}" != only ]; then
+    check "$formatter" artifacts/test/formatter.log "formatter: run make format"
+    [ -z "${types:-}" ] || check "$types" artifacts/test/types.log "type check of the HTTP pages"
+    wait "$linters"
+    case $? in
+        0) passed=$((passed + 1)) ;;
+        2) missing "linters: $(tail -n 1 artifacts/test/lint.log)" ;;
+        *) cat artifacts/test/lint.log; fail "linters: run make lint" ;;
+    esac
+fi
 while read -r part; do missing "optional part $part was not built (artifacts/features.props)"; done \
     < <(sed -n 's|.*>false</\(.*\)>|\1|p' artifacts/features.props)
 

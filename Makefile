@@ -26,7 +26,7 @@ HEADERS       := $(patsubst include/%,$(OUT)/include/%,$(wildcard include/*.h))
 export DOTNET_CLI_TELEMETRY_OPTOUT := 1
 export DOTNET_NOLOGO := 1
 
-.PHONY: all install packages deb try-deb image try-image try-monitoring try-manifests test-kubernetes helm dotnet native apps benches demo demo-programs demo-kvs demo-s3 demo-power-cut demo-lua test test-long soak test-orleans chaos fuzz dpdk-soak bench bench-cache format lint api clean help install-packages
+.PHONY: all install packages deb try-deb image try-image try-monitoring try-manifests test-kubernetes helm dotnet native apps benches demo demo-programs demo-kvs demo-s3 demo-power-cut demo-lua test test-long soak test-orleans sim chaos fuzz dpdk-soak bench bench-cache format lint api clean help install-packages
 .DEFAULT_GOAL := all
 
 # INSTALL=no: say what would be installed, and do nothing else.
@@ -211,4 +211,4 @@ clean: ## Remove out/ and artifacts/
 	rm -rf $(OUT) artifacts
 
 help: ## Print this list
-	@sed -n 's/^\([a-z-]*\):.*## \(.*\)/  make \1\t\2/p' $(MAKEFILE_LIST) | expand -t 20
+	@sed -n 's/^\([a-z0-9-]*\):.*## \(.*\)/  make \1\t\2/p' $(MAKEFILE_LIST) | expand -t 24

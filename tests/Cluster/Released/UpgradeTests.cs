@@ -7,7 +7,7 @@ namespace Rum.Cluster.Tests.Released;
 
 /// <summary>
 /// A cluster of each release is upgraded silo by silo, under a program of that release which writes all the while. The
-/// first release had no keys and gets them on the way; the second requires them throughout. Building a release into
+/// first release had no keys and gets them on the way; later ones require them throughout. Building a release into
 /// artifacts/released takes minutes, so only make soak runs this.
 /// </summary>
 public sealed class UpgradeTests
@@ -22,6 +22,8 @@ public sealed class UpgradeTests
     [InlineData("fe1bac8", "orleans", false)]
     [InlineData("5ae6d45e", "static", true)]
     [InlineData("5ae6d45e", "orleans", true)]
+    [InlineData("321941c7", "static", true)]
+    [InlineData("321941c7", "orleans", true)]
     public async Task A_cluster_of_a_release_gets_this_version_and_keys(string release, string plane, bool hadKeys)
     {
         using var directory = new TemporaryDirectory();
@@ -57,8 +59,12 @@ public sealed class UpgradeTests
             await writer.WaitForAsync("filled");
             for (int silo = 0; silo < Silos; silo++)
             {
-                using (NativeProgram cloner = NativeProgram.Start(clones, environment, "too_old"))
+                // These releases have no clones.
+                if (release is "fe1bac8" or "5ae6d45e")
+                {
+                    using NativeProgram cloner = NativeProgram.Start(clones, environment, "too_old");
                     Assert.True(await cloner.ExitAsync() == 0, cloner.Output);
+                }
                 await _silos[silo]!.KillAsync();
                 Start(silo, Path.Combine(AppContext.BaseDirectory, "rum.dll"), directory, after);
                 // Until then the cluster looks whole: nobody has missed the silo yet.

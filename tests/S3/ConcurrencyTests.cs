@@ -6,7 +6,7 @@ namespace Rum.Tests;
 
 /// <summary>Clients that meet at the same objects.</summary>
 [Collection("session of the test process")]
-public sealed class ConcurrencyTests
+public sealed class ConcurrencyTests(SharedSilo silo)
 {
     [Fact]
     public async Task Readers_get_whole_versions_while_objects_are_replaced_and_deleted()
@@ -83,9 +83,7 @@ public sealed class ConcurrencyTests
     [Fact]
     public async Task Of_many_that_create_an_object_one_does()
     {
-        using var cluster = new TestCluster(1);
-        await cluster.StartAllAsync();
-        using S3Process server = await S3Process.ServeAsync(cluster);
+        using S3Process server = await silo.ServeAsync("concurrent");
         using AmazonS3Client client = server.Client();
         await client.PutBucketAsync("all");
         string[] answers = await Task.WhenAll(
@@ -121,9 +119,7 @@ public sealed class ConcurrencyTests
     [Fact]
     public async Task A_server_that_was_away_too_long_answers_nobody_and_ends()
     {
-        using var cluster = new TestCluster(1);
-        await cluster.StartAllAsync();
-        using S3Process first = await S3Process.ServeAsync(cluster);
+        using S3Process first = await silo.ServeAsync("handed-over");
         using AmazonS3Client client = first.Client();
         await client.PutBucketAsync("all");
         await client.PutObjectAsync(
@@ -134,7 +130,7 @@ public sealed class ConcurrencyTests
                 ContentBody = "old",
             }
         );
-        Task<S3Process> standby = S3Process.ServeAsync(cluster, "--standby");
+        Task<S3Process> standby = silo.ServeAsync("handed-over", "--standby");
         Task<GetObjectResponse> late;
         using (first.Stall())
         {

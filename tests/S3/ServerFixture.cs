@@ -1,22 +1,15 @@
 namespace Rum.Tests;
 
-/// <summary>A silo and a server for tests that need no more than to ask it.</summary>
-public sealed class ServerFixture : IAsyncLifetime
+/// <summary>A server with an empty store, for tests that only send it requests.</summary>
+public sealed class ServerFixture(SharedSilo silo) : IAsyncLifetime
 {
-    private readonly TestCluster _cluster = new(1) { CouncilMemory = "512M" };
-
     internal S3Process Server { get; private set; } = null!;
 
-    public async ValueTask InitializeAsync()
-    {
-        await _cluster.StartAllAsync();
-        Server = await S3Process.ServeAsync(_cluster);
-    }
+    public async ValueTask InitializeAsync() => Server = await silo.ServeAsync($"{Guid.NewGuid():N}");
 
     public ValueTask DisposeAsync()
     {
         Server.Dispose();
-        _cluster.Dispose();
         return ValueTask.CompletedTask;
     }
 }

@@ -6,7 +6,7 @@ using static Rum.Tests.Guards.TestBucket;
 namespace Rum.Tests.Guards;
 
 /// <summary>A version under retention or legal hold cannot be destroyed by any request.</summary>
-public sealed class ObjectLockTests(ServerFixture fixture) : IClassFixture<ServerFixture>
+public sealed class ObjectLockTests(ServerFixture fixture, SharedSilo silo) : IClassFixture<ServerFixture>
 {
     private const string Mode = "x-amz-object-lock-mode",
         Until = "x-amz-object-lock-retain-until-date",
@@ -172,11 +172,9 @@ public sealed class ObjectLockTests(ServerFixture fixture) : IClassFixture<Serve
     [Fact]
     public async Task Locks_and_completions_survive_a_kill()
     {
-        using var cluster = new TestCluster(1);
-        await cluster.StartAllAsync();
         TestBucket bucket;
         RawRequest complete;
-        using (S3Process first = await S3Process.ServeAsync(cluster, "--lease", "2s"))
+        using (S3Process first = await silo.ServeAsync("locked", "--lease", "2s"))
         {
             bucket = new TestBucket(first);
             bucket.EnableLock();
@@ -185,7 +183,7 @@ public sealed class ObjectLockTests(ServerFixture fixture) : IClassFixture<Serve
             );
             bucket.Do(complete);
         }
-        using S3Process second = await S3Process.ServeAsync(cluster, "--standby");
+        using S3Process second = await silo.ServeAsync("locked", "--standby");
         bucket.Server = second;
         string? version = bucket.Header(complete, "x-amz-version-id");
         Assert.Equal("AccessDenied", bucket.Code(new("DELETE", bucket.Object, $"versionId={version}")));

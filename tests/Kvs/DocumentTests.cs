@@ -7,10 +7,7 @@ public sealed class DocumentTests(SharedSilo silo)
     [Fact]
     public async Task The_documents_program_has_its_key_again()
     {
-        string root = AppContext.BaseDirectory;
-        while (!File.Exists(Path.Combine(root, "Rum.slnx")))
-            root = Path.GetDirectoryName(root)
-                ?? throw new DirectoryNotFoundException("Rum.slnx is in no folder above the tests");
+        string root = FindRoot();
         string[] parts = File.ReadAllText(Path.Combine(root, "tests", "Kvs", "DocumentTests.cs"))
             .Split("        // ---\n");
         Assert.Equal(3, parts.Length);
@@ -23,6 +20,22 @@ public sealed class DocumentTests(SharedSilo silo)
             new RumClientOptions { Machines = silo.Machines, Faults = RumFaults.Inline }
         );
         Assert.Equal("hello"u8.ToArray(), await RunAsync(client));
+    }
+
+    [Fact]
+    public void The_document_names_every_refusal()
+    {
+        string page = File.ReadAllText(Path.Combine(FindRoot(), "docs", "KVS.md"));
+        Assert.Equal([], ListedRefusals.Entries.Where(entry => !page.Contains($"`{entry}`")));
+    }
+
+    private static string FindRoot()
+    {
+        string root = AppContext.BaseDirectory;
+        while (!File.Exists(Path.Combine(root, "Rum.slnx")))
+            root = Path.GetDirectoryName(root)
+                ?? throw new DirectoryNotFoundException("Rum.slnx is in no folder above the tests");
+        return root;
     }
 
     private static async Task<byte[]?> RunAsync(RumClient client)

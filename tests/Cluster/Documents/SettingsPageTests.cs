@@ -1,4 +1,5 @@
 using System.Text.RegularExpressions;
+using Rum.Cluster.Tests.Programs;
 using Rum.Silo.Configuration;
 
 namespace Rum.Cluster.Tests.Documents;
@@ -21,6 +22,21 @@ public sealed class SettingsPageTests
             ),
             rows
         );
+    }
+
+    [Theory]
+    [InlineData("rum-kvs", "KVS.md")]
+    [InlineData("rum-s3", "S3.md")]
+    public async Task AServersPageNamesEachOfItsOptions(string server, string page)
+    {
+        string program = Path.Combine(Repository.Root, "out", "bin", server);
+        Needs.Installed(File.Exists(program), $"out/bin/{server} (run make)");
+        using NativeProgram help = NativeProgram.Start(program, [], "--help");
+        Assert.True(await help.ExitAsync() == 0, help.Output);
+        string[] options = [.. Regex.Matches(help.Output, @"(?<=\n  )--[a-z0-9-]+").Select(static one => one.Value)];
+        Assert.Contains("--port", options);
+        string text = File.ReadAllText(Path.Combine(Repository.Root, "docs", page));
+        Assert.Equal([], options.Where(option => !Regex.IsMatch(text, $"{option}[ `]")));
     }
 
     [Fact]

@@ -61,7 +61,6 @@ internal sealed class GeneratedComparison(
 
     private readonly CaseRunner _redis = new(redisPort, comparesEvents),
         _ours = new(ourPort, comparesEvents) { Prepared = prepared };
-    private readonly ListedRefusals _listed = new();
     private readonly Random _random = new(seed);
     private readonly SortedDictionary<string, int> _refusals = new(StringComparer.Ordinal);
     private int _cases,
@@ -91,14 +90,14 @@ internal sealed class GeneratedComparison(
                     other.Group == doc.Group
                     && other.IsData
                     && !s_leftOut.Contains(other.Name)
-                    && _listed.EntryFor(other) is null
+                    && ListedRefusals.EntryFor(other) is null
                     && Equivalence.IsDetermined(other)
                     && !other.Name.Contains("lex")
                     && !other.Tokens.Contains("BYLEX")
                 ),
             ];
             HashSet<string> untried = [.. doc.Tokens.Except(["*"])];
-            bool isSimple = !doc.IsData || _listed.EntryFor(doc) is not null;
+            bool isSimple = !doc.IsData || ListedRefusals.EntryFor(doc) is not null;
             int count = Math.Max(
                 settings.Length,
                 casesPerArgument * (1 + doc.AllArguments.Length) / (isSimple ? 4 : 1)
@@ -164,11 +163,11 @@ internal sealed class GeneratedComparison(
     {
         _cases++;
         CommandDoc doc = test.Docs[0];
-        bool isRefusedStream = doc.Group == "stream" && _listed.EntryFor(doc) is not null;
+        bool isRefusedStream = doc.Group == "stream" && ListedRefusals.EntryFor(doc) is not null;
         if (s_oursOnly.Contains(doc.Name) || s_partlyOursOnly.Contains(doc.Name) || isRefusedStream)
         {
             RespValue reply = Run(_ours, test).Replies[0];
-            if (_listed.EntryFor(doc, reply) is { } entry)
+            if (ListedRefusals.EntryFor(doc, reply) is { } entry)
                 _refusals[entry] = _refusals.GetValueOrDefault(entry) + 1;
             else if (
                 !s_partlyOursOnly.Contains(doc.Name)
@@ -200,7 +199,7 @@ internal sealed class GeneratedComparison(
                 && (isCommand ? Equivalence.SameReply(test, i, wanted, got) : Equivalence.Same(wanted, got))
             )
                 continue;
-            if (!isCommand || got is null || _listed.EntryFor(test.Docs[i], got) is not { } entry)
+            if (!isCommand || got is null || ListedRefusals.EntryFor(test.Docs[i], got) is not { } entry)
                 return Fault(test, $"reply {i + 1}", wanted, got);
             // All else must be as if the command had not been sent. A refusal in MULTI also fails EXEC.
             Judge(test, Run(_redis, test.Without(i)), ours, i + 1 < test.Commands.Length ? i + 1 : int.MaxValue);

@@ -1,53 +1,92 @@
-using System.Text.RegularExpressions;
-
 namespace Rum.Tests;
 
-/// <summary>
-/// The refusals in the table "Differences from Redis" of docs/KVS.md. A row that begins with "Refused" allows its
-/// commands any error. A row that quotes the beginning of an error allows that one, to the commands that it names or,
-/// if there are none, to all.
-/// </summary>
-internal sealed class ListedRefusals
+/// <summary>What rum-kvs may refuse although Redis accepts it. docs/KVS.md must name each of these.</summary>
+internal static class ListedRefusals
 {
-    private readonly (string Entry, Regex Command, string Error)[] _all;
+    // With their subcommands, and with any error.
+    private static readonly string[] s_commands =
+    [
+        "XREAD",
+        "XREADGROUP",
+        "XGROUP",
+        "XINFO",
+        "XACK",
+        "XCLAIM",
+        "XAUTOCLAIM",
+        "XPENDING",
+        "XDEL",
+        "XTRIM",
+        "XSETID",
+        "FUNCTION",
+        "FCALL",
+        "FCALL_RO",
+        "MODULE LOAD",
+        "MODULE LOADEX",
+        "MODULE UNLOAD",
+        "REPLICAOF",
+        "SLAVEOF",
+        "FAILOVER",
+        "SYNC",
+        "PSYNC",
+        "REPLCONF",
+        "BGREWRITEAOF",
+        "SWAPDB",
+        "RESTORE-ASKING",
+        "MEMORY PURGE",
+        "ACL LOG",
+        "ACL DRYRUN",
+        "MONITOR",
+        "DEBUG",
+        "PFDEBUG",
+        "PFSELFTEST",
+        "OBJECT FREQ",
+        "LATENCY DOCTOR",
+        "LATENCY GRAPH",
+        "LATENCY HISTOGRAM",
+        "MEMORY DOCTOR",
+        "MEMORY STATS",
+        "MEMORY MALLOC-STATS",
+        "CLIENT TRACKING",
+        "CLIENT TRACKINGINFO",
+        "CLIENT CACHING",
+        "CLIENT PAUSE",
+        "CLIENT REPLY",
+        "SCRIPT DEBUG",
+    ];
 
-    public ListedRefusals()
-    {
-        string root = AppContext.BaseDirectory;
-        while (!File.Exists(Path.Combine(root, "Rum.slnx")))
-            root = Path.GetDirectoryName(root)
-                ?? throw new DirectoryNotFoundException("Rum.slnx is not above the tests");
-        _all =
-        [
-            .. from line in File.ReadLines(Path.Combine(root, "docs", "KVS.md"))
-                .SkipWhile(static line => line != "## Differences from Redis")
-            let cells = line.Split(" | ")
-            where cells.Length == 2
-            from error in cells[1].StartsWith("Refused", StringComparison.Ordinal)
-                ? [""]
-                : Quoted(cells[1]).Where(static text => text.StartsWith("ERR ", StringComparison.Ordinal))
-            from command in Quoted(cells[0]).DefaultIfEmpty(error == "" ? "(none)" : "*")
-            select (
-                command == "*" ? error : command,
-                new Regex($"^{command.Replace("*", ".*")}( |$)", RegexOptions.IgnoreCase),
-                error
-            ),
-        ];
-    }
+    // The beginning of an error, and the commands that may return it; none means all.
+    private static readonly (string Error, string[] Commands)[] s_errors =
+    [
+        ("ERR invalid expire time:", []),
+        ("ERR empty key names", ["ZRANGESTORE", "ZMPOP"]),
+        ("ERR This server has no ACL file", ["ACL LOAD", "ACL SAVE"]),
+        (
+            "ERR Command not allowed inside a transaction",
+            ["SUBSCRIBE", "PSUBSCRIBE", "SSUBSCRIBE", "UNSUBSCRIBE", "PUNSUBSCRIBE", "SUNSUBSCRIBE"]
+        ),
+        ("ERR CLIENT UNBLOCK is not allowed", ["CLIENT UNBLOCK"]),
+    ];
 
-    /// <summary>The entry that refuses a command altogether, or null. A star stands for any part of a name.</summary>
-    public string? EntryFor(CommandDoc doc) =>
-        Array.Find(_all, one => one.Error == "" && one.Command.IsMatch(doc.Name)).Entry;
+    /// <summary>All refused commands and all errors.</summary>
+    public static IEnumerable<string> Entries => s_commands.Concat(s_errors.Select(static one => one.Error));
+
+    /// <summary>The entry that refuses a command altogether, or null.</summary>
+    public static string? EntryFor(CommandDoc doc) => Find(s_commands, doc);
 
     /// <summary>The entry that allows an error, or null.</summary>
-    public string? EntryFor(CommandDoc doc, RespValue reply) =>
-        Array
-            .Find(_all, one =>
-                reply.IsError
-                && reply.Text.StartsWith(one.Error, StringComparison.Ordinal)
-                && one.Command.IsMatch(doc.Name)
-            )
-            .Entry;
+    public static string? EntryFor(CommandDoc doc, RespValue reply)
+    {
+        if (!reply.IsError)
+            return null;
+        foreach ((string error, string[] commands) in s_errors)
+        {
+            bool applies = commands.Length == 0 || Find(commands, doc) is not null;
+            if (applies && reply.Text.StartsWith(error, StringComparison.Ordinal))
+                return error;
+        }
+        return EntryFor(doc);
+    }
 
-    private static IEnumerable<string> Quoted(string cell) => cell.Split('`').Where(static (_, i) => i % 2 == 1);
+    private static string? Find(string[] commands, CommandDoc doc) =>
+        Array.Find(commands, command => $"{doc.Name} ".StartsWith($"{command} ", StringComparison.OrdinalIgnoreCase));
 }

@@ -24,7 +24,7 @@ spec:
           type: RuntimeDefault
       containers:
         - name: agent
-          image: localhost/rum:0.2.0
+          image: localhost/rum:0.3.0
           command: [rum, agent]
           env:
             # The pod sees no other function than its own.

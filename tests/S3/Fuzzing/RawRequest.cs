@@ -2,6 +2,7 @@ using System.Collections.Immutable;
 using System.Globalization;
 using System.Net;
 using System.Net.Sockets;
+using System.Runtime.CompilerServices;
 using System.Security.Cryptography;
 using System.Text;
 using System.Text.RegularExpressions;
@@ -18,8 +19,18 @@ internal sealed record RawRequest(string Method, string Path, string Query = "",
 {
     public const string Algorithm = "AWS4-HMAC-SHA256";
 
-    public static readonly string Date = DateTime.UtcNow.ToString("yyyyMMdd'T'HHmmss'Z'", CultureInfo.InvariantCulture),
-        Scope = $"{Date[..8]}/us-east-1/s3/aws4_request";
+    private static readonly ConditionalWeakTable<object, string> s_dates = [];
+
+    /// <summary>
+    /// The signing time. It is constant within a test, so that the parts of a request agree, and new for each test,
+    /// because the server refuses a time that is 15 minutes old.
+    /// </summary>
+    public static string Date =>
+        s_dates.GetValue((object?)TestContext.Current.Test ?? s_dates, static _ =>
+            DateTime.UtcNow.ToString("yyyyMMdd'T'HHmmss'Z'", CultureInfo.InvariantCulture)
+        );
+
+    public static string Scope => $"{Date[..8]}/us-east-1/s3/aws4_request";
 
     public ImmutableSortedDictionary<string, string> Headers { get; init; } =
         ImmutableSortedDictionary.Create<string, string>(StringComparer.Ordinal);

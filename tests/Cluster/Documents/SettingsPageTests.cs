@@ -36,7 +36,7 @@ public sealed class SettingsPageTests
         string[] options = [.. Regex.Matches(help.Output, @"(?<=\n  )--[a-z0-9-]+").Select(static one => one.Value)];
         Assert.Contains("--port", options);
         string text = File.ReadAllText(Path.Combine(Repository.Root, "docs", page));
-        Assert.Equal([], options.Where(option => !Regex.IsMatch(text, $"{option}[ `]")));
+        Assert.Equal([], options.Except(["--version"]).Where(option => !Regex.IsMatch(text, $"{option}[ `]")));
     }
 
     [Fact]

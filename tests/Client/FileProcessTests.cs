@@ -3,6 +3,7 @@ using System.Text.RegularExpressions;
 namespace Rum.Client.Tests;
 
 /// <summary>Files on remote memory when programs and silos end without a word.</summary>
+[Trait("plane", "static")]
 public sealed partial class FileProcessTests
 {
     private const string Journal = "file tests: journal";

@@ -87,6 +87,7 @@ internal sealed class DpdkCluster : IAsyncDisposable
         if (way.Sealed)
             ClusterKeys.Create(cluster.RootKey);
         await cluster.StartSiloAsync();
+        await cluster.Silo.StartsPlaneAsync();
         return cluster;
     }
 

@@ -7,6 +7,7 @@ namespace Rum.Dpdk.Tests;
 /// These tests, run in a process of their own and interrupted in the middle, leave no process, no namespace and no file
 /// behind.
 /// </summary>
+[Trait("plane", "static")]
 public sealed partial class InterruptTests
 {
     private const int Interrupt = 2,

@@ -1,6 +1,7 @@
 namespace Rum.Dpdk.Tests;
 
 /// <summary>Real silos and programs with keys over DPDK.</summary>
+[Trait("plane", "static")]
 public sealed class KeyTests
 {
     private const string Stress = "tests/Native/programs/stress.c",

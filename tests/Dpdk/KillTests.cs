@@ -6,6 +6,7 @@ namespace Rum.Dpdk.Tests;
 /// Either end of a virtual wire is killed at any moment: while DPDK starts, while the silo is looked for, in the middle
 /// of pages. The other end stays.
 /// </summary>
+[Trait("plane", "static")]
 public sealed class KillTests
 {
     private const string Stress = "tests/Native/programs/stress.c";

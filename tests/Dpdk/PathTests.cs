@@ -1,6 +1,7 @@
 namespace Rum.Dpdk.Tests;
 
 /// <summary>Paths that fail, narrow or lead through a router, with real silos and programs.</summary>
+[Trait("plane", "static")]
 public sealed class PathTests
 {
     private const string Rate = "tests/Cluster/Programs/rate.c",

@@ -3,6 +3,7 @@ using System.Globalization;
 namespace Rum.Dpdk.Tests;
 
 /// <summary>Real silos and programs over each kind of virtual wire.</summary>
+[Trait("plane", "static")]
 public sealed class WireTests
 {
     private const string Stress = "tests/Native/programs/stress.c";

@@ -6,6 +6,7 @@ public sealed class CheckpointTests
     // Garnet can't start again from a checkpoint that holds a collection beside what was written while it began.
     [Fact]
     [Trait("kind", "long")]
+    [Trait("plane", "static")]
     public async Task What_is_written_while_checkpoints_begin_is_there_after_each_start()
     {
         const int writers = 4;

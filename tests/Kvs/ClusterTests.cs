@@ -10,6 +10,7 @@ public sealed class ClusterTests
 
     [Fact]
     [Trait("kind", "long")]
+    [Trait("plane", "static")]
     public async Task A_spare_takes_over_what_a_dead_server_had()
     {
         using var cluster = new TestCluster(1) { CouncilMemory = "1G" };

@@ -12,6 +12,7 @@ public sealed class DataTests
 
     [Fact]
     [Trait("kind", "long")]
+    [Trait("plane", "static")]
     public async Task Values_have_from_nothing_to_512_MiB()
     {
         using var cluster = new TestCluster(1) { CouncilMemory = "3G" };

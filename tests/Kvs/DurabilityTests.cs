@@ -65,6 +65,7 @@ public sealed class DurabilityTests(SharedSilo silo)
     // Another machine has a file of its own, which may name other silos of the same cluster.
     [Fact]
     [Trait("kind", "long")]
+    [Trait("plane", "static")]
     public async Task All_is_there_with_another_machines_file()
     {
         using var cluster = new TestCluster(3);

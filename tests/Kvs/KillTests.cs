@@ -64,6 +64,7 @@ public sealed class KillTests(ITestOutputHelper output)
 
     [Fact]
     [Trait("kind", "long")]
+    [Trait("plane", "static")]
     public async Task A_database_with_fewer_checkpoints_than_the_first_has_its_writes_once()
     {
         using var cluster = new TestCluster(1);

@@ -12,6 +12,7 @@ public sealed class MixedLoadTests(ITestOutputHelper output)
 
     [Fact]
     [Trait("kind", "long")]
+    [Trait("plane", "static")]
     public async Task Every_reply_is_right_and_the_server_ends_only_when_it_is_killed()
     {
         using var cluster = new TestCluster(1) { CouncilMemory = "2G" };
@@ -57,6 +58,7 @@ public sealed class MixedLoadTests(ITestOutputHelper output)
 
     [Fact]
     [Trait("kind", "long")]
+    [Trait("plane", "static")]
     public async Task Flushes_may_meet_evictions_checkpoints_and_cleaning_at_any_moment()
     {
         using var cluster = new TestCluster(1) { CouncilMemory = "2G" };

@@ -26,6 +26,7 @@ public sealed class RoomTests(ITestOutputHelper output)
 
     [Fact]
     [Trait("kind", "long")]
+    [Trait("plane", "static")]
     public async Task Full_silos_refuse_writes_and_serve_reads_until_keys_are_deleted()
     {
         int capacity = Soak.Or(240, 600);
@@ -71,6 +72,7 @@ public sealed class RoomTests(ITestOutputHelper output)
 
     [Theory, MemberData(nameof(Overwrites))]
     [Trait("kind", "long")]
+    [Trait("plane", "static")]
     public async Task Data_that_is_written_over_and_over_takes_less_than_twice_its_room(
         string command,
         int bytes,

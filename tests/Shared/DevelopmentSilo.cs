@@ -7,11 +7,11 @@ namespace Rum.Tests;
 internal sealed class DevelopmentSilo : IDisposable
 {
     private readonly TemporaryDirectory _directory = new();
-    private readonly string _plane;
+    private readonly string? _plane;
     private RumProcess? _process;
     private int _starts;
 
-    public DevelopmentSilo(string plane = "static")
+    public DevelopmentSilo(string? plane = null)
     {
         _plane = plane;
         File.WriteAllText(Machines, $"{Address}\n");
@@ -30,7 +30,9 @@ internal sealed class DevelopmentSilo : IDisposable
     public async Task StartAsync(bool newKey = false)
     {
         await KillAsync();
-        string[] arguments = ["silo", "run", "--dev", "--self", $"{Address}", "--memory", "512M", "--plane", _plane];
+        string[] arguments = ["silo", "run", "--dev", "--self", $"{Address}", "--memory", "512M"];
+        if (_plane is not null)
+            arguments = [.. arguments, "--plane", _plane];
         if (!HasKey)
             arguments = [.. arguments, "--security", "none"];
         string key = _directory.File($"{++_starts}.key");
@@ -40,7 +42,7 @@ internal sealed class DevelopmentSilo : IDisposable
             arguments = [.. arguments, "--key-file", key];
         }
         _process = RumProcess.Start(arguments);
-        await (_plane == "static" ? _process.JoinsAsync() : _process.ReadyAsync(Address.Port));
+        await (_plane is null ? _process.StartsPlaneAsync() : _process.ReadyAsync(Address.Port));
         if (newKey)
             Assert.True(NearbyKeys.TryOffer(Address, key));
     }

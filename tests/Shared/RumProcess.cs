@@ -62,6 +62,17 @@ internal sealed class RumProcess : TestProcess
         );
 
     /// <summary>
+    /// Waits until a silo of a new cluster has started the test's plane. It serves before Orleans has started, so a
+    /// short test that did not wait would bypass the grains.
+    /// </summary>
+    public async Task StartsPlaneAsync()
+    {
+        await JoinsAsync();
+        if (TestPlane.Setting != "static")
+            await SaysAsync("Orleans has joined its cluster");
+    }
+
+    /// <summary>
     /// Waits until a silo is ready whose port is <paramref name="port"/>, as its web pages 80 above say.
     /// </summary>
     public Task ReadyAsync(int port) =>

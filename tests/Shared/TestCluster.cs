@@ -16,11 +16,13 @@ internal sealed class TestCluster : IDisposable
     private readonly int[] _ports;
     private readonly string[] _more;
     private readonly bool[] _starting;
+    private readonly bool[] _awaitsPlane;
 
     public TestCluster(int silos, params string[] more)
     {
         _silos = new RumProcess?[silos];
         _starting = new bool[silos];
+        _awaitsPlane = new bool[silos];
         _ports = [.. Enumerable.Range(0, silos).Select(_ => Ports.Free())];
         _more = more;
         File.WriteAllLines(Machines, _ports.Select(p => $"127.0.0.1:{p}"));
@@ -90,6 +92,7 @@ internal sealed class TestCluster : IDisposable
             arguments = [.. arguments, "--data", Data, .. (string[])(Directory.Exists(Data) ? [] : ["--init"])];
         else if (Seats || silo < Witnesses)
             arguments = [.. arguments, "--data", DataOf(silo)];
+        _awaitsPlane[silo] = _silos[silo] is null && !own.Contains("--plane");
         _silos[silo]?.Dispose();
         _starting[silo] = true;
         if (silo == 0 && Disk is not null)
@@ -107,14 +110,16 @@ internal sealed class TestCluster : IDisposable
     }
 
     /// <summary>
-    /// Waits until a silo is ready, as it says when it starts. Later its web page says it, which alone knows
-    /// whether Orleans has come up, too.
+    /// Waits until a silo is ready. At its first start that includes its plane. After a restart it does not, so tests
+    /// also cover the time in which Orleans rejoins. Later calls, and clusters with --plane, ask /health/ready.
     /// </summary>
     public Task ReadyAsync(int silo)
     {
         bool starting = _starting[silo] && !_more.Contains("--plane");
         _starting[silo] = false;
-        return starting ? Silo(silo).JoinsAsync() : Silo(silo).ReadyAsync(_ports[silo]);
+        if (!starting)
+            return Silo(silo).ReadyAsync(_ports[silo]);
+        return _awaitsPlane[silo] ? Silo(silo).StartsPlaneAsync() : Silo(silo).JoinsAsync();
     }
 
     public Task<(HttpStatusCode Status, string Text)> GetAsync(int silo, string path) =>

@@ -38,8 +38,9 @@ internal abstract partial class TestProcess : IDisposable
         start.Environment["DOTNET_DbgEnableMiniDump"] = "0";
         // Tests that end programs look at what these leave, and don't wait for it.
         start.Environment["RUM_SILO_LEASE_GRACE"] = "0s";
-        // An Orleans host takes seconds of CPU time. Tests of the default plane set this to auto, as make chaos does.
-        start.Environment["RUM_SILO_PLANE"] = Environment.GetEnvironmentVariable("RUM_TEST_PLANE") ?? "static";
+        start.Environment.Remove("RUM_SILO_PLANE");
+        if (TestPlane.Setting is { } plane)
+            start.Environment["RUM_SILO_PLANE"] = plane;
         foreach ((string name, string value) in environment)
             start.Environment[name] = value;
         _name = $"{Path.GetFileName(program)} {string.Join(' ', arguments.Select(Path.GetFileName))}";

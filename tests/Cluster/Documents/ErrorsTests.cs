@@ -219,6 +219,7 @@ public sealed partial class ErrorsTests
 
     [Fact]
     [Trait("kind", "long")]
+    [Trait("plane", "static")]
     public async Task WhatStrangersSay()
     {
         using var directory = new TemporaryDirectory();

@@ -17,6 +17,8 @@ public sealed class MetricsTests
             "silo",
             "run",
             "--dev",
+            "--plane",
+            "orleans",
             "--self",
             $"127.0.0.1:{port}",
             "--memory",
@@ -25,6 +27,7 @@ public sealed class MetricsTests
             collector.Address
         );
         await collector.TakeAsync("/otlp/v1/metrics", "rum.silo.driver.frames.sent");
+        await silo.SaysAsync("Orleans has joined its cluster");
         await silo.ReadyAsync(port);
         (HttpStatusCode status, string text) = await RumProcess.GetAsync(port, "/metrics");
         Assert.Equal(HttpStatusCode.OK, status);

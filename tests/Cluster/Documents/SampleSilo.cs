@@ -31,6 +31,7 @@ internal sealed class SampleSilo : IDisposable
     public async Task SaysAsync(string line, string program, params string[] arguments)
     {
         await Eventually.Async(() => _silo.Output.Contains("The silo runs"), "the silo runs", () => _silo.Errors);
+        await _silo.StartsPlaneAsync();
         using NativeProgram running = NativeProgram.Start(program, new() { ["RUM_MACHINES"] = _machines }, arguments);
         await running.WaitForAsync(line);
         Assert.True(await running.EndAsync() == 0, running.Output + _silo.Errors);

@@ -31,6 +31,7 @@ public sealed class BadLinkTests
 
     [Fact]
     [Trait("kind", "long")]
+    [Trait("plane", "static")]
     public async Task Without_a_relay_they_wait_until_the_link_is_back()
     {
         if (

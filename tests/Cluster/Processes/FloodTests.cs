@@ -56,6 +56,7 @@ public sealed class FloodTests : IDisposable
 
     /// <summary>The median of a fixed number of paired turns.</summary>
     [Fact]
+    [Trait("plane", "static")]
     public async Task Programs_keep_their_rate_beside_a_thousand_sessions()
     {
         const int Sessions = 1000;

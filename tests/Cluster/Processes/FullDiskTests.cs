@@ -19,6 +19,7 @@ public sealed class FullDiskTests
 
     [Fact]
     [Trait("kind", "long")]
+    [Trait("plane", "static")]
     public async Task TheOnlySeatsSiloServesPagesOnAFullDiskAndDecidesAgainWhenThereIsRoom()
     {
         using var directory = new TemporaryDirectory();

@@ -5,6 +5,7 @@ public sealed class HttpRestTests
 {
     [Fact]
     [Trait("kind", "long")]
+    [Trait("plane", "static")]
     public async Task TheWebServerRestsWhenNobodyAsksAndComesBack()
     {
         using var cluster = new TestCluster(1);

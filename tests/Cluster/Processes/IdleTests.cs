@@ -17,6 +17,7 @@ public sealed class IdleTests
 
     [Fact]
     [Trait("kind", "long")]
+    [Trait("plane", "static")]
     public async Task AnIdleClientAndItsSiloWakeForHeartbeatsOnly()
     {
         using var directory = new TemporaryDirectory();

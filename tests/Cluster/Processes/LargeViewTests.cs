@@ -21,6 +21,7 @@ public sealed class LargeViewTests
 
     [Fact]
     [Trait("kind", "long")]
+    [Trait("plane", "static")]
     public async Task AProgramOpensASessionAndHearsOfWhoJoinsLater()
     {
         using var directory = new TemporaryDirectory();

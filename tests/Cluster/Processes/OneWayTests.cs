@@ -7,6 +7,7 @@ public sealed class OneWayTests
 {
     [Fact]
     [Trait("kind", "long")]
+    [Trait("plane", "static")]
     public async Task A_deaf_or_mute_silo_is_missed_whatever_its_role()
     {
         if (

@@ -9,6 +9,7 @@ public sealed class RecallTests
 {
     [Fact]
     [Trait("kind", "long")]
+    [Trait("plane", "static")]
     public async Task What_a_snapshot_has_of_unchanged_pages_is_not_fetched()
     {
         using var directory = new TemporaryDirectory();

@@ -9,6 +9,7 @@ public sealed class SignTests
 {
     [Fact]
     [Trait("kind", "long")]
+    [Trait("plane", "static")]
     public async Task AStoppedSiloAndOneWhoseControlPlaneHangsAreMissedUntilTheyGoOn()
     {
         using var directory = new TemporaryDirectory();

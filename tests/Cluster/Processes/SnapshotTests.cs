@@ -6,6 +6,7 @@ using Rum.Silo.Reporting;
 namespace Rum.Cluster.Tests.Processes;
 
 /// <summary>On the static plane, and what has nothing to do with planes.</summary>
+[Trait("plane", "static")]
 public sealed class SnapshotTests : SnapshotSuite
 {
     /// <inheritdoc/>

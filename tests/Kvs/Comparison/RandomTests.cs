@@ -12,6 +12,7 @@ public sealed class RandomTests
 
     [Theory, MemberData(nameof(Seeds))]
     [Trait("kind", "long")]
+    [Trait("plane", "static")]
     public async Task Replies_are_those_of_Redis_across_checkpoints_and_kills(int seed)
     {
         using var directory = new TemporaryDirectory();

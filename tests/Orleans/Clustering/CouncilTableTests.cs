@@ -12,7 +12,7 @@ public sealed class CouncilTableTests(CouncilTableTests.Council council)
     /// <summary>A silo as a process, on the static plane, so that only the tests write its table.</summary>
     public sealed class Council : IAsyncLifetime
     {
-        private readonly TestCluster _cluster = new(1);
+        private readonly TestCluster _cluster = new(1, "--plane", "static");
         private readonly System.Collections.Concurrent.ConcurrentBag<RemoteCouncil> _connections = [];
 
         public async ValueTask InitializeAsync() => await _cluster.StartAllAsync();

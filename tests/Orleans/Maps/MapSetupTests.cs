@@ -40,6 +40,7 @@ public sealed class MapSetupTests(Client.Tests.Silo silo)
     }
 
     [Fact]
+    [Trait("plane", "static")]
     public async Task On_the_static_plane_the_error_names_the_next_step()
     {
         using var cluster = new TestCluster(1);

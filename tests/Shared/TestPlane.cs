@@ -1,0 +1,15 @@
+namespace Rum.Tests;
+
+/// <summary>
+/// Chooses the control plane of the silos that a test starts without <c>--plane</c>. They run the product's default,
+/// Orleans, unless the test or its class has <c>[Trait("plane", "static")]</c> or RUM_TEST_PLANE names a plane.
+/// </summary>
+internal static class TestPlane
+{
+    /// <summary>The value of RUM_SILO_PLANE for the current test or class fixture; null leaves it unset.</summary>
+    public static string? Setting =>
+        (TestContext.Current.Test?.Traits ?? TestContext.Current.TestClass?.Traits)
+            ?.GetValueOrDefault("plane")
+            ?.Single()
+        ?? Environment.GetEnvironmentVariable("RUM_TEST_PLANE");
+}

@@ -111,7 +111,7 @@ internal sealed unsafe class Evictor
             if (entry == 0)
                 break;
             ref ResidentTable.Entry e = ref _residents[entry];
-            Region region = e.Region;
+            Region region = _residents.RegionOf(entry)!;
             long page = e.Page;
             if (region.Shared.IsHeld(page))
             {
@@ -154,7 +154,7 @@ internal sealed unsafe class Evictor
     /// <summary>Takes a page away, and some around it.</summary>
     private int EvictFrom(int entry, int want)
     {
-        (Region region, long page) = (_residents[entry].Region, _residents[entry].Page);
+        (Region region, long page) = (_residents.RegionOf(entry)!, _residents[entry].Page);
         // Of those around it nobody knows whether they are clean.
         int most =
             region.Copies && !region.ReadOnly
@@ -176,7 +176,8 @@ internal sealed unsafe class Evictor
         // Not in the order of eviction, where a cold page has many turns before a hot one has its first.
         for (int entry = 1; entry <= _residents.EntriesUsed; entry++)
         {
-            if (_residents[entry] is not { Region: { } region, Page: var page, Hash: var hash })
+            (long page, ulong hash) = (_residents[entry].Page, _residents[entry].Hash);
+            if (_residents.RegionOf(entry) is not { } region)
                 continue;
             if (region.IsEvictable(page) && IsClean(region, page, hash) && EvictRun(region, page, 1) > 0)
             {
@@ -367,7 +368,6 @@ internal sealed unsafe class Evictor
     {
         if (entry == 0)
             return;
-        ref ResidentTable.Entry e = ref _residents[entry];
-        _mapper.Prefetch(e.Region.AddressOf(e.Page));
+        _mapper.Prefetch(_residents.RegionOf(entry)!.AddressOf(_residents[entry].Page));
     }
 }

@@ -110,7 +110,8 @@ internal sealed class EngineShare(
             Invariant.Check(other.Attach(region) == RumError.None);
         for (int entry = 1; entry <= residents.EntriesUsed; entry++)
         {
-            if (residents[entry] is not { Region: { } region, Page: var page, Hash: var hash } || region.Owns(page))
+            (long page, ulong hash) = (residents[entry].Page, residents[entry].Hash);
+            if (residents.RegionOf(entry) is not { } region || region.Owns(page))
                 continue;
             other.Adopt(other.Regions.StartingAt(region.Address)!, page, hash);
             residents.Remove(entry);

@@ -37,7 +37,7 @@ public sealed partial class PagerEngine
         var writes = new WriteBackTable(Math.Clamp(Math.Min(channel.Capacity * 3 / 4, pages / 2), 2, 4096));
         var hash = new PageHash(options.HashKey, true, options.Defect == PagerDefect.ShortHash ? 15 : ulong.MaxValue);
         var installer = new PageInstaller(mapper, _cache);
-        _residents = new(pages);
+        _residents = new(regions, pages);
         Pins = new(regions, _cache, pages, options.Pins ?? new PinCounts());
         _waiters = new(mapper, events, _alarm, _counts, options.FaultSamples);
         _sender = new(writes, channel, mapper, _cache, hash.OfZeros);

@@ -10,12 +10,14 @@ internal sealed class ResidentTable
 {
     private const int SegmentShift = 32;
 
+    private readonly RegionTable _regions;
     private readonly Entry[] _entries;
     private readonly RefaultHistory _history;
     private int _unused;
 
-    internal ResidentTable(int pages)
+    internal ResidentTable(RegionTable regions, int pages)
     {
+        _regions = regions;
         _entries = new Entry[pages + 1];
         _history = new RefaultHistory(pages);
         Order = new EvictionOrder(pages + 1);
@@ -33,6 +35,9 @@ internal sealed class ResidentTable
     internal EvictionOrder Order { get; }
 
     internal ref Entry this[int entry] => ref _entries[entry];
+
+    /// <summary>Null for an unused entry.</summary>
+    internal Region? RegionOf(int entry) => _entries[entry].RegionNumber is > 0 and var it ? _regions[it - 1] : null;
 
     /// <summary>A page is mapped.</summary>
     internal int Add(Region region, long page, ulong hash, Arrival arrival = Arrival.Demanded)
@@ -52,7 +57,7 @@ internal sealed class ResidentTable
         _unused = _entries[entry].Next;
         _entries[entry] = new Entry
         {
-            Region = region,
+            RegionNumber = region.Index + 1,
             Page = page,
             Hash = hash,
         };
@@ -85,7 +90,7 @@ internal sealed class ResidentTable
     /// </summary>
     internal int RunAround(int entry, int most, out long first)
     {
-        (Region region, long page) = (_entries[entry].Region, _entries[entry].Page);
+        (Region region, long page) = (RegionOf(entry)!, _entries[entry].Page);
         long extent = Layout.ExtentOfPage(page) * Layout.PagesPerExtent,
             end = page + 1;
         long last = Math.Min(extent + Layout.PagesPerExtent, region.Pages);
@@ -112,9 +117,13 @@ internal sealed class ResidentTable
 
     internal struct Entry
     {
-        internal Region Region;
         internal long Page;
         internal ulong Hash;
+
+        /// <summary>
+        /// One more than the region's index. With a reference, each garbage collection would read the whole table.
+        /// </summary>
+        internal int RegionNumber;
 
         /// <summary>The next unused one.</summary>
         internal int Next;

@@ -19,8 +19,8 @@ internal sealed class SlotPool
         Slots = blocks * Run;
         _free = new BlockSet(blocks);
         _holes = new BlockSet(blocks);
-        for (int s = Slots - 1; s >= 0; s--)
-            _holes.Add(s);
+        for (int block = blocks - 1; block >= 0; block--)
+            _holes.AddWhole(block);
     }
 
     internal int Slots { get; }
@@ -69,6 +69,13 @@ internal sealed class SlotPool
         }
 
         internal int Count { get; private set; }
+
+        internal void AddWhole(int block)
+        {
+            _words[block] = ulong.MaxValue;
+            Count += Run;
+            Link(block, _fullHead);
+        }
 
         internal void Add(int slot)
         {

@@ -30,6 +30,7 @@ internal sealed unsafe class PagingParts : IPagerEvents, IDisposable
         );
         var regions = new RegionTable();
         regions.Add(Region);
+        Residents = new(regions, CachePages);
         Cache = new(Memory, Channel, CachePages, CachePages, kept: 0, unbackRun: 1);
         var writes = new WriteBackTable(2 * WriteBacksPerSilo);
         var sender = new WriteBackSender(writes, Channel, Memory, Cache, _hash.OfZeros);
@@ -66,7 +67,7 @@ internal sealed unsafe class PagingParts : IPagerEvents, IDisposable
 
     public CacheMemory Cache { get; }
 
-    public ResidentTable Residents { get; } = new(CachePages);
+    public ResidentTable Residents { get; }
 
     public FetchTable Fetches { get; } = new();
 

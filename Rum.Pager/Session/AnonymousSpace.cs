@@ -14,6 +14,11 @@ internal sealed class AnonymousSpace : IHeapSpace
 {
     private const long FirstBytes = 4L << 20;
 
+    // The heap counts the pages of a run in 32 bits.
+    private const long ReservedMin = 1L << 40,
+        ReservedMax = Layout.MaxSegmentSize - Layout.ExtentSize,
+        CapacityFactor = 4;
+
     [ThreadStatic]
     private static string? t_refusal;
 
@@ -23,9 +28,10 @@ internal sealed class AnonymousSpace : IHeapSpace
     private long _bytes;
 
     /// <summary>Creates the segment and maps it. Throws <see cref="CallException"/>.</summary>
-    public AnonymousSpace(ICouncilSession council, IPager pager, long reservedBytes, byte copies)
+    public AnonymousSpace(ICouncilSession council, IPager pager, byte copies)
     {
-        (_council, _pager, ReservedBytes) = (council, pager, reservedBytes);
+        (_council, _pager) = (council, pager);
+        ReservedBytes = ReservationFor(council.View.Members.Sum(static member => member.Capacity));
         Result result = council.Execute(
             new Allocate(council.Session, UInt128.Zero, FirstBytes, copies, SegmentFlags.None, default)
         );
@@ -33,10 +39,10 @@ internal sealed class AnonymousSpace : IHeapSpace
             throw new CallException(result.Error, result.Message);
         _handle = new SegmentHandle(segment.Segment, segment.Token, segment.FirstShard, segment.Flags);
         _bytes = segment.Size;
-        RumError error = pager.Map(
-            new RegionOptions(_handle, ReservedBytes, _bytes, ReadOnly: false, Fresh: true),
-            out nint address
-        );
+        var region = new RegionOptions(_handle, ReservedBytes, _bytes, ReadOnly: false, Fresh: true);
+        RumError error = pager.Map(region, out nint address);
+        if (error != RumError.None && ReservedBytes > ReservedMin)
+            error = pager.Map(region with { ReservedBytes = ReservedBytes = ReservedMin }, out address);
         if (error != RumError.None)
             throw new CallException(
                 error,
@@ -45,7 +51,7 @@ internal sealed class AnonymousSpace : IHeapSpace
                     + "or all memory locked (mlockall) with a limit (ulimit -l)?"
             );
         BaseAddress = address;
-        Host.Remember(address, reservedBytes);
+        Host.Remember(address, ReservedBytes);
     }
 
     /// <inheritdoc/>
@@ -58,6 +64,10 @@ internal sealed class AnonymousSpace : IHeapSpace
     /// Why the last request of the calling thread for more memory was refused, in words; empty for unknown.
     /// </summary>
     public static string Refusal => t_refusal ?? "";
+
+    /// <summary>The address space for a heap. It leaves room for a cluster that grows, and for fragmentation.</summary>
+    internal static long ReservationFor(long clusterBytes) =>
+        Math.Clamp(Math.Min(clusterBytes, ReservedMax) * CapacityFactor & -Layout.ExtentSize, ReservedMin, ReservedMax);
 
     /// <inheritdoc/>
     public RumError Grow(long bytes)

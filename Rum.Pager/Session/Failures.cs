@@ -21,6 +21,9 @@ internal static class Failures
                     + $"{Layout.MaxSegmentSize >> 40} TiB, and the alignment a power of two.",
                 RumError.SessionExpired => Explain(error),
                 _ when refusal.Length > 0 => refusal,
+                RumError.OutOfMemory => $"cannot allocate {size} bytes: the heap has reached its limit, which is four "
+                    + "times the cluster's capacity at the program's start, at least 1 TiB and below 16 TiB. Use "
+                    + "segments of their own for large blocks (rum_alloc_segment).",
                 _ => $"cannot allocate {size} bytes: {error}.",
             }
         );

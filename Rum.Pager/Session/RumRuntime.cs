@@ -15,9 +15,6 @@ namespace Rum.Pager.Session;
 /// </summary>
 internal sealed partial class RumRuntime
 {
-    // Address space only. A heap of a terabyte is beyond what a session's table of pages should hold at once.
-    private const long HeapReservedBytes = 1L << 40;
-
     private readonly CouncilSession _session;
     private readonly SiloConnection _silos;
     private readonly SessionFiles _files;
@@ -29,7 +26,7 @@ internal sealed partial class RumRuntime
     {
         (CouncilSession session, ClientSettings settings) = (silos.Session, silos.Settings);
         (_silos, _session, _pager, _files, Settings) = (silos, session, pager, files, settings);
-        _space = new AnonymousSpace(session, pager, HeapReservedBytes, settings.Copies);
+        _space = new AnonymousSpace(session, pager, settings.Copies);
         Heap = new RemoteHeap(_space);
         Resident = (IResidentAccess)pager;
         Copier = new RemoteCopier(Resident);

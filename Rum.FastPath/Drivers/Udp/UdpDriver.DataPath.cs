@@ -17,7 +17,14 @@ public sealed unsafe partial class UdpDriver
     // Whatever the local MTU: the peer's may be larger.
     private const int DatagramBytesMax = FrameHeader.Size + UdpDriverOptions.MaxPayloadMax;
 
+    // After a long message, so many reads take only a few. The buffers then stay in the CPU's cache, and most of them
+    // never take memory.
+    private const int LongMessageBytes = 16 << 10,
+        LongMessagesMax = 6,
+        ReadsAfterLong = 64;
+
     private DriverCounters _counters;
+    private int _rxLong;
     private bool _held;
 
     // Messages from _rxNext to _rxCount are not handed out yet, the first of them from _rxOffset on.
@@ -170,7 +177,7 @@ public sealed unsafe partial class UdpDriver
     {
         Invariant.Check(!_held);
         if (!HasFrames)
-            ReadSocket(Math.Min(frames.Length, BurstMax));
+            ReadSocket(Math.Min(frames.Length, _rxLong > 0 ? LongMessagesMax : BurstMax));
         int kept = 0;
         while (HasFrames && kept < frames.Length)
             kept += Split(frames[kept..]);
@@ -189,6 +196,10 @@ public sealed unsafe partial class UdpDriver
         // An error means nothing there, a signal, or an ICMP report of a lost frame.
         _rxCount = Math.Max(Sockets.recvmmsg(_fd, _rxMessages, (uint)most, Sockets.MSG_DONTWAIT, null), 0);
         _rxNext = 0;
+        _rxLong -= _rxLong > 0 && _rxCount > 0 ? 1 : 0;
+        for (int i = 0; i < _rxCount; i++)
+            if (_rxMessages[i].msg_len > LongMessageBytes)
+                _rxLong = ReadsAfterLong;
     }
 
     /// <summary>Hands out datagrams of the next message, and returns how many.</summary>

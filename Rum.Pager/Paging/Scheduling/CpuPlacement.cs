@@ -11,7 +11,8 @@ namespace Rum.Pager.Paging;
 internal sealed unsafe class CpuPlacement(IdleClass idle) : IDisposable
 {
     // A look takes some 10 us.
-    private const long LookEveryNs = 1_000_000;
+    private const long LookEveryNs = 1_000_000,
+        TogetherNs = 4_000_000;
     private const int ProcessorField = 39;
 
     private readonly CpuSharing _sharing = new();
@@ -59,9 +60,11 @@ internal sealed unsafe class CpuPlacement(IdleClass idle) : IDisposable
         cpu = -1;
         if (nowNs < _nextLookNs)
             return false;
-        _nextLookNs = nowNs + LookEveryNs;
         cpu = CpuOf(thread);
-        return cpu >= 0 && cpu != Scheduling.sched_getcpu();
+        bool elsewhere = cpu >= 0 && cpu != Scheduling.sched_getcpu();
+        // Where the kernel keeps the two together by itself, it usually goes on doing so.
+        _nextLookNs = nowNs + (elsewhere || idle.IsOn ? LookEveryNs : TogetherNs);
+        return elsewhere;
     }
 
     /// <summary>

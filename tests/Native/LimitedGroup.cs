@@ -10,7 +10,7 @@ internal sealed class LimitedGroup : IDisposable
     public LimitedGroup(long bytes)
     {
         bool isFirst = Directory.Exists("/sys/fs/cgroup/memory");
-        _folder = Path.Combine(isFirst ? "/sys/fs/cgroup/memory" : "/sys/fs/cgroup", $"rum-test-{Guid.NewGuid():N}");
+        _folder = Path.Combine(isFirst ? OwnGroup() : "/sys/fs/cgroup", $"rum-test-{Guid.NewGuid():N}");
         try
         {
             Directory.CreateDirectory(_folder);
@@ -38,6 +38,14 @@ internal sealed class LimitedGroup : IDisposable
         // It is in use for a moment longer than its last process.
         SpinWait.SpinUntil(TryDelete, TimeSpan.FromSeconds(30));
     }
+
+    // A container may have its own group mounted as the root.
+    private static string OwnGroup() =>
+        File.ReadLines("/proc/self/cgroup")
+            .Select(static line => line.Split(":memory:"))
+            .Where(static parts => parts.Length == 2)
+            .Select(static parts => "/sys/fs/cgroup/memory" + parts[1])
+            .FirstOrDefault(Directory.Exists, "/sys/fs/cgroup/memory");
 
     private bool TryDelete()
     {

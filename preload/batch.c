@@ -55,20 +55,27 @@ static void move_run(const struct batch_tools *tools, uint32_t page, uint32_t co
     }
 }
 
+/* Some kernels move a page and still report an error. systemd's usual filter does not permit mincore. */
+static int has_arrived(const struct batch_tools *tools, uint32_t page)
+{
+    unsigned char byte = 0;
+    char *place = tools->staging + (size_t)page * PAGE;
+    if (tools->filtered && tools->memory >= 0) return KERNEL(pread64, tools->memory, &byte, 1, place) == 1;
+    KERNEL(mincore, place, PAGE, &byte);
+    return byte & 1;
+}
+
 static void move_all(const struct batch_tools *tools)
 {
     struct control *control = tools->control;
-    unsigned char arrived[BATCH_PAGES] = {0};
     for (uint32_t page = 0, count; page < control->batch_pages; page += count) {
         count = run_at(control, page);
         move_run(tools, page, count);
     }
-    /* Some kernels move a page and still report an error. */
-    KERNEL(mincore, tools->staging, STAGING_BYTES, arrived);
     for (uint32_t page = 0; page < control->batch_pages; page++) {
-        if (arrived[page] & 1) control->outcomes[page] = PAGE_MOVED;
-        if (control->outcomes[page] == PAGE_MOVED)
-            memcpy(control->pages[page], tools->staging + (size_t)page * PAGE, PAGE);
+        if (control->outcomes[page] != PAGE_MOVED && !has_arrived(tools, page)) continue;
+        control->outcomes[page] = PAGE_MOVED;
+        memcpy(control->pages[page], tools->staging + (size_t)page * PAGE, PAGE);
     }
 }
 

@@ -8,8 +8,8 @@ struct batch_tools {
     struct control *control;
     char *staging; /* BATCH_PAGES of private memory */
     int faults;
-    int memory; /* /proc/self/mem, which reads pages of any protection */
-    int moves;
+    int memory; /* /proc/self/mem, which reads pages of any protection; negative after a change of user */
+    int moves, filtered;
 };
 
 /* Moves what can be moved. Returns whether other pages need batch_copy. */

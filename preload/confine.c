@@ -39,5 +39,6 @@ void confine_mover(void)
     };
     struct sock_fprog filter = {sizeof rules / sizeof *rules, rules};
     KERNEL(prctl, PR_SET_NO_NEW_PRIVS, 1);
-    KERNEL(seccomp, SECCOMP_SET_MODE_FILTER, SECCOMP_FILTER_FLAG_SPEC_ALLOW, &filter);
+    if (is_filtered()) KERNEL(prctl, PR_SET_SECCOMP, SECCOMP_MODE_FILTER, &filter);
+    else KERNEL(seccomp, SECCOMP_SET_MODE_FILTER, SECCOMP_FILTER_FLAG_SPEC_ALLOW, &filter);
 }

@@ -140,3 +140,14 @@ int connection_receive(int socket, struct reply *reply)
     ((char *)reply)[bytes] = 0;
     return 1;
 }
+
+void connection_claim(uint64_t bytes)
+{
+    struct reply reply;
+    if (address_bytes == 0) choose_address();
+    int socket = connection_reopen();
+    if (socket < 0) return;
+    connection_send(socket, MESSAGE_ROOM, bytes, NULL, 0);
+    connection_receive(socket, &reply);
+    KERNEL(close, socket);
+}

@@ -4,6 +4,7 @@
 #include <fcntl.h>
 #include <unistd.h>
 
+#include "connection.h"
 #include "kernel.h"
 #include "lock.h"
 #include "mover.h"
@@ -79,6 +80,11 @@ void growth_add(size_t bytes)
     if (atomic_fetch_sub(&slack, (int64_t)bytes) < (int64_t)bytes) look(0);
 }
 
+void growth_add_local(size_t bytes)
+{
+    if (allowance != 0 && !given_up) connection_claim(bytes);
+}
+
 void growth_join(void)
 {
     if (allowance != 0) look(mover_control() == NULL);
@@ -88,5 +94,8 @@ void growth_begin(void)
 {
     allowance = settings.small;
     slack = (int64_t)allowance;
-    look(settings.first == KERNEL(getpid, 0) && (settings.requires || settings.statistics));
+    int is_first = settings.first == KERNEL(getpid, 0);
+    /* For its heap until it joins. Later it may have confined itself, and a system call could kill it. */
+    if (!is_first) growth_add_local(allowance / 2);
+    look(is_first && (settings.requires || settings.statistics));
 }

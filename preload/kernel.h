@@ -53,7 +53,10 @@ static inline long futex_wait(_Atomic uint32_t *word, uint32_t value)
 
 static inline void futex_wake(_Atomic uint32_t *word) { KERNEL(futex, word, FUTEX_WAKE, INT_MAX); }
 
-/* Since Linux 6.12 a thread that asks for short slices runs sooner when it is woken. A filter may kill for the call. */
+/* Whether a seccomp filter applies, which may kill the process for an unusual system call. */
+static inline int is_filtered(void) { return KERNEL(prctl, PR_GET_SECCOMP) != 0; }
+
+/* Since Linux 6.12 a thread that asks for short slices runs sooner when it is woken. */
 static inline void ask_for_short_slices(void)
 {
     struct {
@@ -62,7 +65,7 @@ static inline void ask_for_short_slices(void)
         uint32_t nice, priority;
         uint64_t slice_ns, deadline_ns, period_ns;
     } attributes = {0};
-    if (KERNEL(prctl, PR_GET_SECCOMP) != 0 || KERNEL(sched_getattr, 0, &attributes, sizeof attributes) != 0) return;
+    if (is_filtered() || KERNEL(sched_getattr, 0, &attributes, sizeof attributes) != 0) return;
     attributes.slice_ns = 100000;
     KERNEL(sched_setattr, 0, &attributes);
 }

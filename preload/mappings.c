@@ -3,14 +3,19 @@
 
 #include <dlfcn.h>
 #include <link.h>
+#include <linux/magic.h>
 #include <string.h>
 #include <sys/mman.h>
+#include <sys/statfs.h>
 
 #include "growth.h"
 #include "kernel.h"
 #include "lock.h"
 #include "mover.h"
 #include "settings.h"
+
+/* The pager keeps a reserve for less than this. */
+enum { CLAIM_MIN = 2 << 20 };
 
 extern void *__curbrk;
 
@@ -33,6 +38,14 @@ static int stays_local(size_t length, int protection, int flags, void *caller)
     return settings.user_mode
         && (length < settings.at_least || !(protection & PROT_WRITE)
             || !(settings.maps || is_in_library(caller, "libc.so.6")));
+}
+
+/* Without swap, the kernel can reclaim no page of shared memory. */
+static int is_shared_memory(int flags, int file)
+{
+    struct statfs system = {0};
+    if ((flags & MAP_TYPE) == MAP_PRIVATE || (flags & MAP_HUGETLB)) return 0;
+    return (flags & MAP_ANONYMOUS) || (KERNEL(fstatfs, file, &system) == 0 && system.f_type == TMPFS_MAGIC);
 }
 
 /* Needs the lock. */
@@ -68,6 +81,7 @@ void *mappings_mmap(void *address, size_t length, int protection, int flags, int
 {
     int anonymous = (flags & (MAP_TYPE | MAP_ANONYMOUS)) == (MAP_PRIVATE | MAP_ANONYMOUS);
     int paged = anonymous && !stays_local(length, protection, flags, __builtin_return_address(0));
+    if (length >= CLAIM_MIN && (protection & PROT_WRITE) && is_shared_memory(flags, file)) growth_add_local(length);
     int watched = growth_is_watched(), writable = protection & PROT_WRITE;
     uint64_t signals = watched ? lock_take() : 0;
     /* Populating has to wait until it is known that the pages fit. */

@@ -64,9 +64,9 @@ static int close_inherited(void)
     return KERNEL(fcntl, STDERR_FILENO, F_GETFD) >= 0;
 }
 
-static const char *introduce(const int *files, int count)
+static const char *introduce(const int *files, int count, uint64_t flags)
 {
-    uint64_t flags = (settings.user_mode ? JOIN_MARKED_ONLY : 0) | (settings.statistics ? JOIN_KEEP_STDERR : 0);
+    flags |= (settings.user_mode ? JOIN_MARKED_ONLY : 0) | (settings.statistics ? JOIN_KEEP_STDERR : 0);
     /* A pager exits with its last process, and may just be doing so. */
     for (int tries = pager >= 0 ? 1 : JOIN_TRIES; tries > 0; tries--) {
         if (pager < 0) pager = connection_open();
@@ -76,6 +76,7 @@ static const char *introduce(const int *files, int count)
         KERNEL(close, pager);
         pager = -1;
     }
+    if (tools.filtered) return "the pager exited; check the seccomp filter (SystemCallFilter) and the limits (ulimit)";
     return "the pager exited; check the limits on memory (ulimit -v), processes (ulimit -u) and open files (ulimit -n)";
 }
 
@@ -96,12 +97,16 @@ static const char *join(void)
     };
     tools.memory = (int)KERNEL(open, "/proc/thread-self/mem", O_RDONLY);
     process = (int)KERNEL(pidfd_open, KERNEL(getpid, 0), 0);
+    /* After a change of user, pagemap and mem belong to root. */
+    uint64_t flags = files[FILE_PAGEMAP] == -EACCES ? JOIN_NO_PAGEMAP : 0;
+    if (flags != 0) files[FILE_PAGEMAP] = (int)KERNEL(dup, files[FILE_STATM]);
+    tools.filtered = is_filtered();
     for (int i = 0; i < FILES; i++)
-        if (files[i] < 0 || tools.memory < 0)
+        if (files[i] < 0 || (tools.memory < 0 && !tools.moves))
             return "/proc/self is not readable (as after a change of user), or the limit on open files is too low "
                    "(ulimit -n)";
     int count = has_stderr ? FILES : FILE_STDERR;
-    const char *why = introduce(files, count);
+    const char *why = introduce(files, count, flags);
     for (int i = FILE_CONTROL; i < count; i++) KERNEL(close, files[i]);
     return why;
 }

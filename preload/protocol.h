@@ -1,4 +1,4 @@
-/* What a process exchanges with the pager of its job. The other end is Rum.Pager/Jobs/JobProtocol.cs. */
+/* What a process exchanges with the pager of its job. The other end is Rum.Pager/Jobs/Processes/JobProtocol.cs. */
 #ifndef RUM_PRELOAD_PROTOCOL_H
 #define RUM_PRELOAD_PROTOCOL_H
 
@@ -8,16 +8,19 @@
 
 enum { PROTOCOL_VERSION = 1, BATCH_PAGES = 128, REASON_BYTES = 1000 };
 
-/* Messages on the socket. JOIN carries the descriptors below; the pager replies to JOIN and FORK. */
-enum { MESSAGE_JOIN = 1, MESSAGE_FORK, MESSAGE_LOOK };
+/* Messages on the socket. JOIN carries the descriptors below; the pager replies to all but LOOK. */
+enum { MESSAGE_JOIN = 1, MESSAGE_FORK, MESSAGE_LOOK, MESSAGE_ROOM };
 enum { FILE_FAULTS, FILE_CONTROL, FILE_PAGEMAP, FILE_SMAPS, FILE_STATM, FILE_STDERR, FILES };
 
-/* MARKED_ONLY: page only mappings with MADV_SEQUENTIAL. Otherwise: all but those with MADV_RANDOM. */
-enum { JOIN_MARKED_ONLY = 1, JOIN_KEEP_STDERR = 2 };
+/*
+ * MARKED_ONLY: page only mappings with MADV_SEQUENTIAL. Otherwise: all but those with MADV_RANDOM.
+ * NO_PAGEMAP: the process may not open its page map, so the pager does.
+ */
+enum { JOIN_MARKED_ONLY = 1, JOIN_KEEP_STDERR = 2, JOIN_NO_PAGEMAP = 4 };
 
 struct message {
     uint32_t version, kind;
-    uint64_t argument; /* JOIN: its flags; FORK: the parent's secret */
+    uint64_t argument; /* JOIN: its flags; FORK: the parent's secret; ROOM: bytes that will not be paged */
 };
 
 struct reply {

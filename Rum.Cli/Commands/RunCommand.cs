@@ -92,6 +92,8 @@ internal static class RunCommand
                     ["RUM_KEY_FILE"] = FullPath(null, "RUM_KEY_FILE"),
                     ["RUM_RUN_STATS"] = Switch(parsed, stats),
                     ["RUM_RUN_REQUIRE"] = Switch(parsed, require),
+                    // The cluster has answered, so a later outage is one to wait out.
+                    ["RUM_RUN_WAIT"] = Environment.GetEnvironmentVariable("RUM_RUN_WAIT") ?? "on",
                     ["RUM_RUN_CHILDREN"] = parsed.GetValue(alone) ? "off" : null,
                     ["LD_PRELOAD"] = Environment.GetEnvironmentVariable("LD_PRELOAD") is { Length: > 0 } others
                         ? $"{preload}:{others}"

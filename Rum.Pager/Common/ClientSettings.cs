@@ -65,7 +65,7 @@ internal sealed record ClientSettings
     public TimeSpan FaultTimeout { get; private init; }
 
     /// <summary>RUM_START_TIMEOUT: how long <c>rum_init</c> looks for a silo.</summary>
-    public TimeSpan StartTimeout { get; private init; } = StartTimeoutDefault;
+    public TimeSpan StartTimeout { get; init; } = StartTimeoutDefault;
 
     /// <summary>RUM_LEASE: the lease asked for; zero for the council's default.</summary>
     public TimeSpan Lease { get; private init; }

@@ -11,13 +11,16 @@ internal sealed class FreeMemory : IDisposable
     private const long ReserveMin = 4L << 20,
         ReserveMax = 512L << 20,
         Unlimited = 1L << 60;
-    private const int ReservePart = 20;
+    private const int ReservePart = 20,
+        LeanReservePart = 64;
 
     private readonly byte[] _text = new byte[8192];
-    private readonly List<Group> _groups = [];
+    private readonly List<MemoryGroup> _groups = [];
     private readonly int _machine;
     private readonly int _events = -1;
     private long _kills;
+    private long _fileRefaults;
+    private (long Total, long Available) _machineBytes;
 
     /// <param name="root">The directory that holds proc and sys.</param>
     internal FreeMemory(string root = "/")
@@ -35,7 +38,7 @@ internal sealed class FreeMemory : IDisposable
             for (string? group = own; group is not null; group = Path.GetDirectoryName(group))
             {
                 string folder = Path.Join(root, unified ? "sys/fs/cgroup" : "sys/fs/cgroup/memory", group);
-                if (Group.Open(folder, unified) is not { } opened)
+                if (MemoryGroup.Open(folder, unified) is not { } opened)
                     continue;
                 _groups.Add(opened);
                 if (_events < 0)
@@ -48,27 +51,47 @@ internal sealed class FreeMemory : IDisposable
     /// <summary>The smallest limit at the last measurement, in bytes.</summary>
     internal long Limit { get; private set; }
 
-    /// <summary>What a limit leaves to the kernel, to stacks, and for the time between two measurements.</summary>
-    internal static long ReserveOf(long limit) => Math.Clamp(limit / ReservePart, ReserveMin, ReserveMax);
+    /// <summary>What that limit leaves to the kernel, to stacks, and for the time between two measurements.</summary>
+    internal long Reserve { get; private set; }
 
     /// <summary>In bytes; negative if so much should be given back.</summary>
-    internal long Measure()
+    /// <param name="lean">Keep a smaller reserve.</param>
+    /// <param name="thorough">False: skip the files that were of no consequence at the last measurement.</param>
+    internal long Measure(bool lean = false, bool thorough = true)
     {
-        ReadOnlySpan<byte> machine = ProcFile.Read(_machine, _text);
-        Limit = ProcFile.NumberAfter(machine, "MemTotal:"u8, Unlimited >> 10) << 10;
-        long total = Limit,
-            free = (ProcFile.NumberAfter(machine, "MemAvailable:"u8, Unlimited >> 10) << 10) - ReserveOf(total);
-        foreach (Group group in _groups)
+        if (thorough || _machineBytes.Available < 2 * Limit)
         {
-            long limit = Math.Min(Number(group.Limit, Unlimited), Number(group.High, Unlimited));
-            if (limit >= total)
-                continue;
-            Limit = Math.Min(Limit, limit);
-            long unused = limit - ReserveOf(limit) - Number(group.Usage, 0);
-            if (unused < free)
-                free = Math.Min(free, unused + Reclaimable(group, limit));
+            ReadOnlySpan<byte> machine = ProcFile.Read(_machine, _text);
+            _machineBytes = (
+                ProcFile.NumberAfter(machine, "MemTotal:"u8, Unlimited >> 10) << 10,
+                ProcFile.NumberAfter(machine, "MemAvailable:"u8, Unlimited >> 10) << 10
+            );
         }
+        Limit = _machineBytes.Total;
+        long free = _machineBytes.Available - ReserveOf(Limit, lean);
+        foreach (MemoryGroup group in _groups)
+        {
+            if (thorough)
+                group.ReadLimit(_text, isTopmost: group == _groups[^1]);
+            if (group.Limit >= _machineBytes.Total)
+                continue;
+            Limit = Math.Min(Limit, group.Limit);
+            long unused = group.Limit - ReserveOf(group.Limit, lean) - group.ReadUsage(_text);
+            if (unused >= free)
+                continue;
+            if (thorough || group.Reclaimable > 0 || unused < -ReserveMin / 4)
+                _fileRefaults += group.ReadStatistics(_text);
+            free = Math.Min(free, unused + group.Reclaimable);
+        }
+        Reserve = ReserveOf(Limit, lean);
         return free;
+    }
+
+    /// <summary>How many pages of files a limited group has had to read again since the last call.</summary>
+    internal long TakeFileRefaults()
+    {
+        (long refaults, _fileRefaults) = (_fileRefaults, 0);
+        return refaults;
     }
 
     /// <summary>Whether the kernel has killed a process of the group for lack of memory since the last call.</summary>
@@ -81,38 +104,11 @@ internal sealed class FreeMemory : IDisposable
 
     public void Dispose()
     {
-        foreach (int file in _groups.SelectMany(static it => new[] { it.Limit, it.High, it.Usage, it.Statistics }))
-            PagerNative.Close(file);
+        _groups.ForEach(static group => group.Dispose());
         PagerNative.Close(_machine);
         PagerNative.Close(_events);
     }
 
-    // Cached files give way, but the program's code should not have to.
-    private long Reclaimable(Group group, long limit)
-    {
-        ReadOnlySpan<byte> text = ProcFile.Read(group.Statistics, _text);
-        bool unified = group.IsUnified;
-        long files =
-            ProcFile.NumberAfter(text, unified ? "\ninactive_file "u8 : "\ntotal_inactive_file "u8)
-            + ProcFile.NumberAfter(text, unified ? "\nactive_file "u8 : "\ntotal_active_file "u8);
-        long mapped = ProcFile.NumberAfter(text, unified ? "\nfile_mapped "u8 : "\ntotal_mapped_file "u8);
-        return Math.Max(files - Math.Min(mapped, limit / 4), 0);
-    }
-
-    private long Number(int file, long missing) =>
-        file < 0 ? missing : ProcFile.NumberAfter(ProcFile.Read(file, _text), ""u8, missing);
-
-    private readonly record struct Group(bool IsUnified, int Limit, int High, int Usage, int Statistics)
-    {
-        internal static Group? Open(string folder, bool unified) =>
-            ProcFile.Open(Path.Join(folder, unified ? "memory.max" : "memory.limit_in_bytes")) is >= 0 and var limit
-                ? new Group(
-                    unified,
-                    limit,
-                    unified ? ProcFile.Open(Path.Join(folder, "memory.high")) : -1,
-                    ProcFile.Open(Path.Join(folder, unified ? "memory.current" : "memory.usage_in_bytes")),
-                    ProcFile.Open(Path.Join(folder, "memory.stat"))
-                )
-                : null;
-    }
+    private static long ReserveOf(long limit, bool lean) =>
+        Math.Max(Math.Min(limit, ReserveMax * ReservePart) / (lean ? LeanReservePart : ReservePart), ReserveMin);
 }

@@ -3,31 +3,46 @@ using Rum.Core;
 namespace Rum.Pager.Jobs;
 
 /// <summary>
-/// How many more pages the job may have locally. It is measured now and then, and counted in between.
+/// Sizes the cache by the free memory. A job that is fetching pages leaves a smaller reserve than an idle one, so
+/// memory passes from idle jobs to busy ones in the same cgroup. It also gives way to files that are read again.
 /// </summary>
 /// <param name="cachePages">A fixed size for the paged memory, or 0.</param>
 /// <param name="memoryPages">A limit for all anonymous memory of the job, or 0.</param>
-internal sealed class JobBudget(FreeMemory free, List<JobProcess> processes, long cachePages, long memoryPages)
+internal sealed class JobBudget(
+    FreeMemory free,
+    List<JobProcess> processes,
+    JobEngine engine,
+    long cachePages,
+    long memoryPages
+)
 {
     // However little is free, a program needs some pages to make progress.
     private const long FloorPages = 1024;
-    private const long MeasureEveryNs = 4_000_000;
+    private const long MeasureEveryNs = 2_000_000,
+        SleepNsMin = 6_000_000,
+        BusyNs = 500_000_000,
+        ClaimNs = 3_000_000_000;
     private const long GrowthPagesMin = 64,
-        GrowthPagesUsual = 2048;
+        GrowthPagesUsual = 2048,
+        BusyPages = 256;
 
+    // Memory that is not paged grows by at most about one page in this time.
+    private const long GrowthNsPerPage = 2000;
+
+    private readonly CacheRoom _room = engine.Room;
     private readonly int _ownStatm = ProcFile.Open("/proc/self/statm");
     private long _measuredNs;
-    private long _loading;
-    private long _overdraft;
+    private long _busyUntilNs;
+    private long _fetched;
+    private long _fetchedAtCheck;
 
-    /// <summary>Pages that may still be installed; negative if so many must go.</summary>
-    internal long Room { get; private set; }
+    // By the machine and the cgroups alone: the pages that are free, and the size that the cache could have.
+    private long _freePages;
+    private long _sizeByMemory;
 
-    /// <summary>Paged pages that were local at the last measurement.</summary>
-    internal long Local { get; private set; }
-
-    /// <summary>The cache's size now.</summary>
-    internal long Size { get; private set; }
+    // What is left to the page cache, and the cache's largest size while a claim lasts.
+    private long _filePages;
+    private (long Size, long UntilNs) _claim;
 
     /// <summary>The smallest limit that applies, in bytes.</summary>
     internal long LimitBytes => memoryPages > 0 ? Math.Min(memoryPages << Layout.PageShift, free.Limit) : free.Limit;
@@ -36,59 +51,72 @@ internal sealed class JobBudget(FreeMemory free, List<JobProcess> processes, lon
     internal bool IsExhausted { get; private set; }
 
     /// <summary>Whether free memory decides the cache's size, and not a fixed size.</summary>
-    internal bool IsLimitedByMemory => cachePages == 0 || Size < cachePages;
+    internal bool IsLimitedByMemory => cachePages == 0 || _room.Size < cachePages;
 
-    /// <summary>Pages that a fault may take.</summary>
-    internal long Available => Math.Max(Room, _overdraft);
+    /// <summary>Whether the job can exceed its cache without being killed.</summary>
+    internal bool HasSpareMemory => _freePages > FloorPages;
 
-    internal void MeasureIfDue(long nowNs)
+    /// <summary>A pager that sleeps must measure again before other memory can have used up the reserve.</summary>
+    internal long MeasureByNs =>
+        _measuredNs + Math.Max(SleepNsMin, (_freePages + (free.Reserve >> Layout.PageShift)) * GrowthNsPerPage);
+
+    internal bool MeasureIfDue(long nowNs)
     {
-        if (nowNs - _measuredNs >= MeasureEveryNs)
-            Measure(nowNs);
+        bool due = nowNs - _measuredNs >= MeasureEveryNs;
+        if (due)
+            Measure(nowNs, thorough: false);
+        return due;
     }
 
-    internal void Measure(long nowNs)
+    /// <summary>Called now and then.</summary>
+    internal void Check(long nowNs)
     {
-        _measuredNs = nowNs;
-        long room = free.Measure() >> Layout.PageShift,
+        if (engine.Counts.Pages.Fetched - _fetchedAtCheck >= BusyPages)
+            _busyUntilNs = nowNs + BusyNs;
+        _fetchedAtCheck = engine.Counts.Pages.Fetched;
+        Measure(nowNs);
+    }
+
+    internal void Measure(long nowNs, bool thorough = true)
+    {
+        long local = 0,
             anonymous = memoryPages > 0 ? ProcFile.AnonymousPages(_ownStatm) : 0;
-        Local = 0;
+        bool lean = nowNs < _busyUntilNs;
         foreach (JobProcess process in processes)
         {
-            Local += process.Table.Local;
+            local += process.Table.Local;
             anonymous += memoryPages > 0 ? process.AnonymousPages : 0;
+            // Evicting a shared page frees no memory, which only the next measurement shows.
+            lean &= !process.Space.HasRelatives;
         }
+        (_measuredNs, _freePages) = (nowNs, free.Measure(lean, thorough) >> Layout.PageShift);
+        _sizeByMemory = local + _freePages;
+        // Whichever has to be read back more often, files or remote pages, gains memory from the other.
+        long balance = free.TakeFileRefaults() - (engine.Counts.Pages.Fetched - _fetched);
+        (_filePages, _fetched) = (Math.Clamp(_filePages + balance, 0, local), engine.Counts.Pages.Fetched);
+        long room = Math.Min(_freePages - _filePages, nowNs < _claim.UntilNs ? _claim.Size - local : long.MaxValue);
         if (memoryPages > 0)
             room = Math.Min(room, memoryPages - anonymous);
-        IsExhausted = room + Local < FloorPages;
-        room = Math.Max(room, FloorPages - Local);
-        if (cachePages > 0)
-            room = Math.Min(room, cachePages - Local);
-        Size = Local + room;
-        Room = room - _loading;
+        IsExhausted = room + local < FloorPages;
+        room = Math.Max(room, FloorPages - local);
+        _room.Set(local, cachePages > 0 ? Math.Min(room, cachePages - local) : room);
     }
 
-    /// <summary>Pages were installed, or copied by the kernel.</summary>
-    internal void Take(long pages)
+    /// <summary>
+    /// A process is about to use so much memory that is not paged. The cache leaves it free for a few seconds, but
+    /// keeps a quarter of its size.
+    /// </summary>
+    internal void Claim(long pages, long nowNs)
     {
-        Room -= pages;
-        _overdraft = Math.Max(_overdraft - pages, 0);
+        Measure(nowNs);
+        long size = Math.Max(_sizeByMemory - pages, _sizeByMemory / 4);
+        if (nowNs >= _claim.UntilNs || size <= _claim.Size)
+            _claim = (size, nowNs + ClaimNs);
+        Measure(nowNs, thorough: false);
     }
 
-    /// <summary>Pages have left.</summary>
-    internal void Give(long pages) => Room += pages;
-
-    /// <summary>Sets room aside for pages that are being fetched.</summary>
-    internal void BeginLoad(long pages)
-    {
-        Take(pages);
-        _loading += pages;
-    }
-
-    internal void EndLoad(long pages) => _loading -= pages;
-
-    /// <summary>Nothing can be evicted, so faults go ahead and the kernel decides whether they fit.</summary>
-    internal void Overdraw(long pages) => _overdraft = pages;
+    /// <summary>The process still waits, so the time of its claim has not begun.</summary>
+    internal void ExtendClaim(long nowNs) => _claim.UntilNs = nowNs + ClaimNs;
 
     /// <summary>
     /// Lets a process that is not watched keep what it has mapped, and map somewhat more. False: the job's mappings
@@ -112,10 +140,12 @@ internal sealed class JobBudget(FreeMemory free, List<JobProcess> processes, lon
         foreach (JobProcess process in processes)
         {
             allowed += process.Allowance;
-            promised += process.Family.Shares
+            promised += process.Space.HasRelatives
                 ? process.Allowance
                 : Math.Max(process.Allowance - process.AnonymousPages, 0);
         }
-        return IsExhausted ? -1 : Math.Min(Room - promised, cachePages > 0 ? cachePages - allowed : long.MaxValue);
+        return IsExhausted
+            ? -1
+            : Math.Min(_room.Free - promised, cachePages > 0 ? cachePages - allowed : long.MaxValue);
     }
 }

@@ -4,7 +4,13 @@ using Rum.Core.Configuration;
 namespace Rum.Pager.Jobs;
 
 /// <summary>What the user is told about a job, on the stderr of its oldest process that has one.</summary>
-internal sealed class JobReports(FreeMemory free, JobBudget budget, JobSegment segment, Func<string> statistics)
+internal sealed class JobReports(
+    FreeMemory free,
+    JobBudget budget,
+    CacheRoom room,
+    JobCapacity capacity,
+    Func<string> statistics
+)
 {
     // The first check after a job is watched comes before its pages are counted.
     private const int UnpagedChecksMin = 3;
@@ -54,10 +60,17 @@ internal sealed class JobReports(FreeMemory free, JobBudget budget, JobSegment s
     /// <summary>A fault went ahead although there was no room for its page.</summary>
     internal void Overdrawn()
     {
-        if (segment.IsFull && !_saidFull)
-            Say($"rum: the program's memory stays local from here on: {segment.Explain()}");
-        _saidFull = segment.IsFull;
+        if (capacity.IsFull && !_saidFull)
+            Say($"rum: the program's memory stays local from here on: {capacity.Explain()}");
+        _saidFull = capacity.IsFull;
     }
+
+    /// <summary>Faults wait because no page can leave, for so many more seconds at most.</summary>
+    internal void WaitsForCapacity(double? seconds) =>
+        Say(
+            $"rum: the program waits{(seconds is null ? "" : $" up to {seconds:F0} s")} for remote memory: "
+                + $"{capacity.Explain()}. {(capacity.IsFull ? "Add silos, or free memory on them" : "See rum status")}"
+        );
 
     /// <summary>Called now and then.</summary>
     internal void Check(bool watched)
@@ -69,20 +82,21 @@ internal sealed class JobReports(FreeMemory free, JobBudget budget, JobSegment s
         }
         if (_unpagedChecks == UnpagedChecksMin)
             return;
-        bool unpaged = watched && budget.IsLimitedByMemory && budget.Size << Layout.PageShift <= budget.LimitBytes / 8;
+        bool unpaged = watched && budget.IsLimitedByMemory && room.Size << Layout.PageShift <= budget.LimitBytes / 8;
         _unpagedChecks = unpaged ? _unpagedChecks + 1 : 0;
         if (_unpagedChecks < UnpagedChecksMin)
             return;
         Say(
             $"rum: most of the {ByteSize.Format(budget.LimitBytes)} that the job may use cannot be made remote, which "
-                + $"leaves {ByteSize.Format(budget.Size << Layout.PageShift)} for its cache. Stacks, shared or locked "
+                + $"leaves {ByteSize.Format(room.Size << Layout.PageShift)} for its cache. Stacks, shared or locked "
                 + "memory, files in tmpfs and other programs stay local; raise the limit, or use rum swap"
         );
     }
 
     private string WhyShort(JobProcess process) =>
-        segment.IsFull ? $"{segment.Explain()}. Add silos, or free memory on them"
+        capacity.IsFull ? $"{capacity.Explain()}. Add silos, or free memory on them"
         : Outage is { } outage ? $"{outage}. See rum status"
         : $"{ByteSize.Format(process.Table.Local << Layout.PageShift)} of its local memory could be paged. Stacks, "
-            + "shared or locked memory and files in tmpfs cannot; raise the limit, or use rum swap";
+            + "shared or locked memory, files in tmpfs and programs that were started without LD_PRELOAD cannot; "
+            + "raise the limit, or use rum swap";
 }

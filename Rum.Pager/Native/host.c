@@ -26,6 +26,8 @@
 enum { SIGNALS = 64, STACK_BYTES = 256 << 10 };
 enum { PIPE_BYTES = 4096, SAY_WAIT_MS = 200 };
 
+int rum_host_is_pager;
+
 struct root {
     int apart;
     sem_t ready;
@@ -37,6 +39,7 @@ struct root {
  */
 static int borrow_stderr(void)
 {
+    if (rum_host_is_pager) return -1;
     int self = (int)syscall(SYS_pidfd_open, getpid(), 0);
     if (self < 0) return -1;
     int theirs = (int)syscall(SYS_pidfd_getfd, self, STDERR_FILENO, 0);

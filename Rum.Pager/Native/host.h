@@ -58,4 +58,7 @@ int rum_host_begin(void);
 void rum_managed_host(const struct rum_host *host);
 void rum_managed_serve(int apart);
 
+/* rum-pager has no program whose stderr it would borrow, and a seccomp filter may kill it for trying. */
+extern int rum_host_is_pager;
+
 #endif

@@ -383,6 +383,7 @@ EXPORT size_t rum_stats_json(char *buffer, size_t length)
 /* All that rum-pager does (preload/pager_main.c). Returns NULL when its job has ended, or why it cannot begin. */
 EXPORT const char *rum_client_serve_job(int listener)
 {
+    rum_host_is_pager = 1;
     if (rum_refused()) return rum_last_error();
     rum_managed_page_hash(rum_page_hash());
     return MANAGED(rum_managed_serve_job(listener)) == 0 ? NULL : rum_last_error();

@@ -8,6 +8,9 @@ namespace Rum.Pager.Session;
 /// <summary>The process rum-pager: a session, and a <see cref="JobPager"/> on it.</summary>
 internal static class JobRuntime
 {
+    // A process that may never need the silos waits no longer for them.
+    private static readonly TimeSpan ConnectTimeout = TimeSpan.FromSeconds(1);
+
     /// <summary>
     /// Serves the processes that connect to a listening socket, until the last has exited. Throws
     /// <see cref="CallException"/> if it cannot begin.
@@ -29,38 +32,35 @@ internal static class JobRuntime
                     pager.Reports.Say(line);
             }
         };
-        SiloConnection silos = SiloConnection.Open(null, settings);
+        var options = new JobOptions
+        {
+            CacheBytes = string.IsNullOrEmpty(ClientOverrides.Read("RUM_CACHE")) ? 0 : settings.CacheBytes,
+            MemoryBytes = memoryBytes,
+            SharesCpu = settings.ShareCpu ?? !ProcessRights.IsFiltered(),
+            RequiresCapacity = IsOn("RUM_RUN_REQUIRE"),
+            Copies = settings.Copies,
+            FaultTimeout = settings.FaultTimeout,
+            PageTrace = SiloConnection.OpenPageTrace(settings),
+        };
+        using var cluster = new JobCluster(settings, () => pager?.Statistics ?? new());
+        // DPDK starts only once in a process, and its paths need their time.
+        bool waits = IsOn("RUM_RUN_WAIT") && settings is { Transport: not "dpdk", DpdkFallback: true };
         try
         {
-            silos.Session.Run();
-            var statistics = new SessionStatistics(silos, () => pager!.Statistics, null, null);
-            var options = new JobOptions
-            {
-                CacheBytes = string.IsNullOrEmpty(ClientOverrides.Read("RUM_CACHE")) ? 0 : settings.CacheBytes,
-                MemoryBytes = memoryBytes,
-                SharesCpu = settings.ShareCpu ?? !ProcessRights.IsFiltered(),
-                Copies = settings.Copies,
-                FaultTimeout = settings.FaultTimeout,
-                PageTrace = silos.OpenPageTrace(),
-                FaultSamples = silos.FaultSamples,
-                Statistics = () => statistics.Describe(json: false),
-                ShouldReport = silos.ShouldReport,
-                Describe = trouble =>
-                    $"page {trouble.Page} of {trouble.Segment.Segment} "
-                    + $"({silos.Describe(trouble.Segment, trouble.Page)})",
-            };
-            using var started = new JobPager(listener, silos.Session, silos.Channel, options);
-            lock (early)
-                (pager = started).Reports.Postpone(early);
-            silos.StartTelemetry(statistics);
-            started.Run(() => silos.Session.IsRevoked);
+            cluster.Connect(waits ? ConnectTimeout : settings.StartTimeout);
         }
-        finally
+        catch (CallException failure) when (waits && failure.Error == RumError.Unavailable)
         {
-            silos.StopTelemetry();
-            silos.Dispose();
+            // The pager connects when the job needs capacity.
         }
+        using var started = new JobPager(listener, cluster, options);
+        lock (early)
+            (pager = started).Reports.Postpone(early);
+        started.Run();
     }
+
+    private static bool IsOn(string variable) =>
+        "on".Equals(ClientOverrides.Read(variable), StringComparison.OrdinalIgnoreCase);
 
     private static long ReadMemory()
     {

@@ -49,7 +49,7 @@ internal sealed partial class RumRuntime
                 EvictionBatch = silos.Transports.GathersSends ? 16 : 1,
                 // Each page by itself, then.
                 WindowPages = settings.PageTrace.Length > 0 ? 0 : SlotPool.Run,
-                PageTrace = silos.OpenPageTrace(),
+                PageTrace = SiloConnection.OpenPageTrace(settings),
                 FaultSamples = silos.FaultSamples,
                 Trace = silos.Trace,
                 Log = Host.Say,

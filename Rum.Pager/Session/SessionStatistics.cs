@@ -39,7 +39,15 @@ internal sealed class SessionStatistics(
         return text.ToString();
     }
 
-    /// <summary>The same for the .NET API.</summary>
+    /// <summary>The lines of a pager that has no session.</summary>
+    public static string Describe(PagerStatistics pager)
+    {
+        var text = new StatisticsText(json: false);
+        DescribePager(text, pager);
+        return text.ToString();
+    }
+
+    /// <summary>The counters for the .NET API.</summary>
     public void Count(out ClientCounters counters)
     {
         PagerStatistics pager = paging();

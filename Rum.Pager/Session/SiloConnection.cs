@@ -256,9 +256,9 @@ internal sealed class SiloConnection : IDisposable
     }
 
     /// <summary>Null unless RUM_PAGE_TRACE names a file.</summary>
-    internal PageTraceWriter? OpenPageTrace()
+    internal static PageTraceWriter? OpenPageTrace(ClientSettings settings)
     {
-        string path = Settings.PageTrace;
+        string path = settings.PageTrace;
         try
         {
             return path.Length == 0 ? null : new PageTraceWriter(path);

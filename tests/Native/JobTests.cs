@@ -76,6 +76,20 @@ public sealed partial class JobTests(NativePrograms programs) : IClassFixture<Na
     }
 
     [Fact]
+    public void A_server_that_has_changed_its_user_can_fork()
+    {
+        Assert.SkipWhen(Environment.OSVersion.Version < new Version(6, 8), "this kernel cannot move pages");
+        Passes("forks_after_changing_its_user", [("RUM_CACHE", "32M")]);
+    }
+
+    [Fact]
+    public void The_cache_makes_room_for_a_shared_buffer()
+    {
+        using var group = new LimitedGroup(128 << 20);
+        Passes("fills_a_shared_buffer_beside_its_heap", [], group);
+    }
+
+    [Fact]
     public void The_pager_is_no_child_that_a_containers_first_process_waits_for() =>
         Passes("adopts_orphans_and_finds_no_child", [("RUM_CACHE", "8M"), ("RUM_RUN_REQUIRE", "off")]);
 

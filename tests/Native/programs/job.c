@@ -118,6 +118,67 @@ static void fills_shared_memory(void)
     memset(mmap(NULL, LARGE, RW, MAP_SHARED | MAP_ANONYMOUS, -1, 0), 1, LARGE);
 }
 
+static void fills_a_shared_buffer_beside_its_heap(void)
+{
+    char *memory = filled(2L * LARGE, 1);
+    memset(mmap(NULL, LARGE / 2, RW, MAP_SHARED | MAP_ANONYMOUS, -1, 0), 1, LARGE / 2);
+    verify(memory, 2L * LARGE, 1);
+}
+
+static void pause_for_the_test(void)
+{
+    CHECK(puts("paused") >= 0 && fflush(stdout) == 0 && getchar() == '\n', "no line on stdin");
+}
+
+static void grows_after_a_pause(void)
+{
+    pause_for_the_test();
+    verify(filled(LARGE, 1), LARGE, 1);
+}
+
+static void pauses_with_its_memory(void)
+{
+    char *memory = filled(LARGE, 1);
+    pause_for_the_test();
+    verify(memory, LARGE, 1);
+}
+
+/* What stays is spread over all of the job's segments. */
+static void frees_most_and_pauses(void)
+{
+    enum { BYTES = 2 * LARGE, KEPT = MIB / 16 };
+    char *memory = mmap(NULL, BYTES, RW, ANONYMOUS, -1, 0);
+    for (size_t at = 0; at < BYTES; at += MIB) fill(memory + at, MIB, at);
+    for (size_t at = 0; at < BYTES; at += MIB) CHECK(munmap(memory + at + KEPT, MIB - KEPT) == 0, "munmap");
+    pause_for_the_test();
+    for (size_t at = 0; at < BYTES; at += MIB) verify(memory + at, KEPT, at);
+}
+
+static void reads_its_memory_twice(void)
+{
+    char *memory = filled(2L * LARGE, 1);
+    for (int pass = 0; pass < 2; pass++) verify(memory, 2L * LARGE, 1);
+}
+
+static void has_forked_readers(void)
+{
+    enum { READERS = 4 };
+    char *memory = filled(LARGE, 1);
+    for (int i = 0; i < READERS; i++) {
+        if (fork() != 0) continue;
+        verify(memory, LARGE, 1);
+        _exit(0);
+    }
+    for (int i = 0, status = -1; i < READERS; i++) CHECK(wait(&status) > 0 && status == 0, "a reader's status");
+}
+
+static void forks_after_changing_its_user(void)
+{
+    /* As after setuid, the process may no longer read its own page map. */
+    CHECK(prctl(PR_SET_DUMPABLE, 0) == 0, "prctl");
+    has_forked_readers();
+}
+
 static int is_own_pager(const char *process)
 {
     static char text[1 << 16];
@@ -150,6 +211,13 @@ static const struct test tests[] = {
     {"changes_its_user", changes_its_user},
     {"adopts_orphans_and_finds_no_child", adopts_orphans_and_finds_no_child},
     {"fills_shared_memory", fills_shared_memory},
+    {"fills_a_shared_buffer_beside_its_heap", fills_a_shared_buffer_beside_its_heap},
+    {"grows_after_a_pause", grows_after_a_pause},
+    {"frees_most_and_pauses", frees_most_and_pauses},
+    {"reads_its_memory_twice", reads_its_memory_twice},
+    {"has_forked_readers", has_forked_readers},
+    {"forks_after_changing_its_user", forks_after_changing_its_user},
+    {"pauses_with_its_memory", pauses_with_its_memory},
     {"loses_its_pager", loses_its_pager},
 };
 

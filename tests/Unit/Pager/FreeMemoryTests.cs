@@ -57,6 +57,29 @@ public sealed class FreeMemoryTests : IDisposable
         Assert.Equal((true, false), (free.TakeKills(), free.TakeKills()));
     }
 
+    [Fact]
+    public void A_limit_above_the_container_counts_in_cgroup_v1()
+    {
+        Write("proc/self/cgroup", "4:memory:/pod/container");
+        Write("sys/fs/cgroup/memory/memory.limit_in_bytes", "9223372036854771712");
+        Write("sys/fs/cgroup/memory/memory.stat", $"rss 0\nhierarchical_memory_limit {640 * Mib}");
+        using var free = new FreeMemory(_root);
+        Assert.Equal((608 * Mib, 630 * Mib, 640 * Mib), (free.Measure(), free.Measure(lean: true), free.Limit));
+    }
+
+    [Fact]
+    public void Reclaimable_kernel_memory_is_free_and_files_that_are_read_again_are_counted()
+    {
+        Write("proc/self/cgroup", "0::/");
+        Write("sys/fs/cgroup/memory.max", $"{200 * Mib}");
+        Write("sys/fs/cgroup/memory.current", $"{190 * Mib}");
+        Write("sys/fs/cgroup/memory.stat", $"anon 0\nslab_reclaimable {30 * Mib}\nworkingset_refault_file 50");
+        using var free = new FreeMemory(_root);
+        Assert.Equal((30 * Mib, 0), (free.Measure(), free.TakeFileRefaults()));
+        Write("sys/fs/cgroup/memory.stat", "anon 0\nworkingset_refault_file 80");
+        Assert.Equal((0, 30, 0), (free.Measure(), free.TakeFileRefaults(), free.TakeFileRefaults()));
+    }
+
     public void Dispose() => Directory.Delete(_root, recursive: true);
 
     private void Write(string file, string text)

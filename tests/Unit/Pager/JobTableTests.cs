@@ -15,17 +15,21 @@ public sealed class JobTableTests
     {
         var random = new Random(seed);
         using var slots = new SlotTable();
-        slots.Grow(Slots);
-        List<(PageTable Table, Dictionary<long, PageEntry> Model)> processes = [(new(slots), [])];
+        using var queues = new BlockQueues();
+        slots.Add(default, 64);
+        slots.Add(default, Slots - 64);
+        List<(PageTable Table, Dictionary<long, PageEntry> Model)> processes = [(new(slots, queues, default), [])];
         for (int step = 0; step < 400; step++)
         {
             (PageTable table, Dictionary<long, PageEntry> model) = processes[random.Next(processes.Count)];
-            long first = random.Next(Pages),
+            // Around the border between two directories.
+            long first = (1 << 18) - Pages / 2 + random.Next(Pages),
                 end = first + random.Next(1, 600);
             switch (random.Next(8))
             {
                 case 0 when processes.Count < 5:
-                    processes.Add((table.Fork(), new(model)));
+                    processes.Add((new(slots, queues, default), new(model)));
+                    processes[^1].Table.Inherit(table);
                     break;
                 case 1 when processes.Count > 1:
                     table.Dispose();
@@ -50,8 +54,9 @@ public sealed class JobTableTests
                     Assert.DoesNotContain(InUse(), used => used >= slot && used < slot + count);
                     table.Clear(first, first + count);
                     for (int i = 0; i < count; i++)
-                        table[first + i] = model[first + i] =
-                            random.Next(2) == 0 ? PageEntry.Remote(slot + i) : PageEntry.Resident(slot + i, 1);
+                        table[first + i] = model[first + i] = PageEntry
+                            .New.WithSlot(slot + i)
+                            .At(random.Next(2) == 0 ? PagePlace.Remote : PagePlace.Resident);
                     break;
             }
             Assert.True(model.All(pair => table[pair.Key] == pair.Value));
@@ -69,7 +74,7 @@ public sealed class JobTableTests
     [Fact]
     public void The_next_page_comes_along_only_while_it_usually_faults_next()
     {
-        var guess = new PairGuess();
+        var guess = new PairGuess(1);
         int Pairs(bool followed)
         {
             int pairs = 0;

@@ -22,45 +22,55 @@ internal enum PagePlace
 /// <summary>What the pager knows of one page of a process.</summary>
 /// <remarks>
 /// <code>
-/// | 63..43 stamp | 42 down | 41..39 level | 38..35 lives | 34..32 place | 31..0 slot + 1 |
+/// | 63..41 tick | 40..39 heat | 38..35 lives | 34..32 place | 31..0 slot + 1 |
 /// </code>
 /// </remarks>
 internal readonly record struct PageEntry(ulong Bits)
 {
     internal const int NoSlot = -1;
-    internal const int LivesMax = 15;
-    internal const int StampMask = (1 << 21) - 1;
+    internal const int HeatMax = 3;
+    internal const int TickMask = (1 << 23) - 1;
 
-    /// <summary>The entry holds a reference to it.</summary>
+    /// <summary>A page that is in the process and has no slot.</summary>
+    internal static PageEntry New => default(PageEntry).At(PagePlace.Resident);
+
     internal int Slot => (int)(uint)Bits - 1;
 
     internal PagePlace Place => (PagePlace)Field(32, 3);
 
-    /// <summary>How often the clock passes it before it is evicted.</summary>
+    /// <summary>How many evictions of its block it survives; at most 15.</summary>
     internal int Lives => Field(35, 4);
 
-    /// <summary>Not 0: a stream of faults is expected here next, and has reached this level of read-ahead.</summary>
-    internal int Level => Field(39, 3);
+    /// <summary>Rises each time that it faults soon after its eviction.</summary>
+    internal int Heat => Field(39, 2);
 
-    /// <summary>That stream's direction: 1 or -1.</summary>
-    internal int Step => 1 - 2 * Field(42, 1);
-
-    /// <summary>When that stream was last seen.</summary>
-    internal int Stamp => Field(43, 21);
+    /// <summary>When it was last evicted.</summary>
+    internal int Tick => Field(41, 23);
 
     internal bool IsLocal => Place >= PagePlace.Resident;
 
-    internal static PageEntry Resident(int slot, int lives) =>
-        new PageEntry((uint)(slot + 1)).At(PagePlace.Resident).WithLives(lives);
-
-    internal static PageEntry Remote(int slot) => new PageEntry((uint)(slot + 1)).At(PagePlace.Remote);
+    internal bool IsCold => Place == PagePlace.Resident && Lives == 0;
 
     internal PageEntry At(PagePlace place) => With(32, 3, (int)place);
 
+    internal PageEntry WithSlot(int slot) => With(0, 32, slot + 1);
+
     internal PageEntry WithLives(int lives) => With(35, 4, lives);
 
-    internal PageEntry Expecting(int level, int step, int stamp) =>
-        With(39, 3, level).With(42, 1, step < 0 ? 1 : 0).With(43, 21, stamp);
+    internal PageEntry WithHeat(int heat) => With(39, 2, heat);
+
+    internal PageEntry WithTick(int tick) => With(41, 23, tick);
+
+    /// <summary>The state machine of a page. A discard may end any state, and mremap fills an empty entry.</summary>
+    internal bool MayBecome(PageEntry next) =>
+        next.Place switch
+        {
+            PagePlace.None => next == default,
+            PagePlace.Remote => next.Slot != NoSlot && Place != PagePlace.Resident,
+            PagePlace.Loading => next.Slot == Slot && Place is PagePlace.Remote or PagePlace.Loading,
+            PagePlace.Resident => Place != PagePlace.Remote,
+            _ => Place == PagePlace.Resident,
+        };
 
     /// <summary>As it would be if no fetch or eviction were under way.</summary>
     internal PageEntry AtRest() =>

@@ -9,6 +9,7 @@ internal enum MessageKind : uint
     Join = 1,
     Fork,
     Look,
+    Room,
 }
 
 [Flags]
@@ -16,6 +17,7 @@ internal enum JoinFlags : ulong
 {
     MarkedOnly = 1,
     KeepStderr = 2,
+    NoPageMap = 4,
 }
 
 internal enum JoinFile
@@ -71,7 +73,7 @@ internal struct JobMessage
 [StructLayout(LayoutKind.Sequential)]
 internal unsafe struct ControlHeader
 {
-    internal const int BatchPagesMax = 128;
+    internal const int BatchPagesMax = IProcessMemory.BatchPagesMax;
 
     internal uint Bell;
     internal volatile RequestKind Request;

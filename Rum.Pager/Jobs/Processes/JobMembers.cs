@@ -21,9 +21,9 @@ internal sealed unsafe class JobMembers
     private readonly Dictionary<int, Link> _links = [];
     private readonly List<JobProcess> _processes;
     private readonly int _listener;
-    private readonly SlotTable _slots;
+    private readonly JobEngine _engine;
     private readonly JobBudget _budget;
-    private readonly ClockEvictor _clock;
+    private readonly RoomClaims _claims;
     private readonly MappingAdopter _adopter;
     private readonly JobReports _reports;
     private bool _watched;
@@ -32,15 +32,14 @@ internal sealed unsafe class JobMembers
     internal JobMembers(
         int listener,
         List<JobProcess> processes,
-        SlotTable slots,
+        JobEngine engine,
         JobBudget budget,
-        ClockEvictor clock,
         MappingAdopter adopter,
         JobReports reports
     )
     {
-        (_listener, _processes, _slots, _budget) = (listener, processes, slots, budget);
-        (_clock, _adopter, _reports) = (clock, adopter, reports);
+        (_listener, _processes, _engine, _budget) = (listener, processes, engine, budget);
+        (_claims, _adopter, _reports) = (new(engine, budget), adopter, reports);
         if (Descriptor < 0)
             throw new CallException(RumError.BadConfiguration, "the limit on open files is too low (ulimit -n)");
         PagerNative.Fcntl(listener, PagerNative.SetFileFlags, PagerNative.OpenNonBlocking);
@@ -56,11 +55,17 @@ internal sealed unsafe class JobMembers
     /// <summary>Whether pages may have to be evicted.</summary>
     internal bool IsWatched => _watched;
 
+    /// <summary>Whether no request and no message is known to wait.</summary>
+    internal bool IsIdle => !_looks && !_processes.Exists(static process => process.IsReadable);
+
+    /// <summary>Makes <see cref="Descriptor"/> readable at each write to an eventfd.</summary>
+    internal void WakeOn(int file) => Listen(file, (ulong)file);
+
     /// <summary>Takes connections and messages, and notes whose userfaultfd is readable.</summary>
-    internal bool Poll(long nowNs)
+    internal bool Poll(int waitMs)
     {
         epoll_event* events = stackalloc epoll_event[EventBatch];
-        int count = Polling.epoll_wait(Descriptor, events, EventBatch, 0);
+        int count = Polling.epoll_wait(Descriptor, events, EventBatch, waitMs);
         for (int i = 0; i < count; i++)
         {
             ulong data = events[i].data;
@@ -69,7 +74,7 @@ internal sealed unsafe class JobMembers
             else if (!_links.TryGetValue((int)data, out Link? link))
                 continue;
             else if ((data & FaultsBit) == 0)
-                Receive(link, nowNs);
+                Receive(link, MonotonicClock.NowNs);
             else
                 link.Process?.IsReadable = true;
         }
@@ -79,9 +84,11 @@ internal sealed unsafe class JobMembers
     /// <summary>Does what processes wait for, as far as no batch of theirs is under way.</summary>
     internal void Serve(long nowNs)
     {
+        _claims.Answer(nowNs);
         if (!_looks)
             return;
         _looks = false;
+        bool wasWatched = _watched;
         foreach (Link link in _links.Values)
         {
             if (link.Parent is { } parent && link.Inheritance is null)
@@ -89,6 +96,9 @@ internal sealed unsafe class JobMembers
             else if (link.Process is { } process)
                 _looks |= !TryServe(process, nowNs);
         }
+        // The processes before the one that asked are not watched yet.
+        if (_watched != wasWatched)
+            Serve(nowNs);
     }
 
     /// <summary>Looks for memory pressure from outside the job, and for mappings that nobody has reported.</summary>
@@ -98,7 +108,7 @@ internal sealed unsafe class JobMembers
             _watched = _looks = true;
         foreach (JobProcess process in _processes)
         {
-            if (process is not { IsWatched: true, BatchPages: 0, IsForking: false })
+            if (process is not { IsWatched: true, Space: { IsMoving: false, IsForking: false } })
                 continue;
             long unpaged = process.AnonymousPages - process.Table.Local;
             if (unpaged > process.UnpagedPages + Math.Max(SearchAfterPages, process.UnpagedPages / 8))
@@ -118,9 +128,9 @@ internal sealed unsafe class JobMembers
             _looks = _watched = !_budget.TryAllow(process, Math.Max(control.GrowthBytes, 0) >> Layout.PageShift);
             control.GrowthBytes = process.Allowance << Layout.PageShift;
         }
-        else if (request == RequestKind.Forked && process.IsForking)
+        else if (request == RequestKind.Forked && process.Space.IsForking)
         {
-            process.IsForking = false;
+            process.Space.IsForking = false;
             _adopter.ProtectShared(process);
         }
         else if (request == RequestKind.Statistics)
@@ -128,7 +138,7 @@ internal sealed unsafe class JobMembers
             _budget.Measure(nowNs);
             _reports.WriteStatistics(process);
         }
-        if (_watched && !process.IsWatched && !process.IsForking)
+        if (_watched && !process.IsWatched && !process.Space.IsForking)
         {
             _adopter.Search(process);
             _budget.Measure(nowNs);
@@ -138,13 +148,11 @@ internal sealed unsafe class JobMembers
         return !_looks;
     }
 
-    private static bool TryPrepareFork(Link link, JobProcess parent)
+    private bool TryPrepareFork(Link link, JobProcess parent)
     {
-        if (!parent.IsGone && parent.BatchPages > 0)
+        if (parent.Space.IsMoving)
             return false;
-        parent.IsForking = true;
-        link.Inheritance = new(parent.Table.Fork(), parent.IsWatched);
-        parent.Family.Members++;
+        link.Inheritance = new(_engine.Add(parent.Space), parent.IsWatched);
         link.Socket.Reply();
         return true;
     }
@@ -179,6 +187,7 @@ internal sealed unsafe class JobMembers
                     nowNs
                 ),
                 { Kind: MessageKind.Fork } when link is { Process: null, Parent: null } => Fork(link, message.Argument),
+                { Kind: MessageKind.Room } when !link.IsStranger => Claim(link, message.Argument, nowNs),
                 { Kind: MessageKind.Look } => null,
                 _ => "the pager belongs to another user",
             };
@@ -189,6 +198,13 @@ internal sealed unsafe class JobMembers
         }
         if (closed)
             Drop(link);
+    }
+
+    private string? Claim(Link link, ulong bytes, long nowNs)
+    {
+        _claims.Add(link.Socket, bytes, nowNs);
+        _watched = _watched || _budget.Unpromised() < 0;
+        return null;
     }
 
     private string? Fork(Link link, ulong secret)
@@ -205,18 +221,10 @@ internal sealed unsafe class JobMembers
         if (count < (int)JoinFile.Stderr || ControlArea.Map(files[(int)JoinFile.Control]) is not { } control)
             return "the pager has too many open files (ulimit -n), or no address space left (ulimit -v)";
         (JobProcess? parent, Inheritance? inherited) = (link.Parent, link.Inheritance);
-        var process = new JobProcess(
-            files[..count],
-            control,
-            flags,
-            inherited?.Table ?? new(_slots),
-            parent?.Family ?? new()
-        )
+        var process = new JobProcess(files[..count], control, flags, inherited?.Space ?? _engine.Add())
         {
             Allowance = parent?.Allowance ?? 0,
         };
-        if (inherited is not null)
-            process.Family.Members--;
         (count, link.Process, link.Parent, link.Inheritance) = (0, process, null, null);
         _processes.Add(process);
         _reports.Add(process);
@@ -233,16 +241,14 @@ internal sealed unsafe class JobMembers
     private void Drop(Link link)
     {
         _links.Remove(link.Socket.Descriptor);
+        _claims.Remove(link.Socket);
         if (link.Inheritance is { } unclaimed)
-        {
-            unclaimed.Table.Dispose();
-            link.Parent!.Family.Members--;
-        }
+            _engine.Remove(unclaimed.Space);
         if (link.Process is { } process)
         {
             _reports.Remove(process);
             _processes.Remove(process);
-            _clock.Forget(process);
+            _engine.Remove(process.Space);
             _ = Polling.epoll_ctl(Descriptor, Polling.EPOLL_CTL_DEL, process.Faults.Descriptor, null);
             process.Dispose();
         }
@@ -256,7 +262,7 @@ internal sealed unsafe class JobMembers
     }
 
     /// <summary>A parent's table at the moment of a fork.</summary>
-    private sealed record Inheritance(PageTable Table, bool IsWatched);
+    private sealed record Inheritance(AddressSpace Space, bool IsWatched);
 
     /// <summary>A connection: that of a process, or one that a parent has made for its child.</summary>
     private sealed class Link(JobSocket socket)

@@ -112,10 +112,10 @@ internal sealed class MappingAdopter(Action<JobProcess> readEvents)
             {
                 bool there = (entries[i] & PresentOrSwapped) != 0 && (entries[i] & WriteProtected) != 0;
                 if (there && process.Table[first + i] == default)
-                    process.Table[first + i] = PageEntry.Resident(PageEntry.NoSlot, 0);
+                    process.Table[first + i] = PageEntry.New;
             }
         }
-        if (!process.Family.Shares)
+        if (!process.Space.HasRelatives)
             Protect(process, mapping.First, mapping.End, false);
     }
 

@@ -1,0 +1,127 @@
+using Rum.FastPath.Client;
+using Rum.FastPath.Linux;
+using Rum.Pager.Paging;
+
+namespace Rum.Pager.Jobs;
+
+/// <summary>
+/// Where and how a job's pager waits. Waking a sleeping CPU costs as much as the rest of a fault, so the pager polls
+/// briefly before it blocks, unless other threads have work for its CPU.
+/// </summary>
+/// <param name="placement">Null: the pager never moves to the CPU of a thread that faults.</param>
+internal sealed class JobWaiter(JobEngine engine, JobMembers members, CpuPlacement? placement) : IDisposable
+{
+    // It polls so long for a silo or a mover, and yields its CPU only after the first part of that.
+    private const long SpinNs = 150_000,
+        AloneNs = 15_000;
+
+    // A yield that took the first time let a silo run. One that took the second met a thread that computes.
+    private const long YieldTakenNs = 5_000,
+        YieldLongNs = 400_000,
+        HoldOffNs = 4_000_000;
+    private const int YieldsAfterTaken = 4,
+        PollsPerLook = 4;
+
+    // The CPU is shared after so many faults that brought nothing ahead. One that did takes back several.
+    private const int CalmFaults = 8,
+        ScanFaultWeight = 5;
+
+    private readonly FaultPolling _polling = new();
+    private long _holdOffUntilNs;
+    private int _yields;
+    private long _broughtAhead;
+    private int _calm;
+
+    internal bool IsIdle => engine.IsIdle && members.IsIdle;
+
+    /// <summary>Single faults are fastest on the thread's own CPU. Working ahead of a scan needs another.</summary>
+    internal void Faulted(JobProcess process, int thread, long nowNs)
+    {
+        bool scans = _broughtAhead != engine.Counts.BroughtAhead;
+        _calm = Math.Clamp(_calm + (scans ? -ScanFaultWeight : 1), 0, 2 * CalmFaults);
+        _broughtAhead = engine.Counts.BroughtAhead;
+        if (_calm >= CalmFaults)
+            placement?.Faulted([process.Faults.Descriptor], thread, ahead: 0, nowNs);
+        else
+            placement?.Announced();
+    }
+
+    /// <summary>Polls for a moment. Returns whether there is more to do.</summary>
+    internal bool Spin()
+    {
+        long startNs = MonotonicClock.NowNs;
+        if (startNs < _holdOffUntilNs)
+            return false;
+        if (engine is { Faults.Waiting: 0, Reader.Count: 0, Evictor.Moving: 0 })
+            return PollFaults();
+        for (long nowNs = startNs, turn = 1; nowNs < startNs + SpinNs; nowNs = MonotonicClock.NowNs, turn++)
+        {
+            if (engine.Receive(nowNs))
+                return !IsIdle || PollFaults();
+            bool looks = turn % PollsPerLook == 0 || engine.Reader.Count != 1;
+            if (engine.Evictor.HasFinished || looks && members.Poll(0))
+                return true;
+            if ((_yields > 0 || nowNs - startNs >= AloneNs || engine.Evictor.Moving > 0) && Yield() > SpinNs)
+                return true;
+        }
+        return false;
+    }
+
+    /// <summary>Sleeps until a process or a silo has something, or until a time.</summary>
+    internal void Block(long untilNs)
+    {
+        long nowNs = MonotonicClock.NowNs;
+        IPageChannel? channel = engine.Channel is { Outstanding: > 0 } busy ? busy : null;
+        if (channel is null && !engine.NeedsRetry)
+        {
+            members.Poll((int)(Math.Max(untilNs - nowNs, 0) / 1_000_000) + 1);
+            return;
+        }
+        Span<int> descriptors = stackalloc int[17];
+        descriptors[0] = members.Descriptor;
+        int count = channel?.WaitDescriptors(descriptors[1..]) ?? 0;
+        untilNs = Math.Min(untilNs, channel?.NextDeadlineNs ?? long.MaxValue);
+        bool hasMessages = true;
+        if (count >= 0)
+        {
+            if (channel?.PrepareWait() ?? true)
+                Polling.WaitReadable(descriptors[..(1 + count)], Math.Max(untilNs - nowNs, 0), out hasMessages);
+            channel?.FinishWait();
+        }
+        if (hasMessages)
+            members.Poll(0);
+    }
+
+    public void Dispose() => placement?.Dispose();
+
+    // Returns how long it took.
+    private long Yield()
+    {
+        long beforeNs = MonotonicClock.NowNs;
+        _ = Scheduling.sched_yield();
+        long tookNs = MonotonicClock.NowNs - beforeNs;
+        _yields = tookNs > YieldTakenNs ? YieldsAfterTaken : Math.Max(_yields - 1, 0);
+        // A mover's batch may take that long too, but not a whole time slice.
+        if (tookNs > (engine.Evictor.Moving == 0 ? YieldLongNs : HoldOffNs / 2))
+            _holdOffUntilNs = beforeNs + tookNs + Math.Max(HoldOffNs, Math.Min(8 * tookNs, 16 * HoldOffNs));
+        return tookNs;
+    }
+
+    private bool PollFaults()
+    {
+        if (placement is { Shares: true } || !_polling.IsDue())
+            return false;
+        // What is there at once says nothing: the program may have had its turn on this very CPU.
+        if (members.Poll(0))
+            return true;
+        for (long endNs = MonotonicClock.NowNs + FaultPolling.WindowNs; MonotonicClock.NowNs < endNs; )
+        {
+            if (!members.Poll(0))
+                continue;
+            _polling.Caught();
+            return true;
+        }
+        _polling.Missed();
+        return false;
+    }
+}

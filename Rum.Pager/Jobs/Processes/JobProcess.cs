@@ -1,0 +1,126 @@
+using Rum.Core;
+using Rum.Pager.Linux;
+
+namespace Rum.Pager.Jobs;
+
+/// <summary>The descriptors of one process of the job, from its joining to its exit or exec.</summary>
+internal sealed unsafe class JobProcess : IProcessMemory, IDisposable
+{
+    private static readonly nint Unreadable = PagerNative.Mmap(
+        0,
+        Layout.PageSize,
+        PagerNative.ProtNone,
+        PagerNative.MapPrivate | PagerNative.MapAnonymous,
+        -1,
+        0
+    );
+
+    private readonly int _statm;
+
+    /// <summary>Takes over the descriptors, in the order of <see cref="JoinFile"/>.</summary>
+    internal JobProcess(ReadOnlySpan<int> files, ControlArea control, JoinFlags flags, AddressSpace space)
+    {
+        Faults = Userfaultfd.Adopt(files[(int)JoinFile.Faults]);
+        PagerNative.Close(files[(int)JoinFile.Control]);
+        PageMap = files[(int)JoinFile.PageMap];
+        Smaps = files[(int)JoinFile.Smaps];
+        _statm = files[(int)JoinFile.Statm];
+        (Control, Flags, Space, space.Memory, space.IsForking) = (control, flags, space, this, false);
+        // The link reads /proc/PID/task/TID/statm.
+        string[] path = (new FileInfo($"/proc/self/fd/{_statm}").LinkTarget ?? "").Split('/');
+        Id = path is ["", "proc", var id, ..] ? id : "?";
+        Stderr = new(files.Length > (int)JoinFile.Stderr ? files[(int)JoinFile.Stderr] : -1, Id);
+        if (!flags.HasFlag(JoinFlags.NoPageMap))
+            return;
+        PagerNative.Close(PageMap);
+        PageMap = ProcFile.Open($"/proc/{Id}/pagemap");
+    }
+
+    internal string Id { get; }
+
+    internal JoinFlags Flags { get; }
+
+    internal Userfaultfd Faults { get; }
+
+    internal ControlArea Control { get; }
+
+    internal AddressSpace Space { get; }
+
+    internal PageTable Table => Space.Table;
+
+    internal ProcessStderr Stderr { get; }
+
+    internal int PageMap { get; }
+
+    internal int Smaps { get; }
+
+    /// <summary>Resident anonymous pages as the kernel counts them, paged or not.</summary>
+    internal long AnonymousPages => ProcFile.AnonymousPages(_statm);
+
+    /// <summary>Pages that it may map while it is not watched.</summary>
+    internal long Allowance { get; set; }
+
+    /// <summary>Whether its mappings are registered.</summary>
+    internal bool IsWatched { get; set; }
+
+    /// <summary>Anonymous pages that were not in the table after the last search for mappings.</summary>
+    internal long UnpagedPages { get; set; }
+
+    /// <summary>Whether its userfaultfd may have messages.</summary>
+    internal bool IsReadable { get; set; }
+
+    /// <summary>Whether events may be read: see preload/protocol.h.</summary>
+    internal bool TakesEvents => !Space.IsMoving || Control.Batch is BatchState.Dropping or BatchState.Dropped;
+
+    public bool HasMoved => Control.Batch is BatchState.Moved or BatchState.Dropped;
+
+    public int Install(long page, byte* images, int count)
+    {
+        long bytes = Faults.CopyPages(AddressOf(page), images, (long)count << Layout.PageShift);
+        return (int)(bytes < 0 ? bytes : bytes >> Layout.PageShift);
+    }
+
+    // The kernel checks the destination before it reads the source.
+    public bool IsOneMapping(long page, long count) =>
+        Faults.CopyPages(AddressOf(page), (void*)Unreadable, count << Layout.PageShift)
+            is -PagerNative.Efault
+                or -PagerNative.Eexist;
+
+    public int Unprotect(long page, int count) =>
+        Faults.ProtectPages(AddressOf(page), (long)count << Layout.PageShift, false);
+
+    public void Wake(long page) => Faults.WakeRange(AddressOf(page), Layout.PageSize);
+
+    public void BeginBatch(ReadOnlySpan<long> pages)
+    {
+        Control.MarkEvicted();
+        Control.BeginBatch(pages);
+    }
+
+    public PageOutcome OutcomeOf(int index) => Control.OutcomeOf(index);
+
+    public byte* ImageOf(int index) => Control.ImageOf(index);
+
+    public void EndBatch() => Control.EndBatch();
+
+    /// <summary>Before Linux 6.6 the process is sent the signal.</summary>
+    public void Poison(long page)
+    {
+        const int sigbus = 7;
+        long result = Faults.PoisonPages(AddressOf(page), Layout.PageSize);
+        if (result == -PagerNative.Einval && int.TryParse(Id, out int id))
+            _ = PagerNative.Kill(id, sigbus);
+    }
+
+    public void Dispose()
+    {
+        Faults.Dispose();
+        Control.Dispose();
+        Stderr.Dispose();
+        PagerNative.Close(PageMap);
+        PagerNative.Close(Smaps);
+        PagerNative.Close(_statm);
+    }
+
+    private static nint AddressOf(long page) => (nint)(page << Layout.PageShift);
+}

@@ -1,0 +1,71 @@
+namespace Rum.Pager.Jobs;
+
+/// <summary>
+/// Decides how long faults wait while no page can leave. Letting them through may get the job killed, so that happens
+/// only where waiting cannot help, or where the memory is there.
+/// </summary>
+internal sealed class RoomWait(
+    JobEngine engine,
+    JobBudget budget,
+    JobCapacity capacity,
+    JobReports reports,
+    long timeoutNs
+)
+{
+    private const long SecondNs = 1_000_000_000,
+        ProcessNs = SecondNs / 10,
+        BatchNs = 10 * SecondNs,
+        FullNs = 60 * SecondNs;
+    private const int OverdraftPages = 256;
+
+    private long _sinceNs;
+    private long _evictions;
+    private long _reportNs = SecondNs;
+    private bool _hasGivenUp;
+
+    /// <summary>Returns whether it has let faults through.</summary>
+    internal bool Step(long nowNs)
+    {
+        if (engine.Slots.Free > IProcessMemory.BatchPagesMax)
+        {
+            if (_reportNs > SecondNs)
+                reports.Say("rum: the silos have granted capacity, and the program continues");
+            (_reportNs, _hasGivenUp) = (SecondNs, false);
+        }
+        // Writes report their own waits. Those that lack a slot do not.
+        bool lacksSlots = engine.Slots.Free < Math.Max(engine.Evictor.Moving, 1),
+            waits = engine.Faults.Waiting > 0 && engine.Room.Available <= 0 || lacksSlots && engine.Evictor.Moving > 0;
+        if (!waits || _evictions != engine.Counts.Pages.Evictions || !lacksSlots && !engine.Writer.IsIdle)
+        {
+            (_sinceNs, _evictions) = (nowNs, engine.Counts.Pages.Evictions);
+            return false;
+        }
+        if (!(lacksSlots ? GivesUpOnSilos(nowNs - _sinceNs) : GivesUpOnProcesses(nowNs - _sinceNs)))
+            return false;
+        bool helps = engine.Room.Available <= 0;
+        engine.Room.Overdraw(OverdraftPages);
+        engine.Evictor.Unstick();
+        reports.Overdrawn();
+        return helps;
+    }
+
+    // All pages are pinned, or the processes that have pages are forking or stopped.
+    private bool GivesUpOnProcesses(long waitedNs) =>
+        engine.Evictor.IsStuck || waitedNs > (engine.Evictor.Moving > 0 ? BatchNs : ProcessNs);
+
+    private bool GivesUpOnSilos(long waitedNs)
+    {
+        if (capacity.IsFull && budget.HasSpareMemory)
+            return true;
+        long limitNs =
+            timeoutNs > 0 ? timeoutNs
+            : capacity.IsFull ? FullNs
+            : long.MaxValue;
+        if (waitedNs >= _reportNs)
+        {
+            _reportNs += Math.Min(3 * _reportNs, FullNs);
+            reports.WaitsForCapacity(limitNs == long.MaxValue ? null : Math.Max(limitNs - waitedNs, 0) / 1e9);
+        }
+        return _hasGivenUp |= waitedNs > limitNs;
+    }
+}

@@ -1,0 +1,49 @@
+using Rum.FastPath.Client;
+using Rum.Pager.Jobs;
+using Rum.Pager.Paging;
+
+namespace Rum.Pager.Session;
+
+/// <summary>The session of a job's pager, with its telemetry.</summary>
+internal sealed class JobCluster(ClientSettings settings, Func<PagerStatistics> paging) : IJobCluster, IDisposable
+{
+    private volatile SiloConnection? _silos;
+
+    public ICouncilSession? Council => _silos?.Session;
+
+    public IPageChannel? Channel => _silos?.Channel;
+
+    public FaultSamples? FaultSamples => _silos?.FaultSamples;
+
+    public bool IsRevoked => _silos is { Session.IsRevoked: true };
+
+    public ICouncilSession Connect() => Connect(settings.StartTimeout);
+
+    internal ICouncilSession Connect(TimeSpan timeout)
+    {
+        if (_silos is null)
+        {
+            SiloConnection silos = SiloConnection.Open(null, settings with { StartTimeout = timeout });
+            silos.Session.Run();
+            silos.StartTelemetry(StatisticsOf(silos));
+            _silos = silos;
+        }
+        return _silos.Session;
+    }
+
+    public string DescribeStatistics() =>
+        _silos is { } silos ? StatisticsOf(silos).Describe(json: false) : SessionStatistics.Describe(paging());
+
+    public string Describe(PageTrouble trouble) =>
+        $"page {trouble.Page} of {trouble.Segment.Segment} ({_silos!.Describe(trouble.Segment, trouble.Page)})";
+
+    public bool ShouldReport(PageTrouble trouble) => _silos!.ShouldReport(trouble);
+
+    public void Dispose()
+    {
+        _silos?.StopTelemetry();
+        _silos?.Dispose();
+    }
+
+    private SessionStatistics StatisticsOf(SiloConnection silos) => new(silos, paging, null, null);
+}

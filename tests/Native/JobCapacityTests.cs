@@ -1,0 +1,97 @@
+namespace Rum.Native.Tests;
+
+/// <summary>Jobs under <c>rum run</c> on silos that are small, full, unresponsive or restarted.</summary>
+public sealed class JobCapacityTests(NativePrograms programs) : IClassFixture<NativePrograms>
+{
+    private const long Mib = 1 << 20;
+    private const string Waits = "rum: the program waits";
+
+    [Theory]
+    [InlineData("reads_its_memory_twice", 160, "96M")]
+    [InlineData("has_forked_readers", 80, "128M")]
+    public async Task A_job_needs_capacity_only_for_what_is_not_local(string test, int localMib, string remote)
+    {
+        using var group = new LimitedGroup(localMib * Mib);
+        using var cluster = new TestCluster(1) { CouncilMemory = remote };
+        await cluster.StartAllAsync();
+        using RumProcess job = Start(cluster, group, test);
+        await PassesAsync(job);
+    }
+
+    [Fact]
+    public async Task Freed_memory_returns_its_capacity()
+    {
+        using var group = new LimitedGroup(48 * Mib);
+        using var cluster = new TestCluster(1);
+        await cluster.StartAllAsync();
+        using RumProcess job = Start(cluster, group, "frees_most_and_pauses");
+        await job.SaysAsync("paused");
+        await Eventually.Async(async () => (await cluster.StatusAsync()).ChargedBytes < 80 * Mib, "capacity returns");
+        job.Say("");
+        await PassesAsync(job);
+    }
+
+    [Fact]
+    public async Task A_job_without_remote_pages_survives_the_restart_of_its_silo()
+    {
+        using var group = new LimitedGroup(64 * Mib);
+        using var cluster = new TestCluster(1);
+        await cluster.StartAllAsync();
+        using RumProcess job = Start(cluster, group, "grows_after_a_pause");
+        await job.SaysAsync("paused");
+        await cluster.RestartAsync(0);
+        job.Say("");
+        await PassesAsync(job);
+    }
+
+    [Fact]
+    public async Task A_program_that_starts_during_an_outage_waits_and_says_so()
+    {
+        using var group = new LimitedGroup(64 * Mib);
+        using var cluster = new TestCluster(1);
+        await cluster.StartAllAsync();
+        using RumProcess job = Start(cluster, group, "uses_memory_of_every_kind", "echo paused; read line;");
+        await job.SaysAsync("paused");
+        using (cluster.Silo(0).Stall())
+        {
+            job.Say("");
+            await job.SaysAsync(Waits);
+        }
+        await PassesAsync(job);
+    }
+
+    [Fact]
+    public async Task A_job_waits_while_the_silos_are_full_and_continues_when_memory_is_freed()
+    {
+        using LimitedGroup first = new(64 * Mib),
+            second = new(64 * Mib);
+        using var cluster = new TestCluster(1) { CouncilMemory = "80M" };
+        await cluster.StartAllAsync();
+        using RumProcess holder = Start(cluster, first, "pauses_with_its_memory");
+        await holder.SaysAsync("paused");
+        using RumProcess job = Start(cluster, second, "uses_memory_of_every_kind");
+        await job.SaysAsync("Add silos, or free memory on them");
+        holder.Say("");
+        await PassesAsync(holder);
+        await PassesAsync(job);
+    }
+
+    private static async Task PassesAsync(RumProcess job) =>
+        Assert.True(await job.ExitAsync() == 0 && job.Output.Contains("ok "), job.Said);
+
+    // The shell is too small to start a pager, so that starts inside the group.
+    private RumProcess Start(TestCluster cluster, LimitedGroup group, string test, string first = "") =>
+        RumProcess.Start(
+            new Dictionary<string, string> { ["RUM_MACHINES"] = cluster.Machines, ["RUM_LEASE"] = "60s" },
+            [
+                "run",
+                "--",
+                "sh",
+                "-c",
+                $"{first} echo $$ > \"$0\" && exec \"$@\"",
+                group.Processes,
+                programs.Compile("job"),
+                test,
+            ]
+        );
+}

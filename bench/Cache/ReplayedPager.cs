@@ -26,7 +26,7 @@ internal sealed unsafe class ReplayedPager : IPagerEvents, IDisposable
         _first = first / Layout.PagesPerExtent * Layout.PagesPerExtent;
         long bytes = (last + 1 - _first) << Layout.PageShift;
         _memory = new ReplayedMemory(cachePages);
-        _silo = new ReplayedSilo(_memory);
+        _silo = new ReplayedSilo(_memory.Zeros);
         _engine = new PagerEngine(
             _memory,
             _silo,

@@ -4,9 +4,9 @@ using Rum.FastPath.Client;
 namespace Rum.Cache.Bench;
 
 /// <summary>
-/// Has each page, all zeros, at once; and knows which were asked for ahead of their use, and which of those were used.
+/// Answers each read at once with the same image, and counts the pages that were prefetched and then used.
 /// </summary>
-internal sealed unsafe class ReplayedSilo(ReplayedMemory memory) : IPageChannel
+internal sealed unsafe class ReplayedSilo(byte* image) : IPageChannel
 {
     private readonly Queue<PageCompletion> _answers = new();
     private readonly HashSet<long> _guesses = [];
@@ -53,7 +53,7 @@ internal sealed unsafe class ReplayedSilo(ReplayedMemory memory) : IPageChannel
                     Page = each,
                     Operation = PageOperation.Read,
                     Status = PageStatus.Ok,
-                    Image = memory.Zeros,
+                    Image = image,
                 }
             );
             if (each == Asked)

@@ -1,0 +1,129 @@
+using Rum.Pager.Jobs;
+using Rum.Simulation.Pages;
+using static System.Linq.Enumerable;
+
+namespace Rum.Simulation.Jobs;
+
+public sealed class JobSimulationTests : IDisposable
+{
+    private const int Steps = 6000,
+        Cache = 16_384,
+        Pages = 2 * Cache;
+
+    private readonly Random _random = new(1);
+    private readonly SimulatedJob _job = new(new Random(1), Cache);
+
+    private long Faults => _job.Engine.Counts.Pages.Faults;
+
+    [Fact]
+    public void Every_read_is_right_through_forks_remaps_changing_caches_and_lost_segments()
+    {
+        foreach (int seed in SeedCount.Only == 0 ? Range(1, SeedCount.Or(15, 300)) : [SeedCount.Only])
+        {
+            using var scenario = new JobScenario(seed);
+            Exception? failure = Record.Exception(() => scenario.Run(Steps));
+            Assert.True(failure is null, $"seed {seed}: {failure}");
+            Assert.True(scenario.Counts.Pages.Fetched > 100, $"seed {seed} hardly paged");
+        }
+    }
+
+    [Theory]
+    [InlineData(JobDefect.ShortHash)]
+    [InlineData(JobDefect.IgnoredRewrite)]
+    [InlineData(JobDefect.UnreportedRemap)]
+    public void A_planted_defect_is_caught(JobDefect defect)
+    {
+        using var scenario = new JobScenario(1, defect);
+        Assert.Contains("instead of", Assert.Throws<SimulationException>(() => scenario.Run(Steps)).Message);
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void A_loop_of_twice_the_cache_keeps_a_part_and_rarely_faults(bool downward)
+    {
+        SimulatedJobProcess process = Filled();
+        IEnumerable<int> loop = downward ? Range(0, Pages).Reverse() : Range(0, Pages);
+        _job.Touch(process, loop.Concat(loop));
+        long before = Faults;
+        Assert.InRange(_job.Touch(process, loop), Cache, Pages * 2 / 3);
+        Assert.InRange(Faults - before, 1, Pages / 40);
+    }
+
+    [Fact]
+    public void Random_access_fetches_little_more_than_it_misses()
+    {
+        SimulatedJobProcess process = Filled();
+        _job.Touch(process, AtRandom(Pages, Pages));
+        Assert.InRange(_job.Touch(process, AtRandom(Pages, 20_000)), 9_000, 13_000);
+    }
+
+    [Fact]
+    public void A_new_working_set_comes_in_runs_and_outlasts_a_scan()
+    {
+        const int Hot = Cache / 2;
+        SimulatedJobProcess process = Filled();
+        long before = Faults;
+        _job.Touch(process, AtRandom(Hot, 10 * Hot));
+        Assert.InRange(Faults - before, 1, Hot / 2);
+        IEnumerable<int> mixed = Range(Hot, Pages - Hot).SelectMany(page => AtRandom(Hot, 2).Append(page));
+        _job.Touch(process, mixed.Concat(mixed));
+        Assert.InRange(_job.Touch(process, AtRandom(Hot, 10 * Hot)), 0, Hot / 8);
+    }
+
+    [Fact]
+    public void Forked_readers_store_each_page_once()
+    {
+        SimulatedJobProcess parent = Filled();
+        foreach (SimulatedJobProcess child in Range(0, 3).Select(_ => _job.Start(Pages, parent)).ToList())
+            _job.Touch(child, Range(0, Pages));
+        Assert.InRange(_job.UsedSlots, Cache, Pages);
+    }
+
+    [Fact]
+    public void Local_pages_give_up_their_slots_when_capacity_is_scarce()
+    {
+        SimulatedJobProcess process = Filled();
+        _job.Touch(process, AtRandom(Pages, 10_000));
+        _job.Settle();
+        _job.Engine.Slots.IsScarce = true;
+        _job.Engine.Sweeper.Start();
+        _job.Settle();
+        Assert.Equal(Pages - process.Resident, _job.UsedSlots);
+    }
+
+    [Fact]
+    public void A_draining_segment_becomes_empty()
+    {
+        SimulatedJobProcess process = Filled();
+        SlotSegment segment = _job.Engine.Slots.Segments[0];
+        _job.Engine.Slots.SetUse(segment, SlotUse.Draining);
+        for (int sweeps = 0; sweeps < 3; sweeps++, _job.Settle())
+            _job.Engine.Sweeper.Start();
+        Assert.Equal(0, segment.Used);
+        _job.Silos.Free(segment.Handle.Segment);
+        _job.Touch(process, Range(0, Pages));
+    }
+
+    [Fact]
+    public void Lost_slots_that_held_nothing_cost_nothing()
+    {
+        _job.RunUntil(() => _job.Engine.Slots.Free > 0, "a segment");
+        _job.Silos.Lose(_job.Engine.Slots.Segments[0].Handle.Segment);
+        SimulatedJobProcess process = Filled();
+        _job.Touch(process, Range(0, Pages));
+        Assert.Null(process.Poisoned);
+    }
+
+    public void Dispose() => _job.Dispose();
+
+    private IEnumerable<int> AtRandom(int pages, int count) => Range(0, count).Select(_ => _random.Next(pages));
+
+    private SimulatedJobProcess Filled()
+    {
+        SimulatedJobProcess process = _job.Start(Pages);
+        _job.Touch(process, Range(0, Pages), stores: true);
+        _job.Settle();
+        return process;
+    }
+}

@@ -122,7 +122,9 @@ public sealed partial class ErrorsTests
         Assert.Equal(0, await holder.EndAsync());
     }
 
+    // With Orleans, a silo forwards a query instead of answering NotLeader.
     [Fact]
+    [Trait("plane", "static")]
     public async Task WhatTheCouncilAnswers()
     {
         using var cluster = new TestCluster(2);

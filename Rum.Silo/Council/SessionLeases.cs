@@ -28,13 +28,17 @@ internal sealed class SessionLeases(SeatState seat, SessionEnds ends)
     private long _tookNs = long.MinValue / 2,
         _copiesAtNs;
 
+    // A command waits for a session to end. The next round then does not leave expiry to the grains, which are late.
+    private bool _isAwaited;
+
     /// <summary>Sessions with a lease.</summary>
     public int Count => _leases.Count;
 
     /// <summary>When a lease ends that nobody has judged.</summary>
     public long DueNs => _leases.NextDueNs() is var lease && lease == long.MaxValue ? lease : lease + ExpiryGraceNs;
 
-    private long ExpiryGraceNs => seat.SessionsAreWatched() ? (long)seat.ExpiryGrace.TotalNanoseconds : 0;
+    private long ExpiryGraceNs =>
+        !_isAwaited && seat.SessionsAreWatched() ? (long)seat.ExpiryGrace.TotalNanoseconds : 0;
 
     /// <summary>Nobody could renew while there was no leader: everyone gets a full lease.</summary>
     public void GrantAll(long now)
@@ -103,6 +107,7 @@ internal sealed class SessionLeases(SeatState seat, SessionEnds ends)
     public void ProposeExpiry(long now, List<Proposal> proposals)
     {
         _leases.Due(now - ExpiryGraceNs, _due);
+        _isAwaited = false;
         foreach ((SessionId session, ulong counter) in _due)
             proposals.Add(new Proposal(default, new Expire(session, counter)));
     }
@@ -157,10 +162,11 @@ internal sealed class SessionLeases(SeatState seat, SessionEnds ends)
     /// </summary>
     public bool MustEndFor(Command command, long now)
     {
-        if (seat.LeaseGrace <= TimeSpan.Zero || command is not (Open or Free or BeginRestore))
+        if (command is not (Open or Free or BeginRestore))
             return false;
         IReadOnlyList<SessionId> holders = seat.Machine.HoldersAgainst(command);
-        if (holders.Count == 0)
+        _isAwaited |= holders.Count > 0;
+        if (holders.Count == 0 || seat.LeaseGrace <= TimeSpan.Zero)
             return false;
         if (seat.Drive?.Defect == SeatDefect.TakesFromTheLiving)
         {
@@ -246,6 +252,7 @@ internal sealed class SessionLeases(SeatState seat, SessionEnds ends)
     private void End((SessionId Session, long SilentNs) silent, string why)
     {
         _leases.Release(silent.Session);
+        _isAwaited = true;
         string time = Text(TimeSpan.FromMicroseconds(silent.SilentNs / 1000));
         ends.Note(
             silent.Session,

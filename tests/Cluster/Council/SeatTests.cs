@@ -21,7 +21,10 @@ public abstract class SeatTests : IDisposable
     private long _nowNs = Second;
 
     /// <summary>For how long silent sessions are kept; as it is when a seat starts.</summary>
-    protected TimeSpan Grace { get; init; }
+    protected TimeSpan Grace { get; set; }
+
+    /// <summary>How long the leader leaves expiry to session grains, of which there are none here.</summary>
+    protected TimeSpan ExpiryGrace { get; set; }
 
     /// <summary>What silos report before they join; null as 0.1 silos do.</summary>
     private protected SiloFacts? Facts { get; set; }
@@ -186,6 +189,7 @@ public abstract class SeatTests : IDisposable
             )
             {
                 LeaseGrace = _all.Grace,
+                ExpiryGrace = _all.ExpiryGrace,
             };
         }
 

@@ -37,9 +37,12 @@ public sealed class SilentSessionTests : SeatTests
         Assert.Equal(RumError.SessionExpired, Ask(place, new Heartbeat(stopped)).Error);
     }
 
-    [Fact]
-    public void Room_is_taken_from_the_longest_silence_first_and_only_where_it_helps()
+    [Theory]
+    [InlineData(0)]
+    [InlineData(1)]
+    public void Room_is_taken_from_the_longest_silence_first_and_only_where_it_helps(int grainHours)
     {
+        ExpiryGrace = TimeSpan.FromHours(grainHours);
         Place place = Found();
         SessionId first = Open(place, 1);
         Assert.Equal(RumError.None, Allocate(place, first, 20 << 20).Error);
@@ -81,6 +84,21 @@ public sealed class SilentSessionTests : SeatTests
         CouncilAnswer told = Ask(place, new Heartbeat(stopped));
         Assert.Equal(RumError.SessionExpired, told.Error);
         Assert.Contains("a segment that it had open for writing", told.Message);
+    }
+
+    [Theory]
+    [InlineData(0)]
+    [InlineData(30)]
+    public void A_successor_does_not_wait_for_the_grain_of_a_session_whose_lease_is_over(int keptMinutes)
+    {
+        (Grace, ExpiryGrace) = (TimeSpan.FromMinutes(keptMinutes), TimeSpan.FromHours(1));
+        Place place = Found();
+        Assert.Equal(RumError.None, Allocate(place, Open(place, 1), 1 << 20, key: 7).Error);
+        Pass(Lease + Second);
+        SessionId successor = Open(place, 2);
+        // The first request may be committed just before the expiry.
+        Command(place, successor, new Open(successor, 7, OpenMode.Write));
+        Assert.Equal(RumError.None, Command(place, successor, new Open(successor, 7, OpenMode.Write)).Error);
     }
 
     private uint _requests;

@@ -105,8 +105,8 @@ internal sealed unsafe class JobEngine : IDisposable
     /// </summary>
     internal bool Step(long nowNs)
     {
-        Faults.ExpectsRoom = Evictor.Expected > 0 || Evictor.IsDue && !Writer.IsIdle;
-        bool advanced = Faults.Resolve();
+        Faults.ExpectsRoom = Slots.Free > 0 && (Evictor.Expected > 0 || Evictor.IsDue && !Writer.IsIdle);
+        bool advanced = Faults.Resolve(nowNs);
         if (Channel is not { } channel)
             return advanced | Faults.WorkAhead(nowNs);
         advanced |= Reader.Advance(channel, nowNs);

@@ -20,6 +20,9 @@ internal sealed unsafe class JobFaults(
         SharedPagesAtOnce = 16,
         CachePart = 32;
 
+    // A fault waits no longer for its scan to get a buffer: an unresponsive silo may hold all of them.
+    private const long ScanWaitNs = 20_000_000;
+
     private static readonly byte* Zeros = (byte*)NativeMemory.AllocZeroed(PageBlock.Pages * Layout.PageSize);
 
     private readonly ReadAhead _readAhead = new(policy, scans, enabled: trace is null);
@@ -51,13 +54,13 @@ internal sealed unsafe class JobFaults(
     }
 
     /// <summary>Resolves the faults that can be, or begins their fetches. Returns whether there were any.</summary>
-    internal bool Resolve()
+    internal bool Resolve(long nowNs)
     {
         int before = _waiting.Count;
         for (int left = before; left > 0; left--)
         {
             Fault fault = _waiting.Dequeue();
-            if (!fault.Space.IsGone && !TryResolve(fault))
+            if (!fault.Space.IsGone && !TryResolve(fault, nowNs))
                 _waiting.Enqueue(fault);
         }
         return _waiting.Count < before;
@@ -90,12 +93,13 @@ internal sealed unsafe class JobFaults(
         return true;
     }
 
-    private bool TryResolve(in Fault fault)
+    private bool TryResolve(in Fault fault, long nowNs)
     {
         (AddressSpace space, long page) = (fault.Space, fault.Page);
         if (fault.IsProtected)
             return !space.IsMoving && TryUnprotect(space, page);
-        if (Most == PageBlock.Pages && scans.BringsNext(space, page) && !TryBringBlock(fault.SinceNs))
+        bool isPatient = nowNs - fault.SinceNs < ScanWaitNs;
+        if (isPatient && Most == PageBlock.Pages && scans.BringsNext(space, page) && !TryBringBlock(fault.SinceNs))
             return false;
         if (space.Table[page].Place == PagePlace.Loading && reader.Release(space, page, fault.SinceNs))
             _readAhead.Follows(space, page);

@@ -33,6 +33,10 @@ internal sealed unsafe class EvictionPolicy(BlockQueues queues, CacheRoom room)
     // After a long time without evictions the recent queue is long, and probes alone make little room.
     private const int ProbesInRowMax = 8;
 
+    // Aging a whole large cache takes seconds. After so many turns without an eviction, one more life counts as cold.
+    private const int FruitlessTurnsPerLife = 2048;
+
+    private int _fruitlessTurns;
     private long _tickPart;
     private int _tick;
     private int _probesInRow;
@@ -84,11 +88,12 @@ internal sealed unsafe class EvictionPolicy(BlockQueues queues, CacheRoom room)
         PageTable table = block->Space.Table;
         ulong resident = table.Find(block->First, PagePlace.Resident),
             cold = 0;
-        int count = 0;
+        int count = 0,
+            coldLives = _fruitlessTurns++ / FruitlessTurnsPerLife;
         _probesInRow = turn == Turn.Probe ? _probesInRow + 1 : 0;
         foreach (long page in new PageSet(block->First, turn == Turn.Evict ? resident : 0))
         {
-            if (!table[page].IsCold)
+            if (table[page].Lives > coldLives)
                 continue;
             if (count == victims.Length)
                 return count;
@@ -166,7 +171,8 @@ internal sealed unsafe class EvictionPolicy(BlockQueues queues, CacheRoom room)
 
     private void Leave(PageTable table, long page, int tick)
     {
-        table[page] = table[page].At(PagePlace.Moving).WithTick(tick);
+        table[page] = table[page].At(PagePlace.Moving).WithLives(0).WithTick(tick);
+        _fruitlessTurns = 0;
         if ((_tickPart += TicksPerCache) >= room.Size)
             (_tickPart, _tick) = (0, _tick + 1);
     }

@@ -72,6 +72,25 @@ public sealed class JobTableTests
     }
 
     [Fact]
+    public unsafe void A_large_cache_of_hot_pages_finds_a_victim_without_aging_all_of_them()
+    {
+        const int Blocks = 20_000;
+        using var slots = new SlotTable();
+        using var queues = new BlockQueues();
+        using var space = new AddressSpace(slots, queues);
+        var policy = new EvictionPolicy(queues, new CacheRoom());
+        for (long page = 0; page < Blocks * PageBlock.Pages; page += PageBlock.Pages)
+        {
+            space.Table[page] = PageEntry.New.WithLives(4);
+            queues.MoveToMain(space.Table.BlockOf(page));
+        }
+        int turns = 0;
+        while (policy.Take(policy.Next(out EvictionPolicy.Turn turn), turn, space.Batch) == 0)
+            turns++;
+        Assert.InRange(turns, 1, Blocks / 2);
+    }
+
+    [Fact]
     public void The_next_page_comes_along_only_while_it_usually_faults_next()
     {
         var guess = new PairGuess(1);

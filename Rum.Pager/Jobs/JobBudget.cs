@@ -29,7 +29,7 @@ internal sealed class JobBudget(
     // Memory that is not paged grows by at most about one page in this time.
     private const long GrowthNsPerPage = 2000;
 
-    private readonly CacheRoom _room = engine.Room;
+    private readonly JobRoom _room = engine.Room;
     private readonly int _ownStatm = ProcFile.Open("/proc/self/statm");
     private long _measuredNs;
     private long _busyUntilNs;
@@ -71,9 +71,9 @@ internal sealed class JobBudget(
     /// <summary>Called now and then.</summary>
     internal void Check(long nowNs)
     {
-        if (engine.Counts.Pages.Fetched - _fetchedAtCheck >= BusyPages)
+        if (engine.Core.Counts.Fetched - _fetchedAtCheck >= BusyPages)
             _busyUntilNs = nowNs + BusyNs;
-        _fetchedAtCheck = engine.Counts.Pages.Fetched;
+        _fetchedAtCheck = engine.Core.Counts.Fetched;
         Measure(nowNs);
     }
 
@@ -92,8 +92,8 @@ internal sealed class JobBudget(
         (_measuredNs, _freePages) = (nowNs, free.Measure(lean, thorough) >> Layout.PageShift);
         _sizeByMemory = local + _freePages;
         // Whichever has to be read back more often, files or remote pages, gains memory from the other.
-        long balance = free.TakeFileRefaults() - (engine.Counts.Pages.Fetched - _fetched);
-        (_filePages, _fetched) = (Math.Clamp(_filePages + balance, 0, local), engine.Counts.Pages.Fetched);
+        long balance = free.TakeFileRefaults() - (engine.Core.Counts.Fetched - _fetched);
+        (_filePages, _fetched) = (Math.Clamp(_filePages + balance, 0, local), engine.Core.Counts.Fetched);
         long room = Math.Min(_freePages - _filePages, nowNs < _claim.UntilNs ? _claim.Size - local : long.MaxValue);
         if (memoryPages > 0)
             room = Math.Min(room, memoryPages - anonymous);

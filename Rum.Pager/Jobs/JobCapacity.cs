@@ -45,7 +45,7 @@ internal sealed class JobCapacity(IJobCluster cluster, SegmentOrders orders, Job
             Accept(outcome, nowNs);
         if (cluster.Council?.View is { } view && !ReferenceEquals(view, _view))
             MarkLost(_view = view);
-        bool evictsSoon = watched && (engine.Room.Free < StepPagesMin || engine.NeedsRetry);
+        bool evictsSoon = watched && (engine.Room.Free < StepPagesMin || engine.Core.NeedsRetry);
         if (!evictsSoon || _slots.Free >= Step / 2 || orders.IsBusy || nowNs < _retryNs || TryFree() || TryReopen())
             return;
         if (_slots.Capacity < PagesMax && _slots.Segments.Length < SegmentsMax)
@@ -84,7 +84,7 @@ internal sealed class JobCapacity(IJobCluster cluster, SegmentOrders orders, Job
 
     private void Accept(SegmentOrders.Outcome outcome, long nowNs)
     {
-        (engine.Channel, engine.Reader.Samples) = (cluster.Channel, cluster.FaultSamples);
+        (engine.Core.Channel, engine.Core.Counts.Samples) = (cluster.Channel, cluster.FaultSamples);
         if (outcome.Pages > 0)
             _slots.Add(outcome.Segment, outcome.Pages);
         _failure = outcome.Error == RumError.None ? null : outcome;

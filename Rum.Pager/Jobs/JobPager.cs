@@ -53,7 +53,7 @@ internal sealed unsafe class JobPager : IDisposable
         // This process never changes its user, so it keeps the right to leave the idle class.
         IdleClass? idle = options.SharesCpu ? IdleClass.Open(static () => { }) : null;
         _waiter = new(_engine, _members, idle is null ? null : new(idle));
-        _engine.Reader.GaveUp += trouble =>
+        _engine.Core.Reader.GaveUp += (_, trouble) =>
             Reports.Say(
                 $"rum: {cluster.Describe(trouble)} was not available within {trouble.WaitedNs / 1e9:F1} s "
                     + $"({trouble.Status}): accessing it raises SIGBUS"
@@ -63,8 +63,7 @@ internal sealed unsafe class JobPager : IDisposable
     internal JobReports Reports { get; }
 
     /// <summary>Any thread.</summary>
-    internal PagerStatistics Statistics =>
-        _engine.Counts.Snapshot(_engine.Room, _engine.Faults.Waiting + _engine.Reader.Count);
+    internal PagerStatistics Statistics => _engine.Core.Counts.Snapshot(_engine.Room, _engine.Core.Waiting);
 
     private long TimeoutNs => (long)_options.FaultTimeout.TotalNanoseconds;
 
@@ -94,7 +93,7 @@ internal sealed unsafe class JobPager : IDisposable
     private bool Step(long nowNs)
     {
         _capacity.Supply(_members.IsWatched, nowNs);
-        bool advanced = _engine.Evictor.Finish(nowNs);
+        bool advanced = _engine.Core.Evictor.Finish(nowNs);
         foreach (JobProcess process in _processes)
             if (process.IsReadable && process.TakesEvents)
                 advanced |= ReadMessages(process, nowNs);
@@ -104,7 +103,7 @@ internal sealed unsafe class JobPager : IDisposable
             // Measuring comes last: a fault's request is on its way meanwhile.
             advanced |= _engine.Step(nowNs) | _roomWait.Step(nowNs);
             _advancedNs = advanced ? nowNs : _advancedNs;
-            advanced |= _budget.MeasureIfDue(nowNs) && _engine.Evictor.IsDue;
+            advanced |= _budget.MeasureIfDue(nowNs) && _engine.Core.Evictor.IsDue;
         }
         if (nowNs < _checkNs)
             return advanced;
@@ -126,7 +125,7 @@ internal sealed unsafe class JobPager : IDisposable
             {
                 case UserfaultfdAbi.EventPagefault:
                     _waiter.Faulted(process, (int)message->Thread, nowNs);
-                    _engine.Faults.Add(space, second, (message->Flags & UserfaultfdAbi.PagefaultFlagWp) != 0, nowNs);
+                    _engine.OnFault(space, second, (message->Flags & UserfaultfdAbi.PagefaultFlagWp) != 0, nowNs);
                     break;
                 case UserfaultfdAbi.EventRemap:
                     _engine.Remap(space, first, second, (long)(message->Length >> Layout.PageShift));
@@ -151,8 +150,8 @@ internal sealed unsafe class JobPager : IDisposable
         _capacity.Check(nowNs);
         Reports.Check(_members.IsWatched);
         Reports.Outage = null;
-        ReportWait(_engine.Reader.Check(TimeoutNs, nowNs));
-        ReportWait(_engine.Writer.Oldest(nowNs));
+        ReportWait(_engine.Core.Reader.Check(TimeoutNs, nowNs));
+        ReportWait(_engine.Core.Writer.Oldest(nowNs));
     }
 
     private void ReportWait(PageTrouble? oldest)
@@ -171,6 +170,8 @@ internal sealed unsafe class JobPager : IDisposable
         long nowNs = MonotonicClock.NowNs,
             untilNs = _members.IsWatched ? Math.Min(_checkNs, _budget.MeasureByNs) : _checkNs;
         // Retries become rarer during an outage.
-        return _engine.NeedsRetry ? Math.Min(untilNs, nowNs + Math.Max(RetryNs, (nowNs - _advancedNs) / 2)) : untilNs;
+        return _engine.Core.NeedsRetry
+            ? Math.Min(untilNs, nowNs + Math.Max(RetryNs, (nowNs - _advancedNs) / 2))
+            : untilNs;
     }
 }

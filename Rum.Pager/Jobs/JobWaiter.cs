@@ -22,29 +22,14 @@ internal sealed class JobWaiter(JobEngine engine, JobMembers members, CpuPlaceme
     private const int YieldsAfterTaken = 4,
         PollsPerLook = 4;
 
-    // The CPU is shared after so many faults that brought nothing ahead. One that did takes back several.
-    private const int CalmFaults = 8,
-        ScanFaultWeight = 5;
-
     private readonly FaultPolling _polling = new();
     private long _holdOffUntilNs;
     private int _yields;
-    private long _broughtAhead;
-    private int _calm;
 
     internal bool IsIdle => engine.IsIdle && members.IsIdle;
 
-    /// <summary>Single faults are fastest on the thread's own CPU. Working ahead of a scan needs another.</summary>
-    internal void Faulted(JobProcess process, int thread, long nowNs)
-    {
-        bool scans = _broughtAhead != engine.Counts.BroughtAhead;
-        _calm = Math.Clamp(_calm + (scans ? -ScanFaultWeight : 1), 0, 2 * CalmFaults);
-        _broughtAhead = engine.Counts.BroughtAhead;
-        if (_calm >= CalmFaults)
-            placement?.Faulted([process.Faults.Descriptor], thread, ahead: 0, nowNs);
-        else
-            placement?.Announced();
-    }
+    internal void Faulted(JobProcess process, int thread, long nowNs) =>
+        placement?.Faulted([process.Faults.Descriptor], thread, engine.Core.Counts.BroughtAhead, nowNs);
 
     /// <summary>Polls for a moment. Returns whether there is more to do.</summary>
     internal bool Spin()
@@ -52,16 +37,16 @@ internal sealed class JobWaiter(JobEngine engine, JobMembers members, CpuPlaceme
         long startNs = MonotonicClock.NowNs;
         if (startNs < _holdOffUntilNs)
             return false;
-        if (engine is { Faults.Waiting: 0, Reader.Count: 0, Evictor.Moving: 0 })
+        if (engine.Core is { Faults.Waiting: 0, Reader.Count: 0, Evictor.Moving: 0 })
             return PollFaults();
         for (long nowNs = startNs, turn = 1; nowNs < startNs + SpinNs; nowNs = MonotonicClock.NowNs, turn++)
         {
-            if (engine.Receive(nowNs))
+            if (engine.Core.Receive(nowNs))
                 return !IsIdle || PollFaults();
-            bool looks = turn % PollsPerLook == 0 || engine.Reader.Count != 1;
-            if (engine.Evictor.HasFinished || looks && members.Poll(0))
+            bool looks = turn % PollsPerLook == 0 || engine.Core.Reader.Count != 1;
+            if (engine.Core.Evictor.HasFinished || looks && members.Poll(0))
                 return true;
-            if ((_yields > 0 || nowNs - startNs >= AloneNs || engine.Evictor.Moving > 0) && Yield() > SpinNs)
+            if ((_yields > 0 || nowNs - startNs >= AloneNs || engine.Core.Evictor.Moving > 0) && Yield() > SpinNs)
                 return true;
         }
         return false;
@@ -71,8 +56,8 @@ internal sealed class JobWaiter(JobEngine engine, JobMembers members, CpuPlaceme
     internal void Block(long untilNs)
     {
         long nowNs = MonotonicClock.NowNs;
-        IPageChannel? channel = engine.Channel is { Outstanding: > 0 } busy ? busy : null;
-        if (channel is null && !engine.NeedsRetry)
+        IPageChannel? channel = engine.Core.Channel is { Outstanding: > 0 } busy ? busy : null;
+        if (channel is null && !engine.Core.NeedsRetry)
         {
             members.Poll((int)(Math.Max(untilNs - nowNs, 0) / 1_000_000) + 1);
             return;
@@ -102,7 +87,7 @@ internal sealed class JobWaiter(JobEngine engine, JobMembers members, CpuPlaceme
         long tookNs = MonotonicClock.NowNs - beforeNs;
         _yields = tookNs > YieldTakenNs ? YieldsAfterTaken : Math.Max(_yields - 1, 0);
         // A mover's batch may take that long too, but not a whole time slice.
-        if (tookNs > (engine.Evictor.Moving == 0 ? YieldLongNs : HoldOffNs / 2))
+        if (tookNs > (engine.Core.Evictor.Moving == 0 ? YieldLongNs : HoldOffNs / 2))
             _holdOffUntilNs = beforeNs + tookNs + Math.Max(HoldOffNs, Math.Min(8 * tookNs, 16 * HoldOffNs));
         return tookNs;
     }

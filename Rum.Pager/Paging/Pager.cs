@@ -49,7 +49,7 @@ public sealed class Pager : IPager, IResidentAccess
         }
     }
 
-    /// <inheritdoc cref="Prefetcher.BlockAt"/>
+    /// <inheritdoc cref="RegionOpener.BlockAt"/>
     internal Func<nint, (nint Start, int Bytes)>? BlockAt
     {
         set

@@ -48,7 +48,7 @@ internal sealed partial class RumRuntime
                 FollowFaults = settings.ShareCpu ?? !ProcessRights.IsFiltered(),
                 EvictionBatch = silos.Transports.GathersSends ? 16 : 1,
                 // Each page by itself, then.
-                WindowPages = settings.PageTrace.Length > 0 ? 0 : SlotPool.Run,
+                WindowPages = settings.PageTrace.Length > 0 ? 0 : PageBlock.Pages,
                 PageTrace = SiloConnection.OpenPageTrace(settings),
                 FaultSamples = silos.FaultSamples,
                 Trace = silos.Trace,

@@ -18,12 +18,7 @@ if (traces.Length == 0)
 int[] parts = [25, 50];
 
 // "rum" is the pager's eviction alone, to be compared with the columns before it; "prefetch" all of the pager.
-// "job" is the pager of rum run.
-Print(
-    "trace",
-    "cache",
-    ["fifo", "lru", "clock", "s3-fifo", "optimum", "rum", "prefetch", "fetched", "used %", "job", "fetched"]
-);
+Print("trace", "cache", ["fifo", "lru", "clock", "s3-fifo", "optimum", "rum", "prefetch", "fetched", "used %"]);
 var rows = new List<(double ToOnline, double ToOptimum, double AllToOnline, double AllToOptimum, double Used)>();
 foreach (string path in traces)
 {
@@ -41,18 +36,7 @@ foreach (string path in traces)
         ];
         using ReplayedPager alone = Replay(uses, size, prefetch: false),
             whole = Replay(uses, size, prefetch: true);
-        using var job = new ReplayedJob(size, places.Keys);
-        uses.ForEach(use => job.Use(use.Page));
-        long[] figures =
-        [
-            .. faults,
-            alone.Faults,
-            whole.Faults,
-            whole.Fetched,
-            (long)whole.UsedPercent,
-            job.Faults,
-            job.Fetched,
-        ];
+        long[] figures = [.. faults, alone.Faults, whole.Faults, whole.Fetched, (long)whole.UsedPercent];
         Print(
             Path.GetFileName(path),
             $"{size} ({100.0 * size / places.Count:F0}%)",

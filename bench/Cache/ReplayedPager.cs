@@ -95,5 +95,8 @@ internal sealed unsafe class ReplayedPager : IPagerEvents, IDisposable
             ? (page - (_use.Before * Layout.PageSize) + Layout.PageSize - 1, Layout.PageSize + others)
             : default;
 
-    private void Step() => _engine.Step(_memory.NowNs += StepNs);
+    private void Step()
+    {
+        while (_engine.Step(_memory.NowNs += StepNs)) { }
+    }
 }

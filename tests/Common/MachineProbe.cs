@@ -19,30 +19,6 @@ internal static unsafe partial class MachineProbe
 
     public static (bool Permitted, bool InKernel, bool Moves) Userfaultfd { get; } = OpenUserfaultfd();
 
-    /// <summary>Whether a range that held a small page can get a huge page after it was discarded.</summary>
-    public static bool ReplacesSmallPagesByHuge()
-    {
-        const nint Huge = 2 << 20;
-        const int ReadWrite = 3,
-            PrivateAnonymous = 0x22,
-            DontNeed = 4,
-            WantHuge = 14,
-            NoHuge = 15;
-        nint mapped = mmap(0, 2 * Huge, ReadWrite, PrivateAnonymous, -1, 0);
-        Assert.NotEqual(-1, mapped);
-        nint at = (mapped + Huge - 1) & -Huge;
-        madvise(at, Huge, NoHuge);
-        *(byte*)at = 1;
-        madvise(at, Huge, DontNeed);
-        madvise(at, Huge, WantHuge);
-        *(byte*)at = 1;
-        // Only a huge page makes the last small page of the range resident too.
-        byte resident = 0;
-        mincore(at + Huge - 4096, 4096, &resident);
-        munmap(mapped, 2 * Huge);
-        return (resident & 1) != 0;
-    }
-
     private static (bool, bool, bool) OpenUserfaultfd()
     {
         const long Call = 323,
@@ -76,16 +52,4 @@ internal static unsafe partial class MachineProbe
 
     [LibraryImport("libc")]
     private static partial int close(int descriptor);
-
-    [LibraryImport("libc")]
-    private static partial nint mmap(nint address, nint length, int protection, int flags, int descriptor, long offset);
-
-    [LibraryImport("libc")]
-    private static partial int munmap(nint address, nint length);
-
-    [LibraryImport("libc")]
-    private static partial int madvise(nint address, nint length, int advice);
-
-    [LibraryImport("libc")]
-    private static partial int mincore(nint address, nint length, byte* resident);
 }

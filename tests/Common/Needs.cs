@@ -47,12 +47,6 @@ internal static class Needs
         Assert.SkipUnless(MachineProbe.Userfaultfd.Moves, "this kernel has no UFFDIO_MOVE");
     }
 
-    public static void HugePagesAfterSmallOnes() =>
-        Assert.SkipUnless(
-            MachineProbe.ReplacesSmallPagesByHuge(),
-            "this kernel provides no transparent huge pages, or keeps empty page tables"
-        );
-
     /// <summary>CPU features, as /proc/cpuinfo names them.</summary>
     public static void Cpu(params string[] flags)
     {

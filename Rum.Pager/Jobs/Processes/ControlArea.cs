@@ -1,6 +1,7 @@
 using System.Runtime.InteropServices;
 using Rum.Core;
 using Rum.Pager.Linux;
+using Rum.Pager.Paging;
 using static Rum.Pager.Linux.PagerNative;
 
 namespace Rum.Pager.Jobs;

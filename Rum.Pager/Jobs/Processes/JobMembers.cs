@@ -1,6 +1,7 @@
 using Rum.Core;
 using Rum.FastPath.Linux;
 using Rum.Pager.Linux;
+using Rum.Pager.Paging;
 
 namespace Rum.Pager.Jobs;
 

@@ -1,4 +1,5 @@
 using System.Runtime.InteropServices;
+using Rum.Pager.Paging;
 
 namespace Rum.Pager.Jobs;
 
@@ -47,15 +48,6 @@ internal enum BatchState : uint
     Moved,
     Dropping,
     Dropped,
-}
-
-internal enum PageOutcome : byte
-{
-    Busy,
-    Kept,
-    Missing,
-    Moved,
-    Copied,
 }
 
 /// <summary>struct message.</summary>

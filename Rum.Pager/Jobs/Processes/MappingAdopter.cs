@@ -2,6 +2,7 @@ using System.Runtime.InteropServices;
 using Rum.Core;
 using Rum.FastPath.Linux;
 using Rum.Pager.Linux;
+using Rum.Pager.Paging;
 
 namespace Rum.Pager.Jobs;
 

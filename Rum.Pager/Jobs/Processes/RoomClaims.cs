@@ -28,8 +28,8 @@ internal sealed class RoomClaims(JobEngine engine, JobBudget budget)
     {
         if (_waiting.Count == 0)
             return;
-        if (_evictions != engine.Counts.Pages.Evictions)
-            (_evictions, _evictedNs) = (engine.Counts.Pages.Evictions, nowNs);
+        if (_evictions != engine.Core.Counts.Evictions)
+            (_evictions, _evictedNs) = (engine.Core.Counts.Evictions, nowNs);
         if (engine.Room.Free < 0 && nowNs - _evictedNs < PatienceNs)
         {
             budget.ExtendClaim(nowNs);

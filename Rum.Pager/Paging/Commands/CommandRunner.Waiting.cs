@@ -8,10 +8,12 @@ internal sealed partial class CommandRunner
 {
     /// <summary>
     /// Calls that have not come on for the fault time-out end with Timeout; a flush also where lost shards hold the
-    /// room that it needs. What they had written or dropped stays on its way.
+    /// room that it needs. What they had written or dropped stays on its way. Returns whether a call has waited
+    /// long enough for a report.
     /// </summary>
-    internal void Check(long nowNs)
+    internal bool Check(long nowNs)
     {
+        bool isSlow = false;
         for (int i = 0; i < _activeCount; )
         {
             PagerCommand command = _active[i]!;
@@ -27,23 +29,20 @@ internal sealed partial class CommandRunner
             long waited = nowNs - command.ProgressNs;
             bool late = options.FaultTimeoutNs > 0 && waited >= options.FaultTimeoutNs;
             bool lost =
-                IsFlush(command)
-                && command.Writes == 0
-                && waited >= options.GoneTimeoutNs
-                && writes.LostHoldRoom
-                && (late || !evictor.EvictAnyClean(nowNs));
+                waited >= options.GoneTimeoutNs
+                && (
+                    IsPin(command) ? waits.IsFullOfLost : IsFlush(command) && command.Writes == 0 && core.Writer.HasLost
+                );
             if (!late && !lost)
             {
-                // Pages that are pinned and those that are dropped say so themselves.
-                if (!IsPin(command) && command.Trims == 0 && waited >= PagerAlarm.ReportEveryNs)
-                    SayCommandWaits(command, waited, nowNs);
+                isSlow |= command.Trims == 0 && waited >= PagerAlarm.ReportEveryNs;
                 i++;
                 continue;
             }
 
             command.Result = lost ? RumError.ShardLost : RumError.Timeout;
             Forget(command);
-            if (IsPin(command))
+            if (IsPin(command) && !command.At!.Closed)
                 pinning.Unpin(command);
             Finish(i);
         }
@@ -52,37 +51,7 @@ internal sealed partial class CommandRunner
         for (int i = 0; i < _activeCount; i++)
             if (_active[i]!.Trims > 0)
                 trims.Send(_active[i]!);
-    }
-
-    /// <summary>
-    /// A call that doesn't come on names a page of its range that is on its way, out or in. Those that were refused are
-    /// named where they wait to be sent again.
-    /// </summary>
-    private void SayCommandWaits(PagerCommand command, long waited, long nowNs)
-    {
-        if (!alarm.MayReport(nowNs))
-            return;
-        foreach (ref WriteBack w in writes.All)
-        {
-            if (w.Region is null || w.Region != command.At || w.Page < command.First || w.Page >= command.End)
-                continue;
-            events.Waiting(new PageTrouble(w.Region!.Segment, w.Page, true, Refusals.StatusOf(w.Status), waited));
-            return;
-        }
-
-        foreach (ref PageFetch f in fetches.All)
-        {
-            if (
-                f.Count == 0
-                || f.Wanted != 0
-                || f.Region != command.At
-                || f.First >= command.End
-                || f.First + f.Count <= command.First
-            )
-                continue;
-            events.Waiting(new PageTrouble(f.Region!.Segment, f.First, false, Refusals.StatusOf(f.Status), waited));
-            return;
-        }
+        return isSlow;
     }
 
     private static bool IsFlush(PagerCommand command) =>

@@ -10,13 +10,13 @@ internal sealed partial class CommandRunner(
     IPagerEvents events,
     PagerEngineOptions options,
     RegionTable regions,
-    FetchTable fetches,
-    WriteBackTable writes,
+    SegmentBacking backing,
     TrimTable trims,
-    Evictor evictor,
+    PagerCore core,
+    LongWaits waits,
     ResidentPins pins,
     PrefetchRanges ranges,
-    RegionCloser closer,
+    RegionOpener opener,
     PagerAlarm alarm,
     MapCommands mapping,
     FlushCommands flushing,
@@ -32,9 +32,6 @@ internal sealed partial class CommandRunner(
 
     /// <summary>Whether one is being carried out.</summary>
     internal bool Any => _activeCount > 0;
-
-    /// <summary>A silo answered that was asked to drop pages.</summary>
-    internal void TrimEnded(ref PageCompletion c) => trims.Ended(ref c);
 
     /// <summary>
     /// Takes a command; it is completed through <see cref="IPagerEvents.Completed"/>, maybe before this returns.
@@ -151,6 +148,14 @@ internal sealed partial class CommandRunner(
     /// <summary>Carries a command on; true: it ended.</summary>
     private bool Advance(PagerCommand command)
     {
+        // Another thread has unmapped the region.
+        if (command is { All: false, At.Closed: true })
+        {
+            command.Result = RumError.BadPointer;
+            Forget(command);
+            return true;
+        }
+
         switch (command.Kind)
         {
             case PagerCommandKind.Flush:
@@ -166,7 +171,7 @@ internal sealed partial class CommandRunner(
                     return false;
                 if ((command.WriteBack || command.Flushed) && !command.At!.ReadOnly && command.Result == RumError.None)
                     channel.Settle(command.At.Segment);
-                closer.Close(command.At!);
+                opener.Close(command.At!);
                 return true;
             case PagerCommandKind.Map:
                 return mapping.AdvanceMap(command);
@@ -190,9 +195,15 @@ internal sealed partial class CommandRunner(
         }
     }
 
-    /// <inheritdoc cref="MapCommands.TakeOverEnded"/>
-    internal void TakeOverEnded(ref PageCompletion c)
+    /// <summary>The silos have answered a take-over, a trim or a clone.</summary>
+    internal void Answered(PageCompletion c)
     {
+        if (c.Operation != PageOperation.TakeOver)
+        {
+            trims.Ended(ref c);
+            return;
+        }
+
         foreach (PagerCommand? command in _active.AsSpan(0, _activeCount))
             if (command!.Kind == PagerCommandKind.Map && command.Cookie == c.Cookie)
                 MapCommands.TakeOverEnded(command, c.Status);
@@ -219,13 +230,15 @@ internal sealed partial class CommandRunner(
             Finish(i);
         }
 
-        closer.CancelRequests();
+        // No view leads this client to the silos that would answer.
+        core.Writer.CancelAll(channel);
+        core.Reader.CancelAll();
     }
 
     /// <summary>Unmaps a region that can't go on; the commands at work on it end with <paramref name="why"/>.</summary>
     internal void Abandon(Region region, RumError why)
     {
-        closer.Close(region);
+        opener.Close(region);
         for (int i = 0; i < _activeCount; )
         {
             PagerCommand command = _active[i]!;
@@ -244,9 +257,7 @@ internal sealed partial class CommandRunner(
     /// <summary>Write-backs and trims that still name a command no longer count for it.</summary>
     private void Forget(PagerCommand command)
     {
-        for (int w = 0; w < writes.All.Length; w++)
-            if (writes[w].Command == command)
-                writes[w].Command = null;
+        backing.Forget(command);
         trims.Forget(command);
     }
 }

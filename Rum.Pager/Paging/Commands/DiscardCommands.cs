@@ -8,11 +8,9 @@ namespace Rum.Pager.Paging;
 internal sealed class DiscardCommands(
     IPageMapper mapper,
     CacheMemory cache,
-    ResidentTable residents,
+    SegmentBacking backing,
     TrimTable trims,
-    Fetcher fetcher,
-    PagerCounts counts,
-    PagerAlarm alarm
+    PagerCore core
 )
 {
     internal bool AdvanceDiscard(PagerCommand command)
@@ -26,6 +24,7 @@ internal sealed class DiscardCommands(
 
         trims.Send(command);
         long end = Math.Min(command.End, region.Pages);
+        core.StopScans(region.Space, command.First, end);
         while ((command.Cursor = region.NextUsed(command.Cursor, end)) < end)
         {
             int trim = trims.Free;
@@ -41,7 +40,7 @@ internal sealed class DiscardCommands(
                 if (gone == 0)
                     break;
                 page += gone;
-                if ((page & (SharedRegion.ChunkPages - 1)) == 0 && region.NextUsed(page, stop) != page)
+                if (page % PageTable.LeafPages == 0 && region.NextUsed(page, stop) >= page + PageTable.LeafPages)
                     break;
             }
 
@@ -64,6 +63,10 @@ internal sealed class DiscardCommands(
         if (command.Result != RumError.None)
             return true;
         long pages = Layout.PagesFor(command.Length);
+        // Faults near the new end may have brought pages beyond it meanwhile.
+        bool remote = false;
+        for (long page = pages; (page = region.Table.NextActive(page, region.Pages)) < region.Pages; page++)
+            DiscardRun(region, page, Math.Min(PageBlock.EndOf(page), region.Pages), ref remote);
         command.Result = region.Shared.Cover(pages)
             ? mapper.ResizeRegion(
                 region.Address,
@@ -80,53 +83,39 @@ internal sealed class DiscardCommands(
     /// <summary>Drops a run of pages in the same state; 0: the next page must be waited for.</summary>
     private int DiscardRun(Region region, long page, long stop, ref bool remote)
     {
-        PageWord word = region[page];
-        if (word.State == PageState.Loading)
-        {
-            fetcher.DropIfAhead(word.Index);
-            word = region[page];
-        }
-
-        if (word.State is PageState.Loading or PageState.Evicting || word.Writing)
+        if (backing.IsWriting(region[page]))
             return 0;
-        if (word.State == PageState.Absent)
-        {
-            remote |= region.IsRemote(word);
-            if (word.Pins == 0)
-                region.Set(page, word.Discard());
-            return 1;
-        }
-
-        if (word.Pins > 0 || region.Shared.IsHeld(page))
-        {
-            mapper.Clear(region.AddressOf(page));
-            return 1;
-        }
-
+        if (region[page].Place == PagePlace.Loading)
+            core.Reader.Withdraw(region.Space, page);
         int run = 0;
-        while (page + run < stop && region.IsDroppable(page + run))
+        while (
+            page + run < stop
+            && region[page + run].IsLocal
+            && !backing.IsWriting(region[page + run])
+            && region.Shared.TryClaim(page + run)
+        )
             run++;
-        run = region.Shared.Leave(page, run);
+        if (run == 0 && region[page].IsLocal)
+        {
+            // The page is pinned or held. A trim of its neighbors may or may not cover it.
+            mapper.Clear(region.AddressOf(page));
+            if (region[page].Slot >= 0)
+                backing[region[page].Slot].Hash = SegmentBacking.Changed;
+            return 1;
+        }
+
+        for (int i = 0; i < Math.Max(run, 1); i++)
+        {
+            remote |= region[page + i].Slot != PageEntry.NoSlot;
+            region.Table[page + i] = default;
+        }
+
         if (run == 0)
-        {
-            // Held since a moment ago: next time it is cleared in place.
-            region.Shared.Left(page);
-            alarm.Arm(mapper.NowNs + Evictor.HeldRetryNs);
-            return 0;
-        }
-
-        for (int i = 0; i < run; i++)
-        {
-            PageWord present = region[page + i];
-            remote |= region.IsRemote(present);
-            residents.Remove(present.Index);
-            region.Set(page + i, present.Discard());
-        }
-
-        region.Shared.Left(page);
+            return 1;
         mapper.Drop(region.AddressOf(page), run);
         cache.GiveUnbacked(run);
-        counts.Discards += run;
+        cache.Left(run);
+        core.Counts.Discards += run;
         return run;
     }
 }

@@ -10,11 +10,9 @@ internal sealed unsafe class FlushCommands(
     IPageMapper mapper,
     RegionTable regions,
     CacheMemory cache,
-    ResidentTable residents,
-    WriteBackTable writes,
-    WriteBackSender sender,
-    Evictor evictor,
-    Fetcher fetcher,
+    SegmentBacking backing,
+    PageRemover remover,
+    PagerCore core,
     PageHash hash
 )
 {
@@ -56,41 +54,8 @@ internal sealed unsafe class FlushCommands(
         if (region.Gone)
             command.Result = RumError.SessionExpired;
         long page = command.Cursor;
-        for (; (page = region.NextLive(page, end)) < end; page++)
-        {
-            PageWord word = region[page];
-            if (
-                word.State == PageState.Evicting
-                && Refusals.Hopeless(writes[word.Index].Status) is var error and not RumError.None
-            )
-            {
-                command.Result = error;
-                continue;
-            }
-
-            if (word.State == PageState.Evicting || word.State == PageState.Present && word.Writing)
-                break;
-            if (word.State != PageState.Present || evictor.IsClean(region, page, residents[word.Index].Hash))
-                continue;
-            if (sender.LeftFor(region, page) <= 0)
-                break;
-            int slot = cache.Take(1, out _);
-            if (slot < 0 && (fetcher.DropOneAhead() || evictor.EvictSome(1) > 0))
-            {
-                // Eviction may have taken this very page.
-                page--;
-                continue;
-            }
-
-            if (slot < 0)
-                break;
-            PageInstaller.Copy(cache.AddressOf(slot), mapper.View(region.AddressOf(page)));
-            int write = sender.Begin(region, page, slot, hash.Of(cache.AddressOf(slot)), command);
-            region.Set(page, word.StartWrite());
-            command.Writes++;
-            sender.Send(write);
-        }
-
+        while ((page = region.Table.NextActive(page, end)) < end && TryFlush(command, region, page))
+            page++;
         command.Cursor = page;
         return page >= end && command.Writes == 0;
     }
@@ -121,45 +86,68 @@ internal sealed unsafe class FlushCommands(
         return DropRange(command);
     }
 
+    private bool TryFlush(PagerCommand command, Region region, long page)
+    {
+        PageEntry entry = region[page];
+        if (backing.IsWriting(entry))
+            return IsHopeless(command, entry);
+        if (!entry.IsLocal || remover.IsUnchanged(region, page))
+            return true;
+        int silo = backing.SiloOf(region.Space, page);
+        if (core.Writer.LeftFor(silo) <= 0 || cache.Free <= 0)
+            return false;
+        int frame = cache.TakeFrames(1, out _),
+            slot = backing.SlotOf(region, page);
+        ulong copied = hash.Copy(cache.AddressOf(frame), mapper.View(region.AddressOf(page)));
+        core.Writer.Add(slot, frame, copied, silo, mapper.NowNs);
+        backing.Await(slot, command);
+        return true;
+    }
+
+    // Whether the write of an evicted page was refused for a reason that lasts. The command then fails.
+    private bool IsHopeless(PagerCommand command, PageEntry entry)
+    {
+        RumError error = entry.IsLocal ? RumError.None : Refusals.Hopeless(core.Writer.StatusOf(entry.Slot));
+        command.Result = error == RumError.None ? command.Result : error;
+        return error != RumError.None;
+    }
+
     /// <summary>Takes every page of the range away from the program that no pin holds.</summary>
     private bool DropRange(PagerCommand command)
     {
         Region region = command.At!;
         long end = Math.Min(command.End, region.Pages);
-        long page = command.Cursor;
-        while ((page = region.NextLive(page, end)) < end)
+        core.StopScans(region.Space, command.First, end);
+        while ((command.Cursor = region.Table.NextActive(command.Cursor, end)) < end)
         {
-            PageWord word = region[page];
-            if (word.State == PageState.Loading)
-                fetcher.DropIfAhead(word.Index);
-            word = region[page];
-            if (word.State == PageState.Evicting || word.State == PageState.Present && word.Writing)
-                break;
-            if (word.State == PageState.Loading || word.State == PageState.Absent || word.Pins > 0)
+            int most = region.ReadOnly
+                    ? PageBlock.Pages
+                    : core.Writer.LeftFor(backing.SiloOf(region.Space, command.Cursor)),
+                count = 0;
+            long first = command.Cursor,
+                stop = Math.Min(PageBlock.EndOf(first), end);
+            for (; command.Cursor < stop && count < most; command.Cursor++)
             {
-                page++;
-                continue;
+                PageEntry entry = region[command.Cursor];
+                if (entry.IsLocal && backing.IsWriting(entry))
+                    break;
+                if (entry.Place == PagePlace.Loading)
+                    core.Reader.Withdraw(region.Space, command.Cursor);
+                else if (entry.IsLocal)
+                    region.Table[region.Space.Batch[count++] = command.Cursor] = entry
+                        .At(PagePlace.Moving)
+                        .WithLives(0);
             }
 
-            if (sender.LeftFor(region, page) <= 0)
-                break;
-            int run = 1;
-            long stop = Math.Min(end, (Layout.ExtentOfPage(page) + 1) * Layout.PagesPerExtent);
-            while (run < SlotPool.Run && page + run < stop && region.IsDroppable(page + run))
-                run++;
-            int gone = evictor.EvictRun(region, page, run);
-            page += Math.Max(gone, 1);
+            if (count > 0)
+                core.Evictor.EvictNow(region.Space, count, mapper.NowNs);
+            if (command.Cursor == first)
+                return false;
         }
 
-        command.Cursor = page;
-        return page >= end && !AnyEvicting(region, command.First, end);
-    }
-
-    private static bool AnyEvicting(Region region, long first, long end)
-    {
-        for (long page = first; (page = region.NextLive(page, end)) < end; page++)
-            if (region[page].State == PageState.Evicting)
-                return true;
-        return false;
+        for (; (command.First = region.Table.NextActive(command.First, end)) < end; command.First++)
+            if (region[command.First] is var entry && backing.IsWriting(entry) && !IsHopeless(command, entry))
+                return false;
+        return true;
     }
 }

@@ -10,10 +10,11 @@ internal sealed class MapCommands(
     IPageMapper mapper,
     IPageChannel channel,
     PagerEngineOptions engineOptions,
-    RegionTable regions
+    RegionTable regions,
+    RegionOpener opener
 )
 {
-    private const ulong TakeOverCookie = 1UL << 62 | WriteBackSender.Cookie;
+    private const ulong TakeOverCookie = 1UL << 62 | PageWriter.Cookie;
 
     // What a Map command waits for.
     private const int ToAsk = 0,
@@ -101,7 +102,7 @@ internal sealed class MapCommands(
             return RumError.OutOfMemory;
         }
 
-        regions.Add(region);
+        opener.Open(region);
         command.ResultAddress = address;
         return RumError.None;
     }

@@ -2,10 +2,8 @@ using Rum.Core;
 
 namespace Rum.Pager.Paging;
 
-/// <summary>
-/// Pins that may have to wait for their pages.
-/// </summary>
-internal sealed class PinCommands(ResidentPins pins, ResidentTable residents, FaultHandler faults, Evictor evictor)
+/// <summary>Pins that may have to wait for their pages.</summary>
+internal sealed class PinCommands(IPageMapper mapper, ResidentPins pins, PagerCore core)
 {
     internal bool AdvancePin(PagerCommand command)
     {
@@ -24,44 +22,38 @@ internal sealed class PinCommands(ResidentPins pins, ResidentTable residents, Fa
             return true;
         }
 
-        faults.AskForPins(region, command.Cursor, command.End);
-        while (command.Cursor < command.End && region[command.Cursor].State == PageState.Present)
+        long nowNs = mapper.NowNs;
+        for (long page = command.Cursor; page < command.End; page = PageBlock.EndOf(page))
+            if (!core.Faults.TryBring(region.Space, PageSet.From(page, command.End), nowNs))
+                break;
+        while (command.Cursor < command.End && region[command.Cursor].IsLocal)
             command.Cursor++;
         return command.Cursor == command.End;
     }
 
-    /// <summary>
-    /// Owner: a pin that becomes a hold as soon as the pages are there, so that its end needs no command.
-    /// </summary>
+    /// <summary>A pin that becomes a hold as soon as the pages are there, so that its end needs no command.</summary>
     internal bool AdvanceHold(PagerCommand command)
     {
         if (!AdvancePin(command))
             return false;
         if (command.Result != RumError.None)
             return true;
-        command.At!.Shared.Hold(command.First, command.End);
+        Invariant.Check(command.At!.Shared.TryHold(command.First, command.End));
         command.Result = Unpin(command);
         return true;
     }
 
     internal RumError Unpin(PagerCommand command)
     {
-        Region region = command.At!;
+        SharedRegion shared = command.At!.Shared;
+        int freed = 0;
         for (long page = command.First; page < command.End; page++)
-            if (region[page].Pins == 0)
+            if (shared.PinsOf(page) == 0)
                 return RumError.InvalidArgument;
         for (long page = command.First; page < command.End; page++)
-        {
-            PageWord word = region[page].Unpin();
-            region.Set(page, word);
-            if (word.Pins > 0)
-                continue;
-            pins.Remove();
-            if (word.State == PageState.Present)
-                residents.Order.Add(word.Index);
-        }
-
-        evictor.WantRoom();
+            freed += shared.AddPins(page, -1) == 0 ? 1 : 0;
+        pins.Remove(command.At, freed);
+        core.Evictor.Unstick();
         return RumError.None;
     }
 
@@ -72,24 +64,17 @@ internal sealed class PinCommands(ResidentPins pins, ResidentTable residents, Fa
         int added = 0;
         for (long page = command.First; page < command.End; page++)
         {
-            int before = region[page].Pins;
-            if (before == PageWord.MaxPins)
+            int before = region.Shared.PinsOf(page);
+            if (before == SharedRegion.PinsMax)
                 return RumError.InvalidArgument;
             if (before == 0)
                 added++;
         }
 
-        if (!pins.TryAdd(added))
+        if (!pins.TryAdd(region, added))
             return RumError.PinBudgetExceeded;
-
         for (long page = command.First; page < command.End; page++)
-        {
-            PageWord word = region[page];
-            if (word.Pins == 0 && word.State == PageState.Present)
-                residents.Order.Remove(word.Index);
-            region.Set(page, word.Pin());
-        }
-
+            region.Shared.AddPins(page, 1);
         return RumError.None;
     }
 }

@@ -1,11 +1,9 @@
-using Rum.FastPath.Client;
-
 namespace Rum.Pager.Paging;
 
-/// <summary>Ranges that the program asked for (rum_prefetch), fetched a window at a time, the newest first.</summary>
-internal sealed class PrefetchRanges(Prefetcher prefetcher, IPageChannel channel, int cachePages)
+/// <summary>Ranges that the program asked for (rum_prefetch), fetched a block at a time, the newest first.</summary>
+internal sealed class PrefetchRanges(PagerCore core, int cachePages)
 {
-    private readonly (Region Region, long Page, long End)[] _ranges = new (Region, long, long)[64];
+    private readonly (Region Region, long Page, long End)[] _ranges = new (Region, long, long)[256];
 
     internal int Count { get; private set; }
 
@@ -23,16 +21,13 @@ internal sealed class PrefetchRanges(Prefetcher prefetcher, IPageChannel channel
         for (; Count > 0; _ranges[--Count] = default)
         {
             ref (Region Region, long Page, long End) range = ref _ranges[Count - 1];
-            while (!range.Region.Closed && range.Page < range.End)
+            for (; !range.Region.Closed && range.Page < range.End; range.Page = PageBlock.EndOf(range.Page))
             {
-                int passed = range.Region.IsFetchable(range.Page)
-                    ? prefetcher.StartRange(range.Region, range.Page, range.End)
-                    : 1;
-                if (passed == 0 && channel.Outstanding > 0)
+                if (core.Faults.TryAnnounce(range.Region.Space, PageSet.From(range.Page, range.End)))
+                    continue;
+                if (core.Channel!.Outstanding > 0 || core.Reader.Count > 0 || core.Evictor.ExpectsRoom)
                     return;
-                if (passed == 0)
-                    break;
-                range.Page += passed;
+                break;
             }
         }
     }

@@ -19,7 +19,7 @@ namespace Rum.Pager.Paging;
 /// </remarks>
 internal sealed unsafe partial class LinuxPageMapper : IPageMapper, IDisposable
 {
-    private const int ZeroRun = SlotPool.Run;
+    private const int ZeroRun = FrameSet.Run;
     private const int MoveRetriesMax = 10_000;
 
     // The bit of an entry of /proc/self/pagemap, below the one for a page in memory.
@@ -167,7 +167,7 @@ internal sealed unsafe partial class LinuxPageMapper : IPageMapper, IDisposable
         done = 0;
         int retries = 0;
         bool locks = true;
-        DropPageTable(to, count);
+
         while (left > 0)
         {
             nint offset = (nint)done << Layout.PageShift;

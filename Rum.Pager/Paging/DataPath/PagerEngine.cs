@@ -4,42 +4,30 @@ using Rum.FastPath.Client;
 namespace Rum.Pager.Paging;
 
 /// <summary>
-/// Makes and steps the parts that decide about faults, prefetch, eviction, write-back and commands. Without thread,
-/// clock or system call of its own: one owner feeds it faults and commands, calls <see cref="Step"/>, and gives it a
-/// machine (<see cref="IPageMapper"/>) and pages (<see cref="IPageChannel"/>). Allocates nothing after start but
-/// per region.
+/// The pager for regions of this process, with the commands on them. Without thread, clock or system call of its own:
+/// one owner feeds it faults and commands, calls <see cref="Step"/>, and gives it a machine (<see cref="IPageMapper"/>)
+/// and pages (<see cref="IPageChannel"/>). After its start it allocates only for each region.
 /// </summary>
-/// <remarks>
-/// Invariant: unbacked + backed slots + resident pages == its share of the cache, so the limit is kept exactly. A
-/// page's only current copy is where its word says; a slot is reused only after its write was acknowledged.
-/// </remarks>
 public sealed partial class PagerEngine : IDisposable
 {
-    private const int CompletionBatch = 64;
-
+    private readonly IPageMapper _mapper;
     private readonly IPageChannel _channel;
     private readonly PagerEngineOptions _options;
-    private readonly PageCompletion[] _completions = new PageCompletion[CompletionBatch];
-    private readonly PagerCounts _counts = new();
     private readonly PagerAlarm _alarm = new();
     private readonly CacheMemory _cache;
-    private readonly ResidentTable _residents;
-    private readonly FaultWaiters _waiters;
-    private readonly WriteBackSender _sender;
-    private readonly Evictor _evictor;
-    private readonly Rescues _rescues;
-    private readonly WriteBackAnswers _writeBacks;
-    private readonly Fetcher _fetcher;
-    private readonly Prefetcher _prefetcher;
+    private readonly PagerCore _core;
+    private readonly RegionOpener _opener;
     private readonly PrefetchRanges _ranges;
-    private readonly RegionCloser _closer;
+    private readonly LongWaits _waits;
     private readonly CommandRunner _commands;
+
+    // When the last step was; 0 if something has happened since that the next may continue.
+    private long _settledNs;
+    private bool _disposed;
 
     internal RegionTable Regions { get; } = new();
 
     internal EngineShare Share { get; }
-
-    internal FaultHandler Faults { get; }
 
     internal ResidentPins Pins { get; }
 
@@ -47,20 +35,22 @@ public sealed partial class PagerEngine : IDisposable
     public bool HasCommands => _commands.Any;
 
     /// <summary>Whether someone waits for what only <see cref="Step"/> brings: a fault, a command, room.</summary>
-    public bool Urgent => _waiters.Count > 0 || _commands.Any || _fetcher.Queued > 0;
+    public bool Urgent => _core.Waiting > 0 || _commands.Any;
 
-    /// <summary>Pages that were fetched ahead so far.</summary>
-    internal long Prefetched => _counts.Prefetched;
+    /// <summary>Whether there is more to do at once, or pages are about to arrive.</summary>
+    internal bool IsBusy => Urgent || _core.Reader.Count > 0 || _settledNs == 0 && !_core.IsIdle;
 
-    /// <summary>Pages that were fetched or filled with zeros so far.</summary>
-    internal long PagesIn => _counts.Fetched + _counts.ZeroFills;
+    internal PagerCounts Counts => _core.Counts;
 
     /// <summary>
-    /// Whether <see cref="Step"/> must be called even if no fault comes. Otherwise answers that are outstanding
-    /// (acknowledgements, windows fetched ahead) can wait for the next fault.
+    /// Whether <see cref="Step"/> must be called even if no fault comes. Otherwise acknowledgments that are outstanding
+    /// can wait for the next fault.
     /// </summary>
     public bool NeedsSteps =>
-        Urgent || _sender.Queued > 0 || _ranges.Count > 0 || _channel.Outstanding > 0 && _channel.NeedsTimers;
+        IsBusy
+        || _core.NeedsRetry
+        || _ranges.Count > 0
+        || _channel.Outstanding > 0 && (_channel.NeedsTimers || !_core.IsIdle);
 
     /// <summary>When timers are due, by the mapper's clock. Any thread.</summary>
     internal long NextTimerNs => _alarm.NextNs;
@@ -69,25 +59,54 @@ public sealed partial class PagerEngine : IDisposable
     /// When <see cref="Step"/> must be called again at the latest, by the mapper's clock, while
     /// <see cref="NeedsSteps"/>.
     /// </summary>
-    public long NextDeadlineNs =>
-        Math.Min(
-            Math.Min(
-                _channel.Outstanding > 0 ? _channel.NextDeadlineNs : long.MaxValue,
-                Urgent || _sender.Queued > 0 ? _alarm.NextNs : long.MaxValue
-            ),
-            _fetcher.HeldUntilNs
-        );
+    public long NextDeadlineNs
+    {
+        get
+        {
+            if (_settledNs == 0)
+                return 0;
+            long nextNs = Math.Min(
+                _core.Reader.NextNs,
+                _channel.Outstanding > 0 ? _channel.NextDeadlineNs : long.MaxValue
+            );
+            if (_core.Writer.HasUnsent)
+                nextNs = Math.Min(nextNs, Math.Min(_core.Writer.NextNs, _alarm.NextNs));
+            if (_core.Faults.Waiting > 0 || _commands.Any)
+                nextNs = Math.Min(
+                    nextNs,
+                    Math.Min(_settledNs + PageWriter.StallNs, _core.Evictor.IsStuck ? _waits.RetryNs : nextNs)
+                );
+            return Urgent ? Math.Min(nextNs, _alarm.NextNs) : nextNs;
+        }
+    }
 
     /// <summary>
     /// Takes a command; it is completed through <see cref="IPagerEvents.Completed"/>, maybe before this returns.
     /// </summary>
-    public void OnCommand(PagerCommand command) => _commands.Take(command);
+    public void OnCommand(PagerCommand command)
+    {
+        _settledNs = 0;
+        _commands.Take(command);
+    }
 
     /// <summary>
     /// A thread waits for the page at <paramref name="address"/>. <paramref name="protect"/>: it waits to store into a
     /// write-protected one. Repeated messages are dropped by the page's state.
     /// </summary>
-    public void OnFault(nint address, bool protect, long nowNs) => Faults.OnFault(address, protect, nowNs);
+    public void OnFault(nint address, bool protect, long nowNs)
+    {
+        int offset = (int)(address & (Layout.PageSize - 1));
+        _settledNs = 0;
+        // The region was closed after the message was read.
+        if (Regions.Find(address) is not { } region)
+            _mapper.Wake(address - offset);
+        else if (
+            !_core.Faults.TryAdd(
+                new(region.Space, (address - region.Address) >> Layout.PageShift, nowNs, protect, offset)
+            )
+        )
+            _mapper.Retry(address - offset);
+    }
 
     /// <summary>
     /// Advances everything that can advance; returns whether something did. <paramref name="timers"/> false: what is
@@ -95,85 +114,35 @@ public sealed partial class PagerEngine : IDisposable
     /// </summary>
     public bool Step(long nowNs, bool timers = true)
     {
-        bool moved = false;
-        if (_fetcher.Queued > 0)
-            moved |= _fetcher.IssueQueued();
-        if (_sender.Queued > 0)
-            moved |= _sender.SendQueued();
-        _channel.Submit();
-        moved |= Receive(nowNs);
-        if (_evictor.RoomWanted)
+        int writes = _core.Writer.Unused;
+        bool moved = _core.Step(nowNs, _commands.Any);
+        if (_core.Evictor.IsStuck)
+            moved |= _waits.TryUnstick(_core.Writer.Unused > writes, nowNs);
+        if (_ranges.Count > 0 || _commands.Any)
+            moved |= AdvanceCommands();
+        bool checks = timers && nowNs >= _alarm.NextNs;
+        if (checks)
         {
-            // While the answer is on its way, or after the thread that waited was woken: eviction is never what it
-            // waits for.
-            _prefetcher.EndTrials();
-            _evictor.Replenish();
-            _channel.Submit();
-            moved |= Receive(nowNs);
+            _alarm.Clear();
+            _waits.Check(_commands.Check(nowNs), nowNs);
         }
 
-        moved |= _fetcher.MapHeld(nowNs);
-        _ranges.Advance();
-        moved |= _rescues.Retry(nowNs);
-        if (_commands.Any)
-            moved |= _commands.Advance();
-        if (moved)
-            _channel.Submit();
-        if (timers && nowNs >= _alarm.NextNs)
-            RunTimers(nowNs);
+        if (Urgent || _core.Writer.HasUnsent)
+            _alarm.Arm(nowNs + PagerAlarm.TickNs);
+        _settledNs = moved || checks ? 0 : Math.Max(nowNs, 1);
         return moved;
     }
 
-    private bool Receive(long nowNs)
+    private bool AdvanceCommands()
     {
-        bool any = false;
-        int n;
-        do
-        {
-            n = _channel.Poll(nowNs, _completions);
-            for (int i = 0; i < n; i++)
-            {
-                ref PageCompletion c = ref _completions[i];
-                switch (c.Operation)
-                {
-                    case PageOperation.Read:
-                        _fetcher.ReadEnded(ref c, nowNs);
-                        break;
-                    case PageOperation.Write:
-                        if (_writeBacks.Take(ref c, nowNs) && _fetcher.Queued > 0)
-                            _evictor.WantRoom();
-                        break;
-                    case PageOperation.TakeOver:
-                        _commands.TakeOverEnded(ref c);
-                        break;
-                    default:
-                        _commands.TrimEnded(ref c);
-                        break;
-                }
-            }
-
-            any |= n > 0;
-            _fetcher.MapChanged();
-        } while (n == CompletionBatch);
-        LendLanding();
-        return any;
+        (long, int, bool, bool) before = Workload();
+        _ranges.Advance();
+        bool ended = _commands.Advance();
+        _channel.Submit();
+        return ended || before != Workload();
     }
 
-    // Some stay for those who wait.
-    private void LendLanding()
-    {
-        if (_cache.Lend(_evictor.FreeTarget / 2))
-            _evictor.WantRoom();
-    }
-
-    private void RunTimers(long nowNs)
-    {
-        _alarm.Clear();
-        _fetcher.Check(nowNs);
-        _rescues.Check(nowNs);
-        _commands.Check(nowNs);
-        _writeBacks.Check(nowNs);
-        if (Urgent || _sender.Queued > 0)
-            _alarm.Arm(nowNs + PagerAlarm.TickNs);
-    }
+    // Changes when a command has given the core something to do.
+    private (long, int, bool, bool) Workload() =>
+        (_cache.Free, _core.Writer.Unused, _core.Reader.HasDue, _core.Evictor.IsDue);
 }

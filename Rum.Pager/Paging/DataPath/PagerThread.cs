@@ -64,7 +64,7 @@ internal sealed partial class PagerThread
     private unsafe void Attend(UserfaultfdAbi.Message* messages, PagerNative.PollDescriptor* polls)
     {
         long idleSince = _mapper.NowNs;
-        bool spin = _engine.Urgent;
+        bool spin = _engine.IsBusy;
         for (int n = 1; !_stop && !_retires; n++)
         {
             long now = _mapper.NowNs;
@@ -92,14 +92,14 @@ internal sealed partial class PagerThread
                 }
             }
 
-            if (spin && _engine.Urgent && now - idleSince < SpinNs)
+            if (spin && _engine.IsBusy && now - idleSince < SpinNs)
             {
                 if (now != idleSince && (_shared > 0 || now - idleSince > SpinAloneNs))
                     Yield();
                 continue;
             }
 
-            if (_engine.Urgent || !TryPoll(messages))
+            if (_engine.IsBusy || !TryPoll(messages))
                 Block(polls);
             return;
         }
@@ -186,9 +186,9 @@ internal sealed partial class PagerThread
             else if (!isCommand && !IsLocking(page))
             {
                 Load?.Faulted((int)messages[i].Thread, address);
-                _placement?.Faulted(_reader.Uffds, (int)messages[i].Thread, _engine.Prefetched, now);
+                _placement?.Faulted(_reader.Uffds, (int)messages[i].Thread, _engine.Counts.BroughtAhead, now);
                 if (!TryForward(messages[i]))
-                    _engine.Faults.OnFault(address, (messages[i].Flags & UserfaultfdAbi.PagefaultFlagWp) != 0, now);
+                    _engine.OnFault(address, (messages[i].Flags & UserfaultfdAbi.PagefaultFlagWp) != 0, now);
             }
         }
 
@@ -206,7 +206,10 @@ internal sealed partial class PagerThread
     {
         if (!_lanes.OwnsAll)
             _context.Alarm!.NoteActivity();
-        if (Load is { IsMeasuring: true } && Load.Worked(sinceNs, _mapper.NowNs, isBatch, _engine.PagesIn))
+        if (
+            Load is { IsMeasuring: true }
+            && Load.Worked(sinceNs, _mapper.NowNs, isBatch, _engine.Counts.Fetched + _engine.Counts.ZeroFills)
+        )
             _context.Alarm!.Wake();
     }
 

@@ -11,14 +11,12 @@ internal sealed class EngineShare(
     LaneSet lanes,
     RegionTable regions,
     CacheMemory cache,
-    ResidentTable residents,
+    SegmentBacking backing,
     ResidentPins pins,
-    FetchTable fetches,
-    WriteBackTable writes,
-    Fetcher fetcher,
-    Evictor evictor,
+    RegionOpener opener,
     CommandRunner commands,
-    PagerCounts counts
+    PagerCore core,
+    IPageMapper mapper
 )
 {
     // Faults wait meanwhile.
@@ -29,16 +27,16 @@ internal sealed class EngineShare(
     /// <summary>Any thread; the values are then those of slightly different moments.</summary>
     internal CacheShares.Usage Usage =>
         new(
-            cache.Share,
-            Math.Max(Math.Min(Unused, cache.Share - _pagesMin), 0),
-            residents.Demand,
-            counts.Evictions,
-            cache.Room <= cache.Kept + 1 && IsWaitedFor
+            Share,
+            Math.Max(Math.Min(Unused, Share - _pagesMin), 0),
+            core.Arrivals.All + (CacheShares.RefaultDemand - 1) * core.Arrivals.Soon,
+            core.Counts.Evictions,
+            cache.Free <= 0 && (core.Faults.Waiting > 0 || commands.Any)
         );
 
-    private int Unused => cache.Room - cache.Kept - evictor.FreeTarget;
+    private int Share => (int)cache.Size;
 
-    private bool IsWaitedFor => fetcher.Queued > 0 || commands.Any;
+    private int Unused => (int)cache.Free - core.Evictor.Target;
 
     private RegionTable Regions => regions;
 
@@ -49,7 +47,7 @@ internal sealed class EngineShare(
             return pins.Revoked;
         if (!mapped.Shared.TryAttach())
             return RumError.BadPointer;
-        regions.Add(new Region(mapped, regions.FreeIndex(), lanes));
+        opener.Open(new Region(mapped, regions.FreeIndex(), lanes));
         return RumError.None;
     }
 
@@ -66,35 +64,32 @@ internal sealed class EngineShare(
     /// <summary>Gives up capacity, by evicting if necessary. Returns how many pages are free now.</summary>
     internal int Give(int wanted)
     {
-        wanted = Math.Min(wanted, cache.Share - _pagesMin);
-        for (int evicted = 0; evicted < EvictionsPerCallMax && Unused + evictor.UnderWay < wanted; )
-        {
-            int gone = evictor.EvictSome(Math.Min(wanted - Unused - evictor.UnderWay, SlotPool.Run));
-            // An idle engine would otherwise keep what it has fetched ahead for good.
-            if (gone == 0 && !fetcher.DropOneAhead())
-                break;
-            evicted += gone;
-        }
-
-        int pages = Math.Min(wanted, Unused);
-        if (pages <= 0 || !cache.TryTakeUnbacked(pages))
-            return 0;
-        cache.Share -= pages;
+        wanted = Math.Min(wanted, Share - _pagesMin);
+        // An idle engine would otherwise never take the acknowledgments that free its frames.
+        core.Receive(mapper.NowNs);
+        core.Evictor.Expect(0);
+        core.Evictor.Free(Math.Min(wanted, Unused + EvictionsPerCallMax), mapper.NowNs);
+        int pages = Math.Max(Math.Min(wanted, Unused), 0);
+        cache.Resize(-pages);
         return pages;
     }
 
     /// <summary>Takes capacity that another engine gave up, and returns the new share.</summary>
     internal int Take(int pages)
     {
-        cache.GiveUnbacked(pages);
-        return cache.Share += pages;
+        cache.Resize(pages);
+        return Share;
     }
 
     /// <summary>Drops what was fetched ahead. Returns whether no page is on its way in or out any more.</summary>
     internal bool TryQuiesce()
     {
-        while (fetcher.DropOneAhead()) { }
-        return fetches.Unused == fetches.All.Length && writes.IsIdle && channel.Outstanding == 0 && !commands.Any;
+        foreach (Region region in regions.Open)
+            core.StopScans(region.Space);
+        core.Reader.DropHeld();
+        return core is { Waiting: 0, Reader.Count: 0, Writer.IsIdle: true }
+            && channel.Outstanding == 0
+            && !commands.Any;
     }
 
     /// <summary>
@@ -105,35 +100,51 @@ internal sealed class EngineShare(
     {
         if (pins.Revoked != RumError.None)
             return false;
-        lanes.Remove(moved);
         foreach (Region region in regions.Open)
-            Invariant.Check(other.Attach(region) == RumError.None);
-        for (int entry = 1; entry <= residents.EntriesUsed; entry++)
         {
-            (long page, ulong hash) = (residents[entry].Page, residents[entry].Hash);
-            if (residents.RegionOf(entry) is not { } region || region.Owns(page))
-                continue;
-            other.Adopt(other.Regions.StartingAt(region.Address)!, page, hash);
-            residents.Remove(entry);
-            cache.Share--;
+            Invariant.Check(other.Attach(region) == RumError.None);
+            Region theirs = other.Regions.StartingAt(region.Address)!;
+            for (long leaf = region.Table.NextLeaf(0); leaf >= 0; leaf = region.Table.NextLeaf(leaf + 1))
+                if (theirs.Owns(leaf << PageTable.LeafShift))
+                    HandOver(region, leaf, other, theirs);
         }
 
+        lanes.Remove(moved);
         ScaleTo(pagesMin);
         other.ScaleTo(pagesMin);
         return true;
     }
 
-    private void Adopt(Region region, long page, ulong hash)
+    // Slots belong to one engine, so the local pages leave the leaf while it changes hands.
+    private void HandOver(Region region, long leaf, EngineShare other, Region theirs)
     {
-        region.Set(page, region[page].MoveEntry(residents.Insert(region, page, hash, heat: 0)));
-        cache.Share++;
+        Span<(long Page, PageEntry Entry, ulong Hash)> local = stackalloc (long, PageEntry, ulong)[PageTable.LeafPages];
+        int count = 0;
+        long end = (leaf + 1) << PageTable.LeafShift;
+        for (long page = leaf << PageTable.LeafShift; (page = region.Table.NextLocal(page, end)) < end; page++)
+        {
+            local[count++] = (page, region[page], backing.HashOf(region[page]));
+            region.Table[page] = default;
+        }
+
+        region.Table.HandOver(leaf, theirs.Table);
+        cache.Adopt(-count);
+        foreach ((long page, PageEntry entry, ulong hash) in local[..count])
+            other.Adopt(theirs, page, entry, hash);
+    }
+
+    private void Adopt(Region region, long page, PageEntry entry, ulong hash)
+    {
+        region.Table[page] = entry.WithSlot(PageEntry.NoSlot);
+        if (entry.Slot != PageEntry.NoSlot)
+            backing[backing.SlotOf(region, page)].Hash = hash;
+        cache.Adopt(1);
     }
 
     // The reserves are sized for a whole cache, and must fit into the least share with room to spare.
     private void ScaleTo(int pagesMin)
     {
         _pagesMin = pagesMin;
-        evictor.FreeTarget = Math.Min(evictor.FreeTarget, pagesMin / 4);
-        cache.Kept = Math.Min(cache.Kept, pagesMin / 4);
+        cache.LimitReserve(pagesMin / 4);
     }
 }

@@ -20,7 +20,7 @@ public unsafe interface IPageMapper
     /// </summary>
     bool CopiesFaster => false;
 
-    /// <summary>Pages of a huge page, which moves in one step: a power of two from 16 to 512, or 0.</summary>
+    /// <summary>The engine does not use this.</summary>
     int HugePages => 0;
 
     /// <summary>A monotonic clock in nanoseconds.</summary>
@@ -58,7 +58,7 @@ public unsafe interface IPageMapper
     /// <summary>Backs hole slots with zeroed pages.</summary>
     void BackSlots(int slot, int count);
 
-    /// <summary>Backs the hole slots at the address of a huge page with one. False: the machine has none now.</summary>
+    /// <summary>The engine does not call this.</summary>
     bool TryBackHuge(int slot) => false;
 
     /// <summary>Makes slots holes; their physical pages go back to the machine.</summary>

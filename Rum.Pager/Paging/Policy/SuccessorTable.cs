@@ -9,7 +9,8 @@ namespace Rum.Pager.Paging;
 /// left out and expected: a link gains trust when that one misses soon, and loses some when it doesn't.
 /// </summary>
 /// <remarks>Pages are numbered by address. Where their numbers collide the later one has the link.</remarks>
-internal sealed class SuccessorTable(int cachePages)
+/// <param name="links">A power of two. Each takes 8 bytes.</param>
+internal sealed class SuccessorTable(int links)
 {
     // Misses within which an expected page has to come.
     private const int Patience = 4;
@@ -18,13 +19,7 @@ internal sealed class SuccessorTable(int cachePages)
     private const int TrustByChance = 1,
         TrustMax = 4;
 
-    // Links take 0.8% to 1.6% of the cache, and 8 MiB at most.
-    private const int LinksPerPage = 4,
-        LinksMax = 1 << 20;
-
-    private readonly Link[] _links = new Link[
-        BitOperations.RoundUpToPowerOf2((uint)Math.Min((long)LinksPerPage * cachePages, LinksMax))
-    ];
+    private readonly Link[] _links = new Link[links];
 
     // Of the last misses: the page that is still expected, or 0, and the one that missed.
     private readonly long[] _expected = new long[Patience],

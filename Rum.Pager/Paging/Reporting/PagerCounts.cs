@@ -1,7 +1,10 @@
+using Rum.Core;
+using Rum.FastPath.Client;
+
 namespace Rum.Pager.Paging;
 
 /// <summary>What the engine has done since its start.</summary>
-internal sealed class PagerCounts
+internal sealed class PagerCounts(Func<long> clockNs)
 {
     internal long Faults;
     internal long ZeroFills;
@@ -14,4 +17,41 @@ internal sealed class PagerCounts
     internal long Evictions;
     internal long WriteBacks;
     internal long Discards;
+
+    /// <summary>Pages that were fetched or filled ahead of scans.</summary>
+    internal long BroughtAhead;
+
+    private readonly TimeHistogram _faultTimes = new();
+
+    /// <summary>Where some faults are noted; null: nowhere.</summary>
+    internal FaultSamples? Samples { get; set; }
+
+    /// <summary>A fault has its page, which is stored in this place if it has one.</summary>
+    internal void Resolved(long sinceNs, (SegmentHandle Segment, long Page)? place)
+    {
+        long nowNs = clockNs();
+        Faults++;
+        _faultTimes.Add(nowNs - sinceNs);
+        if (place is var (segment, page))
+            Samples?.Add(segment, page, sinceNs, nowNs);
+    }
+
+    /// <summary>Any thread; the values are then those of slightly different moments.</summary>
+    internal PagerStatistics Snapshot(CacheRoom room, int waiting) =>
+        new()
+        {
+            Faults = Faults,
+            ZeroFills = ZeroFills,
+            PagesFetched = Fetched,
+            PagesPrefetched = Prefetched,
+            PagesCopied = Copied,
+            Evictions = Evictions,
+            WriteBacks = WriteBacks,
+            Rescues = Rescues,
+            Discards = Discards,
+            ResidentBytes = room.Local << Layout.PageShift,
+            CacheBytes = room.Size << Layout.PageShift,
+            FaultsWaiting = waiting,
+            FaultNs = _faultTimes.Snapshot(),
+        };
 }

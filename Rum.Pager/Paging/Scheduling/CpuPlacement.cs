@@ -21,15 +21,15 @@ internal sealed unsafe class CpuPlacement(IdleClass idle) : IDisposable
     /// <summary>Whether the program runs only while the pager doesn't, so that polling for it is in vain.</summary>
     internal bool Shares => idle.IsOn;
 
-    /// <summary>A fault of a thread was taken, after so many pages were fetched ahead.</summary>
+    /// <summary>A fault of a thread was taken, after so many pages were brought ahead of scans.</summary>
     internal void Faulted(ReadOnlySpan<int> uffds, int thread, long ahead, long nowNs)
     {
         if (!idle.IsOn)
         {
             // Where no CPU is idle the kernel leaves the two together, and the idle class would only starve.
-            if (!idle.IsReady || !_sharing.IsDue(thread, nowNs) || !IsElsewhere(thread, nowNs, out int cpu))
+            if (!idle.IsReady || !_sharing.IsDue(thread, ahead, nowNs) || !IsElsewhere(thread, nowNs, out int cpu))
                 return;
-            _sharing.Begin(ahead);
+            _sharing.Begin();
             idle.Enter(uffds, cpu);
         }
         else if (_sharing.GoesOn(thread, ahead, nowNs))

@@ -15,17 +15,17 @@ internal sealed class CpuSharing
     /// <summary>So many faults save about as much time as the pager may starve at the end.</summary>
     internal const int PayingFaults = 64;
 
-    /// <summary>So many pages are better fetched on another CPU if they last for <see cref="WindowNs"/>.</summary>
-    internal const int WindowPages = 16;
-
-    internal const long WindowNs = 250_000;
+    // Working ahead of a scan needs another CPU. Each fault of a scan counts as several others.
+    private const int ScanFaultWeight = 5,
+        ScanningFrom = 9,
+        ScanningMax = 16;
 
     private const long PauseNsMin = 500_000,
         PauseNsMax = 64_000_000;
 
     private int _thread;
     private int _run;
-    private int _windows;
+    private int _scanning;
     private long _lastNs;
     private long _pauseNs;
     private long _nextNs;
@@ -34,7 +34,7 @@ internal sealed class CpuSharing
     private bool _shares;
 
     /// <summary>Notes a fault while the CPU isn't shared. True: it may be now.</summary>
-    internal bool IsDue(int thread, long nowNs)
+    internal bool IsDue(int thread, long ahead, long nowNs)
     {
         if (_shares)
         {
@@ -44,18 +44,23 @@ internal sealed class CpuSharing
 
         _run = thread == _thread && nowNs - _lastNs <= GapNsMax ? Math.Min(_run + 1, RunFaults) : 1;
         (_thread, _lastNs) = (thread, nowNs);
-        return _run == RunFaults && nowNs >= _nextNs;
+        return !IsScanning(ahead) && _run == RunFaults && nowNs >= _nextNs;
     }
 
-    /// <summary>It is, with the thread of that fault; so many pages have been fetched ahead by now.</summary>
-    internal void Begin(long ahead) => (_shares, _shared, _run, _windows, _ahead) = (true, 0, 0, 0, ahead);
+    /// <summary>It is, with the thread of that fault.</summary>
+    internal void Begin() => (_shares, _shared, _run) = (true, 0, 0);
 
     /// <summary>Notes a fault while it is. False: that is to end.</summary>
     internal bool GoesOn(int thread, long ahead, long nowNs)
     {
-        bool isWindow = ahead - _ahead >= WindowPages && nowNs - _lastNs >= WindowNs;
-        (_shared, _ahead, _lastNs) = (_shared + 1, ahead, nowNs);
-        _windows = isWindow ? _windows + 1 : 0;
-        return thread == _thread && _windows < RunFaults;
+        (_shared, _lastNs) = (_shared + 1, nowNs);
+        return !IsScanning(ahead) && thread == _thread;
+    }
+
+    private bool IsScanning(long ahead)
+    {
+        _scanning = Math.Clamp(_scanning + (ahead != _ahead ? ScanFaultWeight : -1), 0, ScanningMax);
+        _ahead = ahead;
+        return _scanning >= ScanningFrom;
     }
 }

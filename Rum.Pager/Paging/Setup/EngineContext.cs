@@ -44,7 +44,7 @@ internal sealed class EngineContext : IDisposable
     /// <summary>For inline faults: their table, and a userfaultfd that sends messages, for commands.</summary>
     internal (InlineFaults Faults, Userfaultfd Commands)? Inline { get; private set; }
 
-    /// <inheritdoc cref="Prefetcher.BlockAt"/>
+    /// <inheritdoc cref="RegionOpener.BlockAt"/>
     internal Func<nint, (nint Start, int Bytes)>? BlockAt { get; set; }
 
     /// <summary>Opens the userfaultfds. On failure <paramref name="why"/> says what to do.</summary>

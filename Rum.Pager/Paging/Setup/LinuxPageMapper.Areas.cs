@@ -122,7 +122,7 @@ internal sealed unsafe partial class LinuxPageMapper
         UnmapIfMapped((nint)_zeros, ZeroRun * Layout.PageSize);
         UnmapIfMapped((nint)_looked, ZeroRun * Layout.PageSize);
         UnmapIfMapped((nint)_copy, Layout.PageSize);
-        CloseNursery();
+
         if (_memory >= 0)
             PagerNative.Close(_memory);
         if (_pageMap >= 0)

@@ -1,3 +1,4 @@
+using System.Numerics;
 using Rum.Core;
 using Rum.FastPath.Client;
 
@@ -7,128 +8,88 @@ namespace Rum.Pager.Paging;
 public sealed partial class PagerEngine
 {
     /// <summary>
-    /// Slots the mapper must provide: twice the cache, so that a run of holes is always found, and those for its
-    /// <see cref="IPageMapper.HugePages"/>.
+    /// Slots the mapper must provide: twice the cache, so that a run of holes is always found.
+    /// <paramref name="hugePages"/> has no effect.
     /// </summary>
     public static int SlotsFor(int cachePages, int hugePages = 0) =>
-        ((2 * cachePages + 2 * SlotPool.Run - 1) / SlotPool.Run * SlotPool.Run)
-        + HugeSlots.SlotsFor(HugeSlots.SizeFor(cachePages, hugePages));
+        (2 * cachePages + 2 * FrameSet.Run - 1) / FrameSet.Run * FrameSet.Run;
 
     /// <summary>Starts an engine; the channel gets its landing buffers.</summary>
     public PagerEngine(IPageMapper mapper, IPageChannel channel, IPagerEvents events, PagerEngineOptions options)
     {
         ArgumentOutOfRangeException.ThrowIfLessThan(options.CachePages, 16);
-        _channel = channel;
-        _options = options;
+        (_mapper, _channel, _options) = (mapper, channel, options);
         int pages = options.CachePages;
-        _cache = new CacheMemory(
-            mapper,
-            channel,
-            pages,
-            options.Lanes.OwnsAll ? pages : 0,
-            mapper.Moves ? 0 : Math.Max(8, Evictor.FreeTargetFor(options)),
-            mapper.CopiesFaster ? EvictionRuns.LengthMax : 1
-        );
-        // Each part knows only those made before it; the two events at the end are all that leads back.
-        RegionTable regions = Regions;
-        var fetches = new FetchTable();
-        var ahead = new AheadList(fetches, pages);
         // Not all of the channel, or reads find no room while a silo is slow to take writes.
-        var writes = new WriteBackTable(Math.Clamp(Math.Min(channel.Capacity * 3 / 4, pages / 2), 2, 4096));
+        int writes = Math.Clamp(Math.Min(channel.Capacity / 4 * 3, pages / 2), 2, 4096);
         var hash = new PageHash(options.HashKey, true, options.Defect == PagerDefect.ShortHash ? 15 : ulong.MaxValue);
-        var installer = new PageInstaller(mapper, _cache);
-        _residents = new(regions, pages);
-        Pins = new(regions, _cache, pages, options.Pins ?? new PinCounts());
-        _waiters = new(mapper, events, _alarm, _counts, options.FaultSamples);
-        _sender = new(writes, channel, mapper, _cache, hash.OfZeros);
-        _evictor = new(mapper, channel, options, _cache, _residents, writes, _sender, installer, hash, _counts, _alarm);
-        _rescues = new(mapper, events, options, writes, _cache, _residents, _evictor, installer, _waiters, _counts);
-        _writeBacks = new(channel, events, options, regions, writes, _cache, _residents, _evictor, _rescues, _alarm);
-        var zeros = new ZeroPages(mapper, _cache, _residents, installer, _evictor, _counts, hash.OfZeros);
-        _fetcher = new(
-            mapper,
-            channel,
-            events,
-            options,
-            regions,
-            fetches,
-            ahead,
-            _cache,
-            _residents,
-            _evictor,
-            installer,
-            zeros,
-            _waiters,
-            hash,
-            _counts,
-            _alarm
-        );
-        var huge = new HugeWindows(_cache, _residents, _evictor, _counts, pages);
-        _prefetcher = new(channel, options, fetches, ahead, _fetcher, _cache, _evictor, huge, _counts);
-        _ranges = new(_prefetcher, channel, pages);
-        Faults = new(mapper, options, regions, _fetcher, _prefetcher, _rescues, zeros, _evictor, _waiters);
-        _closer = new(mapper, regions, _cache, _residents, Pins, _fetcher, _prefetcher, _writeBacks);
-        var trims = new TrimTable(channel, mapper, events, regions, _alarm);
-        var mapping = new MapCommands(mapper, channel, options, regions);
-        var flushing = new FlushCommands(
-            mapper,
-            regions,
-            _cache,
-            _residents,
-            writes,
-            _sender,
-            _evictor,
-            _fetcher,
-            hash
-        );
+
+        // Each part knows only those made before it; the events at the end are all that leads back.
+        _cache = new(mapper, options);
+        var backing = new SegmentBacking(channel, events, Regions, hash, options, writes);
+        var coreOptions = new CoreOptions
+        {
+            Hash = hash,
+            ClockNs = () => mapper.NowNs,
+            Writes = writes,
+            WritesPerSilo = writes / 2,
+            Successors = (int)BitOperations.RoundUpToPowerOf2((uint)Math.Min(4L * pages, 1 << 20)),
+            IsInProcess = true,
+            EvictionBatch = options.EvictionBatch,
+            WindowPages = options.WindowPages,
+            Neighbors = options.Neighbours,
+            GoneTimeoutNs = options.GoneTimeoutNs,
+            Trace = options.PageTrace,
+        };
+        _core = new(_cache, backing, coreOptions) { Channel = channel, Counts = { Samples = options.FaultSamples } };
+        Pins = new(Regions, _cache, _core, pages, options.Pins ?? new PinCounts());
+        var remover = new PageRemover(mapper, _cache, backing, _core.Writer, hash);
+        _opener = new(mapper, Regions, _cache, Pins, remover, _core);
+        _ranges = new(_core, pages);
+        _waits = new(_core, _cache, events, options);
+        var trims = new TrimTable(channel, mapper, events, Regions, _alarm);
+        var mapping = new MapCommands(mapper, channel, options, Regions, _opener);
+        var flushing = new FlushCommands(mapper, Regions, _cache, backing, remover, _core, hash);
         _commands = new(
             mapper,
             channel,
             events,
             options,
-            regions,
-            fetches,
-            writes,
+            Regions,
+            backing,
             trims,
-            _evictor,
+            _core,
+            _waits,
             Pins,
             _ranges,
-            _closer,
+            _opener,
             _alarm,
             mapping,
             flushing,
-            new DiscardCommands(mapper, _cache, _residents, trims, _fetcher, _counts, _alarm),
-            new PinCommands(Pins, _residents, Faults, _evictor),
+            new DiscardCommands(mapper, _cache, backing, trims, _core),
+            new PinCommands(mapper, Pins, _core),
             new CloneCommands(channel, trims, flushing, mapping)
         );
-        Share = new(
-            channel,
-            options.Lanes,
-            regions,
-            _cache,
-            _residents,
-            Pins,
-            fetches,
-            writes,
-            _fetcher,
-            _evictor,
-            _commands,
-            _counts
-        );
-        _waiters.Failed += _commands.FailPins;
-        _writeBacks.Fenced += region =>
+        Share = new(channel, options.Lanes, Regions, _cache, backing, Pins, _opener, _commands, _core, mapper);
+        _core.OtherEnded += _commands.Answered;
+        _core.Reader.GaveUp += (space, trouble) =>
+        {
+            events.GaveUp(trouble);
+            _commands.FailPins(Region.Of(space), trouble.Page, trouble.Status);
+        };
+        backing.Fenced += region =>
         {
             region.Shared.IsFenced = true;
             _commands.Abandon(region, RumError.Fenced);
             options.Fenced?.Invoke();
         };
-        LendLanding();
+        _core.Lend(channel);
     }
 
-    /// <inheritdoc cref="Prefetcher.BlockAt"/>
+    /// <inheritdoc cref="RegionOpener.BlockAt"/>
     internal Func<nint, (nint Start, int Bytes)>? BlockAt
     {
-        set => _prefetcher.BlockAt = value;
+        set => _opener.BlockAt = value;
     }
 
     /// <inheritdoc cref="IResidentAccess.PinsLeaveRoom"/>
@@ -148,7 +109,7 @@ public sealed partial class PagerEngine
         Pins.TryCopy(remote, local, length, write);
 
     /// <summary>Checks the invariants that can be seen at rest; for tests and the simulator.</summary>
-    public void CheckInvariants() => Invariant.Check(_cache.Pages + _residents.Count == _cache.Share);
+    public void CheckInvariants() => Invariant.Check(_cache.Room + _cache.Taken + _cache.Local == _cache.Size);
 
     /// <summary>
     /// The same when nothing is under way and nothing is mapped: every slot is free, a hole, or lent to the channel.
@@ -156,15 +117,18 @@ public sealed partial class PagerEngine
     public void CheckIdle()
     {
         CheckInvariants();
-        Invariant.Check(
-            _cache.IsIdle && _sender.IsIdle && _waiters.Count == 0 && _evictor.UnderWay == 0 && _fetcher.Queued == 0
-        );
+        Invariant.Check(_cache.Taken == _core.Loans && _core is { Waiting: 0, Reader.Count: 0, Writer.IsIdle: true });
     }
 
     /// <inheritdoc/>
     public void Dispose()
     {
-        _closer.CloseAll();
+        if (_disposed)
+            return;
+        _disposed = true;
+        while (Regions.Open.Length > 0)
+            _opener.Close(Regions.Open[0]);
+        _core.Dispose();
         _options.PageTrace?.Flush();
     }
 
@@ -173,22 +137,11 @@ public sealed partial class PagerEngine
     /// moments.
     /// </summary>
     public PagerStatistics Statistics(long managedBytes) =>
-        new()
+        _core.Counts.Snapshot(_cache, _core.Waiting) with
         {
-            Faults = _counts.Faults,
-            ZeroFills = _counts.ZeroFills,
-            PagesFetched = _counts.Fetched,
-            PagesPrefetched = _counts.Prefetched,
-            PagesCopied = _counts.Copied,
-            Evictions = _counts.Evictions,
-            WriteBacks = _counts.WriteBacks,
-            Rescues = _counts.Rescues,
-            Discards = _counts.Discards,
-            ResidentBytes = (long)(_cache.Share - _cache.Unbacked) << Layout.PageShift,
+            ResidentBytes = (_cache.Size - _cache.Unbacked) << Layout.PageShift,
             CacheBytes = (long)_options.CachePages << Layout.PageShift,
             PinnedBytes = (long)Pins.Count << Layout.PageShift,
-            FaultsWaiting = Math.Max(_waiters.Count, 0),
-            FaultNs = _waiters.Times.Snapshot(),
             ManagedBytesAllocated = managedBytes,
         };
 }

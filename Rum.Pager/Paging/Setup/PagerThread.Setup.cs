@@ -35,10 +35,7 @@ internal sealed partial class PagerThread : IDisposable
         bool startsOnLoad = _options.EnginesAtStart < lanes.Count;
         try
         {
-            _mapper = new(context, lanes.Home, PagerEngine.SlotsFor(context.CachePages, LinuxPageMapper.PagesPerHuge))
-            {
-                IsChannelSlow = _options.EvictionBatch > 1,
-            };
+            _mapper = new(context, lanes.Home, PagerEngine.SlotsFor(context.CachePages));
             _reader = new FaultReader(context.Descriptors, lanes, hasInbox: startsOnLoad && lanes.Home != 0);
             _commands = new CommandPages(_commandUffd);
             _tripwire = new LockTripwire(_commandUffd, _mapper);

@@ -39,13 +39,12 @@ public sealed class ClientSimulationTests
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    public void Scans_by_huge_pages_see_what_was_stored(bool losses)
+    public void Scans_see_what_was_stored(bool losses)
     {
         Trouble trouble = Trouble.Pauses | Trouble.Scans | (losses ? Trouble.Restarts | Trouble.Expiry : 0);
-        (long In, long Out) moves = default;
-        RunAll(trouble, Seeds / 20, ran => moves = (moves.In + ran.HugeMoves.In, moves.Out + ran.HugeMoves.Out));
-        TestContext.Current.TestOutputHelper?.WriteLine($"{moves.In} huge pages were mapped, {moves.Out} used again");
-        Assert.True(moves.Out > 0 || OnlySeed != 0, "no huge page was used again");
+        long prefetched = 0;
+        RunAll(trouble, Seeds / 40, ran => prefetched += ran.Prefetched);
+        Assert.True(prefetched > 0 || OnlySeed != 0, "nothing was fetched ahead");
     }
 
     [Fact]

@@ -27,7 +27,7 @@ internal enum Trouble
     /// </summary>
     Duel = 16,
 
-    /// <summary>Threads scan more than their cache has, which is large enough for huge pages.</summary>
+    /// <summary>Threads scan more than their cache has, which is large enough to fetch ahead.</summary>
     Scans = 32,
 }
 
@@ -85,7 +85,7 @@ internal sealed unsafe class Scenario : Surroundings, IDisposable
         _world = new World(seed, _network);
         Choose(random);
         if (trouble.HasFlag(Trouble.Scans))
-            (HugePages, CachePages, WindowPages, Moves) = (16, random.Next(512, 700), 64, true);
+            (Scans, CachePages, WindowPages) = (true, random.Next(4) == 0 ? 512 : 2048, 64);
         LeaseMs = trouble.HasFlag(Trouble.Expiry) ? 400 : 10_000;
         FaultTimeoutNs = trouble.HasFlag(Trouble.Restarts) ? 1_500_000_000 : 0;
         Council = new SimulatedCouncil(_world, RingShards) { Decided = Decided, Expired = Expired };
@@ -93,10 +93,7 @@ internal sealed unsafe class Scenario : Surroundings, IDisposable
             processes = trouble.HasFlag(Trouble.Duel) ? 3 : random.Next(1, 4);
         for (int i = 0; i < silos; i++)
             _silos.Add(
-                new SimulatedSilo(_world, Council, $"silo{i}", broken)
-                {
-                    CapacityBytes = (HugePages > 0 ? 32 : 4) << 20,
-                }
+                new SimulatedSilo(_world, Council, $"silo{i}", broken) { CapacityBytes = (Scans ? 96 : 4) << 20 }
             );
         foreach (SimulatedSilo silo in _silos)
             silo.Start();
@@ -126,9 +123,8 @@ internal sealed unsafe class Scenario : Surroundings, IDisposable
     /// <summary>How often fragments of one page met that were of different versions.</summary>
     public long MixedFragments => _processes.Sum(p => p.Pages.Counters.MixedFragments);
 
-    /// <summary>How often a huge page was moved as a whole, in and out.</summary>
-    public (long In, long Out) HugeMoves =>
-        (_processes.Sum(p => p.Memory.HugeMovesIn), _processes.Sum(p => p.Memory.HugeMovesOut));
+    /// <summary>Pages that were fetched ahead.</summary>
+    public long Prefetched => _processes.Sum(p => p.Engine.Counts.Prefetched);
 
     /// <summary>Runs to the end. Returns a hash over everything that happened.</summary>
     public ulong Run()
@@ -307,7 +303,7 @@ internal sealed unsafe class Scenario : Surroundings, IDisposable
         if (random.Next(4_000) == 0)
             Partition();
         // Filling the segments takes long, and nothing would be left to scan.
-        bool mayLose = HugePages == 0 || HugeMoves.Out > 0;
+        bool mayLose = !Scans || Prefetched > 0;
         if (_trouble.HasFlag(Trouble.Pauses) && random.Next(3_000) == 0)
         {
             SimulatedSilo silo = _silos[random.Next(_silos.Count)];

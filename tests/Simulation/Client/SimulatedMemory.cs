@@ -60,7 +60,7 @@ internal sealed unsafe class SimulatedMemory : IPageMapper, IDisposable
         public bool ReadOnly;
     }
 
-    public SimulatedMemory(World world, string who, int cachePages, bool moves, bool movesZeroPages, int hugePages)
+    public SimulatedMemory(World world, string who, int cachePages, bool moves, bool movesZeroPages)
     {
         _world = world;
         _who = who;
@@ -68,12 +68,10 @@ internal sealed unsafe class SimulatedMemory : IPageMapper, IDisposable
         _cachePages = cachePages;
         Moves = moves;
         MovesZeroPages = movesZeroPages;
-        HugePages = hugePages;
-        _slotCount = PagerEngine.SlotsFor(cachePages, hugePages);
+
+        _slotCount = PagerEngine.SlotsFor(cachePages);
         _backed = new bool[_slotCount];
-        // The same slots are huge in each run.
-        nuint alignment = (nuint)Math.Max(hugePages, 1) << Layout.PageShift;
-        Slots = (byte*)NativeMemory.AlignedAlloc((nuint)_slotCount << Layout.PageShift, alignment);
+        Slots = (byte*)NativeMemory.AlignedAlloc((nuint)_slotCount << Layout.PageShift, Layout.PageSize);
         int frames = cachePages + 1;
         _frames = (byte*)NativeMemory.AlignedAlloc((nuint)frames << Layout.PageShift, Layout.PageSize);
         for (int i = frames - 1; i >= 0; i--)
@@ -85,12 +83,6 @@ internal sealed unsafe class SimulatedMemory : IPageMapper, IDisposable
     public bool MovesZeroPages { get; }
 
     public bool CopiesFaster { get; init; }
-
-    public int HugePages { get; }
-
-    public long HugeMovesIn { get; private set; }
-
-    public long HugeMovesOut { get; private set; }
 
     public long NowNs
     {
@@ -223,15 +215,6 @@ internal sealed unsafe class SimulatedMemory : IPageMapper, IDisposable
         }
     }
 
-    public bool TryBackHuge(int slot)
-    {
-        Check(slot % HugePages == 0, "wants a huge page where none can be", slot);
-        if (Chance(BusyRate / 4))
-            return false;
-        BackSlots(slot, HugePages);
-        return true;
-    }
-
     public void UnbackSlots(int slot, int count)
     {
         for (int s = slot; s < slot + count; s++)
@@ -243,8 +226,6 @@ internal sealed unsafe class SimulatedMemory : IPageMapper, IDisposable
 
     public MapOutcome MoveIn(nint page, int slot, int count, out int done)
     {
-        if (IsHuge(page, slot, count))
-            HugeMovesIn++;
         for (done = 0; done < count; done++)
         {
             Preempted?.Invoke();
@@ -269,8 +250,7 @@ internal sealed unsafe class SimulatedMemory : IPageMapper, IDisposable
     public MapOutcome MoveOut(int slot, nint page, int count, out int done)
     {
         Check(Moves, "moves pages where it can't", page);
-        if (IsHuge(page, slot, count))
-            HugeMovesOut++;
+
         for (done = 0; done < count; done++)
         {
             Preempted?.Invoke();
@@ -378,9 +358,6 @@ internal sealed unsafe class SimulatedMemory : IPageMapper, IDisposable
     private void Note(string what, nint page, int slot = 0) => _world.Note(_who, what, page, slot);
 
     private byte* SlotAddress(int slot) => Slots + ((long)slot << Layout.PageShift);
-
-    private bool IsHuge(nint page, int slot, int count) =>
-        count == HugePages && slot >= PagerEngine.SlotsFor(_cachePages) && (page >> Layout.PageShift) % count == 0;
 
     private bool Chance(double rate) => rate > 0 && _random.NextDouble() < rate;
 

@@ -24,8 +24,7 @@ internal sealed class SimulatedProcess : IPagerEvents, IDisposable
     private readonly List<(nint Page, bool Protect, VirtualThread Thread)> _batch = [];
     private long _pagerReadyNs,
         _spinUntilNs;
-    private bool _preempting,
-        _copies;
+    private bool _preempting;
 
     public SimulatedProcess(World world, Surroundings scenario, string name, Broken broken)
     {
@@ -34,14 +33,7 @@ internal sealed class SimulatedProcess : IPagerEvents, IDisposable
         Name = name;
         _endpoint = world.Network.CreateEndpoint();
         Driver = broken.Client?.Invoke(_endpoint) ?? world.Seals(_endpoint, false);
-        Memory = new SimulatedMemory(
-            world,
-            name,
-            scenario.CachePages,
-            scenario.Moves,
-            scenario.MovesZeroPages,
-            scenario.HugePages
-        )
+        Memory = new SimulatedMemory(world, name, scenario.CachePages, scenario.Moves, scenario.MovesZeroPages)
         {
             BusyRate = scenario.BusyRate,
             CopiesFaster = scenario.CopiesFaster,
@@ -215,10 +207,7 @@ internal sealed class SimulatedProcess : IPagerEvents, IDisposable
     /// <summary>After the end: nothing outstanding, no frame astray.</summary>
     public void CheckEnd()
     {
-        if (_copies)
-            Engine.CheckInvariants();
-        else
-            Engine.CheckIdle();
+        Engine.CheckIdle();
         Pages.CheckInvariants();
         if (Pages.Outstanding > 0 || _asking.Count > 0)
             throw World.Wrong(
@@ -255,10 +244,7 @@ internal sealed class SimulatedProcess : IPagerEvents, IDisposable
         }
         if (Engine.Step(now))
             _spinUntilNs = now + SpinNs;
-        // A page that comes by copy has a frame set aside, which the sum leaves out.
-        _copies |= !Memory.Moves || Attachments.Exists(a => a.ReadOnly);
-        if (!_copies)
-            Engine.CheckInvariants();
+        Engine.CheckInvariants();
         Memory.CheckFrames();
         _pagerReadyNs = now + World.Random.Next(500, 5_000);
     }

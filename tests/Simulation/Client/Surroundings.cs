@@ -20,8 +20,8 @@ internal abstract class Surroundings
 
     public bool CopiesFaster { get; protected set; }
 
-    /// <summary>Pages of a huge page; where there are any, segments have many pages, which are scanned.</summary>
-    public int HugePages { get; protected set; }
+    /// <summary>Whether segments have many pages, which are scanned.</summary>
+    public bool Scans { get; protected set; }
 
     public double BusyRate { get; protected set; }
 

@@ -158,7 +158,7 @@ internal sealed partial class Workload
         int count = Random.Next(4, 20),
             step = Random.Next(4) == 0 ? -1 : 1;
         bool store = !at.ReadOnly && Random.Next(3) == 0;
-        if (scenario.HugePages > 0 && Random.Next(2) == 0)
+        if (scenario.Scans && Random.Next(2) == 0)
             (first, count, store) = (step > 0 ? 0 : at.Model.Count - 1, at.Model.Count, store && Random.Next(3) == 0);
         for (int i = first; count > 0 && i >= 0 && i < at.Model.Count; i += step, count--)
         {

@@ -26,9 +26,9 @@ internal sealed partial class Workload(World world, Surroundings scenario)
         .. Around(2 * Layout.PagesPerExtent, 6, 10),
     ];
 
-    private static readonly long[] Many = [.. Around(Layout.PagesPerExtent, 800, 400)];
+    private static readonly long[] Many = [.. Around(Layout.PagesPerExtent, 2000, 800)];
 
-    private long[] Numbers => scenario.HugePages > 0 ? Many : Few;
+    private long[] Numbers => scenario.Scans ? Many : Few;
 
     private Random Random => world.Random;
 
@@ -77,7 +77,7 @@ internal sealed partial class Workload(World world, Surroundings scenario)
             foreach (long w in Map(process, t, own, made, readOnly: false, fresh: true))
                 yield return w;
             // Only what silos hold is fetched.
-            foreach (Attachment at in scenario.HugePages > 0 ? process.Attachments.ToArray() : [])
+            foreach (Attachment at in scenario.Scans ? process.Attachments.ToArray() : [])
                 for (int page = 0; page < own.Count; page++)
                     foreach (long w in Store(t, at, page, 0))
                         yield return w;

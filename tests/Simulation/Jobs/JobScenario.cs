@@ -1,4 +1,5 @@
 using Rum.Pager.Jobs;
+using Rum.Pager.Paging;
 using Rum.Simulation.Pages;
 
 namespace Rum.Simulation.Jobs;
@@ -23,7 +24,7 @@ internal sealed class JobScenario : IDisposable
         _job = new(_random, 3000, defect);
     }
 
-    public JobCounts Counts => _job.Engine.Counts;
+    public PagerCounts Counts => _job.Engine.Core.Counts;
 
     public void Run(int steps)
     {

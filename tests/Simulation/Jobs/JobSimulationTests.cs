@@ -13,7 +13,7 @@ public sealed class JobSimulationTests : IDisposable
     private readonly Random _random = new(1);
     private readonly SimulatedJob _job = new(new Random(1), Cache);
 
-    private long Faults => _job.Engine.Counts.Pages.Faults;
+    private long Faults => _job.Engine.Core.Counts.Faults;
 
     [Fact]
     public void Every_read_is_right_through_forks_remaps_changing_caches_and_lost_segments()
@@ -23,7 +23,7 @@ public sealed class JobSimulationTests : IDisposable
             using var scenario = new JobScenario(seed);
             Exception? failure = Record.Exception(() => scenario.Run(Steps));
             Assert.True(failure is null, $"seed {seed}: {failure}");
-            Assert.True(scenario.Counts.Pages.Fetched > 100, $"seed {seed} hardly paged");
+            Assert.True(scenario.Counts.Fetched > 100, $"seed {seed} hardly paged");
         }
     }
 

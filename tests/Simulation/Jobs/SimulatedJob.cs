@@ -19,7 +19,7 @@ internal sealed class SimulatedJob : IDisposable
         (_random, CachePages) = (random, cachePages);
         Silos = new(random) { IgnoresRewrites = defect == JobDefect.IgnoredRewrite };
         var hash = new PageHash(1, mask: defect == JobDefect.ShortHash ? 0xFF : ulong.MaxValue);
-        Engine = new(hash, () => _nowNs) { Channel = Silos };
+        Engine = new(hash, () => _nowNs) { Core = { Channel = Silos } };
     }
 
     public JobEngine Engine { get; }
@@ -49,7 +49,7 @@ internal sealed class SimulatedJob : IDisposable
         _nowNs += 50_000;
         if (Engine.Slots.Free < SegmentPages / 4 && _random.Next(10) == 0)
             Engine.Slots.Add(Silos.Allocate(SegmentPages), SegmentPages);
-        Engine.Evictor.Finish(_nowNs);
+        Engine.Core.Evictor.Finish(_nowNs);
         long local = 0;
         foreach (SimulatedJobProcess process in Processes)
         {
@@ -77,8 +77,9 @@ internal sealed class SimulatedJob : IDisposable
         Step();
         RunUntil(
             () =>
-                Engine is { Reader.Count: 0, Writer.IsIdle: true, Evictor.Moving: 0, Sweeper.IsSweeping: false }
-                && (!Engine.Evictor.IsDue || Engine.Room.Local == 0)
+                Engine
+                    is { Core: { Reader.Count: 0, Writer.IsIdle: true, Evictor.Moving: 0 }, Sweeper.IsSweeping: false }
+                && (!Engine.Core.Evictor.IsDue || Engine.Room.Local == 0)
                 && !Processes.Exists(static process => process.IsChanging),
             "the engine to become idle"
         );
@@ -87,10 +88,10 @@ internal sealed class SimulatedJob : IDisposable
     /// <summary>One thread touches pages of the mapping in turn. Returns how many were fetched meanwhile.</summary>
     public long Touch(SimulatedJobProcess process, IEnumerable<int> pages, bool stores = false)
     {
-        long before = Engine.Counts.Pages.Fetched;
+        long before = Engine.Core.Counts.Fetched;
         foreach (int page in pages)
             RunUntil(() => process.TryTouch(SimulatedJobProcess.First + page, stores ? NewValue() : null), "a fault");
-        return Engine.Counts.Pages.Fetched - before;
+        return Engine.Core.Counts.Fetched - before;
     }
 
     public ulong NewValue() => (ulong)_random.NextInt64();

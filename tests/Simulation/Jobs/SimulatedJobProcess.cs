@@ -2,6 +2,7 @@ using System.Runtime.InteropServices;
 using Rum.Core;
 using Rum.Pager.Jobs;
 using Rum.Pager.Linux;
+using Rum.Pager.Paging;
 using Rum.Simulation.Pages;
 
 namespace Rum.Simulation.Jobs;
@@ -85,7 +86,7 @@ internal sealed unsafe class SimulatedJobProcess : IProcessMemory
         if (Space.IsMoving)
             return;
         while (_faults.TryDequeue(out long page))
-            _engine.Faults.Add(Space, page, false, nowNs);
+            _engine.OnFault(Space, page, false, nowNs);
         _change?.Invoke();
         _change = null;
     }

@@ -21,13 +21,16 @@ public sealed class CpuSharingTests
     }
 
     [Theory]
-    [InlineData(CpuSharing.WindowPages, CpuSharing.WindowNs, false)]
-    [InlineData(CpuSharing.WindowPages, DenseNs, true)]
-    [InlineData(2, CpuSharing.WindowNs, true)]
-    public void It_ends_where_a_scan_computes_while_its_next_pages_could_come(int pages, long gapNs, bool goesOn)
+    [InlineData(1, false)]
+    [InlineData(3, false)]
+    [InlineData(10, true)]
+    public void It_ends_where_many_faults_belong_to_scans(int scanEvery, bool goesOn)
     {
         FaultsUntilItBegins(DenseNs);
-        Assert.Equal(goesOn, Enumerable.Range(1, 10).All(fault => _sharing.GoesOn(1, fault * pages, _nowNs += gapNs)));
+        Assert.Equal(
+            goesOn,
+            Enumerable.Range(1, 100).All(fault => _sharing.GoesOn(1, fault / scanEvery, _nowNs += DenseNs))
+        );
     }
 
     [Fact]
@@ -58,7 +61,7 @@ public sealed class CpuSharingTests
     [Fact]
     public void While_the_kernel_keeps_the_two_together_it_stays_due()
     {
-        bool[] due = [.. Enumerable.Range(0, 10_000).Select(_ => _sharing.IsDue(1, _nowNs += DenseNs))];
+        bool[] due = [.. Enumerable.Range(0, 10_000).Select(_ => _sharing.IsDue(1, ahead: 0, _nowNs += DenseNs))];
         Assert.DoesNotContain(false, due[CpuSharing.RunFaults..]);
     }
 
@@ -66,9 +69,9 @@ public sealed class CpuSharingTests
     {
         for (int fault = 0; fault < 200_000; fault++)
         {
-            if (!_sharing.IsDue(1 + fault % threads, _nowNs += gapNs))
+            if (!_sharing.IsDue(1 + fault % threads, ahead: 0, _nowNs += gapNs))
                 continue;
-            _sharing.Begin(ahead: 0);
+            _sharing.Begin();
             return fault + 1;
         }
 

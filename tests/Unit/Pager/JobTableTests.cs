@@ -1,4 +1,5 @@
 using Rum.Pager.Jobs;
+using Rum.Pager.Paging;
 
 namespace Rum.Unit.Tests.Pager;
 
@@ -18,7 +19,10 @@ public sealed class JobTableTests
         using var queues = new BlockQueues();
         slots.Add(default, 64);
         slots.Add(default, Slots - 64);
-        List<(PageTable Table, Dictionary<long, PageEntry> Model)> processes = [(new(slots, queues, default), [])];
+        List<(PageTable Table, Dictionary<long, PageEntry> Model)> processes =
+        [
+            (new(slots, queues, new SparseLeaves(), default), []),
+        ];
         for (int step = 0; step < 400; step++)
         {
             (PageTable table, Dictionary<long, PageEntry> model) = processes[random.Next(processes.Count)];
@@ -28,7 +32,7 @@ public sealed class JobTableTests
             switch (random.Next(8))
             {
                 case 0 when processes.Count < 5:
-                    processes.Add((new(slots, queues, default), new(model)));
+                    processes.Add((new(slots, queues, new SparseLeaves(), default), new(model)));
                     processes[^1].Table.Inherit(table);
                     break;
                 case 1 when processes.Count > 1:
@@ -77,8 +81,9 @@ public sealed class JobTableTests
         const int Blocks = 20_000;
         using var slots = new SlotTable();
         using var queues = new BlockQueues();
-        using var space = new AddressSpace(slots, queues);
-        var policy = new EvictionPolicy(queues, new CacheRoom());
+        using var space = new AddressSpace(slots, queues, new SparseLeaves());
+        using var room = new JobRoom();
+        var policy = new EvictionPolicy(queues, room);
         for (long page = 0; page < Blocks * PageBlock.Pages; page += PageBlock.Pages)
         {
             space.Table[page] = PageEntry.New.WithLives(4);
@@ -93,14 +98,14 @@ public sealed class JobTableTests
     [Fact]
     public void The_next_page_comes_along_only_while_it_usually_faults_next()
     {
-        var guess = new PairGuess(1);
+        var guess = new RunGuess(1);
         int Pairs(bool followed)
         {
             int pairs = 0;
             for (long page = 0; page < 100_000; page += 100)
             {
                 guess.Faulted(page);
-                if (guess.PagesFor(page) == 2)
+                if (guess.PagesFor(page, remote: 8) == 2)
                     pairs++;
                 else if (followed)
                     guess.Faulted(page + 1);

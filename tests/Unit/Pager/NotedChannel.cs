@@ -11,6 +11,10 @@ internal sealed unsafe class NotedChannel : IPageChannel
     /// <summary>Each with the first byte of its image; null for a page of zeros.</summary>
     public List<(long Page, byte? First)> Writes { get; } = [];
 
+    public List<ulong> WriteCookies { get; } = [];
+
+    public Queue<PageCompletion> Answers { get; } = [];
+
     public List<ulong> Cancelled { get; } = [];
 
     /// <summary>Whether it takes no request.</summary>
@@ -35,9 +39,11 @@ internal sealed unsafe class NotedChannel : IPageChannel
 
     public bool TryWrite(in SegmentHandle segment, long page, byte* image, ulong cookie)
     {
-        if (!IsFull)
-            Writes.Add((page, image is null ? null : *image));
-        return !IsFull;
+        if (IsFull)
+            return false;
+        Writes.Add((page, image is null ? null : *image));
+        WriteCookies.Add(cookie);
+        return true;
     }
 
     public int Cancel(ulong cookie)
@@ -53,7 +59,7 @@ internal sealed unsafe class NotedChannel : IPageChannel
 
     public void Submit() { }
 
-    public int Poll(long nowNs, Span<PageCompletion> completions) => 0;
+    public int Poll(long nowNs, Span<PageCompletion> completions) => Answers.TryDequeue(out completions[0]) ? 1 : 0;
 
     public int WaitDescriptors(Span<int> descriptors) => -1;
 

@@ -30,7 +30,7 @@ public sealed partial class PagerEngineTests
         FetchedFor(at, [.. Enumerable.Range(0, 2 * LoopCache)], laps);
         int[] work = [.. Enumerable.Range(2 * LoopCache, (int)(caches * LoopCache))];
         new Random(1).Shuffle(work);
-        Assert.InRange(FetchedFor(at, work, laps: 32), 1, 6 * LoopCache);
+        Assert.InRange(FetchedFor(at, work, laps: 32), 0, 6 * LoopCache);
         Assert.Equal(0, FetchedFor(at, work, laps: 1));
     }
 

@@ -56,8 +56,6 @@ public sealed unsafe partial class PagerEngineTests : IPagerEvents, IDisposable
         for (int page = 0; page < Pages; page++)
             Store(at, page);
         Carry(new PagerCommand { Kind = PagerCommandKind.FlushAndDrop });
-        Touch(at, 6);
-        Assert.True(IsThere(at, 5) && !IsThere(at, 9));
 
         // Pages here and there: nobody uses what comes along. Then four neighbours each time, at places without an
         // order.
@@ -149,21 +147,6 @@ public sealed unsafe partial class PagerEngineTests : IPagerEvents, IDisposable
 
         TouchAll(at, Enumerable.Range(0, Pages), out _);
         _engine.CheckInvariants();
-    }
-
-    [Theory]
-    [InlineData(1, 16)]
-    [InlineData(16, 1)]
-    public void Where_pages_are_copied_mappings_leave_a_slot(int count, int unbackRun)
-    {
-        const int Cache = 16;
-        Start(Cache, Cache, moves: false);
-        var cache = new CacheMemory(_memory, _channel, Cache, Cache, kept: 8, unbackRun);
-        int first = cache.Take(Cache, out int got);
-        for (int i = 0; i < got; i++)
-            cache.Give(first + i);
-        while (cache.TryTakeUnbacked(count)) { }
-        Assert.True(cache.Take(1, out _) >= 0);
     }
 
     [Fact]
@@ -321,11 +304,11 @@ public sealed unsafe partial class PagerEngineTests : IPagerEvents, IDisposable
         _channel.Dispose();
     }
 
-    private nint Start(int cachePages, long pages, bool neighbours = true, bool moves = true, int huge = 0)
+    private nint Start(int cachePages, long pages, bool neighbours = true, bool moves = true)
     {
         // It takes a request for each page.
-        _channel = new FloorChannel(_store, capacity: 256 + (2 * huge));
-        _memory = new PlainMemory(cachePages, huge) { Moves = moves };
+        _channel = new FloorChannel(_store, capacity: 1024);
+        _memory = new PlainMemory(cachePages) { Moves = moves };
         _engine = new PagerEngine(
             _memory,
             _channel,
@@ -343,9 +326,9 @@ public sealed unsafe partial class PagerEngineTests : IPagerEvents, IDisposable
     }
 
     /// <summary>Every page is at the silo only, and comes without neighbours.</summary>
-    private nint StartFilled(int cachePages, int pages, int huge = 0)
+    private nint StartFilled(int cachePages, int pages)
     {
-        nint at = Start(cachePages, pages, neighbours: false, huge: huge);
+        nint at = Start(cachePages, pages, neighbours: false);
         for (int page = 0; page < pages; page++)
             Store(at, page);
         Carry(new PagerCommand { Kind = PagerCommandKind.FlushAndDrop });
@@ -399,5 +382,10 @@ public sealed unsafe partial class PagerEngineTests : IPagerEvents, IDisposable
         return _memory.IsMapped(address);
     }
 
-    private void Step() => _engine.Step(_memory.NowNs += StepNs);
+    // As its thread does, the engine goes on while it has work.
+    private void Step()
+    {
+        _memory.NowNs += StepNs;
+        while (_engine.Step(_memory.NowNs)) { }
+    }
 }

@@ -14,16 +14,10 @@ internal sealed unsafe class PlainMemory : IPageMapper, IDisposable
     private readonly HashSet<nint> _mapped = [];
     private readonly List<(nint Address, long Bytes)> _areas = [];
 
-    public PlainMemory(int cachePages, int hugePages = 0)
+    public PlainMemory(int cachePages)
     {
-        HugePages = hugePages;
-        Slots = (byte*)Map((long)PagerEngine.SlotsFor(cachePages, hugePages) << Layout.PageShift);
+        Slots = (byte*)Map((long)PagerEngine.SlotsFor(cachePages) << Layout.PageShift);
     }
-
-    public int HugePages { get; }
-
-    /// <summary>Huge pages that were asked for.</summary>
-    public int HugeMade { get; private set; }
 
     public bool Moves { get; init; } = true;
 
@@ -58,13 +52,6 @@ internal sealed unsafe class PlainMemory : IPageMapper, IDisposable
 
     public void BackSlots(int slot, int count) =>
         new Span<byte>(Slots + ((long)slot << Layout.PageShift), count << Layout.PageShift).Clear();
-
-    public bool TryBackHuge(int slot)
-    {
-        HugeMade++;
-        BackSlots(slot, HugePages);
-        return true;
-    }
 
     public void UnbackSlots(int slot, int count) { }
 

@@ -1,0 +1,40 @@
+using Rum.Core.Cache;
+
+namespace Rum.Pager.Paging;
+
+/// <summary>Settings of a <see cref="PagerCore"/>.</summary>
+internal sealed record CoreOptions
+{
+    internal required PageHash Hash { get; init; }
+
+    internal required Func<long> ClockNs { get; init; }
+
+    /// <summary>Pages that can be on their way out.</summary>
+    internal required int Writes { get; init; }
+
+    /// <summary>Those of them that one silo may have, so that it does not block the others when it stalls.</summary>
+    internal required int WritesPerSilo { get; init; }
+
+    /// <summary>How many pages the prefetcher remembers a successor for; a power of two.</summary>
+    internal required int Successors { get; init; }
+
+    /// <summary>
+    /// Whether the address spaces are this process's. A batch then ends within its call, and a page that is being
+    /// written keeps its room.
+    /// </summary>
+    internal bool IsInProcess { get; init; }
+
+    /// <summary>Eviction begins when so many pages of the reserve are missing.</summary>
+    internal int EvictionBatch { get; init; } = 1;
+
+    /// <inheritdoc cref="PagerEngineOptions.WindowPages"/>
+    internal int WindowPages { get; init; } = PageBlock.Pages;
+
+    /// <inheritdoc cref="PagerEngineOptions.Neighbours"/>
+    internal bool Neighbors { get; init; } = true;
+
+    /// <inheritdoc cref="PagerEngineOptions.GoneTimeoutNs"/>
+    internal long GoneTimeoutNs { get; init; }
+
+    internal PageTraceWriter? Trace { get; init; }
+}

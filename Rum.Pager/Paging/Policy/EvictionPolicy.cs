@@ -1,0 +1,243 @@
+using System.Numerics;
+
+namespace Rum.Pager.Paging;
+
+/// <summary>
+/// Chooses the pages that leave. The pager sees faults but no hits, so it evicts one page of a block early, as a probe.
+/// A fault on the probe shows that the block is in use. Otherwise the block reaches the head of the main queue, and its
+/// cold pages leave together. Pages that faulted by themselves cost more to fetch, and survive several such turns.
+/// </summary>
+/// <remarks>
+/// A block that a scan has passed leaves first if the time between its uses is much longer than the oldest block has
+/// been idle, as in LIRS. A loop that is larger than the cache thus keeps a fixed part, and a new working set still
+/// replaces an old one. Time is counted in pages that became local.
+/// </remarks>
+internal sealed unsafe class EvictionPolicy(BlockQueues queues, CacheRoom room)
+{
+    // A block stays in the recent queue for this part of the cache, or for twice as long if it may leave from there.
+    private const int RecentPart = 128;
+
+    // A probe costs about as much as fetching this many pages in a run.
+    private const int ProbedPagesMin = 16;
+
+    private const int ClusterLives = 1,
+        ProbeLives = 4,
+        DemandLives = 6,
+        LivesPerHeat = 3;
+
+    // Evictions are dated in ticks. A page that returns within SoonTicks gains heat.
+    private const int TicksPerCache = 32,
+        SoonTicks = TicksPerCache / 2,
+        RegretMemory = 256;
+
+    // After a long time without evictions the recent queue is long, and probes alone make little room.
+    private const int ProbesInRowMax = 8;
+
+    // Aging a whole large cache takes seconds. After so many turns without an eviction, one more life counts as cold.
+    private const int FruitlessTurnsPerLife = 2048;
+
+    // Of the pages that fault in a predictable order, one in so many stays for long, and the others pass through.
+    private const int LoopKeptEvery = 8;
+
+    // After so many signs within one cache of time that scans look back, no block leaves early for so many caches.
+    private const int LookBacksMax = 4,
+        LookBackCaches = 8;
+
+    // Evicted pages may all return late, as in a loop, and are still not free to displace.
+    private const double RegretMin = 0.2;
+
+    private int _looped;
+    private uint _lastPeriod;
+    private (int Count, long Since) _lookBacks;
+    private long _keepsScansUntil;
+    private int _fruitlessTurns;
+    private long _tickPart;
+
+    // A page that never left has tick 0.
+    private int _tick = 2 * TicksPerCache;
+    private int _probesInRow;
+    private uint _random = 1;
+
+    // The share of faults that are on pages which left within SoonTicks.
+    private double _regret;
+
+    /// <summary>What happens to a block.</summary>
+    internal enum Turn
+    {
+        Probe,
+        Evict,
+    }
+
+    /// <summary>The chance that the next fault is on a given page which was evicted lately.</summary>
+    internal double RefaultChance => Math.Max(_regret, RegretMin) * TicksPerCache / SoonTicks / Math.Max(room.Size, 1);
+
+    /// <summary>Faults on pages that had left only a short while before.</summary>
+    internal long SoonFaults { get; private set; }
+
+    internal long CachePages => room.Size;
+
+    /// <summary>The block whose turn it is; null if no page is resident.</summary>
+    internal PageBlock* Next(out Turn turn)
+    {
+        PageBlock* recent = queues.OldestRecent,
+            oldest = queues.OldestMain;
+        turn = Turn.Evict;
+        if (recent == null || oldest == null)
+        {
+            turn = oldest == null ? Turn.Probe : Turn.Evict;
+            return oldest == null ? recent : oldest;
+        }
+        long age = queues.Now - recent->QueuedAt,
+            stay = room.Size / RecentPart;
+        if (age <= stay)
+            return oldest;
+        // Writing a block makes its eviction twice as expensive. One that came while there was room stays.
+        if (
+            queues.Now >= _keepsScansUntil
+            && age < room.Size / 8
+            && recent->Period * (recent->WasDirty ? 1L : 2L)
+                > Math.Max(queues.Now - oldest->QueuedAt, (queues.Now - oldest->UsedAt) / 2)
+        )
+            return recent;
+        if (_probesInRow >= ProbesInRowMax || recent->Period > 0 && age <= 2 * stay)
+            return oldest;
+        turn = Turn.Probe;
+        return recent;
+    }
+
+    /// <summary>
+    /// Marks the pages that leave in a block's turn as moving, and returns their number. If they do not all fit, it
+    /// stays the block's turn.
+    /// </summary>
+    internal int Take(PageBlock* block, Turn turn, Span<long> victims)
+    {
+        PageTable table = block->Space.Table;
+        ulong resident = block->Resident,
+            cold = 0;
+        int count = 0,
+            coldLives = _fruitlessTurns++ / FruitlessTurnsPerLife;
+        _probesInRow = turn == Turn.Probe ? _probesInRow + 1 : 0;
+        foreach (long page in new PageSet(block->First, turn == Turn.Evict ? resident : 0))
+        {
+            if (table[page].Lives > coldLives)
+                continue;
+            if (count == victims.Length)
+                return count;
+            Leave(table, victims[count++] = page, _tick);
+            resident &= ~(1UL << (int)page);
+            (block->Order, block->Probe) = (0, 0);
+        }
+        foreach (long page in new PageSet(block->First, resident))
+        {
+            if (turn == Turn.Evict)
+                table[page] = table[page].WithLives(table[page].Lives - 1);
+            cold |= table[page].IsCold ? 1UL << (int)page : 0;
+        }
+        if (BitOperations.PopCount(cold) >= ProbedPagesMin && count < victims.Length)
+            Leave(table, victims[count++] = ChooseProbe(block, cold), _tick - TicksPerCache);
+        if (resident == 0)
+            PageBlock.Unlink(block);
+        else
+            queues.MoveToMain(block);
+        return count;
+    }
+
+    /// <summary>A block cannot take its turn now.</summary>
+    internal void Skip(PageBlock* block) => queues.MoveToMain(block);
+
+    /// <summary>A remote page has faulted outside any scan, and the others of the set come with it.</summary>
+    internal void Demanded(PageTable table, long page, PageSet pages)
+    {
+        PageEntry entry = table[page];
+        int away = (_tick - entry.Tick) & PageEntry.TickMask,
+            heat = Math.Clamp(entry.Heat + (away < SoonTicks ? 1 : -1), 0, PageEntry.HeatMax),
+            lives = DemandLives + heat * LivesPerHeat;
+        SoonFaults += away < SoonTicks ? 1 : 0;
+        _regret += ((away < SoonTicks ? 1 : 0) - _regret) / RegretMemory;
+        foreach (long other in pages)
+            table[other] = table[other].WithLives(pages.Count <= 2 ? lives : ClusterLives + table[other].Heat);
+        table[page] = entry.WithHeat(heat).WithLives(lives);
+        PageBlock* block = table.BlockOf(page);
+        (block->UsedAt, block->Period) = (queues.Now, 0);
+        if (block->Next == null)
+            queues.MoveToMain(block);
+    }
+
+    /// <summary>Pages come in an order that repeats. Only a fixed part of such a loop can have hits.</summary>
+    internal void Predicted(PageTable table, PageSet pages) =>
+        Keep(table, pages, ++_looped % LoopKeptEvery == 0 ? PageEntry.LivesMax : 0);
+
+    /// <summary>The program has announced its use of remote pages, so the last must not displace the first.</summary>
+    internal void Announced(PageTable table, PageSet pages) => Keep(table, pages, PageEntry.LivesMax);
+
+    /// <summary>New pages were filled outside any scan.</summary>
+    internal void Filled(PageTable table, PageSet pages) =>
+        Keep(table, pages, pages.Count == 1 ? ProbeLives : ClusterLives);
+
+    /// <summary>A block's probe has faulted. Outside a scan, the other pages would have come singly too.</summary>
+    internal void ProbeFaulted(PageBlock* block, bool byScan)
+    {
+        PageTable table = block->Space.Table;
+        ulong pages = block->Resident | 1UL << (block->Probe - 1);
+        foreach (long page in new PageSet(block->First, byScan ? 0 : pages))
+            table[page] = table[page].WithLives(Math.Max(table[page].Lives, ProbeLives));
+        ScanReached(block, fetched: 0);
+        if (byScan)
+            ScanPassed(block);
+    }
+
+    /// <summary>A scan is about to use a block, and fetches so many of its pages.</summary>
+    internal void ScanReached(PageBlock* block, int fetched)
+    {
+        uint before = block->Period;
+        block->Period = fetched < ProbedPagesMin ? 0 : (uint)Math.Min(queues.Now - block->UsedAt, uint.MaxValue);
+        if (block->Period > 0)
+            NotePeriod(block->Period, before);
+        (block->UsedAt, block->Probe) = (queues.Now, 0);
+        queues.MoveToMain(block);
+    }
+
+    internal void ScanPassed(PageBlock* block) => queues.MoveToRecent(block);
+
+    // A scan looks back if it needs a block much sooner than before, while other blocks still have long periods.
+    private void NotePeriod(uint period, uint before)
+    {
+        bool looksBack = period < 2 * room.Size && period < Math.Min(before, _lastPeriod) / 2;
+        _lastPeriod = period;
+        if (!looksBack)
+            return;
+        _lookBacks =
+            queues.Now - _lookBacks.Since > room.Size ? (1, queues.Now) : (_lookBacks.Count + 1, _lookBacks.Since);
+        if (_lookBacks.Count >= Math.Max(LookBacksMax, room.Size / (16 * PageBlock.Pages)))
+            _keepsScansUntil = queues.Now + LookBackCaches * room.Size;
+    }
+
+    private void Keep(PageTable table, PageSet pages, int lives)
+    {
+        foreach (long page in pages)
+            table[page] = table[page].WithLives(lives);
+        PageBlock* block = table.MakeBlock(pages.First);
+        block->Period = 0;
+        if (block->Next == null)
+            queues.MoveToMain(block);
+    }
+
+    // At random, so that no pattern of access always meets or misses it.
+    private long ChooseProbe(PageBlock* block, ulong cold)
+    {
+        _random = _random * 1664525 + 1013904223;
+        int start = (int)(_random >> 26),
+            offset =
+                (start + BitOperations.TrailingZeroCount(BitOperations.RotateRight(cold, start))) % PageBlock.Pages;
+        block->Probe = (byte)(offset + 1);
+        return block->First + offset;
+    }
+
+    private void Leave(PageTable table, long page, int tick)
+    {
+        table[page] = table[page].At(PagePlace.Moving).WithLives(0).WithTick(tick);
+        _fruitlessTurns = 0;
+        if ((_tickPart += TicksPerCache) >= room.Size)
+            (_tickPart, _tick) = (0, _tick + 1);
+    }
+}

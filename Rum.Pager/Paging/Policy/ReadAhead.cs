@@ -1,0 +1,187 @@
+using System.Numerics;
+using Rum.Core.Cache;
+
+namespace Rum.Pager.Paging;
+
+/// <summary>
+/// Decides which pages of its block come with a faulting page. The number doubles with each fault that continues the
+/// last fetch, or that comes much sooner than a refault of the pages which the others would displace. It falls to one
+/// where access is random. Faults that continue through whole blocks start a scan (<see cref="ScanTable"/>).
+/// </summary>
+/// <param name="neighbors">False: only faults that continue a fetch bring more than their object.</param>
+internal sealed unsafe class ReadAhead(EvictionPolicy policy, ScanTable scans, bool neighbors)
+{
+    // From this order on, a fault that continues a fetch takes the whole block. The next one starts a scan.
+    private const int WholeOrder = 5,
+        OrderMax = 6;
+
+    // A fetch is continued within so many faults, and a scan meets the next probe within so many.
+    private const uint ContinueFaults = 128,
+        ProbeFaults = 16,
+        ForgetFaults = 2048;
+
+    // Refaults that the displaced pages would have had since the block's last fault: below the first number the order
+    // rises, and above the second it is reset.
+    private const double Dense = 0.12,
+        Sparse = 0.5;
+
+    private readonly RunGuess _next = new(1),
+        _previous = new(-1);
+    private uint _faults = ForgetFaults;
+
+    /// <summary>The pages to fetch for a fault on a remote page; no more than <paramref name="most"/>.</summary>
+    /// <param name="isScattered">Whether the fault continues no scan and no fetch.</param>
+    internal PageSet ForRemote(AddressSpace space, PageUse use, int most, out bool isScattered)
+    {
+        (PageTable table, long page, isScattered) = (space.Table, use.Page, false);
+        PageBlock* block = table.MakeBlock(page);
+        PageSet alone = PageSet.Of(page);
+        if (Follows(space, page))
+            return alone;
+        if (block->IsProbe(page))
+            return Note(block, alone, 0, PageBlock.Pages, ProbeFaulted(space, block, most));
+        _next.Faulted(page);
+        _previous.Faulted(page);
+        ulong remote = space.Find(page, PagePlace.Remote);
+        int order = Continue(table, page, out int step);
+        isScattered = order <= 1;
+        if (step == 0)
+            order = neighbors ? OrderByDensity(block, BitOperations.PopCount(remote)) : 0;
+        else if (order >= WholeOrder && most >= PageBlock.Pages)
+        {
+            policy.ScanReached(block, BitOperations.PopCount(remote));
+            if (order == WholeOrder || !scans.TryStart(space, page, step, PagePlace.Remote))
+                policy.ScanPassed(block);
+            return Note(block, alone with { Bits = remote }, 0, PageBlock.Pages, order);
+        }
+        int offset = (int)(page - block->First),
+            count = 1 << Math.Min(order, BitOperations.Log2((uint)most)),
+            low = step > 0 ? offset
+            : step < 0 ? offset - count + 1
+            : offset & -count;
+        int high = Math.Min(low + count, PageBlock.Pages);
+        low = Math.Max(low, 0);
+        if (use.Before + use.After > 0 && count + use.Before + use.After <= most)
+            (low, high) = (
+                Math.Clamp(offset - use.Before, 0, low),
+                Math.Clamp(offset + use.After + 1, high, PageBlock.Pages)
+            );
+        else if (neighbors && count == 1 && most > 2)
+        {
+            high += _next.PagesFor(page, Math.Min(BitOperations.TrailingZeroCount(~(remote >> offset)), most - 1)) - 1;
+            low -=
+                _previous.PagesFor(
+                    page,
+                    Math.Min(
+                        BitOperations.LeadingZeroCount(~(remote << (PageBlock.Pages - 1 - offset))),
+                        most - (high - offset) + 1
+                    )
+                ) - 1;
+        }
+        ulong probe = block->Probe == 0 ? 0 : 1UL << (block->Probe - 1);
+        PageSet pages = alone with { Bits = remote & ~probe & PageSet.Run(low, high - low) };
+        policy.Demanded(table, page, pages);
+        return Note(block, pages, low, high, order);
+    }
+
+    /// <summary>Counts a fault on a page that has a slot. Returns whether it belongs to a scan.</summary>
+    internal bool Follows(AddressSpace space, long page)
+    {
+        _faults++;
+        bool follows = scans.Follow(space, page);
+        if (follows)
+            Note(space.Table.BlockOf(page), default, 0, PageBlock.Pages, OrderMax);
+        return follows;
+    }
+
+    /// <summary>
+    /// The run to fill with zeros at the first touch of a page. It comes alone unless its surroundings are being used.
+    /// </summary>
+    internal (long First, long End) ForNew(AddressSpace space, long page, int most)
+    {
+        PageTable table = space.Table;
+        if (!table[page - 1].IsLocal && !table[page + 1].IsLocal && AgeOf(table.BlockOf(page)) > ProbeFaults)
+            return (page, page + 1);
+        int size = 1 << BitOperations.Log2((uint)most),
+            offset = (int)(page % PageBlock.Pages);
+        ulong unused = space.Find(PageSet.From(page & -size, (page & -size) + size), PagePlace.None).Bits;
+        return (
+            page + 1 - BitOperations.LeadingZeroCount(~(unused << (PageBlock.Pages - 1 - offset))),
+            page + BitOperations.TrailingZeroCount(~(unused >> offset))
+        );
+    }
+
+    /// <summary>That run, or a part of it with the page, has been filled.</summary>
+    internal void Filled(AddressSpace space, long page, long first, long end, int most)
+    {
+        PageBlock* block = space.Table.BlockOf(page);
+        _faults++;
+        int order = Continue(space.Table, page, out int step);
+        if (scans.Follow(space, page))
+            return;
+        if (end - first == 1 || most < PageBlock.Pages)
+        {
+            policy.Filled(space.Table, PageSet.From(first, end));
+            Note(block, default, (int)(first - block->First), (int)(end - block->First), 0);
+            return;
+        }
+
+        bool whole = end - first == PageBlock.Pages;
+        policy.ScanReached(block, fetched: 0);
+        if (!whole || order < OrderMax || !scans.TryStart(space, page, step, PagePlace.None))
+            policy.ScanPassed(block);
+        Note(block, default, (int)(first - block->First), (int)(end - block->First), Math.Max(order, WholeOrder - 1));
+    }
+
+    // Probes that fault block after block start a scan, which fetches the next ones. Returns the block's order.
+    private int ProbeFaulted(AddressSpace space, PageBlock* block, int most)
+    {
+        PageBlock* below = space.Table.BlockOf(block->First - 1),
+            above = space.Table.BlockOf(block->First + PageBlock.Pages),
+            last = AgeOf(below) <= AgeOf(above) ? below : above;
+        bool byScan = AgeOf(last) < ProbeFaults;
+        policy.ProbeFaulted(block, byScan);
+        if (most == PageBlock.Pages && byScan && last->Order >= WholeOrder)
+            scans.TryStart(space, block->First, last == below ? 1 : -1, PagePlace.Remote);
+        return byScan ? WholeOrder : 0;
+    }
+
+    // The order of a fault just beyond a recent fetch, and its direction; both 0 for any other.
+    private int Continue(PageTable table, long page, out int step)
+    {
+        int order = step = 0;
+        // In a small cache, a fault is soon beside a recent one by chance.
+        long faults = ProbeFaults / 2 + policy.CachePages / PageTable.LeafPages;
+        for (long near = page - PageBlock.Pages; near <= page + PageBlock.Pages; near += PageBlock.Pages)
+        {
+            PageBlock* block = table.BlockOf(near);
+            if (
+                block == null
+                || AgeOf(block) > Math.Min(ContinueFaults, faults << block->Order)
+                || block->Order < order
+            )
+                continue;
+            ulong reach = (ulong)Math.Max((block->High - block->Low) / 16, 1);
+            long offset = page - block->First;
+            if ((ulong)(offset - block->High) < reach || (ulong)(block->Low - 1 - offset) < reach)
+                (order, step) = (Math.Min(block->Order + 1, OrderMax), offset < block->Low ? -1 : 1);
+        }
+        return order;
+    }
+
+    private int OrderByDensity(PageBlock* block, int remote)
+    {
+        double refaults = policy.RefaultChance * AgeOf(block) * remote;
+        return AgeOf(block) >= ForgetFaults || refaults > Sparse
+            ? 0
+            : Math.Clamp(block->Order + (refaults < Dense ? 1 : -1), 0, OrderMax);
+    }
+
+    private uint AgeOf(PageBlock* block) => block == null ? uint.MaxValue : _faults - block->Fault;
+
+    private PageSet Note(PageBlock* block, PageSet pages, int low, int high, int order)
+    {
+        (block->Fault, block->Low, block->High, block->Order) = (_faults, (byte)low, (byte)high, (byte)order);
+        return pages;
+    }
+}

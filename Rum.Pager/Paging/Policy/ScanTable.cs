@@ -1,0 +1,210 @@
+using System.Numerics;
+
+namespace Rum.Pager.Paging;
+
+/// <summary>
+/// The scans that the pager works ahead of, by fetching remote blocks or filling new ones with zeros. The first missing
+/// page of each window stays unmapped as a marker. When the program faults on it, the next window is due, so between
+/// one and two windows are ready or on their way.
+/// </summary>
+internal sealed unsafe class ScanTable(EvictionPolicy policy, CacheRoom room)
+{
+    private const int ScansMax = 32;
+
+    // All scans together keep their windows within a part of the cache.
+    private const int WindowBlocksMax = 8,
+        CachePart = 32;
+
+    // A scan ends after so many blocks in which no page is missing.
+    private const int GapBlocksMax = 32;
+
+    // In faults since a scan's last one: it counts as running, or it is forgotten.
+    private const int RunningFaults = 64,
+        ForgetFaults = 4096;
+
+    private readonly Scan[] _scans = new Scan[ScansMax];
+    private long _faults;
+    private int _turn;
+
+    // A bit for each scan: those in use, and those of them with blocks that are due.
+    private uint _used;
+    private uint _due;
+
+    internal bool HasDue => _due != 0;
+
+    /// <summary>
+    /// Starts a scan after the block of a faulting page. It brings the pages that are in <paramref name="place"/>.
+    /// </summary>
+    internal bool TryStart(AddressSpace space, long page, int step, PagePlace place)
+    {
+        int index = BitOperations.TrailingZeroCount(~_used);
+        for (int i = 0; i < ScansMax && _used == uint.MaxValue; i++)
+            if (i == 0 || _scans[i].Fault < _scans[index].Fault)
+                index = i;
+        if (_used == uint.MaxValue && _faults - _scans[index].Fault < RunningFaults)
+            return false;
+        Stop(index);
+        long first = page & -PageBlock.Pages,
+            stride = step * PageBlock.Pages;
+        _scans[index] = new Scan(space, place, stride)
+        {
+            Tail = first,
+            Next = first + stride,
+            End = first + stride,
+        };
+        _used |= 1u << index;
+        Advance(index, page);
+        return true;
+    }
+
+    /// <summary>Notes a fault. True: it is on a marker, or in a block that is due, and the page comes alone.</summary>
+    internal bool Follow(AddressSpace space, long page)
+    {
+        _faults++;
+        for (uint left = _used; left != 0; left &= left - 1)
+        {
+            int index = BitOperations.TrailingZeroCount(left);
+            ref Scan scan = ref _scans[index];
+            if (_faults - scan.Fault > ForgetFaults)
+                Stop(index);
+            else if (scan.Space == space && scan.Marker == page)
+            {
+                Advance(index, page);
+                return true;
+            }
+            else if (scan.Space == space && scan.IsDue(page))
+                return true;
+        }
+        return false;
+    }
+
+    /// <summary>Whether a page is in the block that its scan brings next, so that a fault need only wait.</summary>
+    internal bool BringsNext(AddressSpace space, long page)
+    {
+        for (uint left = _due; left != 0; left &= left - 1)
+        {
+            int index = BitOperations.TrailingZeroCount(left);
+            ref Scan scan = ref _scans[index];
+            if (scan.Space != space || scan.Next != (page & -PageBlock.Pages) || scan.Marker == page)
+                continue;
+            _turn = index;
+            return true;
+        }
+        return false;
+    }
+
+    /// <summary>Takes the missing pages of the next due block, and its marker or -1. Scans take turns.</summary>
+    internal PageSet Take(out AddressSpace space, out PagePlace place, out long marker)
+    {
+        int index = (_turn + BitOperations.TrailingZeroCount(BitOperations.RotateRight(_due, _turn))) % ScansMax;
+        ref Scan scan = ref _scans[index];
+        (space, place, _turn) = (scan.Space, scan.Place, index + 1);
+        marker = scan.Marker >= 0 && (scan.Marker & -PageBlock.Pages) == scan.Next ? scan.Marker : -1;
+        var pages = new PageSet(scan.Next, space.Find(scan.Next, place) & ~(marker < 0 ? 0 : PageSet.Of(marker).Bits));
+        if ((scan.Next += scan.Stride) == scan.End)
+            _due &= ~(1u << index);
+        return pages;
+    }
+
+    /// <summary>Ends the scans that would still bring pages of a range whose mappings have changed.</summary>
+    internal void Forget(AddressSpace space, long first, long end)
+    {
+        for (uint left = _used; left != 0; left &= left - 1)
+        {
+            int index = BitOperations.TrailingZeroCount(left);
+            ref Scan scan = ref _scans[index];
+            long low = Math.Min(scan.Tail, scan.End),
+                high = Math.Max(scan.Tail, scan.End) + PageBlock.Pages;
+            if (scan.Space == space && first < high && end > low)
+                Stop(index);
+        }
+    }
+
+    private void Advance(int index, long page)
+    {
+        ref Scan scan = ref _scans[index];
+
+        Pass(ref scan, page & -PageBlock.Pages);
+        StopTwins(index);
+        // Among many other faults the markers cost little, and the memory of a large window costs more.
+        int wanted = _faults - scan.Fault > RunningFaults / 2 ? scan.Blocks - 1 : 2 * scan.Blocks;
+        (scan.Fault, scan.Marker) = (_faults, -1);
+        scan.Blocks = (int)Math.Clamp(Math.Min(wanted, ShareOfCache()), 1, WindowBlocksMax);
+        long start = scan.End;
+        ulong missing = scan.Space.Find(start, scan.Place);
+        for (int gap = 0; missing == 0 && scan.Place == PagePlace.Remote && gap < GapBlocksMax; gap++)
+            missing = scan.Space.Find(start += scan.Stride, scan.Place);
+        // Beyond the mapping there may be memory that is not the pager's to fill.
+        while (scan.Place == PagePlace.None && scan.Blocks > 0 && !IsOneMapping(scan, page, start))
+            scan.Blocks /= 2;
+        if (missing == 0 || scan.Blocks == 0)
+            return;
+        scan.Marker =
+            start + (scan.Stride > 0 ? BitOperations.TrailingZeroCount(missing) : BitOperations.Log2(missing));
+        scan.End = start + scan.Blocks * scan.Stride;
+        _due |= 1u << index;
+    }
+
+    // Two scans that follow the same accesses would take turns, and each would find the other's blocks local.
+    private void StopTwins(int index)
+    {
+        ref Scan scan = ref _scans[index];
+        for (uint left = _used & ~(1u << index); left != 0; left &= left - 1)
+        {
+            ref Scan other = ref _scans[BitOperations.TrailingZeroCount(left)];
+            if (
+                other.Space == scan.Space
+                && other.Stride == scan.Stride
+                && other.Place == scan.Place
+                && (scan.Tail - other.Tail) * scan.Stride >= 0
+                && (other.End - scan.Tail) * scan.Stride > 0
+            )
+                Stop(BitOperations.TrailingZeroCount(left));
+        }
+    }
+
+    private static bool IsOneMapping(in Scan scan, long page, long start)
+    {
+        long last = start + (scan.Blocks - 1) * scan.Stride,
+            low = Math.Min(page, last);
+        return scan.Space.Memory.IsOneMapping(low, Math.Max(page + 1, last + PageBlock.Pages) - low);
+    }
+
+    private long ShareOfCache()
+    {
+        int running = 0;
+        for (uint left = _used; left != 0; left &= left - 1)
+            running += _faults - _scans[BitOperations.TrailingZeroCount(left)].Fault < RunningFaults ? 1 : 0;
+        return room.Size / CachePart / PageBlock.Pages / running;
+    }
+
+    private void Pass(ref Scan scan, long end)
+    {
+        for (; (end - scan.Tail) * scan.Stride > 0; scan.Tail += scan.Stride)
+            if (scan.Space.Table.BlockOf(scan.Tail) is var block && block != null)
+                policy.ScanPassed(block);
+    }
+
+    private void Stop(int index)
+    {
+        Pass(ref _scans[index], _scans[index].Next);
+        (_scans[index], _used, _due) = (default, _used & ~(1u << index), _due & ~(1u << index));
+    }
+
+    /// <summary>
+    /// Positions are first pages of blocks, in the scan's direction. The program has reached Tail, the blocks up to
+    /// Next are brought, and those up to End are due.
+    /// </summary>
+    private record struct Scan(AddressSpace Space, PagePlace Place, long Stride)
+    {
+        internal long Tail,
+            Next,
+            End,
+            Marker,
+            Fault;
+        internal int Blocks;
+
+        internal readonly bool IsDue(long page) =>
+            (page & -PageBlock.Pages) is var first && (first - Next) * Stride >= 0 && (End - first) * Stride > 0;
+    }
+}

@@ -1,0 +1,105 @@
+using Rum.Core;
+
+namespace Rum.Pager.Paging;
+
+/// <summary>
+/// An engine's share of the physical pages of this process. Frames are the slots of <see cref="IPageMapper"/>: a fetch
+/// moves a frame's physical page into a region and leaves a hole, and an eviction moves one back.
+/// </summary>
+/// <remarks>Invariant: Size == unbacked pages + frames that are no holes + local pages.</remarks>
+internal sealed unsafe class CacheMemory : CacheRoom
+{
+    private readonly IPageMapper _mapper;
+    private readonly FrameSet _free,
+        _holes;
+    private readonly int _frames;
+    private int _reserve;
+
+    internal CacheMemory(IPageMapper mapper, PagerEngineOptions options)
+        : base(mapper.Slots)
+    {
+        int pages = options.CachePages;
+        (_mapper, _frames) = (mapper, PagerEngine.SlotsFor(pages));
+        (_free, _holes) = (new(_frames, isFull: false), new(_frames, isFull: true));
+        // A few pages less can double the faults. Over a network, the reserve must last for a write's round trip.
+        _reserve = options.EvictionBatch > 1 ? Math.Clamp(pages / 16, 3, 256) : Math.Clamp(pages / 256, 3, 64);
+        LoansMax = Math.Max(Math.Min(pages / 8, pages / 4 - 8), 0);
+        Resize(options.Lanes.OwnsAll ? pages : 0);
+    }
+
+    /// <summary>Pages that the machine has not given yet, or has back.</summary>
+    internal int Unbacked { get; private set; }
+
+    /// <summary>Pages that hold nothing.</summary>
+    internal int Room => _free.Count + Unbacked;
+
+    /// <summary>Frames that are in use.</summary>
+    internal int Taken => _frames - _holes.Count - _free.Count;
+
+    /// <summary>One page always stays free, because a page that is copied exists twice for a moment.</summary>
+    internal override long Free => Room - 1;
+
+    internal override int Reserve => _reserve;
+
+    internal override int LoansMax { get; }
+
+    internal void LimitReserve(int pages) => _reserve = Math.Min(_reserve, pages);
+
+    /// <summary>Changes the share by pages that hold nothing.</summary>
+    internal void Resize(int change)
+    {
+        if (change < 0)
+            TakeUnbacked(-change);
+        else
+            Unbacked += change;
+        Size += change;
+    }
+
+    /// <summary>Changes the share by local pages, which pass between engines.</summary>
+    internal void Adopt(int pages) => (Size, Local) = (Size + pages, Local + pages);
+
+    internal override int TakeFrames(int wanted, out int count)
+    {
+        Invariant.Check(Room > 0);
+        if (_free.Count >= wanted || _free.Count > 0 && Unbacked < wanted)
+            return _free.Take(wanted, out count);
+        int frame = _holes.Take(Math.Min(wanted, Unbacked), out count);
+        _mapper.BackSlots(frame, count);
+        Unbacked -= count;
+        return frame;
+    }
+
+    internal override void GiveFrame(int frame) => _free.Add(frame);
+
+    internal override int Keep(byte* image) => FrameOf(image);
+
+    /// <summary>Takes a run of up to <paramref name="wanted"/> holes, to move pages to.</summary>
+    internal int TakeHoles(int wanted, out int count) => _holes.Take(wanted, out count);
+
+    /// <summary>Frames that were taken have no physical page.</summary>
+    internal void GiveHoles(int frame, int count)
+    {
+        for (int i = 0; i < count; i++)
+            _holes.Add(frame + i);
+    }
+
+    /// <summary>Makes room for pages that the kernel allocates. There must be so much.</summary>
+    internal void TakeUnbacked(int count)
+    {
+        Invariant.Check(count <= Room);
+        while (Unbacked < count)
+        {
+            // Where copies are faster, each change of the page tables is expensive.
+            int least = _mapper.CopiesFaster ? Math.Min(_free.Count / 2, 16) : 1,
+                frame = _free.Take(Math.Max(count - Unbacked, least), out int taken);
+            _mapper.UnbackSlots(frame, taken);
+            GiveHoles(frame, taken);
+            Unbacked += taken;
+        }
+
+        Unbacked -= count;
+    }
+
+    /// <summary>The kernel has pages back, or did not allocate them.</summary>
+    internal void GiveUnbacked(int count) => Unbacked += count;
+}

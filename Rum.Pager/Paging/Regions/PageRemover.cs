@@ -1,0 +1,116 @@
+using Rum.Core;
+
+namespace Rum.Pager.Paging;
+
+/// <summary>
+/// Takes pages of one block away from this process. A page stays if it is pinned or held, if its last write is still
+/// under way, or if it has changed and its silo takes no more writes.
+/// </summary>
+internal sealed unsafe class PageRemover(
+    IPageMapper mapper,
+    CacheMemory cache,
+    SegmentBacking backing,
+    PageWriter writer,
+    PageHash hash
+)
+{
+    private PerPage<(PageOutcome Outcome, int Frame)> _results;
+
+    // How many more changed pages may leave with this batch.
+    private int _writes;
+
+    /// <summary>What became of a page of the last batch. One that has changed is in a frame.</summary>
+    internal (PageOutcome Outcome, int Frame) this[int index] => _results[index];
+
+    /// <summary>Looks at a local page. One that is found changed is not looked at again.</summary>
+    internal bool IsUnchanged(Region region, long page)
+    {
+        ulong stored = backing.HashOf(region[page]);
+        if (
+            region.ReadOnly
+            || stored != SegmentBacking.Changed && hash.Of(mapper.View(region.AddressOf(page))) == stored
+        )
+            return true;
+        backing[backing.SlotOf(region, page)].Hash = SegmentBacking.Changed;
+        return false;
+    }
+
+    internal void Remove(Region region, ReadOnlySpan<long> pages)
+    {
+        _writes = writer.LeftFor(writer.IsIdle ? 0 : backing.SiloOf(region.Space, pages[0]));
+        for (int i = 0, gone; i < pages.Length; i += Math.Max(gone, 1))
+        {
+            int most = region is { Copies: true, ReadOnly: false } ? 1 : pages.Length - i,
+                count = 0;
+            while (count < most && pages[i + count] == pages[i] + count && TryClaim(region, pages[i] + count))
+                count++;
+            _results[i].Outcome = PageOutcome.Kept;
+            gone =
+                count == 0 ? 0
+                : region.ReadOnly ? Drop(region, pages[i], count, i)
+                : region.Copies ? CopyOut(region, pages[i], i)
+                : MoveOut(region, pages[i], count, i);
+            region.Shared.MarkPresent(pages[i] + gone, count - gone);
+        }
+    }
+
+    private bool TryClaim(Region region, long page) =>
+        !backing.IsWriting(region[page]) && (_writes > 0 || IsUnchanged(region, page)) && region.Shared.TryClaim(page);
+
+    private int Drop(Region region, long page, int count, int index)
+    {
+        mapper.Drop(region.AddressOf(page), count);
+        cache.GiveUnbacked(count);
+        ((Span<(PageOutcome, int)>)_results).Slice(index, count).Fill((PageOutcome.Unchanged, 0));
+        return count;
+    }
+
+    private int MoveOut(Region region, long page, int count, int index)
+    {
+        int frame = cache.TakeHoles(count, out count);
+        // The program gave the page to the kernel (madvise), and so asked for zeros here and at the silo.
+        if (mapper.MoveOut(frame, region.AddressOf(page), count, out int done) == MapOutcome.Missing)
+            mapper.BackSlots(frame + done++, 1);
+        cache.GiveHoles(frame + done, count - done);
+        byte* images = mapper.ViewSlots(frame, done);
+        for (int i = 0; i < done; i++)
+        {
+            PageOutcome outcome = Judge(region, page + i, images + (i << Layout.PageShift));
+            _results[index + i] = (outcome, frame + i);
+            if (outcome == PageOutcome.Unchanged)
+                cache.GiveFrame(frame + i);
+            else if (outcome == PageOutcome.Kept)
+                Invariant.Check(region.Space.Memory.Install(page + i, cache.AddressOf(frame + i), 1) == 1);
+        }
+
+        return done;
+    }
+
+    // A page that the kernel holds for direct I/O cannot be seen here, so such programs must pin their buffers.
+    private int CopyOut(Region region, long page, int index)
+    {
+        nint address = region.AddressOf(page);
+        mapper.Protect(address, true);
+        byte* image = mapper.View(address);
+        PageOutcome outcome = Judge(region, page, image);
+        if (outcome == PageOutcome.Kept)
+        {
+            mapper.Protect(address, false);
+            return 0;
+        }
+
+        int frame = 0;
+        if (outcome == PageOutcome.Moved)
+            CacheRoom.Copy(cache.AddressOf(frame = cache.TakeFrames(1, out _)), image);
+        Drop(region, page, 1, index);
+        _results[index] = (outcome, frame);
+        mapper.Wake(address);
+        return 1;
+    }
+
+    // Nobody can store into the page now.
+    private PageOutcome Judge(Region region, long page, byte* image) =>
+        hash.Of(image) == backing.HashOf(region[page]) ? PageOutcome.Unchanged
+        : _writes-- > 0 ? PageOutcome.Moved
+        : PageOutcome.Kept;
+}

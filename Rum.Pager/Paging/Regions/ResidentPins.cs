@@ -1,0 +1,146 @@
+using Rum.Core;
+using Rum.Pager.Linux;
+
+namespace Rum.Pager.Paging;
+
+/// <summary>
+/// How many pages are pinned; and pins and copies of pages that are here, by threads of the program, without a word to
+/// the engine's owner. See <see cref="SharedRegion"/> for how the two keep out of each other's way.
+/// </summary>
+internal sealed unsafe class ResidentPins(
+    RegionTable regions,
+    CacheMemory cache,
+    PagerCore core,
+    int cachePages,
+    PinCounts counts
+)
+{
+    private const int CopyPinsMax = 64;
+
+    /// <summary>Why there are no regions any more.</summary>
+    internal RumError Revoked { get; set; }
+
+    /// <summary>Pages that are pinned.</summary>
+    internal int Count => counts.Total;
+
+    /// <summary>Pages that may be pinned: the rest must keep faults going.</summary>
+    internal int Budget => Math.Max(cachePages - Math.Max(cachePages / 8, 8) - LoansMax, 0);
+
+    // The channel knows what it wants only when it knows its drivers, which come and go.
+    private int LoansMax => Math.Max(core.Loans, Math.Min(core.Channel!.LandingBuffers, cache.LoansMax));
+
+    /// <summary>Owner: pins pages, unless they are too many.</summary>
+    internal bool TryAdd(Region region, int pages)
+    {
+        region.Shared.CountPinned(pages);
+        if (counts.Add(pages) <= Budget)
+            return true;
+        Remove(region, pages);
+        return false;
+    }
+
+    /// <summary>Pages are pinned no more.</summary>
+    internal void Remove(Region region, int pages)
+    {
+        region.Shared.CountPinned(-pages);
+        counts.Add(-pages);
+    }
+
+    /// <summary>Owner: a region is gone, with what the program has pinned there.</summary>
+    internal void Forget(Region region) => counts.Add(-region.Shared.TakePinned());
+
+    /// <inheritdoc cref="IResidentAccess.PinsLeaveRoom"/>
+    internal bool LeaveRoom => Count <= LastingBudget;
+
+    // Lasting pins leave some pages to those that live only as long as a copy, else these could wait for ever.
+    private int LastingBudget => Budget - Math.Clamp(Budget / 8, 1, CopyPinsMax);
+
+    /// <inheritdoc cref="IResidentAccess.TryPin"/>
+    internal RumError TryPin(nint address, long length)
+    {
+        RumError error = Enter(address, length, out Region? region, out long first, out long end);
+        if (error != RumError.None)
+            return error;
+        int pages = (int)(end - first);
+        if (counts.Add(pages) > LastingBudget)
+            error = RumError.PinBudgetExceeded;
+        else if (!region!.Shared.TryHold(first, end))
+            error = RumError.Pending;
+        if (error == RumError.None)
+            region!.Shared.CountPinned(pages);
+        else
+            counts.Add(-pages);
+        region!.Shared.EndUse();
+        return error;
+    }
+
+    /// <inheritdoc cref="IResidentAccess.EndTryPin"/>
+    internal void EndTryPin(nint address, long length)
+    {
+        if (Enter(address, length, out Region? region, out long first, out long end) != RumError.None)
+            return;
+        region!.Shared.EndHold(first, end);
+        Remove(region, (int)(end - first));
+        region.Shared.EndUse();
+    }
+
+    /// <inheritdoc cref="IResidentAccess.EndHold"/>
+    internal void EndHold(nint address, long length)
+    {
+        if (Enter(address, length, out Region? region, out long first, out long end) != RumError.None)
+            return;
+        region!.Shared.EndHold(first, end);
+        region.Shared.EndUse();
+    }
+
+    /// <inheritdoc cref="IResidentAccess.TryCopy"/>
+    internal RumError TryCopy(nint remote, nint local, long length, bool write)
+    {
+        RumError error = Enter(remote, length, out Region? region, out long first, out long end);
+        if (error != RumError.None)
+            return error;
+        if (write && region!.ReadOnly)
+        {
+            error = RumError.ReadOnly;
+        }
+        else if (!region!.Shared.TryHold(first, end))
+        {
+            error = RumError.Pending;
+        }
+        else
+        {
+            PagerNative.Memcpy((void*)(write ? remote : local), (void*)(write ? local : remote), (nuint)length);
+            region.Shared.EndHold(first, end);
+        }
+
+        region.Shared.EndUse();
+        return error;
+    }
+
+    /// <summary>Whether a range is remote memory of which a page is not pinned.</summary>
+    internal bool MayFault(nint address, long length)
+    {
+        if (Enter(address, length, out Region? region, out long page, out long end) != RumError.None)
+            return length > 0 && region is not null;
+        while (page < end && region!.Shared.IsKept(page))
+            page++;
+        region!.Shared.EndUse();
+        return page < end;
+    }
+
+    /// <summary>Finds the region of a range and enters it; its user leaves it.</summary>
+    private RumError Enter(nint address, long length, out Region? region, out long first, out long end)
+    {
+        first = end = 0;
+        region = regions.FindFromOutside(address);
+        if (region is null || !region.Shared.TryUse())
+            return Revoked != RumError.None ? Revoked : RumError.BadPointer;
+        long offset = address - region.Address;
+        first = offset >> Layout.PageShift;
+        end = Layout.PagesFor(offset + length);
+        if (length > 0 && end <= region.Pages)
+            return RumError.None;
+        region.Shared.EndUse();
+        return RumError.BadPointer;
+    }
+}

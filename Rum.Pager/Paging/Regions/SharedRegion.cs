@@ -1,0 +1,176 @@
+using Rum.Core;
+
+namespace Rum.Pager.Paging;
+
+/// <summary>
+/// The part of a region that its engines and application threads share. The tables reach only as far as its pages ever
+/// did. Users keep the tables and the mapping from going, and holds and pins keep single pages from being taken.
+/// </summary>
+/// <remarks>
+/// Each page has a word that changes atomically, so a page is either held by a thread or claimed by its engine:
+/// <code>
+/// | 31 present | 30..23 pins | 22..0 holds |
+/// </code>
+/// </remarks>
+internal sealed unsafe class SharedRegion
+{
+    internal const int PinsMax = 255;
+
+    private const int PinShift = 23,
+        Present = int.MinValue;
+
+    // A byte for each chunk that says whether its leaf is in use, and then the chunks.
+    private readonly byte* _table;
+    private readonly Chunk* _chunks;
+    private readonly long _tableBytes;
+    private readonly IPageMapper _mapper;
+    private readonly nint _address;
+    private readonly int _lanes;
+    private readonly Lock _lock = new();
+    private int _covered;
+    private int _users;
+    private int _closing;
+    private int _pinnedHere;
+
+    // The engines that have the region open, and those that still use its tables.
+    private int _open = 1;
+    private int _referenced = 1;
+
+    internal SharedRegion(IPageMapper mapper, nint address, long reservedBytes, int lanes)
+    {
+        (_mapper, _address, _lanes) = (mapper, address, lanes);
+        long chunks = ChunksFor(reservedBytes >> Layout.PageShift),
+            useBytes = (chunks + 63) & -64;
+        _tableBytes = useBytes + chunks * sizeof(Chunk);
+        _table = (byte*)mapper.OpenTable(_tableBytes);
+        _chunks = (Chunk*)(_table + useBytes);
+    }
+
+    /// <summary>Whether each leaf is in use. Only its engine changes that.</summary>
+    internal Span<bool> LeafUses => new(_table, _covered);
+
+    /// <summary>Whether an engine has found that the segment has another writer.</summary>
+    internal bool IsFenced { get; set; }
+
+    /// <summary>
+    /// Makes the tables as long as so many pages need; before there are so many. False: there is no memory for that.
+    /// </summary>
+    internal bool Cover(long pages)
+    {
+        if (_table == null || !_mapper.UseTable(_table, (byte*)(_chunks + ChunksFor(pages)) - _table))
+            return false;
+        _covered = Math.Max(_covered, ChunksFor(pages));
+        return true;
+    }
+
+    internal PageLeaf* LeafOf(long number) => &_chunks[number].Leaf;
+
+    internal LeafEntries* EntriesOf(long number) => &_chunks[number].Entries;
+
+    /// <summary>Counts one more engine. False: all have closed the region.</summary>
+    internal bool TryAttach()
+    {
+        lock (_lock)
+        {
+            if (_open == 0)
+                return false;
+            _open++;
+            Interlocked.Increment(ref _referenced);
+            return true;
+        }
+    }
+
+    /// <summary>An engine has closed the region. True for the last, which unmaps it.</summary>
+    internal bool Detach()
+    {
+        lock (_lock)
+            return --_open == 0;
+    }
+
+    /// <summary>An engine no longer uses the tables. They go with the last.</summary>
+    internal void Release()
+    {
+        if (Interlocked.Decrement(ref _referenced) == 0 && _table != null)
+            _mapper.CloseTable(_table, _tableBytes);
+    }
+
+    internal int LaneOf(long page) => _lanes == 1 ? 0 : LaneSet.LaneOf(_address, page, _lanes);
+
+    /// <summary>Counts the pages that it has of the budget for pins.</summary>
+    internal void CountPinned(int change) => Interlocked.Add(ref _pinnedHere, change);
+
+    /// <summary>Returns that count, and clears it.</summary>
+    internal int TakePinned() => Interlocked.Exchange(ref _pinnedHere, 0);
+
+    /// <summary>Application: enters; false when the region is going. Pairs with <see cref="EndUsers"/>.</summary>
+    internal bool TryUse()
+    {
+        Interlocked.Increment(ref _users);
+        if (Volatile.Read(ref _closing) == 0)
+            return true;
+        EndUse();
+        return false;
+    }
+
+    internal void EndUse() => Interlocked.Decrement(ref _users);
+
+    /// <summary>Pager: lets nobody in any more, and waits up to a bound for those inside, who never block.</summary>
+    internal void EndUsers(long boundNs)
+    {
+        Interlocked.Exchange(ref _closing, 1);
+        long start = Environment.TickCount64;
+        while (Volatile.Read(ref _users) != 0 && Environment.TickCount64 - start <= boundNs / 1_000_000)
+            Thread.Yield();
+    }
+
+    /// <summary>Holds a range if all of it is present.</summary>
+    internal bool TryHold(long first, long end)
+    {
+        for (long page = first; page < end; page++)
+        {
+            if ((Interlocked.Increment(ref WordOf(page)) & Present) != 0)
+                continue;
+            EndHold(first, page + 1);
+            return false;
+        }
+
+        return true;
+    }
+
+    internal void EndHold(long first, long end)
+    {
+        for (long page = first; page < end; page++)
+            Interlocked.Decrement(ref WordOf(page));
+    }
+
+    /// <summary>Whether a page is held or pinned just now.</summary>
+    internal bool IsKept(long page) => (Volatile.Read(ref WordOf(page)) & ~Present) != 0;
+
+    internal int PinsOf(long page) => WordOf(page) >> PinShift & PinsMax;
+
+    /// <summary>Pager: returns the new number.</summary>
+    internal int AddPins(long page, int change) =>
+        Interlocked.Add(ref WordOf(page), change << PinShift) >> PinShift & PinsMax;
+
+    /// <summary>Pager: pages are mapped, and may be held from now on.</summary>
+    internal void MarkPresent(long page, int count)
+    {
+        for (int i = 0; i < count; i++)
+            Interlocked.Or(ref WordOf(page + i), Present);
+    }
+
+    /// <summary>Pager: ends the presence of a page, unless it is held or pinned.</summary>
+    internal bool TryClaim(long page) => Interlocked.CompareExchange(ref WordOf(page), 0, Present) == Present;
+
+    private static int ChunksFor(long pages) => (int)((pages + PageTable.LeafPages - 1) >> PageTable.LeafShift);
+
+    private ref int WordOf(long page) =>
+        ref _chunks[page >> PageTable.LeafShift].Words[page & (PageTable.LeafPages - 1)];
+
+    private struct Chunk
+    {
+        internal PageLeaf Leaf;
+        internal LeafEntries Entries;
+        internal fixed int Words[PageTable.LeafPages];
+    }
+}

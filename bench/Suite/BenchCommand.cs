@@ -141,6 +141,7 @@ internal sealed class BenchCommand
             Console.Error.WriteLine($"wrote the tables of {PageFile}");
         }
         return context.Stopped ? ExitCode.Interrupted
+            : ProgramTables.AnyFailed(runner.Figures) ? ExitCode.Failed
             : runner.Figures.Any(figure => wanted.Contains(figure.Name)) ? ExitCode.Ok
             : ExitCode.Failed;
     }

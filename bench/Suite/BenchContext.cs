@@ -277,8 +277,9 @@ internal sealed class BenchContext(string outDirectory, bool quick) : IDisposabl
     /// <summary>Ends the servers that stand by.</summary>
     public void StopServers() => StopServers(keeps: static _ => false);
 
-    /// <summary>The same, but those of one kind stay, of whichever build.</summary>
-    public void StopServersOfOtherKinds(string kind) => StopServers(keeps: key => _servers[key].Kind == kind);
+    /// <summary>The same, but those of some kinds stay, of whichever build.</summary>
+    public void StopServersOfOtherKinds(params string[] kinds) =>
+        StopServers(keeps: key => kinds.Contains(_servers[key].Kind));
 
     private void StopServers(Func<string, bool> keeps)
     {

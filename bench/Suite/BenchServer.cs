@@ -113,7 +113,7 @@ internal sealed class BenchServer : IDisposable
                 "--data",
                 Path.Combine(directory, "data"),
                 "--memory",
-                "2G",
+                kind.Contains(".large.", StringComparison.Ordinal) ? "4G" : "2G",
                 "--http",
                 http,
                 .. kind.EndsWith(".veth", StringComparison.Ordinal)

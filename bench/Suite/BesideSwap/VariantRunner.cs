@@ -8,7 +8,8 @@ namespace Rum.Bench;
 /// <param name="limitBytes">Its local memory, except in the local variant; null for no limit.</param>
 internal sealed class VariantRunner(BenchContext context, PreparedWorkload program, long? limitBytes)
 {
-    private const string SiloKind = "silo.sealed.large";
+    private const string SiloKind = "silo.sealed.large",
+        NetworkSiloKind = "silo.sealed.large.1500.veth";
 
     private static readonly ConditionalWeakTable<BenchServer, object> WarmSilos = [];
 
@@ -19,9 +20,9 @@ internal sealed class VariantRunner(BenchContext context, PreparedWorkload progr
     public Dictionary<string, Sample> TakeTurns(string[] variants)
     {
         // Silos start first, so that the turns follow each other closely.
-        context.StopServersOfOtherKinds(SiloKind);
+        context.StopServersOfOtherKinds(SiloKind, NetworkSiloKind);
         Dictionary<string, BenchServer> silos = variants
-            .Where(static variant => variant is Variants.Rum or Variants.Other)
+            .Where(variant => variant is Variants.Rum or Variants.Other or Variants.Network && WhyNot(variant) is null)
             .ToDictionary(static variant => variant, WarmSilo);
         Dictionary<string, Sample> samples = [];
         foreach (string variant in variants)
@@ -55,6 +56,7 @@ internal sealed class VariantRunner(BenchContext context, PreparedWorkload progr
         variant switch
         {
             Variants.Swap => _noCgroups,
+            Variants.Network => NetworkSteps.Missing(),
             Variants.Blocks => _noCgroups ?? BlockPager.WhyNot(),
             _ => null,
         };
@@ -77,6 +79,7 @@ internal sealed class VariantRunner(BenchContext context, PreparedWorkload progr
     {
         string[] run =
         [
+            .. context.At(silo.Kind),
             .. (string[])["env", $"RUM_MACHINES={silo.MachinesFile}", $"RUM_KEY_FILE={silo.KeyFile}"],
             .. (string[])["RUM_TRANSPORT=udp", Path.Combine(silo.Build, "bin", "rum"), "run"],
         ];
@@ -104,7 +107,7 @@ internal sealed class VariantRunner(BenchContext context, PreparedWorkload progr
     {
         const BenchLayout Layout = BenchLayout.Free;
         BenchServer silo = context.Server(
-            SiloKind,
+            variant == Variants.Network ? NetworkSiloKind : SiloKind,
             Layout,
             beside: true,
             variant == Variants.Other ? context.OtherBuild : null

@@ -7,10 +7,11 @@ internal static class Variants
         Swap = "swap",
         Blocks = "blocks",
         Other = "other",
-        Rum = "rum";
+        Rum = "rum",
+        Network = "network";
 
     /// <summary>In the order of their turns.</summary>
-    public static readonly string[] All = [Local, Swap, Blocks, Other, Rum];
+    public static readonly string[] All = [Local, Swap, Blocks, Other, Rum, Network];
 
     /// <summary>The values of <c>--variants</c>; without any, all that <c>--against</c> allows.</summary>
     public static string[] Parse(IEnumerable<string> values, bool hasOther)

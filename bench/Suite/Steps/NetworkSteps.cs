@@ -86,7 +86,7 @@ internal static class NetworkSteps
         );
     }
 
-    private static string? Missing() => BenchWire.Missing() ?? Lacking("ethtool") ?? Lacking("tc");
+    public static string? Missing() => BenchWire.Missing() ?? Lacking("ethtool") ?? Lacking("tc");
 
     private static string? Lacking(string program) => OnPath(program) ? null : $"{program} is not installed";
 

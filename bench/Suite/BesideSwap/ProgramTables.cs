@@ -18,7 +18,7 @@ internal static class ProgramTables
         RowsOf(figures)
             .Any(static row => row is { Variant: Variants.Rum or Variants.Network, Figure.Failure: not null });
 
-    /// <summary>The times at half of the memory, over the network if that was measured; null if there are none.</summary>
+    /// <summary>The times at half of the memory, over the network if that was measured; null for none.</summary>
     public static string? Chart(IEnumerable<Figure> figures)
     {
         Row[] rows = [.. RowsOf(figures).Where(static row => row is { Limit: "50%", Figure.Failure: null })];

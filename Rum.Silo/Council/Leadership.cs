@@ -22,6 +22,7 @@ internal sealed partial class Leadership(SeatState seat, SiloSigns signs, SeatPo
     private readonly SeatPlan _plan = new(seat, post);
     private readonly SiloVersions _versions = new(seat);
     private readonly SparseContention _contention = new(seat);
+    private readonly JoinWatch _joins = new(seat);
     private StopPermitWatch? _permits;
     private RecoveryWatch? _recovery;
     private WritePauseWatch? _pause;
@@ -79,6 +80,7 @@ internal sealed partial class Leadership(SeatState seat, SiloSigns signs, SeatPo
         _silos.ExpectAll();
         _plan.Begin(_sinceNs);
         Recovery.Begin();
+        _joins.Begin();
         seat.Counters.Elections++;
         seat.Log.LogLeads(seat.Core.Chosen, seat.Core.Promised.Round, _sessions.Count);
         Volatile.Write(ref _leads, true);
@@ -193,6 +195,7 @@ internal sealed partial class Leadership(SeatState seat, SiloSigns signs, SeatPo
         if (command is ReserveSparse reserve)
             _contention.Learn(reserve);
         Recovery.Learn(command, result);
+        _joins.Learn(command, result);
         if (command is RaiseLevel raised)
             seat.Log.LogLevelRaised(raised.Level, FeatureLevel.FirstVersionOf(raised.Level));
         if (viewChanged)
@@ -207,13 +210,16 @@ internal sealed partial class Leadership(SeatState seat, SiloSigns signs, SeatPo
     }
 
     /// <summary>What is said of a result beyond what was decided.</summary>
-    public Result Explain(Command command, Result result) =>
-        _sessions.Explain(
+    public Result Explain(Command command, Result result)
+    {
+        result = _joins.Explain(command, result);
+        return _sessions.Explain(
             command,
             result.Error == RumError.OutOfMemory
                 ? _contention.Explain(result, silo => _silos.SilentNs(silo, signs.ObservedNs) == 0)
                 : Recovery.Explain(result)
         );
+    }
 
     /// <summary>
     /// What is true enough when others have another leader already. That a session is over isn't: they may have opened

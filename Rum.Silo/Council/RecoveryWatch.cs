@@ -26,6 +26,9 @@ internal sealed partial class RecoveryWatch(SeatState seat, SiloSigns signs, Sil
         _plannedNs;
     private ulong _plannedDecree;
     private bool _expected;
+
+    // It leads before its own silo has joined: the whole cluster may have restarted.
+    private bool _isColdStart;
     private ulong _logged;
     private int _waiting;
 
@@ -36,7 +39,7 @@ internal sealed partial class RecoveryWatch(SeatState seat, SiloSigns signs, Sil
 
     public void Begin()
     {
-        _sinceNs = seat.NowNs;
+        (_sinceNs, _isColdStart) = (seat.NowNs, seat.OwnSilo.Value == 0);
         _logged = Recovery.History.LastOrDefault()?.Number ?? 0;
     }
 
@@ -73,14 +76,11 @@ internal sealed partial class RecoveryWatch(SeatState seat, SiloSigns signs, Sil
     /// <summary>Why a command must wait, as its answer; null if it need not.</summary>
     public Result? Objection(Command command)
     {
-        if (
-            command is not (Open or Allocate)
-            || !(Recovery.MayHaveWork || (Unseen().Count > 0 && Recovery.HasSnapshot))
-        )
-            return null;
-        if (command is Open open)
+        if (command is Open open && (Recovery.MayHaveWork || (Unseen().Count > 0 && Recovery.HasSnapshot)))
             return Recovery.WhyWait(open, Rules(), Unseen()) is { } why ? Wait(why) : null;
-        if (!IsAutomatic || seat.NowNs - _sinceNs > AllocationsWaitNs)
+        if (command is not Allocate { Size: > 0 } || seat.NowNs - _sinceNs > AllocationsWaitNs || Unseen().Count == 0)
+            return null;
+        if (!_isColdStart && !(IsAutomatic && (Recovery.MayHaveWork || Recovery.HasSnapshot)))
             return null;
         Member? absent = seat.Machine.View.Members.FirstOrDefault(member =>
             member is { State: MemberState.Up, Capacity: > 0 } && Unseen().Contains(member.Id)

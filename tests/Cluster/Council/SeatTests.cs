@@ -125,6 +125,7 @@ public abstract class SeatTests : IDisposable
         var joined = Assert.IsType<JoinResult>(
             Assert.IsType<CommandAnswer>(Ask(council, new CommandRequest(default, new Join(silo)))).Result
         );
+        place.Seat.OwnSilo = joined.Silo;
         Ask(council, new CommandRequest(default, new OfferSeat(joined.Silo, silo.Incarnation, place.Seat.Seat)));
         return joined.Silo;
     }

@@ -21,18 +21,19 @@ internal sealed class RestoreCommand
     {
         Description =
             "Replace segments that have the same names. They stay until the restore is complete, "
-            + "and then all sessions are closed. Needs capacity for both",
+            + "and then the sessions that have them open are closed. Needs capacity for both",
     };
     private readonly Option<bool> _freeFirst = new("--free-first")
     {
         Description =
-            "Like --replace, but closes all sessions and frees those segments first. "
+            "Like --replace, but closes those sessions and frees those segments first. "
             + "If the restore fails or is killed after that, they are gone",
     };
     private readonly Option<bool> _acceptLoss = new("--accept-loss")
     {
         Description = "Go on although some pages are intact in no file. They come back as lost",
     };
+    private readonly ScopeOptions _scope = new();
     private readonly ClusterOptions _options = new();
 
     public static ExampleCommand BuildRestore()
@@ -74,6 +75,8 @@ internal sealed class RestoreCommand
             "Restore an exported snapshot into any cluster. Either all segments appear or none. "
                 + "Exits with 4 if some pages came back as lost.",
             "rum snapshot import backup.rumsnap",
+            "rum snapshot import backup.rumsnap --tenant shop --replace",
+            "rum snapshot import backup.rumsnap --segment orders --as orders-monday",
             "aws s3 cp s3://backups/rum.rumsnap - | rum snapshot import -"
         )
         {
@@ -88,6 +91,7 @@ internal sealed class RestoreCommand
         SnapshotHeader header = restorer.Source.Header;
         Console.Error.WriteLine(
             $"restoring snapshot {header.Name} of cluster {header.ClusterId}: "
+                + (restorer.Scope.IsPartial ? "a selection from " : "")
                 + SnapshotWork.Count(header.Segments.Count, "segment")
         );
         return SnapshotWork.RunAsync(
@@ -99,6 +103,7 @@ internal sealed class RestoreCommand
 
     private void AddTo(ExampleCommand command, Func<ParseResult, IRestoreSource> open)
     {
+        _scope.AddTo(command);
         command.Options.Add(_replace);
         command.Options.Add(_freeFirst);
         command.Options.Add(_acceptLoss);
@@ -106,11 +111,13 @@ internal sealed class RestoreCommand
         command.SetAction(
             async (parsed, _) =>
             {
+                RestoreScope scope = _scope.Read(parsed);
                 IRestoreSource source = open(parsed);
                 using var council = new RemoteCouncil(_options.Addresses(parsed), Patience);
                 var restorer = new Restorer(source, council, SnapshotWork.Warn)
                 {
                     AcceptLoss = parsed.GetValue(_acceptLoss),
+                    Scope = scope,
                 };
                 using var stop = new StopSignals();
                 Replacing replacing =
@@ -145,17 +152,9 @@ internal sealed class RestoreCommand
     // A file can be verified before anything is changed; a pipe can be read only once.
     private static IRestoreSource FromExport(string path)
     {
-        if (path == "-" && !Console.IsInputRedirected)
-            throw new CommandFailedException(ExitCode.Usage, "- reads the export from standard input; redirect it");
         try
         {
-            if (path == "-")
-                return new StreamRestoreSource(Console.OpenStandardInput(), "standard input");
-            FileStream? file = File.Exists(path) ? File.OpenRead(path) : null;
-            if (file is { CanSeek: false })
-                return new StreamRestoreSource(file, path);
-            file?.Dispose();
-            return FromFiles([path], null);
+            return SnapshotWork.OpenPipe(path) is { } pipe ? pipe : FromFiles([path], null);
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {

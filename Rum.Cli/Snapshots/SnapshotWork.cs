@@ -3,6 +3,7 @@ using Rum.Cli.Commands;
 using Rum.Core.Configuration;
 using Rum.Silo.Control;
 using Rum.Silo.Council;
+using Rum.Silo.Snapshots;
 using Rum.Silo.Snapshots.Files;
 
 namespace Rum.Cli.Snapshots;
@@ -49,6 +50,20 @@ internal static class SnapshotWork
         {
             throw new CommandFailedException(ExitCode.Failed, e.Message);
         }
+    }
+
+    /// <summary>Opens an export on standard input (-) or in a pipe; null if the path is anything else.</summary>
+    public static StreamRestoreSource? OpenPipe(string path)
+    {
+        if (path == "-" && !Console.IsInputRedirected)
+            throw new CommandFailedException(ExitCode.Usage, "- reads the export from standard input; redirect it");
+        if (path == "-")
+            return new StreamRestoreSource(Console.OpenStandardInput(), "standard input");
+        FileStream? file = File.Exists(path) ? File.OpenRead(path) : null;
+        if (file is { CanSeek: false })
+            return new StreamRestoreSource(file, path);
+        file?.Dispose();
+        return null;
     }
 
     /// <summary>A snapshot among files, by name or the newest.</summary>

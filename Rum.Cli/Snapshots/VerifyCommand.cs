@@ -3,6 +3,7 @@ using Rum.Cli.Commands;
 using Rum.Cli.Output;
 using Rum.Core.Council;
 using Rum.Silo.Reporting;
+using Rum.Silo.Snapshots;
 using Rum.Silo.Snapshots.Files;
 
 namespace Rum.Cli.Snapshots;
@@ -24,12 +25,15 @@ internal sealed class VerifyCommand
             Description = "The snapshot's name or number (default: all)",
             HelpName = "name",
         };
-        Option<string[]> from = SnapshotWork.FromOption("Verify these directories or files instead of the cluster's");
+        Option<string[]> from = SnapshotWork.FromOption(
+            "Verify these directories or files instead of the cluster's; - is standard input"
+        );
         var command = new ExampleCommand(
             "verify",
             "Check every checksum of every copy. Exits with 1 if a file is damaged or missing.",
             "rum snapshot verify",
-            "rum snapshot verify --from backup.rumsnap"
+            "rum snapshot verify --from backup.rumsnap",
+            "aws s3 cp s3://backups/rum.rumsnap - | rum snapshot verify --from -"
         )
         {
             name,
@@ -65,6 +69,11 @@ internal sealed class VerifyCommand
 
     private async Task VerifyFilesAsync(string[] places, string? name, CancellationToken stop)
     {
+        // A read from a pipe cannot be cancelled.
+        places = await Task.Run(() => Array.FindAll(places, it => !TryVerifyPipe(it, name, stop)), stop)
+            .WaitAsync(stop);
+        if (places.Length == 0)
+            return;
         var wrong = new List<string>();
         var catalog = new SnapshotCatalog(places, wrong);
         wrong.ForEach(Fail);
@@ -84,6 +93,28 @@ internal sealed class VerifyCommand
             else
                 await VerifyAsync(snapshot, stop);
         }
+    }
+
+    // False: it is not a pipe.
+    private bool TryVerifyPipe(string path, string? name, CancellationToken stop)
+    {
+        try
+        {
+            using StreamRestoreSource? pipe = SnapshotWork.OpenPipe(path);
+            if (pipe is null)
+                return false;
+            string found = pipe.Header.Name;
+            if (name is not null && name != found && name != $"{pipe.Header.Snapshot}")
+                throw new IOException($"the pipe holds snapshot {found}, not {name}; omit --name");
+            _progress.Begin($"snapshot {found}: checked", 0);
+            int lost = pipe.Read(_progress.Add, stop).DistinctBy(static it => it.Segment.Id).Count();
+            Pass(found, pipe.Header.Segments.Count, files: 1, lost);
+        }
+        catch (Exception e) when (e is IOException or UnauthorizedAccessException)
+        {
+            Fail(e.Message);
+        }
+        return true;
     }
 
     private async Task VerifyClusterAsync(CommandCouncil opened, string? name, CancellationToken stop)
@@ -120,16 +151,16 @@ internal sealed class VerifyCommand
         errors.ForEach(error => Fail($"snapshot {snapshot.Header.Name}: {error}"));
         if (errors.Count > 0)
             return;
-        int lost = copies.Count(static copy => !copy.IsWhole);
+        int files = snapshot.Parts.Sum(static part => part.Files.Append(part.Header.Snapshot).Distinct().Count());
+        Pass(snapshot.Header.Name, copies.Length, files, copies.Count(static copy => !copy.IsWhole));
+    }
+
+    private void Pass(string name, int segments, int files, int lost) =>
         _lines.Add(
-            $"snapshot {snapshot.Header.Name}: intact, {SnapshotWork.Count(copies.Length, "named segment")} in "
-                + SnapshotWork.Count(
-                    snapshot.Parts.Sum(static part => part.Files.Append(part.Header.Snapshot).Distinct().Count()),
-                    "file"
-                )
+            $"snapshot {name}: intact, {SnapshotWork.Count(segments, "named segment")} in "
+                + SnapshotWork.Count(files, "file")
                 + (lost == 0 ? "" : $"; {lost} of them had already lost pages")
         );
-    }
 
     private void Fail(string error)
     {

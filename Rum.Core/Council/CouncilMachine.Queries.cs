@@ -178,6 +178,9 @@ public sealed partial class CouncilMachine
     /// <summary>Whether a session may be kept beyond its lease: not while it restores, for nobody else can.</summary>
     public bool MayBeSilent(SessionId session) => !_restores.IsRunBy(session);
 
+    /// <inheritdoc cref="RestoreLifecycle.HoldsLostShard"/>
+    internal bool HoldsLostShard(SessionId session) => _restoreLifecycle.HoldsLostShard(session);
+
     /// <inheritdoc cref="SeatTable.CouncilSeats"/>
     public IReadOnlyList<CouncilSeat> CouncilSeats() => _seats.CouncilSeats();
 

@@ -121,6 +121,7 @@ public sealed partial class CouncilMachine
         );
         _restoreLifecycle = new RestoreLifecycle(
             _decrees,
+            _policy,
             _segments,
             _sessions,
             _shards,
@@ -277,6 +278,7 @@ public sealed partial class CouncilMachine
                 or OpenRestore
                 or RestoreSegment
                 or ReportRestore
+                or FreeForRestore
                 or CommitRestore;
 
     private Result ExecuteOnce(RequestId request, Command command)
@@ -382,6 +384,7 @@ public sealed partial class CouncilMachine
             ReportRestore it => _restores.Execute(it),
             BeginRestore it => _restoreLifecycle.Execute(it),
             RestoreSegment it => _restoreLifecycle.Execute(it),
+            FreeForRestore it => _restoreLifecycle.Execute(it),
             CommitRestore it => _restoreLifecycle.Execute(it),
             OpenSession it => _sessionLifecycle.Execute(it),
             CloseSession it => _sessionLifecycle.EndSession(it.Session),

@@ -23,7 +23,7 @@ internal sealed record RecoveryRules(
 /// <summary>Starts a recovery job for everything that can be recovered now. Only the leader proposes it.</summary>
 internal sealed record BeginRecovery(RecoveryRules Rules) : RecoveryCommand;
 
-/// <summary>Answers <see cref="BeginRecovery"/> with the sessions that it closed. It is never sent.</summary>
+/// <summary>The sessions that a recovery or a restore closed. It is sent and stored as a plain result.</summary>
 internal sealed record RecoveryResult(ulong Decree, IReadOnlyList<(SessionId Session, string Why)> Closed)
     : Result(RumError.None, "", Decree);
 

@@ -81,7 +81,7 @@ public sealed record ReportRestore(SessionId Session, byte Percent) : SnapshotCo
 
 /// <summary>
 /// All segments of the session's restore are whole: they are found from now on, closed. Those that had their keys are
-/// freed; then the other sessions end, and frames of before are refused.
+/// freed, and the sessions that had them open are closed. Below feature level 2, all other sessions are.
 /// </summary>
 public sealed record CommitRestore(SessionId Session) : SnapshotCommand
 {

@@ -257,7 +257,7 @@ public sealed unsafe class ClusterKeys
 
     private static string NameIn(ReadOnlySpan<byte> card) => Encoding.ASCII.GetString(card.Slice(10, card[9]));
 
-    private static bool IsName(ReadOnlySpan<byte> name) =>
+    internal static bool IsName(ReadOnlySpan<byte> name) =>
         name.Length is > 0 and <= NameMax
         && name.IndexOfAnyExcept("abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789-_."u8) < 0;
 

@@ -86,7 +86,7 @@ internal sealed class SessionLeases(SeatState seat, SessionEnds ends)
             case CloseSession close when result.Error == RumError.None && _leases.Remove(close.Session):
                 seat.Log.LogSessionClosed(close.Session.Value);
                 break;
-            case BeginRecovery when result is RecoveryResult recovery:
+            case BeginRecovery or CommitRestore or FreeForRestore when result is RecoveryResult recovery:
                 foreach ((SessionId session, string why) in recovery.Closed)
                 {
                     _leases.Remove(session);
@@ -194,6 +194,7 @@ internal sealed class SessionLeases(SeatState seat, SessionEnds ends)
         result.Error switch
         {
             RumError.OutOfMemory => MakeRoom(command, result),
+            RumError.ShardLost when command is RestoreSegment => ReleaseLostShards(result),
             RumError.SessionExpired => result with { Message = ends.WhyEnded(command.Speaker, result.Message) },
             _ => result,
         };
@@ -246,6 +247,21 @@ internal sealed class SessionLeases(SeatState seat, SessionEnds ends)
                 $"{result.Message} Memory of unresponsive programs is being freed; try again.",
                 result.Decree
             )
+            : result;
+    }
+
+    // Programs that crashed together with a silo must not keep a restore from using its shards.
+    private Result ReleaseLostShards(Result result)
+    {
+        _leases.Silent(seat.NowNs, _stopped);
+        foreach ((SessionId, long) silent in _stopped.Where(one => seat.Machine.HoldsLostShard(one.Session)))
+            End(silent, "it had lost pages in shards that a restore needed");
+        return seat.Machine.Sessions.Any(seat.Machine.HoldsLostShard)
+            ? result with
+            {
+                Error = RumError.Pending,
+                Message = $"{result.Message} Stop the programs whose memory lost pages (rum session list).",
+            }
             : result;
     }
 

@@ -23,13 +23,16 @@ internal sealed class FileRestoreSource(
 
     public ByteProgress Progress { get; } = new();
 
+    public bool VerifiesFirst => true;
+
     public IReadOnlyList<(SnapshotSegment Segment, SnapshotHeader From)> Prepare(
+        SnapshotSegment[] selected,
         bool acceptLoss,
         CancellationToken stop
     )
     {
         StoredSnapshot newest = Snapshot(0);
-        SegmentCopy[] copies = [.. Header.Segments.Select(newest.Locate)];
+        SegmentCopy[] copies = [.. selected.Select(newest.Locate)];
         Progress.Begin("checked", copies.Sum(static copy => copy.Bytes));
         _chosen.AddRange(copies.Select(copy => Choose(copy, stop)));
         SegmentCopy[] incomplete = [.. _chosen.Where(static copy => copy.Missing.Count > 0)];

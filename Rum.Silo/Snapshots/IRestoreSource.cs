@@ -13,11 +13,18 @@ internal interface IRestoreSource : IDisposable
 
     ByteProgress Progress { get; }
 
+    /// <summary>Whether <see cref="Prepare"/> finds all damage. Otherwise only <see cref="Read"/> does.</summary>
+    bool VerifiesFirst { get; }
+
     /// <summary>
     /// Finds out as much as possible before the cluster is changed. Returns each segment with the header of the
     /// snapshot from which it comes.
     /// </summary>
-    IReadOnlyList<(SnapshotSegment Segment, SnapshotHeader From)> Prepare(bool acceptLoss, CancellationToken stop);
+    IReadOnlyList<(SnapshotSegment Segment, SnapshotHeader From)> Prepare(
+        SnapshotSegment[] selected,
+        bool acceptLoss,
+        CancellationToken stop
+    );
 
     /// <summary>
     /// Passes every block to <paramref name="take"/>, and returns the extents that come back as lost.

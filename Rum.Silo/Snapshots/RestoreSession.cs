@@ -114,6 +114,14 @@ internal sealed class RestoreSession(ICouncil council, Action<string> notice)
     public async Task<ClusterView?> ViewAsync(ulong newerThan, CancellationToken stop) =>
         (await council.AskAsync(new GetView(newerThan), stop) as ViewAnswer)?.View;
 
+    public async Task<int> FeatureLevelAsync(CancellationToken stop)
+    {
+        CouncilAnswer answer = await council.AskAsync(new Describe(), stop);
+        return answer is StatusAnswer it
+            ? it.Status.Details?.Level ?? FeatureLevel.Released
+            : throw new CouncilRefusedException(answer.Error, answer.Message);
+    }
+
     public async Task<Result> DecideAsync(Command command, CancellationToken stop) =>
         Check(await AskAsync(command, stop));
 

@@ -16,9 +16,12 @@ public sealed partial class Restorer
             decree => _session.ViewAsync(decree, stop).GetAwaiter().GetResult(),
             stop
         );
-        IReadOnlyList<(SnapshotSegment Segment, long Extent)> lost = _source.Read(block => Write(block, filler), stop);
+        IReadOnlyList<(SnapshotSegment Segment, long Extent)> lost =
+        [
+            .. _source.Read(block => Write(block, filler), stop).Where(it => _made.ContainsKey(it.Segment.Id)),
+        ];
         Settle(filler);
-        _lost.AddRange(lost.Select(static one => new LostExtent(one.Segment.Key, one.Extent)));
+        _lost.AddRange(lost.Select(one => new LostExtent(Scope.Rename(one.Segment).Key, one.Extent)));
         CheckLoss(replacing);
         foreach ((SnapshotSegment segment, long extent) in lost)
             filler.Lose(_made[segment.Id].Handle, extent);

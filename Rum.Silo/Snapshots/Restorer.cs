@@ -1,6 +1,5 @@
 using Rum.Core;
 using Rum.Core.Council;
-using Rum.Core.Council.Codec;
 using Rum.Core.Snapshots;
 using Rum.FastPath.Client;
 using Rum.Silo.Control;
@@ -19,20 +18,25 @@ public readonly record struct LostExtent(UInt128 Key, long Extent);
 /// </summary>
 public sealed partial class Restorer
 {
+    private const string ClosesAll = "until every silo runs RUM 0.3, replacing segments closes all sessions";
+
     private readonly IRestoreSource _source;
     private readonly ICouncil _council;
     private readonly Action<string> _notice;
     private readonly RestoreSession _session;
     private readonly Dictionary<SegmentId, (SegmentHandle Handle, long Size)> _made = [];
-    private readonly Dictionary<KeyOwner, KeyOwner> _tenants = [];
+    private readonly TenantImport _tenants;
     private readonly List<LostExtent> _lost = [];
 
     /// <summary>Restores a set of files. <paramref name="notice"/> gets warnings and progress messages.</summary>
     public Restorer(SnapshotSet set, ICouncil council, Action<string> notice)
         : this(new FileRestoreSource(set.Catalog, set.Candidates, notice), council, notice) { }
 
-    internal Restorer(IRestoreSource source, ICouncil council, Action<string> notice) =>
+    internal Restorer(IRestoreSource source, ICouncil council, Action<string> notice)
+    {
         (_source, _council, _notice, _session) = (source, council, notice, new RestoreSession(council, notice));
+        _tenants = new TenantImport(council, _session);
+    }
 
     /// <summary>Whether to go on although some extents are intact in no file, and let them come back as lost.</summary>
     public bool AcceptLoss { get; init; }
@@ -45,6 +49,8 @@ public sealed partial class Restorer
 
     /// <summary>Bytes read so far in the current pass over the files, and in all.</summary>
     public (long Read, long All) Progress => (_source.Progress.Done, _source.Progress.Total);
+
+    internal RestoreScope Scope { get; init; } = RestoreScope.Everything;
 
     internal IRestoreSource Source => _source;
 
@@ -65,11 +71,17 @@ public sealed partial class Restorer
         using IRestoreSource source = _source;
         // Before the long check of the files, so that a cluster that does not answer is reported at once.
         await CurrentViewAsync(stop);
-        Segments = await Task.Run(() => source.Prepare(AcceptLoss, stop), stop);
+        int level = await _session.FeatureLevelAsync(stop);
+        bool closesAll = replacing != Replacing.Nothing && level < FeatureLevel.V03;
+        if (closesAll && Scope.IsPartial)
+            throw new IOException($"{ClosesAll}. Nothing was changed. Finish the upgrade, or delete them first");
+        if (closesAll)
+            _notice(ClosesAll);
+        await Task.Run(() => Prepare(stop), stop);
         await _session.AwaitRecoveryAsync(planned: replacing != Replacing.First, stop);
-        await ImportTenantsAsync(stop);
-        if (replacing == Replacing.First)
-            await FreeOldAsync(stop);
+        await _tenants.PlanAsync(Scope, source.Header, level, stop);
+        if (replacing == Replacing.First && closesAll)
+            await CloseAllAndFreeOldAsync(stop);
         await _session.OpenAsync(stop);
         using var ended = CancellationTokenSource.CreateLinkedTokenSource(stop);
         Task beats = _session.BeatAsync(() => (byte)(_made.Count == 0 ? 0 : Percent(source.Progress)), ended);
@@ -80,11 +92,18 @@ public sealed partial class Restorer
                 new OpenRestore(_session.Id, source.Header.Name, now, replacing != Replacing.Nothing),
                 ended.Token
             );
+            if (replacing == Replacing.First && !closesAll)
+                await FreeOldAsync(ended.Token);
             await MakeSegmentsAsync(replacing, ended.Token);
+            // As early as possible, so that revoked keys cannot reach the pages.
+            if (source.VerifiesFirst)
+                await _tenants.ApplyAsync(ended.Token);
             ClusterView view = await CurrentViewAsync(ended.Token);
             CancellationToken token = ended.Token;
             // A read from a pipe cannot be cancelled.
             await Task.Run(() => Fill(view, replacing, token), token).WaitAsync(token);
+            if (!source.VerifiesFirst)
+                await _tenants.ApplyAsync(token);
             await _session.CommitAsync(_made.Count > 0 ? _made.Values.First().Handle.Segment : null);
         }
         catch (OperationCanceledException) when (!stop.IsCancellationRequested)
@@ -109,26 +128,25 @@ public sealed partial class Restorer
     private async Task<ClusterView> CurrentViewAsync(CancellationToken stop) =>
         await _session.ViewAsync(0, stop) ?? throw new IOException("the silos have no view of the cluster yet");
 
-    // A tenant's number may belong to another name in this cluster; the council says which number it has here.
-    private async Task ImportTenantsAsync(CancellationToken stop)
+    private void Prepare(CancellationToken stop)
     {
-        ImportTenants[] imports = TenantCodec.ToImports(_source.Header.Extras?.Tenants ?? [])
-            ?? throw new IOException("a later version of RUM wrote the tenants of this snapshot; upgrade rum first");
-        foreach (ImportTenants import in imports)
-        {
-            foreach (
-                (KeyOwner saved, KeyOwner here) in ((TenantsImported)await _session.DecideAsync(import, stop)).Numbers
-            )
-                _tenants[saved] = here;
-        }
+        Segments =
+        [
+            .. from it in _source.Prepare(Scope.SegmentsOf(_source.Header), AcceptLoss, stop)
+            select (Scope.Rename(it.Segment), it.From),
+        ];
         if (_source.Header.Extras is null && Segments.Any(static it => KeyOwner.Of(it.Segment.Id.Value).IsTenant))
             _notice("this snapshot is from RUM 0.1 and holds no quotas; set them again with rum tenant quota");
     }
 
-    private KeyOwner OwnerOf(SnapshotSegment segment) =>
-        _tenants.GetValueOrDefault(KeyOwner.Of(segment.Id.Value), KeyOwner.Of(segment.Id.Value));
-
     private async Task FreeOldAsync(CancellationToken stop)
+    {
+        foreach ((SnapshotSegment segment, _) in Segments)
+            if (await FindOldAsync(segment, stop) is { } old)
+                await _session.DecideAsync(new FreeForRestore(_session.Id, old.Id), stop);
+    }
+
+    private async Task CloseAllAndFreeOldAsync(CancellationToken stop)
     {
         await _session.DecideAsync(new BeginRestore(GiveUp: true, (await CurrentViewAsync(stop)).Restores), stop);
         // A segment that a program has opened again in the meantime is replaced at the commit.
@@ -140,7 +158,7 @@ public sealed partial class Restorer
     // The segment whose place a restored one takes. Another tenant may use the same name for its own.
     private async Task<SegmentInfo?> FindOldAsync(SnapshotSegment segment, CancellationToken stop)
     {
-        KeyOwner owner = OwnerOf(segment);
+        KeyOwner owner = _tenants.OwnerOf(segment);
         return
             await _council.AskAsync(new ShowSegment(segment.Key, new SegmentId(owner.Mark(0))), stop)
                 is SegmentAnswer { Details.Info: { } info }
@@ -171,7 +189,10 @@ public sealed partial class Restorer
                 flags = (flags & ~SegmentFlags.Racks) | SegmentFlags.AnyRack;
             }
             var allocate = new Allocate(_session.Id, segment.Key, segment.Size, copies, flags, default);
-            Result made = await _session.AskAsync(new RestoreSegment(allocate) { Owner = OwnerOf(segment) }, stop);
+            Result made = await _session.AskAsync(
+                new RestoreSegment(allocate) { Owner = _tenants.OwnerOf(segment) },
+                stop
+            );
             if (made is not SegmentResult it)
                 throw new CouncilRefusedException(made.Error, await WhyAsync(made, replacing, silos));
             _made[segment.Id] = (new SegmentHandle(it.Segment, it.Token, it.FirstShard, it.Flags), segment.Size);
@@ -182,7 +203,7 @@ public sealed partial class Restorer
         refused.Error switch
         {
             RumError.AlreadyExists => $"{refused.Message} The cluster already has it: restore into an empty cluster, "
-                + "or pass --replace",
+                + "pass --replace, or choose another name with --as",
             RumError.OutOfMemory when replacing == Replacing.WhenWhole =>
                 $"{refused.Message} {await SizesAsync(silos)}",
             RumError.ShardLost when replacing == Replacing.WhenWhole =>

@@ -30,17 +30,22 @@ internal sealed class StreamRestoreSource : IRestoreSource
         }
         Header = (length > 0 ? SnapshotFormat.ReadHeader(bytes.AsSpan(0, read), out wrong) : null) ?? throw Fail(wrong);
         if (Header.Silo != SnapshotExporter.NoSilo || Header.Extras is null)
-            throw Fail("is one silo's file, not an export; pass the directories of all silos to rum snapshot restore");
+            throw Fail(
+                "is one silo's file, not an export; pass all silos' directories to rum snapshot restore or verify"
+            );
     }
 
     public SnapshotHeader Header { get; }
 
     public ByteProgress Progress { get; } = new();
 
+    public bool VerifiesFirst => false;
+
     public IReadOnlyList<(SnapshotSegment Segment, SnapshotHeader From)> Prepare(
+        SnapshotSegment[] selected,
         bool acceptLoss,
         CancellationToken stop
-    ) => [.. Header.Segments.Select(segment => (segment, Header))];
+    ) => [.. selected.Select(segment => (segment, Header))];
 
     public IReadOnlyList<(SnapshotSegment Segment, long Extent)> Read(Action<PageBlock> take, CancellationToken stop)
     {

@@ -88,6 +88,7 @@ public static partial class CommandCodec
             Kind.OpenRestore => new OpenRestore(new SessionId(from.U64()), from.String(), from.I64(), from.Bool()),
             Kind.RestoreSegment => new RestoreSegment(ReadAllocate(ref from)),
             Kind.RestoreOwnedSegment => new RestoreSegment(ReadAllocate(ref from)) { Owner = ReadTenant(ref from) },
+            Kind.FreeForRestore => new FreeForRestore(new SessionId(from.U64()), new SegmentId(from.U64())),
             Kind.ReportRestore => new ReportRestore(new SessionId(from.U64()), from.U8()),
             Kind.CommitRestore => new CommitRestore(new SessionId(from.U64())),
             var other => RecoveryCodec.ReadCommand((byte)other, ref from),

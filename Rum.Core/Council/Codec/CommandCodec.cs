@@ -61,6 +61,7 @@ public static partial class CommandCodec
         ReportRestore = 68,
         CommitRestore = 69,
         RestoreOwnedSegment = 70,
+        FreeForRestore = 88,
     }
 
     /// <summary>Writes a command.</summary>
@@ -289,6 +290,11 @@ public static partial class CommandCodec
                 to.U8((byte)Kind.ReportRestore);
                 to.U64(it.Session.Value);
                 to.U8(it.Percent);
+                break;
+            case FreeForRestore it:
+                to.U8((byte)Kind.FreeForRestore);
+                to.U64(it.Session.Value);
+                to.U64(it.Segment.Value);
                 break;
             case CommitRestore it:
                 to.U8((byte)Kind.CommitRestore);

@@ -5,6 +5,7 @@ namespace Rum.Core.Council.Machine;
 /// </summary>
 internal sealed class RestoreLifecycle(
     DecreeCounter decrees,
+    ClusterPolicy policy,
     SegmentTable segments,
     SessionTable sessions,
     ShardTable shards,
@@ -78,7 +79,10 @@ internal sealed class RestoreLifecycle(
                 .SelectMany(it => segments.Names.CollidingWith(it.Key, KeyOwner.Of(it.Id.Value), it.Flags))
                 .Distinct(),
         ];
-        if (replaced.Length > 0)
+        Result result = decrees.Done();
+        if (policy.Level >= FeatureLevel.V03)
+            result = CloseUsersOf(replaced, commit.Session);
+        else if (replaced.Length > 0)
             FenceOffSessions(except: commit.Session);
         foreach (SegmentRecord old in replaced)
         {
@@ -92,7 +96,44 @@ internal sealed class RestoreLifecycle(
             segments.Publish(segment);
         }
         restores.Complete();
-        return decrees.Done();
+        return result;
+    }
+
+    public Result Execute(FreeForRestore free)
+    {
+        if (!restores.IsRunBy(free.Session) || !restores.Replaces)
+            return decrees.Refuse(RumError.InvalidArgument, RestoreState.NoRestore(free.Session));
+        if (segments.GetValueOrDefault(free.Segment.Value) is not { IsNamed: true } old)
+            return decrees.Done();
+        Result result = CloseUsersOf([old], free.Session);
+        sessions[free.Session.Value].Segments.Remove(old.Id.Value);
+        segmentLifecycle.Destroy(old);
+        return result;
+    }
+
+    /// <summary>Whether a session's anonymous memory keeps a lost shard from being used again.</summary>
+    public bool HoldsLostShard(SessionId session) =>
+        sessions.IsOpen(session) && FindLoss([.. sessions.OwnedBy(session)]) is not null;
+
+    // A closed session gets no further view, so new epochs fence it even after the silos have forgotten the segment.
+    private Result CloseUsersOf(SegmentRecord[] replaced, SessionId restore)
+    {
+        var users = new SortedDictionary<ulong, (SessionId, string)>();
+        var fenced = new SortedSet<ushort>();
+        foreach (SegmentRecord old in replaced.Where(static it => it.Writer.Value != 0 || it.Readers.Count > 0))
+        {
+            string why =
+                $"segment {new SegmentKey(old.Key)}, which this program had open, was replaced by "
+                + $"{restores.UnderWay}. Restart the program.";
+            foreach (ulong user in old.Readers.Append(old.Writer.Value).Except([0UL, restore.Value]))
+                users.TryAdd(user, (new SessionId(user), why));
+            fenced.UnionWith(old.Held.All().Select(extent => shards.ShardOf(old, extent).Value));
+        }
+        foreach ((SessionId user, _) in users.Values)
+            sessionLifecycle.EndSession(user);
+        foreach (ushort index in fenced.Where(index => shards[index].State == ShardState.Served))
+            shards.RaiseEpoch(index);
+        return users.Count == 0 ? decrees.Done() : new RecoveryResult(decrees.Current, [.. users.Values]);
     }
 
     private Refusal? FindLoss(SegmentRecord[] made)

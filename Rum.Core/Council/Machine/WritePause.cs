@@ -77,7 +77,7 @@ internal sealed class WritePause(
         {
             Allocate it => _total && it.Key != UInt128.Zero,
             CommitClone it => _total && it.Key != UInt128.Zero,
-            CommitRestore => _total,
+            CommitRestore or FreeForRestore => _total,
             Resize it => _paused.ContainsKey(it.Segment.Value),
             _ => false,
         };

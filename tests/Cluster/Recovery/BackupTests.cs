@@ -1,4 +1,7 @@
 using Rum.Cluster.Tests.Programs;
+using Rum.Core;
+using Rum.Core.Council;
+using Rum.Silo.Council;
 using Rum.Silo.Reporting;
 
 namespace Rum.Cluster.Tests.Recovery;
@@ -71,6 +74,62 @@ public sealed class BackupTests : IDisposable
     }
 
     [Fact]
+    [Trait("kind", "long")]
+    public async Task Restoring_one_segment_stops_only_the_programs_that_have_it_open()
+    {
+        using var cluster = new TestCluster(1) { CouncilMemory = "1G" };
+        var moments = new Moments(NativeProgram.CompileOwn("moments", _directory), cluster);
+        await cluster.StartAllAsync();
+        string export = _directory.File("backup.rumsnap");
+        await moments.CreateAsync("orders", copies: 1);
+        await moments.CreateAsync("users", copies: 1);
+        await moments.RumAsync(0, "snapshot", "create");
+        await moments.RumAsync(0, "snapshot", "export", export);
+        using NativeProgram other = moments.Start("write", "users");
+        await other.WaitForAsync("step ");
+
+        foreach (string mode in (string[])["--replace", "--free-first"])
+        {
+            using NativeProgram user = moments.Start("write", "orders");
+            await user.WaitForAsync("step ");
+            await moments.RumAsync(0, "snapshot", "import", export, "--segment", "orders", mode);
+            Assert.NotEqual(0, await user.ExitAsync());
+            Assert.Equal(Moments.First, await moments.VerifyAsync("orders"));
+        }
+        await moments.RumAsync(2, "snapshot", "import", export, "--as", "old");
+        await moments.RumAsync(0, "snapshot", "import", export, "--segment", "users", "--as", "old");
+
+        Assert.True(await other.EndAsync() == 0, other.Output);
+        Assert.Equal(Moments.First, await moments.VerifyAsync("old"));
+        Assert.True(await moments.VerifyAsync("users") > Moments.First);
+    }
+
+    [Fact]
+    [Trait("kind", "long")]
+    [Trait("plane", "static")]
+    public async Task The_lost_memory_of_an_unresponsive_program_does_not_block_a_restore()
+    {
+        using var cluster = new TestCluster(1, "--snapshot-recovery", "off");
+        var moments = new Moments(NativeProgram.CompileOwn("moments", _directory), cluster);
+        await cluster.StartAllAsync();
+        string export = _directory.File("backup.rumsnap");
+        await moments.CreateAsync("orders", copies: 1);
+        await moments.RumAsync(0, "snapshot", "create");
+        await moments.RumAsync(0, "snapshot", "export", export);
+        using (RemoteCouncil council = cluster.Council())
+        {
+            SessionId session = await TestCluster.OpenSessionAsync(council, leaseMs: 2000);
+            var everyShard = new Allocate(session, default, 1L << 40, 1, SegmentFlags.Sparse, default);
+            await TestCluster.DecideAsync(council, new RequestId(session, 0, 1), everyShard);
+        }
+        await cluster.RestartAsync(0);
+
+        await moments.RumAsync(0, "snapshot", "import", export, "--free-first");
+
+        Assert.Equal(Moments.First, await moments.VerifyAsync("orders"));
+    }
+
+    [Fact]
     public async Task A_bad_export_is_refused_with_its_name_and_the_cause_and_changes_nothing()
     {
         using var cluster = new TestCluster(1) { CouncilMemory = "512M" };
@@ -105,6 +164,13 @@ public sealed class BackupTests : IDisposable
             await piped.FeedAsync(good.AsMemory(..^100_000));
             Assert.Equal(1, await piped.EndAsync());
             Assert.Matches("standard input .*truncated", piped.Said);
+        }
+        foreach ((string path, int missing) in new[] { ("-", 0), ("/dev/stdin", 0), ("-", 1) })
+        {
+            using RumProcess verify = moments.StartRum("snapshot", "verify", "--from", path);
+            await verify.FeedAsync(good.AsMemory(..^missing));
+            Assert.Equal(missing, await verify.EndAsync());
+            Assert.Contains(missing == 0 ? "intact" : "standard input is truncated", verify.Said);
         }
 
         Assert.Equal(Moments.First + 10, await moments.VerifyAsync("orders"));

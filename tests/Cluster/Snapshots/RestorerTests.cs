@@ -1,6 +1,7 @@
 using Rum.Cli.Snapshots;
 using Rum.Core;
 using Rum.Core.Council;
+using Rum.Core.Council.Codec;
 using Rum.Core.Snapshots;
 using Rum.Silo.Council;
 using Rum.Silo.Snapshots;
@@ -184,6 +185,70 @@ public sealed class RestorerTests
         Assert.Equal(old, Found);
     }
 
+    [Fact]
+    public async Task A_truncated_pipe_imports_no_tenant_and_no_revocation()
+    {
+        _council.Say(default, new RaiseLevel(FeatureLevel.V03));
+        _council.Say(default, new AdmitTenant("shop"));
+        TenantEntry[] before = Tenants;
+
+        await Assert.ThrowsAsync<SnapshotFileException>(() => ImportAsync(RestoreScope.Everything, missing: 1));
+
+        Assert.Equal(before, Tenants);
+        Assert.Empty(Stored);
+    }
+
+    [Fact]
+    public async Task A_tenant_whose_number_is_taken_gets_its_segments_under_another()
+    {
+        _council.Say(default, new RaiseLevel(FeatureLevel.V03));
+        _council.Say(default, new BindTenant("other", RestoreScope.HashOf("shop")));
+
+        await ImportAsync(RestoreScope.Everything);
+
+        Assert.Equal([("shop", Key), ("lab", Key), ("lab", SegmentKey.FromDirectory("files").Value)], Stored);
+        Assert.Equal(RestoreScope.HashOf("shop"), Tenants.Single(static it => it.Name == "other").Number);
+    }
+
+    [Fact]
+    public async Task One_tenant_or_segment_is_restored_alone_and_under_another_name()
+    {
+        _council.Say(default, new RaiseLevel(FeatureLevel.V03));
+        await ImportAsync(new([], "shop"));
+        await ImportAsync(new([], "shop", "copy"));
+        Assert.Equal([("copy", 0u), ("shop", 3u)], Tenants.Select(static it => (it.Name, it.Generation)).Order());
+        await ImportAsync(new(["table"], "lab", "old"));
+        await ImportAsync(new(["files"], null, "old"));
+
+        Assert.Equal(
+            [
+                ("shop", Key),
+                ("copy", Key),
+                ("lab", SegmentKey.FromName("old").Value),
+                ("lab", SegmentKey.FromDirectory("old").Value),
+            ],
+            Stored
+        );
+    }
+
+    [Theory]
+    [InlineData(FeatureLevel.V03, "table", null, "Add --tenant")]
+    [InlineData(FeatureLevel.V03, "files", "shop", "no segment or directory 'files' of tenant shop")]
+    [InlineData(FeatureLevel.V03, "table", "shopp", "no tenant 'shopp'")]
+    [InlineData(FeatureLevel.V02, "table", "shop", "closes all sessions")]
+    public async Task A_selection_that_cannot_be_restored_is_refused(int level, string name, string? tenant, string why)
+    {
+        ulong decree = _council.Say(default, new RaiseLevel(level)).Decree;
+        Assert.Contains(why, (await Assert.ThrowsAsync<IOException>(() => ImportAsync(new([name], tenant)))).Message);
+        Assert.Equal(decree, _council.Machine.Decree);
+    }
+
+    private TenantEntry[] Tenants => [.. ((TenantsAnswer)_council.Machine.Query(new ListTenants())).Tenants];
+
+    private IEnumerable<(string Tenant, UInt128 Key)> Stored =>
+        from segment in ((SegmentsAnswer)_council.Machine.Query(new ListSegments(default, 100))).Segments
+        select (Tenants.Single(it => it.Number == KeyOwner.Of(segment.Id.Value)).Name, segment.Key);
+
     private SegmentId Found =>
         Assert.IsType<SegmentAnswer>(_council.Machine.Query(new ShowSegment(Key, default))).Details!.Info.Id;
 
@@ -196,6 +261,40 @@ public sealed class RestorerTests
         ).Segment;
         _council.Say(default, new CloseSession(program));
         return made;
+    }
+
+    // Shop's segment is in the shared namespace, and lab's number is not its hash.
+    private Task ImportAsync(RestoreScope scope, int missing = 0)
+    {
+        TenantEntry shop = new("shop", RestoreScope.HashOf("shop"), 3, new Quota(1 << 30, 9, 9)),
+            lab = new("lab", new KeyOwner(7), 0, Quota.Unlimited);
+        SnapshotSegment[] segments =
+        [
+            new(new(shop.Number.Mark(1)), Key, 1, default, 1, default),
+            new(new(lab.Number.Mark(2)), Key, 1, SegmentName.PerTenant, 1, default),
+            new(new(lab.Number.Mark(3)), SegmentKey.FromDirectory("files").Value, 1, SegmentName.PerTenant, 1, default),
+        ];
+        var header = new SnapshotHeader(
+            Guid.NewGuid(),
+            1,
+            "before",
+            1,
+            1,
+            SnapshotExporter.NoSilo,
+            64,
+            segments,
+            [],
+            []
+        )
+        {
+            Extras = new([], TenantCodec.Export([shop, lab])),
+        };
+        var pipe = new MemoryStream();
+        new SnapshotEncoder(header, pipe.Write).Finish();
+        pipe.SetLength(pipe.Length - missing);
+        pipe.Position = 0;
+        var restorer = new Restorer(new StreamRestoreSource(pipe, "pipe"), _council, static _ => { }) { Scope = scope };
+        return restorer.RunAsync(Replacing.WhenWhole, TestContext.Current.CancellationToken);
     }
 
     private async Task RestoreAsync(
@@ -285,7 +384,15 @@ public sealed class RestorerTests
             if (request is not CommandRequest asked)
             {
                 lock (Machine)
-                    return Machine.Query(request);
+                {
+                    CouncilAnswer found = Machine.Query(request);
+                    return found is StatusAnswer it
+                        ? it with
+                        {
+                            Status = it.Status with { Details = new(Machine.Level) },
+                        }
+                        : found;
+                }
             }
             if (Instead(asked.Command) is { } answer)
                 return answer;

@@ -43,8 +43,8 @@ public sealed class CouncilCodecTests
             Assert.False(RequestCodec.TryDecode(buffer.AsSpan(0, length + 1), out _));
             Assert.Equal(-1, RequestCodec.Encode(buffer.AsSpan(0, length - 1), request));
         }
-        // 41 commands that travel, 17 queries.
-        Assert.Equal(58, seen.Count);
+        // 42 commands that travel, 17 queries.
+        Assert.Equal(59, seen.Count);
     }
 
     [Fact]

@@ -67,7 +67,7 @@ internal sealed partial class RandomCouncil(int seed)
                 Owner = Tenant(),
             },
             23 => new ReportRestore(Session(), (byte)U64()),
-            24 => new CommitRestore(Session()),
+            24 => Bool() ? new CommitRestore(Session()) : new FreeForRestore(Session(), Segment()),
             25 => new SetQuota(Text(), Quota()),
             26 => new Secure((SecurityRule)_random.Next(4)),
             27 => new BeginClone(Session(), Segment(), U128()),

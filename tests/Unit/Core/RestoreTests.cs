@@ -230,6 +230,36 @@ public sealed class RestoreTests
             _council.Say(new OpenRestore(_council.Session(), name, time, false)).Error
         );
 
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void At_level_two_only_the_users_of_a_replaced_segment_are_closed(bool freeFirst)
+    {
+        _council.Say(new RaiseLevel(FeatureLevel.V03));
+        SessionId writer = _council.Session(),
+            reader = _council.Session(),
+            other = _council.Session();
+        SegmentResult old = _council.Allocate(writer, Extent, "orders");
+        Opened(reader);
+        _council.Allocate(other, Extent, "users");
+        ClusterView before = _council.View;
+        SessionId restore = Begin(replaces: true);
+        Assert.Equal(RumError.InvalidArgument, _council.Say(new FreeForRestore(other, old.Segment)).Error);
+
+        if (freeFirst)
+            Assert.Equal(RumError.None, _council.Say(new FreeForRestore(restore, old.Segment)).Error);
+        Make(restore, Orders);
+        Restart();
+        Assert.Equal(!freeFirst, _council.Machine.IsOpen(writer));
+        Commit(restore);
+        Restart();
+
+        Assert.Equal([other, restore], _council.Machine.Sessions);
+        Assert.Equal(before.FrameGeneration, _council.View.FrameGeneration);
+        Assert.NotEqual(before.Shards[old.FirstShard.Value].Epoch, _council.View.Shards[old.FirstShard.Value].Epoch);
+        Assert.NotEqual(old.Segment, Opened(other));
+    }
+
     private SessionId Begin(bool replaces)
     {
         SessionId session = _council.Session("restore");

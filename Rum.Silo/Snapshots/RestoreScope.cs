@@ -1,0 +1,103 @@
+using System.Globalization;
+using System.Text;
+using Rum.Core;
+using Rum.Core.Council;
+using Rum.Core.Council.Codec;
+using Rum.Core.Snapshots;
+
+namespace Rum.Silo.Snapshots;
+
+/// <summary>Which part of a snapshot is restored, and under which name. Throws <see cref="IOException"/>.</summary>
+/// <param name="Segments">Names, keys or numbers; none selects all.</param>
+/// <param name="Tenant">Limits the selection to one tenant.</param>
+/// <param name="NewName">Of the one segment, or else of the tenant.</param>
+internal sealed record RestoreScope(IReadOnlyList<string> Segments, string? Tenant = null, string? NewName = null)
+{
+    public static RestoreScope Everything { get; } = new([]);
+
+    public bool IsPartial => Segments.Count > 0 || Tenant is not null;
+
+    private bool RenamesTenant => NewName is not null && Segments.Count == 0;
+
+    public SnapshotSegment[] SegmentsOf(SnapshotHeader header)
+    {
+        KeyOwner? owner = FindTenant(header)?.Number;
+        SnapshotSegment[] all = [.. header.Segments.Where(it => owner is null || OwnerOf(it) == owner)];
+        return Segments.Count == 0 ? all : [.. Segments.SelectMany(which => Find(which, all, header)).Distinct()];
+    }
+
+    /// <summary>The tenants to import, by their numbers in the snapshot.</summary>
+    public Dictionary<KeyOwner, TenantEntry> TenantsOf(SnapshotHeader header)
+    {
+        // Revocations belong to the old name's keys.
+        if (RenamesTenant && NewName != Tenant && FindTenant(header) is { } old)
+            return new() { [old.Number] = new TenantEntry(NewName!, HashOf(NewName!), 0, old.Limits) };
+        HashSet<KeyOwner> owners = [.. SegmentsOf(header).Select(OwnerOf)];
+        return AllTenants(header)
+            .Where(it => !IsPartial || it.Name == Tenant || owners.Contains(it.Number))
+            .ToDictionary(static it => it.Number);
+    }
+
+    /// <summary>A selected segment with the key and the namespace that it gets.</summary>
+    public SnapshotSegment Rename(SnapshotSegment segment)
+    {
+        if (NewName is null)
+            return segment;
+        // In the shared namespace of 0.1, the copy would replace the original.
+        if (RenamesTenant)
+            return segment with { Flags = segment.Flags | SegmentName.PerTenant };
+        if (!SegmentKey.TryParse(NewName, out SegmentKey key) || key.IsAnonymous)
+        {
+            bool isDirectory = segment.Key == SegmentKey.FromDirectory(Segments[0]).Value;
+            key = isDirectory ? SegmentKey.FromDirectory(NewName) : SegmentKey.FromName(NewName);
+        }
+        return segment with { Key = key.Value };
+    }
+
+    public static KeyOwner OwnerOf(SnapshotSegment segment) => KeyOwner.Of(segment.Id.Value);
+
+    public static KeyOwner HashOf(string tenant) => KeyOwner.OfTenant(Encoding.UTF8.GetBytes(tenant));
+
+    private static TenantEntry[] AllTenants(SnapshotHeader header) =>
+        TenantCodec.TryReadExport(header.Extras?.Tenants ?? [], out TenantEntry[]? tenants)
+            ? tenants
+            : throw new IOException("a later version of RUM wrote the tenants of this snapshot; upgrade rum first");
+
+    private TenantEntry? FindTenant(SnapshotHeader header)
+    {
+        if (Tenant is null)
+            return null;
+        TenantEntry[] all = AllTenants(header);
+        if (Array.Find(all, it => it.Name == Tenant) is { } listed)
+            return listed;
+        // RUM 0.1 knew tenants only by the hashes of their names.
+        KeyOwner hash = HashOf(Tenant);
+        return all.All(it => it.Number != hash) && header.Segments.Any(it => OwnerOf(it) == hash)
+            ? new TenantEntry(Tenant, hash, 0, Quota.Unlimited)
+            : throw Lacks(header, $"tenant '{Tenant}'");
+    }
+
+    private SnapshotSegment[] Find(string which, SnapshotSegment[] among, SnapshotHeader header)
+    {
+        UInt128[] keys = SegmentKey.TryParse(which, out SegmentKey key)
+            ? [key.Value]
+            : [SegmentKey.FromName(which).Value, SegmentKey.FromDirectory(which).Value];
+        SnapshotSegment[] found = Array.FindAll(among, it => keys.Contains(it.Key));
+        if (found.Length == 0 && ulong.TryParse(which, NumberStyles.None, CultureInfo.InvariantCulture, out ulong id))
+            found = Array.FindAll(among, it => it.Id.Value == id);
+        if (found.Length == 0)
+            throw Lacks(header, $"segment or directory '{which}'{(Tenant is null ? "" : $" of tenant {Tenant}")}");
+        if (found.DistinctBy(OwnerOf).Count() == 1)
+            return found;
+        Dictionary<KeyOwner, string> names = AllTenants(header)
+            .ToDictionary(static it => it.Number, static it => $" of tenant {it.Name}");
+        IEnumerable<string> choices = found.Take(8).Select(it => it.Id + names.GetValueOrDefault(OwnerOf(it), ""));
+        throw new IOException(
+            $"snapshot {header.Name} has several segments '{which}' ({string.Join(", ", choices)}). "
+                + "Nothing was changed. Add --tenant, or give the segment's number"
+        );
+    }
+
+    private static IOException Lacks(SnapshotHeader header, string what) =>
+        new($"snapshot {header.Name} has no {what}. Nothing was changed. Check the name, or use another snapshot");
+}

@@ -10,7 +10,8 @@
 #include <sys/socket.h>
 #include <unistd.h>
 
-#include "protocol.h"
+#include "allocation.h"
+#include "reply.h"
 #include "system.h"
 
 enum { REQUESTS_MAX = 128, INPUT_BYTES = 32 << 10 };
@@ -18,7 +19,8 @@ enum { REQUESTS_MAX = 128, INPUT_BYTES = 32 << 10 };
 struct request {
     struct connection *connection;
     struct reply_header reply;
-    uint64_t offset;
+    struct structured_header structured;
+    struct request_header header; /* in host order */
     uint32_t place;       /* of its buffer in the arena */
     uint32_t reply_bytes; /* the payload of a successful reply */
     atomic_bool done;     /* publishes reply.error and the buffer */
@@ -28,6 +30,7 @@ struct request {
 struct connection {
     struct device *device;
     int socket, wake;
+    struct extensions agreed;
     bool receiving, sending;
     atomic_bool sleeping;
     uint64_t first, next;
@@ -69,6 +72,13 @@ static void completed(void *state, int64_t bytes, int error)
     finish(request, device_outcome(request->connection->device, error));
 }
 
+static void written(void *state, int64_t bytes, int error)
+{
+    const struct request *request = state;
+    allocation_end_write(request->header.offset, request->header.length);
+    completed(state, bytes, error);
+}
+
 /* Takes the next request with a buffer; NULL: earlier requests must complete first. */
 static struct request *reserve(struct connection *it, uint32_t bytes)
 {
@@ -99,10 +109,11 @@ static uint32_t check(const struct connection *it, const struct request_header *
     const struct device *device = it->device;
     int command = header->command;
     bool writes = command == COMMAND_WRITE || command == COMMAND_WRITE_ZEROES;
-    if (header->flags & ~(COMMAND_FLAG_FUA | (command == COMMAND_WRITE_ZEROES ? COMMAND_FLAG_NO_HOLE : 0)))
-        return ERROR_INVALID;
+    bool maps = command == COMMAND_BLOCK_STATUS && it->agreed.block_status && header->length > 0;
+    int own_flag = maps ? COMMAND_FLAG_REQ_ONE : command == COMMAND_WRITE_ZEROES ? COMMAND_FLAG_NO_HOLE : 0;
+    if (header->flags & ~(COMMAND_FLAG_FUA | own_flag)) return ERROR_INVALID;
     if (command != COMMAND_FLUSH) {
-        if (!writes && command != COMMAND_READ && command != COMMAND_TRIM) return ERROR_INVALID;
+        if (!writes && !maps && command != COMMAND_READ && command != COMMAND_TRIM) return ERROR_INVALID;
         if (header->offset > device->bytes || header->length > device->bytes - header->offset)
             return writes ? ERROR_NO_SPACE : ERROR_INVALID;
         if (command <= COMMAND_WRITE && header->length > it->payload_max) return ERROR_INVALID;
@@ -126,6 +137,7 @@ static void execute(struct connection *it, struct request *request, const struct
 {
     struct device *device = it->device;
     char *buffer = it->arena + request->place;
+    int error;
     switch (header->command) {
     case COMMAND_READ:
         rum_file_read_async(device->volume, header->offset, buffer, header->length, completed, request);
@@ -133,15 +145,24 @@ static void execute(struct connection *it, struct request *request, const struct
     case COMMAND_WRITE:
         if (device->cipher && !cipher_encrypt(device->cipher, header->offset, buffer, header->length))
             finish(request, ERROR_IO);
+        else if ((error = allocation_begin_write(device->volume, header->offset, header->length)) != 0)
+            written(request, 0, error);
         else
-            rum_file_write_async(device->volume, header->offset, buffer, header->length, completed, request);
+            rum_file_write_async(device->volume, header->offset, buffer, header->length, written, request);
+        break;
+    case COMMAND_BLOCK_STATUS:
+        request->reply_bytes = reply_block_status(header, buffer);
+        finish(request, 0);
         break;
     case COMMAND_FLUSH:
         /* Completed writes are already stored. The read fails if a recovery has ended the session since. */
         rum_file_read_async(device->volume, 0, buffer, 1, completed, request);
         break;
     default:
-        completed(request, 0, rum_file_discard(device->volume, header->offset, header->length));
+        if (header->flags & COMMAND_FLAG_NO_HOLE)
+            completed(request, 0, allocation_preallocate(device->volume, header->offset, header->length));
+        else
+            completed(request, 0, allocation_discard(device->volume, header->offset, header->length));
     }
 }
 
@@ -160,11 +181,12 @@ static bool start_request(struct connection *it)
 
     uint32_t error = check(it, &header);
     uint32_t bytes = header.command <= COMMAND_WRITE ? header.length : header.command == COMMAND_FLUSH;
+    if (header.command == COMMAND_BLOCK_STATUS) bytes = BLOCK_STATUS_BYTES_MAX;
     struct request *request = reserve(it, error ? 0 : bytes);
     if (request == NULL) return false;
     it->input_start += sizeof header;
     request->reply = (struct reply_header){htobe32(MAGIC_REPLY), 0, header.cookie};
-    request->offset = header.offset;
+    request->header = header;
     request->reply_bytes = header.command == COMMAND_READ ? header.length : 0;
     if (header.command == COMMAND_WRITE &&
         !receive_payload(it, error ? NULL : it->arena + request->place, header.length)) {
@@ -195,6 +217,16 @@ static void receive(struct connection *it, int flags)
         it->receiving = false;
 }
 
+static struct iovec reply_header_of(struct request *request)
+{
+    int command = request->header.command;
+    if (!request->connection->agreed.structured_replies || (command != COMMAND_READ && command != COMMAND_BLOCK_STATUS))
+        return (struct iovec){&request->reply, sizeof request->reply};
+    uint32_t error = be32toh(request->reply.error);
+    size_t bytes = reply_structured(&request->header, error, request->reply_bytes, &request->structured);
+    return (struct iovec){&request->structured, bytes};
+}
+
 /* False: the oldest request has not completed. */
 static bool send_replies(struct connection *it)
 {
@@ -203,11 +235,11 @@ static bool send_replies(struct connection *it)
     for (; it->first != it->next && it->requests[it->first % REQUESTS_MAX].done; it->first++) {
         struct request *request = &it->requests[it->first % REQUESTS_MAX];
         it->arena_used -= it->reserved[it->first % REQUESTS_MAX];
-        parts[count++] = (struct iovec){&request->reply, sizeof request->reply};
+        parts[count++] = reply_header_of(request);
         if (request->reply.error != 0 || request->reply_bytes == 0) continue;
         char *buffer = it->arena + request->place;
         const struct cipher *cipher = it->device->cipher;
-        if (cipher && !cipher_decrypt(cipher, request->offset, buffer, request->reply_bytes))
+        if (cipher && !cipher_decrypt(cipher, request->header.offset, buffer, request->reply_bytes))
             request->reply.error = htobe32(ERROR_IO);
         else
             parts[count++] = (struct iovec){buffer, request->reply_bytes};
@@ -233,8 +265,9 @@ static void await(struct connection *it)
     if (waits[1].revents) receive(it, MSG_DONTWAIT);
 }
 
-void connection_serve(struct connection *it, int socket)
+void connection_serve(struct connection *it, int socket, struct extensions agreed)
 {
+    it->agreed = agreed;
     it->socket = socket;
     it->receiving = it->sending = true;
     it->input_start = it->input_end = 0;

@@ -3,6 +3,7 @@
 #define RUM_DISK_CONNECTION_H
 
 #include "device.h"
+#include "protocol.h"
 
 /* The payload that a connection has in flight, unless it is a single larger request. */
 enum { WINDOW_BYTES = 4 << 20 };
@@ -16,6 +17,6 @@ struct connection;
 struct connection *connection_create(struct device *device, uint32_t payload_max);
 
 /* Serves a socket until the client disconnects and all its requests have completed. */
-void connection_serve(struct connection *connection, int socket);
+void connection_serve(struct connection *connection, int socket, struct extensions agreed);
 
 #endif

@@ -1,18 +1,22 @@
 /*
  * A disk is a named segment: the data, followed by one page with a label that holds the last writer's token. The
- * council issues a new token for each writer and for each recovery from a snapshot, and a restore creates a new
- * segment. A label that names the token before ours therefore proves that the data is as the last server left it.
- * The label of a failed disk is left as it is, so the disk fails again after a restart, on any machine.
+ * council issues a new token for each writer, and a restore creates a new segment. If the label names the writer before
+ * us, the data is therefore as that server left it, unless a recovery has lost its last writes. It has not if writes
+ * were paused since the snapshot, or if the snapshot holds the mark that the server stores when it stops.
+ * A failed disk keeps the token in its label, so it fails again after a restart, on any machine.
  */
 #include "device.h"
 
 #include <errno.h>
 #include <inttypes.h>
+#include <semaphore.h>
+#include <stddef.h>
 #include <string.h>
 #include <sys/random.h>
 #include <time.h>
 
 #include "../Rum.Pager/Native/volume.h"
+#include "allocation.h"
 #include "protocol.h"
 #include "system.h"
 
@@ -20,14 +24,9 @@
 enum { OUT_OF_MEMORY = 6, NOT_FOUND = 7, SEGMENT_BUSY = 9, SESSION_EXPIRED = 10, SHARD_LOST = 11, FENCED = 19 };
 
 /* The wait outlasts the default lease of a server whose machine has crashed. */
-enum { WRITER_WAIT_MS = 15000, EXTENT_BYTES = 64 << 20, REPORT_EVERY_S = 10 };
+enum { WRITER_WAIT_MS = 15000, EXTENT_BYTES = 64 << 20, REPORT_EVERY_S = 10, STOP_WAIT_S = 5 };
 
 static const char Magic[8] = {'R', 'U', 'M', 'D', 'I', 'S', 'K', '1'};
-
-struct label {
-    char magic[8];
-    uint64_t cluster, segment, token;
-};
 
 enum condition { INTACT, ROLLED_BACK, LOST };
 
@@ -35,7 +34,8 @@ static void open_volume(struct device *device, uint64_t bytes, unsigned flags, s
 {
     const char *name = device->name;
     if (rum_init(NULL) != 0) fail("%s", rum_last_error());
-    device->volume = rum_client_volume_open(name ? name : "", bytes, flags, WRITER_WAIT_MS, facts);
+    device->volume =
+        rum_client_volume_open(name ? name : "", bytes, flags, WRITER_WAIT_MS, allocation_is_preallocated, facts);
     if (device->volume != NULL) return;
     int error = rum_last_error_code();
     if (name == NULL) fail("cannot allocate the swap space: %s", rum_last_error());
@@ -55,41 +55,64 @@ static bool read_stored(struct device *device, uint64_t offset, void *to, size_t
     return result >= 0;
 }
 
-static void write_label(struct device *device, const struct rum_volume_facts *facts)
+static void write_label(struct device *device, const struct label *label)
 {
-    struct label label = {.cluster = facts->cluster, .segment = facts->segment, .token = facts->token};
-    memcpy(label.magic, Magic, sizeof Magic);
-    if (rum_file_write(device->volume, device->bytes, &label, sizeof label) < 0)
+    if (rum_file_write(device->volume, device->bytes, label, sizeof *label) < 0)
         fail("cannot write the label of the disk '%s': %s", device->name, rum_last_error());
 }
 
+/* Makes the present contents valid. */
+static void claim(struct label *label, const struct rum_volume_facts *facts)
+{
+    memcpy(label->magic, Magic, sizeof Magic);
+    label->cluster = facts->cluster;
+    label->segment = facts->segment;
+    label->extended_for = facts->cluster ^ facts->segment;
+    label->token = label->map_token = facts->token;
+    label->stopped_token = 0;
+}
+
+/* Judges a stored label, and makes its map valid for this writer. */
+static enum condition examine(struct label *label, const struct rum_volume_facts *facts)
+{
+    bool same = label->cluster == facts->cluster && label->segment == facts->segment;
+    bool extended = same && label->extended_for == (facts->cluster ^ facts->segment);
+    if (!extended || label->map_token != facts->previous_token) memset(label->map.written, 0xff, BITMAP_BYTES);
+    label->map_token = facts->token;
+    bool complete = !facts->may_have_lost_writes || (extended && label->stopped_token == label->token);
+    return same && label->token == facts->previous_token && complete ? INTACT : ROLLED_BACK;
+}
+
 static enum condition open_and_examine(struct device *device, uint64_t bytes, unsigned flags,
-                                       struct rum_volume_facts *facts)
+                                       struct rum_volume_facts *facts, struct label *label)
 {
     open_volume(device, bytes == 0 ? 0 : bytes + PAGE_BYTES, flags, facts);
     device->bytes = facts->bytes - PAGE_BYTES;
+    device->token = facts->token;
+    memset(label, 0, sizeof *label);
     if (facts->previous_token == 0) return INTACT;
-    struct label label = {0};
     bool sized = facts->bytes > PAGE_BYTES && facts->bytes % PAGE_BYTES == 0;
-    if (sized && !read_stored(device, device->bytes, &label, sizeof label)) return LOST;
-    if (memcmp(label.magic, Magic, sizeof Magic) != 0)
+    if (sized && !read_stored(device, device->bytes, label, sizeof *label)) return LOST;
+    if (memcmp(label->magic, Magic, sizeof Magic) != 0)
         fail("the segment '%s' is not a disk; choose another name, or delete it with: rum segment delete %s",
              device->name, device->name);
     /* Pages are lost by the extent. */
     char byte;
     for (uint64_t offset = 0; offset < device->bytes; offset += EXTENT_BYTES)
         if (!read_stored(device, offset, &byte, 1)) return LOST;
-    bool same = label.cluster == facts->cluster && label.segment == facts->segment;
-    return same && label.token == facts->previous_token ? INTACT : ROLLED_BACK;
+    return examine(label, facts);
 }
 
 void device_open_disk(struct device *device, const char *name, uint64_t bytes, unsigned flags)
 {
     struct rum_volume_facts facts;
+    struct label label;
     device->name = name;
-    enum condition condition = open_and_examine(device, bytes, flags, &facts);
+    enum condition condition = open_and_examine(device, bytes, flags, &facts, &label);
     /* Before any refusal: this open has used up a token. */
-    if (condition == INTACT) write_label(device, &facts);
+    if (condition == INTACT) claim(&label, &facts);
+    if (condition != LOST) write_label(device, &label);
+    allocation_open(device->bytes, &label.map);
     if (bytes != 0 && bytes != device->bytes)
         fail("the disk '%s' has %" PRIu64 " bytes, not %" PRIu64 "; omit --size, or choose another name", name,
              device->bytes, bytes);
@@ -107,13 +130,37 @@ void device_open_disk(struct device *device, const char *name, uint64_t bytes, u
 bool device_accept(const char *name)
 {
     struct rum_volume_facts facts;
+    struct label label;
     struct device device = {.name = name};
-    enum condition condition = open_and_examine(&device, 0, RUM_SPARSE, &facts);
+    enum condition condition = open_and_examine(&device, 0, RUM_SPARSE, &facts, &label);
     if (condition == LOST)
         fail("the disk '%s' still has lost pages; run 'rum snapshot recover %s' first, or 'rum segment delete %s'",
              name, name, name);
-    write_label(&device, &facts);
+    claim(&label, &facts);
+    label.stopped_token = facts.token;
+    write_label(&device, &label);
     return condition != INTACT;
+}
+
+static void wake(void *semaphore, int64_t bytes, int error)
+{
+    (void)bytes;
+    (void)error;
+    sem_post(semaphore);
+}
+
+void device_stop(struct device *device)
+{
+    static sem_t stored;
+    if (atomic_exchange(&device->failed, true)) return;
+    sem_init(&stored, 0, 0);
+    rum_file_write_async(device->volume, device->bytes + offsetof(struct label, stopped_token), &device->token,
+                         sizeof device->token, wake, &stored);
+    struct timespec end;
+    clock_gettime(CLOCK_MONOTONIC, &end);
+    end.tv_sec += STOP_WAIT_S;
+    if (sem_clockwait(&stored, CLOCK_MONOTONIC, &end) != 0)
+        say("the silos accept no writes, so this stop is not recorded; the next server reports whether that matters");
 }
 
 void device_open_swap(struct device *device, uint64_t bytes, unsigned flags)

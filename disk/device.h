@@ -14,7 +14,7 @@ enum { PAGE_BYTES = 4096 };
 struct device {
     const char *name; /* NULL for swap */
     rum_file *volume;
-    uint64_t bytes;
+    uint64_t bytes, token;
     const struct cipher *cipher; /* swap only; requests must then be whole pages */
     atomic_bool failed;          /* never cleared: every request gets an I/O error */
     atomic_llong reported_s;     /* when an error of a single request was last logged */
@@ -30,6 +30,9 @@ void device_open_swap(struct device *device, uint64_t bytes, unsigned flags);
 
 /* Makes a disk's present contents valid. False: they already were. */
 bool device_accept(const char *name);
+
+/* Records that the disk gets no more writes. Call it when no client can receive a reply any longer. */
+void device_stop(struct device *device);
 
 /* Translates the result of an operation to an NBD error. Call it in the thread that received the result. */
 uint32_t device_outcome(struct device *device, int error);

@@ -22,6 +22,7 @@ struct negotiation {
     int socket;
     const struct device *device;
     uint32_t client_flags, option, length;
+    struct extensions agreed;
     char data[OPTION_BYTES_MAX];
 };
 
@@ -35,6 +36,13 @@ static enum step reply(const struct negotiation *it, uint32_t type, const void *
 static enum step refuse(const struct negotiation *it, uint32_t type, const char *why)
 {
     return reply(it, type, why, strlen(why));
+}
+
+static enum step refuse_export(const struct negotiation *it)
+{
+    char why[320];
+    snprintf(why, sizeof why, "this server has only the export '%s'", it->device->name);
+    return refuse(it, REPLY_UNKNOWN, why);
 }
 
 static bool is_export(const struct negotiation *it, const char *name, size_t length)
@@ -88,11 +96,7 @@ static enum step info(const struct negotiation *it)
 {
     uint32_t name_length;
     if (!parse_info(it, &name_length)) return refuse(it, REPLY_INVALID, "the option's lengths do not add up");
-    if (!is_export(it, it->data + 4, name_length)) {
-        char why[320];
-        snprintf(why, sizeof why, "this server has only the export '%s'", it->device->name);
-        return refuse(it, REPLY_UNKNOWN, why);
-    }
+    if (!is_export(it, it->data + 4, name_length)) return refuse_export(it);
     struct __attribute__((packed)) {
         uint16_t type;
         uint64_t bytes;
@@ -107,6 +111,49 @@ static enum step info(const struct negotiation *it)
         reply(it, REPLY_ACK, NULL, 0) == CLOSE)
         return CLOSE;
     return it->option == OPTION_GO ? TRANSMIT : NEXT_OPTION;
+}
+
+/* The following two advance *at through the option's data, and return false at its end. */
+static bool take_number(const struct negotiation *it, uint32_t *at, uint32_t *number)
+{
+    if (it->length - *at < sizeof *number) return false;
+    memcpy(number, it->data + *at, sizeof *number);
+    *number = be32toh(*number);
+    *at += sizeof *number;
+    return true;
+}
+
+static bool take_string(const struct negotiation *it, uint32_t *at, uint32_t *length)
+{
+    if (!take_number(it, at, length) || *length > it->length - *at) return false;
+    *at += *length;
+    return true;
+}
+
+/* The data: the export's name, the number of queries, and the queries. */
+static enum step meta_context(struct negotiation *it)
+{
+    bool lists = it->option == OPTION_LIST_META_CONTEXT;
+    struct {
+        uint32_t id;
+        char name[16];
+    } context = {htobe32(lists ? 0 : ALLOCATION_CONTEXT), "base:allocation"};
+    if (!lists) it->agreed.block_status = false;
+    if (!lists && !it->agreed.structured_replies) return refuse(it, REPLY_INVALID, "request structured replies first");
+    uint32_t at = 0, name_length = 0, queries = 0, length = 0;
+    bool valid = take_string(it, &at, &name_length) && take_number(it, &at, &queries);
+    bool matches = lists && queries == 0;
+    for (; valid && queries > 0; queries--) {
+        valid = take_string(it, &at, &length);
+        if (valid && (length == strlen(context.name) || (lists && length == strlen("base:"))))
+            matches |= memcmp(it->data + at - length, context.name, length) == 0;
+    }
+    if (!valid || at != it->length) return refuse(it, REPLY_INVALID, "the option's lengths do not add up");
+    if (!is_export(it, it->data + 4, name_length)) return refuse_export(it);
+    if (!lists) it->agreed.block_status = matches;
+    if (matches && reply(it, REPLY_META_CONTEXT, &context, sizeof context.id + strlen(context.name)) == CLOSE)
+        return CLOSE;
+    return reply(it, REPLY_ACK, NULL, 0);
 }
 
 static enum step next_option(struct negotiation *it)
@@ -132,6 +179,13 @@ static enum step next_option(struct negotiation *it)
     case OPTION_INFO:
     case OPTION_GO:
         return info(it);
+    case OPTION_STRUCTURED_REPLY:
+        if (it->length != 0) return refuse(it, REPLY_INVALID, "NBD_OPT_STRUCTURED_REPLY takes no data");
+        it->agreed.structured_replies = true;
+        return reply(it, REPLY_ACK, NULL, 0);
+    case OPTION_LIST_META_CONTEXT:
+    case OPTION_SET_META_CONTEXT:
+        return meta_context(it);
     default:
         return reply(it, REPLY_UNSUPPORTED, NULL, 0);
     }
@@ -144,7 +198,7 @@ static void set_timeouts(int socket, int seconds)
     setsockopt(socket, SOL_SOCKET, SO_SNDTIMEO, &timeout, sizeof timeout);
 }
 
-bool handshake(int socket, const struct device *device)
+bool handshake(int socket, const struct device *device, struct extensions *agreed)
 {
     enum { KNOWN = HANDSHAKE_FIXED_NEWSTYLE | HANDSHAKE_NO_ZEROES };
     struct __attribute__((packed)) {
@@ -160,5 +214,6 @@ bool handshake(int socket, const struct device *device)
     enum step step = it.client_flags & ~KNOWN ? CLOSE : NEXT_OPTION;
     for (int i = 0; i < OPTIONS_MAX && step == NEXT_OPTION; i++) step = next_option(&it);
     set_timeouts(socket, 0);
+    *agreed = it.agreed;
     return step == TRANSMIT;
 }

@@ -54,7 +54,7 @@ static void *run_client(void *argument)
 static void *run_server(void *argument)
 {
     struct attachment *it = argument;
-    connection_serve(it->connection, it->socket);
+    connection_serve(it->connection, it->socket, (struct extensions){0});
     shutdown(it->socket, SHUT_RDWR);
     return NULL;
 }

@@ -80,7 +80,8 @@ static void *run_client(void *argument)
 {
     struct client *client = argument;
     pthread_detach(pthread_self());
-    if (handshake(client->socket, &device)) connection_serve(client->connection, client->socket);
+    struct extensions agreed;
+    if (handshake(client->socket, &device, &agreed)) connection_serve(client->connection, client->socket, agreed);
     pthread_mutex_lock(&clients_lock);
     close(client->socket);
     client->active = false;
@@ -153,6 +154,6 @@ void serve_disk(const char *name, uint64_t bytes, unsigned flags, const char *ad
     for (int i = 0; i < CLIENTS_MAX; i++)
         if (clients[i].active) shutdown(clients[i].socket, SHUT_RDWR);
     pthread_mutex_unlock(&clients_lock);
-    device.failed = true;
+    device_stop(&device);
     rum_end();
 }

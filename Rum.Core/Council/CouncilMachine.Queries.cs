@@ -140,6 +140,8 @@ public sealed partial class CouncilMachine
                 return _segmentQueries.List(list);
             case ShowSegment show:
                 return _segmentQueries.Show(show);
+            case GetLastWriter get:
+                return _segmentQueries.LastWriterOf(get.Segment);
             case ListSessions list:
                 return _sessions.List(list);
             case ListTenants:

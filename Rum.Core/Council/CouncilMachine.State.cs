@@ -63,6 +63,8 @@ public sealed partial class CouncilMachine
         if (Level != FeatureLevel.Released)
         {
             to.U8((byte)Level);
+            if (Level >= FeatureLevel.V03)
+                _segments.LastWriters.Write(ref to);
             _tenants.Write(ref to);
             _stops.Write(ref to);
             _silos.WriteReservations(ref to);
@@ -141,6 +143,7 @@ public sealed partial class CouncilMachine
 
     private bool ReadLevelSection(ref SpanReader from) =>
         _policy.ReadLevel(ref from)
+        && (Level < FeatureLevel.V03 || _segments.LastWriters.Read(ref from))
         && _tenants.Read(ref from)
         && _stops.Read(ref from)
         && _silos.ReadReservations(ref from)

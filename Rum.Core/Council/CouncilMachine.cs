@@ -146,6 +146,8 @@ public sealed partial class CouncilMachine
         var planner = new RecoveryPlanner(_silos, _drops, _shards, _ledger, assessor);
         _recoveryStart = new RecoveryStart(
             _decrees,
+            _policy,
+            Pause,
             _silos,
             _segments,
             _shards,

@@ -29,6 +29,7 @@ public static class Rights
             GetView view => view.Session.Value == 0 ? null : OfSession(asker, view.Session),
             // By number only: a name may belong to another tenant's segment.
             ShowSegment show when show.Key == UInt128.Zero && asker.MayUse(show.Segment) => null,
+            GetLastWriter get when asker.MayUse(get.Segment) => null,
             _ => $"{WhatOf(request)} is only for operators, and this is a tenant key. "
                 + "Generate an operator key with: rum key operator",
         };

@@ -12,7 +12,14 @@ namespace Rum.Pager.Abi;
 internal static unsafe class VolumeExports
 {
     [UnmanagedCallersOnly(EntryPoint = "rum_managed_volume_open")]
-    private static nint Open(byte* name, long bytes, uint flags, long waitMs, Facts* facts)
+    private static nint Open(
+        byte* name,
+        long bytes,
+        uint flags,
+        long waitMs,
+        delegate* unmanaged<long, int> storesZeros,
+        Facts* facts
+    )
     {
         try
         {
@@ -23,8 +30,10 @@ internal static unsafe class VolumeExports
                 Arguments.FlagsOf(flags),
                 Arguments.CopiesOf(flags),
                 TimeSpan.FromMilliseconds(waitMs),
-                out ulong previousToken
+                out LastWriter previous
             );
+            if (storesZeros != null)
+                volume.StoresZeros = page => storesZeros(page << Layout.PageShift) != 0;
             ClusterView view = files.Service.View;
             Span<byte> cluster = stackalloc byte[16];
             view.ClusterId.TryWriteBytes(cluster);
@@ -33,7 +42,8 @@ internal static unsafe class VolumeExports
                 StableHash.Mix(StableHash.Mix(BinaryPrimitives.ReadUInt128LittleEndian(cluster)), view.Generation),
                 volume.Handle.Segment.Value,
                 volume.Handle.Token,
-                previousToken
+                previous.Token,
+                previous.MayHaveLostWrites ? 1UL : 0
             );
             return FileExports.Register(volume.Pages);
         }
@@ -44,5 +54,12 @@ internal static unsafe class VolumeExports
     }
 
     [StructLayout(LayoutKind.Sequential)]
-    private readonly record struct Facts(long Bytes, ulong Cluster, ulong Segment, ulong Token, ulong PreviousToken);
+    private readonly record struct Facts(
+        long Bytes,
+        ulong Cluster,
+        ulong Segment,
+        ulong Token,
+        ulong PreviousToken,
+        ulong MayHaveLostWrites
+    );
 }

@@ -36,23 +36,16 @@ internal sealed unsafe partial class FileService
         SegmentFlags flags,
         int copies,
         TimeSpan wait,
-        out ulong previousToken
+        out LastWriter previous
     )
     {
         UInt128 key = name.Length == 0 ? UInt128.Zero : SegmentKey.FromName(name).Value;
-        SegmentResult segment = new VolumeOpener(_council, _copies).Open(
-            key,
-            bytes,
-            flags,
-            copies,
-            wait,
-            out previousToken
-        );
+        SegmentResult segment = new VolumeOpener(_council, _copies).Open(key, bytes, flags, copies, wait, out previous);
         var handle = new SegmentHandle(segment.Segment, segment.Token, segment.FirstShard, segment.Flags);
         var volume = new RemoteDirectory(name, handle, segment.Size, _news) { IsVolume = true };
         volume.Pages.Length = volume.Pages.Touched = segment.Size;
         _upkeep.MakeWays();
-        if (previousToken != 0)
+        if (previous.Token != 0)
             _ = _driver.Do(FileAction.TakeOver, volume.Pages, length: Layout.PagesFor(segment.Size)).Result;
         return volume;
     }

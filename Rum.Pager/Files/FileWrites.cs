@@ -28,7 +28,7 @@ internal sealed unsafe class FileWrites(
         );
         bool whole = bytes >= Layout.PageSize;
         if (count > 1)
-            count = Together(from, count);
+            count = Together(file.Directory, page, from, count);
         if (_drops > 0 && requests.IsUnderWay(file.Directory, page, count, drops: true))
             return FileTurn.PageLater;
         count = Lock(file.Directory, page, count);
@@ -98,17 +98,18 @@ internal sealed unsafe class FileWrites(
     /// <summary>
     /// How many pages go in one write: those of zeros go alone, since they need no room at the silos.
     /// </summary>
-    private static int Together(byte* images, int count)
+    private static int Together(RemoteDirectory directory, long page, byte* images, int count)
     {
         int pages = 0;
-        while (pages < count && !IsZero(images + ((long)pages << Layout.PageShift)))
+        while (pages < count && !IsHole(directory, page + pages, images + ((long)pages << Layout.PageShift)))
             pages++;
         return Math.Max(1, pages);
     }
 
     // Most pages show in their first bytes that they are none.
-    private static bool IsZero(byte* image) =>
-        !new ReadOnlySpan<byte>(image, Layout.PageSize).ContainsAnyExcept((byte)0);
+    private static bool IsHole(RemoteDirectory directory, long page, byte* image) =>
+        !new ReadOnlySpan<byte>(image, Layout.PageSize).ContainsAnyExcept((byte)0)
+        && directory.StoresZeros?.Invoke(page) != true;
 
     private int Lock(RemoteDirectory directory, long page, int count) =>
         defect == FileDefect.WritesSideBySide ? count : _locks.Take(directory.Handle.Segment, page, count);
@@ -151,6 +152,7 @@ internal sealed unsafe class FileWrites(
     {
         ref FileRequest request = ref requests[index];
         request.Step = FileStep.Write;
-        return channel.TryWrite(request.Directory!.Handle, request.Page, IsZero(image) ? null : image, (ulong)index);
+        bool isHole = IsHole(request.Directory!, request.Page, image);
+        return channel.TryWrite(request.Directory!.Handle, request.Page, isHole ? null : image, (ulong)index);
     }
 }

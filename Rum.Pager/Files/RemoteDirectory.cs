@@ -34,6 +34,9 @@ internal sealed class RemoteDirectory
     /// <summary>It has no table: <see cref="Pages"/> is the whole segment.</summary>
     public bool IsVolume { get; init; }
 
+    /// <summary>Whether a page keeps its memory when zeros are written to it; null: none does.</summary>
+    public Func<long, bool>? StoresZeros { get; set; }
+
     public FileTable Table { get; }
 
     /// <summary>The segment's first extent as a file.</summary>

@@ -17,17 +17,17 @@ internal sealed class VolumeOpener(ICouncilSession council, byte defaultCopies)
     /// <param name="flags">Of a new segment. An existing one must not be sparse unless these are.</param>
     /// <param name="copies">Which an existing segment must have too; 0: any, and the default for a new one.</param>
     /// <param name="wait">How long to wait for another writer.</param>
-    /// <param name="previousToken">The token that was issued before this one; 0 for a new segment.</param>
+    /// <param name="previous">The writer before this one; token 0 for a new segment.</param>
     public SegmentResult Open(
         UInt128 key,
         long bytes,
         SegmentFlags flags,
         int copies,
         TimeSpan wait,
-        out ulong previousToken
+        out LastWriter previous
     )
     {
-        previousToken = 0;
+        previous = default;
         // An open waits for a running recovery, and a later recovery ends the sessions of readers. From here on,
         // therefore, no recovery can issue a token unnoticed.
         Result result = key == UInt128.Zero ? Create() : council.Execute(new Open(council.Session, key, OpenMode.Read));
@@ -41,7 +41,10 @@ internal sealed class VolumeOpener(ICouncilSession council, byte defaultCopies)
         {
             SegmentDetails details = council.Show(reading.Segment);
             RequireAsRequested(details.Info, flags, copies);
-            previousToken = details.Token;
+            // Silos before 0.3 refuse the request.
+            previous = council.Query(new GetLastWriter(reading.Segment)) is LastWriterAnswer last
+                ? last.Writer
+                : new LastWriter(details.Token, false);
             result = council.Execute(new Open(council.Session, key, OpenMode.Write));
             if (result.Error != RumError.SegmentBusy || Environment.TickCount64 >= end)
                 return Checked(result);

@@ -219,7 +219,8 @@ EXPORT int64_t rum_client_dir_last_token(rum_dir *dir)
 }
 
 EXPORT rum_file *rum_client_volume_open(const char *name, uint64_t bytes, unsigned flags, int64_t wait_ms,
-                                        struct rum_volume_facts *facts)
+                                        int (*stores_zeros)(uint64_t offset), struct rum_volume_facts *facts)
 {
-    return rum_refused() ? NULL : MANAGED(rum_managed_volume_open(name, (int64_t)bytes, flags, wait_ms, facts));
+    if (rum_refused()) return NULL;
+    return MANAGED(rum_managed_volume_open(name, (int64_t)bytes, flags, wait_ms, stores_zeros, facts));
 }

@@ -79,7 +79,8 @@ int rum_managed_state(void);
 void *rum_managed_dir_open(const char *name, int write, unsigned flags, int64_t wait_ms);
 int rum_managed_dir_close(void *dir);
 int rum_managed_dir_delete(const char *name);
-void *rum_managed_volume_open(const char *name, int64_t bytes, unsigned flags, int64_t wait_ms, void *facts);
+void *rum_managed_volume_open(const char *name, int64_t bytes, unsigned flags, int64_t wait_ms,
+                              int (*stores_zeros)(uint64_t), void *facts);
 int64_t rum_managed_dir_list(void *dir, const char *prefix, void *to, int64_t bytes);
 int64_t rum_managed_dir_last_token(void *dir);
 void *rum_managed_file_open(void *dir, const char *name, int create);

@@ -15,6 +15,7 @@ internal static class RecoveryAnswerCodec
         Retention = 102,
         Bytes = 103,
         WritePause = 104,
+        LastWriter = 115,
     }
 
     /// <summary>The kind of an answer; 0 if it is not one of recovery.</summary>
@@ -23,6 +24,7 @@ internal static class RecoveryAnswerCodec
             answer switch
             {
                 RecoveryDutyAnswer => Kind.Duty,
+                LastWriterAnswer => Kind.LastWriter,
                 SnapshotExtrasAnswer => Kind.Extras,
                 RetentionAnswer => Kind.Retention,
                 SnapshotBytesAnswer => Kind.Bytes,
@@ -37,6 +39,10 @@ internal static class RecoveryAnswerCodec
         {
             case RecoveryDutyAnswer it:
                 WriteDuty(ref to, it);
+                break;
+            case LastWriterAnswer it:
+                to.U64(it.Writer.Token);
+                to.Bool(it.Writer.MayHaveLostWrites);
                 break;
             case SnapshotExtrasAnswer it:
                 RecoveryCodec.WriteNumbers(ref to, [.. it.Unsaved.Select(static id => id.Value)]);
@@ -64,6 +70,7 @@ internal static class RecoveryAnswerCodec
         (Kind)kind switch
         {
             Kind.Duty => ReadDuty(decree, view, ref from),
+            Kind.LastWriter => new LastWriterAnswer(decree, view, new LastWriter(from.U64(), from.Bool())),
             Kind.Extras => new SnapshotExtrasAnswer(
                 decree,
                 view,

@@ -23,6 +23,7 @@ internal static class RecoveryCodec
         Retention = 102,
         ReadFile = 103,
         WritePause = 104,
+        LastWriter = 115,
     }
 
     public static void Write(ref SpanWriter to, RecoveryCommand command)
@@ -106,6 +107,10 @@ internal static class RecoveryCodec
                 Write(ref to, it.Silo);
                 to.U64(it.After.Value);
                 return true;
+            case GetLastWriter it:
+                to.U8((byte)RequestKind.LastWriter);
+                to.U64(it.Segment.Value);
+                return true;
             case GetSnapshotExtras it:
                 to.U8((byte)RequestKind.Extras);
                 to.U64(it.Snapshot);
@@ -135,6 +140,7 @@ internal static class RecoveryCodec
         (RequestKind)kind switch
         {
             RequestKind.Duty => new GetRecoveryDuty(ReadLife(ref from), new SegmentId(from.U64())),
+            RequestKind.LastWriter => new GetLastWriter(new SegmentId(from.U64())),
             RequestKind.Extras => new GetSnapshotExtras(from.U64()),
             RequestKind.WritePause => new GetWritePause(from.U64(), from.U64()),
             RequestKind.Retention => new GetRetention(),

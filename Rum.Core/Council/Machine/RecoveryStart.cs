@@ -6,6 +6,8 @@ namespace Rum.Core.Council.Machine;
 /// </summary>
 internal sealed class RecoveryStart(
     DecreeCounter decrees,
+    ClusterPolicy policy,
+    WritePause pause,
     SiloTable silos,
     SegmentTable segments,
     ShardTable shards,
@@ -78,6 +80,8 @@ internal sealed class RecoveryStart(
         }
         if (!LossAssessor.HasShapeOf(segment, snapshot) && !TryResize(segment, size))
             return;
+        if (policy.Level >= FeatureLevel.V03)
+            segments.LastWriters.Keep(segment);
         segments.GrantWrite(segment, default);
         SegmentLoss loss = segments.LossOf(segment);
         (loss.Blocked, loss.Extents) = (true, it.Lost);
@@ -127,6 +131,8 @@ internal sealed class RecoveryStart(
         {
             bool fences = entry.Snapshot != 0 && entry.Load.Runs.Count > 0;
             SegmentRecord segment = segments[number];
+            if (fences && !pause.HasLastedSince(number, entry.Snapshot))
+                segments.LastWriters.MarkLoss(segment);
             foreach (
                 ushort index in assessor.ShardsOf(segment, entry.Load).Concat(assessor.ShardsOf(segment, entry.Compare))
             )

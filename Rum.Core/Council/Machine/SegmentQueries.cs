@@ -22,6 +22,11 @@ internal sealed class SegmentQueries(
         return new SegmentsAnswer(RumError.None, "", decrees.Current, decrees.ViewDecree, found, more);
     }
 
+    public CouncilAnswer LastWriterOf(SegmentId id) =>
+        segments.TryGetValue(id.Value, out SegmentRecord? segment)
+            ? new LastWriterAnswer(decrees.Current, decrees.ViewDecree, segments.LastWriters.Of(segment))
+            : decrees.Answer(RumError.NotFound, $"{id} does not exist.");
+
     public SegmentAnswer Show(ShowSegment show)
     {
         KeyOwner asker = KeyOwner.Of(show.Segment.Value);

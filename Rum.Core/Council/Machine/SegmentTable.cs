@@ -29,6 +29,8 @@ internal sealed class SegmentTable(DecreeCounter decrees)
     /// </summary>
     public SortedDictionary<ulong, SegmentLoss> Losses { get; } = [];
 
+    public LastWriterTable LastWriters { get; } = new();
+
     public SegmentRecord this[ulong number] => _segments[number];
 
     public bool ContainsKey(ulong number) => _segments.ContainsKey(number);
@@ -61,6 +63,7 @@ internal sealed class SegmentTable(DecreeCounter decrees)
     {
         _segments.Remove(segment.Id.Value);
         Losses.Remove(segment.Id.Value);
+        LastWriters.Forget(segment);
         MarkChanged(segment);
         if (segment.IsNamed)
             Names.Remove(segment);
@@ -79,8 +82,12 @@ internal sealed class SegmentTable(DecreeCounter decrees)
         Losses.GetValueOrDefault(segment.Id.Value)?.Extents.Contains(extent) == true;
 
     /// <summary>Makes a session the writer, with a token above all before it.</summary>
-    public void GrantWrite(SegmentRecord segment, SessionId writer) =>
+    public void GrantWrite(SegmentRecord segment, SessionId writer)
+    {
         (segment.Token, segment.Writer) = (_nextToken++, writer);
+        if (writer.Value != 0)
+            LastWriters.Forget(segment);
+    }
 
     public static void Release(SegmentRecord segment, SessionId session)
     {

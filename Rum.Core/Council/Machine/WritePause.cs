@@ -82,6 +82,10 @@ internal sealed class WritePause(
             _ => false,
         };
 
+    /// <summary>Whether a segment has been paused since before a snapshot, which then has all its writes.</summary>
+    public bool HasLastedSince(ulong segment, ulong snapshot) =>
+        _paused.TryGetValue(segment, out ulong first) && first <= snapshot;
+
     public WritePauseAnswer Answer(GetWritePause get) =>
         new(
             decrees.Current,

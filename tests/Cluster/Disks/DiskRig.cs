@@ -1,12 +1,12 @@
 namespace Rum.Cluster.Tests.Disks;
 
 /// <summary>One silo, and the server of a disk named "disk".</summary>
-internal sealed class DiskRig : IDisposable
+internal sealed class DiskRig(params string[] siloOptions) : IDisposable
 {
     private readonly TemporaryDirectory _directory = new();
     private RumProcess? _server;
 
-    public TestCluster Cluster { get; } = new(1);
+    public TestCluster Cluster { get; } = new(1, siloOptions);
 
     public RumProcess Server => _server!;
 
@@ -23,6 +23,15 @@ internal sealed class DiskRig : IDisposable
         Assert.True(await tool.ExitAsync() == 0, tool.Said);
         return tool.Said;
     }
+
+    /// <summary>The ranges that are not holes, as "OFFSET+LENGTH" in KiB.</summary>
+    public async Task<string[]> DataAsync() =>
+        [
+            .. from line in (await RunAsync("nbdinfo", "--map", Uri)).Split('\n')
+            let words = line.Split(' ', StringSplitOptions.RemoveEmptyEntries)
+            where words is [.., "data"]
+            select $"{long.Parse(words[0], null) >> 10}+{long.Parse(words[1], null) >> 10}",
+        ];
 
     public string File(string name) => _directory.File(name);
 

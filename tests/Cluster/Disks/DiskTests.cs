@@ -1,3 +1,6 @@
+using Rum.Core;
+using Rum.Core.Council;
+using Rum.Silo.Council;
 using static Rum.Cluster.Tests.Disks.NbdClient;
 
 namespace Rum.Cluster.Tests.Disks;
@@ -72,7 +75,11 @@ public sealed class DiskTests
             Assert.Equal(0x80000003, client.Option(7, [255, 255, 255, 255, 0, 0]));
             Assert.Equal(0x80000006, client.Option(7, [0, 0, 0, 1, (byte)'x', 0, 0]));
             Assert.Equal(0x80000009, client.Option(7, new byte[10_000]));
+            Assert.Equal(0x80000003, client.Option(8, [1]));
+            Assert.Equal(0x80000003, client.Option(9, [0, 0, 0, 0, 255, 255, 255, 255, 255, 255, 255, 255]));
+            Assert.Equal(0x80000003, client.Option(10, new byte[8]));
             client.Select();
+            Assert.Equal(Invalid, client.Request(7, 0, 4096));
             Assert.Equal(Invalid, client.Request(Read, End, 1));
             Assert.Equal(Invalid, client.Request(Read, ulong.MaxValue, 2));
             Assert.Equal(Invalid, client.Request(Trim, End - 1, 2));
@@ -105,6 +112,44 @@ public sealed class DiskTests
         await rig.ServeAsync();
         using NbdClient again = Open(rig.Socket);
         Assert.Equal(0u, again.Request(Read, End - 3, 3, 9));
+    }
+
+    [Fact]
+    [Trait("plane", "static")]
+    public async Task Holes_and_preallocated_ranges_outlast_the_server()
+    {
+        const int MiB = 1 << 20;
+        Needs.Userfaultfd();
+        using var rig = new DiskRig();
+        await rig.Cluster.StartAllAsync();
+        await rig.ServeAsync("--size", "512M");
+        Assert.Empty(await rig.DataAsync());
+        await QemuAsync(rig, "write -z 0 8M", "write -P 7 16M 1M", "discard 16388k 252k", "write -z -u 32M 1M");
+        await rig.Server.StopAsync();
+        await rig.ServeAsync();
+        Assert.Equal(["0+8192", "16384+64", "16640+768"], await rig.DataAsync());
+
+        using (NbdClient client = Open(rig.Socket))
+        {
+            Assert.Equal(0u, client.Request(Write, 0, 4 * MiB, 0));
+            Assert.Equal(NoSpace, client.Request(WriteZeroes, 64 * MiB, 300 * MiB, flags: 2));
+            Assert.Equal(0u, client.Request(Write, 0, 8 * MiB, 7));
+            Assert.Equal(0u, client.Request(Trim, 0, 512 * MiB));
+        }
+        Assert.Empty(await rig.DataAsync());
+
+        // Another program may write anywhere.
+        await rig.Server.StopAsync();
+        using (RemoteCouncil council = rig.Cluster.Council())
+        {
+            SessionId session = await TestCluster.OpenSessionAsync(council);
+            var open = new Open(session, SegmentKey.FromName("disk").Value, OpenMode.Write);
+            await TestCluster.DecideAsync(council, new RequestId(session, 0, 1), open);
+            await TestCluster.DecideAsync(council, default, new CloseSession(session));
+        }
+        await rig.ExpectAsync(0, "Accepted", "disk", "accept", "disk");
+        await rig.ServeAsync();
+        Assert.Equal(["0+524288"], await rig.DataAsync());
     }
 
     private static Task<string> QemuAsync(DiskRig rig, params string[] commands) =>

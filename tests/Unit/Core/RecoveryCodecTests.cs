@@ -21,6 +21,7 @@ public sealed class RecoveryCodecTests
             new GetRecoveryDuty(Silo, Segment),
             new GetSnapshotExtras(1),
             new GetRetention(),
+            new GetLastWriter(new SegmentId(7)),
             new ReadSnapshotFile(1, 2, 3, 4),
         ];
         byte[] buffer = new byte[RequestCodec.BytesMax];

@@ -110,6 +110,7 @@ public sealed class RightsTests
             new GetServedView(),
             new ListGateways(),
             new ShowSegment(default, new SegmentId(Web.Mark(7))),
+            new GetLastWriter(new SegmentId(Web.Mark(7))),
         ];
         CouncilRequest[] operators =
         [
@@ -128,6 +129,7 @@ public sealed class RightsTests
             new ShowSegment(Orders, default),
             new ShowSegment(Orders, new SegmentId(Web.Mark(7))),
             new ShowSegment(default, new SegmentId(Shop.Mark(7))),
+            new GetLastWriter(new SegmentId(Shop.Mark(7))),
             new ListTenants(),
             new ReadMembership(),
             new CommandRequest(default, new SetPlane(PlaneChoice.Default)),

@@ -104,6 +104,8 @@ internal sealed unsafe class FaultHandler(
         PageSet unused = space.Find(pages, PagePlace.None),
             filled = TakeFront(unused, room.Free);
         FillZeros(space, filled);
+        foreach (long page in filled)
+            counts.Resolved(nowNs, space.Segment is { } segment ? (segment, page) : null);
         PageSet remote = space.Find(pages, PagePlace.Remote),
             fetched = TakeFront(remote, reader.HasSpareFetch ? Math.Min(reader.PagesMax, room.Free) : 0);
         // A program that pins page after page is scanning too.

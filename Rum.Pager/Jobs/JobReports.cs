@@ -1,6 +1,5 @@
 using Rum.Core;
 using Rum.Core.Configuration;
-using Rum.Pager.Linux;
 using Rum.Pager.Paging;
 
 namespace Rum.Pager.Jobs;

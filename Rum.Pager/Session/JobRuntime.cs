@@ -34,10 +34,7 @@ internal static class JobRuntime
         };
         var options = new JobOptions
         {
-            CacheBytes =
-                settings.CacheIsAuto || string.IsNullOrEmpty(ClientOverrides.Read("RUM_CACHE"))
-                    ? 0
-                    : settings.CacheBytes,
+            CacheBytes = string.IsNullOrEmpty(ClientOverrides.Read("RUM_CACHE")) ? 0 : settings.CacheBytes,
             MemoryBytes = memoryBytes,
             SharesCpu = settings.ShareCpu ?? !ProcessRights.IsFiltered(),
             RequiresCapacity = IsOn("RUM_RUN_REQUIRE"),

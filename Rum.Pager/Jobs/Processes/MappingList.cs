@@ -1,6 +1,5 @@
 using System.Buffers.Text;
 using Rum.Core;
-using Rum.Pager.Linux;
 
 namespace Rum.Pager.Jobs;
 

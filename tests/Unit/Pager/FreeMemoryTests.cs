@@ -1,4 +1,4 @@
-using Rum.Pager.Linux;
+using Rum.Pager.Jobs;
 
 namespace Rum.Unit.Tests.Pager;
 

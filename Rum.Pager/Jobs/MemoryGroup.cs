@@ -1,4 +1,6 @@
-namespace Rum.Pager.Linux;
+using Rum.Pager.Linux;
+
+namespace Rum.Pager.Jobs;
 
 /// <summary>The open files of one memory cgroup, v1 or v2, and what was last read from them. Sizes are bytes.</summary>
 internal sealed class MemoryGroup(bool unified, int limit, int high, int usage, int statistics) : IDisposable

@@ -1,6 +1,7 @@
 using System.Buffers.Text;
+using Rum.Pager.Linux;
 
-namespace Rum.Pager.Linux;
+namespace Rum.Pager.Jobs;
 
 /// <summary>Reads the small files of /proc and /sys again and again, without allocating.</summary>
 internal static unsafe class ProcFile

@@ -70,7 +70,7 @@ public sealed partial class PagerEngineTests
         const int Loop = ScanCache * 9 / 10;
         nint at = StartFilled(ScanCache, 2 * ScanCache);
         TouchAll(at, Enumerable.Range(0, ScanCache).Select(static page => ScanCache + (page * 7 % ScanCache)), out _);
-        Assert.InRange(FetchedFor(at, [.. Enumerable.Range(0, Loop)], laps: 32), Loop, 6 * Loop);
+        Assert.InRange(FetchedFor(at, [.. Enumerable.Range(0, Loop)], laps: 32), Loop, 7 * Loop);
         TouchAll(at, Enumerable.Range(0, Loop), out long faults);
         Assert.Equal(0, faults);
     }

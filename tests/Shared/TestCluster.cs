@@ -173,7 +173,16 @@ internal sealed class TestCluster : IDisposable
 
     public static async Task<Result> DecideAsync(RemoteCouncil council, RequestId id, Command command)
     {
-        var answer = (CommandAnswer)await council.AskAsync(new CommandRequest(id, command), default);
+        CommandAnswer answer = null!;
+        // As a client does, it asks again while the council waits for silos.
+        await Eventually.Async(
+            async () =>
+            {
+                answer = (CommandAnswer)await council.AskAsync(new CommandRequest(id, command), default);
+                return answer.Result.Error != RumError.Pending;
+            },
+            "the command is decided"
+        );
         Assert.True(answer.Result.Error == RumError.None, answer.Result.Message);
         return answer.Result;
     }

@@ -61,13 +61,13 @@ internal sealed class Worker(GrainCalls calls)
         for (int i = 0; !_stop.IsCancellationRequested; i++)
         {
             UInt128 key = SegmentKey.FromName($"{name} {i}").Value;
-            Result made = (
-                await calls.DecideAsync(
-                    new RequestId(Session, 0, ++counter),
-                    new Allocate(Session, key, 4096, 1, SegmentFlags.None, default),
-                    default
-                )
-            ).Result;
+            var id = new RequestId(Session, 0, ++counter);
+            var allocate = new Allocate(Session, key, 4096, 1, SegmentFlags.None, default);
+            Result made = null!;
+            await Eventually.Async(
+                async () => (made = (await calls.DecideAsync(id, allocate, default)).Result).Error != RumError.Pending,
+                "the allocation is decided"
+            );
             Assert.True(made.Error == RumError.None, $"round {i}: {made.Error}: {made.Message}");
             RenewReply renewed = await calls.RenewAsync([Session.Value], default);
             Assert.NotEqual(0UL, renewed.Counters[0]);

@@ -202,7 +202,8 @@ public sealed partial class CouncilMachine
     public IReadOnlyList<SessionId> HoldersAgainst(Command command) => _holders.HoldersAgainst(command);
 
     /// <inheritdoc cref="HolderQueries.Objection"/>
-    public Result? Objection(Command command) => _holders.Objection(command);
+    public Result? Objection(Command command) =>
+        command is RelieveSilo relieve ? _relief.Objection(relieve) : _holders.Objection(command);
 
     /// <summary>Why a silo must not stop now, given what the leader knows; null if it may.</summary>
     internal Result? Objection(PermitStop ask, Absences absent) => _stops.Objection(ask, absent);

@@ -66,6 +66,8 @@ public sealed partial class CouncilMachine
             if (Level >= FeatureLevel.V03)
                 _segments.LastWriters.Write(ref to);
             _tenants.Write(ref to);
+            if (Level >= FeatureLevel.V03)
+                _shards.WriteDiversions(ref to);
             _stops.Write(ref to);
             _silos.WriteReservations(ref to);
             if (Level >= FeatureLevel.V03)
@@ -145,6 +147,7 @@ public sealed partial class CouncilMachine
         _policy.ReadLevel(ref from)
         && (Level < FeatureLevel.V03 || _segments.LastWriters.Read(ref from))
         && _tenants.Read(ref from)
+        && (Level < FeatureLevel.V03 || _shards.ReadDiversions(ref from))
         && _stops.Read(ref from)
         && _silos.ReadReservations(ref from)
         && (Level < FeatureLevel.V03 || Pause.Read(ref from));

@@ -44,6 +44,7 @@ public sealed partial class CouncilMachine
     private readonly DropQueues _drops;
     private readonly ShardTable _shards;
     private readonly Ledger _ledger;
+    private readonly SiloRelief _relief;
     private readonly SegmentPlacement _placement;
     private readonly TenantQuotas _quotas;
     private readonly SnapshotTable _snapshots;
@@ -83,7 +84,9 @@ public sealed partial class CouncilMachine
         _drops = new DropQueues(_decrees, _silos);
         _shards = new ShardTable(_decrees, _policy, _silos, _segments, _drops, ringShards);
         _ledger = new Ledger(_silos, _drops, _shards);
-        _placement = new SegmentPlacement(_policy, _silos, _segments, _shards, _ledger);
+        var moves = new AllocationMoves(_policy, _silos, _shards, _ledger);
+        _relief = new SiloRelief(_decrees, _silos, _shards);
+        _placement = new SegmentPlacement(_policy, _silos, _segments, _shards, _ledger, moves);
         _quotas = new TenantQuotas(_decrees, _tenants, _segments, _sessions, _placement);
         _snapshots = new SnapshotTable(_decrees, _policy, _silos, _segments, _shards);
         _restores = new RestoreState(_decrees, _policy, _tenants, _segments, _sessions);
@@ -94,6 +97,7 @@ public sealed partial class CouncilMachine
             _sessions,
             _drops,
             _ledger,
+            moves,
             _placement,
             _quotas,
             _restores,
@@ -105,6 +109,7 @@ public sealed partial class CouncilMachine
             _sessions,
             _shards,
             _ledger,
+            moves,
             _placement,
             _quotas,
             _restores,
@@ -181,7 +186,17 @@ public sealed partial class CouncilMachine
             planner,
             _retention
         );
-        _holders = new HolderQueries(_decrees, _silos, _segments, _sessions, _shards, _ledger, _placement, _quotas);
+        _holders = new HolderQueries(
+            _decrees,
+            _silos,
+            _segments,
+            _sessions,
+            _shards,
+            _ledger,
+            moves,
+            _placement,
+            _quotas
+        );
         _segmentQueries = new SegmentQueries(_decrees, _segments, _shards, _restores);
         _status = new StatusQuery(
             _decrees,
@@ -343,6 +358,7 @@ public sealed partial class CouncilMachine
             Drain it => _siloLifecycle.Execute(it),
             CaughtUp it => _siloLifecycle.Execute(it),
             ReserveSparse it => _siloLifecycle.Execute(it),
+            RelieveSilo it => _relief.Execute(it),
             Dropped it => _siloLifecycle.Execute(it),
             Configure it => _policy.Execute(it),
             Secure it => _policy.Execute(it),

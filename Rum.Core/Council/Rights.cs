@@ -63,6 +63,7 @@ public static class Rights
                     or OfferSeat
                     or AdmitTenant
                     or ReserveSparse
+                    or RelieveSilo
                     or MembershipCommand
                     or BeginStop
                     or CutSnapshot

@@ -8,11 +8,13 @@ internal sealed class FailureDomains
 {
     // For each level, from the most important: each node's domain, and how many domains there are.
     private readonly List<(int[] OfNode, int Count)> _levels = [];
+    private readonly Dictionary<SiloId, int> _nodeOf;
 
     /// <param name="nodes">The ring's nodes.</param>
     /// <param name="levels">From the most important; each names a silo's domain.</param>
     public FailureDomains(IReadOnlyList<RingNode> nodes, IEnumerable<Func<SiloId, string>> levels)
     {
+        _nodeOf = nodes.Index().ToDictionary(static it => it.Item.Silo, static it => it.Index);
         foreach (Func<SiloId, string> domainOf in levels)
         {
             var numbers = new Dictionary<string, int>();
@@ -48,6 +50,23 @@ internal sealed class FailureDomains
             for (int i = 0; i < before.Length; i++)
                 used += IsNew(ofNode, before[i], before[..i]) ? 1 : 0;
             score = (score << 1) | (used < count ? 1 : 0);
+        }
+        return score;
+    }
+
+    /// <summary>Higher for a set of the ring's silos that spans more domains.</summary>
+    public int Separation(SiloSet silos)
+    {
+        Span<int> nodes = stackalloc int[silos.Count];
+        int score = 0;
+        foreach ((int[] ofNode, _) in _levels)
+        {
+            score *= SiloSet.Max + 1;
+            for (int i = 0; i < nodes.Length; i++)
+            {
+                nodes[i] = _nodeOf[silos[i]];
+                score += IsNew(ofNode, nodes[i], nodes[..i]) ? 1 : 0;
+            }
         }
         return score;
     }

@@ -1,5 +1,6 @@
 using Rum.Core;
 using Rum.Core.Council;
+using Rum.Core.Council.Machine;
 using Rum.FastPath.Client;
 using Rum.Grains.Maps.Store;
 using Rum.SharedMap.Wire;
@@ -13,6 +14,8 @@ namespace Rum.Grains.Maps;
 internal sealed class PartitionSegment(MapStorage storage, PartitionId id) : IMapSegment
 {
     private const int InitialPages = 16;
+    private const int MoveWaitMs = 5000,
+        MovePollMs = 50;
 
     private readonly UInt128 _key = SegmentKey.FromName(id.SegmentName).Value;
     private Task<TenantSession>? _rented;
@@ -35,7 +38,7 @@ internal sealed class PartitionSegment(MapStorage storage, PartitionId id) : IMa
         if (result.Error == RumError.NotFound)
         {
             var create = new Allocate(_session.Id, _key, InitialPages * Layout.PageSize, 0, SegmentFlags.None, default);
-            result = await _session.DecideAsync(create).ConfigureAwait(false);
+            result = await ChargeAsync(create).ConfigureAwait(false);
         }
         if (result is not SegmentResult { Error: RumError.None } opened)
             throw TenantSession.FailureOf(result);
@@ -56,7 +59,7 @@ internal sealed class PartitionSegment(MapStorage storage, PartitionId id) : IMa
     public async Task<string?> TryGrowAsync(int pages)
     {
         var resize = new Resize(_session.Id, _handle!.Value.Segment, (long)pages * Layout.PageSize);
-        Result result = await _session.DecideAsync(resize).ConfigureAwait(false);
+        Result result = await ChargeAsync(resize).ConfigureAwait(false);
         if (result.Error == RumError.OutOfMemory)
             return result.Message;
         Pages = result.Error == RumError.None ? pages : throw TenantSession.FailureOf(result);
@@ -87,6 +90,20 @@ internal sealed class PartitionSegment(MapStorage storage, PartitionId id) : IMa
         await CloseAsync().ConfigureAwait(false);
         if (Interlocked.Exchange(ref _rented, null) is { } rented)
             await storage.ReleaseAsync(id, rented).ConfigureAwait(false);
+    }
+
+    // After a longer wait the request fails as unavailable, and the shards go on moving.
+    private async Task<Result> ChargeAsync(Command command)
+    {
+        for (long endMs = Environment.TickCount64 + MoveWaitMs; ; await Task.Delay(MovePollMs).ConfigureAwait(false))
+        {
+            Result result = await _session.DecideAsync(command).ConfigureAwait(false);
+            bool awaitsCapacity =
+                result.Error == RumError.Pending
+                && (result.Message == AllocationMoves.Moving || !RecoveryStatus.IsWait(result));
+            if (!awaitsCapacity || Environment.TickCount64 >= endMs)
+                return result;
+        }
     }
 
     private async Task JoinSessionAsync()

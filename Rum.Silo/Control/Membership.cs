@@ -42,6 +42,7 @@ public sealed partial class Membership
     private readonly HashSet<(ShardId Shard, uint Epoch)> _caughtUp = [];
     private readonly LeftoverAudit _audit;
     private readonly SparseBudget _sparse;
+    private readonly OverflowWatch _overflow;
     private SiloId _id;
     private ShardMap? _map;
     private ulong _viewDecree;
@@ -68,6 +69,8 @@ public sealed partial class Membership
         _log = log;
         _sparse = new SparseBudget(self, council, server, _time);
         server.WhenSparseRunsLow(News);
+        _overflow = new OverflowWatch(self, council, server, log, _time);
+        _overflow.Start(News);
         _audit = new LeftoverAudit(council, server, log, _time);
     }
 
@@ -155,7 +158,7 @@ public sealed partial class Membership
                 _council.LeadsHere && Keys is not { IsRotating: true } ? IdleWithLocalLeader
                 : NowMs - _lastNewsMs < BusyFor.TotalMilliseconds ? Busy
                 : Idle;
-            if (_server.IsLearning || _audit.UnderWay)
+            if (_server.IsLearning || _audit.UnderWay || _overflow.IsActive)
                 pause = Busy;
             Turned?.Invoke();
             _urgent = false;
@@ -348,6 +351,8 @@ public sealed partial class Membership
             await DecideAsync(new CaughtUp(_id, _self.Incarnation, shard, epoch), stop);
             _caughtUp.Add((shard, epoch));
         }
+        if (Map is { } map)
+            await _overflow.FollowAsync(_id, beat.Charged, map.View, stop);
         await _audit.StepAsync(stop);
     }
 
@@ -436,10 +441,14 @@ public sealed partial class Membership
             // A shard that is dropped must not be answered for any more.
             if (answer.ViewDecree > _viewDecree)
                 await FetchViewAsync(stop);
+            long sparse = _server.SparseUse.Pages;
             // Once only: that the council doesn't know of it yet, or that an old leader answers, doesn't mean that
             // nothing has been stored there since.
             foreach (Drop[] few in answer.Drops.Where(drop => drop.Sequence > _carriedOut).Chunk(DropsTogether))
                 await CarryOutAsync(few);
+            // A full silo that waits for these drops must find the capacity that they have freed.
+            if (_server.SparseUse.Pages < sparse)
+                await _council.AskAsync(Heartbeat(), stop);
             ulong last = answer.Drops[^1].Sequence;
             await DecideAsync(new Dropped(_id, _self.Incarnation, last), stop);
             _dropped = last;

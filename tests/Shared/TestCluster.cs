@@ -65,6 +65,9 @@ internal sealed class TestCluster : IDisposable
     /// <summary>What each of the others offers.</summary>
     public string Memory { get; init; } = "256M";
 
+    /// <summary>What each silo offers, if they all differ.</summary>
+    public string[]? Sizes { get; init; }
+
     public void Start(int silo, params string[] own)
     {
         string memory =
@@ -80,7 +83,7 @@ internal sealed class TestCluster : IDisposable
             "--self",
             Address(silo).ToString(),
             "--memory",
-            memory,
+            Sizes?[silo] ?? memory,
             "--transport",
             Transport,
             .. _more,

@@ -50,6 +50,7 @@ public static partial class CommandCodec
         OfferSeat = 40,
         ChangeCouncil = 41,
         LimitCouncil = 42,
+        RelieveSilo = 46,
         BeginSnapshot = 60,
         CutSnapshot = 61,
         SavedSnapshot = 62,
@@ -167,6 +168,10 @@ public static partial class CommandCodec
                 break;
             case TenantCommand or StopCommand or ReserveSparse or SetPlane or MembershipCommand or CloneCommand:
                 WriteLevelOneCommand(ref to, command);
+                break;
+            case RelieveSilo it:
+                to.U8((byte)Kind.RelieveSilo);
+                ReliefCodec.Write(ref to, it);
                 break;
             case RecoveryCommand it:
                 RecoveryCodec.Write(ref to, it);

@@ -10,6 +10,7 @@ internal sealed class CloneLifecycle(
     SessionTable sessions,
     ShardTable shards,
     Ledger ledger,
+    AllocationMoves moves,
     SegmentPlacement placement,
     TenantQuotas quotas,
     RestoreState restores,
@@ -30,7 +31,7 @@ internal sealed class CloneLifecycle(
             return decrees.Refuse(wrong);
         SegmentRecord clone = placement.NewClone(source, begin.Session);
         List<(long, long)> ranges = [(0, Layout.ExtentsFor(source.Size))];
-        if (ledger.Plan(clone, ranges, source.Size) is { } refusal)
+        if (moves.Plan(clone, ranges, source.Size) is { } refusal)
             return decrees.Refuse(refusal);
 
         ledger.Charge(clone, ranges, source.Size);

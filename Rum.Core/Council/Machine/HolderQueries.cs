@@ -11,6 +11,7 @@ internal sealed class HolderQueries(
     SessionTable sessions,
     ShardTable shards,
     Ledger ledger,
+    AllocationMoves moves,
     SegmentPlacement placement,
     TenantQuotas quotas
 )
@@ -132,20 +133,20 @@ internal sealed class HolderQueries(
                 spare
             ),
             RestoreSegment restore => placement.PlanOf(restore.Segment, restore.Segment.Session, restore.Owner, spare),
-            BeginClone begin when segments.TryGetValue(begin.Source.Value, out SegmentRecord? source) => ledger.Plan(
+            BeginClone begin when segments.TryGetValue(begin.Source.Value, out SegmentRecord? source) => moves.Plan(
                 placement.NewClone(source, begin.Session),
                 [(0, Layout.ExtentsFor(source.Size))],
                 source.Size,
                 spare
             ),
-            Resize resize when segments.TryGetValue(resize.Segment.Value, out SegmentRecord? segment) => ledger.Plan(
+            Resize resize when segments.TryGetValue(resize.Segment.Value, out SegmentRecord? segment) => moves.Plan(
                 segment,
                 [(Layout.ExtentOfPage(Layout.PagesFor(segment.Size)), Layout.ExtentsFor(resize.Size))],
                 resize.Size,
                 spare
             ),
             ChargeExtents charge when segments.TryGetValue(charge.Segment.Value, out SegmentRecord? segment) =>
-                ledger.Plan(
+                moves.Plan(
                     segment,
                     segment.Held.Within(charge.FirstExtent, charge.FirstExtent + charge.Count, present: false),
                     segment.Size,

@@ -35,9 +35,7 @@ internal sealed class Ledger(SiloTable silos, DropQueues drops, ShardTable shard
                     return new Refusal(RumError.ShardLost, LostShard(id, shard));
                 if (silos.AllMayStop(shard.Replicas))
                     return new Refusal(RumError.Pending, AboutToStop(shard));
-                long bytes =
-                    segment.ChargeOf(extent, size)
-                    - (segment.Held.Contains(extent) ? segment.ChargeOf(extent, segment.Size) : 0);
+                long bytes = segment.AddedChargeOf(extent, size);
                 foreach (Replica replica in shard.Replicas)
                 {
                     _need[replica.Silo.Value] = _need.GetValueOrDefault(replica.Silo.Value) + bytes;

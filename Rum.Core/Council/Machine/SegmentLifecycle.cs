@@ -7,6 +7,7 @@ internal sealed class SegmentLifecycle(
     SessionTable sessions,
     DropQueues drops,
     Ledger ledger,
+    AllocationMoves moves,
     SegmentPlacement placement,
     TenantQuotas quotas,
     RestoreState restores,
@@ -91,7 +92,7 @@ internal sealed class SegmentLifecycle(
             if (drops.IsDropping(segment.Id, firstPage, newPages))
                 return decrees.Refuse(RumError.Pending, Dropping(segment.Id));
             List<(long, long)> ranges = [(first, Layout.ExtentsFor(resize.Size))];
-            if ((quotas.Check(resize, default) ?? ledger.Plan(segment, ranges, resize.Size)) is { } refusal)
+            if ((quotas.Check(resize, default) ?? moves.Plan(segment, ranges, resize.Size)) is { } refusal)
                 return decrees.Refuse(refusal);
             ledger.Charge(segment, ranges, resize.Size);
         }
@@ -137,7 +138,7 @@ internal sealed class SegmentLifecycle(
             if (drops.IsDropping(segment.Id, from << Shift, to << Shift))
                 return decrees.Refuse(RumError.Pending, Dropping(segment.Id));
         }
-        if ((quotas.Check(charge, default) ?? ledger.Plan(segment, missing, segment.Size)) is { } refusal)
+        if ((quotas.Check(charge, default) ?? moves.Plan(segment, missing, segment.Size)) is { } refusal)
             return decrees.Refuse(refusal);
         ledger.Charge(segment, missing, segment.Size);
         quotas.Book(segment);

@@ -8,7 +8,8 @@ internal sealed class SegmentPlacement(
     SiloTable silos,
     SegmentTable segments,
     ShardTable shards,
-    Ledger ledger
+    Ledger ledger,
+    AllocationMoves moves
 )
 {
     // A small allocation may start at any of so many shards, so that it finds room where there is some. Together they
@@ -147,7 +148,7 @@ internal sealed class SegmentPlacement(
         if (!shards.TryPinnedShard(allocate.Silos, out ShardId shard))
             return new Refusal(RumError.InvalidArgument, "the cluster has used up its shards for pinned allocations.");
         segment.FirstShard = shard;
-        return ledger.Plan(segment, ranges, allocate.Size);
+        return moves.Plan(segment, ranges, allocate.Size);
     }
 
     public Refusal? PlaceSpread(SegmentRecord segment, Allocate allocate, List<(long, long)> ranges)
@@ -170,7 +171,7 @@ internal sealed class SegmentPlacement(
         List<(long, long)> ranges = [(0, Layout.ExtentsFor(allocate.Size))];
         if (allocate.Silos.Count > 0)
             return shards.FindPinned(allocate.Silos, out segment.FirstShard)
-                ? ledger.Plan(segment, ranges, allocate.Size, spare)
+                ? moves.Plan(segment, ranges, allocate.Size, spare)
                 : new Refusal(RumError.OutOfMemory, "");
         return shards.FindBlock(segment.Copies, (segment.Flags & SegmentFlags.Racks) != 0, out int first)
             ? Spread(segment, first, allocate.Size, ranges, spare)
@@ -197,15 +198,17 @@ internal sealed class SegmentPlacement(
             Math.Max(1, ProbedExtentsMax / Layout.ExtentsFor(size))
         );
         Refusal? best = null;
+        ShardId bestShard = default;
         for (long probe = 0; probe < probes; probe++)
         {
             segment.FirstShard = new ShardId((ushort)((uint)first + ((hash + (ulong)probe) % (uint)shards.RingShards)));
             if (ledger.Plan(segment, ranges, size, spare) is not { } refusal)
                 return null;
             if (best is null || Rank(refusal.Error) > Rank(best.Value.Error))
-                best = refusal;
+                (best, bestShard) = (refusal, segment.FirstShard);
         }
-        return best;
+        segment.FirstShard = bestShard;
+        return moves.Plan(segment, ranges, size, spare);
 
         static int Rank(RumError error) =>
             error switch

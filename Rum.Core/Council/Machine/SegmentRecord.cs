@@ -43,4 +43,8 @@ internal sealed class SegmentRecord
     public SegmentName Name => SegmentName.Of(Key, KeyOwner.Of(Id.Value), Flags);
 
     public long ChargeOf(long extent, long size) => Sparse ? 0 : SegmentLayout.ChargeOf(extent, size);
+
+    /// <summary>What an extent costs at a new size, beyond what it is charged now.</summary>
+    public long AddedChargeOf(long extent, long size) =>
+        ChargeOf(extent, size) - (Held.Contains(extent) ? ChargeOf(extent, Size) : 0);
 }

@@ -24,6 +24,15 @@ internal struct ShardRecord
     /// <summary>Bytes charged for those extents at each replica.</summary>
     public long Bytes;
 
+    /// <summary>The silos that it belongs on because the ring's were full; empty for none.</summary>
+    public SiloSet DivertedTo;
+
+    /// <summary>Bytes of its sparse pages when it was last diverted, as far as they were known.</summary>
+    public long SparseBytes;
+
+    /// <summary>The silo that is receiving a copy of it, if any.</summary>
+    public readonly SiloId? Learner => Replicas is [.., { State: ReplicaState.Learning } last] ? last.Silo : null;
+
     /// <summary>An empty shard.</summary>
     public static ShardRecord Empty => new() { Replicas = [] };
 }

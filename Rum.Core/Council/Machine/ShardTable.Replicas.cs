@@ -75,13 +75,15 @@ internal sealed partial class ShardTable
         SiloSet target = TargetOf(index);
         if (target.Count == 0)
             return;
-        bool complete = true;
+        bool complete = true,
+            full = false;
         for (int i = 0; i < target.Count; i++)
         {
             SiloRecord silo = silos[target[i].Value];
             if (Array.Exists(shard.Replicas, replica => replica.Incarnation == silo.Member.Incarnation))
                 continue;
             complete = false;
+            full |= shard.Bytes > silo.Free + silo.ToDrop;
             silo.ReservationIsContended |= shard.Bytes > silo.Free && shard.Bytes <= silo.Unallocated;
             // What it dropped of an earlier time as a replica must be gone before: old pages under a new epoch would be
             // taken for learned ones.
@@ -97,6 +99,8 @@ internal sealed partial class ShardTable
             );
             return;
         }
+        if (full)
+            DivertFromFull(index, target);
         if (!complete || Array.TrueForAll(shard.Replicas, replica => target.Contains(replica.Silo)))
             return;
         // Silos that were permitted to stop because the pages are elsewhere too must not become their only holders.

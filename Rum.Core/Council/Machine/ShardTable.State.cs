@@ -119,6 +119,7 @@ internal sealed partial class ShardTable
         {
             VerifyReplicas(_shards[i]);
             // An empty shard is where it belongs.
+            Invariant.Check(_shards[i].Held > 0 || _shards[i].DivertedTo.Count == 0);
             Invariant.Check(_shards[i].Held > 0 || IsAt(_shards[i], drops.FreeOf(TargetOf(i), i)));
         }
     }

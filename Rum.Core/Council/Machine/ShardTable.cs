@@ -19,6 +19,7 @@ internal sealed partial class ShardTable(
 
     // Where each ring shard belongs, by block; follows from the members, so it isn't part of a snapshot.
     private readonly List<SiloSet[]> _targets = [];
+    private readonly Dictionary<int, FailureDomains> _domains = [];
 
     // Of the members that take shards: what the next one is made from.
     private HashRing? _ring;
@@ -76,18 +77,18 @@ internal sealed partial class ShardTable(
         );
         _ring = ring;
         _targets.Clear();
-        foreach (ShardBlock block in _blocks)
-            _targets.Add(
-                block.Pinned ? [] : ShardAssignment.Assign(ring, RingShards, block.Copies, DomainsOf(block, ring))
-            );
+        foreach ((int number, ShardBlock block) in _blocks.Index())
+        {
+            _domains[number] = DomainsOf(block, ring);
+            _targets.Add(block.Pinned ? [] : ShardAssignment.Assign(ring, RingShards, block.Copies, _domains[number]));
+        }
     }
 
     /// <summary>The silos that a shard belongs on now: those of them that are there.</summary>
     public SiloSet TargetOf(int index)
     {
-        int block = index / RingShards;
-        if (!_blocks[block].Pinned)
-            return _targets[block][index % RingShards];
+        if (!_blocks[index / RingShards].Pinned)
+            return CanReplaceRing(index, _shards[index].DivertedTo) ? _shards[index].DivertedTo : RingTargetOf(index);
         SiloSet wanted = _shards[index].PinnedTo;
         Span<SiloId> up = stackalloc SiloId[SiloSet.Max];
         int count = 0;
@@ -106,6 +107,8 @@ internal sealed partial class ShardTable(
         shard.Held += extents;
         shard.Bytes += bytes;
         Invariant.Check(shard.Held >= 0 && shard.Bytes >= 0);
+        if (shard.Held == 0)
+            (shard.DivertedTo, shard.SparseBytes) = (default, 0);
         _shards[id.Value] = shard;
         if (shard.Held == 0)
             Settle(id.Value);

@@ -57,6 +57,30 @@ public sealed partial class PageServer
             pool.Reservation.RunsLow = action;
     }
 
+    /// <summary>Has sparse writes wait when the silo is full, and reports them. Call before the first view.</summary>
+    internal void WhenSparseOverflows(Action action)
+    {
+        foreach (PagePool pool in _pool.Pools)
+            (pool.Overflow.Occurred, pool.Overflow.MayWait) = (action, true);
+    }
+
+    /// <summary>Sets <see cref="Pool.SparseOverflow.MayWait"/>.</summary>
+    internal Task SetOverflowWaitsAsync(bool waits) => RunOnAllAsync(pool => pool.Overflow.MayWait = waits);
+
+    /// <inheritdoc cref="Pool.SparseOverflow.Take"/>
+    internal async Task<ShardId?> TakeOverflowAsync() =>
+        Array.Find(await RunOnAllAsync(static pool => pool.Overflow.Take()), static shard => shard is not null);
+
+    /// <summary>The bytes of sparse pages in each of the first shards.</summary>
+    internal async Task<long[]> MeasureShardsAsync(int shards)
+    {
+        long[] bytes = new long[shards];
+        foreach (PageEngine engine in _engines)
+            for (ulong cursor = 0; cursor != PagePool.ListEnd; )
+                cursor = await engine.RunAsync(pool => pool.MeasureShards(cursor, bytes));
+        return bytes;
+    }
+
     /// <summary>The control plane runs: the next sign of life says so.</summary>
     public void CountProgress() => First.Signs.CountProgress();
 

@@ -25,8 +25,8 @@ internal sealed unsafe class PageStore(
     private long _sparseTableBytes;
     private int _extentsWithTable;
 
-    /// <summary>Whether the silo's limits allow one more page of a sparse segment.</summary>
-    public Func<bool> AdmitsSparse { get; init; } = static () => true;
+    /// <summary>Whether the silo's limits allow one more page of a sparse segment in a shard.</summary>
+    public Func<ushort, bool> AdmitsSparse { get; init; } = static _ => true;
 
     /// <summary>Frees slots by abandoning a snapshot. False: it held none.</summary>
     public Func<bool> TryReclaim { get; init; } = static () => false;
@@ -100,7 +100,7 @@ internal sealed unsafe class PageStore(
             current = there > extent->Floor ? there : extent->Floor;
             return PageStatus.Superseded;
         }
-        if (needsSlot && owner->Sparse && (entry == null || entry->Slot == 0) && !AdmitsSparse())
+        if (needsSlot && owner->Sparse && (entry == null || entry->Slot == 0) && !AdmitsSparse(shard))
             return PageStatus.OutOfMemory;
         if (entry == null && (entry = EntryForWrite(owner, extent, number)) == null)
             return PageStatus.OutOfMemory;

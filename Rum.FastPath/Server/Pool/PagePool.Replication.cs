@@ -70,6 +70,9 @@ public sealed unsafe partial class PagePool
     internal int ListExtents(ushort shard, ref ulong cursor, Span<CopyEntry> entries) =>
         _lists.ListExtents(shard, ref cursor, entries);
 
+    /// <inheritdoc cref="PoolLists.MeasureShards"/>
+    internal ulong MeasureShards(ulong cursor, Span<long> bytes) => _lists.MeasureShards(cursor, bytes);
+
     /// <inheritdoc cref="UnlevelLists.IsUnlevel"/>
     internal bool IsUnlevel(ulong segment) => _unlevel.IsUnlevel(segment);
 

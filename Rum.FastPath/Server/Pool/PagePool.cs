@@ -143,6 +143,8 @@ public sealed unsafe partial class PagePool : IDisposable
     /// <summary>A second limit, which the silo can have raised up to <see cref="SparsePagesMax"/>.</summary>
     internal SparseLimit Reservation { get; } = new();
 
+    internal SparseOverflow Overflow { get; } = new();
+
     /// <summary>Whether a learner takes over no tokens: a defect for tests.</summary>
     internal bool ForgetsTokens => _forgetsTokens;
 
@@ -217,7 +219,8 @@ public sealed unsafe partial class PagePool : IDisposable
 
     /// <summary>Whether a page that finds no room now will find some shortly.</summary>
     internal bool AwaitsRoom =>
-        SparsePagesTaken is var taken && taken < SparsePagesMax && (Reservation.IsReached(taken) || AwaitsOthers);
+        SparsePagesTaken is var taken
+        && (Overflow.IsWaiting || (taken < SparsePagesMax && (Reservation.IsReached(taken) || AwaitsOthers)));
 
     /// <summary>Whether another engine has slots that are about to be free.</summary>
     internal bool AwaitsOthers
@@ -242,13 +245,15 @@ public sealed unsafe partial class PagePool : IDisposable
         Reservation.Set(pages, SparsePagesTaken);
     }
 
-    private bool AdmitsSparse()
+    private bool AdmitsSparse(ushort shard)
     {
         if (Place.Count > 1 && ++_admittedUnseen >= AdmittedUnseenMax)
             (_othersSparse, _admittedUnseen) = (SparsePagesTaken - _store.SparsePagesTaken, 0);
         long taken = _store.SparsePagesTaken + _othersSparse;
         if (taken < SparsePagesMax && Reservation.Admits(taken) && !(_slots.OnlyReserveLeft && !GiveUpCut()))
             return true;
+        if (taken >= SparsePagesMax)
+            Overflow.Note(shard);
         // The next page is judged by fresh counts.
         _admittedUnseen = AdmittedUnseenMax;
         return false;

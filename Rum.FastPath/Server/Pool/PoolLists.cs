@@ -84,6 +84,21 @@ internal sealed unsafe class PoolLists(SegmentIndex segments, PageIndex extents,
         return count;
     }
 
+    /// <summary>
+    /// Adds the sparse bytes of the next extents to their shards' sums. Returns the next cursor.
+    /// </summary>
+    public ulong MeasureShards(ulong cursor, Span<long> bytes)
+    {
+        for (var scan = new Scan(ref cursor, extents.End); scan.Next(hasRoom: true, out int at); )
+        {
+            ExtentRecord* extent = extents.At(at);
+            ReplicaSegment* owner = extent->Stored == 0 ? null : segments.Find(extent->Segment);
+            if (owner != null && owner->Sparse && extent->Shard < bytes.Length)
+                bytes[extent->Shard] += (long)extent->Stored << Layout.PageShift;
+        }
+        return cursor;
+    }
+
     private static CopyEntry Entry(ReplicaSegment* record) =>
         new()
         {

@@ -161,7 +161,7 @@ public sealed class UpgradeTests
     }
 
     // The folder with the release's rum.dll and librum.so.
-    private static async Task<string> BuildAsync(string release, TemporaryDirectory directory)
+    internal static async Task<string> BuildAsync(string release, TemporaryDirectory directory)
     {
         Assert.SkipUnless(Soak.Runs, $"it builds release {release}: make soak");
         string built = Path.Combine(Repository.Root, "artifacts", "released", release),

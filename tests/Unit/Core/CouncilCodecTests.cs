@@ -29,7 +29,9 @@ public sealed class CouncilCodecTests
                 Assert.Equal(extents.Extents, Assert.IsType<AuditExtents>(back).Extents);
             else if (request is CommandRequest { Command: ImportTenants import })
                 Assert.Equal(import.State, Assert.IsType<ImportTenants>(((CommandRequest)back).Command).State);
-            else if (request is CommandRequest { Command: PutMembershipRow or RemoveMembershipRows } change)
+            else if (
+                request is CommandRequest { Command: PutMembershipRow or RemoveMembershipRows or RelieveSilo } change
+            )
                 Assert.Equivalent(change.Command, Assert.IsType<CommandRequest>(back).Command, strict: true);
             else if (request is SiloHeartbeat { Facts: { } facts } beat)
             {

@@ -8,7 +8,7 @@ namespace Rum.Tests.Unit.Core;
 internal sealed partial class RandomCouncil
 {
     private Command LevelOneCommand() =>
-        _random.Next(11) switch
+        _random.Next(12) switch
         {
             0 => new AdmitTenant(Text()),
             1 => new BindTenant(Text(), Tenant()),
@@ -20,6 +20,12 @@ internal sealed partial class RandomCouncil
             7 => new PutMembershipRow(Row(), U64(), (int)U64()),
             8 => new TouchMembershipRow(Row().Key, (long)U64()),
             9 => new RemoveMembershipRows(Many(4, U64)),
+            10 => new RelieveSilo(
+                new SiloLife(Silo(), Life()),
+                Bool(),
+                Many(4, () => (new ShardId((ushort)U64()), (long)(uint)U64())),
+                Many(4, () => (Silo(), (long)(uint)U64()))
+            ),
             _ => new ReserveSparse(Silo(), Life(), U64(), (long)U64(), (long)U64()),
         };
 

@@ -1,0 +1,118 @@
+namespace Rum.Core.Council.Machine;
+
+/// <summary>Moves shards so that an allocation fits which the cluster has capacity for, but some silos have not.</summary>
+internal sealed class AllocationMoves(ClusterPolicy policy, SiloTable silos, ShardTable shards, Ledger ledger)
+{
+    /// <summary>With this prefix, clients since 0.2 wait for longer than two seconds, and report why.</summary>
+    public const string Moving = RecoveryStatus.WaitPrefix + "shards are moving from a full silo to others";
+
+    private const int DetoursMax = 8;
+
+    /// <summary>
+    /// As <see cref="Ledger.Plan"/>. If it succeeds, the caller must charge the extents. With <paramref name="spare"/>
+    /// it only tells whether they could fit, and changes nothing.
+    /// </summary>
+    public Refusal? Plan(
+        SegmentRecord segment,
+        List<(long First, long End)> ranges,
+        long size,
+        Dictionary<ushort, long>? spare = null
+    )
+    {
+        Refusal? refusal = ledger.Plan(segment, ranges, size, spare);
+        if (refusal is not { Error: RumError.OutOfMemory } || policy.Level < FeatureLevel.V03)
+            return refusal;
+        var needs = new SortedDictionary<int, long>();
+        foreach ((long first, long end) in ranges)
+        {
+            for (long extent = first; extent < end; extent++)
+            {
+                int index = shards.ShardOf(segment, extent).Value;
+                if (shards[index].State != ShardState.Served)
+                    return refusal;
+                needs[index] = needs.GetValueOrDefault(index) + segment.AddedChargeOf(extent, size);
+            }
+        }
+        if (Find(needs, silo => silo.Free + (spare?.GetValueOrDefault(silo.Member.Id.Value) ?? 0)) is not { } plan)
+        {
+            ContendReservations(needs);
+            return refusal;
+        }
+        if (spare is not null)
+            return new Refusal(RumError.Pending, Moving);
+        bool fitsNow = FitsNow(plan, needs);
+        plan.Apply(empty: fitsNow);
+        return fitsNow ? ledger.Plan(segment, ranges, size) : new Refusal(RumError.Pending, Moving);
+    }
+
+    private MovePlan? Find(SortedDictionary<int, long> needs, Func<SiloRecord, long> free)
+    {
+        var plan = new MovePlan(
+            shards,
+            silos.Values.ToDictionary(static it => it.Member.Id, it => free(it) + (it.Takes ? it.ToDrop : 0))
+        );
+        foreach ((int index, long bytes) in needs)
+            plan.Add(plan.SilosOf(index), -bytes);
+        if (silos.Values.Sum(it => plan.FreeOn(it.Member.Id)) < 0)
+            return null;
+        // First those that free the most for each byte that is copied, which are the empty ones.
+        ILookup<SiloId, int> movable = (
+            from index in Enumerable.Range(0, shards.Count)
+            let need = needs.GetValueOrDefault(index)
+            let shard = shards[index]
+            where need + shard.Bytes > 0 && shard.Learner is null && shard.Replicas.All(it => silos.IsResponsive(it))
+            orderby shard.Held > 0, need == 0, shard.Bytes + shard.SparseBytes - need
+            from replica in shard.Replicas
+            select (replica.Silo, index)
+        ).ToLookup(static it => it.Silo, static it => it.index);
+        foreach (SiloId silo in needs.Keys.SelectMany(plan.SilosOf).Distinct().ToArray())
+        {
+            while (plan.FreeOn(silo) < 0)
+            {
+                // The only silo with capacity may have the other copy of each shard. Then a third silo makes way.
+                IEnumerable<SiloId> others = movable
+                    .Select(static it => it.Key)
+                    .Where(it => it != silo)
+                    .OrderByDescending(plan.FreeOn)
+                    .Take(DetoursMax);
+                if (!Shed(silo, 0) && !others.Any(it => MakeWay(it) && Shed(silo, 0)))
+                    return null;
+            }
+        }
+        return plan;
+
+        bool MakeWay(SiloId silo) => Shed(silo, Math.Max(0, plan.FreeOn(silo)) + Layout.ExtentSize);
+
+        // Moves shards off a silo until it has so much free. False if it could move none.
+        bool Shed(SiloId silo, long goal)
+        {
+            bool moved = false;
+            foreach (int index in movable[silo].TakeWhile(_ => plan.FreeOn(silo) < goal))
+            {
+                // The size of the sparse pages may be out of date, so the full silo does not count on it.
+                long sparse = shards[index].SparseBytes,
+                    bytes = shards[index].Bytes + needs.GetValueOrDefault(index);
+                moved |= plan.TryMove(index, silo, bytes, sparse, margin: sparse);
+            }
+            return moved;
+        }
+    }
+
+    // Whether the moves of the empty shards are enough.
+    private bool FitsNow(MovePlan plan, SortedDictionary<int, long> needs) =>
+        (
+            from need in needs
+            let shard = shards[need.Key]
+            from silo in shard.Held == 0 ? plan.SilosOf(need.Key) : shard.Replicas.Select(static it => it.Silo)
+            group need.Value by silo
+        ).All(bytes => bytes.Sum() <= silos[bytes.Key.Value].Free);
+
+    // Part of what is reserved for sparse pages may be unused; only the silos know.
+    private void ContendReservations(SortedDictionary<int, long> needs)
+    {
+        if (silos.Values.All(static it => it.Reserved == 0) || Find(needs, static it => it.Unallocated) is null)
+            return;
+        foreach (SiloRecord silo in silos.Values)
+            silo.ReservationIsContended |= silo.Reserved > 0;
+    }
+}

@@ -1,0 +1,116 @@
+using Rum.Core.Council.Codec;
+using Rum.Core.Ring;
+using Rum.Core.Wire;
+
+namespace Rum.Core.Council.Machine;
+
+// The ring balances the number of shards, not their bytes. A shard whose silos are full is diverted to others until it
+// is empty again. Clients take replicas from the view and never from the ring, so they need not know of this.
+internal sealed partial class ShardTable
+{
+    /// <summary>Gives a shard other silos than the ring's. An empty one must get an extent in the same command.</summary>
+    public void Divert(int index, SiloSet target, long sparseBytes)
+    {
+        _shards[index] = _shards[index] with { DivertedTo = target, SparseBytes = sparseBytes };
+        if (_shards[index].Learner is { } learner && !target.Contains(learner))
+            Withdraw(index, silos[learner.Value], ended: false);
+        Settle(index);
+    }
+
+    /// <summary>
+    /// A full set of silos for a shard: the first of <paramref name="kept"/>, then those with the most
+    /// <paramref name="spare"/> bytes, if that is not negative. Empty if there is no such set whose copies are as far
+    /// apart as the ring's.
+    /// </summary>
+    public SiloSet FindTarget(int index, IEnumerable<SiloId> kept, Func<SiloRecord, long> spare)
+    {
+        if (_blocks[index / RingShards].Pinned)
+            return default;
+        FailureDomains domains = _domains[index / RingShards];
+        Span<SiloId> chosen = stackalloc SiloId[RingTargetOf(index).Count];
+        int count = 0;
+        foreach (SiloId silo in kept.Where(IsOnRing).Take(chosen.Length))
+            chosen[count++] = silo;
+        for (; count < chosen.Length; count++)
+        {
+            (SiloId Silo, (int Separation, long Spare) Rank) best = (default, (-1, 0));
+            foreach (SiloRecord silo in silos.Values)
+            {
+                long bytes = spare(silo);
+                if (bytes < 0 || !CanReceive(silo, index) || chosen[..count].Contains(silo.Member.Id))
+                    continue;
+                chosen[count] = silo.Member.Id;
+                (int, long) rank = (domains.Separation(SiloSet.Of(chosen[..(count + 1)])), bytes);
+                if (rank.CompareTo(best.Rank) > 0)
+                    best = (silo.Member.Id, rank);
+            }
+            if (best.Silo.Value == 0)
+                return default;
+            chosen[count] = best.Silo;
+        }
+        return CanReplaceRing(index, SiloSet.Of(chosen)) ? SiloSet.Of(chosen) : default;
+    }
+
+    public void WriteDiversions(ref SpanWriter to)
+    {
+        to.U32((uint)_shards.Count(static shard => shard.DivertedTo.Count > 0));
+        foreach ((int index, ShardRecord shard) in _shards.Index().Where(static it => it.Item.DivertedTo.Count > 0))
+        {
+            to.U16((ushort)index);
+            to.I64(shard.SparseBytes);
+            CommandCodec.WriteSilos(ref to, shard.DivertedTo);
+        }
+    }
+
+    public bool ReadDiversions(ref SpanReader from)
+    {
+        for (int left = from.Count(sizeof(ushort) + sizeof(long)); left > 0; left--)
+        {
+            (int index, long sparseBytes, SiloSet target) = (from.U16(), from.I64(), CommandCodec.ReadSilos(ref from));
+            if (index >= _shards.Count || sparseBytes < 0 || target.Count == 0 || !target.IsSound)
+                return false;
+            _shards[index] = _shards[index] with { DivertedTo = target, SparseBytes = sparseBytes };
+        }
+        return !from.Failed;
+    }
+
+    private SiloSet RingTargetOf(int index) => _targets[index / RingShards][index % RingShards];
+
+    private bool IsOnRing(SiloId id) =>
+        silos.TryGetValue(id.Value, out SiloRecord? silo) && silo is { Takes: true, Member.Capacity: > 0 };
+
+    private bool CanReceive(SiloRecord silo, int index) =>
+        silo is { Takes: true, Member.Capacity: > 0, MayStop: false, IsStopping: false }
+        && !drops.IsDroppingShard(silo.Member.Id, index);
+
+    // A diversion is kept while one of its silos is away, and applies again when that silo has restarted.
+    private bool CanReplaceRing(int index, SiloSet target)
+    {
+        SiloSet ring = RingTargetOf(index);
+        if (target.Count != ring.Count)
+            return false;
+        for (int i = 0; i < target.Count; i++)
+            if (!IsOnRing(target[i]))
+                return false;
+        FailureDomains domains = _domains[index / RingShards];
+        return domains.Separation(target) >= domains.Separation(ring);
+    }
+
+    // A shard that lacks a copy, has one too many or is being drained does not wait for a full silo.
+    private void DivertFromFull(int index, SiloSet target)
+    {
+        ShardRecord shard = _shards[index];
+        if (
+            policy.Level < FeatureLevel.V03
+            || (shard.Replicas.Length == target.Count && Array.TrueForAll(shard.Replicas, it => IsOnRing(it.Silo)))
+        )
+            return;
+        SiloSet other = FindTarget(
+            index,
+            shard.Replicas.Select(static it => it.Silo).OrderBy(it => !target.Contains(it)),
+            silo => silo.Free - shard.Bytes
+        );
+        if (other.Count > 0)
+            Divert(index, other, shard.SparseBytes);
+    }
+}

@@ -1,0 +1,136 @@
+using Microsoft.Extensions.Logging;
+using Rum.Core;
+using Rum.Core.Council;
+using Rum.FastPath.Server;
+using Rum.Silo.Council;
+
+namespace Rum.Silo.Control;
+
+/// <summary>
+/// Asks the council to move shards away when sparse pages fill this silo. Writes that find it full wait for that, and
+/// fail only when the council finds no move. Runs within <see cref="Membership"/>'s loop.
+/// </summary>
+internal sealed partial class OverflowWatch(
+    Member self,
+    ICouncil council,
+    PageServer server,
+    ILogger log,
+    TimeProvider time
+)
+{
+    // One refusal may rest on sizes from before a move that has just finished.
+    private const int RefusalsMax = 2;
+    private const long AskMs = 90,
+        AskRarelyMs = 1000,
+        WaitMsMax = 60_000;
+
+    // Longer than a client's pause between retries, so that each waiting write sees a refusal.
+    private const long QuietMs = 5000;
+
+    private volatile bool _overflowed;
+    private long _nextMs,
+        _blockedMs,
+        _waitingSinceMs;
+    private long _askedAtPages;
+    private ShardId? _blocked;
+    private int _refusals;
+    private bool _mayWait = true;
+
+    /// <summary>Whether <see cref="FollowAsync"/> should be called again soon.</summary>
+    public bool IsActive => _overflowed || _blocked is not null;
+
+    /// <summary>Call before the first view. <paramref name="wake"/> runs on a page thread.</summary>
+    public void Start(Action wake) =>
+        server.WhenSparseOverflows(() =>
+        {
+            _overflowed = true;
+            wake();
+        });
+
+    public async Task FollowAsync(SiloId silo, long charged, ClusterView view, CancellationToken stop)
+    {
+        long now = (long)time.GetElapsedTime(0).TotalMilliseconds,
+            pages = server.SparseUse.Pages,
+            free = self.Capacity - charged - (pages << Layout.PageShift);
+        if (_blocked is not null && (free >= ReserveSparse.StepBytes || (!_overflowed && now - _blockedMs > QuietMs)))
+            (_blocked, _refusals, _nextMs) = (null, 0, 0);
+        if (_overflowed && (_blocked is null || now >= _nextMs))
+        {
+            _overflowed = false;
+            ShardId? shard = await server.TakeOverflowAsync();
+            if (shard is not null && free < Layout.PageSize)
+            {
+                if (_blocked is null)
+                    _waitingSinceMs = now;
+                (_blocked, _blockedMs) = (shard, now);
+                Judge(await AskAsync(silo, shard, view, stop), now);
+            }
+        }
+        else if (!IsActive && now >= _nextMs && pages > _askedAtPages && free < self.Capacity / RelieveSilo.LowDivisor)
+        {
+            (_askedAtPages, _nextMs) = (pages, now + AskRarelyMs);
+            await AskAsync(silo, null, view, stop);
+        }
+        _askedAtPages = Math.Min(_askedAtPages, pages);
+        if (_mayWait != _refusals < RefusalsMax)
+            await server.SetOverflowWaitsAsync(_mayWait = !_mayWait);
+    }
+
+    private void Judge(RumError result, long now)
+    {
+        if (result == RumError.None)
+            _waitingSinceMs = now;
+        bool waits = result is RumError.None or RumError.Pending && now - _waitingSinceMs < WaitMsMax;
+        _refusals = waits ? 0 : _refusals + 1;
+        _nextMs = now + (_refusals < RefusalsMax ? AskMs : AskRarelyMs);
+        if (_refusals == RefusalsMax)
+            LogFull(log);
+    }
+
+    private async Task<RumError> AskAsync(SiloId silo, ShardId? blocked, ClusterView view, CancellationToken stop)
+    {
+        if (await council.AskAsync(new Describe(), stop) is not StatusAnswer { Status: var status })
+            return RumError.Pending;
+        if (status.Details is not { Level: >= FeatureLevel.V03 } details)
+            return RumError.Incompatible;
+        IEnumerable<(SiloId, long)> others =
+            from it in status.Members
+            where it is { Member.State: MemberState.Up, SilentMs: 0 } && it.Member.Id != silo
+            // A new leader has no report of a silo for a moment. If that silo is full, it cancels the move.
+            let sparse = details.Silos.GetValueOrDefault(it.Member.Id)?.SparseBytes ?? 0
+            orderby it.Member.Capacity - it.Charged - sparse descending
+            select (it.Member.Id, sparse);
+        long[] sizes = await server.MeasureShardsAsync(view.Shards.Count);
+        IEnumerable<(ShardId, long)> shards =
+            from it in sizes.Index()
+            let shard = new ShardId((ushort)it.Index)
+            where it.Item > 0 || shard == blocked || IsReceiving(shard)
+            orderby shard != blocked, !IsReceiving(shard), it.Item descending
+            select (shard, it.Item);
+        var relieve = new RelieveSilo(
+            new SiloLife(silo, self.Incarnation),
+            blocked is not null,
+            [.. shards.Take(RelieveSilo.ShardsMax)],
+            [(silo, server.SparseUse.Pages << Layout.PageShift), .. others.Take(RelieveSilo.SilosMax - 1)]
+        );
+        CouncilAnswer answer = await council.AskAsync(new CommandRequest(default, relieve) { Carried = true }, stop);
+        RumError result = (answer as CommandAnswer)?.Result.Error ?? RumError.Pending;
+        if (result == RumError.None)
+            LogMoving(log);
+        return result;
+
+        bool IsReceiving(ShardId shard) =>
+            view.Shards[shard.Value].Replicas is [.., { State: ReplicaState.Learning } last] && last.Silo == silo;
+    }
+
+    [LoggerMessage(290, LogLevel.Information, "this silo is nearly full; moving shards to silos with free capacity")]
+    private static partial void LogMoving(ILogger log);
+
+    [LoggerMessage(
+        291,
+        LogLevel.Warning,
+        "this silo is full and cannot move shards to others, so writes to files and sparse segments fail. "
+            + "Free memory or add a silo"
+    )]
+    private static partial void LogFull(ILogger log);
+}

@@ -1,0 +1,84 @@
+using System.Text.RegularExpressions;
+using Rum.Cluster.Tests.Programs;
+using Rum.Cluster.Tests.Released;
+
+namespace Rum.Cluster.Tests.Processes;
+
+/// <summary>One file fills nine tenths of what three silos can hold with its number of copies.</summary>
+[Trait("kind", "long")]
+[Trait("plane", "static")]
+public sealed class GrowingFileTests : IDisposable
+{
+    private readonly TemporaryDirectory _directory = new();
+    private readonly Dictionary<string, string> _environment = [];
+    private TestCluster? _cluster;
+    private string? _program;
+
+    public static MatrixTheoryData<string, int> Clusters { get; } = new(["512 512 512", "224 448 896"], [1, 2]);
+
+    public void Dispose()
+    {
+        _cluster?.Dispose();
+        _directory.Dispose();
+    }
+
+    [Theory]
+    [InlineData("512 512 512", 1)]
+    [InlineData("512 512 512", 2)]
+    [InlineData("224 448 896", 1)]
+    public async Task It_is_written_and_read(string sizes, int copies)
+    {
+        await RunAsync("write", await StartAsync(sizes, copies));
+        await Eventually.Async(
+            async () => Regex.IsMatch(await RumAsync("status"), @"B +(9\d|100)% "),
+            "the status shows a full silo"
+        );
+    }
+
+    [Theory]
+    [MemberData(nameof(Clusters))]
+    public async Task The_library_of_the_previous_release_finds_every_extent(string sizes, int copies)
+    {
+        _environment["LD_LIBRARY_PATH"] = await UpgradeTests.BuildAsync("321941c7", _directory);
+        await RunAsync("write", await StartAsync(sizes, copies));
+    }
+
+    [Fact]
+    public async Task It_is_written_and_restored_with_two_copies_on_unequal_silos()
+    {
+        int mebibytes = await StartAsync("224 448 896", 2);
+        await RunAsync("write", mebibytes);
+        await RumAsync("snapshot", "create", "full");
+        IEnumerable<string> saved = Enumerable.Range(0, 3).Select(it => $"{_cluster!.DataOf(it)}/snapshots");
+        await RumAsync(["snapshot", "restore", "--free-first", "--from", .. saved]);
+        await RunAsync("read", mebibytes);
+    }
+
+    // Returns the file's size. The silos join in order, so that each run has the same ring.
+    private async Task<int> StartAsync(string sizes, int copies)
+    {
+        int[] each = [.. sizes.Split(' ').Select(static it => int.Parse(it, null))];
+        _cluster = new TestCluster(each.Length) { Seats = true, Sizes = [.. each.Select(static it => $"{it}M")] };
+        for (int silo = 0; silo < each.Length; silo++)
+        {
+            _cluster.Start(silo);
+            await _cluster.ReadyAsync(silo);
+        }
+        (_environment["RUM_MACHINES"], _environment["RUM_COPIES"]) = (_cluster.Machines, $"{copies}");
+        return ((copies == 1 ? each.Sum() : Math.Min(each.Sum() / 2, each.Sum() - each.Max())) * 9 / 10) + 1;
+    }
+
+    private async Task RunAsync(string mode, int mebibytes)
+    {
+        _program ??= NativeProgram.CompileOwn("capacity", _directory);
+        using NativeProgram program = NativeProgram.Start(_program, _environment, mode, $"{mebibytes}");
+        Assert.True(await program.ExitAsync() == 0, program.Output);
+    }
+
+    private async Task<string> RumAsync(params string[] command)
+    {
+        using var rum = RumProcess.Start([.. command, "--machines", _cluster!.Machines]);
+        Assert.True(await rum.ExitAsync() == 0, rum.Said);
+        return rum.Output;
+    }
+}

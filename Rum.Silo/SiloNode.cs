@@ -13,6 +13,7 @@ using Rum.Silo.Council;
 using Rum.Silo.Http;
 using Rum.Silo.Snapshots;
 using Rum.Silo.Snapshots.Recovery;
+using Rum.Silo.Snapshots.Upkeep;
 
 namespace Rum.Silo;
 
@@ -25,7 +26,6 @@ public sealed partial class SiloNode : IAsyncDisposable
     private static readonly TimeSpan HttpRestsAfter = TimeSpan.FromSeconds(5);
     private static readonly TimeSpan LeavePatience = TimeSpan.FromSeconds(2);
     private static readonly TimeSpan FilePatience = TimeSpan.FromSeconds(5);
-    internal static readonly TimeSpan LastSnapshotPatience = TimeSpan.FromMinutes(10);
 
     private readonly SiloSettings _settings;
     private readonly ILogger _log;
@@ -39,6 +39,7 @@ public sealed partial class SiloNode : IAsyncDisposable
     private readonly Membership _membership = null!;
     private readonly SnapshotKeeper _snapshots = null!;
     private readonly RecoveryWorker _recovery = null!;
+    private readonly UpkeepWorker _upkeep = null!;
     private readonly OldPages? _oldPages;
     private readonly SiloMetrics _metrics;
     private readonly IReadOnlyList<IDriver> _drivers;
@@ -157,6 +158,7 @@ public sealed partial class SiloNode : IAsyncDisposable
             {
                 _snapshots?.News();
                 _recovery?.News();
+                _upkeep?.News();
             },
             Seat = () => _council.Here?.Seat ?? 0,
             Beside = () => _council.Here?.Stall ?? Plane.ReadinessTrouble,
@@ -178,10 +180,23 @@ public sealed partial class SiloNode : IAsyncDisposable
             _council,
             _server,
             _membership,
-            static silo => new RemoteCouncil(IPEndPoint.Parse(silo.Endpoint), FilePatience),
+            ConnectForFiles,
             _log,
             TimeProvider.System
         );
+        _upkeep = new UpkeepWorker(
+            _snapshots.Shelf,
+            _council,
+            _membership,
+            _incarnation,
+            ConnectForFiles,
+            _log,
+            TimeProvider.System
+        )
+        {
+            HasSchedule = settings.SnapshotEvery > TimeSpan.Zero,
+            SavesOnStop = settings.SnapshotOnStop,
+        };
         _metrics = new SiloMetrics(settings.Name, _server, [.. _drivers, .. _engines.OtherDrivers], _control, _council);
         _metrics.AddSnapshotInterval(settings.SnapshotEvery);
         _metrics.AddPlane(Plane);
@@ -304,7 +319,11 @@ public sealed partial class SiloNode : IAsyncDisposable
         // The silo serves and says that it lives until the last snapshot is made.
         using var end = new CancellationTokenSource();
         using CancellationTokenRegistration stopped = stop.Register(() => _ = EndAsync(end));
-        Task keeper = Task.WhenAll(_snapshots.RunAsync(end.Token), _recovery.RunAsync(end.Token));
+        Task keeper = Task.WhenAll(
+            _snapshots.RunAsync(end.Token),
+            _recovery.RunAsync(end.Token),
+            _upkeep.RunAsync(end.Token)
+        );
         Task member = _membership.RunAsync(end.Token);
         Task first = await Task.WhenAny(member, _membership.Serving, _defect.Task);
         if (first == _membership.Serving)
@@ -330,16 +349,21 @@ public sealed partial class SiloNode : IAsyncDisposable
             if (_settings.SnapshotOnStop && _membership.Map is not null)
             {
                 LogLastSnapshot();
-                using var patience = new CancellationTokenSource(LastSnapshotPatience);
-                var last = new LastSnapshot(_council, _snapshots, _membership, new SiloLife(_self, _incarnation));
-                if (!await last.MakeAsync(patience.Token))
+                var last = new LastSnapshot(
+                    _council,
+                    _snapshots,
+                    _membership,
+                    new SiloLife(_self, _incarnation),
+                    TimeProvider.System
+                );
+                if (!await last.MakeAsync())
                     LogNoLastSnapshot("rum snapshot list says why");
             }
         }
         catch (Exception e)
             when (e is CouncilUnreachableException or CouncilRefusedException or OperationCanceledException)
         {
-            LogNoLastSnapshot(e.Message);
+            LogNoLastSnapshot(e is OperationCanceledException ? "it took too long; check the disks" : e.Message);
         }
         finally
         {
@@ -380,6 +404,8 @@ public sealed partial class SiloNode : IAsyncDisposable
                 : silos.Except([settings.Self]);
         return new(Asked(settings.Silos), settings.ResolveSilos is { } resolve ? () => Asked(resolve()) : null);
     }
+
+    private static RemoteCouncil ConnectForFiles(Member silo) => new(IPEndPoint.Parse(silo.Endpoint), FilePatience);
 
     private Member Describe() =>
         new(

@@ -62,8 +62,14 @@ internal static partial class SiloMemberCommands
         var command = new ExampleCommand(
             "remove",
             "Mark a silo dead without waiting for failure detection",
-            "rum silo remove 10.0.0.2:7400"
+            "rum silo remove 10.0.0.2:7400",
+            "rum silo remove rack2-a --accept-loss"
         );
+        var accept = new Option<bool>("--accept-loss")
+        {
+            Description = "Give up a dead silo's memory and disk, so that recovery stops waiting for them",
+        };
+        command.Options.Add(accept);
         Argument<string> name = Name(command);
         ClusterOptions options = new ClusterOptions().AddTo(command);
         command.SetAction(
@@ -71,9 +77,25 @@ internal static partial class SiloMemberCommands
             {
                 using CommandCouncil council = options.OpenCouncil(parsed, cancellation);
                 MemberStatus silo = await FindAsync(council, parsed.GetRequiredValue(name));
+                if (parsed.GetValue(accept))
+                {
+                    // The leader does not mark an unresponsive silo dead if that would change nothing.
+                    if (silo is { SilentMs: > 0, Member.State: MemberState.Up or MemberState.Draining })
+                        await council.DecideAsync(new Suspect(silo.Member.Id, silo.Member.Incarnation));
+                    await council.DecideAsync(new GiveUpSilo(new SiloLife(silo.Member.Id, silo.Member.Incarnation)));
+                    PrintOutcome(
+                        "remove",
+                        $"silo {silo.Member.Name} is given up; rum status shows what returns from the other disks",
+                        parsed.GetValue(options.Json)
+                    );
+                    return;
+                }
                 await council.DecideAsync(new Suspect(silo.Member.Id, silo.Member.Incarnation));
                 string alone =
-                    silo.Alone == 0 ? "" : $"; {silo.Alone} shards have their only copy there and wait for it";
+                    silo.Alone == 0
+                        ? ""
+                        : $"; {silo.Alone} shards have their only copy there and wait for it. "
+                            + SnapshotText.GiveUp(silo.Member.Name);
                 PrintOutcome(
                     "remove",
                     $"silo {silo.Member.Name} is marked dead; if it responds again, it rejoins as a "
@@ -136,7 +158,7 @@ internal static partial class SiloMemberCommands
                 if (!quiet)
                     Console.WriteLine(
                         problem.Length > 0 ? problem
-                        : now.ShardsInUse == 0 ? "the pages have moved; taking a snapshot that does not need its disk"
+                        : now.ShardsInUse == 0 ? "the pages have moved; its parts of the snapshots are being copied"
                         : $"{now.ShardsInUse} shards in use remain, {cluster.Shards.Learning} are being copied"
                     );
             }

@@ -237,7 +237,7 @@ internal static class StatusText
             ? string.Create(
                 CultureInfo.InvariantCulture,
                 $"{made.Name} of {Report.LocalTime(made.TimeMs)} "
-                    + $"is complete, {ByteSize.Format(made.StoredBytes)} on {made.Parts.Count} silos; "
+                    + $"is complete, {ByteSize.Format(made.StoredBytes)} on {made.Parts.Count(it => it.Saved)} silos; "
                     + $"it held writes for {made.HeldMs:0.0} ms"
             )
             : "none is complete";

@@ -35,6 +35,7 @@ internal static class SnapshotCommands
             Description = "The snapshot's name (default: its number)",
             Arity = ArgumentArity.ZeroOrOne,
         };
+        var full = new Option<bool>("--full") { Description = "Write every page, and depend on no earlier file" };
         var command = new ExampleCommand(
             "create",
             "Take a snapshot of all named segments while programs keep running",
@@ -43,6 +44,7 @@ internal static class SnapshotCommands
         )
         {
             name,
+            full,
         };
         ClusterOptions options = new ClusterOptions().AddTo(command);
         command.SetAction(
@@ -50,12 +52,23 @@ internal static class SnapshotCommands
             {
                 using CommandCouncil council = options.OpenCouncil(parsed, cancellation);
                 long time = DateTimeOffset.UtcNow.ToUnixTimeMilliseconds();
-                await council.DecideAsync(new BeginSnapshot(parsed.GetValue(name) ?? "", time));
+                string wanted = parsed.GetValue(name) ?? "";
+                await council.DecideAsync(
+                    parsed.GetValue(full) ? new BeginFullSnapshot(wanted, time) : new BeginSnapshot(wanted, time)
+                );
                 SnapshotInfo made = await FollowAsync(council, time, cancellation);
                 if (parsed.GetValue(options.Json))
                     Report.Json(ReportMapper.Report(made), ReportJson.Default.SnapshotReport);
                 if (made.State == SnapshotState.Failed)
                     throw new CommandFailedException(ExitCode.Failed, $"snapshot {made.Name} failed: {made.Reason}");
+                if (made.IsIncomplete)
+                    throw new CommandFailedException(
+                        ExitCode.Failed,
+                        $"snapshot {made.Name} is incomplete: it {made.Reason}. It holds the other segments"
+                    );
+                foreach (SnapshotPart part in made.Parts.Where(static it => !it.Saved))
+                    SnapshotWork.Warn($"silo {part.Name} could not save its copies; rum status says why");
+                int savers = made.Parts.Count(static it => it.Saved);
                 if (parsed.GetValue(options.Json))
                     return;
                 SnapshotReport report = ReportMapper.Report(made);
@@ -63,7 +76,7 @@ internal static class SnapshotCommands
                     $"Snapshot {made.Name} is complete: "
                         + $"{report.Segments} named {(report.Segments == 1 ? "segment" : "segments")} "
                         + $"({ByteSize.Format(report.SegmentBytes)}), {ByteSize.Format(report.StoredBytes)} written "
-                        + $"by {report.Parts.Count} {(report.Parts.Count == 1 ? "silo" : "silos")}."
+                        + $"by {savers} {(savers == 1 ? "silo" : "silos")}."
                 );
                 if (made.Reason.Length > 0 || made.LostShards > 0)
                     Console.WriteLine(

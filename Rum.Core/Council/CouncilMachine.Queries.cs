@@ -158,13 +158,17 @@ public sealed partial class CouncilMachine
             case ListGateways:
                 return _plane.ListGateways();
             case ListSnapshots:
-                return new SnapshotsAnswer(RumError.None, "", Decree, ViewDecree, [.. _snapshots.All]);
+                return new SnapshotsAnswer(RumError.None, "", Decree, ViewDecree, [.. _copies.Listed]);
             case GetSnapshotDuty duty:
                 return _snapshots.Duty(duty);
             case GetSnapshotExtras extras:
                 return _snapshots.Extras(extras, ExportTenants());
             case GetWritePause get:
                 return Pause.Answer(get);
+            case GetUpkeep get:
+                return Level < FeatureLevel.V03
+                    ? _decrees.Answer(RumError.Incompatible, "snapshot repair needs RUM 0.3 on every silo.")
+                    : _repairs.Answer(get, recovering: _recoveries.Job is not null);
             case GetRetention:
                 return _retention.Answer();
             case GetRecoveryDuty duty:
@@ -220,6 +224,28 @@ public sealed partial class CouncilMachine
 
     /// <inheritdoc cref="HolderQueries.AnonymousOf"/>
     public long AnonymousOf(SessionId session) => _holders.AnonymousOf(session);
+
+    /// <inheritdoc cref="Machine.SnapshotProblems"/>
+    internal string[] SnapshotProblems() =>
+        [.. new SnapshotProblems(_silos, _seats, _snapshots, _copies, _upkeep).All()];
+
+    /// <summary>Whether a silo has saved a part of a finished snapshot, from feature level 2 on.</summary>
+    internal bool HoldsSnapshots(SiloId silo) =>
+        Level >= FeatureLevel.V03 && _snapshots.Complete.Any(it => it.Info.Parts.Any(part => part.Silo == silo));
+
+    /// <summary>Whether a command may create, resize or delete a named segment, which voids a snapshot point.</summary>
+    internal bool ChangesNamedSegments(Command command) =>
+        command switch
+        {
+            Allocate it => it.Key != UInt128.Zero,
+            CommitClone it => it.Key != UInt128.Zero,
+            Free it => it.Key != UInt128.Zero || IsNamed(it.Segment),
+            Resize it => IsNamed(it.Segment),
+            ChargeExtents it => IsNamed(it.Segment),
+            _ => command is CommitRestore,
+        };
+
+    private bool IsNamed(SegmentId id) => _segments.GetValueOrDefault(id.Value) is { IsNamed: true };
 
     private SiloNews NewsFor(SiloRecord silo) =>
         new(

@@ -71,7 +71,10 @@ public sealed partial class CouncilMachine
             _stops.Write(ref to);
             _silos.WriteReservations(ref to);
             if (Level >= FeatureLevel.V03)
+            {
                 Pause.Write(ref to);
+                _upkeep.Write(ref to);
+            }
         }
         _restores.Write(ref to);
         if (_quotas.HasQuotas)
@@ -150,7 +153,7 @@ public sealed partial class CouncilMachine
         && (Level < FeatureLevel.V03 || _shards.ReadDiversions(ref from))
         && _stops.Read(ref from)
         && _silos.ReadReservations(ref from)
-        && (Level < FeatureLevel.V03 || Pause.Read(ref from));
+        && (Level < FeatureLevel.V03 || (Pause.Read(ref from) && _upkeep.Read(ref from)));
 
     // Computes what wasn't written; false when the tables contradict each other.
     private bool Rebuild()

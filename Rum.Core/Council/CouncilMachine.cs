@@ -48,6 +48,9 @@ public sealed partial class CouncilMachine
     private readonly SegmentPlacement _placement;
     private readonly TenantQuotas _quotas;
     private readonly SnapshotTable _snapshots;
+    private readonly SnapshotCopies _copies;
+    private readonly SnapshotUpkeep _upkeep;
+    private readonly RepairPlanner _repairs;
     private readonly RestoreState _restores;
     private readonly SiloLifecycle _siloLifecycle;
     private readonly SegmentLifecycle _segmentLifecycle;
@@ -89,8 +92,11 @@ public sealed partial class CouncilMachine
         _placement = new SegmentPlacement(_policy, _silos, _segments, _shards, _ledger, moves);
         _quotas = new TenantQuotas(_decrees, _tenants, _segments, _sessions, _placement);
         _snapshots = new SnapshotTable(_decrees, _policy, _silos, _segments, _shards);
+        _copies = new SnapshotCopies(_decrees, _silos, _shards, _snapshots);
+        _upkeep = new SnapshotUpkeep(_decrees, _silos, _shards, _snapshots, _copies);
+        _repairs = new RepairPlanner(_decrees, _silos, _shards, _snapshots, _copies, _upkeep);
         _restores = new RestoreState(_decrees, _policy, _tenants, _segments, _sessions);
-        _siloLifecycle = new SiloLifecycle(_decrees, _policy, _silos, _seats, _drops, _shards, _snapshots);
+        _siloLifecycle = new SiloLifecycle(_decrees, _policy, _silos, _seats, _drops, _shards, _snapshots, _repairs);
         _segmentLifecycle = new SegmentLifecycle(
             _decrees,
             _segments,
@@ -147,7 +153,7 @@ public sealed partial class CouncilMachine
         _stops = new StopPermits(_decrees, _silos, _seats, _shards);
         _recoveries = new RecoveryTable(_silos, _segments, _shards, _snapshots);
         var assessor = new LossAssessor(_silos, _segments, _shards, _snapshots);
-        Pause = new WritePause(_decrees, _silos, _seats, _segments, _shards, _snapshots, assessor);
+        Pause = new WritePause(_decrees, _silos, _seats, _segments, _shards, _snapshots, _copies, assessor);
         var planner = new RecoveryPlanner(_silos, _drops, _shards, _ledger, assessor);
         _recoveryStart = new RecoveryStart(
             _decrees,
@@ -174,7 +180,7 @@ public sealed partial class CouncilMachine
             _snapshots,
             _recoveries
         );
-        _retention = new SnapshotRetention(_decrees, _segments, _shards, _snapshots, _recoveries, assessor);
+        _retention = new SnapshotRetention(_decrees, _segments, _shards, _snapshots, _copies, _recoveries, assessor);
         Recovery = new RecoveryQueries(
             _decrees,
             _segments,
@@ -207,7 +213,8 @@ public sealed partial class CouncilMachine
             _seats,
             _shards,
             _quotas,
-            _snapshots
+            _snapshots,
+            _copies
         );
         _views = new ViewCache(_decrees, _silos, _seats, _shards, _restores);
         _shards.RecomputeTargets();
@@ -340,11 +347,26 @@ public sealed partial class CouncilMachine
     private Result Execute(Command command)
     {
         long changes = _decrees.ViewChanges;
+        bool recovering = _recoveries.Job is not null;
         Result result = Dispatch(command);
-        if (Level >= FeatureLevel.V03 && command is CutSnapshot or SavedSnapshot or FailSnapshot or DeleteSnapshot)
-            _siloLifecycle.LeaveWhenDrained();
+        if (Level >= FeatureLevel.V03)
+            FollowDisks(command);
         _recoveryLifecycle.Follow(command, _decrees.ViewChanges != changes);
+        if (Level >= FeatureLevel.V03 && recovering && _recoveries.Job is null)
+            _upkeep.ForgetReplaced();
         return result;
+    }
+
+    // What a change of members or snapshots means for repairs, and for the silos that are about to leave.
+    private void FollowDisks(Command command)
+    {
+        bool members = command is Join or Leave or Suspect or SuspectTogether or Resume or Drain or BeginStop;
+        foreach (Member stopped in members ? Pause.StoppedWithAllSaved() : [])
+            _siloLifecycle.Execute(new Leave(stopped.Id, stopped.Incarnation));
+        if (command is RaiseLevel || (members && _snapshots.Records.Any()))
+            _snapshots.Announce();
+        if (members || command is CutSnapshot or SavedSnapshot or FailSnapshot or DeleteSnapshot or UpkeepCommand)
+            _siloLifecycle.LeaveWhenDrained();
     }
 
     private Result Dispatch(Command command) =>
@@ -393,6 +415,12 @@ public sealed partial class CouncilMachine
             SavedSnapshot it => _snapshots.Execute(it),
             FailSnapshot it => _snapshots.Execute(it),
             DeleteSnapshot it => _snapshots.Execute(it),
+            BeginFullSnapshot it => _snapshots.Execute(new BeginSnapshot(it.Name, it.TimeMs), full: true),
+            FailSnapshotPart it => _snapshots.Execute(it),
+            HoldNamedSegments => _decrees.Done(),
+            ReportSnapshotDisk it => _upkeep.Execute(it),
+            ReportSnapshotCopies it => _upkeep.Execute(it, recovering: _recoveries.Job is not null),
+            GiveUpSilo it => _siloLifecycle.Execute(it),
             BeginRecovery it => _recoveryStart.Execute(it),
             RollBack it => _recoveryStart.Execute(it),
             ReportRecovery it => _recoveryLifecycle.Execute(it),

@@ -111,6 +111,11 @@ public sealed record Describe : CouncilRequest
     /// <summary>Whether the client can decode <see cref="ClusterStatus.Details"/>.</summary>
     internal bool WithDetails { get; init; } = true;
 
+    /// <summary>Asks as 0.2 does, which cannot decode <see cref="RecoveryStatus.SnapshotProblems"/>.</summary>
+    internal bool OmitsProblems { get; init; }
+
+    internal bool WithProblems => WithDetails && !OmitsProblems;
+
     internal override CouncilRequest? ReleasedForm => WithDetails ? this with { WithDetails = false } : null;
 }
 

@@ -115,7 +115,11 @@ internal sealed record SnapshotExtrasAnswer(
     ulong ViewDecree,
     IReadOnlyList<SegmentId> Unsaved,
     byte[] Tenants
-) : CouncilAnswer(RumError.None, "", Decree, ViewDecree);
+) : CouncilAnswer(RumError.None, "", Decree, ViewDecree)
+{
+    /// <summary>Whether the files must not refer to earlier ones.</summary>
+    public bool IsFull { get; init; }
+}
 
 /// <summary>Asks which snapshots retention must keep. Answered by <see cref="RetentionAnswer"/>.</summary>
 internal sealed record GetRetention : CouncilRequest;
@@ -140,6 +144,11 @@ internal sealed record ReadSnapshotFile(ulong Pin, ulong File, long Offset, int 
 {
     /// <summary>The most bytes in one answer. They fit one control message at the smallest packet size.</summary>
     public const int LengthMax = 132 * 1024;
+
+    public bool ReportsDamage => Pin == 0 && Length == 0;
+
+    /// <summary>Reads nothing, and makes the silo check a place that the reader found damaged.</summary>
+    public static ReadSnapshotFile Damage(ulong file, long offset) => new(0, file, offset, 0);
 }
 
 /// <summary>Answers <see cref="ReadSnapshotFile"/>.</summary>

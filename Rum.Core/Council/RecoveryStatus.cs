@@ -65,6 +65,9 @@ internal sealed record RecoveryStatus(
     /// <summary>The number of <see cref="LossState"/> values.</summary>
     public const int States = (int)LossState.Recovering + 1;
 
+    /// <summary>What is wrong with snapshots and their disks; null from or for version 0.2.</summary>
+    public IReadOnlyList<string>? SnapshotProblems { get; init; }
+
     /// <summary>Whether a job runs or is about to.</summary>
     public bool IsRunning => Percent >= 0 || Counts[(int)LossState.Recovering] > 0;
 

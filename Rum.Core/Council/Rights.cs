@@ -66,6 +66,10 @@ public static class Rights
                     or RelieveSilo
                     or MembershipCommand
                     or BeginStop
+                    or HoldNamedSegments
+                    or FailSnapshotPart
+                    or ReportSnapshotDisk
+                    or ReportSnapshotCopies
                     or CutSnapshot
                     or SavedSnapshot
                     or ReportRecovery
@@ -80,6 +84,7 @@ public static class Rights
             or SiloHeartbeat
             or DoubtSilo
             or GetWritePause
+            or GetUpkeep
             or GetRecoveryDuty
             or GetSnapshotExtras
             or GetSnapshotDuty => true,

@@ -5,6 +5,9 @@ namespace Rum.Core.Council;
 /// <summary>Phrases about snapshots that the council, the silos and the command line share.</summary>
 internal static class SnapshotText
 {
+    /// <summary>The names of scheduled snapshots start with this.</summary>
+    public const string AutoPrefix = "auto-";
+
     private const int NamedMax = 5;
 
     /// <summary>Names the segments that had lost pages before a snapshot; empty for none.</summary>
@@ -18,6 +21,10 @@ internal static class SnapshotText
     public static string Segments(IReadOnlyList<string> keys, long count) =>
         $"{(count == 1 ? "segment" : "segments")} {string.Join(", ", keys.Take(NamedMax))}"
         + (count > Math.Min(keys.Count, NamedMax) ? $" and {count - Math.Min(keys.Count, NamedMax)} more" : "");
+
+    /// <summary>The next step for a silo that may never return. Ends a message, so that it can be copied.</summary>
+    public static string GiveUp(string silo) =>
+        $"If its machine is gone for good, run: rum silo remove {silo} --accept-loss";
 
     public static string Utc(long timeMs) =>
         DateTimeOffset

@@ -98,7 +98,7 @@ public enum SnapshotState : byte
     /// <summary>The cut is made, silos write it to their disks.</summary>
     Saving = 1,
 
-    /// <summary>Every shard that holds something of it is on the disks of two silos, or of all that had it.</summary>
+    /// <summary>The silos have finished saving it. Its reason says what it lacks, if anything.</summary>
     Complete = 2,
 
     /// <summary>It came to nothing.</summary>
@@ -140,6 +140,13 @@ public sealed record SnapshotInfo(
 {
     /// <summary>Microseconds for which writes were not acknowledged at its cut.</summary>
     public uint HeldUs { get; init; }
+
+    /// <summary>Starts the reason of an incomplete snapshot. Released clients cannot decode a further state.</summary>
+    internal const string IncompletePrefix = "cannot restore ";
+
+    /// <summary>Whether it was finished, but the disks of the running silos lack a part of it.</summary>
+    internal bool IsIncomplete =>
+        State == SnapshotState.Complete && Reason.StartsWith(IncompletePrefix, StringComparison.Ordinal);
 }
 
 /// <summary>A named segment in a snapshot.</summary>

@@ -101,7 +101,7 @@ public sealed partial class Membership
     /// <summary>Null for a silo without keys.</summary>
     internal KeyFeed? Keys { get; init; }
 
-    /// <summary>Followed before each view is served; null in simulators.</summary>
+    /// <summary>Followed before each view is served; null in some simulations.</summary>
     internal WritePauseFeed? Pause { get; init; }
 
     /// <summary>Reported to the council, and told of the council's record.</summary>

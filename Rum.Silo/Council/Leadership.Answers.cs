@@ -84,7 +84,10 @@ internal sealed partial class Leadership
                         Silos = _versions.OfMembers(),
                         Plane = seat.Machine.Plane,
                         Risks = seat.Machine.AssessLosses(FindAbsences()),
-                        Recovery = Recovery.Describe(),
+                        Recovery = Recovery.Describe() with
+                        {
+                            SnapshotProblems = request.WithProblems ? seat.Machine.SnapshotProblems() : null,
+                        },
                     }
                     : null,
             },

@@ -26,6 +26,7 @@ internal sealed partial class Leadership(SeatState seat, SiloSigns signs, SeatPo
     private StopPermitWatch? _permits;
     private RecoveryWatch? _recovery;
     private WritePauseWatch? _pause;
+    private readonly NamedSegmentHold _names = new(seat);
     private readonly List<Asked> _commands = [];
     private readonly List<(Asked Asked, ulong Confirm)> _reads = [];
     private readonly List<Asked> _judges = [];
@@ -67,7 +68,7 @@ internal sealed partial class Leadership(SeatState seat, SiloSigns signs, SeatPo
             if (!seat.Core.CanPropose)
                 return _silos.DueNs;
             long due = Math.Min(Math.Min(_sessions.DueNs, _silos.DueNs), Math.Min(Permits.DueNs, Recovery.DueNs));
-            due = Math.Min(due, Pause.DueNs);
+            due = Math.Min(due, Math.Min(Pause.DueNs, _names.DueNs));
             return !post.HasOthers || seat.Machine.CouncilSeats().Count < 2 ? due : Math.Min(due, _plan.DueNs);
         }
     }
@@ -196,6 +197,7 @@ internal sealed partial class Leadership(SeatState seat, SiloSigns signs, SeatPo
             _contention.Learn(reserve);
         Recovery.Learn(command, result);
         _joins.Learn(command, result);
+        _names.Learn(command);
         if (command is RaiseLevel raised)
             seat.Log.LogLevelRaised(raised.Level, FeatureLevel.FirstVersionOf(raised.Level));
         if (viewChanged)
@@ -238,6 +240,7 @@ internal sealed partial class Leadership(SeatState seat, SiloSigns signs, SeatPo
         _proposals.Clear();
         long now = seat.NowNs;
         _sessions.KeepSilent(now);
+        _names.Expire(now);
         HoldBack(now);
         RefuseObjected();
         // Some places are left for what the leader itself has to propose.
@@ -351,6 +354,7 @@ internal sealed partial class Leadership(SeatState seat, SiloSigns signs, SeatPo
                     + $"data directory to replace it.",
             Open or Free or BeginRestore when _sessions.MustEndFor(command, now) =>
                 "an unresponsive program has it open; its session is being closed.",
+            _ when _names.Delays(command) => "a snapshot point is being taken.",
             _ => null,
         };
 

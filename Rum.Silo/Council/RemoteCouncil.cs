@@ -90,6 +90,8 @@ public sealed class RemoteCouncil : ICouncil, IDisposable
         CouncilAnswer answer = AskOnce(request, cancellation);
         if (!IsUnreadable(answer) || request is GetSiloFacts)
             return answer;
+        if (request is Describe { WithProblems: true } describe)
+            return Ask(describe with { OmitsProblems = true }, cancellation);
         IPEndPoint refusing = Address;
         CouncilAnswer released = AskOnce(request.ReleasedForm ?? new Describe { WithDetails = false }, cancellation);
         if (!Address.Equals(refusing))

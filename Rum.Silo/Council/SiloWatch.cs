@@ -140,8 +140,7 @@ internal sealed class SiloWatch(SeatState seat, SiloSigns signs)
         {
             switch (member.State)
             {
-                case MemberState.Up
-                or MemberState.Draining when _silence.IsSilent(member.Id) && SharesShards(member.Id):
+                case MemberState.Up or MemberState.Draining when _silence.IsSilent(member.Id) && IsNeeded(member.Id):
                     missed.Add(new SiloLife(member.Id, member.Incarnation));
                     // Until it is decided: there may be more proposals than go into one decree.
                     _doubtAgain = true;
@@ -161,6 +160,9 @@ internal sealed class SiloWatch(SeatState seat, SiloSigns signs)
             missed.Count == 1 ? new Suspect(missed[0].Silo, missed[0].Incarnation) : new SuspectTogether(missed);
         proposals.Add(new Proposal(default, missing));
     }
+
+    // Snapshots must not be listed as complete, or go unrepaired, on the strength of a dead silo's disk.
+    private bool IsNeeded(SiloId silo) => SharesShards(silo) || seat.Machine.HoldsSnapshots(silo);
 
     // Where others have copies they go on without it. Of what it alone holds there is nothing to decide.
     private bool SharesShards(SiloId silo)

@@ -1,5 +1,6 @@
 using System.Net;
 using Rum.Core.Configuration;
+using Rum.Core.Council;
 
 namespace Rum.Silo.Reporting;
 
@@ -23,6 +24,7 @@ public static class Problems
                     + $"to those pages fail; other pages of their segments remain readable. rum segment show "
                     + $"SEGMENT lists the lost extents, and rum snapshot restore restores a snapshot."
             );
+        found.AddRange(cluster.Recovery?.SnapshotProblems ?? []);
         if (Open(cluster) is { Length: > 0 } open)
             found.Add(open);
         if (MixedVersions(cluster) is { Length: > 0 } mixed)
@@ -41,10 +43,14 @@ public static class Problems
     /// <summary>Why a silo that is being emptied can't be, or empty: it isn't, or its pages are on their way.</summary>
     public static string Drain(ClusterReport cluster, SiloReport silo)
     {
-        if (silo is { State: "draining", ShardsInUse: 0 } && cluster is { Snapshot: null, LastSnapshot: not null })
-            return $"silo {silo.Name} is empty, but its disk is needed until a new snapshot holds every segment. "
-                + "rum snapshot list says why the last attempt failed, or which lost segments it lacks. Fix the "
-                + $"cause, or cancel the drain with rum silo drain {silo.Name} --undo.";
+        if (silo is { State: "draining", ShardsInUse: 0 })
+            return
+                cluster.Recovery?.SnapshotProblems is not [_, ..]
+                && cluster.Silos.Any(static one => one is { State: "up", CapacityBytes: > 0 })
+                ? ""
+                : $"silo {silo.Name} is empty, but its disk is needed until other silos have copied its parts of the "
+                    + "snapshots. Fix the snapshot problems in rum status, add a silo, delete those snapshots, or "
+                    + $"cancel the drain with rum silo drain {silo.Name} --undo.";
         // While somebody learns it goes on, and what is still to be dropped makes room. But sparse pages are not
         // charged in advance, so a silo can fill up before it has all of them.
         bool Receives(SiloReport one) => one.ShardsLearning > 0 && (silo.SparseBytes == 0 || Free(one) > 0);
@@ -158,7 +164,7 @@ public static class Problems
         return $"{Shards(OutOfReach(cluster))} unreachable: the only copies are on "
             + $"{(silent.Length == 1 ? "an unresponsive silo" : "unresponsive silos")}, {who}. Programs wait "
             + $"for those pages. Fix the network or restart the silo; if its process has exited, its pages "
-            + $"are lost, and programs get an error once it is back.";
+            + $"are lost, and programs get an error once it is back. {SnapshotText.GiveUp(silent[0].Name)}";
     }
 
     private static bool IsSilent(SiloReport silo) => silo.State == "silent";

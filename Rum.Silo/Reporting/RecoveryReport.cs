@@ -16,7 +16,11 @@ public sealed record RecoveryReport(
     ulong RecoveredCount,
     IReadOnlyList<SegmentRecoveryReport> Recovered,
     long? PowerCutTimeMs
-);
+)
+{
+    /// <summary>What keeps snapshots from being taken or restored, each with its next step.</summary>
+    public IReadOnlyList<string> SnapshotProblems { get; init; } = [];
+}
 
 /// <summary>
 /// A segment and the snapshot to which it went back or would go back; that is empty if there is none.

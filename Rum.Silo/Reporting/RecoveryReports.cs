@@ -35,7 +35,10 @@ internal static class RecoveryReports
                 ),
             ],
             status.Fallback.Id == 0 ? null : status.Fallback.TimeMs
-        );
+        )
+        {
+            SnapshotProblems = status.SnapshotProblems ?? [],
+        };
 
     /// <summary>A line for each state in which there are lost segments: the cause, and the next step.</summary>
     public static IEnumerable<string> Problems(RecoveryReport report)
@@ -58,10 +61,7 @@ internal static class RecoveryReports
                         + (oldest.Detail.Length > 0 ? $"; {oldest.Detail}." : "."),
                     LossState.WaitsForOperator =>
                         $", and {oldest.Detail}. To go back to {snapshot}, run: rum snapshot recover",
-                    LossState.WaitsForSilo =>
-                        $", and recovery waits: {oldest.Detail}. Start that silo, or an empty one "
-                            + "under its name. If only its disk is needed, "
-                            + "rum snapshot recover SEGMENT takes an earlier snapshot.",
+                    LossState.WaitsForSilo => $", and recovery waits: {oldest.Detail}",
                     LossState.NoCapacity => $", and recovery lacks capacity: {oldest.Detail.TrimEnd('.')}. "
                         + "Free memory or add a silo.",
                     LossState.Unreadable => $", and no snapshot can be read: {oldest.Detail}. Repair the disk and run "
@@ -75,7 +75,10 @@ internal static class RecoveryReports
     /// <summary>What a power cut would cost now, and which segments went back lately, each with its label.</summary>
     public static IEnumerable<(string Label, string Text)> Notes(ClusterReport cluster, DateTimeOffset now) =>
         [
-            ("risk", PowerCutCost(cluster.Recovery?.PowerCutTimeMs ?? cluster.LastSnapshot?.TimeMs, now)),
+            (
+                "risk",
+                PowerCutCost(cluster.Recovery is { } known ? known.PowerCutTimeMs : cluster.LastSnapshot?.TimeMs, now)
+            ),
             .. cluster.Recovery is null
                 ? []
                 : WentBack(cluster.Recovery, now).Select(static line => ("recovery", line)),
@@ -91,6 +94,15 @@ internal static class RecoveryReports
                 false
             ),
             (report.PowerCutTimeMs ?? 0) * NsPerMs
+        );
+        yield return (
+            new Metric(
+                "rum.cluster.snapshot.problems",
+                "{problem}",
+                "Problems with snapshots or their disks that rum status reports",
+                false
+            ),
+            report.SnapshotProblems.Count
         );
         foreach ((string state, int count) in report.LostCounts)
             yield return (

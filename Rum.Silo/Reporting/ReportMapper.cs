@@ -129,7 +129,7 @@ public static class ReportMapper
             info.Id,
             info.Name,
             info.TimeMs,
-            info.State.ToString().ToLowerInvariant(),
+            info.IsIncomplete ? "incomplete" : info.State.ToString().ToLowerInvariant(),
             info.Reason,
             info.Segments,
             info.SegmentBytes,

@@ -1,4 +1,3 @@
-using System.Diagnostics;
 using Rum.Core;
 using Rum.Core.Council;
 using Rum.Silo.Control;
@@ -10,7 +9,13 @@ namespace Rum.Silo.Snapshots;
 /// The snapshot of a stopping silo. The council first pauses the writes that the stop would lose. Afterwards it is
 /// asked again, because other silos may have begun to stop, or failed, in the meantime. Used once.
 /// </summary>
-internal sealed class LastSnapshot(ICouncil council, SnapshotKeeper keeper, Membership membership, SiloLife self)
+internal sealed class LastSnapshot(
+    ICouncil council,
+    SnapshotKeeper keeper,
+    Membership membership,
+    SiloLife self,
+    TimeProvider time
+)
 {
     // Long enough to elect the successor of a leader that has just stopped.
     private static readonly TimeSpan ElectionPatience = TimeSpan.FromSeconds(10);
@@ -19,26 +24,48 @@ internal sealed class LastSnapshot(ICouncil council, SnapshotKeeper keeper, Memb
     // Lets the other silos learn that everything is saved, so that they do not wait for an election when they stop.
     private static readonly TimeSpan Linger = TimeSpan.FromMilliseconds(500);
 
-    private readonly Stopwatch _unreachable = new();
+    // Slower than any disk that is in order.
+    private const long BytesPerSecondMin = 32 << 20;
+
+    private long? _unreachableSince;
     private int _attempts;
     private bool _made;
 
-    /// <summary>False if the snapshot failed. Throws if the council stays unavailable.</summary>
-    public async Task<bool> MakeAsync(CancellationToken patience)
+    /// <summary>The time for a snapshot of which the fullest silo saves so many bytes.</summary>
+    public static TimeSpan TimeFor(long bytes) =>
+        TimeSpan.FromMinutes(10) + TimeSpan.FromSeconds(bytes / BytesPerSecondMin);
+
+    public static TimeSpan TimeFor(ClusterStatus status) =>
+        TimeFor(
+            status
+                .Members.Select(it =>
+                    it.Charged + (status.Details?.Silos.GetValueOrDefault(it.Member.Id)?.SparseBytes ?? 0)
+                )
+                .DefaultIfEmpty()
+                .Max()
+        );
+
+    /// <summary>False if the snapshot failed. Throws if the council stays unavailable, or the time is over.</summary>
+    public async Task<bool> MakeAsync()
     {
-        for (; ; await Task.Delay(RetryPause, patience))
+        using var deadline = new CancellationTokenSource(TimeFor(0), time);
+        CancellationToken patience = deadline.Token;
+        bool sized = false;
+        for (; ; await Task.Delay(RetryPause, time, patience))
         {
             try
             {
+                if (!sized)
+                    deadline.CancelAfter(TimeFor(await StatusAsync(patience)));
+                sized = true;
                 return await PauseAndSaveAsync(patience);
             }
             catch (Exception e) when (e is CouncilUnreachableException or CouncilRefusedException)
             {
                 if (membership.Pause is { IsAllSaved: true })
                     return true;
-                if (_unreachable.Elapsed > ElectionPatience)
+                if (time.GetElapsedTime(_unreachableSince ??= time.GetTimestamp()) > ElectionPatience)
                     throw;
-                _unreachable.Start();
             }
         }
     }
@@ -47,11 +74,11 @@ internal sealed class LastSnapshot(ICouncil council, SnapshotKeeper keeper, Memb
     {
         while (await PauseAsync(patience) is { } pause)
         {
-            _unreachable.Reset();
+            _unreachableSince = null;
             if (pause.IsAllSaved || (_made && pause.NeededSnapshot == 0))
             {
                 if (pause.IsTotal && membership.Map!.View.Members.Count(IsRunning) > 1)
-                    await Task.Delay(Linger, patience);
+                    await Task.Delay(Linger, time, patience);
                 return true;
             }
             Incarnation[] before = await RunningAsync(patience);
@@ -76,15 +103,18 @@ internal sealed class LastSnapshot(ICouncil council, SnapshotKeeper keeper, Memb
 
     private async Task<Incarnation[]> RunningAsync(CancellationToken patience) =>
         [
-            .. from silo in Expect<StatusAnswer>(await council.AskAsync(new Describe(), patience)).Status.Members
+            .. from silo in (await StatusAsync(patience)).Members
             where IsRunning(silo.Member)
             select silo.Member.Incarnation,
         ];
 
+    private async Task<ClusterStatus> StatusAsync(CancellationToken patience) =>
+        Expect<StatusAnswer>(await council.AskAsync(new Describe(), patience)).Status;
+
     private static bool IsRunning(Member silo) => silo.State is MemberState.Up or MemberState.Draining;
 
     private string NextName() =>
-        $"{SnapshotKeeper.StopPrefix}{DateTimeOffset.UtcNow:yyyyMMdd-HHmmss}-{self.Silo.Value}"
+        $"{SnapshotKeeper.StopPrefix}{time.GetUtcNow():yyyyMMdd-HHmmss}-{self.Silo.Value}"
         + (++_attempts > 1 ? $"-{_attempts}" : "");
 
     private static T Expect<T>(CouncilAnswer answer)

@@ -73,7 +73,7 @@ public sealed partial class OldPages : IOldPages, IDisposable
                 return;
             string[] files = Directory.GetFiles(_directory, "*" + SnapshotFiles.Extension);
             foreach (string path in files.OrderByDescending(File.GetLastWriteTimeUtc))
-                if (TryUse(path))
+                if (!SnapshotFiles.IsRepair(path) && TryUse(path))
                     return;
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)

@@ -1,6 +1,7 @@
 using System.Security.Cryptography;
 using Rum.Core;
 using Rum.Core.Council;
+using Rum.Core.Council.Machine;
 using Rum.FastPath.Client;
 using Rum.FastPath.Drivers.Udp;
 using Rum.FastPath.Frames;
@@ -21,8 +22,12 @@ public sealed partial class SnapshotKeeper
     private async Task CutAsync(SnapshotInfo snapshot, CancellationToken stop)
     {
         string why = "";
+        bool contended = false;
         for (int attempt = 1; attempt <= TriesMax && council.LeadsHere; attempt++)
         {
+            contended |= why == SnapshotTable.NamedChanged;
+            if (contended)
+                await TryDecideAsync(new HoldNamedSegments(), stop);
             if (membership.Map is not { } map)
                 return;
             ulong cut = (drive?.Draw() ?? BitConverter.ToUInt64(RandomNumberGenerator.GetBytes(8))) | 1;

@@ -14,6 +14,9 @@ public sealed partial class SnapshotKeeper
     // How the last own part ended, by its cut: the council may have to be told again.
     private (ulong Cut, SavedSnapshot? Saved, string Failure) _part;
 
+    // The last cut whose part failed because of the disk, and whether the council knows.
+    private (ulong Cut, bool Reported) _diskFailure;
+
     // What this process has saved so far, and under which generation's file names.
     private (uint Generation, SnapshotChain Chain) _saved = (0, new SnapshotChain());
 
@@ -30,7 +33,7 @@ public sealed partial class SnapshotKeeper
         if (_part.Cut != snapshot.Cut)
         {
             (SavedSnapshot? written, string failure) =
-                Shelf is null ? (null, "it has no snapshot directory; start it with --snapshots or --data")
+                Shelf is null ? FailDisk(snapshot, DirectoryProbe.NoDirectory)
                 : await server.CutAsync() != snapshot.Cut ? (null, "it no longer holds the snapshot point")
                 : await WriteAsync(snapshot, view, Shelf.Directory, stop);
             await server.EndCutAsync(snapshot.Cut);
@@ -46,6 +49,8 @@ public sealed partial class SnapshotKeeper
             LogFailed(snapshot.Name, told.Message);
             _part = (snapshot.Cut, null, told.Message);
         }
+        if (_diskFailure.Cut == snapshot.Cut && await ReportDiskFailureAsync(snapshot, stop))
+            return;
         await DecideAsync(
             new FailSnapshot(
                 snapshot.Id,
@@ -53,6 +58,31 @@ public sealed partial class SnapshotKeeper
             ),
             stop
         );
+    }
+
+    private (SavedSnapshot? Written, string Failure) FailDisk(SnapshotInfo snapshot, string failure)
+    {
+        _diskFailure = (snapshot.Cut, false);
+        Shelf?.Probe.WriteFailure = failure;
+        return (null, failure);
+    }
+
+    // False while any silo is older than 0.3: then the whole snapshot fails.
+    private async Task<bool> ReportDiskFailureAsync(SnapshotInfo snapshot, CancellationToken stop)
+    {
+        var self = new SiloLife(membership.Id, server.Incarnation);
+        // The task that normally reports on the disk may hang in it too.
+        if (!_diskFailure.Reported && Shelf is { Watchdog.IsHung: true })
+            await TryDecideAsync(
+                new ReportSnapshotDisk(self, new(DiskWatchdog.Reason, options.Every > TimeSpan.Zero)),
+                stop
+            );
+        return _diskFailure.Reported =
+            _diskFailure.Reported
+            || await TryDecideAsync(
+                new FailSnapshotPart(snapshot.Id, self, UpkeepCommand.Shorten(_part.Failure)),
+                stop
+            );
     }
 
     private async Task<(SavedSnapshot? Written, string Failure)> WriteAsync(
@@ -95,16 +125,22 @@ public sealed partial class SnapshotKeeper
         {
             Extras = extras is SnapshotExtrasAnswer it ? new(it.Unsaved, it.Tenants) : SnapshotExtras.None,
         };
-        if (_saved.Generation != view.Generation)
+        if (_saved.Generation != view.Generation || extras is SnapshotExtrasAnswer { IsFull: true })
             _saved = (view.Generation, new SnapshotChain());
         string path = SnapshotFiles.PathOf(directory, view, snapshot.Id);
         try
         {
-            return await AsideAsync(() => WriteAsync(path, header, snapshot, stop), stop);
+            return await OnDiskAsync(
+                async () =>
+                    Shelf!.Probe.Conflict(view, membership.Id) is { } conflict
+                        ? FailDisk(snapshot, conflict)
+                        : await WriteAsync(path, header, snapshot, stop),
+                stop
+            );
         }
         catch (Exception e) when (e is (IOException or UnauthorizedAccessException) and not CouncilUnreachableException)
         {
-            return (null, $"{path} cannot be written: {e.Message}");
+            return FailDisk(snapshot, $"{path} cannot be written: {e.Message}");
         }
     }
 
@@ -121,15 +157,22 @@ public sealed partial class SnapshotKeeper
             shards[shard.Value] = true;
         ISnapshotDisk disk = Shelf!.Disk;
         long now = _time.GetUtcNow().ToUnixTimeMilliseconds();
-        SnapshotChain chain = _saved.Chain.Continue(disk, wanted, now);
+        SnapshotChain chain = _saved.Chain.Continue(disk, wanted, now, Shelf.Suspects);
         using var writer = new SnapshotWriter(disk, path, header);
         var reader = new CutReader(server, snapshot.Cut);
         await reader.RestrictAsync((segment, shard) => wanted.Contains(segment) && shards[shard.Value]);
         while (await reader.NextAsync())
+        {
             chain.Save(reader.Extent, writer.Encoder, stop);
+            Shelf.Watchdog.Progress();
+        }
         if (!await reader.IsKeptAsync())
             return (null, "it ran out of memory for the pages that programs wrote while it was saving");
+        if (chain.Files.Any(Shelf.Suspects.Contains))
+            return FailDisk(snapshot, "an earlier file that its part refers to was found damaged meanwhile");
+        Shelf.Watchdog.Progress(syncBytes: writer.Encoder.Bytes);
         writer.Finish();
+        Shelf.Probe.WriteFailure = "";
         (long pages, long bytes) = (writer.Encoder.Pages, writer.Encoder.Bytes);
         chain.Finish(disk, snapshot.Id, path, pages, now);
         _saved.Chain = chain;
@@ -138,20 +181,30 @@ public sealed partial class SnapshotKeeper
         return (new SavedSnapshot(snapshot.Id, membership.Id, server.Incarnation, pages, bytes), "");
     }
 
-    private void Tidy(ClusterView view, IReadOnlyList<SnapshotInfo> all)
+    private async Task TidyAsync(ClusterView view, IReadOnlyList<SnapshotInfo> all, CancellationToken stop)
     {
         try
         {
-            foreach (string path in Shelf?.Leftovers(view, all) ?? [])
-            {
-                Shelf!.Disk.Delete(path);
-                LogRemoved(path);
-            }
+            if (Shelf is not null)
+                await OnDiskAsync(() => Task.FromResult(Tidy(Shelf)), stop);
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
             // What can't be removed here must not keep the others from their snapshots.
             Troubled(e.Message);
+        }
+
+        bool Tidy(SnapshotShelf shelf)
+        {
+            if (shelf.Probe.Conflict(view, membership.Id) is not null)
+                return false;
+            foreach (string path in shelf.Leftovers(view, all))
+            {
+                shelf.Disk.Delete(path);
+                shelf.Watchdog.Progress();
+                LogRemoved(path);
+            }
+            return true;
         }
     }
 }

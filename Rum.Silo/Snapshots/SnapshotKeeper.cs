@@ -38,7 +38,7 @@ public sealed partial class SnapshotKeeper(
 )
 {
     /// <summary>The names of scheduled snapshots start with this.</summary>
-    public const string AutoPrefix = "auto-";
+    public const string AutoPrefix = SnapshotText.AutoPrefix;
 
     /// <summary>The names of snapshots that a stopping silo requests start with this.</summary>
     internal const string StopPrefix = "stop-";
@@ -117,9 +117,14 @@ public sealed partial class SnapshotKeeper(
         for (; ; await Task.Delay(BusyPause, _time, patience))
         {
             SnapshotInfo[] later = [.. (await ListAsync(patience)).Where(it => it.Id > passed && it.Id >= lowest)];
-            if (Array.Exists(later, static it => it.State == SnapshotState.Complete))
+            // Another stopping silo may have saved its part and left already.
+            if (
+                later.Any(static it =>
+                    it.State == SnapshotState.Complete && (!it.IsIncomplete || it.Parts.All(static part => part.Saved))
+                )
+            )
                 return true;
-            if (Array.Exists(later, static it => it.State == SnapshotState.Failed))
+            if (later.Any(static it => it.State is SnapshotState.Complete or SnapshotState.Failed))
                 return false;
             if (
                 later.Length == 0
@@ -145,7 +150,7 @@ public sealed partial class SnapshotKeeper(
             && newer.Generation != map.View.Generation
         )
             return BusyPause;
-        Tidy(map.View, all);
+        await TidyAsync(map.View, all, stop);
         bool busy = false;
         ulong kept = await server.CutAsync();
         foreach (SnapshotInfo snapshot in all)
@@ -171,28 +176,17 @@ public sealed partial class SnapshotKeeper(
             await server.EndCutAsync(kept);
         if (council.LeadsHere)
             await RetireAsync(all, stop);
-        // Every silo keeps looking, because any may become the leader during the drain.
-        if (map.View.Members.Any(static it => it.State == MemberState.Draining))
-        {
-            if (council.LeadsHere && !await BeginForDrainAsync(all, stop) && options.Every > TimeSpan.Zero)
-                await ScheduleAsync(all, stop);
-            return BusyPause;
-        }
+
         if (options.Every <= TimeSpan.Zero)
             return Shelf?.HasPins == true ? IdlePause : Timeout.InfiniteTimeSpan;
         return Min(council.LeadsHere ? await ScheduleAsync(all, stop) : options.Every, IdlePause);
     }
 
-    // Deletes the scheduled snapshots, and those of stops and drains, beyond the newest of each kind, unless one holds
+    // Deletes the scheduled snapshots, and those of stops, beyond the newest of each kind, unless one holds
     // the last good copy of a segment.
     private async Task RetireAsync(IReadOnlyList<SnapshotInfo> all, CancellationToken stop)
     {
-        SnapshotInfo[] old =
-        [
-            .. Beyond(StopPrefix),
-            .. Beyond(DrainPrefix),
-            .. options.Every > TimeSpan.Zero ? Beyond(AutoPrefix) : [],
-        ];
+        SnapshotInfo[] old = [.. Beyond(StopPrefix), .. options.Every > TimeSpan.Zero ? Beyond(AutoPrefix) : []];
         if (old.Length == 0 || await council.AskAsync(new GetRetention(), stop) is not RetentionAnswer retention)
             return;
         foreach (SnapshotInfo snapshot in old.Where(it => !retention.Kept.Contains(it.Id)))
@@ -244,6 +238,15 @@ public sealed partial class SnapshotKeeper(
             : throw new CouncilRefusedException(answer.Error, answer.Message);
     }
 
+    // False if it was refused, as it is while any silo is older than 0.3.
+    private async Task<bool> TryDecideAsync(UpkeepCommand command, CancellationToken stop)
+    {
+        CouncilAnswer answer = await council.AskAsync(new CommandRequest(default, command), stop);
+        return answer is CommandAnswer or { Error: RumError.InvalidArgument }
+            ? answer is CommandAnswer { Result.Error: RumError.None }
+            : throw new CouncilRefusedException(answer.Error, answer.Message);
+    }
+
     // Met again at each look.
     private void Troubled(string trouble)
     {
@@ -253,9 +256,12 @@ public sealed partial class SnapshotKeeper(
         LogTrouble(trouble);
     }
 
-    // What takes long with silos or disks doesn't hold up whoever carries this task.
+    // What takes long with silos doesn't hold up whoever carries this task.
     private Task<T> AsideAsync<T>(Func<Task<T>> work, CancellationToken stop) =>
         drive is null ? Task.Run(work, stop) : work();
+
+    private Task<T> OnDiskAsync<T>(Func<Task<T>> work, CancellationToken stop) =>
+        drive is null ? Shelf!.Watchdog.RunAsync(work, stop) : work();
 
     private long NowNs => (long)_time.GetElapsedTime(0).TotalNanoseconds;
 

@@ -77,9 +77,17 @@ internal static class DetailsCodec
         WriteSilos(ref to, details.Risks.Silos);
         WriteSilos(ref to, details.Risks.Machines);
         to.U32((uint)details.Risks.ColocatedShards);
-        to.Bool(details.Recovery is not null);
+        to.U8(
+            (byte)(
+                details.Recovery is null ? 0
+                : details.Recovery.SnapshotProblems is null ? 1
+                : 2
+            )
+        );
         if (details.Recovery is not null)
             RecoveryAnswerCodec.WriteStatus(ref to, details.Recovery);
+        if (details.Recovery?.SnapshotProblems is { } problems)
+            UpkeepCodec.WriteProblems(ref to, problems);
     }
 
     public static ClusterDetails ReadDetails(ref SpanReader from)
@@ -93,7 +101,15 @@ internal static class DetailsCodec
             Silos = silos,
             Plane = PlaneCodec.ReadRecord(ref from),
             Risks = new LossRisks(ReadSilos(ref from), ReadSilos(ref from), (int)from.U32()),
-            Recovery = from.Bool() ? RecoveryAnswerCodec.ReadStatus(ref from) : null,
+            Recovery = from.UpTo(2) switch
+            {
+                0 => null,
+                1 => RecoveryAnswerCodec.ReadStatus(ref from),
+                _ => RecoveryAnswerCodec.ReadStatus(ref from) with
+                {
+                    SnapshotProblems = UpkeepCodec.ReadProblems(ref from),
+                },
+            },
         };
     }
 

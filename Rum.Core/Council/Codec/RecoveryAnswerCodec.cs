@@ -16,6 +16,7 @@ internal static class RecoveryAnswerCodec
         Bytes = 103,
         WritePause = 104,
         LastWriter = 115,
+        Upkeep = 105,
     }
 
     /// <summary>The kind of an answer; 0 if it is not one of recovery.</summary>
@@ -29,6 +30,7 @@ internal static class RecoveryAnswerCodec
                 RetentionAnswer => Kind.Retention,
                 SnapshotBytesAnswer => Kind.Bytes,
                 WritePauseAnswer => Kind.WritePause,
+                UpkeepAnswer => Kind.Upkeep,
                 _ => Kind.None,
             }
         );
@@ -47,6 +49,12 @@ internal static class RecoveryAnswerCodec
             case SnapshotExtrasAnswer it:
                 RecoveryCodec.WriteNumbers(ref to, [.. it.Unsaved.Select(static id => id.Value)]);
                 WriteBytes(ref to, it.Tenants);
+                // Only at feature level 2, so silos of 0.2 never receive it.
+                if (it.IsFull)
+                    to.Bool(true);
+                break;
+            case UpkeepAnswer it:
+                UpkeepCodec.Write(ref to, it);
                 break;
             case RetentionAnswer it:
                 RecoveryCodec.WriteNumbers(ref to, it.Kept);
@@ -76,7 +84,11 @@ internal static class RecoveryAnswerCodec
                 view,
                 RecoveryCodec.ReadSegments(ref from),
                 ReadBytes(ref from)
-            ),
+            )
+            {
+                IsFull = from.Remaining > 0 && from.Bool(),
+            },
+            Kind.Upkeep => UpkeepCodec.ReadAnswer(decree, view, ref from),
             Kind.Retention => new RetentionAnswer(
                 decree,
                 view,
@@ -174,13 +186,7 @@ internal static class RecoveryAnswerCodec
             to.U32(shard.Epoch);
             to.Bool(shard.Shared);
         }
-        to.U32((uint)duty.Sources.Count);
-        foreach (DutySource source in duty.Sources)
-        {
-            to.U64(source.Snapshot);
-            to.U16(source.Shard.Value);
-            CommandCodec.WriteSilos(ref to, source.Silos);
-        }
+        UpkeepCodec.WriteSources(ref to, duty.Sources);
         SnapshotCodec.WriteSegments(ref to, [.. duty.Segments.Select(static it => it.Segment)]);
         foreach (DutySegment segment in duty.Segments)
         {
@@ -198,9 +204,7 @@ internal static class RecoveryAnswerCodec
         var shards = new DutyShard[from.Count(2 + 4 + 1)];
         for (int i = 0; i < shards.Length; i++)
             shards[i] = new DutyShard(new ShardId(from.U16()), from.U32(), from.Bool());
-        var sources = new DutySource[from.Count(8 + 2 + 1)];
-        for (int i = 0; i < sources.Length; i++)
-            sources[i] = new DutySource(from.U64(), new ShardId(from.U16()), CommandCodec.ReadSilos(ref from));
+        DutySource[] sources = UpkeepCodec.ReadSources(ref from);
         SnapshotSegment[] shapes = SnapshotCodec.ReadSegments(ref from);
         var segments = new DutySegment[shapes.Length];
         for (int i = 0; i < segments.Length; i++)

@@ -24,6 +24,7 @@ internal static class RecoveryCodec
         ReadFile = 103,
         WritePause = 104,
         LastWriter = 115,
+        Upkeep = 105,
     }
 
     public static void Write(ref SpanWriter to, RecoveryCommand command)
@@ -40,6 +41,9 @@ internal static class RecoveryCodec
                     to.U16(silo.Value);
                     to.I64(bytes);
                 }
+                break;
+            case UpkeepCommand it:
+                UpkeepCodec.Write(ref to, it);
                 break;
             case AbortRecovery it:
                 to.U8((byte)CommandKind.Abort);
@@ -94,7 +98,7 @@ internal static class RecoveryCodec
             CommandKind.BeginStop => new BeginStop(ReadLife(ref from), ReadMissing(ref from)),
             CommandKind.ResumeWrites => new ResumeWrites(ReadMissing(ref from)),
             CommandKind.RollBack => new RollBack(new SegmentId(from.U64()), from.U64()),
-            _ => null,
+            _ => UpkeepCodec.ReadCommand(kind, ref from),
         };
 
     /// <summary>Writes a request; false if it is not one of recovery.</summary>
@@ -120,6 +124,11 @@ internal static class RecoveryCodec
                 to.U64(it.Known);
                 to.U64(it.After);
                 return true;
+            case GetUpkeep it:
+                to.U8((byte)RequestKind.Upkeep);
+                to.U16(it.Silo.Value);
+                to.U64(it.After);
+                return true;
             case GetRetention:
                 to.U8((byte)RequestKind.Retention);
                 return true;
@@ -143,6 +152,7 @@ internal static class RecoveryCodec
             RequestKind.LastWriter => new GetLastWriter(new SegmentId(from.U64())),
             RequestKind.Extras => new GetSnapshotExtras(from.U64()),
             RequestKind.WritePause => new GetWritePause(from.U64(), from.U64()),
+            RequestKind.Upkeep => new GetUpkeep(new SiloId(from.U16()), from.U64()),
             RequestKind.Retention => new GetRetention(),
             RequestKind.ReadFile
                 when new ReadSnapshotFile(from.U64(), from.U64(), from.I64(), (int)from.U32())

@@ -37,6 +37,7 @@ public static class RequestCodec
         GetSiloFacts = 25,
         ReadMembership = 26,
         ListGateways = 27,
+        DescribeWithProblems = 28,
     }
 
     /// <summary>Writes a request and returns its length; -1 when it doesn't fit.</summary>
@@ -77,6 +78,9 @@ public static class RequestCodec
                 to.U8((byte)Kind.DoubtSilo);
                 to.U16(it.Silo.Value);
                 to.U64(it.Incarnation.Value);
+                break;
+            case Describe { WithProblems: true }:
+                to.U8((byte)Kind.DescribeWithProblems);
                 break;
             case Describe it:
                 to.U8((byte)(it.WithDetails ? Kind.DescribeWithDetails : Kind.Describe));
@@ -206,7 +210,12 @@ public static class RequestCodec
                 break;
             case Kind.Describe:
             case Kind.DescribeWithDetails:
-                request = new Describe { WithDetails = kind == Kind.DescribeWithDetails };
+            case Kind.DescribeWithProblems:
+                request = new Describe
+                {
+                    WithDetails = kind != Kind.Describe,
+                    OmitsProblems = kind == Kind.DescribeWithDetails,
+                };
                 break;
             case Kind.ListSegments:
                 request = new ListSegments(new SegmentId(from.U64()), (int)from.U32());

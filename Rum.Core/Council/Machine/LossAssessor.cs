@@ -170,7 +170,7 @@ internal sealed class LossAssessor(SiloTable silos, SegmentTable segments, Shard
             {
                 if (IsPresent(savers[i], away))
                     anyPresent = true;
-                else
+                else if (snapshot.FaultOf(shard, savers[i]) is not { IsGone: true })
                     absent = savers[i];
             }
             if (absent is not null && (needsAll || !anyPresent))
@@ -190,6 +190,8 @@ internal sealed class LossAssessor(SiloTable silos, SegmentTable segments, Shard
         it with
         {
             State = LossState.WaitsForSilo,
-            Detail = $"silo {silos[silo.Value].Member.Name} holds pages of it and is not available",
+            Detail =
+                $"silo {silos[silo.Value].Member.Name} holds pages of it and is not available. Start it. "
+                + SnapshotText.GiveUp(silos[silo.Value].Member.Name),
         };
 }

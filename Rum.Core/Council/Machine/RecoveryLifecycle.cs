@@ -65,7 +65,7 @@ internal sealed class RecoveryLifecycle(
             FollowShrink(resize.Segment);
         else if (command is ChargeExtents charge)
             FollowShrink(charge.Segment);
-        else if (command is Join && viewChanged)
+        else if ((command is Join && viewChanged) || command is ReportSnapshotCopies { Damage: "" })
             ForgetVerdicts();
         if (table.Job is not { } job)
             return;

@@ -8,7 +8,8 @@ internal sealed class SiloLifecycle(
     SeatTable seats,
     DropQueues drops,
     ShardTable shards,
-    SnapshotTable snapshots
+    SnapshotTable snapshots,
+    RepairPlanner repairs
 )
 {
     public Result Execute(Join join)
@@ -91,6 +92,24 @@ internal sealed class SiloLifecycle(
             shards.MembersChanged();
         }
         return decrees.Done();
+    }
+
+    public Result Execute(GiveUpSilo command)
+    {
+        (SiloId id, Incarnation incarnation) = command.Silo;
+        if (
+            silos.TryGetValue(id.Value, out SiloRecord? silo)
+            && silo.Member.State is MemberState.Up or MemberState.Draining
+        )
+            return decrees.Refuse(
+                RumError.InvalidArgument,
+                $"silo {silo.Member.Name} is not marked dead, so nothing was changed. If it runs, use rum silo drain. "
+                    + "If not, run rum silo remove without --accept-loss first."
+            );
+        Result left = Execute(new Leave(id, incarnation));
+        if (left.Error == RumError.None)
+            snapshots.ForgetDisk(id, "given up");
+        return left;
     }
 
     public Result Execute(Suspect suspect)
@@ -181,7 +200,7 @@ internal sealed class SiloLifecycle(
     }
 
     /// <summary>
-    /// An emptied silo leaves once a recovery would not need its disk: this decree is what makes it safe to stop.
+    /// An emptied silo leaves once no snapshot needs its disk: this decree is what makes it safe to stop.
     /// </summary>
     public void LeaveWhenDrained()
     {
@@ -190,15 +209,15 @@ internal sealed class SiloLifecycle(
         {
             if (silo.Member.State != MemberState.Draining || shards.HasExtentsOn(silo.Member.Id))
                 continue;
-            if (policy.Level >= FeatureLevel.V03 && snapshots.NeedsDiskOf(silo.Member.Id))
+            if (policy.Level >= FeatureLevel.V03 && repairs.NeedsDiskOf(silo.Member.Id))
             {
-                // The leader then takes a snapshot, in which the empty silo has no part.
+                // The other silos then copy its parts.
                 snapshots.Announce();
                 continue;
             }
             End(silo);
             if (policy.Level >= FeatureLevel.V03)
-                snapshots.NoteDrained(silo.Member);
+                snapshots.ForgetDisk(silo.Member.Id, "drained");
             left = true;
         }
         if (left)

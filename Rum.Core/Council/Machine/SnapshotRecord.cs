@@ -26,6 +26,18 @@ internal sealed class SnapshotRecord
     /// <summary>Those of <see cref="Damaged"/> that were partly loaded. None of their pages is saved.</summary>
     public SortedSet<ulong> Unsaved { get; } = [];
 
+    /// <summary>By silo. While the snapshot is being saved, these are the silos whose part has failed.</summary>
+    public SortedDictionary<ushort, BadCopies> Bad { get; } = [];
+
+    /// <summary>Whether it must not refer to earlier files.</summary>
+    public bool IsFull { get; set; }
+
+    /// <summary>Whether some shard was saved nowhere, because all its disks failed.</summary>
+    public bool IsPartial { get; set; }
+
+    /// <summary>Derived by <see cref="SnapshotCopies"/>. Whoever changes savers or bad copies resets it.</summary>
+    public SnapshotHealth? Health { get; set; }
+
     public SnapshotLabel Label => new(Info.Id, Info.Name, Info.TimeMs);
 
     public bool UnderWay => Info.State is SnapshotState.Cutting or SnapshotState.Saving;
@@ -36,22 +48,62 @@ internal sealed class SnapshotRecord
     public SnapshotSegment? Find(SegmentId id) => IndexOf(id) is >= 0 and int index ? Segments[index] : null;
 
     /// <summary>The segments of which it lacks pages. Only after the snapshot point.</summary>
-    public IReadOnlySet<ulong> Missing(int ringShards)
-    {
-        return _missing ??= [
+    public IReadOnlySet<ulong> Missing(int ringShards) =>
+        _missing ??= [
             .. Damaged,
-            .. Info.LostShards == 0 ? [] : Segments.Where(HasLostShard).Select(static it => it.Id.Value),
+            .. SegmentsIn([.. from it in Shards where it.Value.Count == 0 select it.Key], ringShards),
         ];
 
-        bool HasLostShard(SnapshotSegment segment)
+    public bool AwaitsPartOf(SiloId silo) =>
+        Info.State == SnapshotState.Saving
+        && !Bad.ContainsKey(silo.Value)
+        && Info.Parts.Any(part => part.Silo == silo && !part.Saved);
+
+    public void AddDamaged(IEnumerable<ulong> segments)
+    {
+        Damaged.UnionWith(segments);
+        _missing = null;
+    }
+
+    /// <summary>The segments that have an extent in one of some shards.</summary>
+    public IEnumerable<ulong> SegmentsIn(HashSet<ushort> some, int ringShards)
+    {
+        return some.Count == 0 ? [] : Segments.Where(Uses).Select(static it => it.Id.Value);
+
+        bool Uses(SnapshotSegment segment)
         {
             for (long extent = 0; extent < Math.Min(Layout.ExtentsFor(segment.Size), ringShards); extent++)
-            {
-                ShardId shard = SegmentLayout.ShardOf(segment.FirstShard, segment.Flags, extent, ringShards);
-                if (Shards.TryGetValue(shard.Value, out SiloSet savers) && savers.Count == 0)
+                if (some.Contains(SegmentLayout.ShardOf(segment.FirstShard, segment.Flags, extent, ringShards).Value))
                     return true;
-            }
             return false;
         }
+    }
+
+    public IEnumerable<ushort> ShardsOf(SiloId silo) => from it in Shards where it.Value.Contains(silo) select it.Key;
+
+    public IEnumerable<SiloId> SaversOf(ushort shard)
+    {
+        SiloSet savers = Shards[shard];
+        return Enumerable.Range(0, savers.Count).Select(i => savers[i]);
+    }
+
+    /// <summary>What is known against a silo's copy of a shard; null for nothing.</summary>
+    public BadCopies? FaultOf(ushort shard, SiloId silo) =>
+        Bad.TryGetValue(silo.Value, out BadCopies? bad) && bad.Shards.Contains(shard) ? bad : null;
+
+    public void MarkBad(SiloId silo, IEnumerable<ushort> shards, string reason, bool gone)
+    {
+        BadCopies bad = Bad.GetValueOrDefault(silo.Value) ?? new BadCopies();
+        bad.Shards.UnionWith(shards.Where(it => Shards.GetValueOrDefault(it).Contains(silo)));
+        (bad.Reason, bad.IsGone, Health) = (reason, gone, null);
+        if (bad.Shards.Count > 0)
+            Bad[silo.Value] = bad;
+    }
+
+    public void ClearBad(SiloId silo, ushort shard)
+    {
+        if (Bad.TryGetValue(silo.Value, out BadCopies? bad) && bad.Shards.Remove(shard) && bad.Shards.Count == 0)
+            Bad.Remove(silo.Value);
+        Health = null;
     }
 }

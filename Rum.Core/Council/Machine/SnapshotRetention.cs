@@ -6,6 +6,7 @@ internal sealed class SnapshotRetention(
     SegmentTable segments,
     ShardTable shards,
     SnapshotTable snapshots,
+    SnapshotCopies disks,
     RecoveryTable recoveries,
     LossAssessor assessor
 )
@@ -14,6 +15,7 @@ internal sealed class SnapshotRetention(
     {
         SortedSet<ulong> lastCopies = [],
             kept = [.. snapshots.Newest().Select(static snapshot => snapshot.Info.Id)];
+        kept.UnionWith(GoodCopies().OfType<SnapshotRecord>().Select(static it => it.Info.Id));
         var unsaved = new HashSet<(KeyOwner, UInt128)>();
         foreach ((SegmentRecord segment, _) in assessor.AnyLoss && kept.Count > 0 ? assessor.LostSegments() : [])
         {
@@ -21,7 +23,10 @@ internal sealed class SnapshotRetention(
             ulong[] copies = [.. snapshots.HoldingWhole(segment.Id).Select(static snapshot => snapshot.Info.Id)];
             kept.UnionWith(copies);
             if (copies.Length > 0)
-                lastCopies.Add(copies[0]);
+                lastCopies.UnionWith([
+                    disks.Preserving(segment.Id)?.Info.Id ?? copies[0],
+                    disks.Restoring(segment.Id)?.Info.Id ?? copies[0],
+                ]);
             else
                 unsaved.Add((KeyOwner.Of(segment.Id.Value), segment.Key));
         }
@@ -45,5 +50,29 @@ internal sealed class SnapshotRetention(
     }
 
     /// <summary>The oldest snapshot to which a segment would return after a power cut now.</summary>
-    public SnapshotLabel Fallback() => snapshots.Newest().MinBy(static it => it.Info.Id)?.Label ?? SnapshotLabel.None;
+    public SnapshotLabel Fallback()
+    {
+        if (disks.NewestWhole is not { } whole)
+            return SnapshotLabel.None;
+        SnapshotRecord oldest = whole;
+        foreach (SegmentId id in Existing(whole.Missing(shards.RingShards)))
+        {
+            if (disks.Restoring(id) is { } earlier)
+                oldest = earlier.Info.Id < oldest.Info.Id ? earlier : oldest;
+            else if (assessor.LostExtents(segments[id.Value]).Runs.Count == 0)
+                return SnapshotLabel.None;
+        }
+        return oldest.Label;
+    }
+
+    // What stands in for the parts of the newest snapshot that are damaged, or on absent silos.
+    private IEnumerable<SnapshotRecord?> GoodCopies() =>
+        snapshots
+            .Complete.Take(1)
+            .SelectMany(newest => Existing(disks.HealthOf(newest).Unavailable.Union(newest.Missing(shards.RingShards))))
+            .SelectMany(id => new[] { disks.Restoring(id), disks.Preserving(id) })
+            .Append(disks.NewestWhole);
+
+    private IEnumerable<SegmentId> Existing(IEnumerable<ulong> numbers) =>
+        numbers.Where(segments.ContainsKey).Select(static it => new SegmentId(it));
 }

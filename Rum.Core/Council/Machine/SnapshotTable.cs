@@ -14,8 +14,10 @@ internal sealed class SnapshotTable(
     /// <summary>The most snapshots that are kept at once.</summary>
     public const int SnapshotsMax = 256;
 
-    /// <summary>Silos with the pages of each shard on their disk, where so many hold them.</summary>
+    /// <summary>Silos that save each shard, where so many hold it. From 0.3 on, more copies mean more.</summary>
     public const int SaversMax = 2;
+
+    public const string NamedChanged = "named segments have changed since the snapshot point.";
 
     private const int DutySegmentsMax = 1024;
 
@@ -25,8 +27,8 @@ internal sealed class SnapshotTable(
     /// <summary>The last decree that changed a snapshot.</summary>
     public ulong ChangedIn { get; private set; }
 
-    /// <summary>All of them, the oldest first.</summary>
-    public IEnumerable<SnapshotInfo> All => _snapshots.Values.Select(static snapshot => snapshot.Info);
+    /// <summary>Why the last snapshot failed, until one succeeds or it is deleted. From feature level 2.</summary>
+    public string LastFailure { get; set; } = "";
 
     public SnapshotInfo? UnderWay => _snapshots.Values.LastOrDefault(static snapshot => snapshot.UnderWay)?.Info;
 
@@ -61,31 +63,18 @@ internal sealed class SnapshotTable(
             .Distinct();
     }
 
-    /// <summary>Whether a silo has a part in what a power cut would return to, now or after the running one.</summary>
-    public bool NeedsDiskOf(SiloId silo) =>
-        Newest()
-            .Concat(Records.Where(static it => it.UnderWay))
-            .Any(it => it.Info.Parts.Any(part => part.Silo == silo));
-
-    /// <summary>Marks the earlier snapshots that the members cannot restore without a silo that has left.</summary>
-    public void NoteDrained(Member silo)
+    /// <summary>A silo's disk has left the cluster for good.</summary>
+    public void ForgetDisk(SiloId silo, string reason)
     {
-        const string Note = "has parts on the disks of drained silos";
-        foreach (SnapshotRecord snapshot in Complete.Where(it => it.Shards.Values.Any(LeftWithIt)))
-        {
-            string before = snapshot.Info.Reason;
-            if (!before.EndsWith(Note, StringComparison.Ordinal))
-                snapshot.Info = snapshot.Info with { Reason = before.Length == 0 ? Note : $"{before}; {Note}" };
-        }
-
-        bool LeftWithIt(SiloSet savers) =>
-            savers.Contains(silo.Id) && Enumerable.Range(0, savers.Count).All(i => !silos[savers[i].Value].Up);
+        foreach (SnapshotRecord snapshot in Records)
+            snapshot.MarkBad(silo, snapshot.ShardsOf(silo), reason, gone: true);
+        Announce();
     }
 
     /// <summary>Makes the silos look at snapshots and recovery again.</summary>
     public void Announce() => ChangedIn = decrees.Current;
 
-    public Result Execute(BeginSnapshot begin)
+    public Result Execute(BeginSnapshot begin, bool full = false)
     {
         string name = begin.Name.Length > 0 ? begin.Name : $"{_nextSnapshot}";
         if (!CouncilLimits.IsSnapshotName(name))
@@ -124,6 +113,7 @@ internal sealed class SnapshotTable(
             new SnapshotRecord
             {
                 Info = new SnapshotInfo(id, name, begin.TimeMs, SnapshotState.Cutting, "", 0, 0, 0, 0, []),
+                IsFull = full,
             }
         );
         ChangedIn = decrees.Current;
@@ -141,7 +131,7 @@ internal sealed class SnapshotTable(
         if (cut.ViewDecree != decrees.ViewDecree)
             return decrees.Refuse(RumError.StaleView, "the silos or shards have changed since the snapshot point.");
         if (segments.NamedDecree > cut.AsOf)
-            return decrees.Refuse(RumError.StaleView, "named segments have changed since the snapshot point.");
+            return decrees.Refuse(RumError.StaleView, NamedChanged);
         var parts = new SortedDictionary<ushort, SnapshotPart>();
         foreach (SegmentRecord segment in segments.Values)
         {
@@ -166,7 +156,7 @@ internal sealed class SnapshotTable(
                 snapshot.Unsaved.Add(segment.Id.Value);
         }
         int lost = 0;
-        Span<SiloId> savers = stackalloc SiloId[SaversMax];
+        Span<SiloId> savers = stackalloc SiloId[SiloSet.Max];
         foreach (ushort index in snapshot.Shards.Keys.ToArray())
         {
             ShardRecord shard = shards[index];
@@ -175,10 +165,11 @@ internal sealed class SnapshotTable(
                 lost++;
                 continue;
             }
-            int count = 0;
+            int count = 0,
+                most = policy.Level >= FeatureLevel.V03 ? Math.Max(SaversMax, shards.CopiesOf(index)) : SaversMax;
             foreach (Replica replica in shard.Replicas)
             {
-                if (replica.State != ReplicaState.InSync || count == SaversMax)
+                if (replica.State != ReplicaState.InSync || count == most)
                     continue;
                 savers[count++] = replica.Silo;
                 SnapshotPart part = parts.GetValueOrDefault(replica.Silo.Value)
@@ -234,6 +225,19 @@ internal sealed class SnapshotTable(
         return decrees.Done();
     }
 
+    public Result Execute(FailSnapshotPart fail)
+    {
+        SiloId silo = fail.Silo.Silo;
+        if (silos.FindIncarnation(silo, fail.Silo.Incarnation) is null)
+            return decrees.Refuse(RumError.StaleView, SiloTable.Replaced(silo));
+        if (Find(fail.Snapshot) is { } snapshot && snapshot.AwaitsPartOf(silo))
+        {
+            snapshot.MarkBad(silo, snapshot.ShardsOf(silo), UpkeepCommand.Shorten(fail.Reason), gone: true);
+            Settle(snapshot);
+        }
+        return decrees.Done();
+    }
+
     public Result Execute(FailSnapshot fail)
     {
         if (!_snapshots.TryGetValue(fail.Snapshot, out SnapshotRecord? snapshot) || !snapshot.UnderWay)
@@ -247,8 +251,10 @@ internal sealed class SnapshotTable(
 
     public Result Execute(DeleteSnapshot delete)
     {
-        if (!_snapshots.Remove(delete.Snapshot))
+        if (!_snapshots.Remove(delete.Snapshot, out SnapshotRecord? deleted))
             return decrees.Refuse(RumError.NotFound, NoSnapshot(delete.Snapshot));
+        if (deleted.Info.State == SnapshotState.Failed)
+            LastFailure = "";
         ChangedIn = decrees.Current;
         return decrees.Done();
     }
@@ -258,10 +264,7 @@ internal sealed class SnapshotTable(
     {
         foreach (SnapshotRecord snapshot in _snapshots.Values)
         {
-            if (
-                snapshot.Info.State == SnapshotState.Saving
-                && snapshot.Info.Parts.Any(part => part.Silo == silo.Member.Id && !part.Saved)
-            )
+            if (snapshot.AwaitsPartOf(silo.Member.Id))
                 Fail(snapshot, $"silo {silo.Member.Name} exited before it had saved its part");
         }
     }
@@ -303,6 +306,9 @@ internal sealed class SnapshotTable(
                 [.. snapshot.Unsaved.Select(static it => new SegmentId(it))],
                 tenants
             )
+            {
+                IsFull = snapshot.IsFull,
+            }
             : decrees.Answer(RumError.NotFound, NoSnapshot(request.Snapshot));
 
     public void SkipNumbers(ulong count) => _nextSnapshot += count;
@@ -351,8 +357,24 @@ internal sealed class SnapshotTable(
     private void Settle(SnapshotRecord snapshot)
     {
         ChangedIn = decrees.Current;
-        if (snapshot.Info.Parts.All(static part => part.Saved))
-            snapshot.Info = snapshot.Info with { State = SnapshotState.Complete };
+        if (snapshot.Info.Parts.Any(part => !part.Saved && !snapshot.Bad.ContainsKey(part.Silo.Value)))
+            return;
+        HashSet<ushort> unsaved =
+        [
+            .. snapshot
+                .Bad.Values.SelectMany(static it => it.Shards)
+                .Where(shard => snapshot.SaversOf(shard).All(it => snapshot.Bad.ContainsKey(it.Value))),
+        ];
+        snapshot.AddDamaged(snapshot.SegmentsIn(unsaved, shards.RingShards));
+        snapshot.IsPartial = unsaved.Count > 0;
+        if (snapshot.IsPartial && snapshot.Missing(shards.RingShards).Count == snapshot.Segments.Count)
+        {
+            (ushort silo, BadCopies bad) = snapshot.Bad.First();
+            Fail(snapshot, $"silo {silos[silo].Member.Name}: {bad.Reason}");
+            return;
+        }
+        snapshot.Info = snapshot.Info with { State = SnapshotState.Complete };
+        LastFailure = "";
     }
 
     private void Fail(SnapshotRecord snapshot, string reason)
@@ -362,6 +384,9 @@ internal sealed class SnapshotTable(
         snapshot.Shards.Clear();
         snapshot.Damaged.Clear();
         snapshot.Unsaved.Clear();
+        snapshot.Bad.Clear();
+        if (policy.Level >= FeatureLevel.V03)
+            LastFailure = $"snapshot {snapshot.Info.Name} failed: {reason}";
         ChangedIn = decrees.Current;
     }
 

@@ -10,7 +10,8 @@ internal sealed class StatusQuery(
     SeatTable seats,
     ShardTable shards,
     TenantQuotas quotas,
-    SnapshotTable snapshots
+    SnapshotTable snapshots,
+    SnapshotCopies disks
 )
 {
     public ClusterStatus Describe(Guid clusterId, uint generation)
@@ -95,7 +96,7 @@ internal sealed class StatusQuery(
             Incomplete = incomplete,
             Snapshot = snapshots.UnderWay,
             Tenants = quotas.Tenants(),
-            LastSnapshot = snapshots.All.LastOrDefault(static snapshot => snapshot.State == SnapshotState.Complete),
+            LastSnapshot = disks.NewestWhole?.Info,
         };
     }
 }

@@ -19,6 +19,7 @@ internal sealed class WritePause(
     SegmentTable segments,
     ShardTable shards,
     SnapshotTable snapshots,
+    SnapshotCopies copies,
     LossAssessor assessor
 )
 {
@@ -71,6 +72,13 @@ internal sealed class WritePause(
     /// <summary>Whether <see cref="ResumeWrites"/> would change anything.</summary>
     public bool CanResume(MissingSilos missing) => _total ? KeepsQuorum(missing) : Resumable(missing).Any();
 
+    /// <summary>
+    /// Silos that fell silent during their stop, and that alone hold no page newer than what the other disks can
+    /// restore. The last silos of a shutdown have no quorum to leave by, and recovery need not wait for their return.
+    /// </summary>
+    public Member[] StoppedWithAllSaved() =>
+        [.. Stopping.Select(static it => it.Member).Where(it => it.State == MemberState.Silent && IsAllSavedOf(it.Id))];
+
     /// <summary>Whether a command must wait, because the last snapshot would lack its effect.</summary>
     public bool Delays(Command command) =>
         command switch
@@ -92,7 +100,7 @@ internal sealed class WritePause(
             decrees.ViewDecree,
             _changedIn,
             _total,
-            IsActive && !snapshots.Complete.Any(it => it.Info.Id >= _needed) ? _needed : 0,
+            IsActive && !snapshots.Complete.Any(it => it.Info.Id >= _needed && !it.IsPartial) ? _needed : 0,
             get.Known >= _changedIn
                 ? []
                 : [.. _paused.Keys.Where(it => it > get.After).Take(WritePauseAnswer.SegmentsMax)]
@@ -148,6 +156,18 @@ internal sealed class WritePause(
             if (!stays)
                 yield return number;
         }
+    }
+
+    private bool IsAllSavedOf(SiloId silo)
+    {
+        HashSet<int> alone = ShardsWithoutCopy(MissingSilos.None);
+        alone.RemoveWhere(index => !shards[index].Replicas.Any(copy => copy.Silo == silo));
+        return alone.Count > 0
+            && segments
+                .Values.Where(it => it.IsNamed && Uses(it, alone))
+                .All(it =>
+                    _paused.TryGetValue(it.Id.Value, out ulong first) && copies.Restoring(it.Id)?.Info.Id >= first
+                );
     }
 
     private bool KeepsQuorum(MissingSilos missing) =>

@@ -18,11 +18,10 @@ internal sealed class RemoteFile(ICouncil silo, string siloName, ulong pin, ulon
         CancellationToken stop
     )
     {
-        SavedPart part = await SavedPart.OpenAsync(await OpenAsync(snapshot, stop), OpenAsync, stop);
-        if (part.Header.Silo == name && part.Header.Snapshot == snapshot)
-            return part;
-        part.Dispose();
-        throw new SnapshotFileException($"{part.Name} is not that silo's part of snapshot {snapshot}");
+        return await SavedPart.OpenWithRepairsAsync(name, snapshot, OpenAsync, ReportAsync, stop);
+
+        async ValueTask ReportAsync(ulong number, long position) =>
+            await silo.AskAsync(ReadSnapshotFile.Damage(number, position), stop);
 
         async ValueTask<IFileReader> OpenAsync(ulong number, CancellationToken cancellation)
         {

@@ -18,7 +18,7 @@ internal readonly record struct BlockPlace(
 /// One silo's part of one snapshot: its file, and the earlier files to which that refers. Every checksum is verified
 /// as it is read; a failure is a <see cref="SnapshotFileException"/>. One task.
 /// </summary>
-internal sealed class SavedPart : IDisposable
+internal sealed partial class SavedPart : IDisposable
 {
     private readonly Func<ulong, CancellationToken, ValueTask<IFileReader>> _open;
     private readonly Dictionary<ulong, IFileReader> _files = [];
@@ -38,10 +38,10 @@ internal sealed class SavedPart : IDisposable
 
     public string Name { get; }
 
-    public SnapshotHeader Header { get; }
+    public SnapshotHeader Header { get; private set; }
 
     /// <summary>Extents of its shards that are not here are zeros.</summary>
-    public IReadOnlyDictionary<(ulong Segment, uint Extent), SavedExtent> Extents { get; }
+    public IReadOnlyDictionary<(ulong Segment, uint Extent), SavedExtent> Extents { get; private set; }
 
     /// <summary>The numbers of the files that hold its pages.</summary>
     public IEnumerable<ulong> Files =>
@@ -129,6 +129,19 @@ internal sealed class SavedPart : IDisposable
     /// <summary>Reads a block, or with <paramref name="images"/> false only its page numbers and versions.</summary>
     public async ValueTask ReadAsync(BlockPlace place, PageBlock into, bool images, CancellationToken stop)
     {
+        try
+        {
+            await ReadBlockAsync(place, into, images, stop);
+        }
+        catch (SnapshotFileException) when (_damaged is not null && _reports++ < ReportsMax)
+        {
+            await _damaged(place.File, place.Position);
+            throw;
+        }
+    }
+
+    private async ValueTask ReadBlockAsync(BlockPlace place, PageBlock into, bool images, CancellationToken stop)
+    {
         if (!_files.TryGetValue(place.File, out IFileReader? file))
             _files[place.File] = file = await _open(place.File, stop);
         int length = images ? PageBlock.LengthFor(place.Wanted) : SnapshotFormat.Block;
@@ -137,7 +150,7 @@ internal sealed class SavedPart : IDisposable
         if (
             !into.TryParse()
             || (into.About.Snapshot, into.About.Segment.Value, into.About.Extent, into.About.Index)
-                != (place.File, place.Segment, place.Extent, place.Index)
+                != (SnapshotFiles.SnapshotOf(place.File), place.Segment, place.Extent, place.Index)
             || !into.TryWant(place.Wanted)
             || (images && !into.HasIntactImages())
         )

@@ -24,8 +24,16 @@ internal sealed class SnapshotChain
 
     private sealed record Link(string Path, (long Length, long Modified)? Stat, long Pages, long WrittenMs);
 
+    /// <summary>The files to which it may refer.</summary>
+    public IEnumerable<ulong> Files => _files.Keys;
+
     /// <summary>Starts the chain of the next snapshot, and chooses the files to which that may refer.</summary>
-    public SnapshotChain Continue(ISnapshotDisk disk, IReadOnlySet<SegmentId> wanted, long nowMs)
+    public SnapshotChain Continue(
+        ISnapshotDisk disk,
+        IReadOnlySet<SegmentId> wanted,
+        long nowMs,
+        SuspectBlocks? suspects = null
+    )
     {
         var live = new Dictionary<ulong, long>();
         foreach (((ulong segment, _), Extent extent) in _extents)
@@ -39,6 +47,7 @@ internal sealed class SnapshotChain
             let file = _files[it.Key]
             where it.Value * 2 >= file.Pages && it.Value * Layout.PageSize * 4 >= file.Stat?.Length
             where nowMs - file.WrittenMs < AgeMax.TotalMilliseconds && disk.Stat(file.Path) == file.Stat
+            where suspects?.Contains(it.Key) != true
             orderby it.Value descending, it.Key
             select it.Key;
         foreach (ulong number in usable.Take(SnapshotIndex.FilesMax - 1))

@@ -14,9 +14,28 @@ internal static class SnapshotFiles
     /// <summary>Appended to the name of a file while it is being written.</summary>
     public const string Unfinished = ".part";
 
+    /// <summary>The most repair files of one snapshot on one silo.</summary>
+    public const int RepairsMax = 255;
+
+    private const string RepairMark = ".repair";
+    private const int RepairShift = 56;
+
+    /// <summary>The file number of a snapshot's repair file, counted from 1. It is never stored.</summary>
+    public static ulong Repair(ulong snapshot, int repair) => snapshot | ((ulong)repair << RepairShift);
+
+    public static ulong SnapshotOf(ulong file) => file & ((1UL << RepairShift) - 1);
+
+    public static bool IsRepair(string path) => Path.GetFileName(path).Contains(RepairMark, StringComparison.Ordinal);
+
+    /// <summary>The repair files of this cluster and generation, finished or not, with their snapshot.</summary>
+    public static IEnumerable<(string Path, ulong Snapshot)> RepairsOf(IEnumerable<string> paths, ClusterView view) =>
+        paths
+            .Where(IsRepair)
+            .SelectMany(path => Of([path], view, path[path.LastIndexOf(RepairMark, StringComparison.Ordinal)..]));
+
     /// <summary>A silo's file of a snapshot.</summary>
     public static string PathOf(string directory, ClusterView view, ulong snapshot) =>
-        Path.Combine(directory, $"{Prefix(view)}{snapshot}{Extension}");
+        Path.Combine(directory, $"{Prefix(view)}{NameOf(snapshot)}{Extension}");
 
     /// <summary>The file of another snapshot of the same silo and generation, next to this one.</summary>
     public static string Beside(string path, ulong snapshot)
@@ -55,6 +74,9 @@ internal static class SnapshotFiles
                 yield return (path, snapshot);
         }
     }
+
+    private static string NameOf(ulong file) =>
+        file == SnapshotOf(file) ? $"{file}" : $"{SnapshotOf(file)}{RepairMark}{file >> RepairShift}";
 
     private static string Prefix(ClusterView view) =>
         $"{view.ClusterId:N}"[..12] + (view.Generation > 1 ? $"-g{view.Generation}-" : "-");

@@ -20,17 +20,45 @@ internal sealed class SnapshotShelf(ISnapshotDisk disk, string directory, TimePr
 
     public string Directory => directory;
 
+    public DiskWatchdog Watchdog { get; } = new(time);
+
+    public SuspectBlocks Suspects { get; } = new();
+
+    public DirectoryProbe Probe { get; } = new(disk, directory, time);
+
     /// <summary>Whether a client has read a snapshot lately. Any thread.</summary>
     public bool HasPins => Pinned().Length > 0;
 
     /// <summary>Opens this silo's part of a snapshot. Any thread.</summary>
-    public SavedPart Open(ClusterView view, ulong snapshot) => Open(Find(view, snapshot));
+    public SavedPart Open(ClusterView view, SiloId self, ulong snapshot) =>
+        SavedPart
+            .OpenWithRepairsAsync(
+                view.Members.First(it => it.Id == self).Name,
+                snapshot,
+                (number, _) => new(disk.Open(Find(view, number))),
+                (file, position) =>
+                {
+                    Suspects.Add(file, position);
+                    return default;
+                },
+                default
+            )
+            .GetAwaiter()
+            .GetResult();
+
+    /// <inheritdoc cref="ISnapshotDisk.Stat"/>
+    public (long Length, long Modified)? Stat(ClusterView view, ulong file) => disk.Stat(Find(view, file));
 
     public SavedPart Open(string path) => SavedPart.Open(disk, path, number => SnapshotFiles.Beside(path, number));
 
     /// <summary>Answers a request for bytes of a file. Any thread.</summary>
     public CouncilAnswer Read(ClusterView view, ReadSnapshotFile request)
     {
+        if (request.ReportsDamage)
+        {
+            Suspects.Add(request.File, request.Offset);
+            return new SnapshotBytesAnswer("", 0, []);
+        }
         lock (_pins)
         {
             if (_pins.Count < PinsMax || _pins.ContainsKey(request.Pin))
@@ -75,6 +103,7 @@ internal sealed class SnapshotShelf(ISnapshotDisk disk, string directory, TimePr
         return
         [
             .. unneeded
+                .Concat(SnapshotFiles.RepairsOf(paths, view).Where(file => !live.Contains(file.Snapshot)))
                 .Concat(SnapshotFiles.Of(paths, view, SnapshotFiles.Extension + SnapshotFiles.Unfinished))
                 .Select(static file => file.Path),
         ];

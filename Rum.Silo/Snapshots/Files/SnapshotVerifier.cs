@@ -41,7 +41,13 @@ internal sealed class SnapshotVerifier(ByteProgress progress)
     {
         // Exports have no silo, so only their paths tell them apart.
         string silo =
-            part.Header.Silo + '\n' + (part.Header.Silo.Length > 0 ? Path.GetDirectoryName(part.Name) : part.Name);
+            part.Header.Silo
+            + '\n'
+            + (
+                part.Header.Silo.Length > 0 && !SnapshotFiles.IsRepair(part.Name)
+                    ? Path.GetDirectoryName(part.Name)
+                    : part.Name
+            );
         (Guid, string, ulong, long) key = (part.Header.ClusterId, silo, place.File, place.Position);
         ulong known = _intact.GetValueOrDefault(key);
         if (place.File != part.Header.Snapshot && (place.Wanted & ~known) == 0)

@@ -5,16 +5,16 @@ using Rum.Silo.Snapshots.Files;
 
 namespace Rum.Silo.Snapshots.Recovery;
 
-/// <summary>The snapshot parts from which a silo reads during one job, opened when they are first needed.</summary>
+/// <summary>The snapshot parts from which a silo reads during one job or repair, opened on first use.</summary>
 internal sealed class JobSources(
-    RecoveryDutyAnswer duty,
+    IReadOnlyList<DutySource> sources,
     ClusterView view,
     SiloId self,
     SnapshotShelf? shelf,
     Func<Member, ICouncil> connect
 ) : IDisposable
 {
-    private readonly Dictionary<(ulong, ShardId), SiloSet> _savers = duty.Sources.ToDictionary(
+    private readonly Dictionary<(ulong, ShardId), SiloSet> _savers = sources.ToDictionary(
         static it => (it.Snapshot, it.Shard),
         static it => it.Silos
     );
@@ -68,7 +68,7 @@ internal sealed class JobSources(
     {
         if (silo.Id == self)
         {
-            return shelf?.Open(view, snapshot)
+            return shelf?.Open(view, self, snapshot)
                 ?? throw new SnapshotFileException($"silo {silo.Name} runs without a snapshot directory");
         }
         if (!_channels.TryGetValue(silo.Id, out ICouncil? channel))

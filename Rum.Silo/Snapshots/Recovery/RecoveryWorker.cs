@@ -92,7 +92,7 @@ internal sealed partial class RecoveryWorker(
     {
         long began = time.GetTimestamp(),
             reported = began;
-        using var sources = new JobSources(duty, membership.Map!.View, membership.Id, shelf, connect);
+        using var sources = new JobSources(duty.Sources, membership.Map!.View, membership.Id, shelf, connect);
         var run = new JobRun(duty, sources, new PoolLoader(server), time, ReportAsync, LogFallback);
         try
         {

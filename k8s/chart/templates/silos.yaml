@@ -32,7 +32,7 @@
 {{- if lt (int .) 1 }}{{ fail (printf "stopTimeoutSeconds must be a positive number, not %v" .) }}{{ end }}
 {{- $hook := $silo.lifecycle.preStop.exec }}
 {{- $_ = set $hook "command" (append (initial $hook.command) (printf "%ds" (int .))) }}
-{{- /* The last snapshot may take ten minutes more. */}}
+{{- /* The last snapshot gets ten minutes more, and whatever the hook leaves. */}}
 {{- $_ = set $pod "terminationGracePeriodSeconds" (add . 660) }}
 {{- end }}
 ---

@@ -82,6 +82,21 @@ public sealed class WritePauseTests
         Assert.Equal(RumError.StaleView, Apply(cut).Error);
     }
 
+    [Theory]
+    [InlineData(true, MemberState.Left)]
+    [InlineData(false, MemberState.Silent)]
+    public void Recovery_waits_for_a_stopped_silo_only_if_it_may_have_newer_pages(bool saved, MemberState expected)
+    {
+        Snapshot(1);
+        Stop(1);
+        Stop(2);
+        if (saved)
+            Snapshot(2);
+        Join(1, 11);
+        Say(new Suspect(new(2), new(2)));
+        Assert.Equal(expected, _council.View.Members[1].State);
+    }
+
     private void Join(ushort silo, ulong life)
     {
         Say(new Join(new(default, $"s{silo}", new(life), $"10.0.0.{silo}:1", "", "", "", "", "", 1L << 30, false)));

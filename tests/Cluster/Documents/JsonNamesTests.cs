@@ -18,7 +18,7 @@ public sealed class JsonNamesTests
         OverviewReport: here at_ms view_decree cluster live events events_missing problems snapshot_notes
         PlaneReport: name clustering recorded
         QuotaReport: bytes sessions segments
-        RecoveryReport: percent lost_counts lost recovered_count recovered power_cut_time_ms
+        RecoveryReport: percent lost_counts lost recovered_count recovered power_cut_time_ms snapshot_problems
         RestoreReport: snapshot segments segment_bytes pages lost from_earlier
         RingReport: decree ring_shards shards
         SeatReport: seat silo endpoint role answered_ms behind trouble

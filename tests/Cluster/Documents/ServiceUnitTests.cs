@@ -1,5 +1,5 @@
 using System.Text.RegularExpressions;
-using Rum.Silo;
+using Rum.Silo.Snapshots;
 
 namespace Rum.Cluster.Tests.Documents;
 
@@ -17,6 +17,7 @@ public sealed class ServiceUnitTests
             RegexOptions.Multiline
         );
         Assert.True(minutes.Success, "systemd kills after 90 s unless the unit says otherwise");
-        Assert.True(TimeSpan.FromMinutes(int.Parse(minutes.Groups[1].Value)) > SiloNode.LastSnapshotPatience);
+        Assert.True(TimeSpan.FromMinutes(int.Parse(minutes.Groups[1].Value)) > LastSnapshot.TimeFor(1L << 40));
+        Assert.True(LastSnapshot.TimeFor(1L << 40) > TimeSpan.FromHours(9));
     }
 }

@@ -89,7 +89,7 @@ public sealed class FullDiskTests
     }
 
     [Fact]
-    public async Task ASnapshotThatTheDiskHasNoRoomForComesToNothingAndTheSiloGoesOn()
+    public async Task ASnapshotThatTheDiskHasNoRoomForIsReportedAndTheSiloGoesOn()
     {
         using var directory = new TemporaryDirectory();
         using var cluster = new TestCluster(2) { Seats = true, Disk = "4m" };
@@ -114,11 +114,19 @@ public sealed class FullDiskTests
             cluster.Machines
         );
 
+        // It is complete unless the segment with one copy is on that silo.
         Assert.True(
-            exit == 1 && errors.Contains("cannot be written: No space left on device"),
+            exit is 0 or 1 && errors.Contains(exit == 0 ? "could not save its copies" : "No space left on device"),
             errors + cluster.Silo(0).Errors
         );
-        Assert.Empty(Directory.GetFiles(Path.Combine(DiskOf(cluster), "snapshots")));
+        await Eventually.Async(
+            async () =>
+                (await cluster.StatusAsync()).Recovery!.SnapshotProblems.Any(static it =>
+                    it.Contains("cannot be written: No space left on device")
+                ),
+            "rum status reports the disk"
+        );
+        Assert.Empty(Directory.GetFiles(Path.Combine(DiskOf(cluster), "snapshots"), "*.rumsnap*"));
         writer.Say("enough");
         Assert.True(await writer.EndAsync() == 0, writer.Output);
     }

@@ -177,8 +177,11 @@ public abstract class SnapshotSuite
         }
         Assert.Equal(0, await cluster.Silo(1).StopAsync());
         SnapshotReport made = Assert.Single(await ListAsync(cluster));
+        // It is incomplete while the stopped silo has the only copy of a segment.
         Assert.True(
-            made.State == "complete" && made.Name.StartsWith("stop-"),
+            made.State is "complete" or "incomplete"
+                && made.Parts.All(static it => it.Saved)
+                && made.Name.StartsWith("stop-"),
             $"{made.Name} is {made.State}: {made.Reason}{Logs(cluster, 2)}"
         );
         await cluster.Silo(0).KillAsync();
@@ -318,7 +321,7 @@ public abstract class SnapshotSuite
                 .Range(0, silos)
                 .Select(silo => Path.Combine(cluster.DataOf(silo), "snapshots"))
                 .Where(Directory.Exists)
-                .SelectMany(Directory.GetFiles)
+                .SelectMany(static directory => Directory.GetFiles(directory, "*.rumsnap*"))
                 .Order(),
         ];
 

@@ -7,7 +7,7 @@ public sealed class DrainSnapshotTests
 {
     [Fact]
     [Trait("kind", "long")]
-    public async Task A_drain_waits_for_a_snapshot_without_its_disk()
+    public async Task A_drain_waits_until_its_parts_of_the_snapshots_are_copied()
     {
         using var directory = new TemporaryDirectory();
         using var cluster = new TestCluster(2, "--plane", "static")
@@ -21,6 +21,7 @@ public sealed class DrainSnapshotTests
         await moments.CreateAsync("orders", copies: 1);
         await moments.CreateAsync("users", copies: 1);
         await moments.RumAsync(0, "snapshot", "create", "monday");
+        await moments.WriteAsync("orders", 10);
         string silo = cluster.Address(1).ToString(),
             snapshots = Path.Combine(cluster.DataOf(0), "snapshots");
         Assert.Contains((await cluster.StatusAsync()).LastSnapshot!.Parts, part => part.Name == silo);
@@ -35,7 +36,7 @@ public sealed class DrainSnapshotTests
         Assert.True(await drain.ExitAsync() == 0, drain.Said);
 
         Assert.Equal(0, await cluster.Silo(1).ExitAsync());
-        Assert.Matches("monday.*disks of drained silos", await moments.RumAsync(0, "snapshot", "list"));
+        Assert.Contains("monday: intact", await moments.RumAsync(0, "snapshot", "verify"));
         await cluster.RestartAsync(0);
         Assert.Equal(Moments.First, await moments.VerifyAsync("orders"));
         Assert.Equal(Moments.First, await moments.VerifyAsync("users"));

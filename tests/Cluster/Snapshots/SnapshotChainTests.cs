@@ -3,6 +3,7 @@ using Rum.Core.Council;
 using Rum.Core.Snapshots;
 using Rum.FastPath.Server;
 using Rum.Silo.Snapshots.Files;
+using Rum.Silo.Snapshots.Upkeep;
 
 namespace Rum.Cluster.Tests.Snapshots;
 
@@ -89,6 +90,30 @@ public sealed class SnapshotChainTests : IDisposable
         Assert.Equal(_model, await ReadAsync(3));
     }
 
+    [Fact]
+    public async Task Scrubbing_finds_a_flipped_bit_at_a_bounded_rate_and_the_next_snapshot_avoids_it()
+    {
+        Save();
+        var file = new FileInfo(SnapshotFiles.PathOf(_directory.Path, View, 1));
+        DateTime date = file.LastWriteTimeUtc;
+        byte[] bytes = File.ReadAllBytes(file.FullName);
+        bytes[2 * Layout.PageSize] ^= 1;
+        File.WriteAllBytes(file.FullName, bytes);
+        file.LastWriteTimeUtc = date;
+        var time = new InstantTime();
+        var scrubber = new Scrubber(Open, _shelf.Suspects, new UpkeepPace { ScrubBytesPerSecond = 1 << 20 }, time);
+        scrubber.Follow([1]);
+
+        const int Passes = 20;
+        for (int pass = 0; pass < Passes; pass++)
+            await scrubber.PassAsync(TestContext.Current.CancellationToken);
+
+        Assert.True(time.Waited.TotalSeconds > (Passes * Pages / 256.0) - 1);
+        Assert.True(_shelf.Suspects.Contains(1));
+        Save();
+        Assert.Equal(_model, await ReadAsync(2));
+    }
+
     private unsafe void Write(int slot, bool trim = false)
     {
         long page = (long)slot * PagesApart;
@@ -111,7 +136,7 @@ public sealed class SnapshotChainTests : IDisposable
     {
         string path = SnapshotFiles.PathOf(_directory.Path, View, ++_snapshot);
         var header = new SnapshotHeader(View.ClusterId, _snapshot, "name", 1, _snapshot, "silo", 64, [], [], []);
-        _chain = _chain.Continue(LocalDisk.Instance, new HashSet<SegmentId> { Segment }, 0);
+        _chain = _chain.Continue(LocalDisk.Instance, new HashSet<SegmentId> { Segment }, 0, _shelf.Suspects);
         using var writer = new SnapshotWriter(LocalDisk.Instance, path, header);
         _pool.MarkCut(_snapshot);
         var extent = new CutExtent();
@@ -124,9 +149,11 @@ public sealed class SnapshotChainTests : IDisposable
         return writer.Encoder.Pages;
     }
 
+    private SavedPart Open(ulong snapshot) => _shelf.Open(SnapshotFiles.PathOf(_directory.Path, View, snapshot));
+
     private async Task<SortedDictionary<long, ulong>> ReadAsync(ulong snapshot)
     {
-        using SavedPart part = _shelf.Open(View, snapshot);
+        using SavedPart part = Open(snapshot);
         var block = new PageBlock();
         var pages = new SortedDictionary<long, ulong>();
         foreach ((ulong segment, uint extent) in part.Extents.Keys)

@@ -5,7 +5,9 @@ using Rum.FastPath.Server;
 using Rum.Silo;
 using Rum.Silo.Control;
 using Rum.Silo.Council;
+using Rum.Silo.Snapshots;
 using Rum.Silo.Snapshots.Recovery;
+using Rum.Silo.Snapshots.Upkeep;
 using Rum.Silo.Storage;
 using Rum.Simulation.Client;
 using Rum.Simulation.Pages;
@@ -32,9 +34,11 @@ internal sealed class SiloProcess
     private readonly TraceLogger _log;
     private readonly SimulatedKeeper? _keeper;
     private readonly RecoveryWorker? _recovery;
+    private readonly UpkeepWorker? _upkeep;
     private SeatStore? _store;
     private Task _member = Task.CompletedTask,
         _saving = Task.CompletedTask,
+        _upkeeping = Task.CompletedTask,
         _recovering = Task.CompletedTask;
     private long _syncedNs = long.MaxValue,
         _pollNs;
@@ -116,11 +120,13 @@ internal sealed class SiloProcess
             },
             Turned = _control.CountProgress,
             Viewed = Belong,
+            Pause = machine.Recovery is null ? null : new WritePauseFeed(council, _server, _log),
             Seat = () => Seat?.Seat ?? 0,
             SnapshotsChanged = () =>
             {
                 _keeper?.OrphanReaper.News();
                 _recovery?.News();
+                _upkeep?.News();
             },
         };
         if (machine.Snapshots is { } post)
@@ -140,6 +146,7 @@ internal sealed class SiloProcess
             _log,
             machine.Clock
         );
+        _upkeep = machine.Recovery?.CreateUpkeep(this, _keeper!.OrphanReaper.Shelf!, _membership, _log, machine.Clock);
         if (Seat != null)
             Seat.News = PassOnNews;
     }
@@ -213,6 +220,33 @@ internal sealed class SiloProcess
             _loop.Run(() => _saving = _keeper.OrphanReaper.RunAsync(CancellationToken.None));
         if (_recovery != null)
             _loop.Run(() => _recovering = _recovery.RunAsync(CancellationToken.None));
+        if (_upkeep != null)
+            _loop.Run(() => _upkeeping = _upkeep.RunAsync(CancellationToken.None));
+    }
+
+    /// <summary>Takes the last snapshot and leaves, as on SIGTERM. The caller then kills the process.</summary>
+    public Task Stop()
+    {
+        var council = new SimulatedRouter(this, _machine.Recovery!.StopLine, _machine.Clock);
+        // A line carries one request at a time, so a second keeper requests the snapshot.
+        SnapshotKeeper keeper = new SimulatedKeeper(World, _machine, council, _server, _membership, _log).OrphanReaper;
+        Task stopped = Task.CompletedTask;
+        _loop.Run(() => stopped = StopAsync());
+        return stopped;
+
+        async Task StopAsync()
+        {
+            _membership.NoteStopping();
+            if (_machine.Recovery.Defect != Recovery.UpkeepDefect.NoLastSnapshot)
+                await new LastSnapshot(
+                    council,
+                    keeper,
+                    _membership,
+                    new SiloLife(Id, Life),
+                    _machine.Clock
+                ).MakeAsync();
+            await council.AskAsync(new CommandRequest(default, new Leave(Id, Life)), default);
+        }
     }
 
     public void Poll()
@@ -228,6 +262,8 @@ internal sealed class SiloProcess
         _loop.Run();
         if (_recovering.IsFaulted)
             throw new SimulationException($"the recovery task of {_machine.Name} has failed: {_recovering.Exception}");
+        if (_upkeeping.IsFaulted)
+            throw new SimulationException($"the upkeep task of {_machine.Name} has failed: {_upkeeping.Exception}");
         if (_saving.IsFaulted)
             throw new SimulationException($"{_machine.Name} makes no snapshots any more: {_saving.Exception}");
         if (!_member.IsCompleted)

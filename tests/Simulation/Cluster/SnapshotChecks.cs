@@ -113,7 +113,7 @@ internal sealed unsafe class SnapshotChecks(
     private SavedPages ReadPart(ulong snapshot, string silo)
     {
         var shelf = new SnapshotShelf(LocalDisk.Instance, Path.Combine(directory!, silo), TimeProvider.System);
-        using SavedPart file = shelf.Open(truth.Machine.View, snapshot);
+        using SavedPart file = shelf.Open(SnapshotFiles.PathOf(shelf.Directory, truth.Machine.View, snapshot));
         var part = new SavedPages(silo, file.Header);
         foreach (BlockPlace place in file.Extents.Keys.SelectMany(it => file.BlocksOf(it.Segment, it.Extent)))
         {

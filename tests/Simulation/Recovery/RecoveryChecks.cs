@@ -6,7 +6,7 @@ using Rum.Simulation.Cluster;
 namespace Rum.Simulation.Recovery;
 
 /// <summary>
-/// Follows the council's log and keeps the segments' models in step with it. No disk is damaged in these runs, so a
+/// Follows the council's log and keeps the segments' models in step with it. Unless disks are damaged, a
 /// segment must always come back, and from the newest complete snapshot that held all of it.
 /// </summary>
 internal sealed class RecoveryChecks(CouncilMachine machine, RunStory story)
@@ -19,11 +19,20 @@ internal sealed class RecoveryChecks(CouncilMachine machine, RunStory story)
 
     public RecoveryStatus Status => machine.Recovery.Describe(AllThere);
 
+    /// <summary>Whether disks are damaged or lost in this run. Then only what was promised must come back.</summary>
+    public bool DisksFail { get; init; }
+
+    public IEnumerable<SegmentHistory> Histories => _histories.Values;
+
     public SegmentHistory HistoryOf(SegmentId segment) => _histories[segment.Value];
 
     /// <summary>Whether a segment has lost pages before any snapshot held it.</summary>
     public bool IsGoneForGood(SegmentId segment) =>
-        HistoryOf(segment).NewestSnapshot == 0 && _snapshots.Values.All(static it => it != SnapshotState.Saving);
+        (
+            DisksFail
+                ? Status.Lost.Any(it => it.Id == segment && it.State is LossState.Unreadable or LossState.NoSnapshot)
+                : HistoryOf(segment).NewestSnapshot == 0
+        ) && _snapshots.Values.All(static it => it != SnapshotState.Saving);
 
     public void Follow(Command command)
     {
@@ -40,10 +49,9 @@ internal sealed class RecoveryChecks(CouncilMachine machine, RunStory story)
             return;
         foreach (LostSegment lost in Status.Lost.Where(it => HistoryOf(it.Id).NewestSnapshot != 0))
         {
-            if (lost.Snapshot.Id != HistoryOf(lost.Id).NewestSnapshot)
-                throw World.Wrong(
-                    $"{lost.Id} was in complete snapshot {HistoryOf(lost.Id).NewestSnapshot}, but now: {lost}"
-                );
+            ulong promised = HistoryOf(lost.Id).Promised ?? HistoryOf(lost.Id).NewestSnapshot;
+            if (lost.Snapshot.Id < promised)
+                throw World.Wrong($"{lost.Id} was in complete snapshot {promised}, but now: {lost}");
         }
         byte[] state = CouncilSnapshot.Encode(machine);
         if (
@@ -59,7 +67,7 @@ internal sealed class RecoveryChecks(CouncilMachine machine, RunStory story)
         IReadOnlyList<SegmentInfo> all = ((SegmentsAnswer)machine.Query(new ListSegments(default, 100))).Segments;
         foreach (SegmentInfo made in all.Where(it => !_histories.ContainsKey(it.Id.Value)))
         {
-            var history = new SegmentHistory(made.Id, SegmentProgram.Pages);
+            var history = new SegmentHistory(made.Id, SegmentProgram.Pages) { Promised = DisksFail ? 0 : null };
             _histories.Add(made.Id.Value, history);
             foreach (ulong snapshot in _snapshots.Keys.Where(it => _snapshots[it] == SnapshotState.Cutting))
                 history.SnapshotBegun(snapshot);
@@ -82,10 +90,32 @@ internal sealed class RecoveryChecks(CouncilMachine machine, RunStory story)
                     history.SnapshotBegun(snapshot.Id);
                 if (before == SnapshotState.Cutting)
                     history.SnapshotCut(snapshot.Id, HasAllPages(history.Id));
-                if (snapshot.State == SnapshotState.Complete)
+                if (snapshot.State == SnapshotState.Complete && WasSaved(snapshot, history.Id))
                     history.SnapshotComplete(snapshot.Id);
             }
         }
+    }
+
+    // Whether each of its shards has a saver whose disk did not fail.
+    private bool WasSaved(SnapshotInfo snapshot, SegmentId id)
+    {
+        SnapshotDutyAnswer[] duties =
+        [
+            .. snapshot
+                .Parts.Where(static it => it.Saved)
+                .Select(it => (SnapshotDutyAnswer)machine.Query(new GetSnapshotDuty(snapshot.Id, it.Silo, default))),
+        ];
+        return duties
+            .SelectMany(static it => it.Segments)
+            .Where(it => it.Id == id)
+            .All(segment =>
+                Enumerable
+                    .Range(0, (int)Layout.ExtentsFor(segment.Size))
+                    .Select(extent =>
+                        SegmentLayout.ShardOf(segment.FirstShard, segment.Flags, extent, machine.RingShards)
+                    )
+                    .All(shard => duties.Any(it => it.Shards.Contains(shard)))
+            );
     }
 
     private bool HasAllPages(SegmentId segment) =>

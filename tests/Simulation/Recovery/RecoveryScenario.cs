@@ -22,9 +22,11 @@ internal sealed class RecoveryScenario : ISiloHost, IDisposable
     private readonly SimulatedNetwork _network;
     private readonly SimulatedCluster _cluster;
     private readonly RecoveryChecks _checks;
-    private readonly PowerFaults _faults;
+    private readonly PowerFaults? _faults;
+    private readonly DiskFaults? _disks;
 
-    public RecoveryScenario(int seed, MissingSync missing = MissingSync.None)
+    /// <summary>With <paramref name="disks"/>, it runs <see cref="DiskFaults"/> instead of the power faults.</summary>
+    public RecoveryScenario(int seed, MissingSync missing = MissingSync.None, UpkeepDefect? disks = null)
     {
         var random = new Random(~seed);
         var link = new LinkSettings
@@ -42,12 +44,19 @@ internal sealed class RecoveryScenario : ISiloHost, IDisposable
         );
         World = new World(seed, _network);
         _cluster = new SimulatedCluster(World);
-        int silos = random.Next(6) == 0 ? 1 : random.Next(3, 5),
+        int silos = random.Next(6) == 0 ? 1 : random.Next(3, disks is null ? 5 : 6),
             copies = Math.Min(silos, random.Next(1, 4));
         var seat = new SeatDisk(new Guid(seed, 0, 0, new byte[8]), 1, (ulong)random.NextInt64(1, long.MaxValue), null!);
         byte[] newborn = CouncilStore.Newborn(seat.ClusterId, seat.Generation, seat.Seat, 1, shards: 8);
-        Truth = new Truth(newborn, new Chronicle(0)) { Decided = command => _checks!.Follow(command) };
-        _checks = new RecoveryChecks(Truth.Machine, _story);
+        Truth = new Truth(newborn, new Chronicle(0))
+        {
+            Decided = command =>
+            {
+                _checks!.Follow(command);
+                _disks?.Follow(command);
+            },
+        };
+        _checks = new RecoveryChecks(Truth.Machine, _story) { DisksFail = disks is not null };
         for (int i = 0; i < silos; i++)
             _cluster.Machines.Add(
                 new SiloMachine(this, $"silo{i}", new MachineClock(World, random.NextInt64(1, 1L << 50), 0))
@@ -57,16 +66,27 @@ internal sealed class RecoveryScenario : ISiloHost, IDisposable
         foreach (SiloMachine machine in _cluster.Machines)
         {
             machine.Connect(addresses, "snapshots");
-            machine.Recovery = new SimulatedRecovery(World, addresses, new VolatileDisk(World.Random, missing));
+            machine.Recovery = new SimulatedRecovery(World, addresses, new VolatileDisk(World.Random, missing))
+            {
+                Defect = disks ?? default,
+            };
             machine.Start();
         }
         for (uint key = 1; key <= 3; key++)
             _cluster.Programs.Add(
                 new SegmentProgram(World, _checks, addresses, key, (byte)(random.Next(4) == 0 ? 1 : copies))
             );
-        _faults = new PowerFaults(World, Truth, _story, _cluster);
-        World.After(1_500_000_000, _faults.Schedule);
-        World.After(FaultsNs, _cluster.BeginCalm);
+        if (disks is null)
+        {
+            _faults = new PowerFaults(World, Truth, _story, _cluster);
+            World.After(1_500_000_000, _faults.Schedule);
+            World.After(FaultsNs, _cluster.BeginCalm);
+        }
+        else
+        {
+            _disks = new DiskFaults(World, Truth.Machine, _story, _cluster, _checks);
+            _disks.Begin();
+        }
         Operate();
     }
 
@@ -92,12 +112,14 @@ internal sealed class RecoveryScenario : ISiloHost, IDisposable
             World.RunDue();
             _cluster.Poll();
             _cluster.Advance();
-            bool settled = _faults.IsOver && _cluster.Machines.TrueForAll(static it => it.Process is { Id.Value: > 0 });
+            bool settled = _faults is null
+                ? _cluster.IsCalm
+                : _faults.IsOver && _cluster.Machines.TrueForAll(static it => it.Process is { Id.Value: > 0 });
             settledNs =
                 !settled ? 0
                 : settledNs > 0 ? settledNs
                 : World.NowNs;
-            if (World.NowNs > FaultsNs + HealsWithinNs)
+            if (_cluster.IsCalm && World.NowNs > _cluster.CalmSinceNs + HealsWithinNs)
                 throw World.Wrong($"the segments do not come back: {string.Join("; ", _checks.Status.Lost)}");
         }
         foreach ((string command, long times) in Truth.Commands)
@@ -105,10 +127,31 @@ internal sealed class RecoveryScenario : ISiloHost, IDisposable
         return World.Trace.Hash ^ _network.TraceHash;
     }
 
+    /// <summary>
+    /// Runs without faults. For some time, clients create and delete named segments without a pause.
+    /// </summary>
+    public void Churn(long fromNs, long untilNs)
+    {
+        _cluster.BeginCalm();
+        PeerAddress[] silos = [.. _cluster.Machines.Select(static it => it.Pages.Address)];
+        World.After(fromNs, () =>
+        {
+            for (uint key = 4; key < 10; key++)
+                _cluster.Programs.Add(new SegmentProgram(World, _checks, silos, key, 1) { Churns = true });
+        });
+        while (World.NowNs < untilNs)
+        {
+            World.RunDue();
+            _cluster.Poll();
+            _cluster.Advance();
+        }
+    }
+
     public void Restart(SiloMachine machine) => World.After(0, () =>
         {
             machine.Kill();
-            World.After(10_000_000, () => SimulatedCluster.Start(machine));
+            if (_disks is null)
+                World.After(10_000_000, () => SimulatedCluster.Start(machine));
         });
 
     public void Dispose()

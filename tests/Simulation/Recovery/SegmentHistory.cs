@@ -23,6 +23,15 @@ internal sealed class SegmentHistory(SegmentId id, int pages)
     /// <summary>The newest complete snapshot that was taken while it had all its pages; 0 for none.</summary>
     public ulong NewestSnapshot { get; private set; }
 
+    /// <summary>The oldest snapshot to which it may go back; null for <see cref="NewestSnapshot"/>.</summary>
+    public ulong? Promised { get; set; }
+
+    /// <summary>Whether going back must lose no acknowledged write.</summary>
+    public bool MustLoseNothing { get; set; }
+
+    /// <summary>The states that a snapshot may hold of it; none if it had lost pages.</summary>
+    public IReadOnlyList<ulong[]> StatesIn(ulong snapshot) => _snapshots.GetValueOrDefault(snapshot) ?? [];
+
     public void Become(params ulong[][] states)
     {
         Possible = states;
@@ -46,11 +55,17 @@ internal sealed class SegmentHistory(SegmentId id, int pages)
 
     public void WentBack(ulong snapshot)
     {
-        if (snapshot != NewestSnapshot)
+        if (snapshot < (Promised ?? NewestSnapshot) || snapshot > NewestSnapshot)
             throw World.Wrong(
-                $"{id} went back to snapshot {snapshot}, although snapshot {NewestSnapshot} was complete"
+                $"{id} went back to snapshot {snapshot}, although snapshot {Promised ?? NewestSnapshot} was complete"
             );
         Recoveries++;
-        Become([.. _snapshots[snapshot]]);
+        ulong[][] states =
+        [
+            .. _snapshots[snapshot].Where(it => !MustLoseNothing || Possible.Any(now => now.SequenceEqual(it))),
+        ];
+        if (states.Length == 0)
+            throw World.Wrong($"an orderly stop has lost acknowledged writes to {id}");
+        Become(states);
     }
 }

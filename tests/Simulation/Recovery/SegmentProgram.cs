@@ -67,6 +67,9 @@ internal sealed class SegmentProgram : IDisposable
     /// <summary>When it last found all its pages right.</summary>
     public long VerifiedNs { get; private set; }
 
+    /// <summary>Whether it only creates and deletes its segment.</summary>
+    public bool Churns { get; init; }
+
     public long NextNs => _loop.Idle ? Math.Min(_line.NextNs, _pages?.NextNs ?? long.MaxValue) : _world.NowNs;
 
     public void Poll()
@@ -112,6 +115,16 @@ internal sealed class SegmentProgram : IDisposable
 
     private async Task WorkAsync()
     {
+        while (Churns)
+        {
+            if (
+                await AskAsync(_shape with { Session = _session, Size = Layout.PageSize }) is SegmentResult
+                {
+                    Error: RumError.None
+                } made
+            )
+                await DecideAsync(new Free(_session, made.Segment, default));
+        }
         SegmentResult opened = await OpenAsync();
         SegmentHistory history = _checks.HistoryOf(opened.Segment);
         (IReadOnlyList<ulong[]> possible, int recoveries) = (history.Possible, history.Recoveries);
@@ -231,6 +244,6 @@ internal sealed class SegmentProgram : IDisposable
     private Task PauseAsync(int msMax) =>
         Task.Delay(TimeSpan.FromMilliseconds(_world.Random.Next(1, msMax + 1)), _clock);
 
-    private static long PageOf(int index) =>
+    public static long PageOf(int index) =>
         ((long)(index / PagesPerExtent) * Layout.PagesPerExtent) + (index % PagesPerExtent);
 }

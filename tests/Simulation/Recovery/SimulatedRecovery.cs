@@ -6,6 +6,7 @@ using Rum.Silo.Control;
 using Rum.Silo.Council;
 using Rum.Silo.Snapshots.Files;
 using Rum.Silo.Snapshots.Recovery;
+using Rum.Silo.Snapshots.Upkeep;
 using Rum.Simulation.Client;
 using Rum.Simulation.Cluster;
 
@@ -22,9 +23,30 @@ internal sealed class SimulatedRecovery(World world, IReadOnlyList<PeerAddress> 
         silo => new SimulatedLine(world, [silo])
     );
 
+    private readonly SimulatedLine _upkeep = new(world, silos);
+    private readonly Dictionary<PeerAddress, SimulatedLine> _sources = silos.ToDictionary(
+        static silo => silo,
+        silo => new SimulatedLine(world, [silo])
+    );
+
+    public static UpkeepPace Pace { get; } =
+        new()
+        {
+            Look = TimeSpan.FromSeconds(1),
+            Recheck = TimeSpan.FromSeconds(1),
+            Absence = TimeSpan.FromSeconds(2),
+            FirstScrub = TimeSpan.FromSeconds(1),
+            ScrubPause = TimeSpan.FromSeconds(1),
+        };
+
+    /// <summary>Carries the requests of an orderly stop.</summary>
+    public SimulatedLine StopLine { get; } = new(world, silos);
+
+    public UpkeepDefect Defect { get; init; }
+
     public VolatileDisk Disk => disk;
 
-    public SimulatedLine[] Lines => field ??= [.. _silos.Values, _council];
+    public SimulatedLine[] Lines => field ??= [.. _silos.Values, _council, .. _sources.Values, _upkeep, StopLine];
 
     public RecoveryWorker CreateWorker(
         SiloProcess process,
@@ -43,6 +65,29 @@ internal sealed class SimulatedRecovery(World world, IReadOnlyList<PeerAddress> 
             log,
             time
         );
+
+    public UpkeepWorker CreateUpkeep(
+        SiloProcess process,
+        SnapshotShelf shelf,
+        Membership membership,
+        ILogger log,
+        TimeProvider time
+    ) =>
+        new(
+            shelf,
+            new DefectiveUpkeep(new SimulatedRouter(process, _upkeep, time), Defect, () =>
+                new(process.Id, process.Life)
+            ),
+            membership,
+            process.Life,
+            silo => new LineCouncil(_sources[world.Addresses[silo.Endpoint]]),
+            log,
+            time
+        )
+        {
+            Pace = Pace,
+            HasSchedule = true,
+        };
 
     public void Dispose()
     {

@@ -25,6 +25,36 @@ internal sealed class VolatileDisk(Random random, MissingSync missing) : ISnapsh
 
     public bool IsFull { get; set; }
 
+    /// <summary>Whether every read and write fails.</summary>
+    public bool IsFailing { get; set; }
+
+    /// <summary>Flips a bit of some snapshot file, and leaves its length and date; or deletes the file.</summary>
+    public void Damage()
+    {
+        string[] paths =
+        [
+            .. _files.Keys.Where(static it => it.EndsWith(SnapshotFiles.Extension, StringComparison.Ordinal)),
+        ];
+        if (paths.Length == 0)
+            return;
+        string path = paths[random.Next(paths.Length)];
+        List<byte> bytes = _files[path].Bytes;
+        bytes[random.Next(bytes.Count)] ^= 1;
+        if (random.Next(5) == 0)
+        {
+            _files.Remove(path);
+            _durable.Remove(path);
+        }
+    }
+
+    /// <summary>Puts an empty disk in its place.</summary>
+    public void Replace()
+    {
+        _files.Clear();
+        _durable.Clear();
+        _unsynced.Clear();
+    }
+
     /// <summary>Calls <paramref name="blow"/> at a later read or write. From a blown write on, writes fail.</summary>
     public void SetFuse(int operations, bool reads, Action blow) => _fuse = (operations, reads, blow);
 
@@ -61,7 +91,8 @@ internal sealed class VolatileDisk(Random random, MissingSync missing) : ISnapsh
     public (long Length, long Modified)? Stat(string path) =>
         _files.TryGetValue(path, out Inode? file) ? (file.Bytes.Count, file.Modified) : null;
 
-    public void Move(string from, string to) => Change((from, to, _files[from]));
+    public void Move(string from, string to) =>
+        Change((from, to, _files.GetValueOrDefault(from) ?? throw new FileNotFoundException("no such file")));
 
     public void Delete(string path)
     {
@@ -98,6 +129,8 @@ internal sealed class VolatileDisk(Random random, MissingSync missing) : ISnapsh
 
     private void Operate(bool reads)
     {
+        if (IsFailing)
+            throw reads ? new SnapshotFileException("Input/output error") : new IOException("Input/output error");
         if (_fuse is { } fuse && fuse.Reads == reads)
         {
             _fuse = fuse.Left == 0 ? null : fuse with { Left = fuse.Left - 1 };

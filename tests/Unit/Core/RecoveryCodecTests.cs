@@ -22,6 +22,13 @@ public sealed class RecoveryCodecTests
             new GetSnapshotExtras(1),
             new GetRetention(),
             new GetLastWriter(new SegmentId(7)),
+            new GetUpkeep(Silo.Silo, 1),
+            new CommandRequest(default, new BeginFullSnapshot("name", 1)),
+            new CommandRequest(default, new HoldNamedSegments()),
+            new CommandRequest(default, new FailSnapshotPart(1, Silo, "why")),
+            new CommandRequest(default, new ReportSnapshotDisk(Silo, new("why", true))),
+            new CommandRequest(default, new ReportSnapshotCopies(1, Silo, [new(2)], "why", 3)),
+            new CommandRequest(default, new GiveUpSilo(Silo)),
             new ReadSnapshotFile(1, 2, 3, 4),
         ];
         byte[] buffer = new byte[RequestCodec.BytesMax];
@@ -52,6 +59,16 @@ public sealed class RecoveryCodecTests
                 true
             ),
             new SnapshotExtrasAnswer(1, 2, [Segment], [3, 4]),
+            new UpkeepAnswer(
+                1,
+                2,
+                true,
+                new("why", true),
+                [new(3, [new(4)], [])],
+                true,
+                [new(5, new(6), Silo.Silo)],
+                true
+            ),
             new RetentionAnswer(1, 2, [3, 4], [4]),
             new SnapshotBytesAnswer("path", 1, [2, 3]),
         ];

@@ -1,0 +1,44 @@
+using Rum.Cluster.Tests.Programs;
+using Rum.Silo.Reporting;
+
+namespace Rum.Cluster.Tests.Recovery;
+
+/// <summary>Real silos look after their snapshots.</summary>
+[Trait("kind", "long")]
+[Trait("plane", "static")]
+public sealed class UpkeepTests
+{
+    [Fact]
+    public async Task Damage_is_repaired_and_the_printed_command_gives_up_a_dead_machine()
+    {
+        using var run = new DiskFaultRun(3, new Random(1));
+        await run.StartAsync();
+        await run.RoundAsync(run.DamageAsync);
+        await run.RoundAsync(run.NeverReturnAsync);
+    }
+
+    [Fact]
+    public async Task A_shared_directory_is_reported_and_a_full_snapshot_writes_every_page()
+    {
+        using var directory = new TemporaryDirectory();
+        using var cluster = new TestCluster(2, "--snapshots", directory.File("shared"), "--snapshot-on-stop");
+        var moments = new Moments(NativeProgram.CompileOwn("moments", directory), cluster);
+        await cluster.StartAllAsync();
+        await Eventually.Async(
+            async () => (await cluster.GetAsync(0, "/metrics")).Text.Contains("rum_cluster_snapshot_problems 1"),
+            "the metric counts the problem"
+        );
+        Assert.Contains(Problems.Of(await cluster.StatusAsync()), static it => it.Contains("overwrite each other"));
+        await moments.CreateAsync("orders", copies: 2);
+
+        long all = await PagesAsync();
+        Assert.NotEqual(0, all);
+        Assert.Equal(0, await PagesAsync());
+        Assert.Equal(all, await PagesAsync("--full"));
+
+        async Task<long> PagesAsync(params string[] options) =>
+            (await cluster.AskAsync(ReportJson.Default.SnapshotReport, ["snapshot", "create", .. options]))
+                .Parts.Single(static it => it.Saved)
+                .Pages;
+    }
+}

@@ -40,6 +40,17 @@ tests:
         exp_alerts:
           - exp_labels: { severity: warning, instance: b }
             exp_annotations: { summary: The last complete snapshot is older than three intervals; a power cut would lose the changes since, runbook: docs/ALERTS.md#rumsnapshotstale }
+  # A snapshot disk fails and stays so.
+  - interval: 30s
+    input_series:
+      - { series: 'rum_cluster_snapshot_problems{instance="a"}', values: 1x20 }
+    alert_rule_test:
+      - { eval_time: 2m, alertname: RumSnapshotProblem }
+      - eval_time: 8m
+        alertname: RumSnapshotProblem
+        exp_alerts:
+          - exp_labels: { severity: warning, instance: a }
+            exp_annotations: { summary: Snapshots fail or are damaged; rum status says why, runbook: docs/ALERTS.md#rumsnapshotproblem }
   # A silo is gone for good, the others have no room for its copies.
   - interval: 30s
     input_series:

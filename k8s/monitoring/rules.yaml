@@ -24,6 +24,13 @@ groups:
         annotations:
           summary: The last complete snapshot is older than three intervals; a power cut would lose the changes since
           runbook: docs/ALERTS.md#rumsnapshotstale
+      - alert: RumSnapshotProblem
+        expr: rum_cluster_snapshot_problems > 0
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: Snapshots fail or are damaged; rum status says why
+          runbook: docs/ALERTS.md#rumsnapshotproblem
       - alert: RumPagesUnreachable
         expr: rum_cluster_shards_unreachable > 0
         for: 30s

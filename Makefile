@@ -185,7 +185,7 @@ dpdk-soak: all ## Run stress, packet loss and kills over DPDK's virtual devices;
 sim: ## Run the deterministic simulator; SEEDS=1000, or SEED=n to replay one
 	@eng/sim.sh "$(SEEDS)" "$(SEED)"
 
-chaos: all ## Inject faults, then power cuts, into real clusters for SECONDS_MAX=60 each; PLANE=orleans; BUSY=yes loads the CPUs instead
+chaos: all ## Inject faults, power cuts and disk faults into real clusters for SECONDS_MAX=60 each; PLANE=orleans; BUSY=yes loads the CPUs instead
 	$(if $(ONLY_LIST),@:,@eng/install.sh tests && eng/chaos.sh)
 
 fuzz: dotnet ## Fuzz the decoders of packets, handshakes, commands, RESP and S3; SECONDS_MAX=600 SEED=n

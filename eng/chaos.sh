@@ -1,11 +1,12 @@
 #!/bin/bash
 # make chaos: silos and programs as real processes, and faults for a bounded time. SECONDS_MAX=60 SEED=n. The last lines are the result.
 # Then power cuts for the same time, on loop devices; ONLY=power runs just those.
+# Then drains, replaced and dead machines, damaged and failing disks, and orderly stops; ONLY=disks runs just those.
 # PLANE=static: without Orleans.
 # BUSY=yes: no faults, but every CPU computes beside them, and nobody may be missed.
 # In a network of its own where that is permitted, so that silos can be cut off; else on the loopback, without partitions.
 set -uo pipefail
-cd "$(dirname "$0")/.."
+cd "$(dirname "$0")/.." || exit
 
 log=$PWD/${CHAOS_LOG:-artifacts/test/chaos.log}
 mkdir -p "$(dirname "$log")"
@@ -29,15 +30,20 @@ run() {
 
 power_cuts() {
     if unshare -m losetup --find > /dev/null 2>&1; then
-        run -class '*PowerCutTests' -explicit only
+        run -method '*PowerCutTests.Nothing_*' -explicit only
     else
         echo "power cuts were not tested: they need root and loop devices" >> "$log"
     fi
 }
 
-{ [ "${ONLY:-}" = power ] || run -class '*ChaosTests'; } && { [ -n "${BUSY:-}" ] || power_cuts; }
+disk_faults() { run -method '*PowerCutTests.Snapshots_*' -explicit only; }
+case ${ONLY:-} in
+    power) power_cuts ;;
+    disks) disk_faults ;;
+    *) run -class '*ChaosTests' && { [ -n "${BUSY:-}" ] || { power_cuts && disk_faults; }; } ;;
+esac
 code=$?
 kill "$follows" 2> /dev/null
 wait "$follows" 2> /dev/null
 [ "$code" -eq 0 ] || { cat "$log.tests"; exit "$code"; }
-grep -E '^(faults=|busy_|power.cuts)' "$log"
+grep -E '^(faults=|disk_faults=|busy_|power.cuts)' "$log"

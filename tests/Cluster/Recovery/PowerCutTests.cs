@@ -39,6 +39,36 @@ public sealed class PowerCutTests
         Log($"power_cuts={run.Cuts} survival_claims_kept={run.ClaimsKept} operator_rollbacks={run.RollBacks} lost: 0");
     }
 
+    [Fact(Explicit = true)]
+    public async Task Snapshots_outlast_faults_of_disks_and_machines_in_any_order()
+    {
+        int seed = Setting("RUM_CHAOS_SEED") ?? Environment.TickCount & 0xFFFF,
+            count = 0;
+        var random = new Random(seed);
+        do
+        {
+            using var run = new DiskFaultRun(5, random);
+            await run.StartAsync();
+            Func<int, Task>[] faults =
+            [
+                run.DamageAsync,
+                run.FailDiskAsync,
+                run.ReplaceAsync,
+                run.DrainAsync,
+                run.NeverReturnAsync,
+                run.StopAllAsync,
+            ];
+            random.Shuffle(faults);
+            foreach (Func<int, Task> fault in faults)
+            {
+                Say($"disk fault {++count} of seed {seed}: {fault.Method.Name}, then a power cut");
+                await run.RoundAsync(fault);
+                await run.CutPowerAsync();
+            }
+        } while (_since.Elapsed.TotalSeconds < (Setting("RUM_CHAOS_SECONDS") ?? 60));
+        Log($"disk_faults={count} lost: 0");
+    }
+
     private async Task ProveCheckerAsync(string program, TemporaryDirectory directory, Random random)
     {
         string library = directory.File("unsynced.so"),

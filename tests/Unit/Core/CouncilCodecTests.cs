@@ -45,8 +45,8 @@ public sealed class CouncilCodecTests
             Assert.False(RequestCodec.TryDecode(buffer.AsSpan(0, length + 1), out _));
             Assert.Equal(-1, RequestCodec.Encode(buffer.AsSpan(0, length - 1), request));
         }
-        // 42 commands that travel, 17 queries.
-        Assert.Equal(59, seen.Count);
+        // 43 commands that travel, 17 queries.
+        Assert.Equal(60, seen.Count);
     }
 
     [Fact]

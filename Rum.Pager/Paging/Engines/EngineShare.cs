@@ -88,6 +88,7 @@ internal sealed class EngineShare(
             core.StopScans(region.Space);
         core.Reader.DropHeld();
         return core is { Waiting: 0, Reader.Count: 0, Writer.IsIdle: true }
+            && cache.Free > 0
             && channel.Outstanding == 0
             && !commands.Any;
     }
@@ -112,6 +113,10 @@ internal sealed class EngineShare(
         lanes.Remove(moved);
         ScaleTo(pagesMin);
         other.ScaleTo(pagesMin);
+        // An engine that starts without free pages would evict at once.
+        int free = Math.Min(cache.Room / 2, pagesMin);
+        cache.Resize(-free);
+        other.Take(free);
         return true;
     }
 

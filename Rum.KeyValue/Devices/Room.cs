@@ -32,7 +32,7 @@ internal sealed class Room : IDisposable
     /// <summary>Whether there is none, so that clients' writes are to be refused.</summary>
     public bool IsFull => _refused || _low;
 
-    /// <summary>Tells how much is free at the fullest silo, and how much a checkpoint may need there.</summary>
+    /// <summary>Tells how much is free at the silo that decides, and how much a checkpoint may need there.</summary>
     public void Look(long free, long needed)
     {
         bool low = free < (_low ? needed + (needed / 2) : needed);

@@ -28,7 +28,8 @@ internal sealed class RoomWatch : IAsyncDisposable
     private readonly int _copies;
     private readonly CancellationTokenSource _stop = new();
     private readonly Task _watching;
-    private long _freeBefore;
+    private long _freeBefore,
+        _sumBefore;
     private bool _isNear;
 
     /// <summary>Watches for a server whose checkpoints may write so many bytes.</summary>
@@ -57,7 +58,10 @@ internal sealed class RoomWatch : IAsyncDisposable
             try
             {
                 if (await _council.AskAsync(new Describe(), _stop.Token) is StatusAnswer answer)
-                    Look(SiloUse.AddTo(ReportMapper.Report(answer.Status)));
+                    Look(
+                        SiloUse.AddTo(ReportMapper.Report(answer.Status)),
+                        answer.Status.Details?.Level >= FeatureLevel.V03
+                    );
             }
             catch (Exception e) when (e is CouncilUnreachableException or OperationCanceledException)
             {
@@ -68,7 +72,7 @@ internal sealed class RoomWatch : IAsyncDisposable
         }
     }
 
-    private void Look(ClusterReport cluster)
+    private void Look(ClusterReport cluster, bool shardsMove)
     {
         long[] free =
         [
@@ -84,9 +88,21 @@ internal sealed class RoomWatch : IAsyncDisposable
         long needed =
             Math.Min(_checkpointBytes, (_checkpointBytes * copies / free.Length) + Extent)
             + (_isNear ? 4 * taken : taken);
-        _freeBefore = least;
+        // A full silo passes shards on, so it is also enough if the silos together can take all that is written.
+        long spare = Usable(free, copies),
+            all = _checkpointBytes + (Math.Max(0, _sumBefore - free.Sum()) / copies * (_isNear ? 4 : 1));
+        (_freeBefore, _sumBefore) = (least, free.Sum());
+        if (shardsMove && spare - all > least - needed)
+            (least, needed) = (spare, all);
         _isNear = least < 4 * needed;
         _room.Look(least, needed);
+    }
+
+    // Shards move whole, and copies need different silos, so the emptiest ones may have more than can be used.
+    private static long Usable(long[] free, int copies)
+    {
+        long[] spare = [.. free.Select(static it => Math.Max(it - Extent, 0)).OrderDescending()];
+        return Enumerable.Range(0, copies).Min(skipped => spare[skipped..].Sum() / (copies - skipped));
     }
 
     // If the names have just stopped resolving, the loopback address stands in until they resolve again.

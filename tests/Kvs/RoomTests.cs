@@ -70,6 +70,23 @@ public sealed class RoomTests(ITestOutputHelper output)
         }
     }
 
+    [Fact]
+    public async Task A_small_silo_does_not_stop_a_store_that_fits_on_a_large_one()
+    {
+        const int Keys = (160 << 20) / ValueBytes;
+        using var cluster = new TestCluster(2) { Sizes = ["512M", "32M"] };
+        await cluster.StartAllAsync();
+        using KvsProcess server = await KvsProcess.ServeAsync(cluster, "--memory", "32M");
+        using var client = new RespConnection(server.Port);
+        for (int key = 0; key < Keys; key++)
+            await Eventually.Async(
+                () => client.Ask("SET", $"k{key}", Value(key)) == Ok,
+                "a write is taken",
+                () => server.Said
+            );
+        Check(server, 0, Keys);
+    }
+
     [Theory, MemberData(nameof(Overwrites))]
     [Trait("kind", "long")]
     [Trait("plane", "static")]

@@ -356,7 +356,9 @@ public sealed partial class SiloNode : IAsyncDisposable
                     new SiloLife(_self, _incarnation),
                     TimeProvider.System
                 );
-                if (!await last.MakeAsync())
+                if (await last.MakeAsync())
+                    LogLastSnapshotSaved();
+                else
                     LogNoLastSnapshot("rum snapshot list says why");
             }
         }
@@ -459,6 +461,13 @@ public sealed partial class SiloNode : IAsyncDisposable
 
     [LoggerMessage(12, LogLevel.Information, "making a last snapshot before the end")]
     private partial void LogLastSnapshot();
+
+    [LoggerMessage(
+        378,
+        LogLevel.Information,
+        "the last snapshot is saved; named segments will return from it if needed"
+    )]
+    private partial void LogLastSnapshotSaved();
 
     [LoggerMessage(13, LogLevel.Error, "no last snapshot could be made: {Reason}")]
     private partial void LogNoLastSnapshot(string reason);

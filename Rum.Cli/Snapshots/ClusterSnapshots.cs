@@ -14,7 +14,7 @@ internal sealed class ClusterSnapshots(CommandCouncil council) : IAsyncDisposabl
     private CancellationTokenSource _reading = new();
     private Task _pins = Task.CompletedTask;
 
-    /// <summary>The complete snapshots, newest first; only the one with a name or number, if that is given.</summary>
+    /// <summary>The finished snapshots, newest first; only the one with a name or number, if that is given.</summary>
     public async Task<SnapshotInfo[]> ListAsync(string? name)
     {
         SnapshotInfo[] all =
@@ -33,6 +33,16 @@ internal sealed class ClusterSnapshots(CommandCouncil council) : IAsyncDisposabl
                     ? "the cluster has no complete snapshot; rum snapshot create takes one"
                     : $"the cluster has no complete snapshot {name}; rum snapshot list shows those that it has"
             );
+    }
+
+    /// <summary>The one with a name or number, or else the newest that is complete, if any is.</summary>
+    public async Task<SnapshotInfo> ChooseAsync(string? name)
+    {
+        SnapshotInfo[] all = await ListAsync(name);
+        int whole = Math.Max(Array.FindIndex(all, static it => !it.IsIncomplete), 0);
+        if (whole > 0)
+            SnapshotWork.Warn($"using snapshot {all[whole].Name}, because the newer {all[0].Name} {all[0].Reason}");
+        return all[whole];
     }
 
     /// <summary>

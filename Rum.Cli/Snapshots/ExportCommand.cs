@@ -64,7 +64,7 @@ internal static class ExportCommand
                     using CommandCouncil council = options.OpenCouncil(parsed, stop.Token);
                     await using var cluster = new ClusterSnapshots(council);
                     await ExportAsync(
-                        await cluster.OpenAsync((await cluster.ListAsync(parsed.GetValue(name)))[0], stop.Token)
+                        await cluster.OpenAsync(await cluster.ChooseAsync(parsed.GetValue(name)), stop.Token)
                     );
                 }
 

@@ -199,7 +199,8 @@ internal sealed class RestoreCommand
                 + (
                     restorer.Tenants == 0
                         ? "."
-                        : $", {SnapshotWork.Count(restorer.Tenants, "tenant")} with quotas and key revocations."
+                        : $", {SnapshotWork.Count(restorer.Tenants, "tenant")} with quotas and key revocations "
+                            + "(a quota that is already set stays)."
                 )
         );
         foreach (SegmentRecoveryReport earlier in report.FromEarlier.Take(ListedMax))

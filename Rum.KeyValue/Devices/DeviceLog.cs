@@ -24,7 +24,7 @@ internal static partial class DeviceLog
 
     [LoggerMessage(
         Level = LogLevel.Warning,
-        Message = "a silo has only {Free} free: writes are refused until more is free; "
+        Message = "the silos can take only {Free} more: writes are refused until more is free; "
             + "delete keys, free other memory, or add a silo"
     )]
     public static partial void Low(ILogger logger, string free);

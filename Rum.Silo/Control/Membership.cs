@@ -520,7 +520,7 @@ public sealed partial class Membership
         217,
         LogLevel.Warning,
         "this silo stores {Pages} pages ({Size}) of {Segments} segments; pages without another copy "
-            + "are lost when it exits. Use rum silo drain to move them first"
+            + "are lost when it exits, unless a snapshot holds them. Use rum silo drain to move them first"
     )]
     private partial void LogLeavesPages(long pages, string size, long segments);
 

@@ -22,8 +22,8 @@ internal sealed class SnapshotProblems(
                 + "Remove some with rum snapshot delete.";
         if (copies.Listed.Where(static it => it.IsIncomplete).ToArray() is [.. var earlier, var last])
             yield return $"snapshot {last.Name} is incomplete"
-                + (earlier.Length > 0 ? $", like {earlier.Length} more" : "")
-                + $": it {last.Reason}. Bring that disk back, or take a new snapshot and delete this one.";
+                + $": it {last.Reason}. Bring that disk back, or take a new snapshot and delete this one."
+                + (earlier.Length > 0 ? $" rum snapshot list shows {earlier.Length} more." : "");
         if (BadCopies().FirstOrDefault() is { } bad)
             yield return bad;
         ILookup<bool?, string> voters = silos

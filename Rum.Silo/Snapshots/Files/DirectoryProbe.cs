@@ -58,7 +58,7 @@ internal sealed class DirectoryProbe(ISnapshotDisk disk, string directory, TimeP
         )
             is { } owner
             ? $"silo {owner.Name} uses {directory} too, and they would overwrite each other's files; "
-                + "give each silo its own --snapshots"
+                + "give one of the two another --snapshots, and then take a new snapshot"
             : null;
 
     private string MarkerOf(ClusterView view, Member silo) =>

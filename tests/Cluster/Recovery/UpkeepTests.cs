@@ -9,6 +9,28 @@ namespace Rum.Cluster.Tests.Recovery;
 public sealed class UpkeepTests
 {
     [Fact]
+    public async Task An_export_passes_over_a_snapshot_that_is_incomplete()
+    {
+        using var directory = new TemporaryDirectory();
+        using var cluster = new TestCluster(1, "--plane", "static") { Seats = true, CouncilMemory = "1G" };
+        var moments = new Moments(NativeProgram.CompileOwn("moments", directory), cluster);
+        await cluster.StartAllAsync();
+        await moments.CreateAsync("orders", copies: 1);
+        await moments.RumAsync(0, "snapshot", "create", "monday");
+        await moments.RumAsync(0, "snapshot", "create", "tuesday");
+        File.Delete(Directory.GetFiles(Path.Combine(cluster.DataOf(0), "snapshots"), "*-2.rumsnap").Single());
+        await moments.RumAsync(1, "snapshot", "verify");
+        await Eventually.Async(
+            async () => (await cluster.StatusAsync()).LastSnapshot?.Name == "monday",
+            "the missing file is noticed"
+        );
+        Assert.Contains(
+            "monday",
+            await moments.RumAsync(0, "snapshot", "export", Path.Combine(cluster.DataOf(0), "backup"))
+        );
+    }
+
+    [Fact]
     public async Task Damage_is_repaired_and_the_printed_command_gives_up_a_dead_machine()
     {
         using var run = new DiskFaultRun(3, new Random(1));

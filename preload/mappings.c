@@ -155,3 +155,8 @@ int mappings_brk(void *end)
     } else if (added > 0) grew_unwatched((long)before, added, 1);
     return (int)with_errno(now < (size_t)end ? -ENOMEM : 0);
 }
+
+void mappings_add(long start, size_t length, void *code)
+{
+    if (!settings.user_mode && !stays_local(length, PROT_WRITE, 0, code)) grew_unwatched(start, length, 1);
+}

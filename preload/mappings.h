@@ -15,4 +15,7 @@ void *mappings_mremap(void *address, size_t before, size_t length, int flags, vo
 int mappings_madvise(void *address, size_t length, int advice);
 int mappings_brk(void *end);
 
+/* Reports private anonymous memory that the loader has mapped for the library with some code. */
+void mappings_add(long start, size_t length, void *code);
+
 #endif

@@ -36,6 +36,13 @@ public sealed partial class JobTests(NativePrograms programs) : IClassFixture<Na
         Passes(EveryKind, [], group);
     }
 
+    [Theory, InlineData("loads_static_arrays"), InlineData("loads_static_arrays_while_paging")]
+    public void The_static_arrays_of_a_library_are_paged_from_its_constructor_on(string test)
+    {
+        using var group = new LimitedGroup(LimitBytes);
+        Passes(test, [("ARRAYS", programs.CompileLibrary("arrays"))], group);
+    }
+
     [Fact]
     public void A_job_keeps_to_the_memory_that_it_is_given() =>
         Assert.InRange(Figure(Passes(EveryKind, [("RUM_RUN_MEMORY", "48M")]), "peak"), 24, 52);

@@ -2,6 +2,7 @@
 #include "check.h"
 
 #include <dirent.h>
+#include <dlfcn.h>
 #include <pthread.h>
 #include <sys/mman.h>
 #include <sys/prctl.h>
@@ -204,7 +205,17 @@ static void loses_its_pager(void)
     for (;;) verify(memory, LARGE / 4, 1);
 }
 
+static void loads_static_arrays(void) { CHECK(dlopen(getenv("ARRAYS"), RTLD_NOW) != NULL, "%s", dlerror()); }
+
+static void loads_static_arrays_while_paging(void)
+{
+    filled(LARGE / 2, 1);
+    loads_static_arrays();
+}
+
 static const struct test tests[] = {
+    {"loads_static_arrays", loads_static_arrays},
+    {"loads_static_arrays_while_paging", loads_static_arrays_while_paging},
     {"uses_memory_of_every_kind", uses_memory_of_every_kind},
     {"leaves_its_memory_to_a_child", leaves_its_memory_to_a_child},
     {"ends_with_its_last_thread", ends_with_its_last_thread},

@@ -11,6 +11,9 @@ public sealed record PagerOptions
     /// <summary>Local memory for pages, kept exactly. At least 64 KiB.</summary>
     public long CacheBytes { get; init; } = 64L << 20;
 
+    /// <summary>Whether the cache follows the free memory, up to <see cref="CacheBytes"/>.</summary>
+    internal bool FollowsFreeMemory { get; init; }
+
     /// <summary>How pages get in and out.</summary>
     public PagerMode Mode { get; init; }
 

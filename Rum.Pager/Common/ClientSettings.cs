@@ -5,6 +5,7 @@ using Rum.FastPath.Agent;
 using Rum.FastPath.Client;
 using Rum.FastPath.Drivers.Udp;
 using Rum.FastPath.Keys;
+using Rum.Pager.Linux;
 using Rum.Pager.Paging;
 using Rum.Pager.Telemetry;
 
@@ -16,7 +17,8 @@ internal sealed record ClientSettings
     /// <summary>The smallest cache that still makes progress.</summary>
     public const long CacheBytesMin = 256 << 10;
 
-    private const long CacheBytesDefault = 64L << 20;
+    private const long CacheBytesDefault = 64L << 20,
+        AutoCacheBytesMax = 1L << 40;
 
     // A council that has just lost its leader answers again within seconds; nobody wants to wait much longer to hear
     // that there is no silo.
@@ -30,6 +32,9 @@ internal sealed record ClientSettings
 
     /// <summary>RUM_CACHE: local bytes for pages, all included.</summary>
     public long CacheBytes { get; private init; } = CacheBytesDefault;
+
+    /// <summary>RUM_CACHE=auto: the cache follows the free memory, up to <see cref="CacheBytes"/>.</summary>
+    public bool CacheIsAuto { get; private init; }
 
     /// <summary>The transport that keeps pages in this process: for measuring what a real one costs.</summary>
     public const string Floor = "floor";
@@ -105,6 +110,7 @@ internal sealed record ClientSettings
             Machines = variable("RUM_MACHINES") ?? "",
             Commands = Address(variable, "RUM_COMMANDS"),
             CacheBytes = Size(variable, "RUM_CACHE", CacheBytesDefault),
+            CacheIsAuto = IsAuto(variable("RUM_CACHE")),
             Transport = OneOf(variable, "RUM_TRANSPORT", "auto", "shm", "udp", "dpdk", Floor),
             Dpdk = variable("RUM_DPDK") ?? "",
             DpdkFallback = OneOf(variable, "RUM_DPDK_FALLBACK", "on", "off") == "on",
@@ -159,13 +165,17 @@ internal sealed record ClientSettings
             : throw Wrong("RUM_COPIES", text, $"1 to {SiloSet.Max}");
     }
 
+    internal static bool IsAuto(string? text) => "auto".Equals(text?.Trim(), StringComparison.OrdinalIgnoreCase);
+
     private static long Size(Func<string, string?> variable, string name, long unset)
     {
         string? text = variable(name);
         if (string.IsNullOrEmpty(text))
             return unset;
+        if (IsAuto(text))
+            return Math.Clamp(FreeMemory.ReadLimit(), CacheBytesMin, AutoCacheBytesMax);
         if (!ByteSize.TryParse(text, out long bytes))
-            throw Wrong(name, text, ByteSize.Expected);
+            throw Wrong(name, text, $"{ByteSize.Expected}, or auto");
         if (bytes < CacheBytesMin)
             throw Wrong(name, text, $"at least {ByteSize.Format(CacheBytesMin)}");
         return bytes;

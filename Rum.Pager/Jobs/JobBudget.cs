@@ -1,4 +1,5 @@
 using Rum.Core;
+using Rum.Pager.Linux;
 
 namespace Rum.Pager.Jobs;
 
@@ -16,18 +17,12 @@ internal sealed class JobBudget(
     long memoryPages
 )
 {
-    // However little is free, a program needs some pages to make progress.
-    private const long FloorPages = 1024;
     private const long MeasureEveryNs = 2_000_000,
-        SleepNsMin = 6_000_000,
         BusyNs = 500_000_000,
         ClaimNs = 3_000_000_000;
     private const long GrowthPagesMin = 64,
         GrowthPagesUsual = 2048,
         BusyPages = 256;
-
-    // Memory that is not paged grows by at most about one page in this time.
-    private const long GrowthNsPerPage = 2000;
 
     private readonly JobRoom _room = engine.Room;
     private readonly int _ownStatm = ProcFile.Open("/proc/self/statm");
@@ -54,11 +49,10 @@ internal sealed class JobBudget(
     internal bool IsLimitedByMemory => cachePages == 0 || _room.Size < cachePages;
 
     /// <summary>Whether the job can exceed its cache without being killed.</summary>
-    internal bool HasSpareMemory => _freePages > FloorPages;
+    internal bool HasSpareMemory => _freePages > FreeMemory.FloorPages;
 
     /// <summary>A pager that sleeps must measure again before other memory can have used up the reserve.</summary>
-    internal long MeasureByNs =>
-        _measuredNs + Math.Max(SleepNsMin, (_freePages + (free.Reserve >> Layout.PageShift)) * GrowthNsPerPage);
+    internal long MeasureByNs => _measuredNs + free.SafePauseNs(_freePages);
 
     internal bool MeasureIfDue(long nowNs)
     {
@@ -97,8 +91,8 @@ internal sealed class JobBudget(
         long room = Math.Min(_freePages - _filePages, nowNs < _claim.UntilNs ? _claim.Size - local : long.MaxValue);
         if (memoryPages > 0)
             room = Math.Min(room, memoryPages - anonymous);
-        IsExhausted = room + local < FloorPages;
-        room = Math.Max(room, FloorPages - local);
+        IsExhausted = room + local < FreeMemory.FloorPages;
+        room = Math.Max(room, FreeMemory.FloorPages - local);
         _room.Set(local, cachePages > 0 ? Math.Min(room, cachePages - local) : room);
     }
 

@@ -148,7 +148,10 @@ public sealed class Pager : IPager, IResidentAccess
 
     /// <inheritdoc/>
     public PagerStatistics Statistics =>
-        _engines.Engines.Select(static engine => engine.Statistics).Aggregate(static (sum, one) => sum.Add(one));
+        _engines.Engines.Select(static engine => engine.Statistics).Aggregate(static (sum, one) => sum.Add(one)) with
+        {
+            CacheBytes = (_engines.Sizer?.Pages ?? _context.CachePages) << Layout.PageShift,
+        };
 
     /// <summary>
     /// Ends the threads and leaves everything mapped: from now on a fault waits until the process is gone. For a

@@ -93,7 +93,7 @@ internal sealed record ProgramSetting(
             : $"a number from 1 to {SiloSet.Max}";
 
     private static string? Cache(string text) =>
-        ByteSize.TryParse(text, out long bytes) && bytes >= ClientSettings.CacheBytesMin
+        ClientSettings.IsAuto(text) || ByteSize.TryParse(text, out long bytes) && bytes >= ClientSettings.CacheBytesMin
             ? null
             : $"{ByteSize.Expected}, at least {ByteSize.Format(ClientSettings.CacheBytesMin)}";
 

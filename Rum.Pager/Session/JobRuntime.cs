@@ -34,7 +34,10 @@ internal static class JobRuntime
         };
         var options = new JobOptions
         {
-            CacheBytes = string.IsNullOrEmpty(ClientOverrides.Read("RUM_CACHE")) ? 0 : settings.CacheBytes,
+            CacheBytes =
+                settings.CacheIsAuto || string.IsNullOrEmpty(ClientOverrides.Read("RUM_CACHE"))
+                    ? 0
+                    : settings.CacheBytes,
             MemoryBytes = memoryBytes,
             SharesCpu = settings.ShareCpu ?? !ProcessRights.IsFiltered(),
             RequiresCapacity = IsOn("RUM_RUN_REQUIRE"),

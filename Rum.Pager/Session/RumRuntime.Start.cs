@@ -41,6 +41,7 @@ internal sealed partial class RumRuntime
             var options = new PagerOptions
             {
                 CacheBytes = settings.CacheBytes,
+                FollowsFreeMemory = settings.CacheIsAuto,
                 Mode = Enum.Parse<PagerMode>(settings.Pager, ignoreCase: true),
                 Faults = settings.Faults,
                 FaultTimeout = settings.FaultTimeout,

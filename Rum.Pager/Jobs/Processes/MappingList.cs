@@ -1,5 +1,6 @@
 using System.Buffers.Text;
 using Rum.Core;
+using Rum.Pager.Linux;
 
 namespace Rum.Pager.Jobs;
 

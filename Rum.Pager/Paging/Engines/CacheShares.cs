@@ -5,7 +5,7 @@ namespace Rum.Pager.Paging;
 /// need them first. Once all are in use, each page that arrives is paid for by all engines in proportion to their
 /// shares, and counts most if it was evicted recently.
 /// </summary>
-internal sealed class CacheShares(int cachePages, int sharePagesMin)
+internal sealed class CacheShares(int sharePagesMin)
 {
     /// <summary>The <see cref="Usage.Demand"/> of a page that was evicted recently; any other page adds 1.</summary>
     internal const int RefaultDemand = 4;
@@ -22,11 +22,12 @@ internal sealed class CacheShares(int cachePages, int sharePagesMin)
     /// </summary>
     internal bool Plan(ReadOnlySpan<Usage> engines, Span<int> moves)
     {
-        (long demand, long unused, int blocked) = (0, 0, 0);
+        (long demand, long unused, int blocked, int cachePages) = (0, 0, 0, 0);
         for (int i = 0; i < engines.Length; i++)
         {
             demand += engines[i].Demand - _before[i].Demand;
             unused += engines[i].Unused;
+            cachePages += engines[i].Share;
             blocked += IsBlocked(engines[i], _before[i]) ? 1 : 0;
         }
 

@@ -38,11 +38,11 @@ internal sealed class EngineGroup : IDisposable
         {
             First.Start();
             First.Resume();
-            if (context.Alarm is not { } alarm)
-                return;
             for (int lane = 1; lane < context.Options.EnginesAtStart; lane++)
                 Invariant.Check(TrySplit(First, 1u << lane));
-            _balancer = new(this, alarm, new CacheShares(context.CachePages, context.SharePagesMin), context.Log);
+            if (context.Alarm is { } alarm)
+                _balancer = new(this, alarm, new CacheShares(context.SharePagesMin), context.Log);
+            Sizer = context.Options.FollowsFreeMemory ? new(this, context) : null;
         }
         catch
         {
@@ -54,6 +54,9 @@ internal sealed class EngineGroup : IDisposable
 
     /// <summary>The engine that maps regions, and through which application threads reach resident pages.</summary>
     internal PagerThread First { get; }
+
+    /// <summary>Null if the cache has a fixed size.</summary>
+    internal CacheSizer? Sizer { get; }
 
     internal PagerThread[] Engines => Volatile.Read(ref _engines);
 
@@ -96,6 +99,7 @@ internal sealed class EngineGroup : IDisposable
     /// <summary>Ends all threads. Regions stay mapped.</summary>
     internal void Stop()
     {
+        Sizer?.Dispose();
         _balancer?.Dispose();
         _prepared?.To.Stop();
         foreach (PagerThread engine in _engines)

@@ -34,6 +34,9 @@ internal sealed class EngineShare(
             cache.Free <= 0 && (core.Faults.Waiting > 0 || commands.Any)
         );
 
+    /// <inheritdoc cref="CacheMemory.Unbacked"/>
+    internal int Unbacked => cache.Unbacked;
+
     private int Share => (int)cache.Size;
 
     private int Unused => (int)cache.Free - core.Evictor.Target;

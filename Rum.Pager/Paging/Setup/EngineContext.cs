@@ -14,6 +14,8 @@ internal sealed class EngineContext : IDisposable
         (Options, Descriptors, Moves) = (options, new LaneDescriptors(lanes), moves);
         CachePages = (int)(options.CacheBytes >> Layout.PageShift);
         SharePagesMin = CachePages / LeastSharePart / lanes.Length;
+        if (options.FollowsFreeMemory)
+            SharePagesMin = (int)Math.Min(SharePagesMin, FreeMemory.FloorPages);
         Log = options.Log ?? (static text => Console.Error.WriteLine(text));
     }
 

@@ -60,7 +60,7 @@ public sealed class EngineSharingTests
     public void Unused_pages_go_to_the_engine_that_has_run_out_of_them()
     {
         int[] moves = new int[3];
-        new CacheShares(Cache, 512).Plan(
+        new CacheShares(512).Plan(
             [new(60_000, 30_000, 0, 0, false), new(2768, 0, 100, 0, false), new(2768, 0, 0, 0, false)],
             moves
         );
@@ -70,7 +70,7 @@ public sealed class EngineSharingTests
     [Fact]
     public void An_engine_that_cannot_evict_gets_capacity_for_as_long_as_it_lacks_some()
     {
-        var planner = new CacheShares(Cache, 512);
+        var planner = new CacheShares(512);
         int[] moves = new int[2];
         for (int round = 0; round < 3; round++)
             planner.Plan([new(4000, 0, round, 7, true), new(Cache - 4000, 0, 0, 0, false)], moves);
@@ -80,7 +80,7 @@ public sealed class EngineSharingTests
     [Fact]
     public void Shares_settle_in_proportion_to_demand_and_the_balancer_rests_without_any()
     {
-        var planner = new CacheShares(Cache, 512);
+        var planner = new CacheShares(512);
         (int first, long demand) = (Cache / 2, 0);
         int[] moves = new int[2];
         for (int round = 0; round < 2000; round++)

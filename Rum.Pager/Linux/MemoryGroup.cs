@@ -1,6 +1,4 @@
-using Rum.Pager.Linux;
-
-namespace Rum.Pager.Jobs;
+namespace Rum.Pager.Linux;
 
 /// <summary>The open files of one memory cgroup, v1 or v2, and what was last read from them. Sizes are bytes.</summary>
 internal sealed class MemoryGroup(bool unified, int limit, int high, int usage, int statistics) : IDisposable

@@ -1,13 +1,20 @@
-using Rum.Pager.Linux;
+using Rum.Core;
 
-namespace Rum.Pager.Jobs;
+namespace Rum.Pager.Linux;
 
 /// <summary>
-/// How much more memory the job may use: by the machine's available memory, and by the limits of this process's cgroup
+/// How much more a program may use: by the machine's available memory, and by the limits of this process's cgroup
 /// (v1 or v2) and its ancestors. Each keeps a reserve for what is not paged.
 /// </summary>
 internal sealed class FreeMemory : IDisposable
 {
+    /// <summary>However little is free, a program needs so many pages of cache to make progress.</summary>
+    internal const long FloorPages = 1024;
+
+    // Memory that is not paged grows by at most about one page in the first time.
+    private const long GrowthNsPerPage = 2000,
+        PauseNsMin = 6_000_000;
+
     private const long ReserveMin = 4L << 20,
         ReserveMax = 512L << 20,
         Unlimited = 1L << 60;
@@ -86,6 +93,18 @@ internal sealed class FreeMemory : IDisposable
         Reserve = ReserveOf(Limit, lean);
         return free;
     }
+
+    /// <summary>The smallest limit that applies to this process, in bytes.</summary>
+    internal static long ReadLimit()
+    {
+        using var free = new FreeMemory();
+        free.Measure();
+        return free.Limit;
+    }
+
+    /// <summary>How long it takes other memory to use up so many free pages and the reserve.</summary>
+    internal long SafePauseNs(long freePages) =>
+        Math.Max(PauseNsMin, (freePages + (Reserve >> Layout.PageShift)) * GrowthNsPerPage);
 
     /// <summary>How many pages of files a limited group has had to read again since the last call.</summary>
     internal long TakeFileRefaults()

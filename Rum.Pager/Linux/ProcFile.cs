@@ -1,7 +1,6 @@
 using System.Buffers.Text;
-using Rum.Pager.Linux;
 
-namespace Rum.Pager.Jobs;
+namespace Rum.Pager.Linux;
 
 /// <summary>Reads the small files of /proc and /sys again and again, without allocating.</summary>
 internal static unsafe class ProcFile

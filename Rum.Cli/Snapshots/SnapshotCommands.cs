@@ -74,9 +74,9 @@ internal static class SnapshotCommands
                 SnapshotReport report = ReportMapper.Report(made);
                 Console.WriteLine(
                     $"Snapshot {made.Name} is complete: "
-                        + $"{report.Segments} named {(report.Segments == 1 ? "segment" : "segments")} "
+                        + $"{SnapshotWork.Count(report.Segments, "named segment")} "
                         + $"({ByteSize.Format(report.SegmentBytes)}), {ByteSize.Format(report.StoredBytes)} written "
-                        + $"by {savers} {(savers == 1 ? "silo" : "silos")}."
+                        + $"by {SnapshotWork.Count(savers, "silo")}."
                 );
                 if (made.Reason.Length > 0 || made.LostShards > 0)
                     Console.WriteLine(

@@ -32,12 +32,12 @@ internal sealed partial class OverflowWatch(
         _blockedMs,
         _waitingSinceMs;
     private long _askedAtPages;
-    private ShardId? _blocked;
+    private bool _blocked;
     private int _refusals;
     private bool _mayWait = true;
 
     /// <summary>Whether <see cref="FollowAsync"/> should be called again soon.</summary>
-    public bool IsActive => _overflowed || _blocked is not null;
+    public bool IsActive => _overflowed || _blocked;
 
     /// <summary>Call before the first view. <paramref name="wake"/> runs on a page thread.</summary>
     public void Start(Action wake) =>
@@ -52,17 +52,17 @@ internal sealed partial class OverflowWatch(
         long now = (long)time.GetElapsedTime(0).TotalMilliseconds,
             pages = server.SparseUse.Pages,
             free = self.Capacity - charged - (pages << Layout.PageShift);
-        if (_blocked is not null && (free >= ReserveSparse.StepBytes || (!_overflowed && now - _blockedMs > QuietMs)))
-            (_blocked, _refusals, _nextMs) = (null, 0, 0);
-        if (_overflowed && (_blocked is null || now >= _nextMs))
+        if (_blocked && (free >= ReserveSparse.StepBytes || (!_overflowed && now - _blockedMs > QuietMs)))
+            (_blocked, _refusals, _nextMs) = (false, 0, 0);
+        if (_overflowed && (!_blocked || now >= _nextMs))
         {
             _overflowed = false;
             ShardId? shard = await server.TakeOverflowAsync();
             if (shard is not null && free < Layout.PageSize)
             {
-                if (_blocked is null)
+                if (!_blocked)
                     _waitingSinceMs = now;
-                (_blocked, _blockedMs) = (shard, now);
+                (_blocked, _blockedMs) = (true, now);
                 Judge(await AskAsync(silo, shard, view, stop), now);
             }
         }

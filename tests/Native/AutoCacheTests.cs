@@ -9,7 +9,7 @@ public sealed class AutoCacheTests(NativePrograms programs) : IClassFixture<Nati
         using var group = new LimitedGroup(128 << 20);
         (int code, string output) = programs.Run(
             [("RUM_MACHINES", programs.Machines), ("RUM_CACHE", "auto"), ("RUM_TRANSPORT", "udp")],
-            ["/bin/sh", "-c", "echo $$ > \"$0\" && exec \"$@\"", group.Processes],
+            group.Launcher,
             "cache",
             Test
         );

@@ -172,7 +172,7 @@ public sealed partial class JobTests(NativePrograms programs) : IClassFixture<Na
 
     private (int, string) Run((string, string)[] settings, LimitedGroup? group, string program, params string[] words)
     {
-        string[] limit = group is null ? [] : ["/bin/sh", "-c", "echo $$ > \"$0\" && exec \"$@\"", group.Processes];
+        string[] limit = group?.Launcher ?? [];
         return programs.Run(
             [("RUM_MACHINES", programs.Machines), ("RUM_START_TIMEOUT", "60s"), ("RUM_RUN_REQUIRE", "on"), .. settings],
             [.. limit, .. OtherUser.WithFaultDevice(), "/usr/bin/env", "LD_PRELOAD=librum-preload.so"],

@@ -32,6 +32,9 @@ internal sealed class LimitedGroup : IDisposable
     /// <summary>The file that takes the number of a process.</summary>
     public string Processes => Path.Combine(_folder, "cgroup.procs");
 
+    /// <summary>Put before a command, runs it in the group.</summary>
+    public string[] Launcher => ["/bin/sh", "-c", "echo $$ > \"$0\" && exec \"$@\"", Processes];
+
     /// <inheritdoc/>
     public void Dispose()
     {

@@ -75,7 +75,7 @@ public static partial class AnswerCodec
                 PlaneCodec.WriteRows(ref to, it.Rows);
                 break;
             case GatewaysAnswer it:
-                PlaneCodec.WriteGateways(ref to, it.Gateways);
+                to.Strings(it.Gateways);
                 break;
             case TenantsAnswer it:
                 to.U64(it.ChangedIn);

@@ -87,7 +87,7 @@ internal static class DetailsCodec
         if (details.Recovery is not null)
             RecoveryAnswerCodec.WriteStatus(ref to, details.Recovery);
         if (details.Recovery?.SnapshotProblems is { } problems)
-            UpkeepCodec.WriteProblems(ref to, problems);
+            to.Strings(problems);
     }
 
     public static ClusterDetails ReadDetails(ref SpanReader from)

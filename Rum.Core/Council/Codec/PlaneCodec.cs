@@ -90,13 +90,6 @@ internal static class PlaneCodec
         return rows;
     }
 
-    public static void WriteGateways(ref SpanWriter to, IReadOnlyList<string> gateways)
-    {
-        to.U32((uint)gateways.Count);
-        foreach (string gateway in gateways)
-            to.String(gateway);
-    }
-
     public static string[] ReadGateways(ref SpanReader from)
     {
         string[] gateways = new string[from.Count(sizeof(ushort))];

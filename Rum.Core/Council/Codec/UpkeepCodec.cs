@@ -127,13 +127,6 @@ internal static class UpkeepCodec
         return sources;
     }
 
-    public static void WriteProblems(ref SpanWriter to, IReadOnlyList<string> problems)
-    {
-        to.U32((uint)problems.Count);
-        foreach (string problem in problems)
-            to.String(problem);
-    }
-
     public static string[] ReadProblems(ref SpanReader from)
     {
         string[] problems = new string[from.Count(2)];

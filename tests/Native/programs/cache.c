@@ -5,19 +5,6 @@ enum { MIB = 1 << 20 };
 
 static long long cache_mib(void) { return stat_of("pager", "cache_bytes") / MIB; }
 
-/* Not from the statistics, which take memory each time that they are read. */
-static long long anonymous_mib(void)
-{
-    char line[256];
-    long long kib = 0;
-    FILE *status = fopen("/proc/self/status", "r");
-    CHECK(status != NULL, "fopen");
-    while (fgets(line, sizeof line, status) != NULL)
-        if (strncmp(line, "RssAnon:", strlen("RssAnon:")) == 0) kib = strtoll(line + strlen("RssAnon:"), NULL, 10);
-    (void)fclose(status);
-    return kib >> 10;
-}
-
 static void follows_the_free_memory(void)
 {
     enum { REMOTE = 160 * MIB, LOCAL_MIB = 64, STEP_MIB = 1, BUDGET_MIB = 122 };
@@ -28,7 +15,8 @@ static void follows_the_free_memory(void)
     long long full = cache_mib();
     CHECK(full > 80 && full < 128, "the cache has %lld MiB", full);
     for (int used = 0; used < LOCAL_MIB; used += STEP_MIB) {
-        while (anonymous_mib() >= BUDGET_MIB) usleep(1000);
+        /* Not from the statistics, which take memory each time that they are read. */
+        while (status_mib("RssAnon:") >= BUDGET_MIB) usleep(1000);
         fill(local + (size_t)used * MIB, (size_t)STEP_MIB * MIB, 5);
     }
     verify(remote, REMOTE, 3);

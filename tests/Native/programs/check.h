@@ -106,6 +106,19 @@ static inline long long stat_of(const char *group, const char *name)
     return strtoll(at + strlen(key), NULL, 10);
 }
 
+/* A size from /proc/self/status, such as "VmHWM:". */
+static inline long status_mib(const char *label)
+{
+    char line[256];
+    long kib = -1;
+    FILE *status = fopen("/proc/self/status", "r");
+    CHECK(status != NULL, "fopen");
+    while (fgets(line, sizeof line, status) != NULL)
+        if (strncmp(line, label, strlen(label)) == 0) kib = strtol(line + strlen(label), NULL, 10);
+    CHECK(fclose(status) == 0 && kib >= 0, "no %s", label);
+    return kib >> 10;
+}
+
 static inline double now_s(void)
 {
     struct timespec t;

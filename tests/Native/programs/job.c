@@ -16,17 +16,6 @@ static void map_early(void) { syscall(SYS_mmap, NULL, MIB, RW, ANONYMOUS, -1, 0)
 
 __attribute__((used, section(".preinit_array"))) static void (*const early)(void) = map_early;
 
-static long status_mib(const char *label)
-{
-    char line[256];
-    long kib = -1;
-    FILE *status = fopen("/proc/self/status", "r");
-    while (fgets(line, sizeof line, status) != NULL)
-        if (strncmp(line, label, strlen(label)) == 0) kib = strtol(line + strlen(label), NULL, 10);
-    CHECK(fclose(status) == 0 && kib >= 0, "no %s", label);
-    return kib >> 10;
-}
-
 static char *filled(size_t bytes, uint64_t seed)
 {
     char *memory = mmap(NULL, bytes, RW, ANONYMOUS, -1, 0);

@@ -1,6 +1,8 @@
 namespace Rum.Core.Council.Machine;
 
-/// <summary>Moves shards so that an allocation fits which the cluster has capacity for, but some silos have not.</summary>
+/// <summary>
+/// Moves shards so that an allocation fits which the cluster has capacity for, but some silos have not.
+/// </summary>
 internal sealed class AllocationMoves(ClusterPolicy policy, SiloTable silos, ShardTable shards, Ledger ledger)
 {
     /// <summary>With this prefix, clients since 0.2 wait for longer than two seconds, and report why.</summary>

@@ -8,7 +8,9 @@ namespace Rum.Core.Council.Machine;
 // is empty again. Clients take replicas from the view and never from the ring, so they need not know of this.
 internal sealed partial class ShardTable
 {
-    /// <summary>Gives a shard other silos than the ring's. An empty one must get an extent in the same command.</summary>
+    /// <summary>
+    /// Gives a shard other silos than the ring's. An empty one must get an extent in the same command.
+    /// </summary>
     public void Divert(int index, SiloSet target, long sparseBytes)
     {
         _shards[index] = _shards[index] with { DivertedTo = target, SparseBytes = sparseBytes };

@@ -26,6 +26,10 @@ internal sealed class JobBudget(
 
     private readonly JobRoom _room = engine.Room;
     private readonly int _ownStatm = ProcFile.Open("/proc/self/statm");
+
+    // Hashes of the sets of cgroups that processes are in.
+    private HashSet<int> _groups = [],
+        _groupsBefore = [];
     private long _measuredNs;
     private long _busyUntilNs;
     private long _fetched;
@@ -68,7 +72,19 @@ internal sealed class JobBudget(
         if (engine.Core.Counts.Fetched - _fetchedAtCheck >= BusyPages)
             _busyUntilNs = nowNs + BusyNs;
         _fetchedAtCheck = engine.Core.Counts.Fetched;
+        FollowGroups();
         Measure(nowNs);
+    }
+
+    /// <summary>Finds the limits anew if a process has joined, left or moved to other cgroups.</summary>
+    internal void FollowGroups()
+    {
+        (_groups, _groupsBefore) = (_groupsBefore, _groups);
+        _groups.Clear();
+        foreach (JobProcess process in processes)
+            _groups.Add(process.ReadGroups());
+        if (!_groups.SetEquals(_groupsBefore))
+            free.Follow(processes.Select(static process => process.Id));
     }
 
     internal void Measure(long nowNs, bool thorough = true)

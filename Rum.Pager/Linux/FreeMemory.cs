@@ -1,10 +1,11 @@
+using System.Text;
 using Rum.Core;
 
 namespace Rum.Pager.Linux;
 
 /// <summary>
-/// How much more a program may use: by the machine's available memory, and by the limits of this process's cgroup
-/// (v1 or v2) and its ancestors. Each keeps a reserve for what is not paged.
+/// How much more a program may use: by the machine's available memory, and by the limits of its processes' cgroups
+/// (v1 or v2) and their ancestors. Each keeps a reserve for what is not paged.
 /// </summary>
 internal sealed class FreeMemory : IDisposable
 {
@@ -22,9 +23,10 @@ internal sealed class FreeMemory : IDisposable
         LeanReservePart = 64;
 
     private readonly byte[] _text = new byte[8192];
-    private readonly List<MemoryGroup> _groups = [];
+    private readonly Dictionary<string, MemoryGroup> _groups = [];
+    private readonly string _root;
     private readonly int _machine;
-    private readonly int _events = -1;
+    private int _events = -1;
     private long _kills;
     private long _fileRefaults;
     private (long Total, long Available) _machineBytes;
@@ -32,27 +34,8 @@ internal sealed class FreeMemory : IDisposable
     /// <param name="root">The directory that holds proc and sys.</param>
     internal FreeMemory(string root = "/")
     {
-        _machine = ProcFile.Open(Path.Join(root, "proc/meminfo"));
-        string list = Path.Join(root, "proc/self/cgroup");
-        foreach (string line in File.Exists(list) ? File.ReadAllLines(list) : [])
-        {
-            if (line.Split(':', 3) is not [_, var controllers, var own])
-                continue;
-            bool unified = controllers.Length == 0;
-            if (!unified && !controllers.Split(',').Contains("memory"))
-                continue;
-            // A container without a cgroup namespace sees the host's path, but has its own group at the top.
-            for (string? group = own; group is not null; group = Path.GetDirectoryName(group))
-            {
-                string folder = Path.Join(root, unified ? "sys/fs/cgroup" : "sys/fs/cgroup/memory", group);
-                if (MemoryGroup.Open(folder, unified) is not { } opened)
-                    continue;
-                _groups.Add(opened);
-                if (_events < 0)
-                    _events = ProcFile.Open(Path.Join(folder, unified ? "memory.events" : "memory.oom_control"));
-            }
-        }
-        TakeKills();
+        (_root, _machine) = (root, ProcFile.Open(Path.Join(root, "proc/meminfo")));
+        Follow([]);
     }
 
     /// <summary>The smallest limit at the last measurement, in bytes.</summary>
@@ -60,6 +43,29 @@ internal sealed class FreeMemory : IDisposable
 
     /// <summary>What that limit leaves to the kernel, to stacks, and for the time between two measurements.</summary>
     internal long Reserve { get; private set; }
+
+    /// <summary>Observes the cgroups of these processes from now on, beside those of this one.</summary>
+    internal void Follow(IEnumerable<string> processes)
+    {
+        HashSet<string> used = [];
+        foreach (string process in processes.Prepend("self"))
+        {
+            int list = ProcFile.Open(Path.Join(_root, "proc", process, "cgroup"));
+            string lines = Encoding.UTF8.GetString(ProcFile.Read(list, _text));
+            PagerNative.Close(list);
+            foreach (string line in lines.Split('\n'))
+                if (
+                    line.Split(':', 3) is [_, var controllers, var own]
+                    && (controllers.Length == 0 || controllers.Split(',').Contains("memory"))
+                )
+                    Open(own, unified: controllers.Length == 0, used);
+        }
+        foreach (string folder in _groups.Keys.Except(used).ToArray())
+        {
+            _groups[folder].Dispose();
+            _groups.Remove(folder);
+        }
+    }
 
     /// <summary>In bytes; negative if so much should be given back.</summary>
     /// <param name="lean">Keep a smaller reserve.</param>
@@ -76,10 +82,10 @@ internal sealed class FreeMemory : IDisposable
         }
         Limit = _machineBytes.Total;
         long free = _machineBytes.Available - ReserveOf(Limit, lean);
-        foreach (MemoryGroup group in _groups)
+        foreach (MemoryGroup group in _groups.Values)
         {
             if (thorough)
-                group.ReadLimit(_text, isTopmost: group == _groups[^1]);
+                group.ReadLimit(_text);
             if (group.Limit >= _machineBytes.Total)
                 continue;
             Limit = Math.Min(Limit, group.Limit);
@@ -123,9 +129,29 @@ internal sealed class FreeMemory : IDisposable
 
     public void Dispose()
     {
-        _groups.ForEach(static group => group.Dispose());
+        foreach (MemoryGroup group in _groups.Values)
+            group.Dispose();
         PagerNative.Close(_machine);
         PagerNative.Close(_events);
+    }
+
+    // A container without a cgroup namespace sees the host's path, but has its own group at the top.
+    private void Open(string own, bool unified, HashSet<string> used)
+    {
+        MemoryGroup? topmost = null;
+        for (string? path = own; path is not null; path = Path.GetDirectoryName(path))
+        {
+            string folder = Path.Join(_root, unified ? "sys/fs/cgroup" : "sys/fs/cgroup/memory", path);
+            if ((_groups.GetValueOrDefault(folder) ?? MemoryGroup.Open(folder, unified)) is not { } group)
+                continue;
+            topmost = _groups[folder] = group;
+            used.Add(folder);
+            if (_events >= 0)
+                continue;
+            _events = ProcFile.Open(Path.Join(folder, unified ? "memory.events" : "memory.oom_control"));
+            TakeKills();
+        }
+        topmost?.IsTopmost = true;
     }
 
     private static long ReserveOf(long limit, bool lean) =>

@@ -13,6 +13,9 @@ internal sealed class MemoryGroup(bool unified, int limit, int high, int usage, 
     /// <summary>Cached files and kernel caches give way, but the program's code should not have to.</summary>
     internal long Reclaimable { get; private set; }
 
+    /// <summary>In v1, the topmost group that a container sees also knows the limits above it.</summary>
+    internal bool IsTopmost { get; set; }
+
     /// <summary>Null if the folder is no memory cgroup, or the machine's root, which has no limit.</summary>
     internal static MemoryGroup? Open(string folder, bool unified) =>
         !File.Exists(Path.Join(folder, "release_agent"))
@@ -26,13 +29,12 @@ internal sealed class MemoryGroup(bool unified, int limit, int high, int usage, 
             )
             : null;
 
-    /// <summary>In v1, the topmost group that a container sees also knows the limits above it.</summary>
-    internal void ReadLimit(Span<byte> buffer, bool isTopmost)
+    internal void ReadLimit(Span<byte> buffer)
     {
         Limit = ProcFile.NumberAfter(ProcFile.Read(limit, buffer), ""u8, long.MaxValue);
         if (unified)
             Limit = Math.Min(Limit, ProcFile.NumberAfter(ProcFile.Read(high, buffer), ""u8, Limit));
-        else if (isTopmost)
+        else if (IsTopmost)
             Limit = ProcFile.NumberAfter(ProcFile.Read(statistics, buffer), "\nhierarchical_memory_limit "u8, Limit);
     }
 

@@ -44,6 +44,35 @@ public sealed partial class JobTests(NativePrograms programs) : IClassFixture<Na
     }
 
     [Fact]
+    public async Task A_step_in_a_cgroup_of_its_own_is_kept_within_that_limit()
+    {
+        using var group = new LimitedGroup(LimitBytes);
+        // With --require the outer shell starts the pager, which stays outside the group.
+        string[] step =
+        [
+            "sh",
+            "-c",
+            "echo $$ > \"$0\" && exec \"$@\"",
+            group.Processes,
+            programs.Compile("job"),
+            EveryKind,
+        ];
+        (int code, string output, string errors) = await RumProcess.RunAsync([
+            "run",
+            "--machines",
+            programs.Machines,
+            "--require",
+            "--",
+            "sh",
+            "-c",
+            "\"$@\"; exit $?",
+            "sh",
+            .. step,
+        ]);
+        Assert.True(code == 0 && output.Contains($"ok {EveryKind}"), output + errors);
+    }
+
+    [Fact]
     public void A_job_keeps_to_the_memory_that_it_is_given() =>
         Assert.InRange(Figure(Passes(EveryKind, [("RUM_RUN_MEMORY", "48M")]), "peak"), 24, 52);
 

@@ -232,6 +232,7 @@ internal sealed unsafe class JobMembers
         Listen(process.Faults.Descriptor, (uint)link.Socket.Descriptor | FaultsBit);
         if (inherited is { IsWatched: true })
             return _adopter.TryInherit(process) ? null : "its mappings cannot be registered (vm.max_map_count)";
+        _budget.FollowGroups();
         _budget.Measure(nowNs);
         _watched |= flags.HasFlag(JoinFlags.MarkedOnly) || _budget.Unpromised() < 0;
         if (_watched)

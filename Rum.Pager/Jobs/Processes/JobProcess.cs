@@ -17,6 +17,7 @@ internal sealed unsafe class JobProcess : IProcessMemory, IDisposable
     );
 
     private readonly int _statm;
+    private readonly int _groups;
 
     /// <summary>Takes over the descriptors, in the order of <see cref="JoinFile"/>.</summary>
     internal JobProcess(ReadOnlySpan<int> files, ControlArea control, JoinFlags flags, AddressSpace space)
@@ -30,6 +31,7 @@ internal sealed unsafe class JobProcess : IProcessMemory, IDisposable
         // The link reads /proc/PID/task/TID/statm.
         string[] path = (new FileInfo($"/proc/self/fd/{_statm}").LinkTarget ?? "").Split('/');
         Id = path is ["", "proc", var id, ..] ? id : "?";
+        _groups = ProcFile.Open($"/proc/{Id}/cgroup");
         Stderr = new(files.Length > (int)JoinFile.Stderr ? files[(int)JoinFile.Stderr] : -1, Id);
         if (!flags.HasFlag(JoinFlags.NoPageMap))
             return;
@@ -74,6 +76,14 @@ internal sealed unsafe class JobProcess : IProcessMemory, IDisposable
     internal bool TakesEvents => !Space.IsMoving || Control.Batch is BatchState.Dropping or BatchState.Dropped;
 
     public bool HasMoved => Control.Batch is BatchState.Moved or BatchState.Dropped;
+
+    /// <summary>A hash of the names of its cgroups.</summary>
+    internal int ReadGroups()
+    {
+        var hash = new HashCode();
+        hash.AddBytes(ProcFile.Read(_groups, stackalloc byte[Layout.PageSize]));
+        return hash.ToHashCode();
+    }
 
     public int Install(long page, byte* images, int count)
     {
@@ -121,6 +131,7 @@ internal sealed unsafe class JobProcess : IProcessMemory, IDisposable
         PagerNative.Close(PageMap);
         PagerNative.Close(Smaps);
         PagerNative.Close(_statm);
+        PagerNative.Close(_groups);
     }
 
     private static nint AddressOf(long page) => (nint)(page << Layout.PageShift);

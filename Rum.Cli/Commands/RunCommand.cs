@@ -24,6 +24,11 @@ internal static class RunCommand
             Description = "Limit on the local anonymous memory of the whole job, where no cgroup sets one",
             HelpName = "size",
         };
+        var stall = new Option<string?>("--max-stall")
+        {
+            Description = "Send cold memory away while the job waits less than this share of its time, such as 2%",
+            HelpName = "percent",
+        };
         var atLeast = new Option<string?>("--at-least")
         {
             Description = "With RUM_FAULT and no /dev/userfaultfd: the smallest remote block (default: 128K)",
@@ -56,11 +61,13 @@ internal static class RunCommand
             "Run an unmodified program on remote memory",
             "rum run -- python3 script.py",
             "rum run --memory 2G --stats -- sort -S 20G big.txt",
+            "rum run --max-stall 2% -- redis-server",
             "rum run --require -- java -Xmx64g -jar job.jar"
         )
         {
             memory,
             cache,
+            stall,
             atLeast,
             all,
             maps,
@@ -83,6 +90,12 @@ internal static class RunCommand
                 {
                     ["RUM_CACHE"] = Size(parsed, cache),
                     [JobMemory.Variable] = Size(parsed, memory, JobMemory.BytesMin),
+                    [JobStall.Variable] = Checked(
+                        parsed,
+                        stall,
+                        static it => JobStall.TryParse(it, out _),
+                        JobStall.Expected
+                    ),
                     // Empty: the program starts a job of its own, also under another rum run.
                     ["RUM_RUN_JOB"] = "",
                     ["RUM_RUN_AT_LEAST"] = parsed.GetValue(all) ? "0" : Size(parsed, atLeast),
@@ -148,6 +161,19 @@ internal static class RunCommand
         (given ?? Environment.GetEnvironmentVariable(variable)) is { Length: > 0 } file ? Path.GetFullPath(file) : null;
 
     private static string? Switch(ParseResult parsed, Option<bool> option) => parsed.GetValue(option) ? "on" : null;
+
+    private static string? Checked(
+        ParseResult parsed,
+        Option<string?> option,
+        Func<string, bool> isValid,
+        string expected
+    ) =>
+        parsed.GetValue(option) is var text && (text is null || isValid(text))
+            ? text
+            : throw new CommandFailedException(
+                ExitCode.Usage,
+                $"{option.Name}: '{text}' is invalid; expected {expected}"
+            );
 
     // In bytes, which every reader of the variable understands.
     private static string? Size(ParseResult parsed, Option<string?> option, long least = 0)

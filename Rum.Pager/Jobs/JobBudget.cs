@@ -14,7 +14,8 @@ internal sealed class JobBudget(
     List<JobProcess> processes,
     JobEngine engine,
     long cachePages,
-    long memoryPages
+    long memoryPages,
+    StallLimit? stall
 )
 {
     private const long MeasureEveryNs = 2_000_000,
@@ -23,6 +24,9 @@ internal sealed class JobBudget(
     private const long GrowthPagesMin = 64,
         GrowthPagesUsual = 2048,
         BusyPages = 256;
+
+    // With a stall limit, the cache is only so much larger than its pages, because the policy reckons with its size.
+    private const long StallRoomPages = 4096;
 
     private readonly JobRoom _room = engine.Room;
     private readonly int _ownStatm = ProcFile.Open("/proc/self/statm");
@@ -50,7 +54,7 @@ internal sealed class JobBudget(
     internal bool IsExhausted { get; private set; }
 
     /// <summary>Whether free memory decides the cache's size, and not a fixed size.</summary>
-    internal bool IsLimitedByMemory => cachePages == 0 || _room.Size < cachePages;
+    internal bool IsLimitedByMemory { get; private set; }
 
     /// <summary>Whether the job can exceed its cache without being killed.</summary>
     internal bool HasSpareMemory => _freePages > FreeMemory.FloorPages;
@@ -74,6 +78,16 @@ internal sealed class JobBudget(
         _fetchedAtCheck = engine.Core.Counts.Fetched;
         FollowGroups();
         Measure(nowNs);
+        if (stall is null)
+            return;
+        int pages = stall.PagesToEvict(
+            _room.Local - FreeMemory.FloorPages,
+            engine.Core.Counts.Faults,
+            engine.Core.Counts.WaitedNs,
+            nowNs
+        );
+        engine.Core.Evictor.Shed(Math.Min(pages, engine.Slots.Free));
+        engine.Core.Evictor.Unstick();
     }
 
     /// <summary>Finds the limits anew if a process has joined, left or moved to other cgroups.</summary>
@@ -109,7 +123,12 @@ internal sealed class JobBudget(
             room = Math.Min(room, memoryPages - anonymous);
         IsExhausted = room + local < FreeMemory.FloorPages;
         room = Math.Max(room, FreeMemory.FloorPages - local);
-        _room.Set(local, cachePages > 0 ? Math.Min(room, cachePages - local) : room);
+        long most = Math.Min(
+            cachePages > 0 ? cachePages - local : long.MaxValue,
+            stall is null ? long.MaxValue : StallRoomPages
+        );
+        IsLimitedByMemory = room < most;
+        _room.Set(local, Math.Min(room, most));
     }
 
     /// <summary>
@@ -154,7 +173,7 @@ internal sealed class JobBudget(
                 ? process.Allowance
                 : Math.Max(process.Allowance - process.AnonymousPages, 0);
         }
-        return IsExhausted
+        return IsExhausted || stall is not null
             ? -1
             : Math.Min(_room.Free - promised, cachePages > 0 ? cachePages - allowed : long.MaxValue);
     }

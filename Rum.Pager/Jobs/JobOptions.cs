@@ -11,6 +11,9 @@ internal sealed record JobOptions
     /// <summary>A limit for all anonymous memory of the job; 0: none.</summary>
     internal long MemoryBytes { get; init; }
 
+    /// <summary>Pages leave although they fit, while the job waits less than this share of its time.</summary>
+    internal double? MaxStall { get; init; }
+
     /// <summary>Whether the pager may share the CPU of a thread that faults.</summary>
     internal bool SharesCpu { get; init; }
 

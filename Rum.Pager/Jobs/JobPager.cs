@@ -43,7 +43,8 @@ internal sealed unsafe class JobPager : IDisposable
             _processes,
             _engine,
             options.CacheBytes >> Layout.PageShift,
-            options.MemoryBytes >> Layout.PageShift
+            options.MemoryBytes >> Layout.PageShift,
+            options.MaxStall is { } share ? new(share) : null
         );
         Reports = new(_free, _budget, _engine.Room, _capacity, cluster.DescribeStatistics);
         _roomWait = new(_engine, _budget, _capacity, Reports, TimeoutNs);

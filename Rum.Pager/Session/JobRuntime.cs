@@ -39,6 +39,7 @@ internal static class JobRuntime
                     ? 0
                     : settings.CacheBytes,
             MemoryBytes = memoryBytes,
+            MaxStall = ReadMaxStall(),
             SharesCpu = settings.ShareCpu ?? !ProcessRights.IsFiltered(),
             RequiresCapacity = IsOn("RUM_RUN_REQUIRE"),
             Copies = settings.Copies,
@@ -64,6 +65,14 @@ internal static class JobRuntime
 
     private static bool IsOn(string variable) =>
         "on".Equals(ClientOverrides.Read(variable), StringComparison.OrdinalIgnoreCase);
+
+    private static double? ReadMaxStall() =>
+        ClientOverrides.Read(JobStall.Variable) is not { Length: > 0 } text ? null
+        : JobStall.TryParse(text, out double share) ? share
+        : throw new CallException(
+            RumError.BadConfiguration,
+            $"the environment variable {JobStall.Variable} is '{text}'; expected {JobStall.Expected}."
+        );
 
     private static long ReadMemory()
     {

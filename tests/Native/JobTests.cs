@@ -77,6 +77,13 @@ public sealed partial class JobTests(NativePrograms programs) : IClassFixture<Na
         Assert.InRange(Figure(Passes(EveryKind, [("RUM_RUN_MEMORY", "48M")]), "peak"), 24, 52);
 
     [Fact]
+    public void With_a_stall_limit_cold_memory_leaves_although_it_fits() =>
+        Assert.DoesNotContain(
+            "cannot be made remote",
+            Passes("leaves_most_memory_unused", [("RUM_RUN_MAX_STALL", "50%")])
+        );
+
+    [Fact]
     public void A_program_that_fits_sends_nothing_away()
     {
         string output = Passes(EveryKind, [Statistics]);

@@ -26,6 +26,9 @@ internal sealed unsafe class BatchEvictor(
     private long _keptSinceEviction;
     private int _appetite;
 
+    // Pages that should leave although there is room; negative if a batch has taken more.
+    private int _surplus;
+
     /// <summary>Pages in batches. Each may turn out to need a slot.</summary>
     internal int Moving { get; private set; }
 
@@ -59,7 +62,7 @@ internal sealed unsafe class BatchEvictor(
 
     private bool IsBlocked => IsStuck || !writer.IsIdle && writer.Awaited == 0;
 
-    private long Missing => Target - room.Free - Expected;
+    private long Missing => Math.Max(Target - room.Free, _surplus) - Expected;
 
     // The room that batches and writes will free soon. With none left, a clean page is quicker than an acknowledgment.
     private int Expected
@@ -124,6 +127,9 @@ internal sealed unsafe class BatchEvictor(
         (space.BatchPages, space.IsMoving, space.IsSlow) = (0, false, false);
         _busy.Remove(space);
     }
+
+    /// <summary>Has so many pages evicted although there is room, in place of those that were still to go.</summary>
+    internal void Shed(int pages) => _surplus = Math.Min(_surplus, 0) + pages;
 
     /// <summary>Eviction gets another try.</summary>
     internal void Unstick() => _keptSinceEviction = 0;
@@ -252,6 +258,7 @@ internal sealed unsafe class BatchEvictor(
         }
 
         _keptSinceEviction = 0;
+        _surplus = Math.Max(_surplus - 1, -IProcessMemory.BatchPagesMax);
         counts.Evictions++;
         room.Left(1);
         int slot = outcome == PageOutcome.Unchanged ? entry.Slot : PageEntry.NoSlot;

@@ -21,6 +21,9 @@ internal sealed class PagerCounts(Func<long> clockNs)
     /// <summary>Pages that were fetched or filled ahead of scans.</summary>
     internal long BroughtAhead;
 
+    /// <summary>The sum of the times that faults have taken.</summary>
+    internal long WaitedNs;
+
     private readonly TimeHistogram _faultTimes = new();
 
     /// <summary>Where some faults are noted; null: nowhere.</summary>
@@ -31,6 +34,7 @@ internal sealed class PagerCounts(Func<long> clockNs)
     {
         long nowNs = clockNs();
         Faults++;
+        WaitedNs += nowNs - sinceNs;
         _faultTimes.Add(nowNs - sinceNs);
         if (place is var (segment, page))
             Samples?.Add(segment, page, sinceNs, nowNs);

@@ -202,7 +202,18 @@ static void loads_static_arrays_while_paging(void)
     loads_static_arrays();
 }
 
+static void leaves_most_memory_unused(void)
+{
+    char *cold = filled(LARGE, 1), *hot = filled(MIB, 2);
+    while (status_mib("RssAnon:") > LARGE / MIB - 4) {
+        verify(hot, MIB, 2);
+        usleep(20000);
+    }
+    verify(cold, LARGE, 1);
+}
+
 static const struct test tests[] = {
+    {"leaves_most_memory_unused", leaves_most_memory_unused},
     {"loads_static_arrays", loads_static_arrays},
     {"loads_static_arrays_while_paging", loads_static_arrays_while_paging},
     {"uses_memory_of_every_kind", uses_memory_of_every_kind},

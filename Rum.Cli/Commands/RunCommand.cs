@@ -29,6 +29,11 @@ internal static class RunCommand
             Description = "Send cold memory away while the job waits less than this share of its time, such as 2%",
             HelpName = "percent",
         };
+        var lease = new Option<string?>("--lease")
+        {
+            Description = "Keep the job's remote memory while it is suspended for up to this time, at most 24h",
+            HelpName = "time",
+        };
         var atLeast = new Option<string?>("--at-least")
         {
             Description = "With RUM_FAULT and no /dev/userfaultfd: the smallest remote block (default: 128K)",
@@ -68,6 +73,7 @@ internal static class RunCommand
             memory,
             cache,
             stall,
+            lease,
             atLeast,
             all,
             maps,
@@ -95,6 +101,12 @@ internal static class RunCommand
                         stall,
                         static it => JobStall.TryParse(it, out _),
                         JobStall.Expected
+                    ),
+                    ["RUM_LEASE"] = Checked(
+                        parsed,
+                        lease,
+                        static it => TimeSpanText.TryParse(it, out _),
+                        "a time of at most 24h, such as 90m"
                     ),
                     // Empty: the program starts a job of its own, also under another rum run.
                     ["RUM_RUN_JOB"] = "",

@@ -11,7 +11,45 @@ namespace Rum.Cli.Commands;
 /// <summary><c>rum session</c>.</summary>
 internal static class SessionCommands
 {
-    public static Command Build() => new("session", "List the programs that use the cluster") { BuildList() };
+    public static Command Build() =>
+        new("session", "List or disconnect the programs that use the cluster") { BuildList(), BuildClose() };
+
+    private static ExampleCommand BuildClose()
+    {
+        var id = new Argument<ulong>("id") { Description = "The session's id, from rum session list" };
+        var command = new ExampleCommand(
+            "close",
+            "Close a session and free its anonymous memory; a program that still uses it fails",
+            "rum session close 42"
+        )
+        {
+            id,
+        };
+        ClusterOptions options = new ClusterOptions().AddTo(command);
+        command.SetAction(
+            async (parsed, cancellation) =>
+            {
+                using CommandCouncil council = options.OpenCouncil(parsed, cancellation);
+                ulong number = parsed.GetValue(id);
+                SessionsAnswer next = await council.AskAsync<SessionsAnswer>(
+                    new ListSessions(new SessionId(Math.Max(number, 1) - 1), 1)
+                );
+                if (next.Sessions is not [var found] || found.Id.Value != number)
+                    throw new CommandFailedException(
+                        ExitCode.Failed,
+                        $"there is no session {number}; see rum session list"
+                    );
+                await council.DecideAsync(new CloseSession(found.Id));
+                SiloMemberCommands.PrintOutcome(
+                    "close",
+                    $"session {number} is closed, which frees "
+                        + ByteSize.Format(ReportMapper.Report(found).AnonymousBytes),
+                    parsed.GetValue(options.Json)
+                );
+            }
+        );
+        return command;
+    }
 
     private static ExampleCommand BuildList()
     {

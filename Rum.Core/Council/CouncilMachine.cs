@@ -123,6 +123,7 @@ public sealed partial class CouncilMachine
         );
         _sessionLifecycle = new SessionLifecycle(
             _decrees,
+            _policy,
             _tenants,
             _segments,
             _sessions,

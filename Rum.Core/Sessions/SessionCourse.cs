@@ -10,6 +10,9 @@ public sealed class SessionCourse
     // Who was asked may not have heard of the newer view either.
     private const long AgainNs = 1_000_000;
 
+    // Heartbeats also bring news of views, and a lease should last from the moment at which a program is suspended.
+    private const long BeatNsMax = 10_000_000_000;
+
     private ulong _heardOf;
     private volatile bool _stale;
     private long _beatNs,
@@ -28,7 +31,7 @@ public sealed class SessionCourse
     /// <summary>The lease has just been granted.</summary>
     public void Begin(int leaseMs, long nowNs)
     {
-        _beatNs = leaseMs * 1_000_000L / 3;
+        _beatNs = Math.Min(leaseMs * 1_000_000L / 3, BeatNsMax);
         _nextBeatNs = nowNs + _beatNs;
         CallTimeout = TimeSpan.FromMilliseconds(Math.Clamp(leaseMs / 6, 20, 1_000));
     }
@@ -64,7 +67,7 @@ public sealed class SessionCourse
     /// <summary>How long there is nothing to do, unless something is heard meanwhile.</summary>
     public long WaitNs(long nowNs) => _stale ? 0 : Math.Clamp(_nextBeatNs - nowNs, 0, Behind ? AgainNs : long.MaxValue);
 
-    /// <summary>Whether a heartbeat is due; the next one is due a third of the lease from now.</summary>
+    /// <summary>Whether a heartbeat is due; the next one is due within a third of the lease.</summary>
     public bool TryBeat(long nowNs)
     {
         if (nowNs < _nextBeatNs)

@@ -1,3 +1,5 @@
+using Rum.Silo.Reporting;
+
 namespace Rum.Native.Tests;
 
 /// <summary>Jobs under <c>rum run</c> on silos that are small, full, unresponsive or restarted.</summary>
@@ -76,15 +78,38 @@ public sealed class JobCapacityTests(NativePrograms programs) : IClassFixture<Na
         await PassesAsync(job);
     }
 
+    [Fact]
+    public async Task An_operator_frees_the_memory_of_a_suspended_job()
+    {
+        using var group = new LimitedGroup(64 * Mib);
+        using var cluster = new TestCluster(1);
+        await cluster.StartAllAsync();
+        using RumProcess job = Start(cluster, group, "pauses_with_its_memory");
+        await job.SaysAsync("paused");
+        using (group.Suspend())
+        {
+            SessionReport session = Assert.Single(
+                await cluster.AskAsync(ReportJson.Default.IReadOnlyListSessionReport, "session", "list")
+            );
+            Assert.Equal(30 * 60_000, session.LeaseMs);
+            string[] close = ["session", "close", $"{session.Id}", "--machines", cluster.Machines];
+            Assert.Equal((0, 1), ((await RumProcess.RunAsync(close)).Exit, (await RumProcess.RunAsync(close)).Exit));
+            await Eventually.Async(async () => (await cluster.StatusAsync()).ChargedBytes == 0, "capacity returns");
+        }
+        Assert.Equal(137, await job.ExitAsync());
+    }
+
     private static async Task PassesAsync(RumProcess job) =>
         Assert.True(await job.ExitAsync() == 0 && job.Output.Contains("ok "), job.Said);
 
     // The shell is too small to start a pager, so that starts inside the group.
     private RumProcess Start(TestCluster cluster, LimitedGroup group, string test, string first = "") =>
         RumProcess.Start(
-            new Dictionary<string, string> { ["RUM_MACHINES"] = cluster.Machines, ["RUM_LEASE"] = "60s" },
+            new Dictionary<string, string> { ["RUM_MACHINES"] = cluster.Machines },
             [
                 "run",
+                "--lease",
+                "30m",
                 "--",
                 "sh",
                 "-c",

@@ -137,6 +137,13 @@ internal abstract partial class TestProcess : IDisposable
         return new Stalled(_process.Id);
     }
 
+    /// <summary>The same for descendants of the test, some of which may have exited.</summary>
+    public static IDisposable StallAll(int[] processes)
+    {
+        Array.ForEach(processes, static process => _ = Kill(process, Stop));
+        return new Stalled(processes);
+    }
+
     public void Dispose()
     {
         // A test that fails between two processes disposes the first one again: that must not hide why.
@@ -179,8 +186,8 @@ internal abstract partial class TestProcess : IDisposable
     [LibraryImport("libc", EntryPoint = "kill")]
     private static partial int Kill(int process, int signal);
 
-    private sealed class Stalled(int process) : IDisposable
+    private sealed class Stalled(params int[] processes) : IDisposable
     {
-        public void Dispose() => _ = Kill(process, Continue);
+        public void Dispose() => Array.ForEach(processes, static process => _ = Kill(process, Continue));
     }
 }

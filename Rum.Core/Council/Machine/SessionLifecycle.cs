@@ -3,6 +3,7 @@ namespace Rum.Core.Council.Machine;
 /// <summary>Sessions are opened by nonce and ended once; what they own ends with them.</summary>
 internal sealed class SessionLifecycle(
     DecreeCounter decrees,
+    ClusterPolicy policy,
     TenantTable tenants,
     SegmentTable segments,
     SessionTable sessions,
@@ -42,7 +43,10 @@ internal sealed class SessionLifecycle(
             }
             if (quotas.Check(open, default) is { } over)
                 return new SessionResult(over.Error, over.Message, decrees.Current, default, 0);
-            session = sessions.Add(open);
+            session = sessions.Add(
+                open,
+                policy.Level >= FeatureLevel.V03 ? SessionTable.LongLeaseMsMax : SessionTable.LeaseMsMax
+            );
             quotas.Book(session.Id, 1);
         }
         return new SessionResult(RumError.None, "", decrees.Current, session.Id, session.LeaseMs);

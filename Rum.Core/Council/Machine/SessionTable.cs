@@ -13,8 +13,11 @@ internal sealed class SessionTable(DecreeCounter decrees, SegmentTable segments)
     /// <summary>The shortest lease; a session that asks for less gets this.</summary>
     public const int LeaseMsMin = 100;
 
-    /// <summary>The longest lease; a session that asks for more gets this.</summary>
+    /// <summary>The longest lease while any silo is older than 0.3; a session that asks for more gets this.</summary>
     public const int LeaseMsMax = 3_600_000;
+
+    /// <summary>The same afterwards. A batch scheduler may suspend a job for hours.</summary>
+    public const int LongLeaseMsMax = 24 * LeaseMsMax;
 
     private readonly NumberedTable<SessionRecord> _sessions = new();
     private readonly Dictionary<UInt128, SessionRecord> _byNonce = [];
@@ -54,7 +57,7 @@ internal sealed class SessionTable(DecreeCounter decrees, SegmentTable segments)
             : [];
 
     /// <summary>Enters a session under the next number.</summary>
-    public SessionRecord Add(OpenSession open)
+    public SessionRecord Add(OpenSession open, int leaseMsMax = LeaseMsMax)
     {
         var session = new SessionRecord
         {
@@ -62,7 +65,7 @@ internal sealed class SessionTable(DecreeCounter decrees, SegmentTable segments)
             Nonce = open.Nonce,
             Tenant = open.Tenant,
             ClientName = open.ClientName,
-            LeaseMs = open.LeaseMs == 0 ? DefaultLeaseMs : Math.Clamp(open.LeaseMs, LeaseMsMin, LeaseMsMax),
+            LeaseMs = open.LeaseMs == 0 ? DefaultLeaseMs : Math.Clamp(open.LeaseMs, LeaseMsMin, leaseMsMax),
         };
         _byNonce.Add(open.Nonce, session);
         _sessions.Add(session.Id.Value, session);

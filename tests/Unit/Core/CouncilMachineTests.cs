@@ -20,6 +20,16 @@ public sealed class CouncilMachineTests
         Assert.Equal(CouncilMachine.DefaultLeaseMs, other.LeaseMs);
     }
 
+    [Theory, InlineData(FeatureLevel.V02, 1), InlineData(FeatureLevel.V03, 24)]
+    public void The_longest_lease_depends_on_the_feature_level(int level, int hours)
+    {
+        _council.Say(new RaiseLevel(level));
+        Assert.Equal(
+            hours * 3_600_000,
+            ((SessionResult)_council.Say(new OpenSession(7, "", "a", int.MaxValue))).LeaseMs
+        );
+    }
+
     [Fact]
     public void A_repeated_request_is_answered_from_its_slot()
     {

@@ -1,4 +1,4 @@
-namespace Rum.Native.Tests;
+namespace Rum.Tests;
 
 /// <summary>
 /// A control group with so much memory, as a container has one; skips the test where none can be made.
@@ -34,6 +34,9 @@ internal sealed class LimitedGroup : IDisposable
 
     /// <summary>Put before a command, runs it in the group.</summary>
     public string[] Launcher => ["/bin/sh", "-c", "echo $$ > \"$0\" && exec \"$@\"", Processes];
+
+    /// <summary>Stops its processes, as a batch scheduler does, until the result is disposed.</summary>
+    public IDisposable Suspend() => TestProcess.StallAll([.. File.ReadLines(Processes).Select(int.Parse)]);
 
     /// <inheritdoc/>
     public void Dispose()

@@ -2,6 +2,7 @@
 # make chaos: silos and programs as real processes, and faults for a bounded time. SECONDS_MAX=60 SEED=n. The last lines are the result.
 # Then power cuts for the same time, on loop devices; ONLY=power runs just those.
 # Then drains, replaced and dead machines, damaged and failing disks, and orderly stops; ONLY=disks runs just those.
+# Then jobs of rum run, which also meet outages and suspensions; ONLY=jobs runs just those.
 # PLANE=static: without Orleans.
 # BUSY=yes: no faults, but every CPU computes beside them, and nobody may be missed.
 # In a network of its own where that is permitted, so that silos can be cut off; else on the loopback, without partitions.
@@ -37,10 +38,13 @@ power_cuts() {
 }
 
 disk_faults() { run -method '*PowerCutTests.Snapshots_*' -explicit only; }
+job_faults() { "${tests[@]}" -method '*ChaosTests.Jobs_*' -explicit only > "$log.tests" 2>&1; }
+
 case ${ONLY:-} in
+    jobs) job_faults ;;
     power) power_cuts ;;
     disks) disk_faults ;;
-    *) run -class '*ChaosTests' && { [ -n "${BUSY:-}" ] || { power_cuts && disk_faults; }; } ;;
+    *) run -class '*ChaosTests' && { [ -n "${BUSY:-}" ] || { power_cuts && disk_faults && job_faults; }; } ;;
 esac
 code=$?
 kill "$follows" 2> /dev/null

@@ -141,13 +141,13 @@ int connection_receive(int socket, struct reply *reply)
     return 1;
 }
 
-void connection_claim(uint64_t bytes)
+int connection_ask(uint32_t kind, uint64_t argument, struct reply *reply)
 {
-    struct reply reply;
     if (address_bytes == 0) choose_address();
     int socket = connection_reopen();
-    if (socket < 0) return;
-    connection_send(socket, MESSAGE_ROOM, bytes, NULL, 0);
-    connection_receive(socket, &reply);
+    if (socket < 0) return 0;
+    connection_send(socket, kind, argument, NULL, 0);
+    int answered = connection_receive(socket, reply);
     KERNEL(close, socket);
+    return answered;
 }

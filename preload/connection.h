@@ -18,7 +18,7 @@ long connection_send(int socket, uint32_t kind, uint64_t argument, const int *fi
 /* Returns 0 if the pager has exited. */
 int connection_receive(int socket, struct reply *reply);
 
-/* If the job has a pager: waits until it has made room for so much memory that it does not page. */
-void connection_claim(uint64_t bytes);
+/* Sends one message on a connection of its own, and waits for the reply. Returns 0 if the job has no pager. */
+int connection_ask(uint32_t kind, uint64_t argument, struct reply *reply);
 
 #endif

@@ -3,11 +3,19 @@
 #include <dlfcn.h>
 #include <linux/sched.h>
 #include <stdarg.h>
+#include <sys/mman.h>
 #include <sys/types.h>
 
 #include "fork.h"
 #include "kernel.h"
 #include "mappings.h"
+#include "sandbox.h"
+
+/* The C library's makes the system call itself. It too ignores POSIX_MADV_DONTNEED, which must keep the data. */
+EXPORT int posix_madvise(void *address, size_t length, int advice)
+{
+    return advice == POSIX_MADV_DONTNEED || mappings_madvise(address, length, advice) == 0 ? 0 : errno;
+}
 
 EXPORT pid_t _Fork(void)
 {
@@ -76,8 +84,6 @@ EXPORT long syscall(long number, ...)
         case SYS_mprotect: return mappings_mprotect(address, (size_t)a[1], (int)a[2]);
         case SYS_mremap: return (long)mappings_mremap(address, (size_t)a[1], (size_t)a[2], (int)a[3], (void *)a[4]);
         case SYS_madvise: return mappings_madvise(address, (size_t)a[1], (int)a[2]);
-        default:
-            return is_fork(number, a) ? fork_by(number, a)
-                                      : with_errno(kernel_call(number, a[0], a[1], a[2], a[3], a[4], a[5]));
+        default: return is_fork(number, a) ? fork_by(number, a) : sandbox_call(number, a);
     }
 }

@@ -1,8 +1,6 @@
 #define _GNU_SOURCE
 #include "fork.h"
 
-#include <unistd.h>
-
 #include "connection.h"
 #include "faults.h"
 #include "growth.h"
@@ -10,6 +8,7 @@
 #include "lock.h"
 #include "mover.h"
 #include "report.h"
+#include "sandbox.h"
 #include "settings.h"
 
 enum { EXIT_NO_MEMORY = 127, STACK_USED = 2 * PAGE, THREAD_BYTES = PAGE };
@@ -21,14 +20,22 @@ static int prepare(struct control *control)
 {
     static struct reply reply;
     int faults = faults_open(settings.user_mode);
-    if (faults < 0) return -1;
+    if (faults < 0) return faults;
     KERNEL(close, faults);
     int socket = connection_reopen();
-    if (socket < 0) return -1;
+    if (socket < 0) return socket;
     connection_send(socket, MESSAGE_FORK, control->secret, NULL, 0);
     if (connection_receive(socket, &reply) && !reply.refused) return socket;
     KERNEL(close, socket);
-    return -1;
+    return -EPIPE;
+}
+
+static const char *explain(int error)
+{
+    if (error == -EMFILE || error == -ENFILE) return "it needs a free file descriptor (ulimit -n)";
+    if (error == -ECONNREFUSED) return "it has left the network namespace of its pager";
+    if (error == -EPIPE) return "its pager exited";
+    return sandbox_explain("it needs access to /dev/userfaultfd and Unix sockets; check its user and seccomp filter");
 }
 
 /* Fetches what the child touches before it has joined: its stack, which may be a coroutine's, and its thread's data. */
@@ -65,8 +72,7 @@ int fork_begin(struct forking *forking)
         stop_huge_pages(forking);
     }
     if (forking->socket >= 0 || !control->watched) return 1;
-    report(STDERR_FILENO, "fork fails because the child could not reach its remote memory: ",
-           "it needs a free file descriptor, access to /dev/userfaultfd, and the network namespace of its pager");
+    report_own("fork fails because the child could not reach its remote memory: ", explain(forking->socket));
     lock_release(forking->signals);
     errno = ENOMEM;
     return 0;
@@ -90,7 +96,7 @@ void fork_end_in_child(const struct forking *forking)
         KERNEL(close, forking->socket);
         restore_huge_pages(forking);
         if (why != NULL && forking->evicted) {
-            report(STDERR_FILENO, "a forked child exits because it cannot reach its remote memory: ", why);
+            report_own("a forked child exits because it cannot reach its remote memory: ", sandbox_explain(why));
             KERNEL(exit_group, EXIT_NO_MEMORY);
         }
         if (why != NULL) growth_give_up(why);

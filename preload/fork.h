@@ -10,7 +10,7 @@
 
 struct forking {
     uint64_t signals;
-    int socket;  /* the child's, or -1 */
+    int socket;  /* the child's, or negative */
     long huge;   /* PR_GET_THP_DISABLE, while huge pages are off for the fork; otherwise -1 */
     int evicted; /* whether the child needs the pager for its memory */
 };

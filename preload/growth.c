@@ -2,13 +2,13 @@
 #include "growth.h"
 
 #include <fcntl.h>
-#include <unistd.h>
 
 #include "connection.h"
 #include "kernel.h"
 #include "lock.h"
 #include "mover.h"
 #include "report.h"
+#include "sandbox.h"
 #include "settings.h"
 
 enum { EXIT_NO_SILO = 3, STATM_DATA = 5, SLACK_MIN = 256 << 10 };
@@ -29,11 +29,12 @@ int growth_is_watched(void)
 void growth_give_up(const char *why)
 {
     given_up = 1;
+    why = sandbox_explain(why);
     if (!settings.requires) {
-        report(STDERR_FILENO, "the program falls back to local memory: ", why);
+        report_own("the program falls back to local memory: ", why);
         return;
     }
-    report(STDERR_FILENO, "exiting because remote memory is unavailable: ", why);
+    report_own("exiting because remote memory is unavailable: ", why);
     KERNEL(exit_group, EXIT_NO_SILO);
 }
 
@@ -82,7 +83,8 @@ void growth_add(size_t bytes)
 
 void growth_add_local(size_t bytes)
 {
-    if (allowance != 0 && !given_up) connection_claim(bytes);
+    struct reply reply;
+    if (allowance != 0 && !given_up) connection_ask(MESSAGE_ROOM, bytes, &reply);
 }
 
 void growth_join(void)

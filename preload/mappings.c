@@ -8,16 +8,24 @@
 #include <sys/mman.h>
 #include <sys/statfs.h>
 
+#include "anonymous.h"
 #include "growth.h"
 #include "kernel.h"
 #include "lock.h"
 #include "mover.h"
 #include "settings.h"
+#include "unpaged.h"
 
 /* The pager keeps a reserve for less than this. */
 enum { CLAIM_MIN = 2 << 20 };
 
+/* MADV_GUARD_INSTALL of Linux 6.13, and the smallest range for which MADV_RANDOM is worth a look at /proc. */
+enum { GUARD_INSTALL = 102, HINTED_MIN = 128 << 10 };
+
 extern void *__curbrk;
+
+/* The newest mapping, if it has a file. Advice usually follows mmap at once. */
+static _Atomic long newest_file;
 
 static int is_in_library(void *code, const char *name)
 {
@@ -46,6 +54,18 @@ static int is_shared_memory(int flags, int file)
     struct statfs system = {0};
     if ((flags & MAP_TYPE) == MAP_PRIVATE || (flags & MAP_HUGETLB)) return 0;
     return (flags & MAP_ANONYMOUS) || (KERNEL(fstatfs, file, &system) == 0 && system.f_type == TMPFS_MAGIC);
+}
+
+/* A stack is mapped without access at first. */
+static void before_unpaged(size_t length, int protection, int flags, int file)
+{
+    int writable = protection & PROT_WRITE;
+    if (writable && is_shared_memory(flags, file)) {
+        unpaged_announce(UNPAGED_SHARED, length);
+        growth_add_local(length);
+    } else if (flags & (MAP_STACK | MAP_GROWSDOWN)) unpaged_announce(UNPAGED_STACK, length);
+    else if (flags & MAP_LOCKED) unpaged_announce(UNPAGED_LOCKED, length);
+    else if (writable && (flags & (MAP_TYPE | MAP_ANONYMOUS)) == MAP_PRIVATE) unpaged_announce(UNPAGED_FILE, length);
 }
 
 /* Needs the lock. */
@@ -79,14 +99,16 @@ static long change(long number, long a, long b, long c, long d, long e)
 
 void *mappings_mmap(void *address, size_t length, int protection, int flags, int file, off_t offset)
 {
+    if ((flags & (MAP_TYPE | MAP_ANONYMOUS)) == MAP_PRIVATE && anonymous_file(file)) flags |= MAP_ANONYMOUS;
     int anonymous = (flags & (MAP_TYPE | MAP_ANONYMOUS)) == (MAP_PRIVATE | MAP_ANONYMOUS);
     int paged = anonymous && !stays_local(length, protection, flags, __builtin_return_address(0));
-    if (length >= CLAIM_MIN && (protection & PROT_WRITE) && is_shared_memory(flags, file)) growth_add_local(length);
+    if (length >= CLAIM_MIN && !paged) before_unpaged(length, protection, flags, file);
     int watched = growth_is_watched(), writable = protection & PROT_WRITE;
     uint64_t signals = watched ? lock_take() : 0;
     /* Populating has to wait until it is known that the pages fit. */
     long start = KERNEL(mmap, address, length, protection, paged ? flags & ~MAP_POPULATE : flags, file, offset);
     int made = !kernel_failed(start);
+    newest_file = anonymous ? 0 : start;
     if (made && anonymous && paged == settings.user_mode)
         KERNEL(madvise, start, length, paged ? MADV_SEQUENTIAL : MADV_RANDOM);
     if (made && paged && watched) watch(start, length);
@@ -131,13 +153,24 @@ void *mappings_mremap(void *address, size_t before, size_t length, int flags, vo
     return (void *)with_errno(start);
 }
 
+/* MADV_RANDOM is this library's mark for memory that stays local. On anonymous memory it only concerns swap. */
+static int would_mark(uintptr_t start, size_t length, int advice)
+{
+    return advice == MADV_RANDOM && length >= HINTED_MIN && start % PAGE == 0 && (long)start != newest_file
+        && anonymous_range(start, start + length);
+}
+
 int mappings_madvise(void *address, size_t length, int advice)
 {
-    long result = advice == MADV_DONTNEED || advice == MADV_FREE
+    if (would_mark((uintptr_t)address, length, advice)) return 0;
+    long result = advice == MADV_DONTNEED || advice == MADV_FREE || advice == GUARD_INSTALL
         ? change(SYS_madvise, (long)address, (long)length, advice, 0, 0)
         : KERNEL(madvise, address, length, advice);
-    /* The pager has forgotten these pages, so it could never evict them if they stayed. */
-    if (result == 0 && advice == MADV_FREE && growth_is_watched())
+    /*
+     * The pager has forgotten freed pages, so it could never evict them if they stayed. Guards discard pages without
+     * telling it, and outlast this call.
+     */
+    if (result == 0 && (advice == MADV_FREE || advice == GUARD_INSTALL) && growth_is_watched())
         change(SYS_madvise, (long)address, (long)length, MADV_DONTNEED, 0, 0);
     return (int)with_errno(result);
 }

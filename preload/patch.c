@@ -6,6 +6,7 @@
 #include <string.h>
 #include <sys/mman.h>
 
+#include "exec.h"
 #include "fork.h"
 #include "kernel.h"
 #include "mappings.h"
@@ -56,6 +57,7 @@ const char *patch_library(void)
     } functions[] = {
         {"munmap", mappings_munmap}, {"mremap", mappings_mremap},     {"madvise", mappings_madvise},
         {"brk", mappings_brk},       {"mprotect", mappings_mprotect}, {"mmap", mappings_mmap},
+        {"execve", exec_execve},
     };
     void *library = dlopen("libc.so.6", RTLD_LAZY | RTLD_NOLOAD);
     if (library == NULL) return "the program does not use glibc";

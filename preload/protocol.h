@@ -9,7 +9,7 @@
 enum { PROTOCOL_VERSION = 1, BATCH_PAGES = 128, REASON_BYTES = 1000 };
 
 /* Messages on the socket. JOIN carries the descriptors below; the pager replies to all but LOOK. */
-enum { MESSAGE_JOIN = 1, MESSAGE_FORK, MESSAGE_LOOK, MESSAGE_ROOM };
+enum { MESSAGE_JOIN = 1, MESSAGE_FORK, MESSAGE_LOOK, MESSAGE_ROOM, MESSAGE_UNPAGED };
 enum { FILE_FAULTS, FILE_CONTROL, FILE_PAGEMAP, FILE_SMAPS, FILE_STATM, FILE_STDERR, FILES };
 
 /*
@@ -17,6 +17,9 @@ enum { FILE_FAULTS, FILE_CONTROL, FILE_PAGEMAP, FILE_SMAPS, FILE_STATM, FILE_STD
  * NO_PAGEMAP: the process may not open its page map, so the pager does.
  */
 enum { JOIN_MARKED_ONLY = 1, JOIN_KEEP_STDERR = 2, JOIN_NO_PAGEMAP = 4 };
+
+/* The argument of MESSAGE_UNPAGED is the bytes of whole pages plus one of these. A refusal is a warning to print. */
+enum { UNPAGED_STACK, UNPAGED_LOCKED, UNPAGED_FILE, UNPAGED_SHARED };
 
 struct message {
     uint32_t version, kind;

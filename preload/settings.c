@@ -116,8 +116,11 @@ int settings_read(void)
     settings.statistics = is_set("RUM_RUN_STATS", "on");
     settings.requires = is_set("RUM_RUN_REQUIRE", "on");
     settings.copies = is_set("RUM_PAGER", "copy");
+    snprintf(settings.name, sizeof settings.name, "%s", program_invocation_short_name);
     read_sizes();
     name_job();
     if (is_set("RUM_RUN_CHILDREN", "off")) leave_children_alone();
+    const char *preloaded = getenv("LD_PRELOAD");
+    settings.children = preloaded != NULL && strstr(preloaded, "librum-preload.so") != NULL;
     return copy_environment();
 }

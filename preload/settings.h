@@ -12,7 +12,9 @@ extern struct settings {
     int copies;         /* RUM_PAGER=copy */
     int statistics;     /* print them on exit */
     int requires;       /* exit if there is no remote memory */
+    int children;       /* programs that it starts should be paged too */
     int first;          /* the id of the job's first process */
+    char name[32];      /* of the program */
     const char *job;    /* names the pager's socket */
     const char *path;   /* of this library */
     char **environment; /* for the pager */

@@ -18,6 +18,13 @@ EXPORT int setuid(uid_t user)
     return next(user);
 }
 
+EXPORT int seteuid(uid_t user)
+{
+    NEXT(seteuid);
+    before_becoming(user);
+    return next(user);
+}
+
 EXPORT int setreuid(uid_t real, uid_t effective)
 {
     NEXT(setreuid);

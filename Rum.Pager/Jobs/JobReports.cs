@@ -22,6 +22,8 @@ internal sealed class JobReports(
     private bool _saidFull;
     private int _unpagedChecks;
 
+    internal UnpagedReports Unpaged { get; } = new(free, budget);
+
     /// <summary>Why pages cannot be written now; null if they can.</summary>
     internal string? Outage { get; set; }
 
@@ -82,6 +84,8 @@ internal sealed class JobReports(
             if (!process.Flags.HasFlag(JoinFlags.KeepStderr))
                 process.Stderr.Follow();
         }
+        if (watched && Unpaged.Check(_processes) is { } warning)
+            Say(warning);
         if (_unpagedChecks == UnpagedChecksMin)
             return;
         bool unpaged = watched && budget.IsLimitedByMemory && room.Size << Layout.PageShift <= budget.LimitBytes / 8;
@@ -90,15 +94,14 @@ internal sealed class JobReports(
             return;
         Say(
             $"rum: most of the {ByteSize.Format(budget.LimitBytes)} that the job may use cannot be made remote, which "
-                + $"leaves {ByteSize.Format(room.Size << Layout.PageShift)} for its cache. Stacks, shared or locked "
-                + "memory, files in tmpfs and other programs stay local; raise the limit, or use rum swap"
+                + $"leaves {ByteSize.Format(room.Size << Layout.PageShift)} for its cache. "
+                + $"{Unpaged.Explain()}; raise the limit, or use rum swap"
         );
     }
 
     private string WhyShort(JobProcess process) =>
         capacity.IsFull ? $"{capacity.Explain()}. Add silos, or free memory on them"
         : Outage is { } outage ? $"{outage}. See rum status"
-        : $"{ByteSize.Format(process.Table.Local << Layout.PageShift)} of its local memory could be paged. Stacks, "
-            + "shared or locked memory, files in tmpfs and programs that were started without LD_PRELOAD cannot; "
-            + "raise the limit, or use rum swap";
+        : $"{ByteSize.Format(process.Table.Local << Layout.PageShift)} of its local memory could be paged. "
+            + $"{Unpaged.Explain()}; raise the limit, or use rum swap";
 }

@@ -44,6 +44,9 @@ internal sealed class FreeMemory : IDisposable
     /// <summary>What that limit leaves to the kernel, to stacks, and for the time between two measurements.</summary>
     internal long Reserve { get; private set; }
 
+    /// <summary>The cgroup that had the least free memory at the last measurement; null for the machine.</summary>
+    internal MemoryGroup? Tightest { get; private set; }
+
     /// <summary>Observes the cgroups of these processes from now on, beside those of this one.</summary>
     internal void Follow(IEnumerable<string> processes)
     {
@@ -80,7 +83,7 @@ internal sealed class FreeMemory : IDisposable
                 ProcFile.NumberAfter(machine, "MemAvailable:"u8, Unlimited >> 10) << 10
             );
         }
-        Limit = _machineBytes.Total;
+        (Limit, Tightest) = (_machineBytes.Total, null);
         long free = _machineBytes.Available - ReserveOf(Limit, lean);
         foreach (MemoryGroup group in _groups.Values)
         {
@@ -94,7 +97,8 @@ internal sealed class FreeMemory : IDisposable
                 continue;
             if (thorough || group.Reclaimable > 0 || unused < -ReserveMin / 4)
                 _fileRefaults += group.ReadStatistics(_text);
-            free = Math.Min(free, unused + group.Reclaimable);
+            if (unused + group.Reclaimable < free)
+                (free, Tightest) = (unused + group.Reclaimable, group);
         }
         Reserve = ReserveOf(Limit, lean);
         return free;

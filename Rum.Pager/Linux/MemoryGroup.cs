@@ -13,6 +13,11 @@ internal sealed class MemoryGroup(bool unified, int limit, int high, int usage, 
     /// <summary>Cached files and kernel caches give way, but the program's code should not have to.</summary>
     internal long Reclaimable { get; private set; }
 
+    internal long Anonymous { get; private set; }
+
+    /// <summary>Shared memory and files in tmpfs.</summary>
+    internal long Shared { get; private set; }
+
     /// <summary>In v1, the topmost group that a container sees also knows the limits above it.</summary>
     internal bool IsTopmost { get; set; }
 
@@ -52,6 +57,8 @@ internal sealed class MemoryGroup(bool unified, int limit, int high, int usage, 
                 Math.Max(files - Math.Min(mapped, Limit / 4), 0) + ProcFile.NumberAfter(text, "\nslab_reclaimable "u8),
             before = _refaults;
         Reclaimable = all < ReclaimableMin ? 0 : all;
+        Anonymous = ProcFile.NumberAfter(text, unified ? "anon "u8 : "\ntotal_rss "u8);
+        Shared = ProcFile.NumberAfter(text, unified ? "\nshmem "u8 : "\ntotal_shmem "u8);
         _refaults = ProcFile.NumberAfter(
             text,
             unified ? "\nworkingset_refault_file "u8 : "\ntotal_workingset_refault_file "u8

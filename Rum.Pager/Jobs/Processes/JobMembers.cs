@@ -189,12 +189,13 @@ internal sealed unsafe class JobMembers
                 ),
                 { Kind: MessageKind.Fork } when link is { Process: null, Parent: null } => Fork(link, message.Argument),
                 { Kind: MessageKind.Room } when !link.IsStranger => Claim(link, message.Argument, nowNs),
+                { Kind: MessageKind.Unpaged } => link.IsStranger ? null : _reports.Unpaged.Announce(message.Argument),
                 { Kind: MessageKind.Look } => null,
                 _ => "the pager belongs to another user",
             };
             foreach (int file in files[..count])
                 PagerNative.Close(file);
-            if (refusal is not null || message.Kind == MessageKind.Join)
+            if (refusal is not null || message.Kind is MessageKind.Join or MessageKind.Unpaged)
                 link.Socket.Reply(refusal);
         }
         if (closed)

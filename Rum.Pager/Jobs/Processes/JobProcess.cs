@@ -69,6 +69,9 @@ internal sealed unsafe class JobProcess : IProcessMemory, IDisposable
     /// <summary>Anonymous pages that were not in the table after the last search for mappings.</summary>
     internal long UnpagedPages { get; set; }
 
+    /// <summary>What that search found them to be.</summary>
+    internal UnpagedMemory Unpaged { get; } = new();
+
     /// <summary>Whether its userfaultfd may have messages.</summary>
     internal bool IsReadable { get; set; }
 

@@ -11,6 +11,7 @@ internal enum MessageKind : uint
     Fork,
     Look,
     Room,
+    Unpaged,
 }
 
 [Flags]

@@ -29,7 +29,7 @@ internal sealed class MappingAdopter(Action<JobProcess> readEvents)
     {
         process.Control.MarkWatched();
         process.IsWatched = true;
-        foreach (Mapping mapping in _list.Read(process.Smaps))
+        foreach (Mapping mapping in _list.Read(process.Smaps, process.Unpaged))
         {
             if (mapping.IsRegistered || !IsPaged(process, mapping) || !TryRegister(process, mapping))
                 continue;
@@ -49,7 +49,7 @@ internal sealed class MappingAdopter(Action<JobProcess> readEvents)
         child.Control.MarkEvicted();
         child.IsWatched = true;
         long end = 0;
-        foreach (Mapping mapping in _list.Read(child.Smaps))
+        foreach (Mapping mapping in _list.Read(child.Smaps, child.Unpaged))
         {
             child.Table.Clear(end, mapping.IsWipedOnFork ? mapping.End : mapping.First);
             end = mapping.End;

@@ -28,18 +28,24 @@ internal sealed class MappingList
     private readonly byte[] _text = new byte[64 << 10];
     private readonly List<Mapping> _mappings = [];
     private Mapping? _current;
+    private long _anonymousBytes;
 
-    /// <summary>In the order of their addresses; valid until the next call.</summary>
-    internal List<Mapping> Read(int smaps)
+    /// <summary>In the order of their addresses; valid until the next call. Also counts what stays local.</summary>
+    internal List<Mapping> Read(int smaps, UnpagedMemory unpaged)
     {
         _mappings.Clear();
+        unpaged.Clear();
         long offset = 0;
         for (int kept = 0; ProcFile.Read(smaps, _text.AsSpan(kept), offset).Length is > 0 and var bytes; )
         {
             offset += bytes;
             ReadOnlySpan<byte> rest = _text.AsSpan(0, kept + bytes);
             while (rest.Contains((byte)'\n'))
-                ReadLine(ProcFile.TakeWord(ref rest, '\n'));
+            {
+                ReadOnlySpan<byte> line = ProcFile.TakeWord(ref rest, '\n');
+                ReadLine(line);
+                Count(line, unpaged);
+            }
             rest.CopyTo(_text);
             kept = rest.Length;
         }
@@ -64,6 +70,24 @@ internal sealed class MappingList
                     IsWipedOnFork = Has(line, " wf"u8) || Has(line, " dc"u8),
                 }
             );
+    }
+
+    // Most of what librum-preload.so marks is the stacks of threads.
+    private void Count(ReadOnlySpan<byte> line, UnpagedMemory unpaged)
+    {
+        if (line.StartsWith("Anonymous:"u8))
+            _anonymousBytes = ProcFile.NumberAfter(line, ":"u8) << 10;
+        else if (!line.StartsWith("VmFlags:"u8))
+            return;
+        else if (Has(line, " lo"u8))
+            unpaged[UnpagedKind.Locked] += _anonymousBytes;
+        else if (
+            Has(line, " gd"u8)
+            || _current is not null && _mappings[^1] is { StaysLocal: true, IsRegistered: false }
+        )
+            unpaged[UnpagedKind.Stack] += _anonymousBytes;
+        else if (_current is null)
+            unpaged[UnpagedKind.File] += _anonymousBytes;
     }
 
     // START-END PERMISSIONS OFFSET DEVICE INODE NAME

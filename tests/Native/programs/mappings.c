@@ -33,6 +33,7 @@ enum {
     STATIC_PAGES = 512,
     RANGE_PAGES_MAX = 768,
     BLOCKS = 16,
+    MUTEXES = 3,
     HISTORY = 6,
     LINE_BYTES_MAX = 160,
     STEPS_DEFAULT = 300,
@@ -608,6 +609,65 @@ static void do_hint(void) {
     split_pieces(advise(&self->window, is_mapped, hints[below(COUNT(hints))]));
 }
 
+// Guards discard their pages. Before Linux 6.13 there are none.
+static void do_install_guards(void) {
+    enum { GUARD_INSTALL = 102, GUARD_REMOVE };
+    struct range range = random_run(&self->window, is_private_writable);
+    if (range.count == 0 || madvise(start_of(range), 0, GUARD_INSTALL) != 0) return;
+    REQUIRE(madvise(start_of(range), bytes_of(range), GUARD_INSTALL) == 0);
+    // A scan that ends at the guards must not run over them.
+    size_t before = smaller(range.first, RANGE_PAGES_MAX);
+    check((struct range){range.area, range.first - before, before});
+    for (size_t i = 0; i < range.count; i++) {
+        REQUIRE(!can_access(start_of(part(range, i, 1)), false));
+        set_content(range, i, (struct content){0});
+    }
+    REQUIRE(madvise(start_of(range), bytes_of(range), GUARD_REMOVE) == 0);
+    note(range);
+    use_new(range);
+}
+
+// ---- Robust mutexes
+
+struct holder {
+    struct worker *worker;
+    pthread_mutex_t *mutexes;
+    pthread_barrier_t locked;
+};
+
+// Uses enough other memory for the mutexes to be evicted. The worker's own thread waits meanwhile.
+static void *exit_with_mutexes(void *argument) {
+    struct holder *holder = argument;
+    self = holder->worker;
+    for (size_t i = 0; i < MUTEXES; i++) REQUIRE(pthread_mutex_lock(&holder->mutexes[i]) == 0);
+    pthread_barrier_wait(&holder->locked);
+    check(whole(&self->window));
+    return NULL;
+}
+
+static void do_abandon_mutexes(void) {
+    struct holder holder = {.worker = self, .mutexes = mmap(NULL, PAGE, READ_WRITE, ANONYMOUS, -1, 0)};
+    pthread_mutexattr_t options;
+    pthread_t thread;
+    REQUIRE(holder.mutexes != MAP_FAILED && pthread_barrier_init(&holder.locked, NULL, 2) == 0);
+    REQUIRE(pthread_mutexattr_init(&options) == 0 && pthread_mutexattr_setrobust(&options, PTHREAD_MUTEX_ROBUST) == 0);
+    for (size_t i = 0; i < MUTEXES; i++) {
+        REQUIRE(pthread_mutexattr_setprotocol(&options, below(2) == 0 ? PTHREAD_PRIO_NONE : PTHREAD_PRIO_INHERIT) == 0);
+        REQUIRE(pthread_mutex_init(&holder.mutexes[i], &options) == 0);
+    }
+    size_t awaited = below(2);
+    REQUIRE(pthread_create(&thread, NULL, exit_with_mutexes, &holder) == 0);
+    pthread_barrier_wait(&holder.locked);
+    if (awaited > 0) REQUIRE(pthread_mutex_lock(holder.mutexes) == EOWNERDEAD);
+    REQUIRE(pthread_join(thread, NULL) == 0);
+    for (size_t i = 0; i < MUTEXES; i++) {
+        if (i >= awaited) REQUIRE(pthread_mutex_trylock(&holder.mutexes[i]) == EOWNERDEAD);
+        REQUIRE(pthread_mutex_consistent(&holder.mutexes[i]) == 0 && pthread_mutex_unlock(&holder.mutexes[i]) == 0);
+    }
+    REQUIRE(munmap(holder.mutexes, PAGE) == 0);
+    record("mutexes", awaited, 0);
+}
+
 // ---- Blocks whose address the system chooses
 
 static size_t random_bytes(void) { return 1 + below(below(3) == 0 ? (size_t)8 << below(10) : random_count() * PAGE); }
@@ -786,6 +846,8 @@ static const struct operation {
     {"MADV_WIPEONFORK/KEEPONFORK", do_wipe_on_fork, 2},
     {"MADV_DONTFORK/DOFORK", do_dont_fork, 2},
     {"madvise hint", do_hint, 2},
+    {"MADV_GUARD_INSTALL", do_install_guards, 2},
+    {"robust mutexes", do_abandon_mutexes, 1},
     {"malloc", do_malloc, 5},
     {"calloc", do_calloc, 2},
     {"posix_memalign", do_memalign, 1},

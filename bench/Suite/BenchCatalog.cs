@@ -23,6 +23,7 @@ internal static class BenchCatalog
         .. MapSteps.All(),
         .. ProgramSteps.All(),
         .. BesideSwapSteps.All(),
+        ColdMemorySteps.Step(),
         .. DpdkSteps.All(),
         .. AgentSteps.All(),
         .. CallSteps.All(),

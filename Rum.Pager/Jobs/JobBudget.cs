@@ -28,6 +28,9 @@ internal sealed class JobBudget(
     // With a stall limit, the cache is only so much larger than its pages, because the policy reckons with its size.
     private const long StallRoomPages = 4096;
 
+    // A pager that started during an outage grows when it connects, and no page can leave before that.
+    private const long ConnectionPages = 2048;
+
     private readonly JobRoom _room = engine.Room;
     private readonly int _ownStatm = ProcFile.Open("/proc/self/statm");
 
@@ -114,6 +117,7 @@ internal sealed class JobBudget(
             lean &= !process.Space.HasRelatives;
         }
         (_measuredNs, _freePages) = (nowNs, free.Measure(lean, thorough) >> Layout.PageShift);
+        _freePages -= engine.Core.Channel is null ? ConnectionPages : 0;
         _sizeByMemory = local + _freePages;
         // Whichever has to be read back more often, files or remote pages, gains memory from the other.
         long balance = free.TakeFileRefaults() - (engine.Core.Counts.Fetched - _fetched);

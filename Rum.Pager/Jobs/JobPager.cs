@@ -18,6 +18,7 @@ internal sealed unsafe class JobPager : IDisposable
 
     private readonly List<JobProcess> _processes = [];
     private readonly FreeMemory _free = new();
+    private readonly IdleCollector _collector = new();
     private readonly IJobCluster _cluster;
     private readonly JobOptions _options;
     private readonly JobEngine _engine;
@@ -153,6 +154,8 @@ internal sealed unsafe class JobPager : IDisposable
         Reports.Outage = null;
         ReportWait(_engine.Core.Reader.Check(TimeoutNs, nowNs));
         ReportWait(_engine.Core.Writer.Oldest(nowNs));
+        if (_members.IsWatched && _collector.IsDue(nowNs - _advancedNs, GC.GetTotalAllocatedBytes()))
+            GC.Collect();
     }
 
     private void ReportWait(PageTrouble? oldest)

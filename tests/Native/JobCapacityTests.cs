@@ -58,6 +58,8 @@ public sealed class JobCapacityTests(NativePrograms programs) : IClassFixture<Na
         {
             job.Say("");
             await job.SaysAsync(Waits);
+            // The pager needs more than the usual reserve of 4 MiB to connect to several silos.
+            Assert.InRange(group.AnonymousBytes, 32 * Mib, 57 * Mib);
         }
         await PassesAsync(job);
     }

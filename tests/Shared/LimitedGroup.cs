@@ -35,6 +35,13 @@ internal sealed class LimitedGroup : IDisposable
     /// <summary>Put before a command, runs it in the group.</summary>
     public string[] Launcher => ["/bin/sh", "-c", "echo $$ > \"$0\" && exec \"$@\"", Processes];
 
+    public long AnonymousBytes =>
+        File.ReadLines(Path.Combine(_folder, "memory.stat"))
+            .Select(static line => line.Split(' '))
+            .Where(static words => words[0] is "rss" or "anon")
+            .Select(static words => words[1])
+            .Sum(long.Parse);
+
     /// <summary>Stops its processes, as a batch scheduler does, until the result is disposed.</summary>
     public IDisposable Suspend() => TestProcess.StallAll([.. File.ReadLines(Processes).Select(int.Parse)]);
 

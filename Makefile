@@ -85,7 +85,10 @@ test-s3-peer: dotnet ## Compare the statuses and error codes of rum-s3 with thos
 test-queues: dotnet ## Run RQ, Bull, Celery and Sidekiq on rum-kvs, and kill their workers; QUEUES="rq bull"
 	$(if $(ONLY_LIST),@:,@eng/install.sh queues && tests/Queues/run.sh $(QUEUES))
 
-.PHONY: test-pci test-disk test-s3-peer test-queues
+test-jobs: all ## Test rum run under Slurm and systemd in a QEMU guest (as root); SCENARIOS="..."
+	$(if $(ONLY_LIST),@:,@eng/install.sh pci jobs && tests/Jobs/run.sh)
+
+.PHONY: test-pci test-disk test-jobs test-s3-peer test-queues
 
 try-monitoring: all ## Test the alert rules and the dashboard against a real Prometheus (as root)
 	$(if $(ONLY_LIST),@:,@eng/install.sh monitoring && eng/try-monitoring.sh)

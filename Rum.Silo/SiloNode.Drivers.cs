@@ -27,6 +27,8 @@ public sealed partial class SiloNode
                 $"the environment variable {UdpPath.Variable} must be a number of bytes from "
                     + $"{UdpDriverOptions.MaxPayloadMin} to {UdpDriverOptions.MaxPayloadMax}."
             );
+        if (!UdpOffloadSetting.IsValid)
+            throw new SiloStartException($"the environment variable {UdpOffloadSetting.Variable} must be on or off.");
         // Silos reach each other from the sockets that they listen at.
         if (
             !_settings.Listen.Address.Equals(IPAddress.IPv6Any)
@@ -43,7 +45,7 @@ public sealed partial class SiloNode
         var drivers = new List<IDriver>();
         try
         {
-            drivers.Add(_engines.Listen(UdpDriver.Bind(_settings.Listen)));
+            drivers.Add(_engines.Listen(BindUdp()));
         }
         catch (ErrnoException e) when (e.Number == Errno.EADDRNOTAVAIL)
         {
@@ -81,6 +83,18 @@ public sealed partial class SiloNode
             throw new SiloStartException($"shared memory (transport shm) is unavailable: {e.Message}", e);
         }
         return drivers;
+    }
+
+    private UdpDriver BindUdp()
+    {
+        var wanted = new UdpDriverOptions();
+        UdpDriver udp = UdpDriver.Bind(_settings.Listen, wanted);
+        // The kernel reports twice the limit. Programs reach a silo on loopback by shared memory.
+        (int receive, int send) = (udp.ReceiveBufferBytes / 2, udp.SendBufferBytes / 2);
+        bool small = receive < wanted.ReceiveBufferBytes || send < wanted.SendBufferBytes;
+        if (small && !IPAddress.IsLoopback(_settings.Listen.Address))
+            LogSmallBuffers(receive >> 10, send >> 10, wanted.ReceiveBufferBytes, wanted.SendBufferBytes);
+        return udp;
     }
 
     // Silos at several addresses of one machine may have the same port. Clients take the path from the view.
@@ -184,6 +198,14 @@ public sealed partial class SiloNode
             ?? ports.FirstOrDefault();
         return best is null ? _settings.Mac : DpdkPeer.Format(best.Address);
     }
+
+    [LoggerMessage(
+        964,
+        LogLevel.Warning,
+        "socket buffers are limited to {ReceiveKiB} KiB for receiving and {SendKiB} KiB for sending, so bursts of "
+            + "packets are dropped. On the host, run: sysctl net.core.rmem_max={Receive} net.core.wmem_max={Send}"
+    )]
+    private partial void LogSmallBuffers(int receiveKiB, int sendKiB, int receive, int send);
 
     [LoggerMessage(943, LogLevel.Information, "sharing DPDK port {Port} with the programs that connect to {Socket}")]
     private partial void LogAgent(string port, string socket);

@@ -31,7 +31,10 @@ public sealed record PageClientOptions
     /// <summary><see cref="ResendNsMin"/> where frames aren't lost while the peer lives.</summary>
     public long ReliableResendNsMin { get; init; } = 200_000_000;
 
-    /// <summary>The longest time before a resend, whatever the back-off; nanoseconds.</summary>
+    /// <summary>
+    /// The longest time before a resend, whatever the back-off, unless twice the path's shortest round trip is longer;
+    /// nanoseconds.
+    /// </summary>
     public long ResendNsMax { get; init; } = 1_000_000_000;
 
     /// <summary>
@@ -95,8 +98,8 @@ public sealed record PageClientOptions
     }
 
     /// <summary>
-    /// Called, on the owner's thread, when a silo's answer or a missing route shows that the view is out of date. Must
-    /// be quick. See also <see cref="PageClient.StaleViewReports"/>.
+    /// Called, on the owner's thread, when a silo's answer, its timeouts or a missing route suggest that the view is
+    /// out of date. Must be quick. See also <see cref="PageClient.StaleViewReports"/>.
     /// </summary>
     public Action? ViewIsStale { get; init; }
 }

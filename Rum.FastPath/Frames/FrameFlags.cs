@@ -64,6 +64,15 @@ public enum FrameFlags : ushort
     /// </summary>
     Clone = 2048,
 
+    /// <summary>In a page request: its first transmission. The reply echoes it, except from older silos.</summary>
+    Original = 4096,
+
+    /// <summary>The same for a later transmission. With <see cref="Original"/>: a probe for loss.</summary>
+    Repeat = 8192,
+
+    /// <summary>The packet and its replies are sent without UDP segmentation offload.</summary>
+    Unsegmented = 16384,
+
     /// <summary>
     /// In a Hello and its answer: a test of the path, which may be padded to full size. Older silos answer without the
     /// flag, and drop a padded Hello.

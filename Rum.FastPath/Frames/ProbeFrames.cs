@@ -15,6 +15,9 @@ internal static unsafe class ProbeFrames
     /// <summary>A page of zeros, the payload of every probe.</summary>
     public static byte* Padding { get; } = (byte*)NativeMemory.AllocZeroed(Layout.PageSize);
 
+    public static bool IsReply(FrameHeader* header) =>
+        header->Type == FrameType.HelloAnswer && (header->Flags & FrameFlags.Probe) != 0;
+
     /// <summary>Makes a started header that of a probe with so many bytes of padding.</summary>
     public static byte* Pad(FrameHeader* header, int bytes)
     {

@@ -51,6 +51,9 @@ internal sealed record ClientSettings
     /// <summary>RUM_AGENT: where the machine's agent listens if one runs; null: it is not used.</summary>
     public string? Agent { get; private init; }
 
+    /// <summary>RUM_UDP_OFFLOAD. It is validated here; sockets take it from <see cref="UdpOffloadSetting"/>.</summary>
+    internal bool UdpOffload { get; private init; } = true;
+
     /// <summary>RUM_UDP_PAYLOAD: payload bytes per UDP frame sent; zero: by the path's MTU.</summary>
     public int UdpPayload { get; private init; }
 
@@ -116,6 +119,7 @@ internal sealed record ClientSettings
             DpdkFallback = OneOf(variable, "RUM_DPDK_FALLBACK", "on", "off") == "on",
             Agent = AgentOf(variable("RUM_AGENT")),
             UdpPayload = Payload(variable, "RUM_UDP_PAYLOAD"),
+            UdpOffload = OneOf(variable, "RUM_UDP_OFFLOAD", "on", "off") == "on",
             KeyFile = variable(ProcessKeys.Variable) ?? "",
             Pager = OneOf(variable, "RUM_PAGER", "auto", "move", "copy"),
             Pagers = PagersOf(variable("RUM_PAGERS")),

@@ -16,6 +16,7 @@ internal static class Variables
         "RUM_DPDK_FALLBACK",
         "RUM_AGENT",
         "RUM_UDP_PAYLOAD",
+        "RUM_UDP_OFFLOAD",
         "RUM_PAGER",
         "RUM_PAGERS",
         "RUM_FAULT",

@@ -8,6 +8,8 @@ namespace Rum.FastPath.Client;
 /// Loss shrinks the window as it does TCP's, and it grows at a similar rate, so the two share a short queue. Delay
 /// shrinks it only while more than <see cref="BacklogPages"/> of its own pages are queued: that keeps a long queue
 /// short, and leaves it a share against a TCP flow that fills one. Requests are paced over the path's base round trip.
+/// Where more programs meet than a queue holds pages, the window falls below one page: one then goes every few round
+/// trips.
 /// </remarks>
 internal sealed class CongestionWindow
 {
@@ -15,13 +17,19 @@ internal sealed class CongestionWindow
     public const int DemandPages = 4;
 
     private const double InitialPages = 16,
-        PagesMin = 2,
+        RestartPages = 2,
+        PagesMin = 1.0 / 256,
         PagesMax = 4096,
         BacklogPages = 32,
         AfterLoss = 0.7,
+        AfterLossBelowOne = 0.85,
         AfterDelay = 0.9,
         SlowStartGain = 1.5;
-    private const long QueueNsMax = 500_000;
+    private const long QueueNsMax = 500_000,
+        PauseNsMax = 2_000_000_000;
+
+    // The backlogs of many programs add up, and heartbeats wait in the same queue. A longer round trip counts as loss.
+    private const long RoundTripNsMax = 250_000_000;
 
     // Pacing lets this much go at once: timers are not more precise.
     private const int BurstPages = 4;
@@ -30,15 +38,20 @@ internal sealed class CongestionWindow
     private double _size = InitialPages,
         _slowStartEnd = PagesMax;
     private long _pacedUntilNs,
+        _lastRoundTripNs,
         _reducedNs = -1;
 
     // A round ends when a request that was sent in it is answered. Its least delay is that of the standing queue.
     private long _roundStartNs,
         _roundQueueNs = long.MaxValue;
-    private bool _roundWasLimited;
+    private bool _roundWasLimited,
+        _isSlow;
 
     /// <summary>Pages that may be in flight.</summary>
-    public int Size => (int)_size;
+    public int Size => Math.Max((int)_size, 1);
+
+    /// <summary>A write is not split, so a new one must fit a window that loss has shrunk.</summary>
+    public int WritePagesMax => _size < InitialPages ? Size : int.MaxValue;
 
     public int InFlight { get; private set; }
 
@@ -72,7 +85,10 @@ internal sealed class CongestionWindow
     public void Sent(int pages, long baseRoundTripNs, long nowNs)
     {
         InFlight += pages;
-        _pacedUntilNs = Math.Max(_pacedUntilNs, nowNs - BurstNs) + (long)(pages * NsPerPage(baseRoundTripNs));
+        if (_size < 1)
+            _pacedUntilNs = nowNs + Math.Min((long)(Math.Max(_lastRoundTripNs, baseRoundTripNs) / _size), PauseNsMax);
+        else
+            _pacedUntilNs = Math.Max(_pacedUntilNs, nowNs - BurstNs) + (long)(pages * NsPerPage(baseRoundTripNs));
     }
 
     /// <summary>These pages have arrived.</summary>
@@ -82,24 +98,35 @@ internal sealed class CongestionWindow
         // Slow start grows only as far as the path delivers.
         if (_roundWasLimited && _size < _slowStartEnd)
             _size += pages * (SlowStartGain - 1);
+        else if (_size < 1 && pages > 0)
+            _size += Math.Sqrt(_size) / 32;
     }
 
     /// <summary>These pages are lost, or no longer waited for.</summary>
     public void Release(int pages) => InFlight -= pages;
 
     /// <summary>A request that was sent only once got its first reply.</summary>
-    public void Measured(long sentNs, long baseRoundTripNs, long nowNs)
+    public void Measured(long sentNs, long baseRoundTripNs, bool wasOverdue, long nowNs)
     {
+        // A silo's pause is no standing queue.
+        if (wasOverdue && nowNs - sentNs < RoundTripNsMax)
+            return;
+        _lastRoundTripNs = nowNs - sentNs;
         _roundQueueNs = Math.Min(_roundQueueNs, nowNs - sentNs - baseRoundTripNs);
         if (sentNs < _roundStartNs)
             return;
+        bool wasSlow = _isSlow;
+        // Not the least of the round, which would spare the large windows.
+        _isSlow = _lastRoundTripNs > RoundTripNsMax;
         // A window that the program does not fill has proved nothing about the path.
         if (_roundWasLimited)
         {
             double backlog = _size * _roundQueueNs / Math.Max(_roundQueueNs + baseRoundTripNs, 1);
-            if (_roundQueueNs > QueueNsMax && backlog > BacklogPages)
+            if (_isSlow && wasSlow)
+                _size = _slowStartEnd = Math.Max(_size * AfterLoss, Math.Min(_size, 1));
+            else if (_roundQueueNs > QueueNsMax && backlog > BacklogPages)
                 _size = _slowStartEnd = _size * AfterDelay;
-            else if (_size >= _slowStartEnd)
+            else if (_size >= Math.Max(_slowStartEnd, 1))
                 _size = Math.Min(_size + 0.125 + (_size / 128), PagesMax);
         }
         BeginRound(nowNs);
@@ -111,13 +138,21 @@ internal sealed class CongestionWindow
         if (sentNs <= _reducedNs)
             return false;
         // Slow start has gone on growing for a round since the loss.
-        _size = _slowStartEnd = Math.Max(
-            _size * (_size < _slowStartEnd ? AfterLoss / SlowStartGain : AfterLoss),
-            PagesMin
-        );
+        double factor =
+            _size < _slowStartEnd ? AfterLoss / SlowStartGain
+            : _size < 1 ? AfterLossBelowOne
+            : AfterLoss;
+        _size = _slowStartEnd = Math.Max(_size * factor, PagesMin);
         _reducedNs = nowNs;
         BeginRound(nowNs);
         return true;
+    }
+
+    /// <summary>After persistent congestion: slow start again, up to the size after the last loss.</summary>
+    public void Restart(long nowNs)
+    {
+        (_size, _reducedNs) = (Math.Min(_size, RestartPages), nowNs);
+        BeginRound(nowNs);
     }
 
     private double NsPerPage(long baseRoundTripNs) =>

@@ -36,6 +36,7 @@ public sealed unsafe partial class PageClient
             if (peer < 0 || !_routes.Peers[peer].TakesMany)
                 return 1;
             most = Math.Min(most, _routes.Peers[peer].WritePages);
+            most = Math.Min(most, _routes.Peers[peer].Port.Outgoing.WritePagesMax);
         }
         return most;
     }

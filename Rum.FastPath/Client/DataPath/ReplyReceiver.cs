@@ -46,7 +46,11 @@ internal sealed unsafe class ReplyReceiver(
                 && header->Type
                     is not (>= FrameType.ReadAnswer and <= FrameType.FenceAnswer or FrameType.ListPagesAnswer)
             )
+            {
+                if (TakeTrialReply(port, header, nowNs))
+                    continue;
                 fault = FrameFault.Type;
+            }
             if (fault != FrameFault.None)
                 counts.Value.Faults[(int)fault]++;
             else if (Handle(port, ref frame, header, nowNs, out completions[count]))
@@ -75,6 +79,8 @@ internal sealed unsafe class ReplyReceiver(
         RequestSlot* slot = slots[index];
         ClientPeer peer = routes.Peers[slot->Peer];
         PageStatus status = reply->Status;
+        if (slot->Moves > 0)
+            MeasureMoved(slot, header, nowNs);
         if ((peer.Port != port && !relayed) || peer.Incarnation.Value != header->Incarnation)
         {
             // Of another incarnation, only the refusal is of interest.
@@ -87,16 +93,25 @@ internal sealed unsafe class ReplyReceiver(
         // A refusal may come from another generation: it is what reveals that.
         if (good && header->Generation != routes.Map!.FrameGeneration)
             return CountLate();
-        NoteResponsive(peer, slot, reply->Credits, nowNs);
         var pages = (PageReply*)header;
         if (pages->EngineCount != 0 && !slot->IsQuestion && !relayed)
             peer.Steer((int)Math.Min(pages->EngineCount, int.MaxValue));
+        FrameFlags answered = header->Flags & Transmissions.Mask;
+        bool isCurrent = slot->Awaits(answered) && (!good || slot->IsQuestion || header->Epoch == slot->Epoch);
+        if (isCurrent && answered == Transmissions.LossProbe)
+            retransmitter.ProbeAnswered(peer, slot);
+        else if (isCurrent && slot->IsTimed)
+            Measure(peer, slot, answered, nowNs);
+        if (isCurrent && !slot->IsQuestion)
+            NoteProgress(peer, index, good ? pages->FirstPage - slot->Page : 0, nowNs);
+        peer.NoteHeard(reply->Credits, nowNs);
+        // What an earlier transmission lacked has been sent since.
+        if (!isCurrent && status == PageStatus.Incomplete)
+            return CountLate();
         if (!good || slot->IsQuestion)
             return Recover(index, frame, reply);
         if (header->Epoch != slot->Epoch)
             return CountLate();
-        if (slot->State == RequestState.Sent)
-            NoteProgress(peer, index, pages->FirstPage - slot->Page, nowNs);
         return slot->Kind == RequestKind.Read
             ? CompleteRead(peer, index, ref frame, (ReadReply*)header, nowNs, out completion)
             : CompleteChange(peer, index, (WriteReply*)header, out completion);
@@ -116,34 +131,47 @@ internal sealed unsafe class ReplyReceiver(
             && reply->Header.Type == (slot->FrameType | FrameType.Answer);
     }
 
-    private static void NoteResponsive(ClientPeer peer, RequestSlot* slot, int credits, long nowNs)
+    /// <summary>Only a request's first reply: the others would count a page lost between them as delay.</summary>
+    private void Measure(ClientPeer peer, RequestSlot* slot, FrameFlags answered, long nowNs)
     {
-        // Only a request's first reply: the others would count a page that was lost between them as delay.
-        bool measures =
-            !slot->Resent
-            && slot->FirstSentNs != 0
-            && (slot->Kind != RequestKind.Read || (slot->Pending == slot->AllPages && slot->FirstAssembly < 0));
-        peer.RoundTrip.Add(measures ? nowNs - slot->FirstSentNs : -1);
-        (peer.Unanswered, peer.Turned) = (0, false);
-        (peer.HeardNs, peer.AvoidUntilNs) = (nowNs, 0);
-        if (credits > 0)
-            peer.Credits = credits;
+        slot->IsTimed = false;
+        // An older silo's reply to a probed request counts from the first transmission: too long if a packet was lost,
+        // but right if the silo is slow, which must not be probed forever.
+        bool isOriginal = slot->Transmission == FrameFlags.Original;
+        if (answered == Transmissions.Unknown && (!isOriginal || (slot->TimedOut && slot->IsProbed)))
+            return;
+        if (isOriginal && peer.Port.WindowFor(slot) is { } window)
+        {
+            // The poll's time may be from before the request was sent.
+            long cameNs = options.NowNs;
+            peer.RoundTrip.AddToBase(cameNs - slot->AskedNs, cameNs);
+            window.Measured(slot->AskedNs, peer.RoundTrip.BaseNs, slot->TimedOut || slot->IsProbed, cameNs);
+        }
+        // A read that has been round the replicas may get the reply to an earlier visit.
+        if (isOriginal || slot->Moves < 2)
+            peer.RoundTrip.Add(Math.Max(nowNs - slot->AskedNs, 0));
     }
 
-    /// <summary>Feeds loss detection and the congestion window with the reply for one page of a request.</summary>
+    /// <summary>The replica that a read has left was only slow. Without this sample, all would leave it.</summary>
+    private void MeasureMoved(RequestSlot* slot, FrameHeader* header, long nowNs)
+    {
+        if (
+            (header->Flags & Transmissions.Mask) == FrameFlags.Original
+            && slot->FirstSentNs != 0
+            && !slot->Awaits(FrameFlags.Original)
+            && routes.PeerWith(header->Incarnation) is >= 0 and int first
+        )
+            routes.Peers[first].RoundTrip.Add(Math.Max(nowNs - slot->FirstSentNs, 0));
+    }
+
+    /// <summary>Feeds loss detection with the reply for one page of a request.</summary>
     private void NoteProgress(ClientPeer peer, int index, ulong place, long nowNs)
     {
         RequestSlot* slot = slots[index];
-        ref long answered = ref peer.ProgressOf(slot).LastAnswered;
-        answered = Math.Max(answered, slot->PositionOf((int)Math.Min(place, slot->Count - 1u)));
-        if (slot->IsTimed)
-        {
-            slot->IsTimed = false;
-            // The poll's time may be from before the request was sent.
-            long cameNs = options.NowNs;
-            peer.BaseRoundTrip.Add(cameNs - slot->AskedNs, cameNs);
-            peer.Port.WindowFor(slot)!.Measured(slot->AskedNs, peer.BaseRoundTrip.Ns, cameNs);
-        }
+        ref ClientPeer.Progress progress = ref peer.ProgressOf(slot);
+        long position = slot->PositionOf((int)Math.Min(place, slot->Count - 1u));
+        if (position > progress.LastAnswered)
+            (progress.LastAnswered, progress.AnsweredNs) = (position, nowNs);
         if (slot->Count == 1)
             return;
         // The rest is not late.
@@ -290,6 +318,18 @@ internal sealed unsafe class ReplyReceiver(
         else
             rerouter.Refused(index, reply->Status);
         return false;
+    }
+
+    /// <summary>False: the frame belongs to no <see cref="OffloadTrial"/>.</summary>
+    private bool TakeTrialReply(ClientPort port, FrameHeader* header, long nowNs)
+    {
+        int number = port.MaySegment && ProbeFrames.IsReply(header) ? routes.PeerWith(header->Incarnation) : -1;
+        if (number < 0)
+            return false;
+        ClientPeer peer = routes.Peers[number];
+        if (peer.Port == port)
+            peer.Offload.Take((AnyReply*)header, port.Link, peer.Address, nowNs);
+        return true;
     }
 
     private bool CountLate()

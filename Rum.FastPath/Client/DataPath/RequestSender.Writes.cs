@@ -32,15 +32,15 @@ internal sealed unsafe partial class RequestSender
         nextHop.Port.Link.Add(nextHop.Address, null);
     }
 
-    private bool TryAddChange(ClientPeer nextHop, ClientPeer peer, int index, bool resend)
+    private bool TryAddChange(ClientPeer nextHop, ClientPeer peer, int index, FrameFlags flags)
     {
         RequestSlot* slot = slots[index];
         if (slot->Kind == RequestKind.Write && slot->Image != null)
-            return TryAddImages(nextHop, peer, index, resend);
+            return TryAddImages(nextHop, peer, index, flags);
         FrameLink link = nextHop.Port.Link;
         if (!link.MakeRoom(1))
             return false;
-        FrameHeader* header = BeginFrame(nextHop, peer, index, resend);
+        FrameHeader* header = BeginFrame(nextHop, peer, index, flags);
         FillMessage(header, slot);
         if (slot->Kind == RequestKind.Write)
             header->Encoding = PayloadEncoding.Zero;
@@ -52,7 +52,7 @@ internal sealed unsafe partial class RequestSender
     /// Sends all of a write the first time, and after that the fragments that the silo has reported missing. Without
     /// such a report, the last fragment asks for one.
     /// </summary>
-    private bool TryAddImages(ClientPeer nextHop, ClientPeer peer, int index, bool resend)
+    private bool TryAddImages(ClientPeer nextHop, ClientPeer peer, int index, FrameFlags flags)
     {
         RequestSlot* slot = slots[index];
         FrameLink link = nextHop.Port.Link;
@@ -65,8 +65,9 @@ internal sealed unsafe partial class RequestSender
         byte* image = slot->Image + ((long)place * Layout.PageSize);
         // A relay may have split the page into other fragments than these.
         ulong all = ulong.MaxValue >> (64 - fragments),
-            missing = slot->Missing & all,
-            left = !resend ? all
+            // Only a report shows that the long frames before were lost.
+            missing = slot->Frames == SlotFrames.ShortAfterLong ? 0 : slot->Missing & all,
+            left = (flags & FrameFlags.Resend) == 0 ? all
             : missing != 0 ? missing
             : 1UL << (fragments - 1);
         if (!link.MakeRoom(BitOperations.PopCount(left)))
@@ -75,7 +76,7 @@ internal sealed unsafe partial class RequestSender
         {
             int i = BitOperations.TrailingZeroCount(left);
             left &= left - 1;
-            var write = (WriteRequest*)BeginFrame(nextHop, peer, index, resend);
+            var write = (WriteRequest*)BeginFrame(nextHop, peer, index, flags);
             FillMessage(&write->Header, slot);
             if (left == 0 && fragments > 1)
                 write->Header.Flags |= FrameFlags.Report;

@@ -38,7 +38,7 @@ internal sealed unsafe partial class RequestSender(
         RequestSlot* slot = slots[index];
         ClientPeer peer = routes.Peers[slot->Peer];
         bool isNext = slot->OnDemand ? peer.Demands.First < 0 : !peer.HasQueued;
-        slot->State = RequestState.Queued;
+        (slot->State, slot->IsLost) = (RequestState.Queued, false);
         slot->Order = peer.NextOrder();
         slots.Append(ref peer.QueueOf(slot), index);
         // Only this one: the caller may be walking through the peer's lists.
@@ -89,11 +89,13 @@ internal sealed unsafe partial class RequestSender(
     private Outcome SendFirst(ClientPeer peer, int index)
     {
         RequestSlot* slot = slots[index];
-        CongestionWindow? window = peer.IsUnresponsive ? null : peer.Port.WindowFor(slot);
+        if (peer.IsUnresponsive && !GoesToUnresponsive(peer, slot))
+            return Outcome.PeerIsFull;
+        CongestionWindow? window = peer.IsOutsideWindow ? null : peer.Port.WindowFor(slot);
         long nowNs = options.NowNs;
         if (slot->Kind == RequestKind.Read)
             slot->Cost = BitOperations.PopCount(slot->Pending);
-        int pages = window?.Grant(slot->Cost, slots.CanSplit(index), slot->OnDemand, peer.BaseRoundTrip.Ns, nowNs)
+        int pages = window?.Grant(slot->Cost, slots.CanSplit(index), slot->OnDemand, peer.RoundTrip.BaseNs, nowNs)
             ?? slot->Cost;
         if (pages == 0 && window is not null)
             return Outcome.WindowIsFull;
@@ -107,48 +109,58 @@ internal sealed unsafe partial class RequestSender(
             slot = slots[index];
             slots.PutFirst(ref queue, index);
         }
-        if (!TrySend(peer, index, resend: false, nowNs))
+        FrameFlags transmission = slot->FirstSentNs == 0 ? FrameFlags.Original : FrameFlags.Repeat;
+        if (!TrySend(peer, index, slot->IsLost ? transmission | FrameFlags.Resend : transmission, nowNs))
             return Outcome.PeerIsFull;
         slots.Remove(ref queue, index);
         slots.Append(ref peer.Sent, index);
         slot->State = RequestState.Sent;
-        slot->Order = peer.ProgressOf(slot).LastSent = peer.NextOrder();
+        peer.NoteSent(slot, transmission);
         peer.InFlight += slot->Cost;
-        slot->Resent |= slot->FirstSentNs != 0;
-        slot->IsTimed = window is not null && !slot->Resent;
         if (slot->FirstSentNs == 0)
             slot->FirstSentNs = nowNs;
-        slot->AskedNs = nowNs;
         slot->InWindow = window is null ? 0 : pages;
-        window?.Sent(pages, peer.BaseRoundTrip.Ns, nowNs);
+        window?.Sent(pages, peer.RoundTrip.BaseNs, nowNs);
         return Outcome.Sent;
+    }
+
+    /// <summary>
+    /// An unresponsive silo may be overloaded, so it gets one request. It also gets one read that
+    /// another replica could answer, because the queued reads fail over with that one.
+    /// </summary>
+    private bool GoesToUnresponsive(ClientPeer peer, RequestSlot* slot)
+    {
+        for (int i = peer.Sent.First; i >= 0; i = slots[i]->Next)
+            if (!slot->Others || slots[i]->Others)
+                return false;
+        return true;
     }
 
     /// <summary>
     /// Puts a request's frames into the driver's batch; of a read, only for the missing pages whose bits are set in
     /// <paramref name="pages"/>. False: there is no room now.
     /// </summary>
-    public bool TrySend(ClientPeer peer, int index, bool resend, long nowNs, ulong pages = ulong.MaxValue)
+    public bool TrySend(ClientPeer peer, int index, FrameFlags flags, long nowNs, ulong pages = ulong.MaxValue)
     {
         RequestSlot* slot = slots[index];
         if (slot->Late > 0 || peer.Sending.Narrow || peer.Receiving.Narrow)
             lengths.Choose(peer, slot);
-        if (!TryAddFrames(peer.Relay ?? peer, peer, index, resend, pages))
+        if (!TryAddFrames(peer.Relay ?? peer, peer, index, flags, pages))
             return false;
-        if (peer.Relay != null && relays.TriesDirectly(peer, resend, nowNs))
-            TryAddFrames(peer, peer, index, resend: true, pages);
+        if (peer.Relay != null && relays.TriesDirectly(peer, (flags & FrameFlags.Resend) != 0, nowNs))
+            TryAddFrames(peer, peer, index, flags | FrameFlags.Resend, pages);
         slot->SentNs = nowNs;
         return true;
     }
 
     // The next hop is the silo itself, or one that forwards to it.
-    private bool TryAddFrames(ClientPeer nextHop, ClientPeer peer, int index, bool resend, ulong pages) =>
+    private bool TryAddFrames(ClientPeer nextHop, ClientPeer peer, int index, FrameFlags flags, ulong pages) =>
         slots[index]->Kind == RequestKind.Read
-            ? TryAddRead(nextHop, peer, index, resend, pages)
-            : TryAddChange(nextHop, peer, index, resend);
+            ? TryAddRead(nextHop, peer, index, flags, pages)
+            : TryAddChange(nextHop, peer, index, flags);
 
     /// <summary>One frame per run of pages that are wholly missing, and one per page that lacks fragments.</summary>
-    private bool TryAddRead(ClientPeer nextHop, ClientPeer peer, int index, bool resend, ulong pages)
+    private bool TryAddRead(ClientPeer nextHop, ClientPeer peer, int index, FrameFlags flags, ulong pages)
     {
         RequestSlot* slot = slots[index];
         FrameLink link = nextHop.Port.Link;
@@ -173,7 +185,7 @@ internal sealed unsafe partial class RequestSender(
             // What doesn't fit now is still missing at the next timeout.
             if (!link.MakeRoom(1))
                 return added;
-            var read = (ReadRequest*)BeginFrame(nextHop, peer, index, resend);
+            var read = (ReadRequest*)BeginFrame(nextHop, peer, index, flags);
             read->Header.Flags |= size;
             read->FirstPage = page;
             read->PageCount = (ushort)run;
@@ -187,14 +199,16 @@ internal sealed unsafe partial class RequestSender(
     }
 
     /// <summary>Begins a frame with the fields that all requests have.</summary>
-    private FrameHeader* BeginFrame(ClientPeer nextHop, ClientPeer peer, int index, bool resend)
+    private FrameHeader* BeginFrame(ClientPeer nextHop, ClientPeer peer, int index, FrameFlags flags)
     {
         RequestSlot* slot = slots[index];
         FrameHeader* header = nextHop.Port.Link.Begin(slot->FrameType);
+        bool singly = nextHop.Offload.LosesSegments || (flags & FrameFlags.Resend) != 0;
         header->Flags =
-            (resend ? FrameFlags.Resend : FrameFlags.None)
+            flags
             | ((slot->Flags & SegmentFlags.Sparse) != 0 ? FrameFlags.Sparse : FrameFlags.None)
             | (slot->Frames != SlotFrames.Long ? FrameFlags.Short : FrameFlags.None)
+            | (singly ? FrameFlags.Unsegmented : FrameFlags.None)
             | (nextHop != peer ? FrameFlags.Relay : FrameFlags.None);
         header->Generation = routes.Map!.FrameGeneration;
         header->Epoch = slot->Epoch;

@@ -45,7 +45,6 @@ internal sealed unsafe class FrameLengths(PageClientOptions options, StrongBox<P
             return false;
         slot->Frames = SlotFrames.ShortAfterLong;
         slot->Late++;
-        slot->Resent = true;
         return true;
     }
 

@@ -66,6 +66,9 @@ internal sealed unsafe class ReadFailover(
                     silent = true;
                     peer.AvoidUntilNs = nowNs + options.AvoidNs;
                 }
+                // One late replica may be dead. A second one suggests that the link is congested.
+                if (slot->Moves > 0 && slot->Transmission == FrameFlags.Repeat)
+                    retransmitter.NoteLoss(peer, slot);
                 if (!retransmitter.TryScout(peer, i, nowNs))
                     MoveRead(i);
             }
@@ -98,16 +101,21 @@ internal sealed unsafe class ReadFailover(
         }
     }
 
-    /// <summary>When a read that could go elsewhere has waited long enough for this replica.</summary>
-    private long MoveNs(RequestSlot* slot, ClientPeer peer) =>
-        peer.Port.Hung ? 0 : slot->SentNs + (options.ReadElsewhereNs << Math.Min((int)slot->Moves, 6));
+    /// <summary>
+    /// When a read that could go elsewhere has waited long enough for this replica. Behind a long queue that is later,
+    /// or every page would come from several.
+    /// </summary>
+    private long MoveNs(RequestSlot* slot, ClientPeer peer)
+    {
+        long waitNs = Math.Max(options.ReadElsewhereNs << Math.Min((int)slot->Moves, 6), peer.RoundTrip.SuspectNs);
+        return peer.Port.Hung ? 0 : slot->SentNs + waitNs;
+    }
 
     private void MoveRead(int index)
     {
         RequestSlot* slot = slots[index];
         if (slot->Moves < byte.MaxValue)
             slot->Moves++;
-        slot->Resent = true;
         slot->Late++;
         // What the next replica says to short frames shows nothing: it had no long ones.
         if (slot->Frames == SlotFrames.ShortAfterLong)

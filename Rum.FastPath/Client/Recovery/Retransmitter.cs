@@ -1,5 +1,6 @@
 using System.Numerics;
 using System.Runtime.CompilerServices;
+using Rum.FastPath.Frames;
 
 namespace Rum.FastPath.Client;
 
@@ -7,6 +8,7 @@ namespace Rum.FastPath.Client;
 /// Loss detection and retransmission. An engine replies in order, so an overdue request is lost if a later one has been
 /// answered (as in RACK, RFC 8985); only that, or a silo's report, counts as congestion. Without such proof the silo
 /// may merely be slow: then only the last page asked of it is probed, and the reply proves the loss of the others.
+/// That holds for a timeout too (as in RFC 9002), so a slow path is never sent its whole queue again.
 /// </summary>
 internal sealed unsafe class Retransmitter(
     PageClientOptions options,
@@ -19,6 +21,14 @@ internal sealed unsafe class Retransmitter(
     StrongBox<PageClientCounters> counts
 )
 {
+    // So many timeouts in a row, during which packets were lost, are persistent congestion.
+    private const int PersistentTimeouts = 3;
+
+    // A silo whose timeout has backed off this far may be dead. A view is requested at most this often for that.
+    private const long ViewNs = 100_000_000;
+
+    private long _nextViewNs;
+
     /// <summary>The silo has a part of a write: what misses goes at once.</summary>
     public void SendMissing(int index, ulong missing)
     {
@@ -26,12 +36,28 @@ internal sealed unsafe class Retransmitter(
         if (slot->State != RequestState.Sent || slot->Kind != RequestKind.Write || slot->Image == null)
             return;
         ClientPeer peer = routes.Peers[slot->Peer];
-        slot->Missing = missing;
+        // A busy silo evicts unfinished pages. If it has lost what it had, only the whole page can succeed.
+        bool evicted = slot->Count == 1 && slot->Transmission == FrameFlags.Repeat && (missing & ~slot->Reported) != 0;
+        slot->Missing = slot->Reported = evicted ? ulong.MaxValue : missing;
         lengths.NoteMissing(peer, slot);
         NoteLoss(peer, slot);
         // No room: the time-out sends it.
-        if (missing != 0 && SendAgain(peer, index))
-            slot->Resent = true;
+        if (missing != 0)
+            SendAgain(peer, index);
+    }
+
+    /// <summary>A probe is answered while its request is still incomplete, so a packet was lost.</summary>
+    public void ProbeAnswered(ClientPeer peer, RequestSlot* slot)
+    {
+        slot->IsTimed = false;
+        peer.RoundTrip.EndBackOff();
+        // Single faults do not fill the window, so they would shrink it and never grow it.
+        if (slot->OnDemand && !slot->TimedOut)
+            SuspectOffload(peer);
+        else
+            NoteLoss(peer, slot);
+        if (peer.Unanswered >= PersistentTimeouts)
+            peer.Port.WindowFor(slot)?.Restart(options.NowNs);
     }
 
     /// <summary>
@@ -51,32 +77,65 @@ internal sealed unsafe class Retransmitter(
             long waited = nowNs - slot->SentNs;
             if (waited < peer.RoundTrip.WaitNs(slot->Probes))
                 break;
-            bool isLate = waited >= peer.RoundTrip.TimeoutNs,
-                isLost =
-                    peer.ProgressOf(slot).LastAnswered
-                    > slot->PositionOf(BitOperations.TrailingZeroCount(slot->Pending));
-            if (isLost)
-                NoteLoss(peer, slot);
-            if (isLost && slot->Kind == RequestKind.Read)
+            bool isLate = waited >= peer.RoundTrip.TimeoutNs;
+            if (IsLost(peer, slot))
             {
+                NoteLoss(peer, slot);
                 Requeue(peer, index, isLate);
-                continue;
             }
-            if (!(isLate ? TryTimeOut(peer, index, nowNs) : TryProbe(peer, index, isLost)))
+            else if (!isLate)
+            {
+                if (!TryProbeEarly(peer, index))
+                    break;
+                RestartTimer(peer, index, nowNs);
+            }
+            // Replies to earlier requests are still coming (RFC 6298, section 5.3).
+            else if (nowNs - peer.ProgressOf(slot).AnsweredNs < peer.RoundTrip.TimeoutNs / 2)
+                RestartTimer(peer, index, nowNs);
+            else if (TryTimeOut(peer, index, nowNs))
+                timedOut = true;
+            else
                 break;
-            timedOut |= isLate;
-            slot->SentNs = nowNs;
-            slots.MoveLast(ref peer.Sent, index);
         }
         if (!timedOut)
             return;
-        peer.TimedOut();
-        // Its requests must not keep the window from the other silos.
-        for (int i = peer.IsUnresponsive ? peer.Sent.First : -1; i >= 0; i = slots[i]->Next)
+        peer.TimedOut(routes.Session + (ulong)nowNs);
+        if (!peer.IsUnresponsive)
+            return;
+        LeaveWindow(peer);
+        AskForView(peer, nowNs);
+    }
+
+    /// <summary>
+    /// A dead silo must not keep the window from the others. If many seem dead, the link is more likely congested, so
+    /// each further one takes a timeout longer.
+    /// </summary>
+    private void LeaveWindow(ClientPeer peer)
+    {
+        int outside = 0;
+        foreach (ClientPeer other in routes.Peers)
+            outside += other.IsOutsideWindow ? 1 : 0;
+        if (peer.Unanswered - 2 < outside)
+            return;
+        peer.IsOutsideWindow = true;
+        for (int i = peer.Sent.First; i >= 0; i = slots[i]->Next)
             peer.Port.LeaveWindow(slots[i]);
     }
 
-    /// <summary>Lost pages are requested again within the window, or they would overflow the same queue.</summary>
+    private void AskForView(ClientPeer peer, long nowNs)
+    {
+        if (peer.RoundTrip.TimeoutNs < Math.Min(ViewNs, options.ResendNsMax / 2) || nowNs < _nextViewNs)
+            return;
+        _nextViewNs = nowNs + ViewNs;
+        routes.ForgetStaleReport();
+        routes.ReportStale();
+    }
+
+    private static bool IsLost(ClientPeer peer, RequestSlot* slot) =>
+        peer.ProgressOf(slot).LastAnswered
+        > slot->PositionOf(slot->Kind == RequestKind.Read ? BitOperations.TrailingZeroCount(slot->Pending) : 0);
+
+    /// <summary>Lost requests are sent again within the window, or they would overflow the same queue.</summary>
     private void Requeue(ClientPeer peer, int index, bool isLate)
     {
         RequestSlot* slot = slots[index];
@@ -85,61 +144,99 @@ internal sealed unsafe class Retransmitter(
         else
             (slot->Probes, counts.Value.Probes) = ((byte)(slot->Probes + 1), counts.Value.Probes + 1);
         states.Detach(index);
-        (slot->State, slot->Order) = (RequestState.Queued, 0);
+        // Asking which fragments of one page are missing would cost a round trip.
+        if (slot->Kind == RequestKind.Write && slot->Count == 1)
+            slot->Missing = slot->Reported = ulong.MaxValue;
+        (slot->State, slot->Order, slot->IsLost) = (RequestState.Queued, 0, true);
         slots.PutFirst(ref peer.QueueOf(slot), index);
     }
 
-    private bool TryTimeOut(ClientPeer peer, int index, long nowNs)
+    /// <summary>One timeout for all requests at the engine of the oldest. False: the driver has no room.</summary>
+    private bool TryTimeOut(ClientPeer peer, int oldest, long nowNs)
     {
-        RequestSlot* slot = slots[index];
         relays.TurnAway(peer, routes.Session, nowNs);
-        slot->Late++;
-        if (!TryResend(peer, index))
-        {
-            slot->Late--;
+        if (!(peer.Relay ?? peer).Port.Link.MakeRoom(1))
             return false;
+        int newest = oldest;
+        for (int i = oldest, last = peer.Sent.Last, next; i >= 0; i = next)
+        {
+            RequestSlot* slot = slots[i];
+            next = i == last ? -1 : slot->Next;
+            if (peer.EngineOf(slot) != peer.EngineOf(slots[oldest]))
+                continue;
+            (slot->Late, slot->TimedOut) = (slot->Late + 1, true);
+            RestartTimer(peer, i, nowNs);
+            // Questions are not answered in order, so their replies prove nothing about the others.
+            if (slot->IsQuestion)
+                ProbeLate(peer, i);
+            else if (slot->Order > slots[newest]->Order || slots[newest]->IsQuestion)
+                newest = i;
         }
-        slot->Resent = true;
-        counts.Value.Resends++;
+        // In case it is only the newest that the silo does not answer.
+        if (peer.Unanswered % 4 == 3 && !slots[oldest]->IsQuestion)
+            newest = oldest;
+        if (!slots[newest]->IsQuestion)
+            ProbeLate(peer, newest);
         return true;
     }
 
-    private bool TryProbe(ClientPeer peer, int index, bool isLost)
+    private void ProbeLate(ClientPeer peer, int index)
+    {
+        if (!TryProbe(peer, index, slots[index]->SentNs))
+            return;
+        slots.MoveLast(ref peer.Sent, index);
+        counts.Value.Resends++;
+    }
+
+    private bool TryProbeEarly(ClientPeer peer, int index)
     {
         RequestSlot* slot = slots[index];
-        if (isLost || slot->Order == peer.ProgressOf(slot).LastSent)
+        if (slot->Order == peer.ProgressOf(slot).LastSent)
         {
-            ulong last = 1UL << BitOperations.Log2(slot->Pending);
-            if (!(isLost ? TryResend(peer, index) : sender.TrySend(peer, index, resend: true, options.NowNs, last)))
+            if (!TryProbe(peer, index, options.NowNs))
                 return false;
-            slot->IsTimed = false;
             counts.Value.Probes++;
         }
         slot->Probes++;
         return true;
     }
 
+    /// <summary>Sends the end of a request again. The request keeps its place in the order of replies.</summary>
+    private bool TryProbe(ClientPeer peer, int index, long nowNs)
+    {
+        const FrameFlags Flags = Transmissions.LossProbe | FrameFlags.Resend;
+        RequestSlot* slot = slots[index];
+        if (!sender.TrySend(peer, index, Flags, nowNs, 1UL << BitOperations.Log2(slot->Pending)))
+            return false;
+        slot->IsProbed = true;
+        return true;
+    }
+
     private bool SendAgain(ClientPeer peer, int index)
     {
-        if (!TryResend(peer, index))
+        if (!sender.TrySend(peer, index, FrameFlags.Repeat | FrameFlags.Resend, options.NowNs))
             return false;
+        peer.NoteSent(slots[index], FrameFlags.Repeat);
         slots.MoveLast(ref peer.Sent, index);
         counts.Value.Resends++;
         return true;
     }
 
-    private bool TryResend(ClientPeer peer, int index)
+    private void RestartTimer(ClientPeer peer, int index, long nowNs)
     {
-        if (!sender.TrySend(peer, index, resend: true, options.NowNs))
-            return false;
-        slots[index]->Order = peer.ProgressOf(slots[index]).LastSent = peer.NextOrder();
-        slots[index]->AskedNs = slots[index]->SentNs;
-        slots[index]->IsTimed = false;
-        return true;
+        slots[index]->SentNs = nowNs;
+        slots.MoveLast(ref peer.Sent, index);
     }
 
-    private void NoteLoss(ClientPeer peer, RequestSlot* slot)
+    private void SuspectOffload(ClientPeer peer)
     {
+        if (peer.Port.MaySegment)
+            peer.Offload.NoteLoss(peer.Port.Link, peer.Address, options.NowNs);
+    }
+
+    public void NoteLoss(ClientPeer peer, RequestSlot* slot)
+    {
+        SuspectOffload(peer);
         if (peer.Port.WindowFor(slot) is { } window && window.Lost(slot->AskedNs, options.NowNs))
             counts.Value.CongestionEvents++;
     }

@@ -47,8 +47,6 @@ internal sealed unsafe class ClientPeer(
 
     public RoundTripEstimator RoundTrip = new(options, port.Lossy);
 
-    public BaseRoundTrip BaseRoundTrip;
-
     /// <summary>When it was last heard; 0 before.</summary>
     public long HeardNs { get; set; }
 
@@ -60,6 +58,8 @@ internal sealed unsafe class ClientPeer(
 
     /// <summary>Whether what comes from there may be in long frames.</summary>
     public PathWidth Receiving;
+
+    public OffloadTrial Offload;
 
     /// <summary>
     /// The silo through which its frames go, because it doesn't answer those that go directly; null: directly.
@@ -87,8 +87,11 @@ internal sealed unsafe class ClientPeer(
     /// <summary>The same where the path carries short frames only.</summary>
     public int ShortPart => Math.Min(LongPart, FrameCodec.ShortPayload);
 
-    /// <summary>It has missed two timeouts in a row, which congestion alone hardly explains.</summary>
+    /// <summary>It has missed two timeouts in a row.</summary>
     public bool IsUnresponsive => Unanswered >= 2;
+
+    /// <summary>It seems dead, so its requests do not count against the congestion windows.</summary>
+    public bool IsOutsideWindow { get; set; }
 
     public ref SlotList QueueOf(RequestSlot* slot) =>
         ref slot->OnDemand ? ref Demands : ref slot->Kind == RequestKind.Read ? ref Reads : ref Changes;
@@ -108,22 +111,39 @@ internal sealed unsafe class ClientPeer(
 
     public long NextOrder() => ++_order;
 
+    /// <summary>All that a request lacks was sent, so it is the latest at its engine.</summary>
+    public void NoteSent(RequestSlot* slot, FrameFlags transmission)
+    {
+        slot->Order = ProgressOf(slot).LastSent = NextOrder();
+        (slot->AskedNs, slot->Transmission) = (slot->SentNs, transmission);
+        (slot->IsTimed, slot->IsProbed, slot->TimedOut) = (true, false, false);
+    }
+
     /// <summary>Whether others are asked first, where a page has several replicas.</summary>
     public bool IsSilent(long nowNs) => port.Hung || Relay != null || nowNs < AvoidUntilNs;
 
     /// <summary>When a sent request is overdue.</summary>
     public long OverdueNs(RequestSlot* slot) => slot->SentNs + RoundTrip.WaitNs(slot->Probes);
 
+    /// <summary>A reply has come, with these credits or 0.</summary>
+    public void NoteHeard(int credits, long nowNs)
+    {
+        (Unanswered, Turned, IsOutsideWindow) = (0, false, false);
+        (HeardNs, AvoidUntilNs) = (nowNs, 0);
+        if (credits > 0)
+            Credits = credits;
+    }
+
     /// <summary>Nothing came in time.</summary>
-    public void TimedOut()
+    public void TimedOut(ulong seed)
     {
         if (Unanswered < int.MaxValue)
             Unanswered++;
         Turned = false;
-        RoundTrip.BackOff();
+        RoundTrip.BackOff(seed + incarnation.Value);
     }
 
-    private int EngineOf(RequestSlot* slot) => slot->IsQuestion ? 0 : EnginePlace.OwnerOf(slot->Shard, _engines.Length);
+    public int EngineOf(RequestSlot* slot) => slot->IsQuestion ? 0 : EnginePlace.OwnerOf(slot->Shard, _engines.Length);
 
     /// <summary>An engine replies in order, but not in order with the others.</summary>
     internal struct Progress
@@ -133,5 +153,8 @@ internal sealed unsafe class ClientPeer(
 
         /// <summary>The position, among all pages that it was asked for, of the latest that it has answered.</summary>
         public long LastAnswered;
+
+        /// <summary>When that position last advanced.</summary>
+        public long AnsweredNs;
     }
 }

@@ -1,5 +1,6 @@
 using Rum.FastPath.Direct;
 using Rum.FastPath.Drivers;
+using Rum.FastPath.Drivers.Udp;
 
 namespace Rum.FastPath.Client;
 
@@ -26,6 +27,9 @@ internal sealed unsafe class ClientPort(IDriver driver) : IDisposable
 
     /// <summary>Whether frames can get lost, and so long ones only.</summary>
     public bool Lossy { get; } = !driver.Traits.Reliable;
+
+    /// <summary>Whether either end may use UDP segmentation offload.</summary>
+    public bool MaySegment { get; } = driver.Traits.Name == UdpDriver.Name;
 
     public DirectReader? Direct { get; } = driver.Direct;
 

@@ -71,6 +71,7 @@ internal unsafe struct RequestSlot
     public ulong Sequence;
     public ulong Pending; // a bit per page that has not come, or isn't known to be written
     public ulong Missing; // writes in fragments: what the silo said last that it misses, 0: nothing yet
+    public ulong Reported; // writes in fragments: those of the last retransmission
     public ulong Claimed; // reads: a bit per page whose place was given out to be decrypted into
     public long Order; // among the requests of its peer: when it was queued, or last sent whole
     public long SentNs,
@@ -97,11 +98,14 @@ internal unsafe struct RequestSlot
     public RequestState State;
     public RequestKind Kind;
     public bool OnDemand; // a read that a thread waits for
-    public bool IsTimed; // its first reply measures the round trip for the congestion window
+    public bool IsTimed; // its first reply measures the round trip
     public bool Loses; // a trim that says that an extent is lost
     public SlotFrames Frames;
     public int Late; // time-outs, and moves to another replica
-    public bool Resent; // after a time-out: its round trip measures nothing
+    public FrameFlags Transmission; // Original or Repeat: how it was last sent whole
+    public bool IsProbed; // a probe has followed that transmission
+    public bool TimedOut; // a timeout has followed it
+    public bool IsLost; // it is queued for retransmission to the same silo
     public byte Probes; // how often it was sent on suspicion
     public bool Others; // a read that another replica could answer too
     public byte Moves; // how often a read went to another replica
@@ -128,6 +132,11 @@ internal unsafe struct RequestSlot
             RequestKind.List => FrameType.ListPages,
             _ => FrameType.Fence,
         };
+
+    /// <summary>Whether a reply with these <see cref="Transmissions"/> flags is to what is in flight now.</summary>
+    public readonly bool Awaits(FrameFlags answered) =>
+        State == RequestState.Sent
+        && (answered == Transmissions.LossProbe ? IsProbed : answered == Transmission || answered == FrameFlags.None);
 
     /// <summary>Orders the pages of all requests to a peer as its replies come.</summary>
     public readonly long PositionOf(int place) => (Order * FrameCodec.ReadPagesMax) + place;

@@ -102,7 +102,7 @@ internal sealed unsafe class RequestTable : IDisposable
         slot->Counter++;
         slot->Peer = -1;
         slot->FirstSentNs = 0;
-        slot->Resent = slot->Others = false;
+        slot->Others = false;
         slot->Moves = slot->Probes = 0;
         slot->Late = 0;
         slot->Frames = SlotFrames.Long;
@@ -194,7 +194,6 @@ internal sealed unsafe class RequestTable : IDisposable
         leg->Replica = (byte)replica;
         leg->Peer = leg->FirstAssembly = leg->FirstLeg = -1;
         leg->FirstSentNs = 0;
-        leg->Resent = false;
         leg->Probes = 0;
         leg->Late = 0;
         leg->Frames = SlotFrames.Long;

@@ -16,6 +16,7 @@ internal struct RoundTripEstimator
         _variationNs,
         _probeNs = NeverNs;
     private int _backOff;
+    private BaseRoundTrip _base;
 
     public RoundTripEstimator(PageClientOptions options, bool lossy)
     {
@@ -28,44 +29,61 @@ internal struct RoundTripEstimator
     /// <summary>The retransmission timeout.</summary>
     public long TimeoutNs { get; private set; }
 
+    /// <inheritdoc cref="BaseRoundTrip"/>
+    public readonly long BaseNs => _base.Ns;
+
+    /// <summary>A wait that the measured round trip does not explain; 0 before the first sample.</summary>
+    public readonly long SuspectNs => Math.Min(2 * (_smoothedNs + (4 * _variationNs)), LimitNs / 4 * 3);
+
+    // A path that is always slower than the configured limit raises it. A silo's pause does not.
+    private readonly long LimitNs => Math.Max(_timeoutNsMax, 2 * _base.Ns);
+
     /// <summary>How long a request that was probed so often waits before it is sent again.</summary>
     public readonly long WaitNs(int probes) => probes < ProbesMax ? Math.Min(_probeNs << probes, TimeoutNs) : TimeoutNs;
 
-    /// <summary>
-    /// A reply has come. The sample is negative if the request had timed out (Karn). If it was only probed, the sample
-    /// counts from its first transmission: too long if a frame was lost, but right if the silo is slow, which must not
-    /// be probed forever.
-    /// </summary>
+    /// <summary>A sample that is certainly of one transmission.</summary>
+    public void AddToBase(long sampleNs, long nowNs) => _base.Add(sampleNs, nowNs);
+
+    /// <summary>A sample ends the back-off. A reply that gives none does not (Karn's algorithm).</summary>
     public void Add(long sampleNs)
     {
-        if (sampleNs < 0 && _backOff == 0)
-            return;
-        if (sampleNs >= 0 && _smoothedNs == 0)
+        if (_smoothedNs == 0)
         {
             _smoothedNs = Math.Max(1, sampleNs);
             _variationNs = sampleNs / 2;
         }
-        else if (sampleNs >= 0)
+        else
         {
             _variationNs += (Math.Abs(_smoothedNs - sampleNs) - _variationNs) / 4;
             _smoothedNs = Math.Max(1, _smoothedNs + ((sampleNs - _smoothedNs) / 8));
         }
+        EndBackOff();
+    }
+
+    /// <summary>The timeout was long enough: a packet was really lost.</summary>
+    public void EndBackOff()
+    {
         _backOff = 0;
         Update();
     }
 
-    public void BackOff()
+    /// <summary>
+    /// Doubles the timeout, less a jitter of up to a quarter. Without that, programs that lost packets in one burst
+    /// would collide again at every timeout.
+    /// </summary>
+    public void BackOff(ulong seed)
     {
         _backOff = Math.Min(_backOff + 1, BackOffMax);
         Update();
+        TimeoutNs -= (long)Math.BigMul(seed * 0x9E3779B97F4A7C15, (ulong)TimeoutNs / 4, out _);
     }
 
     private void Update()
     {
         long measured = _smoothedNs == 0 ? InitialNs : _smoothedNs + (4 * _variationNs);
-        TimeoutNs = Math.Min(Math.Clamp(measured, _timeoutNsMin, _timeoutNsMax) << _backOff, _timeoutNsMax);
+        TimeoutNs = Math.Min(Math.Clamp(measured, _timeoutNsMin, LimitNs) << _backOff, LimitNs);
         // An unresponsive silo is not probed.
         bool probes = _smoothedNs != 0 && _backOff == 0 && _lossy;
-        _probeNs = probes ? Math.Clamp(measured, _probeNsMin, _timeoutNsMax) : NeverNs;
+        _probeNs = probes ? Math.Clamp(measured, _probeNsMin, LimitNs) : NeverNs;
     }
 }

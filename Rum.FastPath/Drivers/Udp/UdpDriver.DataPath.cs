@@ -23,6 +23,10 @@ public sealed unsafe partial class UdpDriver
         LongMessagesMax = 6,
         ReadsAfterLong = 64;
 
+    // Ancillary data: the size of a segment, padded, and the local address.
+    private const int SegmentSpace = 24,
+        ControlBytes = SegmentSpace + PacketInfo.SpaceMax;
+
     private DriverCounters _counters;
     private int _rxLong;
     private bool _held;
@@ -92,6 +96,12 @@ public sealed unsafe partial class UdpDriver
                 _routes.StopSegmenting(frames[taken].Peer);
                 break;
             }
+            // The address may have been removed from this host.
+            if (_sources is not null && _sources.Of(frames[taken].Peer) != 0)
+            {
+                _sources.Set(frames[taken].Peer, 0);
+                break;
+            }
             taken += _txParts[next++].Frames;
             tries = 0;
         }
@@ -121,19 +131,40 @@ public sealed unsafe partial class UdpDriver
                 Append(ref message, frame.Payload, frame.PayloadLength);
             }
             vector += message.msg_iovlen;
-            if (parts->Frames == 1)
-                continue;
-            parts->Control = new cmsghdr
+            message.msg_control = parts->Control;
+            if (parts->Frames > 1)
+                AddSegmentSize(ref message, FrameHeader.Size + frames[first].PayloadLength);
+            if (_sources?.Of(frames[first].Peer) is { } source && source != 0)
             {
-                cmsg_len = (nuint)(sizeof(cmsghdr) + sizeof(ushort)),
-                cmsg_level = UdpOffload.SOL_UDP,
-                cmsg_type = UdpOffload.UDP_SEGMENT,
-            };
-            parts->SegmentBytes = (ushort)(FrameHeader.Size + frames[first].PayloadLength);
-            message.msg_control = &parts->Control;
-            message.msg_controllen = parts->Control.cmsg_len;
+                var control = (cmsghdr*)(parts->Control + message.msg_controllen);
+                message.msg_controllen += PacketInfo.Write(control, source, _ipv6);
+            }
         }
         return count;
+    }
+
+    private static void AddSegmentSize(ref msghdr message, int bytes)
+    {
+        var control = (cmsghdr*)message.msg_control;
+        *control = new cmsghdr
+        {
+            cmsg_len = (nuint)(sizeof(cmsghdr) + sizeof(ushort)),
+            cmsg_level = UdpOffload.SOL_UDP,
+            cmsg_type = UdpOffload.UDP_SEGMENT,
+        };
+        *(ushort*)(control + 1) = (ushort)bytes;
+        message.msg_controllen = SegmentSpace;
+    }
+
+    // Control messages are rare, and must arrive even where the offload is faulty.
+    private static bool GoesSingly(in TxFrame frame)
+    {
+        var header = (FrameHeader*)frame.Header;
+        return (
+                (header->Flags & FrameFlags.Unsegmented) != 0
+                || header->Type is FrameType.Control or FrameType.ControlAnswer or FrameType.Sign
+            )
+            && header->Magic == FrameHeader.MagicValue;
     }
 
     /// <summary>How many frames of the front can form one message.</summary>
@@ -148,9 +179,10 @@ public sealed unsafe partial class UdpDriver
             && (run + 1) * bytes <= MessageBytesMax
             && frames[run].PayloadLength == first.PayloadLength
             && frames[run].Peer == first.Peer
+            && !GoesSingly(frames[run])
         )
             run++;
-        return run > 1 && _routes.Segments(first.Peer) ? run : 1;
+        return run > 1 && !GoesSingly(first) && _routes.Segments(first.Peer) ? run : 1;
     }
 
     // Encrypted frames are adjacent in memory, and the kernel copies one long range faster than many short ones.
@@ -208,12 +240,8 @@ public sealed unsafe partial class UdpDriver
         RxParts* parts = _rxParts + _rxNext;
         int length = (int)_rxMessages[_rxNext].msg_len,
             kept = 0;
-        bool coalesced =
-            _rxMessages[_rxNext].msg_hdr.msg_controllen > 0
-            && parts->Control is { cmsg_level: UdpOffload.SOL_UDP, cmsg_type: UdpOffload.UDP_GRO }
-            && parts->SegmentBytes > 0;
-        int each = coalesced ? parts->SegmentBytes : length;
         PeerAddress peer = UdpPeer.ReadSocketAddress(parts->Name);
+        int each = ReadControl(_rxMessages[_rxNext].msg_hdr, peer) is > 0 and int segment ? segment : length;
         do
         {
             byte* start = (byte*)parts->Buffer.iov_base + _rxOffset;
@@ -236,6 +264,22 @@ public sealed unsafe partial class UdpDriver
         return kept;
     }
 
+    /// <summary>Notes a message's local address. Returns the size of its datagrams, or 0 if it is only one.</summary>
+    private int ReadControl(in msghdr message, in PeerAddress peer)
+    {
+        int segmentBytes = 0;
+        for (nuint offset = 0; offset < message.msg_controllen; )
+        {
+            var control = (cmsghdr*)((byte*)message.msg_control + offset);
+            if (*control is { cmsg_level: UdpOffload.SOL_UDP, cmsg_type: UdpOffload.UDP_GRO })
+                segmentBytes = *(int*)(control + 1);
+            else
+                _sources?.Set(peer, PacketInfo.Read(control));
+            offset += Math.Max((control->cmsg_len + 7) & ~(nuint)7, (nuint)sizeof(cmsghdr));
+        }
+        return segmentBytes;
+    }
+
     private void ResetRx(int index)
     {
         RxParts* parts = _rxParts + index;
@@ -245,28 +289,22 @@ public sealed unsafe partial class UdpDriver
             msg_namelen = UdpPeer.SocketAddressMax,
             msg_iov = &parts->Buffer,
             msg_iovlen = 1,
-            msg_control = &parts->Control,
-            msg_controllen = (nuint)(sizeof(cmsghdr) + sizeof(int)),
+            msg_control = parts->Control,
+            msg_controllen = ControlBytes,
         };
     }
 
-    // SegmentBytes is the data of Control, so it must follow it.
     private struct TxParts
     {
-        public cmsghdr Control;
-        public ushort SegmentBytes;
+        public fixed byte Control[ControlBytes];
         public int Frames;
         public fixed byte Name[UdpPeer.SocketAddressMax];
     }
 
-    // SegmentBytes is the data of Control, so it must follow it. The kernel writes to the fields.
-#pragma warning disable CS0649
     private struct RxParts
     {
         public iovec Buffer;
-        public cmsghdr Control;
-        public int SegmentBytes;
+        public fixed byte Control[ControlBytes];
         public fixed byte Name[UdpPeer.SocketAddressMax];
     }
-#pragma warning restore CS0649
 }

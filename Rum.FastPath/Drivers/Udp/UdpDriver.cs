@@ -14,12 +14,15 @@ public sealed unsafe partial class UdpDriver : IDriver
     /// <summary>Frames per system call; longer bursts take several.</summary>
     public const int BurstMax = 64;
 
+    internal const string Name = "udp";
+
     // Holds the longest message. Not a power of two, or all headers would share a few cache sets. A buffer takes memory
     // only as far as it has been filled.
     private const int BufferBytes = 65_536 + FrameHeader.Size;
 
     private readonly FileDescriptor _socket;
     private readonly UdpRoutes _routes;
+    private readonly UdpSources? _sources; // null unless it listens on all addresses
     private readonly MemoryMapping _memory;
     private readonly mmsghdr* _txMessages;
     private readonly TxParts* _txParts;
@@ -32,14 +35,20 @@ public sealed unsafe partial class UdpDriver : IDriver
     private readonly int _maxPayload;
     private readonly bool _said; // by whoever opened it, not by the path
 
-    private UdpDriver(IPEndPoint local, int maxPayload, UdpDriverOptions options, bool sharesPort = false)
+    private UdpDriver(
+        IPEndPoint local,
+        int maxPayload,
+        UdpDriverOptions options,
+        bool listens = true,
+        bool sharesPort = false
+    )
     {
         _options = options;
         _ipv6 = UdpPeer.FamilyOf(local.Address) == Sockets.AF_INET6;
         _maxPayload = maxPayload;
         _said = options.MaxPayload != 0;
         Traits = new DriverTraits(
-            "udp",
+            Name,
             maxPayload,
             Checksummed: true,
             Reliable: false,
@@ -69,9 +78,15 @@ public sealed unsafe partial class UdpDriver : IDriver
             length = UdpPeer.SocketAddressMax;
             ErrnoException.Check(Sockets.getsockname(_fd, name, &length), nameof(Sockets.getsockname));
             LocalEndPoint = UdpPeer.ToEndPoint(UdpPeer.ReadSocketAddress(name));
-            _routes = new UdpRoutes(maxPayload, UdpOffload.CanSegment(_fd));
+            _routes = new UdpRoutes(maxPayload, options.Offload && UdpOffload.CanSegment(_fd));
             // If the kernel refuses, each message is one datagram.
-            Sockets.TrySetOption(_fd, UdpOffload.SOL_UDP, UdpOffload.UDP_GRO, 1);
+            Sockets.TrySetOption(_fd, UdpOffload.SOL_UDP, UdpOffload.UDP_GRO, options.Offload ? 1 : 0);
+            if (
+                listens
+                && local.Address.Equals(_ipv6 ? IPAddress.IPv6Any : IPAddress.Any)
+                && PacketInfo.TryEnable(_fd, _ipv6)
+            )
+                _sources = new UdpSources();
             _memory = MemoryMapping.Anonymous(
                 BurstMax
                     * (BufferBytes + (2 * sizeof(mmsghdr)) + sizeof(RxParts) + sizeof(TxParts) + (2 * sizeof(iovec)))
@@ -143,7 +158,12 @@ public sealed unsafe partial class UdpDriver : IDriver
         options ??= new UdpDriverOptions();
         (bool ipv6, int payload) = Needed(peers);
         var local = new IPEndPoint(ipv6 ? IPAddress.IPv6Any : IPAddress.Any, 0);
-        return new UdpDriver(local, CheckPayload(options.MaxPayload == 0 ? payload : options.MaxPayload), options);
+        return new UdpDriver(
+            local,
+            CheckPayload(options.MaxPayload == 0 ? payload : options.MaxPayload),
+            options,
+            listens: false
+        );
     }
 
     /// <summary>

@@ -17,6 +17,9 @@ public sealed record UdpDriverOptions
     /// </summary>
     public int MaxPayload { get; init; }
 
+    /// <summary>Whether segmentation and receive offload are used where the kernel has them.</summary>
+    internal bool Offload { get; init; } = UdpOffloadSetting.IsOn;
+
     /// <summary>
     /// Bytes asked of the kernel for the receive buffer. What was granted: <see cref="UdpDriver.ReceiveBufferBytes"/>.
     /// </summary>

@@ -57,7 +57,7 @@ internal sealed unsafe class Responder(
     {
         FrameHeader* answer = port.Begin(request->Type | FrameType.Answer);
         // So that it goes back as the request came.
-        answer->Flags = request->Flags & FrameFlags.Relayed;
+        answer->Flags = request->Flags & (FrameFlags.Relayed | FrameFlags.Unsegmented | Transmissions.Mask);
         answer->Generation = gate.View?.Generation ?? 0;
         answer->Epoch = gate.ShardOf(request->Shard).Epoch;
         answer->Incarnation = gate.Incarnation.Value;

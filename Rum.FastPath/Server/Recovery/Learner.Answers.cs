@@ -8,6 +8,9 @@ namespace Rum.FastPath.Server;
 /// <content>What the leads answer.</content>
 internal sealed unsafe partial class Learner
 {
+    // Smoothed, over the replies to first transmissions.
+    private long _roundTripNs;
+
     /// <summary>Takes in an answer, which <see cref="FrameCodec.Check"/> passed.</summary>
     public void Handle(ServerPort port, ref RxFrame frame, FrameHeader* header, long nowNs)
     {
@@ -41,6 +44,8 @@ internal sealed unsafe partial class Learner
         }
         if (header->Epoch != _course.Lesson.Epoch || header->Generation != _view!.Generation)
             return;
+        if ((header->Flags & Transmissions.Mask) == FrameFlags.Original)
+            _roundTripNs += (Math.Min(nowNs - request.FirstNs, PatienceNsMax) - _roundTripNs) / 8;
         switch (request.What)
         {
             case Asked.Tokens when header->Type == FrameType.ListSegmentsAnswer:

@@ -259,7 +259,8 @@ internal sealed unsafe partial class Learner : IDisposable
             request.Short = _way.Narrow && _way.BeginsShort(nowNs);
         }
         request.Short |= request.Tries >= ShortAfter;
-        request.DueNs = nowNs + Math.Min(PatienceNs << Math.Min(request.Tries, 8), PatienceNsMax);
+        long timeoutNs = Math.Max(PatienceNs, 2 * _roundTripNs);
+        request.DueNs = nowNs + Math.Min(timeoutNs << Math.Min(request.Tries, 8), PatienceNsMax);
         (ServerPort port, PeerAddress peer) = _routes.Choose(
             _course!.Lesson,
             request.What == Asked.Pages,
@@ -313,8 +314,10 @@ internal sealed unsafe partial class Learner : IDisposable
     private FrameHeader* Start(ServerPort port, int index, FrameType type)
     {
         FrameHeader* header = port.Begin(type);
+        header->Flags = _requests[index].Tries == 1 ? FrameFlags.Original : FrameFlags.None;
+        // A small MTU and a faulty offload look alike from here.
         if (_requests[index].Short)
-            header->Flags = FrameFlags.Short;
+            header->Flags |= FrameFlags.Short | FrameFlags.Unsegmented;
         header->Generation = _view!.Generation;
         header->Epoch = _course!.Lesson.Epoch;
         header->Incarnation = _course.Lesson.Lead.Value;

@@ -35,7 +35,7 @@ public sealed class UpkeepSimulationTests
     [Fact]
     public void Snapshots_finish_while_named_segments_are_created_and_deleted()
     {
-        using var scenario = new RecoveryScenario(3);
+        using var scenario = new RecoveryScenario(1);
         scenario.Churn(fromNs: 1_700_000_000, untilNs: 3_000_000_000);
         Assert.InRange(scenario.Truth.Commands["Free"], 200, long.MaxValue);
         Assert.Contains("HoldNamedSegments", scenario.Truth.Commands.Keys);

@@ -10,13 +10,13 @@ namespace Rum.Transport.Tests.Keys;
 public sealed unsafe class SealedAddressTests
 {
     /// <summary>
-    /// A socket at all addresses answers by the one that the way back begins with, which needn't be the one that was
-    /// asked.
+    /// An older silo at all addresses answers by the one that the way back begins with, which needn't be the one that
+    /// was asked. A client's socket does the same, and stands in for it.
     /// </summary>
     [Fact]
     public void A_silo_may_answer_by_another_address_than_it_was_asked_at()
     {
-        UdpDriver place = UdpDriver.Bind(new IPEndPoint(IPAddress.Any, 0));
+        UdpDriver place = UdpDriver.Toward([new IPEndPoint(IPAddress.Loopback, 7400)]);
         using var silo = new SealedDriver(
             place,
             TestKeys.Root,

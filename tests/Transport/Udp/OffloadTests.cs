@@ -58,6 +58,77 @@ public sealed class OffloadTests
         });
 
     [Fact]
+    public void The_offload_can_be_turned_off()
+    {
+        using UdpDriver driver = UdpDriver.Bind(
+            new IPEndPoint(IPAddress.Loopback, 0),
+            new UdpDriverOptions { Offload = false }
+        );
+        SendBurst(driver, UdpPeer.From(driver.LocalEndPoint), Payload);
+        Assert.Equal(0, driver.SegmentedMessages);
+        ExpectFrames(driver, first: 0);
+    }
+
+    // Loopback hands a segmented send over whole, so the rule meets those and no single packet.
+    [Theory]
+    [InlineData("dport")]
+    [InlineData("sport")]
+    public void Pages_go_singly_where_segmented_sends_vanish(string direction) =>
+        InNamespace(net =>
+        {
+            Run(net, "ip link set lo mtu 1500");
+            var pair = new UdpPair(IPAddress.Loopback);
+            using var pages = new KeyedPages(pair);
+            Drop(net, $"udp {direction} {((UdpDriver)pair.Server).LocalEndPoint.Port} meta length gt 1500");
+            pages.WriteAll(1, 4 * KeyedPages.Run);
+            pages.ReadAll(1, 4 * KeyedPages.Run);
+            long before = SegmentedMessages(pair);
+            pages.WriteAll(2, KeyedPages.Run);
+            pages.ReadAll(2, KeyedPages.Run);
+            Assert.Equal(before, SegmentedMessages(pair));
+        });
+
+    [Fact]
+    public void Ordinary_loss_leaves_the_offload_on() =>
+        InNamespace(net =>
+        {
+            Run(net, "ip link set lo mtu 1500");
+            var pair = new UdpPair(IPAddress.Loopback);
+            using var pages = new KeyedPages(pair);
+            Drop(net, "numgen inc mod 23 eq 22");
+            pages.WriteAll(1, 32 * KeyedPages.Run);
+            long before = SegmentedMessages(pair);
+            pages.ReadAll(1, 8 * KeyedPages.Run);
+            Assert.NotEqual(0, pages.Client.Counters.CongestionEvents);
+            Assert.InRange(SegmentedMessages(pair) - before, 8, long.MaxValue);
+        });
+
+    [Theory]
+    [InlineData("0.0.0.0", "10.9.0.1", "10.9.0.2")]
+    [InlineData("::", "10.9.0.1", "10.9.0.2")]
+    [InlineData("::", "fd00::1", "fd00::2")]
+    public void Replies_come_from_the_address_that_was_asked_while_it_exists(string any, string first, string second) =>
+        InNamespace(net =>
+        {
+            Assert.SkipWhen(any == "::" && !Socket.OSSupportsIPv6, "No IPv6.");
+            if (any == "::")
+                File.WriteAllText("/proc/sys/net/ipv6/conf/lo/disable_ipv6", "0");
+            Run(net, $"ip address add {first} dev lo nodad");
+            Run(net, $"ip address add {second} dev lo nodad");
+            using UdpDriver silo = UdpDriver.Bind(new IPEndPoint(IPAddress.Parse(any), 7400)),
+                client = UdpDriver.Bind(new IPEndPoint(IPAddress.Parse(first), 0));
+            PeerAddress asked = UdpPeer.From(new IPEndPoint(IPAddress.Parse(second), 7400));
+            SendBurst(client, asked, Payload);
+            ExpectFrames(silo, first: 0);
+            SendBurst(silo, UdpPeer.From(client.LocalEndPoint), Payload);
+            Assert.Equal(2, silo.SegmentedMessages);
+            Assert.Equal(asked, ExpectFrames(client, first: 0));
+            Run(net, $"ip address delete {second} dev lo");
+            SendBurst(silo, UdpPeer.From(client.LocalEndPoint), Payload);
+            Assert.NotEqual(asked, ExpectFrames(client, first: 0));
+        });
+
+    [Fact]
     public void Each_peer_has_the_mtu_of_its_own_route() =>
         InNamespace(net =>
         {
@@ -115,6 +186,16 @@ public sealed class OffloadTests
     private static void Run(NetworkNamespace net, string command) =>
         Assert.True(net.TryRun(command, out string said), said);
 
+    private static void Drop(NetworkNamespace net, string packets)
+    {
+        Assert.SkipUnless(net.TryRun("nft add table ip t", out string why), why);
+        Run(net, "nft add chain ip t c { type filter hook input priority 0 ; }");
+        Run(net, $"nft add rule ip t c {packets} drop");
+    }
+
+    private static long SegmentedMessages(UdpPair pair) =>
+        ((UdpDriver)pair.Client).SegmentedMessages + ((UdpDriver)pair.Server).SegmentedMessages;
+
     private static void SendBurst(UdpDriver from, PeerAddress to, int payload)
     {
         using var frames = new TestFrames(Frames);
@@ -123,7 +204,8 @@ public sealed class OffloadTests
         Assert.Equal(Frames, from.Send(frames.Tx));
     }
 
-    private static void ExpectFrames(IDriver driver, int first)
+    /// <summary>Returns the sender.</summary>
+    private static PeerAddress ExpectFrames(IDriver driver, int first)
     {
         var rx = new RxFrame[7];
         for (uint next = (uint)first; next < Frames; driver.Release())
@@ -133,5 +215,6 @@ public sealed class OffloadTests
             foreach (RxFrame frame in rx.AsSpan(0, driver.Receive(rx)))
                 Assert.Equal(next++, TestFrames.Verify(frame));
         }
+        return rx[0].Peer;
     }
 }

@@ -146,7 +146,7 @@ public sealed unsafe class ClientPartsTests : IDisposable
         {
             relays.TurnAway(silent, session: 0, i * Ms);
             relays.TurnAway(silent, session: 0, i * Ms);
-            silent.TimedOut();
+            silent.TimedOut(seed: 0);
             ways.Add(silent.Relay?.Incarnation.Value ?? 0);
             relays.CheckInvariants();
         }

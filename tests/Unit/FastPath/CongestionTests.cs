@@ -83,6 +83,49 @@ public sealed unsafe class CongestionTests : IDisposable
         );
     }
 
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public void A_silo_that_pauses_gets_few_probes_and_is_as_fast_afterwards(bool read)
+    {
+        Start(1, 100_000);
+        Transfer(4_096, read);
+        long before = Transfer(1_024, read);
+        AskMany(read);
+        PollOnlyTheClient(50 * Ms);
+        Finish(static _ => { });
+        Assert.InRange(_cluster.Client.Counters.Resends, 1, 3);
+        Assert.Equal(0, _cluster.Client.Counters.CongestionEvents);
+        Assert.InRange(Transfer(1_024, read), 0, before * 1.05);
+    }
+
+    [Fact]
+    public void After_an_outage_the_lost_writes_are_sent_again_in_slow_start()
+    {
+        Start(1, 100_000);
+        Transfer(4_096, read: false);
+        _cluster.Network.Block(0, 1);
+        AskMany(read: false);
+        PollOnlyTheClient(100 * Ms);
+        _cluster.Network.Unblock(0, 1);
+        SimulatedQueue queue = Narrow(16 << 10, incoming: false);
+        _cluster.Until(() => _cluster.Client.Outstanding <= (4 * Run) - 4, "the first writes end");
+        Assert.Equal(0, queue.Dropped);
+        Finish(static _ => { });
+    }
+
+    [Fact]
+    public void Timeouts_ask_for_a_view_again_and_again_but_a_short_pause_does_not()
+    {
+        Start(1, 10_000);
+        long before = _cluster.Client.StaleViewReports;
+        AskMany(read: false);
+        PollOnlyTheClient(50 * Ms);
+        Assert.Equal(before, _cluster.Client.StaleViewReports);
+        PollOnlyTheClient(5_000 * Ms);
+        Assert.InRange(_cluster.Client.StaleViewReports - before, 5, 10);
+    }
+
     [Fact]
     public void A_dead_silo_does_not_keep_the_window_from_the_others()
     {
@@ -181,6 +224,22 @@ public sealed unsafe class CongestionTests : IDisposable
         );
         _cluster.Client.CheckInvariants();
         return _cluster.Network.NowNs - begun;
+    }
+
+    private void AskMany(bool read)
+    {
+        PageClient client = _cluster.Client;
+        for (int i = 0; i < 4 * Run; i++)
+            Assert.True(
+                read ? client.TryRead(Segment(0), 0, 1, 1) : client.TryWrite(Segment(0), Run + i, _image.Start, 1)
+            );
+    }
+
+    private void PollOnlyTheClient(long ns)
+    {
+        var none = new PageCompletion[1];
+        for (long now = _cluster.Network.NowNs, end = now + ns; now < end; _cluster.Network.AdvanceTo(now += Ms / 10))
+            Assert.Equal(0, _cluster.Client.Poll(now, none));
     }
 
     private void Finish(Action<PageCompletion> each) =>

@@ -1,4 +1,5 @@
 using Rum.Core;
+using Rum.FastPath.Drivers.Simulated;
 using Rum.FastPath.Server;
 
 namespace Rum.Unit.FastPath;
@@ -41,6 +42,16 @@ public sealed class LearningTests
     {
         using var world = new LearningWorld(clients: 0);
         Assert.InRange(world.Learn(PatienceNs), 0, LearningWorld.Pages * 2 * LearningWorld.FrameNs);
+    }
+
+    [Fact]
+    public void A_slow_link_with_a_long_queue_carries_few_pages_twice()
+    {
+        using var world = new LearningWorld(clients: 0);
+        var queue = new SimulatedQueue(100_000_000, 16 << 20);
+        world.SetQueue(queue);
+        world.Learn(PatienceNs);
+        Assert.InRange(queue.Passed, LearningWorld.Pages, LearningWorld.Pages * 11 / 10);
     }
 
     [Fact]

@@ -110,6 +110,9 @@ internal sealed unsafe class LearningWorld : IDisposable
     /// <summary>Pages that clients have read.</summary>
     public long Read { get; private set; }
 
+    /// <summary>What the lead sends to the learner passes this switch port.</summary>
+    public void SetQueue(SimulatedQueue queue) => _network.SetQueue(0, 1, queue);
+
     /// <summary>Runs until all is learned and equal; returns how long that took.</summary>
     public long Learn(long withinNs)
     {

@@ -57,6 +57,7 @@ public sealed class RefusalTests
     [Theory]
     [InlineData("RUM_UDP_PAYLOAD", "9000")]
     [InlineData("RUM_UDP_PAYLOAD", "many")]
+    [InlineData("RUM_UDP_OFFLOAD", "maybe")]
     public void Settings_out_of_range_are_named(string name, string value)
     {
         CallException refused = Assert.Throws<CallException>(() =>

@@ -14,6 +14,7 @@ mv "$stage"/usr/include/*.h "$stage/usr/include/rum/"
 sed -i 's|^includedir=.*|includedir=${prefix}/include/rum|' "$stage/usr/lib/pkgconfig/rum.pc"
 
 install -D -m 644 -t "$stage/lib/systemd/system" eng/deb/rum.service eng/deb/rum-agent.service eng/deb/rum-swap.service
+install -D -m 644 -t "$stage/usr/lib/sysctl.d" eng/deb/10-rum.conf
 install -d "$stage/etc/rum" "$stage/usr/share/doc/rum" "$stage/DEBIAN"
 install -m 644 eng/deb/silo.json eng/deb/agent.json eng/deb/machines.csv eng/deb/swap.env "$stage/etc/rum/"
 install -D -m 644 eng/deb/completion.bash "$stage/usr/share/bash-completion/completions/rum"

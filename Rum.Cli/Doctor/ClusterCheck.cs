@@ -49,6 +49,7 @@ internal static class ClusterCheck
         );
         foreach (string warning in Problems.OpenToLocalUsers(SiloUse.AddTo(cluster)))
             results.Add(new CheckResult("security", CheckState.Note, warning));
+        results.AddRange(OffloadCheck.Run(cluster.Silos));
         results.AddRange(Compare(await AskAsync(cluster, cancellation)));
         return (results, cluster);
     }

@@ -140,18 +140,15 @@ internal sealed class MachineCheck(string root, bool privileged)
     public CheckResult ReceiveBuffer()
     {
         string setting = Read("/proc/sys/net/core/rmem_max");
-        if (
-            privileged
-            || !long.TryParse(setting, CultureInfo.InvariantCulture, out long bytes)
-            || bytes >= ReceiveBufferWanted
-        )
+        // Also for root, who may exceed the limit: the silo's service and other users' programs may not.
+        if (!long.TryParse(setting, CultureInfo.InvariantCulture, out long bytes) || bytes >= ReceiveBufferWanted)
             return new CheckResult("receive buffer", CheckState.Good, "large enough");
         return new CheckResult(
             "receive buffer",
             CheckState.Note,
             $"limited to {ByteSize.Format(bytes)}; below {ByteSize.Format(ReceiveBufferWanted)}, "
                 + $"bursts of packets are dropped and retransmitted",
-            $"sudo sysctl net.core.rmem_max={ReceiveBufferWanted}"
+            $"sudo sysctl net.core.rmem_max={ReceiveBufferWanted} net.core.wmem_max={ReceiveBufferWanted}"
         );
     }
 

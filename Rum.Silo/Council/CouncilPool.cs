@@ -6,18 +6,26 @@ namespace Rum.Silo.Council;
 
 /// <summary>
 /// Asks a remote council many things at once. Each connection has a thread of its own, and is opened only when all
-/// others are busy. Any thread.
+/// others are busy. Those that a burst has opened are closed again, all but one. Any thread.
 /// </summary>
-internal sealed class CouncilPool(Func<RemoteCouncil> connect) : IDisposable
+internal sealed class CouncilPool(Func<RemoteCouncil> connect, TimeProvider time) : IDisposable
 {
     private const int ConnectionsMax = 8;
     private const int WaitingMax = 8192;
+
+    /// <summary>A connection closes when the others would have sufficed for this long.</summary>
+    public static readonly TimeSpan SpareMax = TimeSpan.FromSeconds(10);
 
     private readonly BlockingCollection<Job> _jobs = new(WaitingMax);
     private readonly CancellationTokenSource _stop = new();
     private volatile Member[] _members = [];
     private int _connections;
     private int _unanswered;
+
+    // The threads take turns, so a thread's own idle time does not show that there are too many.
+    private long _allBusyAt;
+
+    public int Connections => Volatile.Read(ref _connections);
 
     /// <inheritdoc cref="RemoteCouncil.Follow"/>
     public void Follow(IEnumerable<Member> members) => _members = [.. members];
@@ -29,7 +37,10 @@ internal sealed class CouncilPool(Func<RemoteCouncil> connect) : IDisposable
         var job = new Job(request, new(TaskCreationOptions.RunContinuationsAsynchronously), cancellation);
         try
         {
-            if (Interlocked.Increment(ref _unanswered) > Volatile.Read(ref _connections))
+            int lacking = Interlocked.Increment(ref _unanswered) - Connections;
+            if (lacking >= 0)
+                Volatile.Write(ref _allBusyAt, time.GetTimestamp());
+            if (lacking > 0)
                 Grow();
             return _jobs.TryAdd(job)
                 ? await job.Answer.Task.WaitAsync(cancellation).ConfigureAwait(false)
@@ -46,7 +57,7 @@ internal sealed class CouncilPool(Func<RemoteCouncil> connect) : IDisposable
 
     private void Grow()
     {
-        if (Volatile.Read(ref _connections) >= ConnectionsMax)
+        if (Connections >= ConnectionsMax)
             return;
         if (
             Interlocked.Increment(ref _connections) > ConnectionsMax
@@ -55,14 +66,22 @@ internal sealed class CouncilPool(Func<RemoteCouncil> connect) : IDisposable
             Interlocked.Decrement(ref _connections);
     }
 
+    private bool TryShrink() =>
+        Connections is > 1 and var open
+        && open > Volatile.Read(ref _unanswered)
+        && time.GetElapsedTime(Volatile.Read(ref _allBusyAt)) >= SpareMax
+        && Interlocked.CompareExchange(ref _connections, open - 1, open) == open;
+
     private void Serve()
     {
         RemoteCouncil? council = null;
         Member[]? followed = null;
         try
         {
-            foreach (Job job in _jobs.GetConsumingEnumerable(_stop.Token))
+            while (!TryShrink())
             {
+                if (!_jobs.TryTake(out Job? job, (int)SpareMax.TotalMilliseconds, _stop.Token))
+                    continue;
                 try
                 {
                     job.Cancellation.ThrowIfCancellationRequested();

@@ -24,7 +24,7 @@ public sealed class CouncilRouter : ICouncil, IDisposable
     internal CouncilRouter(SiloAddresses silos, TimeSpan patience)
     {
         _remote = new RemoteCouncil(silos, patience);
-        _pool = new CouncilPool(() => new RemoteCouncil(silos, patience));
+        _pool = new CouncilPool(() => new RemoteCouncil(silos, patience), TimeProvider.System);
     }
 
     /// <summary>This process's seat, once there is one.</summary>

@@ -103,6 +103,9 @@ public sealed partial class GrainGateway : IRequestCarrier, IAsyncDisposable
 
     private async Task CarryAsync(GrainLink link, CommandRequest request, Action<CouncilAnswer?> answer)
     {
+        // Orleans takes a call's completion source from the calling thread's pool, and returns it to the unbounded pool
+        // of the thread that completes it. Calls that start outside the thread pool would each leave one behind.
+        await Task.CompletedTask.ConfigureAwait(ConfigureAwaitOptions.ForceYielding);
         CouncilAnswer? decided = null;
         try
         {

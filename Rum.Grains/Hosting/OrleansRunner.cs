@@ -16,6 +16,10 @@ namespace Rum.Grains.Hosting;
 /// </summary>
 public sealed partial class OrleansRunner(SiloNode node, GrainGateway gateway, ILoggerFactory loggers)
 {
+    // Orleans' default of a million allocates 18 MB of hash buckets. They become resident page by page as grains come
+    // and go, and the garbage collector allows large garbage in proportion to them. A miss costs one directory lookup.
+    private const int DirectoryCacheSize = 16_384;
+
     private static readonly TimeSpan StopPatience = TimeSpan.FromSeconds(5);
     private static readonly TimeSpan StartPatience = TimeSpan.FromSeconds(60);
     private static readonly TimeSpan SlowStart = TimeSpan.FromSeconds(15);
@@ -165,6 +169,7 @@ public sealed partial class OrleansRunner(SiloNode node, GrainGateway gateway, I
             silo.AddRum(node, gateway)
                 .Configure<ClusterOptions>(options => (options.ClusterId, options.ServiceId) = ("rum", "rum"))
                 .Configure<SiloMessagingOptions>(options => options.ResponseTimeout = TimeSpan.FromSeconds(10))
+                .Configure<GrainDirectoryOptions>(options => options.CacheSize = DirectoryCacheSize)
         );
         configure(builder);
         return new OrleansHost(builder.Build(), handler.Fatal);

@@ -1,4 +1,6 @@
 using Microsoft.Extensions.Logging.Abstractions;
+using Rum.Core;
+using Rum.Core.Council;
 using Rum.Grains.Carrying;
 using Rum.Grains.Hosting;
 
@@ -18,6 +20,20 @@ public sealed class GatewayTests
         Assert.Equal("", gateway.Trouble);
         gateway.Close(next);
         Assert.NotEqual("", gateway.Trouble);
+    }
+
+    [Fact]
+    public async Task Grain_calls_start_in_the_thread_pool_where_Orleans_recycles_their_state()
+    {
+        await using var gateway = new GrainGateway(NullLogger.Instance);
+        gateway.Open(new GrainLink(null!, static () => [], TimeSpan.FromMinutes(1), NullLogger.Instance));
+        // Its id names another session, so it is refused on the thread that would call the grain.
+        var request = new CommandRequest(default, new Close(new SessionId(1), new SegmentId(1)));
+        var inPool = new TaskCompletionSource<bool>(TaskCreationOptions.RunContinuationsAsynchronously);
+        new Thread(() =>
+            gateway.Carry(request, _ => inPool.SetResult(Thread.CurrentThread.IsThreadPoolThread))
+        ).Start();
+        Assert.True(await inPool.Task);
     }
 
     [Fact]

@@ -34,7 +34,7 @@ internal sealed record ReportSnapshotDisk(SiloLife Silo, SnapshotDisk Disk) : Up
 
 /// <summary>A silo's disk holds shards of a snapshot intact, or it does not.</summary>
 /// <param name="Damage">What is wrong with them; empty if they are intact.</param>
-/// <param name="Bytes">What a repair has written for them.</param>
+/// <param name="Bytes">After a repair, the size of all the silo's files of this snapshot; otherwise 0.</param>
 internal sealed record ReportSnapshotCopies(
     ulong Snapshot,
     SiloLife Silo,

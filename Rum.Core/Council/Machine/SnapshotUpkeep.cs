@@ -133,7 +133,7 @@ internal sealed class SnapshotUpkeep(
             [
                 .. snapshot
                     .Info.Parts.Where(it => it.Silo != silo.Id)
-                    .Append(own with { Saved = true, Bytes = own.Bytes + bytes })
+                    .Append(own with { Saved = true, Bytes = bytes > 0 ? bytes : own.Bytes })
                     .Where(it => counts.ContainsKey(it.Silo))
                     .Select(it => it with { Shards = counts[it.Silo] })
                     .OrderBy(static it => it.Silo.Value),

@@ -49,6 +49,12 @@ internal sealed class SnapshotShelf(ISnapshotDisk disk, string directory, TimePr
     /// <inheritdoc cref="ISnapshotDisk.Stat"/>
     public (long Length, long Modified)? Stat(ClusterView view, ulong file) => disk.Stat(Find(view, file));
 
+    /// <summary>The size of a snapshot's own file, if that still exists, and of its repair files.</summary>
+    public long BytesOf(ClusterView view, ulong snapshot) =>
+        Enumerable
+            .Range(0, SnapshotFiles.RepairsMax + 1)
+            .Sum(repair => Stat(view, SnapshotFiles.Repair(snapshot, repair))?.Length ?? 0);
+
     public SavedPart Open(string path) => SavedPart.Open(disk, path, number => SnapshotFiles.Beside(path, number));
 
     /// <summary>Answers a request for bytes of a file. Any thread.</summary>

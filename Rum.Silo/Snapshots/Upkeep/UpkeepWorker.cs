@@ -194,7 +194,13 @@ internal sealed partial class UpkeepWorker(
         {
             using var sources = new JobSources(work, view, Self.Silo, shelf, connect);
             long bytes = await new PartCopier(shelf!, sources, view, Self.Silo).CopyAsync(work, stop);
-            _unreported = new ReportSnapshotCopies(snapshot, Self, [.. work.Select(static it => it.Shard)], "", bytes);
+            _unreported = new ReportSnapshotCopies(
+                snapshot,
+                Self,
+                [.. work.Select(static it => it.Shard)],
+                "",
+                shelf!.BytesOf(view, snapshot)
+            );
             LogRepaired(snapshot, work.Count, ByteSize.Format(bytes));
             return true;
         }

@@ -31,6 +31,32 @@ public sealed class UpkeepTests
     }
 
     [Fact]
+    public async Task The_stored_size_does_not_count_a_deleted_file_after_its_repair()
+    {
+        using var directory = new TemporaryDirectory();
+        using var cluster = new TestCluster(2) { Seats = true };
+        var moments = new Moments(NativeProgram.CompileOwn("moments", directory), cluster);
+        await cluster.StartAllAsync();
+        await moments.CreateAsync("orders", copies: 2);
+        await moments.RumAsync(0, "snapshot", "create", "monday");
+        Files(0).Single().Delete();
+        using (RumProcess verify = moments.StartRum("snapshot", "verify"))
+            await verify.ExitAsync();
+        await Eventually.Async(() => Files(0).Length == 1, "the repair file is written");
+        await Eventually.Async(
+            async () => (await cluster.StatusAsync()).Recovery!.SnapshotProblems.Count == 0,
+            "the repair is reported"
+        );
+        Assert.Equal(
+            Files(0).Concat(Files(1)).Sum(static it => it.Length),
+            (await cluster.StatusAsync()).LastSnapshot!.StoredBytes
+        );
+
+        FileInfo[] Files(int silo) =>
+            new DirectoryInfo(Path.Combine(cluster.DataOf(silo), "snapshots")).GetFiles("*.rumsnap");
+    }
+
+    [Fact]
     public async Task Damage_is_repaired_and_the_printed_command_gives_up_a_dead_machine()
     {
         using var run = new DiskFaultRun(3, new Random(1));

@@ -162,6 +162,16 @@ internal sealed class TestCluster : IDisposable
         return JsonSerializer.Deserialize(process.Output, type)!;
     }
 
+    /// <summary>Whether a silo has pages of a named segment. Placement varies with the silos' ports.</summary>
+    public async Task<bool> HoldsAsync(int silo, string segment)
+    {
+        using RemoteCouncil council = Council();
+        var status = (StatusAnswer)await council.AskAsync(new Describe(), default);
+        SiloId id = status.Status.Members.Single(it => it.Member.Endpoint == $"{Address(silo)}").Member.Id;
+        var show = new ShowSegment(SegmentKey.FromName(segment).Value, default);
+        return ((SegmentAnswer)await council.AskAsync(show, default)).Details!.Places.Any(it => it.Silo == id);
+    }
+
     public RemoteCouncil Council() => new([.. _ports.Select((_, silo) => Address(silo))], Eventually.Patience);
 
     public static async Task<SessionId> OpenSessionAsync(RemoteCouncil council, int leaseMs = 0)

@@ -115,10 +115,10 @@ public sealed class FullDiskTests
         );
 
         // It is complete unless the segment with one copy is on that silo.
-        Assert.True(
-            exit is 0 or 1 && errors.Contains(exit == 0 ? "could not save its copies" : "No space left on device"),
-            errors + cluster.Silo(0).Errors
-        );
+        (int expected, string message) = await cluster.HoldsAsync(0, "single")
+            ? (1, "cannot be written: No space left on device")
+            : (0, "could not save its copies");
+        Assert.True(exit == expected && errors.Contains(message), errors + cluster.Silo(0).Errors);
         await Eventually.Async(
             async () =>
                 (await cluster.StatusAsync()).Recovery!.SnapshotProblems.Any(static it =>

@@ -175,13 +175,12 @@ public abstract class SnapshotSuite
             writer.Say("enough");
             Assert.Equal(0, await writer.EndAsync());
         }
+        // The snapshot is incomplete while the stopped silo has the only copy of a segment.
+        string expected = await cluster.HoldsAsync(1, "single") ? "incomplete" : "complete";
         Assert.Equal(0, await cluster.Silo(1).StopAsync());
         SnapshotReport made = Assert.Single(await ListAsync(cluster));
-        // It is incomplete while the stopped silo has the only copy of a segment.
         Assert.True(
-            made.State is "complete" or "incomplete"
-                && made.Parts.All(static it => it.Saved)
-                && made.Name.StartsWith("stop-"),
+            made.State == expected && made.Parts.All(static it => it.Saved) && made.Name.StartsWith("stop-"),
             $"{made.Name} is {made.State}: {made.Reason}{Logs(cluster, 2)}"
         );
         await cluster.Silo(0).KillAsync();

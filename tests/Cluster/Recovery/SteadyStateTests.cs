@@ -49,6 +49,8 @@ public sealed class SteadyStateTests
         await moments.CreateAsync("kept", copies: 2);
         Gauge[] gauges = [.. Enumerable.Range(0, Silos).SelectMany(silo => GaugesOf(cluster, silo))];
 
+        // Only a session's requests are deduplicated when a slow cluster makes them repeat.
+        SessionId session = await TestCluster.OpenSessionAsync(council, CouncilMachine.LeaseMsMax);
         int round = 0;
         using var pace = new PeriodicTimer(RoundEvery);
         for (var running = Stopwatch.StartNew(); round < RoundsMin || running.Elapsed.TotalMinutes < minutes; round++)
@@ -57,11 +59,13 @@ public sealed class SteadyStateTests
             await moments.WriteAsync("kept", 100);
             await RunWorkerAsync(worker, cluster, round);
             await pace.WaitForNextTickAsync(TestContext.Current.CancellationToken);
-            var free = new Free(default, default, SegmentKey.FromName($"brief-{round}").Value);
-            await TestCluster.DecideAsync(council, default, free);
+            var free = new Free(session, default, SegmentKey.FromName($"brief-{round}").Value);
+            await TestCluster.DecideAsync(council, new RequestId(session, 0, (uint)round + 1), free);
+            await council.AskAsync(new Heartbeat(session), TestContext.Current.CancellationToken);
             Array.ForEach(gauges, static it => it.Samples.Add(it.Read()));
         }
 
+        await TestCluster.DecideAsync(council, default, new CloseSession(session));
         Assert.Equal(Moments.First + (100L * round), await moments.VerifyAsync("kept"));
         await Eventually.Async(
             async () => await cluster.StatusAsync() is { Sessions: 0, Segments: 1 },
@@ -116,9 +120,14 @@ public sealed class SteadyStateTests
             new($"silo {silo}, threads", 8, () => Status("Threads:")),
             new($"silo {silo}, descriptors", 8, () => Directory.GetFileSystemEntries($"{process}/fd").Length),
             new($"silo {silo}, files", 16, () => Files().Length),
-            // Exists caches the length of a file that retention may delete.
-            new($"silo {silo}, disk bytes", 16 * MiB, () => Files().Sum(static it => it.Exists ? it.Length : 0)),
+            // The log grows until a checkpoint empties it, which takes about half an hour at this pace.
+            new($"silo {silo}, council log bytes", CouncilLeader.CheckpointBytes, () => Bytes(ofLog: true)),
+            new($"silo {silo}, other disk bytes", 8 * MiB, () => Bytes(ofLog: false)),
         ];
+
+        // Exists caches the length of a file that retention may delete.
+        long Bytes(bool ofLog) =>
+            Files().Where(it => it.Name == "log" == ofLog && it.Exists).Sum(static it => it.Length);
 
         FileInfo[] Files() =>
             [.. Directory.GetFiles(data, "*", SearchOption.AllDirectories).Select(static it => new FileInfo(it))];

@@ -350,6 +350,9 @@ public sealed partial class Membership
                 continue;
             await DecideAsync(new CaughtUp(_id, _self.Incarnation, shard, epoch), stop);
             _caughtUp.Add((shard, epoch));
+            // Thousands of shards take longer than the leader waits for progress. It would mark this silo dead, and all
+            // of them would be copied again.
+            Turned?.Invoke();
         }
         if (Map is { } map)
             await _overflow.FollowAsync(_id, beat.Charged, map.View, stop);

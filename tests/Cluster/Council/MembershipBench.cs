@@ -17,7 +17,8 @@ internal static class MembershipBench
     public static async Task RunAsync(
         ICouncil council,
         Func<Membership, PageServer, Task> test,
-        Func<PageServer, Task>? before = null
+        Func<PageServer, Task>? before = null,
+        Action? turned = null
     )
     {
         var pool = new PagePool(
@@ -33,6 +34,7 @@ internal static class MembershipBench
         var self = new Member(default, "one", new Incarnation(9), "127.0.0.1:1", "", "", "", "", "", 1 << 20, false);
         var membership = new Membership(self, council, server, NullLogger.Instance)
         {
+            Turned = turned,
             PeerOf = static member =>
                 IPEndPoint.TryParse(member.Endpoint, out IPEndPoint? endpoint) ? UdpPeer.From(endpoint) : null,
         };

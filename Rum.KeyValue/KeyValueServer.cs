@@ -87,6 +87,9 @@ internal sealed class KeyValueServer : IAsyncDisposable
     /// <summary>Database 0.</summary>
     public GarnetDatabase Database => _engine.Databases.GetDatabasesSnapshot()[0];
 
+    /// <inheritdoc cref="GarnetEngine.UnsavedBytes"/>
+    public long UnsavedBytes => _engine.UnsavedBytes;
+
     /// <summary>How many keys database 0 has.</summary>
     public long CountKeys()
     {

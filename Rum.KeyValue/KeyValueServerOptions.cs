@@ -47,7 +47,8 @@ internal sealed record KeyValueServerOptions
     /// The most that is written until a checkpoint gives room back: all that is in memory and in no silo yet, and what
     /// cleaning copies before.
     /// </summary>
-    public long CheckpointBytes => Memory + (2 * LogCompactor.PartMin);
+    public long CheckpointBytes(long unsavedBytes) =>
+        Math.Clamp(unsavedBytes, MemoryMin, Memory) + (2 * LogCompactor.PartMin);
 
     /// <summary>Called when a client says SHUTDOWN; it ends the server, but not before it returns.</summary>
     public Action Stop { get; init; } = static () => { };

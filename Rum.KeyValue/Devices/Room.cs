@@ -10,6 +10,9 @@ namespace Rum.KeyValue.Devices;
 /// </summary>
 internal sealed class Room : IDisposable
 {
+    // As much as one round of compaction takes and gives back.
+    private const long HysteresisBytes = 16L << 20;
+
     private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(200);
 
     private readonly ILogger _logger;
@@ -35,7 +38,7 @@ internal sealed class Room : IDisposable
     /// <summary>Tells how much is free at the silo that decides, and how much a checkpoint may need there.</summary>
     public void Look(long free, long needed)
     {
-        bool low = free < (_low ? needed + (needed / 2) : needed);
+        bool low = free < (_low ? needed + HysteresisBytes : needed);
         if (low == _low)
             return;
         _low = low;

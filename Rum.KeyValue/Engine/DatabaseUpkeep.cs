@@ -65,8 +65,8 @@ internal sealed class DatabaseUpkeep
         var appendLog = _database.AppendOnlyFile.Log;
         long appended = appendLog.TailAddress.AggregateDiff(appendLog.BeginAddress),
             begin = _saved.PlaceOf(_database.Store.Log.BeginAddress);
-        // What was flushed goes back to the silos at a checkpoint, too.
-        bool frees = begin - (_begin ??= begin) >= FreedMin,
+        // What was flushed goes back to the silos at a checkpoint, too, and so does the append-only log.
+        bool frees = begin - (_begin ??= begin) >= FreedMin || (full && appended >= FreedMin),
             isTime = appended > 0 && sinceMs > _plan.Every.TotalMilliseconds,
             isMuch = appended >= _plan.AppendedMax || _saved.ObjectsOfOpenPage >= _plan.ObjectsMax;
         if (!cleaned && !isTime && !frees && !isMuch && Excess <= 0)

@@ -148,6 +148,17 @@ internal sealed class GarnetEngine : GarnetServer
     public long StoredBytes =>
         storeWrapper.GetDatabasesSnapshot().Sum(static one => one.Store.Log.TailAddress - one.Store.Log.BeginAddress);
 
+    /// <summary>The most that checkpoints would write now: the indexes, and records that are in no silo yet.</summary>
+    public long UnsavedBytes =>
+        storeWrapper
+            .GetDatabasesSnapshot()
+            .Sum(static one =>
+                one.Store.IndexTotalSizeBytes
+                + (one.Store.Log.TailAddress - one.Store.Log.FlushedUntilAddress)
+                // The engine does not count saved and unsaved objects separately.
+                + one.Store.Log.HeapSizeBytes
+            );
+
     /// <summary>Whether some keys of a database can't be changed in place: they are in the silos, or going.</summary>
     public bool HasColdKeys(int database) =>
         storeWrapper.TryGetDatabase(database, out GarnetDatabase found)

@@ -61,7 +61,11 @@ internal static class KvsProgram
                 $"cannot listen on {settings.Server.Address}: {e.Message}. Choose another with --port or --bind"
             );
         }
-        await using var room = new RoomWatch(settings.Server, options.CheckpointBytes, store.Room);
+        await using var room = new RoomWatch(
+            settings.Server,
+            () => options.CheckpointBytes(server.UnsavedBytes),
+            store.Room
+        );
         pages.Ready(server);
         KvsLog.Serves(
             logger,

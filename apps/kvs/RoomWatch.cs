@@ -24,7 +24,7 @@ internal sealed class RoomWatch : IAsyncDisposable
 
     private readonly RemoteCouncil _council;
     private readonly Room _room;
-    private readonly long _checkpointBytes;
+    private readonly Func<long> _checkpointBytes;
     private readonly int _copies;
     private readonly CancellationTokenSource _stop = new();
     private readonly Task _watching;
@@ -32,8 +32,8 @@ internal sealed class RoomWatch : IAsyncDisposable
         _sumBefore;
     private bool _isNear;
 
-    /// <summary>Watches for a server whose checkpoints may write so many bytes.</summary>
-    public RoomWatch(ServerSettings settings, long checkpointBytes, Room room)
+    /// <summary>Watches for a server whose next checkpoint may write so many bytes.</summary>
+    public RoomWatch(ServerSettings settings, Func<long> checkpointBytes, Room room)
     {
         _council = new RemoteCouncil(Addresses(settings.Machines), Patience);
         _room = room;
@@ -84,13 +84,13 @@ internal sealed class RoomWatch : IAsyncDisposable
             return;
         int copies = Math.Min(Math.Max(_copies, cluster.Copies), free.Length);
         long least = free.Min(),
+            checkpoint = _checkpointBytes(),
             taken = Math.Max(0, _freeBefore - least);
         long needed =
-            Math.Min(_checkpointBytes, (_checkpointBytes * copies / free.Length) + Extent)
-            + (_isNear ? 4 * taken : taken);
+            Math.Min(checkpoint, (checkpoint * copies / free.Length) + Extent) + (_isNear ? 4 * taken : taken);
         // A full silo passes shards on, so it is also enough if the silos together can take all that is written.
         long spare = Usable(free, copies),
-            all = _checkpointBytes + (Math.Max(0, _sumBefore - free.Sum()) / copies * (_isNear ? 4 : 1));
+            all = checkpoint + (Math.Max(0, _sumBefore - free.Sum()) / copies * (_isNear ? 4 : 1));
         (_freeBefore, _sumBefore) = (least, free.Sum());
         if (shardsMove && spare - all > least - needed)
             (least, needed) = (spare, all);
@@ -98,11 +98,15 @@ internal sealed class RoomWatch : IAsyncDisposable
         _room.Look(least, needed);
     }
 
-    // Shards move whole, and copies need different silos, so the emptiest ones may have more than can be used.
-    private static long Usable(long[] free, int copies)
+    // Copies need different silos, so the emptiest ones may have more than can be used.
+    internal static long Usable(long[] free, int copies)
     {
-        long[] spare = [.. free.Select(static it => Math.Max(it - Extent, 0)).OrderDescending()];
-        return Enumerable.Range(0, copies).Min(skipped => spare[skipped..].Sum() / (copies - skipped));
+        long[] sorted = [.. free.OrderDescending()];
+        return Enumerable.Range(0, copies).Min(skipped => Fillable(sorted[skipped..]) / (copies - skipped));
+
+        // Shards move whole: a write fails when its silo has nothing left, and each other less than an extent.
+        static long Fillable(long[] silos) =>
+            Math.Max(silos.Sum(static it => Math.Max(it - Extent, 0)), silos.Sum() - ((silos.Length - 1) * Extent));
     }
 
     // If the names have just stopped resolving, the loopback address stands in until they resolve again.

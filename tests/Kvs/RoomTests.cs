@@ -1,3 +1,5 @@
+using Rum.Kvs;
+
 namespace Rum.Tests;
 
 /// <summary>How much of the silos a store takes, and what happens when they have no more.</summary>
@@ -70,13 +72,24 @@ public sealed class RoomTests(ITestOutputHelper output)
         }
     }
 
-    [Fact]
-    public async Task A_small_silo_does_not_stop_a_store_that_fits_on_a_large_one()
+    [Theory]
+    [InlineData(1, 1400 - 128, 200, 400, 800)]
+    [InlineData(2, 600 - 64, 200, 400, 800)]
+    [InlineData(3, 200, 200, 400, 800)]
+    [InlineData(1, 100 - 64, 0, 0, 100)]
+    [InlineData(2, 0, 0, 60, 800)]
+    public void An_extent_may_stay_unused_on_every_silo_but_one(int copies, long usableMiB, params int[] freeMiB) =>
+        Assert.Equal(usableMiB << 20, RoomWatch.Usable([.. freeMiB.Select(static it => (long)it << 20)], copies));
+
+    [Theory]
+    [InlineData("32M")]
+    [InlineData("512M")]
+    public async Task Neither_a_small_silo_nor_much_local_memory_stops_a_store_that_fits(string memory)
     {
         const int Keys = (160 << 20) / ValueBytes;
         using var cluster = new TestCluster(2) { Sizes = ["512M", "32M"] };
         await cluster.StartAllAsync();
-        using KvsProcess server = await KvsProcess.ServeAsync(cluster, "--memory", "32M");
+        using KvsProcess server = await KvsProcess.ServeAsync(cluster, "--memory", memory);
         using var client = new RespConnection(server.Port);
         for (int key = 0; key < Keys; key++)
             await Eventually.Async(

@@ -62,6 +62,7 @@ internal static class SiloCommands
         try
         {
             await using SiloNode node = SiloNode.Create(CheckPlane(settings), loggers);
+            using var trimmer = new HeapTrimmer();
             await using var planes = new PlaneRunner(node, loggers);
             await node.StartAsync(loggers, stop);
             await RunAsync(node, planes, stop);

@@ -15,11 +15,9 @@ internal static unsafe partial class PagerNative
         MapNoReserve = 0x4000;
     internal const int MadvDontNeed = 4,
         MadvDontFork = 10,
-        MadvHugePage = 14,
         MadvNoHugePage = 15,
         MadvDontDump = 16,
         MadvPopulateRead = 22,
-        MadvPopulateWrite = 23,
         MadvDontNeedLocked = 24;
     internal const int Eagain = 11,
         Enoent = 2,

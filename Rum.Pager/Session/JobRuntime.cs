@@ -60,6 +60,8 @@ internal static class JobRuntime
         using var started = new JobPager(listener, cluster, options);
         lock (early)
             (pager = started).Reports.Postpone(early);
+        // No collection follows for a long time, and what the start has left behind counts against the job's limit.
+        GC.Collect(GC.MaxGeneration, GCCollectionMode.Aggressive, blocking: true, compacting: true);
         started.Run();
     }
 

@@ -20,6 +20,9 @@ internal sealed unsafe class RequestTable : IDisposable
     private readonly NativeRegion _memory;
     private readonly int _partsStart;
     private readonly RequestSlot* _slots;
+
+    // Legs are most of the table, and take no memory before they are needed.
+    private int _legsEnd;
     private SlotList _free = SlotList.Empty,
         _freeQuestions = SlotList.Empty,
         _freeLegs = SlotList.Empty,
@@ -39,11 +42,9 @@ internal sealed unsafe class RequestTable : IDisposable
         Count = _partsStart + Parts;
         _memory = new NativeRegion((long)Count * sizeof(RequestSlot));
         _slots = (RequestSlot*)_memory.Start;
-        for (int i = 0; i < Count; i++)
-        {
-            _slots[i].FirstAssembly = _slots[i].Peer = _slots[i].Parent = _slots[i].FirstLeg = _slots[i].NextLeg = -1;
-            Append(ref FreeListOf(i), i);
-        }
+        _legsEnd = QuestionsEnd;
+        for (int i = 0; i < Count; i = i + 1 == QuestionsEnd ? _partsStart : i + 1)
+            Prepare(i);
     }
 
     /// <summary>Requests of callers: the slots below this number.</summary>
@@ -183,6 +184,8 @@ internal sealed unsafe class RequestTable : IDisposable
     public void AddLeg(int change, int replica)
     {
         RequestSlot* whole = _slots + change;
+        if (_freeLegs.First < 0)
+            Prepare(_legsEnd++);
         int index = _freeLegs.First;
         Remove(ref _freeLegs, index);
         RequestSlot* leg = _slots + index;
@@ -281,6 +284,7 @@ internal sealed unsafe class RequestTable : IDisposable
         CheckList(_freeQuestions, RequestState.Free, seen);
         CheckList(_freeLegs, RequestState.Free, seen);
         CheckList(_freeParts, RequestState.Free, seen);
+        seen.AsSpan(_legsEnd.._partsStart).Fill(true);
     }
 
     /// <summary>Checks that a list's slots are in this state and in no other list, and notes them as seen.</summary>
@@ -301,4 +305,11 @@ internal sealed unsafe class RequestTable : IDisposable
         ref index < Capacity
             ? ref _free
             : ref index < QuestionsEnd ? ref _freeQuestions : ref index < _partsStart ? ref _freeLegs : ref _freeParts;
+
+    private void Prepare(int index)
+    {
+        RequestSlot* slot = _slots + index;
+        slot->FirstAssembly = slot->Peer = slot->Parent = slot->FirstLeg = slot->NextLeg = -1;
+        Append(ref FreeListOf(index), index);
+    }
 }

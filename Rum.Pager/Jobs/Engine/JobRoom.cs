@@ -14,11 +14,12 @@ internal sealed unsafe class JobRoom()
 {
     internal const int Writes = 3 * IProcessMemory.BatchPagesMax;
 
-    // Enough for all that can be under way. Those that were used last are taken first, so most are never touched.
+    // Enough for all that can be under way. The lowest are taken first, so most are never touched.
     private const int Frames = Writes + PageReader.LoadingMax + FetchTable.Capacity + 2 * FrameSet.Run;
 
-    // So many batches of pages are kept free.
-    private const int BatchesAhead = 3;
+    // So many batches are kept free. In a cache of a few hundred MiB one must do, because each MiB there saves faults.
+    private const int BatchesAhead = 3,
+        ReservePart = 512;
 
     private readonly FrameSet _free = new(Frames, isFull: true);
     private long _overdraft;
@@ -27,9 +28,16 @@ internal sealed unsafe class JobRoom()
 
     internal override long Available => Math.Max(Free, Math.Max(_overdraft - Loading, 0));
 
-    internal override int Reserve => BatchesAhead * BatchEvictor.BatchPagesOf(this);
+    internal override int Reserve =>
+        (int)
+            Math.Min(
+                BatchesAhead * BatchEvictor.BatchPagesOf(this),
+                Math.Max(Size / ReservePart, IProcessMemory.BatchPagesMax)
+            );
 
-    internal override int LoansMax => FrameSet.Run;
+    internal override int LoansMax => FrameSet.Run / 4;
+
+    internal override int TransitMax => 2 * Math.Max(Reserve, IProcessMemory.BatchPagesMax);
 
     /// <summary>The result of a measurement.</summary>
     internal void Set(long local, long free) => (Local, Size) = (local, local + free);
@@ -37,13 +45,13 @@ internal sealed unsafe class JobRoom()
     /// <summary>Nothing can be evicted, so faults go ahead and the kernel decides whether they fit.</summary>
     internal void Overdraw(long pages) => _overdraft = pages + Loading;
 
-    internal override int TakeFrames(int wanted, out int count) => _free.Take(wanted, out count);
+    internal override int TakeFrames(int wanted, out int count) => _free.TakeLowest(wanted, out count);
 
     internal override void GiveFrame(int frame) => _free.Add(frame);
 
     internal override int Keep(byte* image)
     {
-        int frame = _free.Take(1, out _);
+        int frame = _free.TakeLowest(1, out _);
         Copy(AddressOf(frame), image);
         return frame;
     }

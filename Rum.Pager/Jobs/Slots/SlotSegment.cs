@@ -1,4 +1,3 @@
-using System.Numerics;
 using System.Runtime.InteropServices;
 using Rum.Core;
 using Rum.FastPath.Client;
@@ -55,9 +54,9 @@ internal sealed unsafe class SlotSegment(SegmentHandle handle, int first, int pa
         int start = count = 0;
         for (int looked = 0; count < wanted && (count == 0 || looked < SearchWords); looked++)
         {
-            int length = LongestRun(~_taken[_cursor], wanted, out int bit);
+            (int bit, int length) = FrameSet.Longest(~_taken[_cursor], wanted);
             if (length > count)
-                (count, start) = (length, _cursor * WordBits + bit);
+                (count, start) = (Math.Min(length, wanted), _cursor * WordBits + bit);
             if (count < wanted)
                 _cursor = (_cursor + 1) % (pages / WordBits);
         }
@@ -77,14 +76,5 @@ internal sealed unsafe class SlotSegment(SegmentHandle handle, int first, int pa
     {
         NativeMemory.Free(_records);
         NativeMemory.Free(_taken);
-    }
-
-    private static int LongestRun(ulong word, int most, out int bit)
-    {
-        int length = 0;
-        bit = 0;
-        for (; word != 0 && length < most; word &= word >> 1, length++)
-            bit = BitOperations.TrailingZeroCount(word);
-        return length;
     }
 }

@@ -7,7 +7,7 @@ internal sealed class FetchTable
 {
     internal const int Capacity = 1 << PageEntry.FetchBits;
 
-    private const int HeldMax = 24;
+    internal const int HeldMax = 24;
 
     // The entry that was used last is taken first, so most are never touched.
     private readonly BlockFetch[] _fetches = new BlockFetch[Capacity];

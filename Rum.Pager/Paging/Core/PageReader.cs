@@ -17,7 +17,7 @@ internal sealed unsafe partial class PageReader(
     /// <summary>With so many pages on their way, each further fetch has only one.</summary>
     internal const int LoadingMax = 7 * PageBlock.Pages;
 
-    private const int AheadMax = 4 * PageBlock.Pages + 24,
+    private const int AheadMax = 4 * PageBlock.Pages + FetchTable.HeldMax,
         SmallPages = 8;
 
     // A page that is waited for is installed without the others when their answers have paused for so long.
@@ -43,7 +43,12 @@ internal sealed unsafe partial class PageReader(
     internal int PagesMax =>
         _fetches.Used == FetchTable.Capacity
             ? 0
-            : (int)Math.Clamp(Math.Min(LoadingMax, room.Size / 4) - room.Loading, 1, PageBlock.Pages);
+            : (int)
+                Math.Clamp(
+                    Math.Min(Math.Min(LoadingMax, room.TransitMax), room.Size / 4) - room.Loading,
+                    1,
+                    PageBlock.Pages
+                );
 
     /// <summary>Whether a fetch that no fault waits for would leave enough fetches to faults.</summary>
     internal bool HasSpareFetch => _fetches.Used < FetchTable.Capacity * 3 / 4;
@@ -52,7 +57,12 @@ internal sealed unsafe partial class PageReader(
     internal int AheadPagesMax =>
         !HasSpareFetch || Channel is { } channel && channel.Outstanding >= channel.Capacity - channel.Capacity / 8 - 1
             ? 0
-            : (int)Math.Clamp(Math.Min(AheadMax, room.Size / 8) - room.Loading, 0, PageBlock.Pages);
+            : (int)
+                Math.Clamp(
+                    Math.Min(Math.Min(AheadMax, room.TransitMax - PageBlock.Pages), room.Size / 8) - room.Loading,
+                    0,
+                    PageBlock.Pages
+                );
 
     /// <summary>Fetches remote pages for which there is room. A fault waits for those in the mask.</summary>
     internal int Begin(AddressSpace space, PageSet pages, ulong touched = 0, long sinceNs = 0)

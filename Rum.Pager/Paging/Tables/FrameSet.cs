@@ -59,10 +59,20 @@ internal sealed class FrameSet
         }
     }
 
-    internal int Take(int want, out int got)
+    internal int Take(int want, out int got) => TakeFrom(Choose(want), want, out got);
+
+    /// <summary>The lowest run that is long enough, for a small set whose frames take memory once used.</summary>
+    internal int TakeLowest(int want, out int got)
+    {
+        for (int block = 0; block < _words.Length; block++)
+            if (Longest(_words[block], want).Length >= want)
+                return TakeFrom(block, want, out got);
+        return Take(want, out got);
+    }
+
+    private int TakeFrom(int block, int want, out int got)
     {
         Invariant.Check(Count > 0);
-        int block = Choose(want);
         ulong word = _words[block];
         (int start, int length) = Longest(word, want);
         got = Math.Min(length, want);
@@ -117,7 +127,7 @@ internal sealed class FrameSet
     }
 
     /// <summary>The first run of at least <paramref name="want"/> bits, else the longest.</summary>
-    private static (int Start, int Length) Longest(ulong word, int want)
+    internal static (int Start, int Length) Longest(ulong word, int want)
     {
         int bestStart = 0,
             best = 0;

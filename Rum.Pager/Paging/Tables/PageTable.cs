@@ -61,6 +61,8 @@ internal sealed unsafe class PageTable(
                 slots.Share(value.Slot);
                 slots.Release(before.Slot);
             }
+            if (value.Place == before.Place && value.IsLocal)
+                return;
             Count(entries, before, value);
             PageBlock* block = (PageBlock*)&leaf->Blocks + (page & (LeafPages - 1)) / PageBlock.Pages;
             bool isResident = value.Place == PagePlace.Resident;

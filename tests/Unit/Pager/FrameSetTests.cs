@@ -25,6 +25,24 @@ public sealed class FrameSetTests
     }
 
     [Fact]
+    public void Taking_the_lowest_leaves_most_frames_untouched()
+    {
+        var set = new FrameSet(32 * FrameSet.Run, isFull: true);
+        var random = new Random(1);
+        Queue<int> taken = [];
+        for (int step = 0; step < 5000; step++)
+        {
+            int wanted = random.Next(2) == 0 ? 1 : 1 + random.Next(FrameSet.Run),
+                first = set.TakeLowest(wanted, out int count);
+            Assert.True(count == wanted && first + count <= 12 * FrameSet.Run, $"{count} frames at {first}");
+            for (int i = 0; i < count; i++)
+                taken.Enqueue(first + i);
+            while (taken.Count > 4 * FrameSet.Run)
+                set.Add(taken.Dequeue());
+        }
+    }
+
+    [Fact]
     public void Whole_blocks_stay_whole_while_there_are_single_frames()
     {
         var set = new FrameSet(4 * FrameSet.Run, isFull: false);

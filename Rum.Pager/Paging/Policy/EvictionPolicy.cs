@@ -20,8 +20,8 @@ internal sealed unsafe class EvictionPolicy(BlockQueues queues, CacheRoom room)
     // A probe costs about as much as fetching this many pages in a run.
     private const int ProbedPagesMin = 16;
 
-    private const int ClusterLives = 1,
-        ProbeLives = 4,
+    private const int ClusterLives = 2,
+        ProbeLives = 3,
         DemandLives = 6,
         LivesPerHeat = 3;
 
@@ -44,7 +44,7 @@ internal sealed unsafe class EvictionPolicy(BlockQueues queues, CacheRoom room)
         LookBackCaches = 8;
 
     // Evicted pages may all return late, as in a loop, and are still not free to displace.
-    private const double RegretMin = 0.2;
+    private const double RegretMin = 0.08;
 
     private int _looped;
     private uint _lastPeriod;

@@ -3,7 +3,8 @@ using Rum.Core.Cache;
 namespace Rum.Pager.Paging;
 
 /// <summary>
-/// The pages elsewhere that come with a scattered fault: those that followed it before, and the next ones of a stride.
+/// The pages elsewhere that come with a scattered fault: those that followed it before, and the next ones of a stride
+/// or those at distances that recur.
 /// </summary>
 internal sealed class FarGuesses(int successors)
 {
@@ -15,7 +16,8 @@ internal sealed class FarGuesses(int successors)
 
     private readonly SuccessorTable _successors = new(successors);
     private readonly StrideDetector _strides = new(StridePagesMax);
-    private readonly PageSet[] _guesses = new PageSet[SuccessorsMax + StridePagesMax];
+    private readonly OffsetTable _offsets = new();
+    private readonly PageSet[] _guesses = new PageSet[SuccessorsMax + StridePagesMax + OffsetTable.Capacity];
     private int _count;
     private int _left;
 
@@ -28,6 +30,8 @@ internal sealed class FarGuesses(int successors)
         AddSuccessors(space, use with { Page = space.Origin + use.Page });
         if (_strides.Follows(space.Origin + use.Page))
             AddStride(space, use.Page, Math.Abs(_strides.Stride) > brought ? _strides.Window : 0);
+        else
+            AddOffsets(space, use.Page);
         return _guesses.AsSpan(0, _count);
     }
 
@@ -64,6 +68,19 @@ internal sealed class FarGuesses(int successors)
         }
 
         _strides.Fetched(added, space.Origin + page);
+    }
+
+    private void AddOffsets(AddressSpace space, long page)
+    {
+        foreach (int offset in _offsets.After(space, page))
+        {
+            if (_left <= 0 || !space.IsRemote(page + offset))
+                continue;
+            PageSet pages = PageSet.Of(page + offset);
+            if (_count > 0 && _guesses[_count - 1].First == pages.First)
+                pages = pages with { Bits = pages.Bits | _guesses[--_count].Bits };
+            (_guesses[_count++], _left) = (pages, _left - 1);
+        }
     }
 
     private bool TryAdd(PageUse use)

@@ -5,9 +5,10 @@
 #include <sys/mman.h>
 
 #include "faults.h"
+#include "gate.h"
 #include "kernel.h"
 
-enum { STAGING_BYTES = BATCH_PAGES * PAGE, PAGE_TO_COPY = PAGE_COPIED + 1 };
+enum { STAGING_BYTES = STAGING_PAGES * PAGE, PAGE_TO_COPY = PAGE_COPIED + 1 };
 
 /* How many pages from the first on are neighbours with the same outcome. */
 static uint32_t run_at(const struct control *control, uint32_t first)
@@ -19,10 +20,21 @@ static uint32_t run_at(const struct control *control, uint32_t first)
     return end - first;
 }
 
+static char *end_of_spares(const struct batch_tools *tools) { return tools->staging + (size_t)tools->spares * PAGE; }
+
+/* Empties the rest of the staging area, which mlockall fills. It is not registered then, so this raises no event. */
+static void clear_staging(const struct batch_tools *tools)
+{
+    size_t bytes = (size_t)(STAGING_PAGES - tools->spares) * PAGE;
+    if (KERNEL(madvise, end_of_spares(tools), bytes, MADV_DONTNEED) == 0) return;
+    KERNEL(munlock, tools->staging, STAGING_BYTES);
+    KERNEL(madvise, end_of_spares(tools), bytes, MADV_DONTNEED);
+}
+
 static long move(const struct batch_tools *tools, uint32_t first, uint32_t count)
 {
-    return faults_move(tools->faults, (uintptr_t)tools->staging + (uint64_t)first * PAGE,
-                       tools->control->addresses[first], (uint64_t)count * PAGE);
+    return faults_move(tools->faults, (uintptr_t)end_of_spares(tools), tools->control->addresses[first],
+                       (uint64_t)count * PAGE);
 }
 
 /*
@@ -38,62 +50,100 @@ static long move_unshared(const struct batch_tools *tools, uint32_t page)
     return move(tools, page, 1);
 }
 
-static void move_run(const struct batch_tools *tools, uint32_t page, uint32_t count)
-{
-    uint8_t *outcomes = tools->control->outcomes;
-    for (uint32_t end = page + count, most = count; page < end;) {
-        uint32_t tried = end - page < most ? end - page : most;
-        long result = move(tools, page, tried);
-        if (result == -EBUSY) result = move_unshared(tools, page);
-        if (result > 0) {
-            for (; result > 0; result -= PAGE) outcomes[page++] = PAGE_MOVED;
-        } else if (result == -EINVAL && tried > 1) most = 1; /* the run may span two mappings */
-        else if (result == -EINVAL) outcomes[page++] = PAGE_TO_COPY;
-        else if (result == -ENOENT) outcomes[page++] = PAGE_MISSING;
-        else if (result == -EAGAIN) return;
-        else outcomes[page++] = PAGE_KEPT;
-    }
-}
-
 /* Some kernels move a page and still report an error. systemd's usual filter does not permit mincore. */
-static int has_arrived(const struct batch_tools *tools, uint32_t page)
+static int has_arrived(const struct batch_tools *tools)
 {
     unsigned char byte = 0;
-    char *place = tools->staging + (size_t)page * PAGE;
+    char *place = end_of_spares(tools);
     if (tools->filtered && tools->memory >= 0) return KERNEL(pread64, tools->memory, &byte, 1, place) == 1;
     KERNEL(mincore, place, PAGE, &byte);
     return byte & 1;
 }
 
-static void move_all(const struct batch_tools *tools)
+static long move_through_gate(const struct batch_tools *tools, uint32_t page, uint32_t count)
 {
-    struct control *control = tools->control;
-    for (uint32_t page = 0, count; page < control->batch_pages; page += count) {
-        count = run_at(control, page);
-        move_run(tools, page, count);
+    long result = -EAGAIN;
+    if (gate_enter(tools->control)) {
+        result = move(tools, page, count);
+        if (result == -EBUSY && !has_arrived(tools)) result = move_unshared(tools, page);
+        gate_leave(tools->control);
     }
-    for (uint32_t page = 0; page < control->batch_pages; page++) {
-        if (control->outcomes[page] != PAGE_MOVED && !has_arrived(tools, page)) continue;
-        control->outcomes[page] = PAGE_MOVED;
-        memcpy(control->pages[page], tools->staging + (size_t)page * PAGE, PAGE);
-    }
+    return result < 0 && has_arrived(tools) ? PAGE : result;
 }
 
-int batch_move(const struct batch_tools *tools)
+/* Returns 0 if nothing more can be moved now. */
+static int move_run(struct batch_tools *tools, uint32_t page, uint32_t count)
+{
+    uint8_t *outcomes = tools->control->outcomes;
+    for (uint32_t end = page + count, most = count; page < end;) {
+        uint32_t tried = end - page < most ? end - page : most;
+        long result = move_through_gate(tools, page, tried);
+        if (result > 0) {
+            memcpy(tools->control->pages[page], end_of_spares(tools), (size_t)result);
+            for (; result > 0; result -= PAGE, tools->spares++) outcomes[page++] = PAGE_MOVED;
+        } else if (result == -EINVAL && tried > 1) most = 1; /* the run may span two mappings */
+        else if (result == -EINVAL) outcomes[page++] = PAGE_TO_COPY;
+        else if (result == -ENOENT) outcomes[page++] = PAGE_MISSING;
+        else if (result == -EAGAIN) return 0;
+        else outcomes[page++] = PAGE_KEPT;
+    }
+    return 1;
+}
+
+int batch_move(struct batch_tools *tools)
 {
     struct control *control = tools->control;
     memset(control->outcomes, tools->moves ? PAGE_BUSY : PAGE_TO_COPY, BATCH_PAGES);
     if (!tools->moves) return 1;
-    /* mlockall fills it. It is registered only while it is used, so that emptying it raises no event. */
-    if (KERNEL(madvise, tools->staging, STAGING_BYTES, MADV_DONTNEED) != 0) {
-        KERNEL(munlock, tools->staging, STAGING_BYTES);
-        KERNEL(madvise, tools->staging, STAGING_BYTES, MADV_DONTNEED);
-    }
+    clear_staging(tools);
     if (faults_register(tools->faults, (uintptr_t)tools->staging, STAGING_BYTES, 0) != 0) return 0;
-    move_all(tools);
+    for (uint32_t page = 0, count; page < control->batch_pages; page += count) {
+        count = run_at(control, page);
+        if (!move_run(tools, page, count)) break;
+    }
     faults_unregister(tools->faults, (uintptr_t)tools->staging, STAGING_BYTES);
-    KERNEL(madvise, tools->staging, STAGING_BYTES, MADV_DONTNEED);
+    batch_trim(tools);
     return memchr(control->outcomes, PAGE_TO_COPY, control->batch_pages) != NULL;
+}
+
+int batch_has_spares(const struct batch_tools *tools)
+{
+    return tools->control->install_pages[tools->control->installs_done % INSTALLS] <= tools->spares;
+}
+
+void batch_install(struct batch_tools *tools)
+{
+    struct control *control = tools->control;
+    uint32_t index = control->installs_done % INSTALLS, count = control->install_pages[index];
+    uint64_t address = control->install_addresses[index], bytes = (uint64_t)count * PAGE;
+    const char *images = control->install_images[index];
+    int recycles = count <= tools->spares;
+    long done = 0;
+    if (recycles) {
+        tools->spares -= count;
+        images = memcpy(end_of_spares(tools), images, bytes);
+    }
+    if (gate_enter(control)) {
+        done = (recycles ? faults_move : faults_copy)(tools->faults, address, (uintptr_t)images, bytes);
+        gate_leave(control);
+    }
+    if (recycles && done < (long)bytes) clear_staging(tools);
+    control->install_pages[index] = done > 0 ? (uint32_t)(done / PAGE) : 0;
+    control->spare_pages = tools->spares;
+    control->installs_done++;
+    /* Last, because the thread may take this CPU. */
+    if (done > 0) faults_wake(tools->faults, address, (uint64_t)done);
+}
+
+
+void batch_trim(struct batch_tools *tools)
+{
+    uint32_t most = tools->control->keeps_spares ? SPARE_PAGES : 0;
+    if (tools->spares > most) {
+        tools->spares = most;
+        clear_staging(tools);
+    }
+    tools->control->spare_pages = tools->spares;
 }
 
 void batch_postpone(const struct batch_tools *tools)

@@ -8,7 +8,7 @@
 #include "kernel.h"
 
 /* Of Linux 6.6 and 6.8, which Debian 12's headers lack. */
-enum { FEATURE_POISON = 1 << 14, FEATURE_MOVE = 1 << 16 };
+enum { FEATURE_POISON = 1 << 14, FEATURE_MOVE = 1 << 16, MOVE_WITHOUT_WAKING = 1 };
 struct move {
     uint64_t to, from, bytes, mode;
     int64_t moved;
@@ -64,7 +64,20 @@ long faults_protect(int file, uint64_t start, uint64_t bytes, int on)
 
 long faults_move(int file, uint64_t to, uint64_t from, uint64_t bytes)
 {
-    struct move move = {.to = to, .from = from, .bytes = bytes};
+    struct move move = {.to = to, .from = from, .bytes = bytes, .mode = MOVE_WITHOUT_WAKING};
     long result = KERNEL(ioctl, file, IOCTL_MOVE, &move);
     return move.moved > 0 ? move.moved : result;
+}
+
+long faults_copy(int file, uint64_t to, uint64_t from, uint64_t bytes)
+{
+    struct uffdio_copy copy = {.dst = to, .src = from, .len = bytes, .mode = UFFDIO_COPY_MODE_DONTWAKE};
+    long result = KERNEL(ioctl, file, UFFDIO_COPY, &copy);
+    return copy.copy > 0 ? copy.copy : result;
+}
+
+void faults_wake(int file, uint64_t start, uint64_t bytes)
+{
+    struct uffdio_range range = {start, bytes};
+    KERNEL(ioctl, file, UFFDIO_WAKE, &range);
 }

@@ -13,12 +13,13 @@
 #include "confine.h"
 #include "connection.h"
 #include "faults.h"
+#include "gate.h"
 #include "kernel.h"
 #include "lock.h"
 #include "report.h"
 #include "settings.h"
 
-enum { STACK_BYTES = 64 << 10, OWN_BYTES = STACK_BYTES + BATCH_PAGES * PAGE, JOIN_TRIES = 3 };
+enum { STACK_BYTES = 64 << 10, OWN_BYTES = STACK_BYTES + STAGING_PAGES * PAGE, JOIN_TRIES = 3 };
 enum { STOPPED, STARTING, RUNNING };
 
 static _Atomic uint32_t state;
@@ -105,6 +106,7 @@ static const char *join(void)
         if (files[i] < 0 || (tools.memory < 0 && !tools.moves))
             return "/proc/self is not readable (as after a change of user), or the limit on open files is too low "
                    "(ulimit -n)";
+    tools.control->moves = (uint32_t)tools.moves;
     int count = has_stderr ? FILES : FILE_STDERR;
     const char *why = introduce(files, count, flags);
     for (int i = FILE_CONTROL; i < count; i++) KERNEL(close, files[i]);
@@ -124,16 +126,29 @@ static int await(_Atomic uint32_t *word, uint32_t value)
     return futex_wait(word, value) != -ETIMEDOUT || KERNEL(poll, &hangup, 1, 0) != 1;
 }
 
+static void report_work(struct control *control)
+{
+    if (atomic_exchange(&control->pager_sleeps, 0)) notify_pager();
+}
+
+/* Both are held until the pager has the results, so that it takes no event of the program for one of the batch. */
+static int try_lock_and_gate(struct control *control)
+{
+    if (!lock_try()) return 0;
+    if (gate_enter(control)) return 1;
+    lock_end_try();
+    return 0;
+}
+
 static int evict(struct control *control)
 {
     int copies = batch_move(&tools);
-    if (!copies || !lock_try()) {
+    if (!copies || !try_lock_and_gate(control)) {
         if (copies) batch_postpone(&tools);
         control->batch = BATCH_MOVED;
-        notify_pager();
+        report_work(control);
         return 1;
     }
-    /* The lock is held until the pager has the results, so that it takes no event of the program for one of these. */
     batch_copy(&tools);
     control->batch = BATCH_DROPPING;
     notify_pager();
@@ -142,6 +157,13 @@ static int evict(struct control *control)
     notify_pager();
     while (control->batch == BATCH_DROPPED)
         if (!await(&control->batch, BATCH_DROPPED)) return 0;
+    /* The pager has read messages meanwhile, so the installs that wait may be out of date. */
+    for (uint32_t left = control->installs_begun - control->installs_done; left > 0; left--) {
+        control->install_pages[control->installs_done % INSTALLS] = 0;
+        control->installs_done++;
+    }
+    report_work(control);
+    gate_leave(control);
     lock_end_try();
     return 1;
 }
@@ -155,8 +177,20 @@ static void serve(struct control *control)
             control->request = REQUEST_NONE;
             futex_wake(&control->request);
         } else if (request != REQUEST_NONE) notify_pager();
-        if (control->batch == BATCH_ASKED && !evict(control)) return;
-        if (!await(&control->bell, bell)) return;
+        int installs = control->installs_done != control->installs_begun;
+        if (control->batch == BATCH_ASKED && !(installs && batch_has_spares(&tools))) {
+            if (!evict(control)) return;
+            continue;
+        }
+        if (installs) {
+            batch_install(&tools);
+            report_work(control);
+            continue;
+        }
+        batch_trim(&tools);
+        control->mover_sleeps = 1;
+        if (control->bell == bell && !await(&control->bell, bell)) return;
+        control->mover_sleeps = 0;
     }
 }
 
@@ -198,9 +232,11 @@ const char *mover_start(int socket)
     long own = KERNEL(mmap, NULL, OWN_BYTES, PROT_READ | PROT_WRITE, MAP_PRIVATE | MAP_ANONYMOUS | MAP_STACK, -1, 0);
     if (kernel_failed(own)) return "there is no address space left (ulimit -v)";
     KERNEL(madvise, own, OWN_BYTES, MADV_RANDOM);
+    KERNEL(madvise, own, OWN_BYTES, MADV_NOHUGEPAGE);
     /* A forked child starts no pager. Any other process may fork one on this stack while it joins. */
     if (socket >= 0) KERNEL(madvise, own, OWN_BYTES, MADV_DONTFORK);
     tools.staging = (char *)own + STACK_BYTES;
+    tools.spares = 0;
     pager = socket;
     state = STARTING;
     if (kernel_clone(flags, tools.staging, run, NULL) < 0) {

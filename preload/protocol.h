@@ -6,7 +6,7 @@
 #include <stddef.h>
 #include <stdint.h>
 
-enum { PROTOCOL_VERSION = 1, BATCH_PAGES = 128, REASON_BYTES = 1000 };
+enum { PROTOCOL_VERSION = 2, BATCH_PAGES = 128, INSTALLS = 4, INSTALL_PAGES = 64, REASON_BYTES = 1000 };
 
 /* Messages on the socket. JOIN carries the descriptors below; the pager replies to all but LOOK. */
 enum { MESSAGE_JOIN = 1, MESSAGE_FORK, MESSAGE_LOOK, MESSAGE_ROOM, MESSAGE_UNPAGED };
@@ -35,9 +35,13 @@ struct reply {
 enum { REQUEST_NONE, REQUEST_WATCH, REQUEST_GROW, REQUEST_FORKED, REQUEST_STATISTICS };
 
 /*
- * The pager reads no userfaultfd events while a batch is ASKED, so the kernel refuses to move pages of a mapping that
- * has changed since the batch was chosen. DROPPING and DROPPED are for pages that had to be copied.
+ * The mover must not touch a mapping that has changed since the pager chose its pages. The kernel refuses that only
+ * until the pager has read the change. So the two take turns through a gate: the mover enters it for each move, and the
+ * pager to read messages. The pager leaves it CLOSED if it has read a change, until the mover has answered everything.
  */
+enum { GATE_MOVER = 1, GATE_PAGER = 2, GATE_CLOSED = 4 };
+
+/* DROPPING and DROPPED are for pages that had to be copied. The pager then reads messages despite the gate. */
 enum { BATCH_IDLE, BATCH_ASKED, BATCH_MOVED, BATCH_DROPPING, BATCH_DROPPED };
 
 /* What became of a page of a batch. The contents of MOVED and COPIED pages are in the control area. */
@@ -55,7 +59,15 @@ struct control {
     uint64_t start, bytes; /* WATCH: the range; GROW: bytes that are mapped, and then bytes that may be */
     uint64_t addresses[BATCH_PAGES];
     uint8_t outcomes[BATCH_PAGES];
+    uint32_t moves; /* whether the kernel can move pages, without which the pager installs all of them itself */
+    _Atomic uint32_t gate;
+    _Atomic uint32_t pager_sleeps, mover_sleeps; /* whether it must be woken for finished or new work */
+    _Atomic uint32_t keeps_spares, spare_pages;  /* evicted physical pages, which installs use again */
+    _Atomic uint32_t installs_begun, installs_done;
+    uint32_t install_pages[INSTALLS]; /* those to install, and then those that were */
+    uint64_t install_addresses[INSTALLS];
     _Alignas(4096) char pages[BATCH_PAGES][4096];
+    char install_images[INSTALLS][INSTALL_PAGES * 4096];
 };
 
 _Static_assert(offsetof(struct control, addresses) == 48 && offsetof(struct control, pages) == 4096, "JobProtocol.cs");

@@ -107,11 +107,13 @@ internal sealed class JobBudget(
     internal void Measure(long nowNs, bool thorough = true)
     {
         long local = 0,
+            spare = 0,
             anonymous = memoryPages > 0 ? ProcFile.AnonymousPages(_ownStatm) : 0;
         bool lean = nowNs < _busyUntilNs;
         foreach (JobProcess process in processes)
         {
             local += process.Table.Local;
+            spare += process.Control.SparePages;
             anonymous += memoryPages > 0 ? process.AnonymousPages : 0;
             // Evicting a shared page frees no memory, which only the next measurement shows.
             lean &= !process.Space.HasRelatives;
@@ -125,6 +127,8 @@ internal sealed class JobBudget(
         long room = Math.Min(_freePages - _filePages, nowNs < _claim.UntilNs ? _claim.Size - local : long.MaxValue);
         if (memoryPages > 0)
             room = Math.Min(room, memoryPages - anonymous);
+        // Scans take the movers' spare pages, but other fetches cannot.
+        room += Math.Min(spare, ControlHeader.SparePagesMax) * 2 / 3;
         IsExhausted = room + local < FreeMemory.FloorPages;
         room = Math.Max(room, FreeMemory.FloorPages - local);
         long most = Math.Min(

@@ -9,12 +9,11 @@ namespace Rum.Pager.Jobs;
 /// The pager of a job under <c>rum run</c>: one thread of a process of its own, which runs a <see cref="JobEngine"/>
 /// for the job's processes until the last of them has exited.
 /// </summary>
-internal sealed unsafe class JobPager : IDisposable
+internal sealed class JobPager : IDisposable
 {
     private const long RetryNs = 200_000,
         CheckEveryNs = 100_000_000,
         ReportAfterNs = 1_000_000_000;
-    private const int MessageBatch = 16;
 
     private readonly List<JobProcess> _processes = [];
     private readonly FreeMemory _free = new();
@@ -49,7 +48,7 @@ internal sealed unsafe class JobPager : IDisposable
         );
         Reports = new(_free, _budget, _engine.Room, _capacity, cluster.DescribeStatistics);
         _roomWait = new(_engine, _budget, _capacity, Reports, TimeoutNs);
-        var adopter = new MappingAdopter(process => ReadMessages(process, MonotonicClock.NowNs));
+        var adopter = new MappingAdopter(process => ReadMessages(process, isMoverBusy: false, MonotonicClock.NowNs));
         _members = new(listener, _processes, _engine, _budget, adopter, Reports);
         _members.WakeOn(orders.Done.Descriptor);
         // This process never changes its user, so it keeps the right to leave the idle class.
@@ -97,8 +96,15 @@ internal sealed unsafe class JobPager : IDisposable
         _capacity.Supply(_members.IsWatched, nowNs);
         bool advanced = _engine.Core.Evictor.Finish(nowNs);
         foreach (JobProcess process in _processes)
-            if (process.IsReadable && process.TakesEvents)
-                advanced |= ReadMessages(process, nowNs);
+        {
+            // Read first: once the mover is dropping, it finishes no more installs.
+            bool isDropping = process.IsDropping;
+            advanced |= process.Installs.Finish(_engine.Core.Reader);
+            if (process.Messages.IsReadable)
+                advanced |= ReadMessages(process, process.IsMoverBusy && !isDropping, nowNs);
+            process.Space.IsDraining = process.Messages.HasChange;
+        }
+
         _members.Serve(nowNs);
         if (_members.IsWatched)
         {
@@ -113,24 +119,22 @@ internal sealed unsafe class JobPager : IDisposable
         return true;
     }
 
-    private bool ReadMessages(JobProcess process, long nowNs)
+    private bool ReadMessages(JobProcess process, bool isMoverBusy, long nowNs)
     {
-        UserfaultfdAbi.Message* messages = stackalloc UserfaultfdAbi.Message[MessageBatch];
-        int count = process.Faults.ReadNow(messages, MessageBatch);
-        process.IsReadable = count == MessageBatch;
+        ReadOnlySpan<UserfaultfdAbi.Message> messages = process.Messages.Read(isMoverBusy);
         AddressSpace space = process.Space;
-        for (UserfaultfdAbi.Message* message = messages; message < messages + count; message++)
+        foreach (ref readonly UserfaultfdAbi.Message message in messages)
         {
-            long first = (long)(message->Start >> Layout.PageShift),
-                second = (long)(message->Address >> Layout.PageShift);
-            switch (message->Event)
+            long first = (long)(message.Start >> Layout.PageShift),
+                second = (long)(message.Address >> Layout.PageShift);
+            switch (message.Event)
             {
                 case UserfaultfdAbi.EventPagefault:
-                    _waiter.Faulted(process, (int)message->Thread, nowNs);
-                    _engine.OnFault(space, second, (message->Flags & UserfaultfdAbi.PagefaultFlagWp) != 0, nowNs);
+                    _waiter.Faulted(process, (int)message.Thread, nowNs);
+                    _engine.OnFault(space, second, (message.Flags & UserfaultfdAbi.PagefaultFlagWp) != 0, nowNs);
                     break;
                 case UserfaultfdAbi.EventRemap:
-                    _engine.Remap(space, first, second, (long)(message->Length >> Layout.PageShift));
+                    _engine.Remap(space, first, second, (long)(message.Length >> Layout.PageShift));
                     break;
                 case UserfaultfdAbi.EventRemove when space.Table[first].Place == PagePlace.Moving:
                     // The mover drops pages that it has copied.
@@ -140,7 +144,7 @@ internal sealed unsafe class JobPager : IDisposable
                     break;
             }
         }
-        return count > 0;
+        return !messages.IsEmpty;
     }
 
     private void Check(long nowNs)

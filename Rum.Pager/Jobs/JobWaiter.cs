@@ -39,12 +39,15 @@ internal sealed class JobWaiter(JobEngine engine, JobMembers members, CpuPlaceme
             return false;
         if (engine.Core is { Faults.Waiting: 0, Reader.Count: 0, Evictor.Moving: 0 })
             return PollFaults();
+        // The program computes meanwhile, and it, a mover or a silo may need this CPU.
+        if (engine.Core.Waiting == 0)
+            return false;
         for (long nowNs = startNs, turn = 1; nowNs < startNs + SpinNs; nowNs = MonotonicClock.NowNs, turn++)
         {
             if (engine.Core.Receive(nowNs))
                 return !IsIdle || PollFaults();
             bool looks = turn % PollsPerLook == 0 || engine.Core.Reader.Count != 1;
-            if (engine.Core.Evictor.HasFinished || looks && members.Poll(0))
+            if (members.HasFinished || looks && members.Poll(0))
                 return true;
             if ((_yields > 0 || nowNs - startNs >= AloneNs || engine.Core.Evictor.Moving > 0) && Yield() > SpinNs)
                 return true;
@@ -55,6 +58,8 @@ internal sealed class JobWaiter(JobEngine engine, JobMembers members, CpuPlaceme
     /// <summary>Sleeps until a process or a silo has something, or until a time.</summary>
     internal void Block(long untilNs)
     {
+        if (!members.PrepareWait())
+            return;
         long nowNs = MonotonicClock.NowNs;
         IPageChannel? channel = engine.Core.Channel is { Outstanding: > 0 } busy ? busy : null;
         if (channel is null && !engine.Core.NeedsRetry)

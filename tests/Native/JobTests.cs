@@ -29,6 +29,13 @@ public sealed partial class JobTests(NativePrograms programs) : IClassFixture<Na
         }
     }
 
+    [Theory, InlineData("auto"), InlineData("copy")]
+    public void Scans_read_the_right_values_while_the_mappings_ahead_of_them_change(string pager)
+    {
+        (int code, string output) = Run([("RUM_CACHE", "40M"), Statistics, ("RUM_PAGER", pager)], null, "scans");
+        Assert.True(code == 0 && Figure(output, "pages_prefetched") > 50_000, output);
+    }
+
     [Fact]
     public void The_cache_follows_the_cgroup_and_a_reservation_needs_no_capacity()
     {

@@ -91,7 +91,7 @@ internal sealed class JobEngine : IDisposable
     {
         Core.Reader.DropHeld();
         foreach (AddressSpace space in _spaces)
-            space.IsSlow = space.IsMoving || space.IsForking;
+            space.IsSlow = space.IsOccupied;
     }
 
     /// <summary>The channel must not be polled afterwards.</summary>

@@ -7,16 +7,23 @@ using static Rum.Pager.Linux.PagerNative;
 namespace Rum.Pager.Jobs;
 
 /// <summary>
-/// The memory that a process shares with the pager, for its requests and for batches of evicted pages.
+/// The memory that a process shares with the pager, for its requests and for the pages that its mover handles.
 /// </summary>
 internal sealed unsafe partial class ControlArea : IDisposable
 {
-    private const int Bytes = (ControlHeader.BatchPagesMax + 1) * Layout.PageSize;
+    private const int InstallsAt = (ControlHeader.BatchPagesMax + 1) * Layout.PageSize,
+        InstallBytes = PageBlock.Pages * Layout.PageSize,
+        Bytes = InstallsAt + ControlHeader.InstallsMax * InstallBytes;
+
+    // About as long as a move takes.
+    private const int GateTries = 400;
+
     private const int GetSeals = 1034,
         SealShrink = 2,
         SeekEnd = 2,
         SyscallFutex = 202,
-        FutexWake = 1;
+        FutexWake = 1,
+        MadvRemove = 9;
 
     private readonly ControlHeader* _header;
 
@@ -35,6 +42,13 @@ internal sealed unsafe partial class ControlArea : IDisposable
     internal ref long GrowthBytes => ref _header->Bytes;
 
     internal BatchState Batch => _header->Batch;
+
+    /// <summary>Physical pages that the mover keeps for installs.</summary>
+    internal long SparePages => Math.Min(_header->SparePages, ControlHeader.SparePagesMax);
+
+    internal bool CanMove => _header->Moves != 0;
+
+    internal uint InstallsDone => _header->InstallsDone;
 
     /// <summary>Null unless the file is large enough and cannot shrink, which would crash the pager.</summary>
     internal static ControlArea? Map(int file)
@@ -68,8 +82,51 @@ internal sealed unsafe partial class ControlArea : IDisposable
             _header->Addresses[i] = pages[i] << Layout.PageShift;
         _header->BatchPages = (uint)pages.Length;
         _header->Batch = BatchState.Asked;
-        Interlocked.Increment(ref _header->Bell);
-        Wake(&_header->Bell);
+        WakeMover();
+    }
+
+    internal void BeginInstall(uint number, long page, ReadOnlySpan<byte> images)
+    {
+        uint index = number % ControlHeader.InstallsMax;
+        images.CopyTo(new Span<byte>((byte*)_header + InstallsAt + index * InstallBytes, InstallBytes));
+        _header->InstallAddresses[index] = page << Layout.PageShift;
+        _header->InstallPages[index] = (uint)images.Length >> Layout.PageShift;
+        _header->InstallsBegun = number + 1;
+        WakeMover();
+    }
+
+    internal uint InstalledBy(uint number) => _header->InstallPages[number % ControlHeader.InstallsMax];
+
+    /// <summary>False frees the memory that installs need, so none may be under way.</summary>
+    internal void KeepSpares(bool keeps)
+    {
+        _header->KeepsSpares = keeps ? 1u : 0;
+        if (keeps)
+            return;
+        Madvise((nint)_header + InstallsAt, Bytes - InstallsAt, MadvRemove);
+        WakeMover();
+    }
+
+    /// <summary>Has the mover send a message when it next finishes something. A full barrier.</summary>
+    internal void AskForReport() => Interlocked.Exchange(ref _header->PagerSleeps, 1);
+
+    /// <summary>False: the mover stays in the gate. It will finish something later.</summary>
+    internal bool TryEnterGate()
+    {
+        Interlocked.Or(ref _header->Gate, ControlHeader.GatePager);
+        for (int tries = 0; tries < GateTries; tries++, Thread.SpinWait(1))
+            if ((Volatile.Read(ref _header->Gate) & ControlHeader.GateMover) == 0)
+                return true;
+        LeaveGate(closed: false);
+        return false;
+    }
+
+    internal void LeaveGate(bool closed)
+    {
+        if (closed)
+            Interlocked.Or(ref _header->Gate, ControlHeader.GateClosed);
+        else
+            Interlocked.And(ref _header->Gate, ControlHeader.GateMover);
     }
 
     internal PageOutcome OutcomeOf(int index) => (PageOutcome)_header->Outcomes[index];
@@ -85,6 +142,13 @@ internal sealed unsafe partial class ControlArea : IDisposable
     }
 
     public void Dispose() => Munmap((nint)_header, Bytes);
+
+    private void WakeMover()
+    {
+        Interlocked.Increment(ref _header->Bell);
+        if (Interlocked.Exchange(ref _header->MoverSleeps, 0) != 0)
+            Wake(&_header->Bell);
+    }
 
     private static void Wake(uint* word) => futex(SyscallFutex, word, FutexWake, 1);
 

@@ -57,7 +57,20 @@ internal sealed unsafe class JobMembers
     internal bool IsWatched => _watched;
 
     /// <summary>Whether no request and no message is known to wait.</summary>
-    internal bool IsIdle => !_looks && !_processes.Exists(static process => process.IsReadable);
+    internal bool IsIdle => !_looks && !_processes.Exists(static process => process.Messages.IsReadable);
+
+    /// <summary>Whether a mover has finished a batch or an install.</summary>
+    internal bool HasFinished =>
+        _engine.Core.Evictor.HasFinished || _processes.Exists(static process => process.Installs.HasFinished);
+
+    /// <summary>Before the pager sleeps: has the movers report. False: one has finished something already.</summary>
+    internal bool PrepareWait()
+    {
+        foreach (JobProcess process in _processes)
+            if (process.IsMoverBusy)
+                process.Control.AskForReport();
+        return !HasFinished;
+    }
 
     /// <summary>Makes <see cref="Descriptor"/> readable at each write to an eventfd.</summary>
     internal void WakeOn(int file) => Listen(file, (ulong)file);
@@ -77,7 +90,7 @@ internal sealed unsafe class JobMembers
             else if ((data & FaultsBit) == 0)
                 Receive(link, MonotonicClock.NowNs);
             else
-                link.Process?.IsReadable = true;
+                link.Process?.Messages.IsReadable = true;
         }
         return count > 0;
     }
@@ -109,11 +122,12 @@ internal sealed unsafe class JobMembers
             _watched = _looks = true;
         foreach (JobProcess process in _processes)
         {
-            if (process is not { IsWatched: true, Space: { IsMoving: false, IsForking: false } })
+            process.Installs.Check();
+            if (!process.IsWatched || process.Space.IsForking)
                 continue;
-            long unpaged = process.AnonymousPages - process.Table.Local;
+            long unpaged = process.AnonymousPages - process.Table.Local - process.Control.SparePages;
             if (unpaged > process.UnpagedPages + Math.Max(SearchAfterPages, process.UnpagedPages / 8))
-                _adopter.Search(process);
+                _looks = process.NeedsSearch = true;
             else
                 process.UnpagedPages = Math.Min(process.UnpagedPages, Math.Max(unpaged, 0));
         }
@@ -144,14 +158,16 @@ internal sealed unsafe class JobMembers
             _adopter.Search(process);
             _budget.Measure(nowNs);
         }
+        if (process.NeedsSearch && !process.Space.IsForking && process.TryDrain())
+            _adopter.Search(process);
         if (request is RequestKind.Grow or RequestKind.Forked or RequestKind.Statistics)
             control.Answer();
-        return !_looks;
+        return !_looks && !process.NeedsSearch;
     }
 
     private bool TryPrepareFork(Link link, JobProcess parent)
     {
-        if (parent.Space.IsMoving)
+        if (!parent.TryDrain())
             return false;
         link.Inheritance = new(_engine.Add(parent.Space), parent.IsWatched);
         link.Socket.Reply();

@@ -28,6 +28,7 @@ internal sealed unsafe class JobProcess : IProcessMemory, IDisposable
         Smaps = files[(int)JoinFile.Smaps];
         _statm = files[(int)JoinFile.Statm];
         (Control, Flags, Space, space.Memory, space.IsForking) = (control, flags, space, this, false);
+        (Messages, Installs) = (new(Faults, control), new(control));
         // The link reads /proc/PID/task/TID/statm.
         string[] path = (new FileInfo($"/proc/self/fd/{_statm}").LinkTarget ?? "").Split('/');
         Id = path is ["", "proc", var id, ..] ? id : "?";
@@ -72,11 +73,18 @@ internal sealed unsafe class JobProcess : IProcessMemory, IDisposable
     /// <summary>What that search found them to be.</summary>
     internal UnpagedMemory Unpaged { get; } = new();
 
-    /// <summary>Whether its userfaultfd may have messages.</summary>
-    internal bool IsReadable { get; set; }
+    /// <summary>Whether it may have mappings that nobody has reported.</summary>
+    internal bool NeedsSearch { get; set; }
 
-    /// <summary>Whether events may be read: see preload/protocol.h.</summary>
-    internal bool TakesEvents => !Space.IsMoving || Control.Batch is BatchState.Dropping or BatchState.Dropped;
+    internal ProcessMessages Messages { get; }
+
+    internal InstallQueue Installs { get; }
+
+    /// <summary>Whether the mover has work whose results the page table lacks.</summary>
+    internal bool IsMoverBusy => Space.IsMoving || !Installs.IsEmpty;
+
+    /// <summary>Whether the mover waits for the pager to read the messages about pages that it has copied.</summary>
+    internal bool IsDropping => Space.IsMoving && Control.Batch is BatchState.Dropping or BatchState.Dropped;
 
     public bool HasMoved => Control.Batch is BatchState.Moved or BatchState.Dropped;
 
@@ -88,20 +96,34 @@ internal sealed unsafe class JobProcess : IProcessMemory, IDisposable
         return hash.ToHashCode();
     }
 
+    /// <summary>Whether the mover is idle. If not, it gets no more work until it has been.</summary>
+    internal bool TryDrain() => !(Space.IsDraining = IsMoverBusy);
+
+    public bool TryBeginInstall(long page, byte* images, int count, int ticket) =>
+        Space is { IsForking: false, IsDraining: false }
+        && !Messages.HasChange
+        && Table.Local >= InstallQueue.ProcessPagesMin
+        && Installs.TryBegin(page, images, count, ticket);
+
     public int Install(long page, byte* images, int count)
     {
+        if (Messages.HasChange)
+            return -PagerNative.Eagain;
         long bytes = Faults.CopyPages(AddressOf(page), images, (long)count << Layout.PageShift);
         return (int)(bytes < 0 ? bytes : bytes >> Layout.PageShift);
     }
 
     // The kernel checks the destination before it reads the source.
     public bool IsOneMapping(long page, long count) =>
-        Faults.CopyPages(AddressOf(page), (void*)Unreadable, count << Layout.PageShift)
+        !Messages.HasChange
+        && Faults.CopyPages(AddressOf(page), (void*)Unreadable, count << Layout.PageShift)
             is -PagerNative.Efault
                 or -PagerNative.Eexist;
 
     public int Unprotect(long page, int count) =>
-        Faults.ProtectPages(AddressOf(page), (long)count << Layout.PageShift, false);
+        Messages.HasChange
+            ? -PagerNative.Eagain
+            : Faults.ProtectPages(AddressOf(page), (long)count << Layout.PageShift, false);
 
     public void Wake(long page) => Faults.WakeRange(AddressOf(page), Layout.PageSize);
 
@@ -121,6 +143,8 @@ internal sealed unsafe class JobProcess : IProcessMemory, IDisposable
     public void Poison(long page)
     {
         const int sigbus = 7;
+        if (Messages.HasChange)
+            return;
         long result = Faults.PoisonPages(AddressOf(page), Layout.PageSize);
         if (result == -PagerNative.Einval && int.TryParse(Id, out int id))
             _ = PagerNative.Kill(id, sigbus);

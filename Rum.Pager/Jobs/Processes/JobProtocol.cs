@@ -55,18 +55,23 @@ internal enum BatchState : uint
 [StructLayout(LayoutKind.Sequential)]
 internal struct JobMessage
 {
-    internal const uint CurrentVersion = 1;
+    internal const uint CurrentVersion = 2;
 
     internal uint Version;
     internal MessageKind Kind;
     internal ulong Argument;
 }
 
-/// <summary>The first page of struct control; the pages of a batch follow it.</summary>
+/// <summary>The first page of struct control; the pages of a batch and of the installs follow it.</summary>
 [StructLayout(LayoutKind.Sequential)]
 internal unsafe struct ControlHeader
 {
-    internal const int BatchPagesMax = IProcessMemory.BatchPagesMax;
+    internal const int BatchPagesMax = IProcessMemory.BatchPagesMax,
+        InstallsMax = 4,
+        SparePagesMax = 384;
+    internal const uint GateMover = 1,
+        GatePager = 2,
+        GateClosed = 4;
 
     internal uint Bell;
     internal volatile RequestKind Request;
@@ -79,4 +84,14 @@ internal unsafe struct ControlHeader
     internal long Bytes;
     internal fixed long Addresses[BatchPagesMax];
     internal fixed byte Outcomes[BatchPagesMax];
+    internal uint Moves;
+    internal uint Gate;
+    internal uint PagerSleeps;
+    internal uint MoverSleeps;
+    internal volatile uint KeepsSpares;
+    internal volatile uint SparePages;
+    internal volatile uint InstallsBegun;
+    internal volatile uint InstallsDone;
+    internal fixed uint InstallPages[InstallsMax];
+    internal fixed long InstallAddresses[InstallsMax];
 }

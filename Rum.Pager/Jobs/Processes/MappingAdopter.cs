@@ -24,11 +24,11 @@ internal sealed class MappingAdopter(Action<JobProcess> readEvents)
     private readonly MappingList _list = new();
     private readonly ulong[] _pageMap = new ulong[8192];
 
-    /// <summary>Registers the mappings that are new, and enters their pages. No batch may be under way.</summary>
+    /// <summary>Registers the mappings that are new, and enters their pages. The mover must be idle.</summary>
     internal void Search(JobProcess process)
     {
         process.Control.MarkWatched();
-        process.IsWatched = true;
+        (process.IsWatched, process.NeedsSearch) = (true, false);
         foreach (Mapping mapping in _list.Read(process.Smaps, process.Unpaged))
         {
             if (mapping.IsRegistered || !IsPaged(process, mapping) || !TryRegister(process, mapping))

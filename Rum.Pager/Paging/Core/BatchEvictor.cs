@@ -177,7 +177,7 @@ internal sealed unsafe class BatchEvictor(
             if (block == null)
                 break;
             AddressSpace space = block->Space;
-            if (space.IsMoving || space.IsForking)
+            if (space.IsOccupied)
             {
                 // That takes a moment. Passing the process by would put all the pressure on the others.
                 if (!space.IsSlow)

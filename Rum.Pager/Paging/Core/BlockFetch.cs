@@ -19,6 +19,10 @@ internal struct BlockFetch
         Asked,
         Failed;
 
+    /// <summary>Pages that the process is installing, and those that it has ever been given.</summary>
+    internal ulong Installing,
+        Offered;
+
     /// <summary>Pages for which the silo holds nothing.</summary>
     internal ulong Zeros;
 
@@ -45,8 +49,8 @@ internal struct BlockFetch
     /// <summary>Each pending page has a reference to a slot, a frame, and the first page of its request.</summary>
     internal PerPage<(int Slot, int Frame, int Head)> At;
 
-    /// <summary>Pending pages that have arrived or failed.</summary>
-    internal readonly ulong Answered => Pending & ~(Unasked | Asked);
+    /// <summary>Pending pages that have arrived or failed, and that the pager must end.</summary>
+    internal readonly ulong Answered => Pending & ~(Unasked | Asked | Installing);
 }
 
 [InlineArray(PageBlock.Pages)]

@@ -143,7 +143,7 @@ internal sealed unsafe class FaultHandler(
             reader.Hold(space, marker);
         // A page that the child's table lacks must not appear in its memory.
         if (place == PagePlace.None && !space.IsForking)
-            FillZeros(space, pages);
+            FillAhead(space, pages);
         counts.BroughtAhead += pages.Count;
         if (space.Table.BlockOf(pages.First) is var block && block != null)
             policy.ScanReached(block, place == PagePlace.Remote ? pages.Count : 0);
@@ -161,9 +161,9 @@ internal sealed unsafe class FaultHandler(
 
         if (fault.IsProtected)
             return !space.IsMoving && TryUnprotect(space, page);
-        if (nowNs - fault.SinceNs < ScanWaitNs && scans.BringsNext(space, page))
-            if (room.Available >= PageBlock.Pages ? !TryBringBlock() : evictor.ExpectsRoom)
-                return false;
+        if (nowNs - fault.SinceNs < ScanWaitNs && !TryCatchUp(space, page))
+            return false;
+
         PagePlace place = space.Table[page].Place;
         if (place == PagePlace.Loading && reader.Want(space, page, touches: true, fault.SinceNs))
             _readAhead.Follows(space, page);
@@ -177,6 +177,19 @@ internal sealed unsafe class FaultHandler(
         if (taken && place != PagePlace.Resident)
             options.Trace?.Use(space.Memory.UseOf(page, fault.Offset) with { Page = space.Origin + page });
         return taken;
+    }
+
+    // A program that overtook its scan would take a fault for each page from then on. False: the fault should wait.
+    private bool TryCatchUp(AddressSpace space, long page)
+    {
+        while (scans.Hurry(space, page))
+        {
+            if (room.Available < PageBlock.Pages)
+                return !evictor.ExpectsRoom;
+            if (!TryBringBlock())
+                return false;
+        }
+        return true;
     }
 
     private bool TryFetch(in Fault fault, bool touches)
@@ -243,10 +256,38 @@ internal sealed unsafe class FaultHandler(
             if (first + filled <= page)
                 space.Memory.Wake(page);
             else
+            {
                 _readAhead.Filled(space, page, first, first + filled, most);
+                if (most == PageBlock.Pages && !space.IsForking)
+                    FillRest(space, page);
+            }
+
             counts.Resolved(fault.SinceNs, space.Segment is { } segment ? (segment, page) : null);
             return true;
         }
+    }
+
+    // While pages are evicted, another process fills their physical pages best by itself, as it does for a fetch.
+    private void FillAhead(AddressSpace space, PageSet pages)
+    {
+        if (options.IsInProcess || pages.Bits == 0 || room.Free > 2 * evictor.Target || reader.Channel is null)
+        {
+            FillZeros(space, pages);
+            return;
+        }
+
+        reader.Begin(space, pages);
+        counts.ZeroFills += pages.Count;
+    }
+
+    private void FillRest(AddressSpace space, long page)
+    {
+        PageSet rest = ReadAhead.AfterNew(space, page);
+        if (rest.Bits == 0 || !space.Memory.IsOneMapping(rest.First, PageBlock.Pages))
+            return;
+        evictor.Expect(rest.Count);
+        FillZeros(space, rest);
+        policy.Filled(space.Table, space.Find(rest, PagePlace.Resident));
     }
 
     private void FillZeros(AddressSpace space, PageSet pages)

@@ -21,7 +21,13 @@ internal unsafe interface IProcessMemory
     /// <summary>Maps frames at missing pages of one mapping, and wakes their threads. Returns how many.</summary>
     int Install(long page, byte* images, int count);
 
-    /// <summary>The same with zeros.</summary>
+    /// <summary>
+    /// Has the process do that itself, if that is cheaper. <see cref="PageReader.EndInstall"/> gets the ticket later,
+    /// but before any change of the mappings that followed the install.
+    /// </summary>
+    bool TryBeginInstall(long page, byte* images, int count, int ticket) => false;
+
+    /// <summary>Installs pages of zeros.</summary>
     int FillZeros(long page, int count) => Install(page, Zeros, count);
 
     /// <summary>The same for a page that counts as resident, but that the program may have discarded.</summary>

@@ -49,7 +49,7 @@ internal sealed partial class PageReader
         for (int index = 0; index < _fetches.End; index++)
         {
             ref BlockFetch fetch = ref _fetches[index];
-            ulong missing = fetch.Wanted & ~fetch.Answered;
+            ulong missing = fetch.Wanted & (fetch.Asked | fetch.Unasked);
             if (missing == 0)
                 continue;
             PageTrouble trouble = TroubleOf(fetch, BitOperations.TrailingZeroCount(missing), nowNs);
@@ -72,7 +72,7 @@ internal sealed partial class PageReader
         ref BlockFetch fetch = ref _fetches[index];
         Waiting -= BitOperations.PopCount(fetch.Wanted & pages);
         (fetch.Wanted, fetch.Unasked) = (fetch.Wanted & ~pages, fetch.Unasked & ~pages);
-        fetch.Failed |= pages;
+        (fetch.Failed, fetch.Installing) = (fetch.Failed | pages, fetch.Installing & ~pages);
         _fetches.Release(index);
         _fetches.MakeDue(index);
     }

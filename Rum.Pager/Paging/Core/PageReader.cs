@@ -1,7 +1,6 @@
 using System.Numerics;
 using Rum.Core;
 using Rum.FastPath.Client;
-using Rum.Pager.Linux;
 
 namespace Rum.Pager.Paging;
 
@@ -64,7 +63,7 @@ internal sealed unsafe partial class PageReader(
                     PageBlock.Pages
                 );
 
-    /// <summary>Fetches remote pages for which there is room. A fault waits for those in the mask.</summary>
+    /// <summary>Brings pages for which there is room. A fault waits for those in the mask.</summary>
     internal int Begin(AddressSpace space, PageSet pages, ulong touched = 0, long sinceNs = 0)
     {
         int index = _fetches.Take(space, pages),
@@ -76,11 +75,13 @@ internal sealed unsafe partial class PageReader(
         {
             if (frames == 0)
                 frame = room.TakeFrames(left, out frames);
-            int slot = backing.Open(space, page);
+            int slot = space.Table[page] == default ? PageEntry.NoSlot : backing.Open(space, page);
             space.Table[page] = space.Table[page].WithSlot(slot).Loading(index);
             backing.Share(slot);
-            byte* image = writer.ImageOf(slot);
-            if (image == null)
+            byte* image = slot == PageEntry.NoSlot ? null : writer.ImageOf(slot);
+            if (slot == PageEntry.NoSlot)
+                new Span<byte>(room.AddressOf(frame), Layout.PageSize).Clear();
+            else if (image == null)
                 fetch.Unasked |= 1UL << (int)page;
             else
                 CacheRoom.Copy(room.AddressOf(frame), image);
@@ -236,60 +237,5 @@ internal sealed unsafe partial class PageReader(
         while (count < most && fetch.At[i + count].Frame == fetch.At[i].Frame + count)
             count++;
         return count;
-    }
-
-    // The program may have unmapped, moved or discarded the page meanwhile.
-    private static bool IsCurrent(in BlockFetch fetch, int index, int i) =>
-        !fetch.Space.IsGone
-        && fetch.Space.Table[fetch.First + i] is { Place: PagePlace.Loading } entry
-        && entry.Fetch == index;
-
-    // False: the mappings are changing, and the kernel installs nothing until the pager has read how.
-    private bool TryInstall(ref BlockFetch fetch, int index)
-    {
-        foreach (int i in new PageSet(0, fetch.Answered))
-            if ((fetch.Failed >> i & 1) != 0 || !IsCurrent(fetch, index, i))
-                Abandon(ref fetch, index, i);
-        for (int most = PageBlock.Pages; fetch.Answered is not 0 and var left; )
-        {
-            int i = BitOperations.TrailingZeroCount(left),
-                count = Math.Min(RunOf(fetch, left, i), most),
-                installed = fetch.Space.Memory.Install(fetch.First + i, room.AddressOf(fetch.At[i].Frame), count);
-            if (installed is -PagerNative.Eagain or -PagerNative.Enomem)
-                return false;
-            if (installed == -PagerNative.Eexist)
-                fetch.Space.Memory.Wake(fetch.First + i);
-            if (installed is > 0 or -PagerNative.Eexist)
-                Installed(ref fetch, i, Math.Max(installed, 1));
-            else if (installed == -PagerNative.Enoent && count > 1)
-                most = 1; // The block spans two mappings.
-            else
-                Abandon(ref fetch, index, i);
-        }
-
-        return true;
-    }
-
-    private void Installed(ref BlockFetch fetch, int first, int count)
-    {
-        PageTable table = fetch.Space.Table;
-        room.Installed(fetch.At[first].Frame, count);
-        for (int i = first; i < first + count; i++)
-        {
-            int slot = fetch.At[i].Slot;
-            if ((fetch.Wanted >> i & 1) != 0)
-                counts.Resolved(fetch.SinceNs, backing.Locate(slot));
-            End(ref fetch, i);
-            slot = backing.Keeps(slot, (fetch.Zeros >> i & 1) != 0) ? slot : PageEntry.NoSlot;
-            table[fetch.First + i] = table[fetch.First + i].At(PagePlace.Resident).WithSlot(slot);
-        }
-    }
-
-    private void End(ref BlockFetch fetch, int i)
-    {
-        backing.Release(fetch.At[i].Slot);
-        Waiting -= (int)(fetch.Wanted >> i & 1);
-        (fetch.Pending, fetch.Wanted) = (fetch.Pending & ~(1UL << i), fetch.Wanted & ~(1UL << i));
-        room.Loading--;
     }
 }

@@ -25,6 +25,9 @@ internal sealed unsafe class ReadAhead(EvictionPolicy policy, ScanTable scans, b
     private const double Dense = 0.12,
         Sparse = 0.5;
 
+    // So many first touches of a block have cost as much as filling all of it.
+    private const int TouchedPagesMin = 3;
+
     private readonly RunGuess _next = new(1),
         _previous = new(-1);
     private uint _faults = ForgetFaults;
@@ -109,6 +112,14 @@ internal sealed unsafe class ReadAhead(EvictionPolicy policy, ScanTable scans, b
             page + 1 - BitOperations.LeadingZeroCount(~(unused << (PageBlock.Pages - 1 - offset))),
             page + BitOperations.TrailingZeroCount(~(unused >> offset))
         );
+    }
+
+    /// <summary>The other unused pages of a block whose first touches are scattered, once there were several.</summary>
+    internal static PageSet AfterNew(AddressSpace space, long page)
+    {
+        ulong resident = space.Table.BlockOf(page)->Resident;
+        bool isScattered = BitOperations.PopCount(resident & ~(resident << 1)) >= TouchedPagesMin;
+        return PageSet.Of(page) with { Bits = isScattered ? space.Find(page, PagePlace.None) : 0 };
     }
 
     /// <summary>That run, or a part of it with the page, has been filled.</summary>

@@ -78,14 +78,14 @@ internal sealed unsafe class ScanTable(EvictionPolicy policy, CacheRoom room)
         return false;
     }
 
-    /// <summary>Whether a page is in the block that its scan brings next, so that a fault need only wait.</summary>
-    internal bool BringsNext(AddressSpace space, long page)
+    /// <summary>Whether a page is in a block that a scan has yet to bring. That scan then has the next turn.</summary>
+    internal bool Hurry(AddressSpace space, long page)
     {
         for (uint left = _due; left != 0; left &= left - 1)
         {
             int index = BitOperations.TrailingZeroCount(left);
             ref Scan scan = ref _scans[index];
-            if (scan.Space != space || scan.Next != (page & -PageBlock.Pages) || scan.Marker == page)
+            if (scan.Space != space || !scan.IsDue(page))
                 continue;
             _turn = index;
             return true;

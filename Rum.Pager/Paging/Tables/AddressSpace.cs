@@ -55,6 +55,12 @@ internal sealed class AddressSpace : IDisposable
     /// <summary>Whether the process has been given the batch.</summary>
     internal bool IsMoving { get; set; }
 
+    /// <summary>Something waits for the process to finish its work, so it is given no more.</summary>
+    internal bool IsDraining { get; set; }
+
+    /// <summary>Whether it cannot be given a batch now.</summary>
+    internal bool IsOccupied => IsMoving || IsForking || IsDraining;
+
     /// <summary>Its batch or fork has outlasted a check, as when the process is stopped.</summary>
     internal bool IsSlow { get; set; }
 

@@ -9,7 +9,7 @@ internal enum PagePlace
     /// <summary>In its slot only.</summary>
     Remote,
 
-    /// <summary>In its slot, and on its way to the process.</summary>
+    /// <summary>On its way to the process, from its slot or as zeros.</summary>
     Loading,
 
     /// <summary>In the process. Its slot, if any, has what it held when it was fetched.</summary>
@@ -80,8 +80,7 @@ internal readonly record struct PageEntry(ulong Bits)
         {
             PagePlace.None => next == default,
             PagePlace.Remote => next.Slot != NoSlot && Place != PagePlace.Resident,
-            PagePlace.Loading => next.Slot >= 0
-                && (Place == PagePlace.Remote || Place == PagePlace.Loading && next.Slot == Slot),
+            PagePlace.Loading => Place == PagePlace.Remote ? next.Slot >= 0 : !IsLocal && next.Slot == Slot,
             PagePlace.Resident => Place != PagePlace.Remote,
             _ => IsLocal,
         };
@@ -90,7 +89,7 @@ internal readonly record struct PageEntry(ulong Bits)
     internal PageEntry AtRest() =>
         Place switch
         {
-            PagePlace.Loading => At(PagePlace.Remote),
+            PagePlace.Loading => Slot == NoSlot ? default : At(PagePlace.Remote),
             PagePlace.Moving => At(PagePlace.Resident),
             _ => this,
         };

@@ -51,11 +51,58 @@ public sealed class JobSimulationTests : IDisposable
     }
 
     [Fact]
+    public void Threads_that_are_faster_than_their_scans_still_get_whole_blocks()
+    {
+        const int Threads = 8,
+            Part = Pages / Threads;
+        SimulatedJobProcess process = Filled();
+        long before = Faults;
+        int[] done = new int[Threads];
+        _job.RunUntil(
+            () =>
+            {
+                for (int i = 0; i < Threads; i++)
+                    while (done[i] < Part && process.TryTouch(SimulatedJobProcess.First + i * Part + done[i]))
+                        done[i]++;
+                return done.Sum() == Pages;
+            },
+            "the scans"
+        );
+        Assert.InRange(Faults - before, 1, Pages / 20);
+    }
+
+    [Fact]
+    public void The_columns_of_a_random_row_come_together()
+    {
+        const int Columns = 4,
+            Rows = Pages / Columns,
+            Reads = 5000;
+        SimulatedJobProcess process = Filled();
+        IEnumerable<int> rows = AtRandom(Rows, Reads)
+            .SelectMany(static row => Range(0, Columns).Select(column => row + column * Rows));
+        _job.Touch(process, rows);
+        long before = Faults;
+        _job.Touch(process, rows);
+        // Half of the pages are remote.
+        Assert.InRange(Faults - before, 1, Reads * Columns / 3);
+    }
+
+    [Fact]
     public void Random_access_fetches_little_more_than_it_misses()
     {
         SimulatedJobProcess process = Filled();
         _job.Touch(process, AtRandom(Pages, Pages));
         Assert.InRange(_job.Touch(process, AtRandom(Pages, 20_000)), 9_000, 13_000);
+    }
+
+    [Fact]
+    public void Scattered_first_touches_fill_a_block_only_once_there_are_several()
+    {
+        SimulatedJobProcess process = _job.Start(Pages);
+        _job.Touch(process, Range(0, 128).Select(static block => block * 64));
+        Assert.Equal(128, process.Space.Table.Local);
+        _job.Touch(process, AtRandom(128 * 64, 50_000));
+        Assert.InRange(Faults, 128, 128 * 5);
     }
 
     [Fact]

@@ -22,6 +22,8 @@ internal sealed unsafe class SimulatedJobProcess : IProcessMemory
     private readonly JobEngine _engine;
     private readonly ulong?[] _memory;
     private readonly ulong[] _expected;
+    private readonly Queue<(long Page, nint Images, int Count, int Ticket)> _installs = [];
+    private readonly Queue<(int Ticket, int Pages)> _installed = [];
     private Action? _change;
     private long[]? _batch;
 
@@ -43,6 +45,8 @@ internal sealed unsafe class SimulatedJobProcess : IProcessMemory
     public ulong? Poisoned { get; private set; }
 
     public int Resident => _memory.Count(static value => value is not null);
+
+    public bool IsMoverBusy => Space.IsMoving || _installs.Count + _installed.Count > 0;
 
     public bool HasMoved { get; private set; }
 
@@ -83,7 +87,10 @@ internal sealed unsafe class SimulatedJobProcess : IProcessMemory
     /// <summary>The pager reads the messages.</summary>
     public void Report(long nowNs)
     {
-        if (Space.IsMoving)
+        while (_installed.TryDequeue(out var done))
+            _engine.Core.Reader.EndInstall(done.Ticket, done.Pages);
+        Space.IsDraining = IsChanging && IsMoverBusy;
+        if (Space.IsDraining)
             return;
         while (_faults.TryDequeue(out long page))
             _engine.OnFault(Space, page, false, nowNs);
@@ -94,6 +101,12 @@ internal sealed unsafe class SimulatedJobProcess : IProcessMemory
     /// <summary>The mover runs. Some pages are pinned.</summary>
     public void Move(Random random)
     {
+        while (_installs.TryDequeue(out var run))
+        {
+            int count = random.Next(10) == 0 ? random.Next(run.Count) + 1 : run.Count;
+            _installed.Enqueue((run.Ticket, Math.Max(Install(run.Page, (byte*)run.Images, count), 0)));
+        }
+
         if (_batch is null)
             return;
         foreach ((int i, long page) in _batch.Index())
@@ -107,6 +120,14 @@ internal sealed unsafe class SimulatedJobProcess : IProcessMemory
                 (*(ulong*)ImageOf(i), _memory[page]) = (_memory[page]!.Value, null);
         }
         (_batch, HasMoved) = (null, true);
+    }
+
+    public bool TryBeginInstall(long page, byte* images, int count, int ticket)
+    {
+        if (count < 4 || Space.IsDraining || _installs.Count == 4)
+            return false;
+        _installs.Enqueue((page, (nint)images, count, ticket));
+        return true;
     }
 
     public int Install(long page, byte* images, int count)

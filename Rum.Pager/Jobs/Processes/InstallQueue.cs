@@ -1,0 +1,64 @@
+using Rum.Core;
+using Rum.Pager.Paging;
+
+namespace Rum.Pager.Jobs;
+
+/// <summary>
+/// The runs of pages that a process's mover installs. It fills physical pages that it has just evicted, which is
+/// faster than having the kernel free one page and allocate another.
+/// </summary>
+internal sealed unsafe class InstallQueue(ControlArea control)
+{
+    /// <summary>For a smaller process, the spare pages and buffers would take too much of its memory.</summary>
+    internal const int ProcessPagesMin = 4096;
+
+    // A shorter run does not pay for waking the mover.
+    private const int PagesMin = 32;
+
+    // Its memory is given back after so many checks without a run.
+    private const int IdleChecks = 3;
+
+    private readonly (int Ticket, int Pages)[] _runs = new (int, int)[ControlHeader.InstallsMax];
+    private uint _begun,
+        _ended;
+    private int _checksLeft;
+
+    internal bool IsEmpty => _begun == _ended;
+
+    internal bool HasFinished => !IsEmpty && control.InstallsDone != _ended;
+
+    /// <inheritdoc cref="IProcessMemory.TryBeginInstall"/>
+    internal bool TryBegin(long page, byte* images, int count, int ticket)
+    {
+        if (count < PagesMin || !control.CanMove)
+            return false;
+        if (_checksLeft == 0)
+            control.KeepSpares(true);
+        _checksLeft = IdleChecks;
+        if (_begun - _ended == _runs.Length)
+            return false;
+        _runs[_begun % _runs.Length] = (ticket, count);
+        control.BeginInstall(_begun++, page, new(images, count << Layout.PageShift));
+        return true;
+    }
+
+    /// <summary>Reports the runs that are done. Returns whether there were any.</summary>
+    internal bool Finish(PageReader reader)
+    {
+        uint before = _ended;
+        for (; HasFinished; _ended++)
+        {
+            (int ticket, int pages) = _runs[_ended % _runs.Length];
+            reader.EndInstall(ticket, (int)Math.Min(control.InstalledBy(_ended), pages));
+        }
+
+        return _ended != before;
+    }
+
+    /// <summary>Called now and then.</summary>
+    internal void Check()
+    {
+        if (IsEmpty && _checksLeft > 0 && --_checksLeft == 0)
+            control.KeepSpares(false);
+    }
+}

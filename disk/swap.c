@@ -4,6 +4,7 @@
 #include <fcntl.h>
 #include <inttypes.h>
 #include <poll.h>
+#include <sched.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -63,6 +64,11 @@ static void become_flusher(void)
 {
     if (prctl(PR_SET_IO_FLUSHER, 1, 0, 0, 0) != 0)
         fail("cannot mark the server as an I/O flusher: %s; this needs CAP_SYS_RESOURCE", strerror(errno));
+    /* Sending a page needs memory. Only real-time threads may take some from below the kernel's minimum. */
+    if (sched_setscheduler(0, SCHED_RR, &(struct sched_param){.sched_priority = 1}) != 0)
+        say("cannot give the server real-time priority: %s. Swap may hang when memory is full; this needs "
+            "CAP_SYS_NICE, and a cgroup that permits real-time threads",
+            strerror(errno));
     int score = open("/proc/self/oom_score_adj", O_WRONLY | O_CLOEXEC);
     if (score < 0 || write(score, "-1000", 5) != 5)
         fail("cannot exempt the server from the OOM killer: %s; this needs CAP_SYS_RESOURCE", strerror(errno));

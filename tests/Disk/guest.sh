@@ -96,6 +96,7 @@ scenario_swap() {
     while read -r flags; do
         [ $((flags & 0x180000)) = $((0x180000)) ] || fail "a thread of the server is no I/O flusher"
     done < <(sed 's/.*) //' /proc/"$server"/task/*/stat | cut -d ' ' -f 7)
+    ! chrt --all-tasks --pid "$server" | grep SCHED_OTHER || fail "a thread of the server has no real-time priority"
     echo "ok: all threads of the server are I/O flushers; $(grep VmRSS "/proc/$server/status" | xargs)"
 
     "$shared/pressure" 32 96 &

@@ -20,8 +20,8 @@ internal sealed unsafe class EvictionPolicy(BlockQueues queues, CacheRoom room)
     // A probe costs about as much as fetching this many pages in a run.
     private const int ProbedPagesMin = 16;
 
-    private const int ClusterLives = 2,
-        ProbeLives = 3,
+    private const int ClusterLives = 1,
+        ProbeLives = 2,
         DemandLives = 6,
         LivesPerHeat = 3;
 

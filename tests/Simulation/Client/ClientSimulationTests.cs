@@ -98,7 +98,7 @@ public sealed class ClientSimulationTests
     [Fact]
     public void A_council_that_gives_views_to_ended_sessions_is_caught() =>
         Caught(
-            new Broken { ViewsForTheEnded = true, Shows = 197 },
+            new Broken { ViewsForTheEnded = true, Shows = 126 },
             seeds: 400,
             Trouble.Pauses | Trouble.Restarts | Trouble.Expiry
         );

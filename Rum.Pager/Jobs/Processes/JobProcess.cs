@@ -99,8 +99,9 @@ internal sealed unsafe class JobProcess : IProcessMemory, IDisposable
     /// <summary>Whether the mover is idle. If not, it gets no more work until it has been.</summary>
     internal bool TryDrain() => !(Space.IsDraining = IsMoverBusy);
 
+    // Relatives share most of their pages, so evicting frees too little to pay for the spare pages of each.
     public bool TryBeginInstall(long page, byte* images, int count, int ticket) =>
-        Space is { IsForking: false, IsDraining: false }
+        Space is { IsForking: false, IsDraining: false, HasRelatives: false }
         && !Messages.HasChange
         && Table.Local >= InstallQueue.ProcessPagesMin
         && Installs.TryBegin(page, images, count, ticket);

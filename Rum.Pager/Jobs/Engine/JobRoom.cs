@@ -17,9 +17,8 @@ internal sealed unsafe class JobRoom()
     // Enough for all that can be under way. The lowest are taken first, so most are never touched.
     private const int Frames = Writes + PageReader.LoadingMax + FetchTable.Capacity + 2 * FrameSet.Run;
 
-    // So many batches are kept free. In a cache of a few hundred MiB one must do, because each MiB there saves faults.
-    private const int BatchesAhead = 3,
-        ReservePart = 512;
+    // So many batches of pages are kept free.
+    private const int BatchesAhead = 3;
 
     private readonly FrameSet _free = new(Frames, isFull: true);
     private long _overdraft;
@@ -28,16 +27,9 @@ internal sealed unsafe class JobRoom()
 
     internal override long Available => Math.Max(Free, Math.Max(_overdraft - Loading, 0));
 
-    internal override int Reserve =>
-        (int)
-            Math.Min(
-                BatchesAhead * BatchEvictor.BatchPagesOf(this),
-                Math.Max(Size / ReservePart, IProcessMemory.BatchPagesMax)
-            );
+    internal override int Reserve => BatchesAhead * BatchEvictor.BatchPagesOf(this);
 
     internal override int LoansMax => FrameSet.Run / 4;
-
-    internal override int TransitMax => 2 * Math.Max(Reserve, IProcessMemory.BatchPagesMax);
 
     /// <summary>The result of a measurement.</summary>
     internal void Set(long local, long free) => (Local, Size) = (local, local + free);

@@ -167,7 +167,7 @@ internal sealed unsafe class BatchEvictor(
     {
         int wanted = Math.Min(BatchPagesOf(room), backing.Free - Moving),
             turns = 0;
-        if (writer.Unused - Math.Max(options.Writes - room.TransitMax, 0) - Expected < wanted)
+        if (writer.Unused - Expected < wanted)
             return false;
         bool advanced = false;
         // A block that would have to be split waits for the next batch.

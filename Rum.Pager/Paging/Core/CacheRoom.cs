@@ -29,9 +29,6 @@ internal abstract unsafe class CacheRoom(byte* frames)
     /// <summary>How many frames the channel may borrow for answers.</summary>
     internal abstract int LoansMax { get; }
 
-    /// <summary>How many pages may be on their way in each direction, where their frames take extra memory.</summary>
-    internal virtual int TransitMax => int.MaxValue;
-
     internal static void Copy(byte* to, byte* from) =>
         new ReadOnlySpan<byte>(from, Layout.PageSize).CopyTo(new Span<byte>(to, Layout.PageSize));
 

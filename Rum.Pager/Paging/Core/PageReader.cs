@@ -42,12 +42,7 @@ internal sealed unsafe partial class PageReader(
     internal int PagesMax =>
         _fetches.Used == FetchTable.Capacity
             ? 0
-            : (int)
-                Math.Clamp(
-                    Math.Min(Math.Min(LoadingMax, room.TransitMax), room.Size / 4) - room.Loading,
-                    1,
-                    PageBlock.Pages
-                );
+            : (int)Math.Clamp(Math.Min(LoadingMax, room.Size / 4) - room.Loading, 1, PageBlock.Pages);
 
     /// <summary>Whether a fetch that no fault waits for would leave enough fetches to faults.</summary>
     internal bool HasSpareFetch => _fetches.Used < FetchTable.Capacity * 3 / 4;
@@ -56,12 +51,7 @@ internal sealed unsafe partial class PageReader(
     internal int AheadPagesMax =>
         !HasSpareFetch || Channel is { } channel && channel.Outstanding >= channel.Capacity - channel.Capacity / 8 - 1
             ? 0
-            : (int)
-                Math.Clamp(
-                    Math.Min(Math.Min(AheadMax, room.TransitMax - PageBlock.Pages), room.Size / 8) - room.Loading,
-                    0,
-                    PageBlock.Pages
-                );
+            : (int)Math.Clamp(Math.Min(AheadMax, room.Size / 8) - room.Loading, 0, PageBlock.Pages);
 
     /// <summary>Brings pages for which there is room. A fault waits for those in the mask.</summary>
     internal int Begin(AddressSpace space, PageSet pages, ulong touched = 0, long sinceNs = 0)

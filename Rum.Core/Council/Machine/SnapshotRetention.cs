@@ -59,11 +59,15 @@ internal sealed class SnapshotRetention(
         {
             if (disks.Restoring(id) is { } earlier)
                 oldest = earlier.Info.Id < oldest.Info.Id ? earlier : oldest;
-            else if (assessor.LostExtents(segments[id.Value]).Runs.Count == 0)
+            else if (IsAtRisk(segments[id.Value]))
                 return SnapshotLabel.None;
         }
         return oldest.Label;
     }
+
+    // For a segment that no snapshot can restore: whether a power cut would take more of it than it has lost already.
+    private bool IsAtRisk(SegmentRecord segment) =>
+        assessor.LostExtents(segment) is var lost && (lost.Runs.Count == 0 || segment.Held.Except(lost).Runs.Count > 0);
 
     // What stands in for the parts of the newest snapshot that are damaged, or on absent silos.
     private IEnumerable<SnapshotRecord?> GoodCopies() =>

@@ -48,6 +48,19 @@ public sealed class SnapshotUpkeepTests
         Assert.Empty(_council.SnapshotProblems());
     }
 
+    [Theory, InlineData(true, 0UL), InlineData(false, 3UL)]
+    public void Surviving_pages_of_a_segment_that_no_snapshot_can_restore_are_at_risk(bool somePagesSurvive, ulong risk)
+    {
+        SessionId session = ((SessionResult)Say(new OpenSession(2, "", "", 0))).Session;
+        if (somePagesSurvive)
+            Say(new Allocate(session, 3, 1L << 30, 1, default, default));
+        Snapshot(2);
+        Say(new Suspect(new(3), new(3)));
+        Say(new GiveUpSilo(Life(3)));
+        Snapshot(3);
+        Assert.Equal(risk, Risk);
+    }
+
     [Fact]
     public void A_bad_disk_costs_only_the_segments_that_no_other_disk_saves()
     {
@@ -97,7 +110,11 @@ public sealed class SnapshotUpkeepTests
     {
         Say(new BeginSnapshot($"n{number}", 1));
         Say(new CutSnapshot(number, number, _council.Decree, _council.ViewDecree, 0));
-        for (ushort silo = 1; silo <= 3; silo++)
+        foreach (
+            ushort silo in _council
+                .View.Members.Where(static it => it.State == MemberState.Up)
+                .Select(static it => it.Id.Value)
+        )
             Say(
                 failing.Contains(silo)
                     ? new FailSnapshotPart(number, Life(silo), "disk full")

@@ -241,9 +241,14 @@ internal sealed class DiskFaults(
     {
         ulong risk = checks.Status.Fallback.Id;
         foreach (SegmentHistory history in checks.Histories)
-            history.Promised = history.StatesIn(risk).Count > 0 ? risk : 0;
+            history.Promised = history.StatesIn(risk).Count > 0 && HasPages(history.Id) ? risk : 0;
         story.Count("promises", checks.Histories.Count(static it => it.Promised > 0));
     }
+
+    // A power cut takes nothing from a segment that has lost all its pages already.
+    private bool HasPages(SegmentId segment) =>
+        council.Query(new ShowSegment(default, segment)) is not SegmentAnswer { Details.Places: { } places }
+        || places.Any(static place => place.Silo != default);
 
     private void BeginDamage()
     {

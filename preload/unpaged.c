@@ -16,9 +16,7 @@ enum { ANNOUNCED_MIN = 16 << 20 };
 static __attribute__((noinline)) void ask_pager(uint64_t argument)
 {
     struct reply reply;
-    if (!connection_ask(MESSAGE_UNPAGED, argument, &reply) || !reply.refused) return;
-    /* A warning starts with a size. A pager that has run since before an upgrade refuses the message itself. */
-    if (*reply.reason >= '0' && *reply.reason <= '9') report_own("", reply.reason);
+    if (connection_ask(MESSAGE_UNPAGED, argument, &reply) && reply.refused) report_own("", reply.reason);
 }
 
 void unpaged_announce(int kind, size_t bytes)

@@ -55,15 +55,7 @@ public sealed partial class JobTests(NativePrograms programs) : IClassFixture<Na
     {
         using var group = new LimitedGroup(LimitBytes);
         // With --require the outer shell starts the pager, which stays outside the group.
-        string[] step =
-        [
-            "sh",
-            "-c",
-            "echo $$ > \"$0\" && exec \"$@\"",
-            group.Processes,
-            programs.Compile("job"),
-            EveryKind,
-        ];
+        string[] step = [.. group.Launcher, programs.Compile("job"), EveryKind];
         (int code, string output, string errors) = await RumProcess.RunAsync([
             "run",
             "--machines",

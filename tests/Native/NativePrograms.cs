@@ -126,8 +126,10 @@ public sealed class NativePrograms : IAsyncLifetime
     {
         // That user must be able to read program and library, also where this checkout is nobody else's to read.
         string own = Compile(program);
+        // Overwriting a library would crash the last program's pager, which may still be closing its session.
         foreach (string library in (string[])["librum.so", "librum-preload.so"])
-            File.Copy(Path.Combine(Libraries, library), Path.Combine(_folder, library), overwrite: true);
+            if (!File.Exists(Path.Combine(_folder, library)))
+                File.Copy(Path.Combine(Libraries, library), Path.Combine(_folder, library));
         File.SetUnixFileMode(_folder, (UnixFileMode)0x1ED);
         foreach ((_, string machines) in settings.Where(static setting => setting.Name == "RUM_MACHINES"))
             File.SetUnixFileMode(Path.GetDirectoryName(machines)!, (UnixFileMode)0x1ED);

@@ -78,7 +78,7 @@ internal sealed partial class LeftoverAudit(ICouncil council, PageServer server,
                 is not DropsAnswer answer
             )
                 return false;
-            await Task.WhenAll(answer.Drops.Select(drop => server.DropSegmentAsync(drop.Segment)));
+            await server.DropSegmentsAsync(answer.Drops);
             _freed += answer.Drops.Count;
         }
         _cursor = cursor;

@@ -408,7 +408,7 @@ public sealed partial class Membership
         if (Array.TrueForAll(drops, static drop => drop.Freed))
         {
             // Nobody has these segments any more, and their numbers never come again: in whatever order.
-            await Task.WhenAll(drops.Select(drop => _server.DropSegmentAsync(drop.Segment)));
+            await _server.DropSegmentsAsync(drops);
             _carriedOut = drops[^1].Sequence;
             return;
         }

@@ -22,7 +22,13 @@ enum { CLAIM_MIN = 2 << 20 };
 /* MADV_GUARD_INSTALL of Linux 6.13, and the smallest range for which MADV_RANDOM is worth a look at /proc. */
 enum { GUARD_INSTALL = 102, HINTED_MIN = 128 << 10 };
 
+/* A watched heap has between one and two such margins mapped beyond its break, so that scans can fill it ahead. */
+enum { HEAP_MARGIN = 4 << 20 };
+
 extern void *__curbrk;
+
+/* The kernel's break, if it was set beyond the program's. */
+static size_t margin_end;
 
 /* The newest mapping, if it has a file. Advice usually follows mmap at once. */
 static _Atomic long newest_file;
@@ -175,12 +181,28 @@ int mappings_madvise(void *address, size_t length, int advice)
     return (int)with_errno(result);
 }
 
+/* Returns the program's new break, and sets the kernel's. */
+static size_t move_break(size_t end, size_t *mapped, int with_margin)
+{
+    size_t current = *mapped == margin_end ? (size_t)__curbrk : *mapped, ahead = end + 2 * (size_t)HEAP_MARGIN;
+    if (with_margin && end > current && ahead > end) {
+        if (end + HEAP_MARGIN > *mapped) *mapped = (size_t)KERNEL(brk, ahead);
+        if (end <= *mapped) {
+            margin_end = *mapped;
+            return end;
+        }
+    }
+    *mapped = (size_t)KERNEL(brk, end);
+    return *mapped == end ? end : current;
+}
+
 int mappings_brk(void *end)
 {
     int watched = growth_is_watched();
     uint64_t signals = watched ? lock_take() : 0;
-    size_t before = whole_pages((size_t)KERNEL(brk, 0)), now = (size_t)KERNEL(brk, end);
-    size_t added = now > before && !settings.user_mode ? now - before : 0;
+    size_t mapped = (size_t)KERNEL(brk, 0), before = whole_pages(mapped);
+    size_t now = move_break((size_t)end, &mapped, watched && !settings.user_mode);
+    size_t added = mapped > before && !settings.user_mode ? mapped - before : 0;
     __curbrk = (void *)now;
     if (watched) {
         watch((long)before, added);

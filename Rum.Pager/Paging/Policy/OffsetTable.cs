@@ -4,8 +4,8 @@ namespace Rum.Pager.Paging;
 
 /// <summary>
 /// The distances from a scattered fault at which other pages usually fault soon after it: the columns of a row in
-/// separate arrays, or strides that are no whole number of pages. A page that was fetched ahead never faults, so the
-/// table learns in the first part of each round, and is used only in the rest.
+/// separate arrays, or strides that are no whole number of pages. A page that was fetched ahead never faults, so each
+/// fault leaves out a few distances to test them. That measures what a distance adds to all the others.
 /// </summary>
 internal sealed class OffsetTable
 {
@@ -13,64 +13,73 @@ internal sealed class OffsetTable
 
     // "Soon" is within so many faults.
     private const int History = 16;
-    private const int LearningFaults = 64,
-        RoundFaults = 512;
+
+    // A distance is tested at one fault in so many, and judged after each round.
+    private const int TestEvery = 16,
+        RoundFaults = 256;
 
     // A distance is tried once it has so many votes. Distances that collide cancel each other's.
-    private const int VoteBits = 10,
+    private const int TableBits = 10,
         VotesMin = 3;
 
-    // A page that comes with another costs about a third of a fault, with the page that it displaces.
-    private const int HitPercentMin = 33,
-        TriesMin = 16;
+    // A page that comes with another costs about this part of a fault, with the page that it displaces.
+    private const int HitPercentMin = 20,
+        TestsMin = 16;
 
-    private readonly (int Offset, int Votes)[] _votes = new (int, int)[1 << VoteBits];
-    private readonly (int Offset, int Tries, int Hits)[] _tried = new (int, int, int)[Capacity];
-    private readonly int[] _good = new int[Capacity];
+    private readonly (int Offset, int Votes)[] _votes = new (int, int)[1 << TableBits];
+    private readonly (int Offset, int Tests, int Hits)[] _tried = new (int, int, int)[Capacity];
+    private readonly long[] _history = new long[History];
+    private readonly int[] _chosen = new int[Capacity];
 
-    // The last faults, each with a bit for the distances at which a page was remote then.
-    private readonly (AddressSpace? Space, long Page, ulong Remote)[] _history = new (AddressSpace?, long, ulong)[
-        History
-    ];
-    private ulong _used;
-    private int _goodCount;
-    private int _faults;
+    // The pages that were left out, each with the index of its distance and the number of its fault.
+    private readonly (long Page, int Index, uint Fault)[] _tests = new (long, int, uint)[1 << TableBits];
+
+    // A bit for each distance that is tried, and for those of them that pay.
+    private ulong _used,
+        _good;
+    private uint _faults;
 
     /// <summary>Notes a fault, and returns the distances of the pages to fetch with it, in ascending order.</summary>
     internal ReadOnlySpan<int> After(AddressSpace space, long page)
     {
-        _faults = (_faults + 1) % RoundFaults;
-        if (_faults < LearningFaults)
+        Learn(space.Origin + page);
+        int count = 0;
+        foreach (int i in new PageSet(0, _used))
         {
-            Learn(space, page);
-            return [];
+            long other = page + _tried[i].Offset;
+            if ((HashOf(_faults) + i) % TestEvery != 0)
+            {
+                if ((_good >> i & 1) != 0)
+                    _chosen[count++] = _tried[i].Offset;
+            }
+            else if (space.IsRemote(other))
+            {
+                _tests[HashOf(space.Origin + other)] = (space.Origin + other, i, _faults);
+                _tried[i].Tests++;
+            }
         }
 
-        if (_faults == LearningFaults)
-            Choose();
-        return _good.AsSpan(0, _goodCount);
+        _chosen.AsSpan(0, count).Sort();
+        return _chosen.AsSpan(0, count);
     }
 
-    private void Learn(AddressSpace space, long page)
-    {
-        foreach (var (other, earlier, _) in _history)
-            if (other == space && Math.Abs(page - earlier) is >= PageBlock.Pages and < int.MaxValue)
-                Vote((int)(page - earlier));
-        ref var oldest = ref _history[_faults % History];
-        foreach (int i in new PageSet(0, oldest.Space is { IsGone: false } ? oldest.Remote : 0))
-        {
-            _tried[i].Tries++;
-            _tried[i].Hits += oldest.Space!.IsRemote(oldest.Page + _tried[i].Offset) ? 0 : 1;
-        }
+    private static int HashOf(long value) => (int)((uint)value * 0x9E3779B1 >> (32 - TableBits));
 
-        oldest = (space, page, 0);
-        foreach (int i in new PageSet(0, _used))
-            oldest.Remote |= space.IsRemote(page + _tried[i].Offset) ? 1UL << i : 0;
+    private void Learn(long page)
+    {
+        if (_tests[HashOf(page)] is var test && test.Page == page && _faults - test.Fault < History)
+            _tried[test.Index].Hits++;
+        for (int i = 0; _faults % RoundFaults < RoundFaults / TestEvery && i < History; i++)
+            if (Math.Abs(page - _history[i]) is >= PageBlock.Pages and < int.MaxValue)
+                Vote((int)(page - _history[i]));
+        _history[++_faults % History] = page;
+        if (_faults % RoundFaults == 0)
+            Judge();
     }
 
     private void Vote(int offset)
     {
-        ref var entry = ref _votes[(uint)offset * 0x9E3779B1 >> (32 - VoteBits)];
+        ref var entry = ref _votes[HashOf(offset)];
         entry =
             entry.Offset == offset ? (offset, entry.Votes + 1)
             : entry.Votes > 1 ? (entry.Offset, entry.Votes - 1)
@@ -92,20 +101,17 @@ internal sealed class OffsetTable
         (_tried[unused], _used) = ((offset, 0, 0), _used | 1UL << unused);
     }
 
-    private void Choose()
+    private void Judge()
     {
-        Array.Clear(_history);
-        _goodCount = 0;
+        _good = 0;
         foreach (int i in new PageSet(0, _used))
         {
-            (int offset, int tries, int hits) = _tried[i];
-            if (200 * hits <= tries * HitPercentMin)
+            (int offset, int tests, int hits) = _tried[i];
+            if (200 * hits <= tests * HitPercentMin)
                 _used &= ~(1UL << i);
-            else if (tries >= TriesMin && 100 * hits >= tries * HitPercentMin)
-                _good[_goodCount++] = offset;
-            _tried[i] = (offset, tries * 3 / 4, hits * 3 / 4);
+            else if (tests >= TestsMin && 100 * hits >= tests * HitPercentMin)
+                _good |= 1UL << i;
+            _tried[i] = (offset, tests - (tests + 2) / 4, hits - (hits + 2) / 4);
         }
-
-        _good.AsSpan(0, _goodCount).Sort();
     }
 }

@@ -20,8 +20,8 @@ internal sealed unsafe class EvictionPolicy(BlockQueues queues, CacheRoom room)
     // A probe costs about as much as fetching this many pages in a run.
     private const int ProbedPagesMin = 16;
 
-    private const int ClusterLives = 1,
-        ProbeLives = 2,
+    private const int ClusterLives = 2,
+        ProbeLives = 1,
         DemandLives = 6,
         LivesPerHeat = 3;
 
@@ -31,7 +31,7 @@ internal sealed unsafe class EvictionPolicy(BlockQueues queues, CacheRoom room)
         RegretMemory = 256;
 
     // After a long time without evictions the recent queue is long, and probes alone make little room.
-    private const int ProbesInRowMax = 8;
+    private const int ProbesInRowMax = 32;
 
     // Aging a whole large cache takes seconds. After so many turns without an eviction, one more life counts as cold.
     private const int FruitlessTurnsPerLife = 2048;
@@ -171,8 +171,7 @@ internal sealed unsafe class EvictionPolicy(BlockQueues queues, CacheRoom room)
     internal void Announced(PageTable table, PageSet pages) => Keep(table, pages, PageEntry.LivesMax);
 
     /// <summary>New pages were filled outside any scan.</summary>
-    internal void Filled(PageTable table, PageSet pages) =>
-        Keep(table, pages, pages.Count == 1 ? ProbeLives : ClusterLives);
+    internal void Filled(PageTable table, PageSet pages) => Keep(table, pages, ClusterLives);
 
     /// <summary>A block's probe has faulted. Outside a scan, the other pages would have come singly too.</summary>
     internal void ProbeFaulted(PageBlock* block, bool byScan)

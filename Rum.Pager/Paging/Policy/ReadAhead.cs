@@ -16,9 +16,9 @@ internal sealed unsafe class ReadAhead(EvictionPolicy policy, ScanTable scans, b
         OrderMax = 6;
 
     // A fetch is continued within so many faults, and a scan meets the next probe within so many.
-    private const uint ContinueFaults = 128,
+    private const uint ContinueFaults = 512,
         ProbeFaults = 16,
-        ForgetFaults = 2048;
+        ForgetFaults = 8192;
 
     // Refaults that the displaced pages would have had since the block's last fault: below the first number the order
     // rises, and above the second it is reset.

@@ -15,6 +15,9 @@ internal sealed unsafe class ScanTable(EvictionPolicy policy, CacheRoom room)
     private const int WindowBlocksMax = 8,
         CachePart = 32;
 
+    // A block that lacks at most so many pages counts as so many.
+    private const int LocalBlockCost = 16;
+
     // A scan ends after so many blocks in which no page is missing.
     private const int GapBlocksMax = 32;
 
@@ -141,8 +144,21 @@ internal sealed unsafe class ScanTable(EvictionPolicy policy, CacheRoom room)
             return;
         scan.Marker =
             start + (scan.Stride > 0 ? BitOperations.TrailingZeroCount(missing) : BitOperations.Log2(missing));
-        scan.End = start + scan.Blocks * scan.Stride;
+        scan.End = EndOfWindow(scan, start);
         _due |= 1u << index;
+    }
+
+    // Blocks that are nearly local take no room, so a full window can have more of them.
+    private static long EndOfWindow(in Scan scan, long start)
+    {
+        if (scan.Place != PagePlace.Remote || scan.Blocks < WindowBlocksMax / 2)
+            return start + scan.Blocks * scan.Stride;
+        for (int left = scan.Blocks * PageBlock.Pages; left > 0; start += scan.Stride)
+            left -=
+                BitOperations.PopCount(scan.Space.Find(start, scan.Place)) > LocalBlockCost
+                    ? PageBlock.Pages
+                    : LocalBlockCost;
+        return start;
     }
 
     // Two scans that follow the same accesses would take turns, and each would find the other's blocks local.

@@ -74,15 +74,22 @@ internal sealed unsafe class FaultHandler(
         return _waiting.Count < before;
     }
 
-    /// <summary>Brings one block ahead of a scan, if that leaves room for a fault.</summary>
+    /// <summary>Brings about a block of pages ahead of scans, if that leaves room for a fault.</summary>
     internal bool WorkAhead()
     {
         if (!scans.HasDue)
             return false;
         evictor.Expect(PageBlock.Pages);
-        return room.Free > PageBlock.Pages + room.Reserve / 6
-            && reader.AheadPagesMax == PageBlock.Pages
-            && TryBringBlock();
+        // Blocks that lack only their probes are requested together.
+        int blocks = 0;
+        for (long end = counts.BroughtAhead + PageBlock.Pages / 2; counts.BroughtAhead < end && scans.HasDue; blocks++)
+            if (
+                room.Free <= PageBlock.Pages + room.Reserve / 6
+                || reader.AheadPagesMax < PageBlock.Pages
+                || !TryBringBlock()
+            )
+                break;
+        return blocks > 0;
     }
 
     /// <summary>Fetches the remote pages of a set that the program will use soon. False: not all of them yet.</summary>

@@ -116,13 +116,14 @@ void batch_install(struct batch_tools *tools)
     struct control *control = tools->control;
     uint32_t index = control->installs_done % INSTALLS, count = control->install_pages[index];
     uint64_t address = control->install_addresses[index], bytes = (uint64_t)count * PAGE;
-    const char *images = control->install_images[index];
-    int recycles = count <= tools->spares;
+    char *images = control->install_images[index];
+    int recycles = count <= tools->spares, zeros = control->installs_zeros[index];
     long done = 0;
     if (recycles) {
         tools->spares -= count;
-        images = memcpy(end_of_spares(tools), images, bytes);
+        images = zeros ? end_of_spares(tools) : memcpy(end_of_spares(tools), images, bytes);
     }
+    if (zeros) memset(images, 0, bytes);
     if (gate_enter(control)) {
         done = (recycles ? faults_move : faults_copy)(tools->faults, address, (uintptr_t)images, bytes);
         gate_leave(control);
@@ -134,7 +135,6 @@ void batch_install(struct batch_tools *tools)
     /* Last, because the thread may take this CPU. */
     if (done > 0) faults_wake(tools->faults, address, (uint64_t)done);
 }
-
 
 void batch_trim(struct batch_tools *tools)
 {

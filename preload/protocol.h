@@ -66,6 +66,7 @@ struct control {
     _Atomic uint32_t installs_begun, installs_done;
     uint32_t install_pages[INSTALLS]; /* those to install, and then those that were */
     uint64_t install_addresses[INSTALLS];
+    uint8_t installs_zeros[INSTALLS]; /* the install has no images */
     _Alignas(4096) char pages[BATCH_PAGES][4096];
     char install_images[INSTALLS][INSTALL_PAGES * 4096];
 };

@@ -127,8 +127,8 @@ internal sealed class JobBudget(
         long room = Math.Min(_freePages - _filePages, nowNs < _claim.UntilNs ? _claim.Size - local : long.MaxValue);
         if (memoryPages > 0)
             room = Math.Min(room, memoryPages - anonymous);
-        // Scans take the movers' spare pages, but other fetches cannot.
-        room += Math.Min(spare, ControlHeader.SparePagesMax) * 2 / 3;
+        // Scans take the movers' spare pages, and evictions may add more before the next measurement.
+        room -= _room.IsBulk ? Math.Max(ControlHeader.SparePagesMax - spare, 0) / 2 : 0;
         IsExhausted = room + local < FreeMemory.FloorPages;
         room = Math.Max(room, FreeMemory.FloorPages - local);
         long most = Math.Min(

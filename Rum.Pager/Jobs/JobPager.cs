@@ -99,6 +99,7 @@ internal sealed class JobPager : IDisposable
         {
             // Read first: once the mover is dropping, it finishes no more installs.
             bool isDropping = process.IsDropping;
+            process.Installs.IsWanted = _engine.Room.IsBulk;
             advanced |= process.Installs.Finish(_engine.Core.Reader);
             if (process.Messages.IsReadable)
                 advanced |= ReadMessages(process, process.IsMoverBusy && !isDropping, nowNs);
@@ -153,6 +154,8 @@ internal sealed class JobPager : IDisposable
         _budget.Check(nowNs);
         _members.Check();
         _engine.Check();
+        if (!_engine.Room.IsBulk && _engine.Room.Trim() is (var start, > 0 and var bytes))
+            PagerNative.Madvise(start, (nuint)bytes, PagerNative.MadvDontNeed);
         _capacity.Check(nowNs);
         Reports.Check(_members.IsWatched);
         Reports.Outage = null;

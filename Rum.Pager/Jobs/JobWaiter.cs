@@ -39,8 +39,8 @@ internal sealed class JobWaiter(JobEngine engine, JobMembers members, CpuPlaceme
             return false;
         if (engine.Core is { Faults.Waiting: 0, Reader.Count: 0, Evictor.Moving: 0 })
             return PollFaults();
-        // The program computes meanwhile, and it, a mover or a silo may need this CPU.
-        if (engine.Core.Waiting == 0)
+        // A program that computes needs this CPU, and so do the mover and a silo during the scans of many threads.
+        if (engine.Core.Waiting == 0 || engine.Core.Waiting > 1 && engine.Room.IsBulk)
             return false;
         for (long nowNs = startNs, turn = 1; nowNs < startNs + SpinNs; nowNs = MonotonicClock.NowNs, turn++)
         {

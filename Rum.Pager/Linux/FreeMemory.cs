@@ -17,10 +17,11 @@ internal sealed class FreeMemory : IDisposable
         PauseNsMin = 6_000_000;
 
     private const long ReserveMin = 4L << 20,
+        LeanReserveMin = 3L << 20,
         ReserveMax = 512L << 20,
         Unlimited = 1L << 60;
     private const int ReservePart = 20,
-        LeanReservePart = 64;
+        LeanReservePart = 80;
 
     private readonly byte[] _text = new byte[8192];
     private readonly Dictionary<string, MemoryGroup> _groups = [];
@@ -159,5 +160,8 @@ internal sealed class FreeMemory : IDisposable
     }
 
     private static long ReserveOf(long limit, bool lean) =>
-        Math.Max(Math.Min(limit, ReserveMax * ReservePart) / (lean ? LeanReservePart : ReservePart), ReserveMin);
+        Math.Max(
+            Math.Min(limit, ReserveMax * ReservePart) / (lean ? LeanReservePart : ReservePart),
+            lean ? LeanReserveMin : ReserveMin
+        );
 }

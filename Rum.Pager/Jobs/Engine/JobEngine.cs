@@ -10,7 +10,13 @@ namespace Rum.Pager.Jobs;
 /// </summary>
 internal sealed class JobEngine : IDisposable
 {
+    // Scans that bring so many pages within two checks are bulk transfers.
+    private const int BulkPages = 6144;
+
     private readonly List<AddressSpace> _spaces = [];
+
+    // Pages brought ahead of scans at the last check, and at the one before it.
+    private (long Last, long Before) _scanned;
 
     internal JobEngine(PageHash hash, Func<long> clockNs, PageTraceWriter? trace = null)
     {
@@ -20,7 +26,7 @@ internal sealed class JobEngine : IDisposable
             ClockNs = clockNs,
             Writes = JobRoom.Writes,
             WritesPerSilo = JobRoom.Writes,
-            Successors = 1 << 17,
+            Successors = 1 << 15,
             WindowPages = trace is null ? PageBlock.Pages : 0,
             Trace = trace,
         };
@@ -84,12 +90,17 @@ internal sealed class JobEngine : IDisposable
     }
 
     /// <inheritdoc cref="PagerCore.Step"/>
-    internal bool Step(long nowNs) => Core.Step(nowNs) | Sweeper.Step(nowNs);
+    internal bool Step(long nowNs)
+    {
+        Room.IsBulk = Core.Counts.BroughtAhead - _scanned.Before >= BulkPages;
+        return Core.Step(nowNs) | Sweeper.Step(nowNs);
+    }
 
     /// <summary>Called now and then: eviction no longer waits for a batch or a fork that is under way.</summary>
     internal void Check()
     {
         Core.Reader.DropHeld();
+        _scanned = (Core.Counts.BroughtAhead, _scanned.Last);
         foreach (AddressSpace space in _spaces)
             space.IsSlow = space.IsOccupied;
     }

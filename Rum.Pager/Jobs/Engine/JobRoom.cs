@@ -23,13 +23,23 @@ internal sealed unsafe class JobRoom()
     private readonly FrameSet _free = new(Frames, isFull: true);
     private long _overdraft;
 
+    // Frames from the first number on take no memory, and those from the second were not taken since the last trim.
+    private int _touched,
+        _taken;
+
+    /// <summary>Whether scans move so many pages that large batches and spare pages are worth their memory.</summary>
+    internal bool IsBulk { get; set; }
+
     internal override long Free => Size - Local - Loading;
 
     internal override long Available => Math.Max(Free, Math.Max(_overdraft - Loading, 0));
 
-    internal override int Reserve => BatchesAhead * BatchEvictor.BatchPagesOf(this);
+    internal override int BatchPages => IsBulk ? base.BatchPages : Math.Min(base.BatchPages, PageBlock.Pages);
 
-    internal override int LoansMax => FrameSet.Run / 4;
+    internal override int Reserve => BatchesAhead * BatchPages;
+
+    // Answers are decrypted straight into the frames of their fetches.
+    internal override int LoansMax => 0;
 
     /// <summary>The result of a measurement.</summary>
     internal void Set(long local, long free) => (Local, Size) = (local, local + free);
@@ -37,13 +47,30 @@ internal sealed unsafe class JobRoom()
     /// <summary>Nothing can be evicted, so faults go ahead and the kernel decides whether they fit.</summary>
     internal void Overdraw(long pages) => _overdraft = pages + Loading;
 
-    internal override int TakeFrames(int wanted, out int count) => _free.TakeLowest(wanted, out count);
+    /// <summary>The frames that were not needed since the last call. The caller frees their memory.</summary>
+    internal (nint Start, long Bytes) Trim()
+    {
+        int end = _touched;
+        while (_touched > _taken && _free.Contains(_touched - 1))
+            _touched--;
+        _taken = 0;
+        return ((nint)AddressOf(_touched), (long)(end - _touched) << Layout.PageShift);
+    }
+
+    internal override int TakeFrames(int wanted, out int count)
+    {
+        int first = _free.TakeLowest(wanted, out count);
+        _taken = Math.Max(_taken, first + count);
+        if (_taken > _touched)
+            (Size, _touched) = (Size - (_taken - _touched), _taken);
+        return first;
+    }
 
     internal override void GiveFrame(int frame) => _free.Add(frame);
 
     internal override int Keep(byte* image)
     {
-        int frame = _free.TakeLowest(1, out _);
+        int frame = TakeFrames(1, out _);
         Copy(AddressOf(frame), image);
         return frame;
     }

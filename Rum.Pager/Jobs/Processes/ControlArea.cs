@@ -85,12 +85,15 @@ internal sealed unsafe partial class ControlArea : IDisposable
         WakeMover();
     }
 
-    internal void BeginInstall(uint number, long page, ReadOnlySpan<byte> images)
+    internal void BeginInstall(uint number, long page, byte* images, int count)
     {
         uint index = number % ControlHeader.InstallsMax;
-        images.CopyTo(new Span<byte>((byte*)_header + InstallsAt + index * InstallBytes, InstallBytes));
+        byte* buffer = (byte*)_header + InstallsAt + index * InstallBytes;
+        if (images != null)
+            Buffer.MemoryCopy(images, buffer, InstallBytes, count << Layout.PageShift);
+        _header->InstallsZeros[index] = images == null;
         _header->InstallAddresses[index] = page << Layout.PageShift;
-        _header->InstallPages[index] = (uint)images.Length >> Layout.PageShift;
+        _header->InstallPages[index] = (uint)count;
         _header->InstallsBegun = number + 1;
         WakeMover();
     }

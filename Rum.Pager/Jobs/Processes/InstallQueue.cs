@@ -1,4 +1,3 @@
-using Rum.Core;
 using Rum.Pager.Paging;
 
 namespace Rum.Pager.Jobs;
@@ -16,12 +15,15 @@ internal sealed unsafe class InstallQueue(ControlArea control)
     private const int PagesMin = 32;
 
     // Its memory is given back after so many checks without a run.
-    private const int IdleChecks = 3;
+    private const int IdleChecks = 2;
 
     private readonly (int Ticket, int Pages)[] _runs = new (int, int)[ControlHeader.InstallsMax];
     private uint _begun,
         _ended;
     private int _checksLeft;
+
+    /// <inheritdoc cref="JobRoom.IsBulk"/>
+    internal bool IsWanted { get; set; }
 
     internal bool IsEmpty => _begun == _ended;
 
@@ -30,7 +32,7 @@ internal sealed unsafe class InstallQueue(ControlArea control)
     /// <inheritdoc cref="IProcessMemory.TryBeginInstall"/>
     internal bool TryBegin(long page, byte* images, int count, int ticket)
     {
-        if (count < PagesMin || !control.CanMove)
+        if (count < PagesMin || !IsWanted || !control.CanMove)
             return false;
         if (_checksLeft == 0)
             control.KeepSpares(true);
@@ -38,7 +40,7 @@ internal sealed unsafe class InstallQueue(ControlArea control)
         if (_begun - _ended == _runs.Length)
             return false;
         _runs[_begun % _runs.Length] = (ticket, count);
-        control.BeginInstall(_begun++, page, new(images, count << Layout.PageShift));
+        control.BeginInstall(_begun++, page, images, count);
         return true;
     }
 

@@ -94,4 +94,5 @@ internal unsafe struct ControlHeader
     internal volatile uint InstallsDone;
     internal fixed uint InstallPages[InstallsMax];
     internal fixed long InstallAddresses[InstallsMax];
+    internal fixed bool InstallsZeros[InstallsMax];
 }

@@ -76,9 +76,6 @@ internal sealed unsafe class BatchEvictor(
         }
     }
 
-    internal static int BatchPagesOf(CacheRoom room) =>
-        (int)Math.Clamp(room.Size / 32, 4, IProcessMemory.BatchPagesMax);
-
     /// <summary>So many pages were wanted at once. For a while, there is room for a few more such fetches.</summary>
     internal void Expect(int pages) =>
         _appetite = (int)Math.Min(Math.Max(3 * pages, _appetite - _appetite / 32 - 1), room.Size / 16);
@@ -144,7 +141,7 @@ internal sealed unsafe class BatchEvictor(
             if (block == null)
                 break;
             AddressSpace space = block->Space;
-            int most = Math.Min(BatchPagesOf(room), Math.Min(PageBlock.Pages, options.WritesPerSilo));
+            int most = Math.Min(room.BatchPages, Math.Min(PageBlock.Pages, options.WritesPerSilo));
             if (!writer.IsIdle && backing.SiloOf(space, block->First) is var silo && writer.LeftFor(silo) < most)
             {
                 int writes = writer.LeftFor(silo);
@@ -165,7 +162,7 @@ internal sealed unsafe class BatchEvictor(
     // Another process is woken for each batch, so a batch has the pages of several blocks.
     private bool TryGather()
     {
-        int wanted = Math.Min(BatchPagesOf(room), backing.Free - Moving),
+        int wanted = Math.Min(room.BatchPages, backing.Free - Moving),
             turns = 0;
         if (writer.Unused - Expected < wanted)
             return false;

@@ -46,6 +46,9 @@ internal struct BlockFetch
     internal bool IsHeld,
         IsDue;
 
+    /// <summary>Its pages are new. They are installed as zeros, and their frames stay unused.</summary>
+    internal bool IsBlank;
+
     /// <summary>Each pending page has a reference to a slot, a frame, and the first page of its request.</summary>
     internal PerPage<(int Slot, int Frame, int Head)> At;
 

@@ -26,6 +26,9 @@ internal abstract unsafe class CacheRoom(byte* frames)
     /// <summary>Eviction keeps at least so many pages free.</summary>
     internal abstract int Reserve { get; }
 
+    /// <summary>So many pages are evicted at once.</summary>
+    internal virtual int BatchPages => (int)Math.Clamp(Size / 32, 4, IProcessMemory.BatchPagesMax);
+
     /// <summary>How many frames the channel may borrow for answers.</summary>
     internal abstract int LoansMax { get; }
 

@@ -23,7 +23,7 @@ internal unsafe interface IProcessMemory
 
     /// <summary>
     /// Has the process do that itself, if that is cheaper. <see cref="PageReader.EndInstall"/> gets the ticket later,
-    /// but before any change of the mappings that followed the install.
+    /// but before any change of the mappings that followed the install. Null images stand for zeros.
     /// </summary>
     bool TryBeginInstall(long page, byte* images, int count, int ticket) => false;
 

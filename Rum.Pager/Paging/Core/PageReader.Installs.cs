@@ -38,7 +38,9 @@ internal sealed unsafe partial class PageReader
                 count = Math.Min(RunOf(fetch, left, i), most);
             if (TryOffer(ref fetch, index, i, count))
                 continue;
-            int installed = fetch.Space.Memory.Install(fetch.First + i, room.AddressOf(fetch.At[i].Frame), count);
+            int installed = fetch.IsBlank
+                ? fetch.Space.Memory.FillZeros(fetch.First + i, count)
+                : fetch.Space.Memory.Install(fetch.First + i, room.AddressOf(fetch.At[i].Frame), count);
             if (installed is -PagerNative.Eagain or -PagerNative.Enomem)
                 return false;
             if (installed == -PagerNative.Eexist)
@@ -58,10 +60,8 @@ internal sealed unsafe partial class PageReader
     {
         ulong run = PageSet.Run(i, count);
         int ticket = index << 16 | i << 8 | count;
-        if (
-            (fetch.Offered & run) != 0
-            || !fetch.Space.Memory.TryBeginInstall(fetch.First + i, room.AddressOf(fetch.At[i].Frame), count, ticket)
-        )
+        byte* images = fetch.IsBlank ? null : room.AddressOf(fetch.At[i].Frame);
+        if ((fetch.Offered & run) != 0 || !fetch.Space.Memory.TryBeginInstall(fetch.First + i, images, count, ticket))
             return false;
         (fetch.Installing, fetch.Offered) = (fetch.Installing | run, fetch.Offered | run);
         return true;

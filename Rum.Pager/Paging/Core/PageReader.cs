@@ -53,7 +53,7 @@ internal sealed unsafe partial class PageReader(
             ? 0
             : (int)Math.Clamp(Math.Min(AheadMax, room.Size / 8) - room.Loading, 0, PageBlock.Pages);
 
-    /// <summary>Brings pages for which there is room. A fault waits for those in the mask.</summary>
+    /// <summary>Brings pages that have room, all remote or all new. A fault waits for those in the mask.</summary>
     internal int Begin(AddressSpace space, PageSet pages, ulong touched = 0, long sinceNs = 0)
     {
         int index = _fetches.Take(space, pages),
@@ -61,20 +61,19 @@ internal sealed unsafe partial class PageReader(
             frame = 0,
             frames = 0;
         ref BlockFetch fetch = ref _fetches[index];
+        fetch.IsBlank = space.Table[pages.First + BitOperations.TrailingZeroCount(pages.Bits)] == default;
         foreach (long page in pages)
         {
             if (frames == 0)
                 frame = room.TakeFrames(left, out frames);
-            int slot = space.Table[page] == default ? PageEntry.NoSlot : backing.Open(space, page);
+            int slot = fetch.IsBlank ? PageEntry.NoSlot : backing.Open(space, page);
             space.Table[page] = space.Table[page].WithSlot(slot).Loading(index);
             backing.Share(slot);
-            byte* image = slot == PageEntry.NoSlot ? null : writer.ImageOf(slot);
-            if (slot == PageEntry.NoSlot)
-                new Span<byte>(room.AddressOf(frame), Layout.PageSize).Clear();
-            else if (image == null)
-                fetch.Unasked |= 1UL << (int)page;
-            else
+            byte* image = fetch.IsBlank ? null : writer.ImageOf(slot);
+            if (image != null)
                 CacheRoom.Copy(room.AddressOf(frame), image);
+            else if (!fetch.IsBlank)
+                fetch.Unasked |= 1UL << (int)page;
             counts.Rescues += image == null ? 0 : 1;
             fetch.At[(int)(page - pages.First)] = (slot, frame, 0);
             (frame, frames, left) = (frame + 1, frames - 1, left - 1);

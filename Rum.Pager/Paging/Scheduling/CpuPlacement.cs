@@ -63,7 +63,7 @@ internal sealed unsafe class CpuPlacement(IdleClass idle) : IDisposable
         cpu = CpuOf(thread);
         bool elsewhere = cpu >= 0 && cpu != Scheduling.sched_getcpu();
         // Where the kernel keeps the two together by itself, it usually goes on doing so.
-        _nextLookNs = nowNs + (elsewhere || idle.IsOn ? LookEveryNs : TogetherNs);
+        _nextLookNs = nowNs + (elsewhere ? LookEveryNs : TogetherNs);
         return elsewhere;
     }
 

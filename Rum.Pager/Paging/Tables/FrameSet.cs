@@ -40,6 +40,8 @@ internal sealed class FrameSet
 
     internal int Count { get; private set; }
 
+    internal bool Contains(int frame) => (_words[frame / Run] >> frame & 1) != 0;
+
     internal void Add(int frame)
     {
         int block = frame / Run;

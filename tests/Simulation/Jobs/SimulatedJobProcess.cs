@@ -104,7 +104,11 @@ internal sealed unsafe class SimulatedJobProcess : IProcessMemory
         while (_installs.TryDequeue(out var run))
         {
             int count = random.Next(10) == 0 ? random.Next(run.Count) + 1 : run.Count;
-            _installed.Enqueue((run.Ticket, Math.Max(Install(run.Page, (byte*)run.Images, count), 0)));
+            int installed =
+                run.Images == 0
+                    ? ((IProcessMemory)this).FillZeros(run.Page, count)
+                    : Install(run.Page, (byte*)run.Images, count);
+            _installed.Enqueue((run.Ticket, Math.Max(installed, 0)));
         }
 
         if (_batch is null)

@@ -19,8 +19,9 @@ internal sealed unsafe partial class PageReader(
     private const int AheadMax = 4 * PageBlock.Pages + FetchTable.HeldMax,
         SmallPages = 8;
 
-    // A page that is waited for is installed without the others when their answers have paused for so long.
-    private const long GapNs = 500_000;
+    // A page that is waited for is installed without the others when their answers have paused for so long. On
+    // a busy machine, shorter pauses are usual without any loss.
+    private const long GapNs = 2_000_000;
 
     private readonly FetchTable _fetches = new();
 

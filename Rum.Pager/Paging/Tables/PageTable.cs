@@ -5,7 +5,7 @@ using Rum.Core;
 namespace Rum.Pager.Paging;
 
 /// <summary>
-/// The entries and blocks of one address space by page number. Every change passes the indexer, which checks the
+/// The entries and blocks of one address space by page number. A change of state passes the indexer, which checks the
 /// transition and counts the references to slots. A fork shares the entries of each 2 MiB until one side changes them.
 /// </summary>
 /// <param name="blank">The entry of each page that was never used.</param>
@@ -49,27 +49,14 @@ internal sealed unsafe class PageTable(
             if (before == value)
                 return;
             Invariant.Check(before.MayBecome(value));
-            PageLeaf* leaf = LeafOf(page);
-            if (leaf == null)
-                leaf = AddLeaf(page >> LeafShift, null);
-            else if (leaf->Entries->Sharers > 0)
-                Unshare(leaf);
-            LeafEntries* entries = leaf->Entries;
-            entries->Bits[page & (LeafPages - 1)] = value.Bits ^ blank.Bits;
+            PageLeaf* leaf = OwnLeafOf(page);
             if (value.Slot != before.Slot)
             {
                 slots.Share(value.Slot);
                 slots.Release(before.Slot);
             }
-            if (value.Place == before.Place && value.IsLocal)
-                return;
-            Count(entries, before, value);
-            PageBlock* block = (PageBlock*)&leaf->Blocks + (page & (LeafPages - 1)) / PageBlock.Pages;
-            bool isResident = value.Place == PagePlace.Resident;
-            block->Resident = block->Resident & ~(1UL << (int)page) | (isResident ? 1UL : 0) << (int)page;
-            if (isResident && block->Next == null)
-                queues.MoveToRecent(block);
-            if (entries->Used == 0)
+            Store(leaf, page, before, value);
+            if (leaf->Entries->Used == 0)
                 RemoveLeaf(page >> LeafShift);
         }
     }
@@ -127,10 +114,22 @@ internal sealed unsafe class PageTable(
     {
         Clear(to, to + count);
         long end = from + count;
-        for (long page = NextUsed(from, end); page < end; page = NextUsed(page + 1, end))
+        for (long page = NextUsed(from, end); page < end; page = NextUsed(page, end))
         {
-            this[to + page - from] = this[page].AtRest();
-            this[page] = default;
+            // As far as both stay in one leaf. The references to slots pass with the entries.
+            long target = to + page - from,
+                number = page >> LeafShift,
+                stop = Math.Min(end, page + LeafPages - Math.Max(page % LeafPages, target % LeafPages));
+            PageLeaf* source = OwnLeafOf(page),
+                destination = OwnLeafOf(target);
+            for (; page < stop; page++, target++)
+            {
+                var entry = new PageEntry(source->Entries->Bits[page % LeafPages] ^ blank.Bits);
+                Store(destination, target, blank, entry.AtRest());
+                Store(source, page, entry, blank);
+            }
+            if (source->Entries->Used == 0)
+                RemoveLeaf(number);
         }
     }
 
@@ -194,6 +193,33 @@ internal sealed unsafe class PageTable(
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
     private bool Is(PageEntry entry, Kind kind) =>
         kind == Kind.Used ? entry != blank : entry.IsLocal | (kind == Kind.Active & entry.Slot >= 0);
+
+    // The leaf of a page, which this table then shares with no other.
+    private PageLeaf* OwnLeafOf(long page)
+    {
+        PageLeaf* leaf = LeafOf(page);
+        if (leaf == null)
+            return AddLeaf(page >> LeafShift, null);
+        if (leaf->Entries->Sharers > 0)
+            Unshare(leaf);
+        return leaf;
+    }
+
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
+    private void Store(PageLeaf* leaf, long page, PageEntry before, PageEntry after)
+    {
+        leaf->Entries->Bits[page & (LeafPages - 1)] = after.Bits ^ blank.Bits;
+        if (after.Place == before.Place && after.IsLocal)
+            return;
+        Count(leaf->Entries, before, after);
+        if (!before.IsLocal && !after.IsLocal)
+            return;
+        PageBlock* block = (PageBlock*)&leaf->Blocks + (page & (LeafPages - 1)) / PageBlock.Pages;
+        bool isResident = after.Place == PagePlace.Resident;
+        block->Resident = block->Resident & ~(1UL << (int)page) | (isResident ? 1UL : 0) << (int)page;
+        if (isResident && block->Next == null)
+            queues.MoveToRecent(block);
+    }
 
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
     private void Count(LeafEntries* entries, PageEntry before, PageEntry after)

@@ -21,6 +21,13 @@ static const char *check_environment(char *const environment[])
     return "its environment lacks RUM's LD_PRELOAD; pass that and the RUM_ variables on";
 }
 
+static const char *check_loader(long file, const Elf64_Phdr *part)
+{
+    char path[256] = "";
+    KERNEL(pread64, file, path, sizeof path - 1, part->p_offset);
+    return strstr(path, "/ld-musl") == NULL ? NULL : "it uses musl; take RUM out of its LD_PRELOAD, and use rum swap";
+}
+
 static const char *check_format(long file)
 {
     Elf64_Ehdr header = {0};
@@ -30,7 +37,7 @@ static const char *check_format(long file)
     for (size_t i = 0; i < header.e_phnum; i++) {
         Elf64_Phdr part = {0};
         if (KERNEL(pread64, file, &part, sizeof part, header.e_phoff + i * sizeof part) <= 0) return NULL;
-        if (part.p_type == PT_INTERP) return NULL;
+        if (part.p_type == PT_INTERP) return check_loader(file, &part);
     }
     return "it is linked statically; use rum swap";
 }

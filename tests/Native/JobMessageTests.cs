@@ -13,6 +13,8 @@ public sealed class JobMessageTests(NativePrograms programs) : IClassFixture<Nat
     [InlineData("locks_memory", "of locked memory cannot be paged")]
     [InlineData("locks_all_memory", "mlockall")]
     [InlineData("changes_a_private_file", "of writable private file mappings cannot be paged")]
+    [InlineData("asks_for_huge_pages", "MAP_HUGETLB")]
+    [InlineData("starts_a_musl_program", "uses musl", "9")]
     [InlineData("changes_its_root", "chroot")]
     [InlineData("changes_its_root_first", "chroot")]
     [InlineData("leaves_the_network", "has left the network namespace")]
@@ -50,7 +52,10 @@ public sealed class JobMessageTests(NativePrograms programs) : IClassFixture<Nat
 
     private (int Code, string Output) Run(string test, params string[] launcher)
     {
-        Assert.SkipUnless(Environment.IsPrivilegedProcess, "namespaces and changing the user need root");
+        bool needsRoot =
+            test.StartsWith("changes_its_", StringComparison.Ordinal)
+            || test is "enters_namespaces" or "leaves_the_network";
+        Assert.SkipWhen(needsRoot && !Environment.IsPrivilegedProcess, "namespaces, chroot and seteuid need root");
         return programs.Run(
             [("RUM_MACHINES", programs.Machines), ("RUM_START_TIMEOUT", "60s"), ("RUM_RUN_MEMORY", "48M")],
             [.. launcher, "/usr/bin/env", "LD_PRELOAD=librum-preload.so"],

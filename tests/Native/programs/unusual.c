@@ -1,12 +1,14 @@
 /* Unusual ways to get memory, to confine a process and to start a program. JobMessageTests.cs reads their stderr. */
 #include "check.h"
 
+#include <elf.h>
 #include <fcntl.h>
 #include <linux/filter.h>
 #include <linux/seccomp.h>
 #include <pthread.h>
 #include <sched.h>
 #include <spawn.h>
+#include <stddef.h>
 #include <sys/mman.h>
 #include <sys/prctl.h>
 #include <sys/resource.h>
@@ -62,6 +64,8 @@ static void has_a_large_stack(void)
 static void locks_memory(void) { (void)mlock2(mapped(RW, ANONYMOUS, -1), BYTES, MLOCK_ONFAULT); }
 
 static void locks_all_memory(void) { (void)mlockall(MCL_CURRENT | MCL_ONFAULT); }
+
+static void asks_for_huge_pages(void) { (void)mmap(NULL, BYTES, RW, ANONYMOUS | MAP_HUGETLB, -1, 0); }
 
 static void changes_a_private_file(void)
 {
@@ -151,6 +155,20 @@ static void clears_the_environment(void) { spawn("true", NULL, (char *[]){NULL})
 
 static void starts_a_static_program(void) { spawn("/sbin/ldconfig", "--version", environ); }
 
+/* Only the headers of one, which the kernel refuses. */
+static void starts_a_musl_program(void)
+{
+    struct headers {
+        Elf64_Ehdr file;
+        Elf64_Phdr loader;
+        char path[32];
+    } headers = {{.e_ident = ELFMAG "\2", .e_phoff = offsetof(struct headers, loader), .e_phnum = 1},
+                 {.p_type = PT_INTERP, .p_offset = offsetof(struct headers, path)},
+                 "/lib/ld-musl-x86_64.so.1"};
+    CHECK(dup2(memfd_create("program", 0), 9) == 9 && write(9, &headers, sizeof headers) > 0, "the file");
+    CHECK(execl("/proc/self/fd/9", "program", NULL) == -1, "exec");
+}
+
 static const struct test tests[] = {
     {"maps_dev_zero", maps_dev_zero},
     {"advises_random_access", advises_random_access},
@@ -158,6 +176,8 @@ static const struct test tests[] = {
     {"locks_memory", locks_memory},
     {"locks_all_memory", locks_all_memory},
     {"changes_a_private_file", changes_a_private_file},
+    {"asks_for_huge_pages", asks_for_huge_pages},
+    {"starts_a_musl_program", starts_a_musl_program},
     {"has_many_stacks", has_many_stacks},
     {"becomes_a_daemon", becomes_a_daemon},
     {"changes_its_effective_user", changes_its_effective_user},

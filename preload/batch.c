@@ -37,17 +37,28 @@ static long move(const struct batch_tools *tools, uint32_t first, uint32_t count
                        (uint64_t)count * PAGE);
 }
 
+/* How many pages at the front of a run are present. The first is known to be. */
+static uint32_t present_pages(const struct batch_tools *tools, uint64_t address, uint32_t count)
+{
+    unsigned char present[BATCH_PAGES] = {0};
+    uint32_t found = 1;
+    if (count > 1 && !tools->filtered) KERNEL(mincore, address, (size_t)count * PAGE, present);
+    while (found < count && (present[found] & 1)) found++;
+    return found;
+}
+
 /*
  * The kernel moves neither a page that fork has shared nor one that is pinned for I/O. Breaking the sharing tells
- * them apart. The page is present, so this cannot wait for the pager.
+ * them apart. The pages are present, so this cannot wait for the pager.
  */
-static long move_unshared(const struct batch_tools *tools, uint32_t page)
+static long move_unshared(const struct batch_tools *tools, uint32_t page, uint32_t count)
 {
     uint64_t address = tools->control->addresses[page];
-    long result = faults_protect(tools->faults, address, PAGE, 0);
+    count = present_pages(tools, address, count);
+    long result = faults_protect(tools->faults, address, (uint64_t)count * PAGE, 0);
     if (result != 0) return result;
-    KERNEL(madvise, address, PAGE, MADV_POPULATE_WRITE);
-    return move(tools, page, 1);
+    KERNEL(madvise, address, (size_t)count * PAGE, MADV_POPULATE_WRITE);
+    return move(tools, page, count);
 }
 
 /* Some kernels move a page and still report an error. systemd's usual filter does not permit mincore. */
@@ -65,7 +76,7 @@ static long move_through_gate(const struct batch_tools *tools, uint32_t page, ui
     long result = -EAGAIN;
     if (gate_enter(tools->control)) {
         result = move(tools, page, count);
-        if (result == -EBUSY && !has_arrived(tools)) result = move_unshared(tools, page);
+        if (result == -EBUSY && !has_arrived(tools)) result = move_unshared(tools, page, count);
         gate_leave(tools->control);
     }
     return result < 0 && has_arrived(tools) ? PAGE : result;

@@ -25,6 +25,8 @@ internal sealed unsafe class EvictionPolicy(BlockQueues queues, CacheRoom room)
         DemandLives = 6,
         LivesPerHeat = 3;
 
+    private const int ScanCachePagesMin = 32 * PageBlock.Pages;
+
     // Evictions are dated in ticks. A page that returns within SoonTicks gains heat.
     private const int TicksPerCache = 32,
         SoonTicks = TicksPerCache / 2,
@@ -152,10 +154,12 @@ internal sealed unsafe class EvictionPolicy(BlockQueues queues, CacheRoom room)
         int away = (_tick - entry.Tick) & PageEntry.TickMask,
             heat = Math.Clamp(entry.Heat + (away < SoonTicks ? 1 : -1), 0, PageEntry.HeatMax),
             lives = DemandLives + heat * LivesPerHeat;
+        // A cache that is too small for scans gets their pages this way too.
+        int cluster = room.Size < ScanCachePagesMin ? 1 : ClusterLives;
         SoonFaults += away < SoonTicks ? 1 : 0;
         _regret += ((away < SoonTicks ? 1 : 0) - _regret) / RegretMemory;
         foreach (long other in pages)
-            table[other] = table[other].WithLives(pages.Count <= 2 ? lives : ClusterLives + table[other].Heat);
+            table[other] = table[other].WithLives(pages.Count <= 2 ? lives : cluster + table[other].Heat);
         table[page] = entry.WithHeat(heat).WithLives(lives);
         PageBlock* block = table.BlockOf(page);
         (block->UsedAt, block->Period) = (queues.Now, 0);

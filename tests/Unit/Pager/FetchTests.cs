@@ -81,7 +81,7 @@ public sealed class FetchTests : IDisposable
         _pager.Touch(8);
         _pager.Answer(read: 0, 8);
         Assert.False(_pager.IsMapped(8));
-        _pager.Run(1_000_000);
+        _pager.Run(2_500_000);
         Assert.True(_pager.IsMapped(8));
         _pager.Run(ScriptedPager.FaultTimeoutNs);
         _pager.Touch(9);

@@ -1,5 +1,6 @@
 using Rum.Core;
 using Rum.Pager.Linux;
+using Rum.Pager.Paging;
 
 namespace Rum.Pager.Jobs;
 
@@ -31,6 +32,9 @@ internal sealed class JobBudget(
     // A pager that started during an outage grows when it connects, and no page can leave before that.
     private const long ConnectionPages = 2048;
 
+    // While the cache shrinks, faults may bring one block for so many evictions from each process.
+    private const long EvictionsPerBlock = 4 * PageBlock.Pages;
+
     private readonly JobRoom _room = engine.Room;
     private readonly int _ownStatm = ProcFile.Open("/proc/self/statm");
 
@@ -41,6 +45,7 @@ internal sealed class JobBudget(
     private long _busyUntilNs;
     private long _fetched;
     private long _fetchedAtCheck;
+    private long _evictionsAtGrant;
 
     // By the machine and the cgroups alone: the pages that are free, and the size that the cache could have.
     private long _freePages;
@@ -61,6 +66,12 @@ internal sealed class JobBudget(
 
     /// <summary>Whether the job can exceed its cache without being killed.</summary>
     internal bool HasSpareMemory => _freePages > FreeMemory.FloorPages;
+
+    /// <summary>What the children of the forks that wait will take. It counts as used.</summary>
+    internal long ForkPages { get; set; }
+
+    /// <summary>Whether at least half of the reserve is free.</summary>
+    internal bool HasReserve => _freePages + (free.Reserve >> Layout.PageShift) / 2 >= 0;
 
     /// <summary>A pager that sleeps must measure again before other memory can have used up the reserve.</summary>
     internal long MeasureByNs => _measuredNs + free.SafePauseNs(_freePages);
@@ -93,8 +104,15 @@ internal sealed class JobBudget(
         engine.Core.Evictor.Unstick();
     }
 
-    /// <summary>Finds the limits anew if a process has joined, left or moved to other cgroups.</summary>
-    internal void FollowGroups()
+    /// <summary>Observes the cgroups of a process that has joined.</summary>
+    internal void Follow(JobProcess process)
+    {
+        if (!_groups.Contains(process.ReadGroups()))
+            FollowGroups();
+    }
+
+    // Finds the limits anew if a process has joined, left or moved to other cgroups.
+    private void FollowGroups()
     {
         (_groups, _groupsBefore) = (_groupsBefore, _groups);
         _groups.Clear();
@@ -119,7 +137,7 @@ internal sealed class JobBudget(
             lean &= !process.Space.HasRelatives;
         }
         (_measuredNs, _freePages) = (nowNs, free.Measure(lean, thorough) >> Layout.PageShift);
-        _freePages -= engine.Core.Channel is null ? ConnectionPages : 0;
+        _freePages -= ForkPages + (engine.Core.Channel is null ? ConnectionPages : 0);
         _sizeByMemory = local + _freePages;
         // Whichever has to be read back more often, files or remote pages, gains memory from the other.
         long balance = free.TakeFileRefaults() - (engine.Core.Counts.Fetched - _fetched);
@@ -137,7 +155,11 @@ internal sealed class JobBudget(
         );
         IsLimitedByMemory = room < most;
         _room.Set(local, Math.Min(room, most));
+        KeepFaultsGoing();
     }
+
+    /// <summary>A forked child's pages count as local too, although they take no more memory.</summary>
+    internal void Inherited(long pages) => _claim.Size += pages;
 
     /// <summary>
     /// A process is about to use so much memory that is not paged. The cache leaves it free for a few seconds, but
@@ -184,5 +206,20 @@ internal sealed class JobBudget(
         return IsExhausted || stall is not null
             ? -1
             : Math.Min(_room.Free - promised, cachePages > 0 ? cachePages - allowed : long.MaxValue);
+    }
+
+    // A fork or a claim may take seconds of evictions. Faults wait for all of them only if memory is really short.
+    private void KeepFaultsGoing()
+    {
+        long evictions = engine.Core.Counts.Evictions,
+            safePages = _freePages + (free.ReserveBeyondLean >> Layout.PageShift);
+        if (
+            _room.Free >= -_room.Reserve
+            || safePages < PageBlock.Pages
+            || evictions - _evictionsAtGrant < EvictionsPerBlock * processes.Count
+        )
+            return;
+        _evictionsAtGrant = evictions;
+        _room.Overdraw(PageBlock.Pages);
     }
 }

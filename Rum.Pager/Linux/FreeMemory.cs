@@ -21,7 +21,7 @@ internal sealed class FreeMemory : IDisposable
         ReserveMax = 512L << 20,
         Unlimited = 1L << 60;
     private const int ReservePart = 20,
-        LeanReservePart = 80;
+        LeanReservePart = 64;
 
     private readonly byte[] _text = new byte[8192];
     private readonly Dictionary<string, MemoryGroup> _groups = [];
@@ -44,6 +44,9 @@ internal sealed class FreeMemory : IDisposable
 
     /// <summary>What that limit leaves to the kernel, to stacks, and for the time between two measurements.</summary>
     internal long Reserve { get; private set; }
+
+    /// <summary>The part of that reserve which a lean measurement would have counted as free.</summary>
+    internal long ReserveBeyondLean => Reserve - ReserveOf(Limit, lean: true);
 
     /// <summary>The cgroup that had the least free memory at the last measurement; null for the machine.</summary>
     internal MemoryGroup? Tightest { get; private set; }

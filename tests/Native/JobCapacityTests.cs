@@ -11,14 +11,22 @@ public sealed class JobCapacityTests(NativePrograms programs) : IClassFixture<Na
     [Theory]
     [InlineData("reads_its_memory_twice", 160, "96M")]
     [InlineData("has_forked_readers", 80, "128M")]
-    public async Task A_job_needs_capacity_only_for_what_is_not_local(string test, int localMib, string remote)
-    {
-        using var group = new LimitedGroup(localMib * Mib);
-        using var cluster = new TestCluster(1) { CouncilMemory = remote };
-        await cluster.StartAllAsync();
-        using RumProcess job = Start(cluster, group, test);
-        await PassesAsync(job);
-    }
+    public Task A_job_needs_capacity_only_for_what_is_not_local(string test, int localMib, string remote) =>
+        PassesAsync(test, localMib, remote);
+
+    [Theory]
+    [Trait("kind", "long")]
+    [InlineData("reads_a_gibibyte", "448M")]
+    [InlineData("has_sixteen_readers_of_a_gibibyte", "1280M")]
+    public Task A_job_of_a_gibibyte_finishes_with_768_MiB(string test, string remote) => PassesAsync(test, 768, remote);
+
+    [Fact]
+    public Task A_fork_does_not_halve_the_cache_while_room_is_claimed() =>
+        PassesAsync("forks_while_room_is_claimed", 160, "256M");
+
+    [Fact]
+    public Task The_break_moves_exactly_as_asked_although_more_is_mapped() =>
+        PassesAsync("moves_its_break", 64, "256M");
 
     [Fact]
     public async Task Freed_memory_returns_its_capacity()
@@ -99,6 +107,15 @@ public sealed class JobCapacityTests(NativePrograms programs) : IClassFixture<Na
             await Eventually.Async(async () => (await cluster.StatusAsync()).ChargedBytes == 0, "capacity returns");
         }
         Assert.Equal(137, await job.ExitAsync());
+    }
+
+    private async Task PassesAsync(string test, int localMib, string remote)
+    {
+        using var group = new LimitedGroup(localMib * Mib);
+        using var cluster = new TestCluster(1) { CouncilMemory = remote };
+        await cluster.StartAllAsync();
+        using RumProcess job = Start(cluster, group, test);
+        await PassesAsync(job);
     }
 
     private static async Task PassesAsync(RumProcess job) =>

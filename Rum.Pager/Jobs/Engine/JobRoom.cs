@@ -44,7 +44,7 @@ internal sealed unsafe class JobRoom()
     /// <summary>The result of a measurement.</summary>
     internal void Set(long local, long free) => (Local, Size) = (local, local + free);
 
-    /// <summary>Nothing can be evicted, so faults go ahead and the kernel decides whether they fit.</summary>
+    /// <summary>Lets faults bring so many pages although the cache has no room for them.</summary>
     internal void Overdraw(long pages) => _overdraft = pages + Loading;
 
     /// <summary>The frames that were not needed since the last call. The caller frees their memory.</summary>

@@ -105,8 +105,8 @@ internal sealed unsafe class JobMembers
         bool wasWatched = _watched;
         foreach (Link link in _links.Values)
         {
-            if (link.Parent is { } parent && link.Inheritance is null)
-                _looks |= !TryPrepareFork(link, parent);
+            if (link.Parent is { Space.IsGone: false } parent && link.Inheritance is null)
+                _looks |= !TryPrepareFork(link, parent, nowNs);
             else if (link.Process is { } process)
                 _looks |= !TryServe(process, nowNs);
         }
@@ -165,8 +165,13 @@ internal sealed unsafe class JobMembers
         return !_looks && !process.NeedsSearch;
     }
 
-    private bool TryPrepareFork(Link link, JobProcess parent)
+    private bool TryPrepareFork(Link link, JobProcess parent, long nowNs)
     {
+        if (
+            parent.IsWatched
+            && !(link.Wait ??= new(_budget, parent, nowNs)).IsOver(_engine.Core.Counts.Evictions, nowNs)
+        )
+            return false;
         if (!parent.TryDrain())
             return false;
         link.Inheritance = new(_engine.Add(parent.Space), parent.IsWatched);
@@ -246,10 +251,11 @@ internal sealed unsafe class JobMembers
         (count, link.Process, link.Parent, link.Inheritance) = (0, process, null, null);
         _processes.Add(process);
         _reports.Add(process);
+        _budget.Inherited(process.Table.Local);
         Listen(process.Faults.Descriptor, (uint)link.Socket.Descriptor | FaultsBit);
         if (inherited is { IsWatched: true })
             return _adopter.TryInherit(process) ? null : "its mappings cannot be registered (vm.max_map_count)";
-        _budget.FollowGroups();
+        _budget.Follow(process);
         _budget.Measure(nowNs);
         _watched |= flags.HasFlag(JoinFlags.MarkedOnly) || _budget.Unpromised() < 0;
         if (_watched)
@@ -261,6 +267,7 @@ internal sealed unsafe class JobMembers
     {
         _links.Remove(link.Socket.Descriptor);
         _claims.Remove(link.Socket);
+        link.Wait?.Dispose();
         if (link.Inheritance is { } unclaimed)
             _engine.Remove(unclaimed.Space);
         if (link.Process is { } process)
@@ -291,6 +298,8 @@ internal sealed unsafe class JobMembers
         internal JobProcess? Process { get; set; }
 
         internal JobProcess? Parent { get; set; }
+
+        internal ForkWait? Wait { get; set; }
 
         internal Inheritance? Inheritance { get; set; }
 

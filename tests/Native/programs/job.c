@@ -150,16 +150,56 @@ static void reads_its_memory_twice(void)
     for (int pass = 0; pass < 2; pass++) verify(memory, 2L * LARGE, 1);
 }
 
-static void has_forked_readers(void)
+static void fork_readers(int readers, size_t bytes)
 {
-    enum { READERS = 4 };
-    char *memory = filled(LARGE, 1);
-    for (int i = 0; i < READERS; i++) {
+    char *memory = filled(bytes, 1);
+    for (int i = 0; i < readers; i++) {
         if (fork() != 0) continue;
-        verify(memory, LARGE, 1);
+        verify(memory, bytes, 1);
         _exit(0);
     }
-    for (int i = 0, status = -1; i < READERS; i++) CHECK(wait(&status) > 0 && status == 0, "a reader's status");
+    for (int i = 0, status = -1; i < readers; i++) CHECK(wait(&status) > 0 && status == 0, "a reader's status");
+}
+
+static void has_forked_readers(void) { fork_readers(4, LARGE); }
+
+static void reads_a_gibibyte(void) { verify(filled(1024L * MIB, 1), 1024L * MIB, 1); }
+
+static void has_sixteen_readers_of_a_gibibyte(void) { fork_readers(16, 1024L * MIB); }
+
+/* A shared mapping waits until the cache has shrunk to its new size. */
+static void claim_room(void) { CHECK(mmap(NULL, 2L * MIB, RW, MAP_SHARED | MAP_ANONYMOUS, -1, 0) != MAP_FAILED, "mmap"); }
+
+static void forks_while_room_is_claimed(void)
+{
+    int status = -1;
+    filled(2L * LARGE, 1);
+    claim_room();
+    long before = status_mib("RssAnon:");
+    if (fork() == 0) {
+        claim_room();
+        CHECK(status_mib("RssAnon:") > before * 3 / 4, "%ld of %ld MiB are left", status_mib("RssAnon:"), before);
+        _exit(0);
+    }
+    CHECK(wait(&status) > 0 && status == 0, "the child's status");
+}
+
+static void moves_its_break(void)
+{
+    enum { STEP = 33 * PAGE, STEPS = 64 };
+    filled(LARGE, 1);
+    sbrk((intptr_t)(-(uintptr_t)sbrk(0) % PAGE));
+    char *start = sbrk(0);
+    for (int round = 0; round < 3; round++) {
+        for (long i = 0; i < STEPS; i++) {
+            char *part = sbrk(STEP);
+            CHECK(part == start + i * STEP && part[0] == 0 && part[STEP - 1] == 0, "step %ld", i);
+            fill(part, STEP, (uint64_t)i + 1);
+        }
+        CHECK((intptr_t)sbrk(1L << 60) == -1 && sbrk(0) == start + (long)STEPS * STEP, "a refusal moved the break");
+        for (long i = 0; i < STEPS; i++) verify(start + i * STEP, STEP, (uint64_t)i + 1);
+        CHECK(brk(start) == 0 && sbrk(0) == start, "shrinking");
+    }
 }
 
 static void forks_after_changing_its_user(void)
@@ -227,6 +267,10 @@ static const struct test tests[] = {
     {"frees_most_and_pauses", frees_most_and_pauses},
     {"reads_its_memory_twice", reads_its_memory_twice},
     {"has_forked_readers", has_forked_readers},
+    {"reads_a_gibibyte", reads_a_gibibyte},
+    {"has_sixteen_readers_of_a_gibibyte", has_sixteen_readers_of_a_gibibyte},
+    {"forks_while_room_is_claimed", forks_while_room_is_claimed},
+    {"moves_its_break", moves_its_break},
     {"forks_after_changing_its_user", forks_after_changing_its_user},
     {"pauses_with_its_memory", pauses_with_its_memory},
     {"loses_its_pager", loses_its_pager},

@@ -10,11 +10,12 @@ trap 'rm -rf "$stage"' EXIT
 chmod 755 "$stage"
 mkdir -p "$stage/system" "$stage/rum" "$stage/image/blobs/sha256" out/packages
 
-# Debian's libraries: what .NET, the servers and the cards' drivers load. No package is configured: there is no shell, no other program, and no user but ours.
-packages=base-files,netbase,libc6,libstdc++6,libssl3,zlib1g
+# Debian's libraries: what .NET, the servers and the cards' drivers load. No package is configured: there is no shell, and no user but ours.
+# The only other program is cp, with which an init container gives the libraries to a job (docs/JOBS.md).
+packages=base-files,netbase,libc6,libstdc++6,libssl3,zlib1g,coreutils
 [ ! -e out/lib/librum_dpdk.so ] || packages+=,$(eng/dpdk-packages.sh)
 mmdebstrap --quiet --variant=extract --hook-dir=/usr/share/mmdebstrap/hooks/merged-usr --include="$packages" "$(. /etc/os-release && echo "$VERSION_CODENAME")" "$stage/debian.tar" > "$stage/log" 2>&1 || { cat "$stage/log" >&2; exit 1; }
-tar -C "$stage/system" -xf "$stage/debian.tar" --wildcards ./bin ./lib ./lib64 ./sbin './usr/lib*/*' ./etc/os-release './etc/protocols' './etc/services' './usr/share/doc/*/copyright' --exclude='*/gconv' --exclude='*/systemd' --exclude='*/udev'
+tar -C "$stage/system" -xf "$stage/debian.tar" --wildcards ./bin ./lib ./lib64 ./sbin ./usr/bin/cp './usr/lib*/*' ./etc/os-release './etc/protocols' './etc/services' './usr/share/doc/*/copyright' --exclude='*/libexec/coreutils' --exclude='*/gconv' --exclude='*/systemd' --exclude='*/udev'
 mkdir -p "$stage"/system/{dev,etc,proc,run,sys,tmp,usr/bin,usr/sbin,var/lib/rum}
 chmod 1777 "$stage/system/tmp"
 echo 'rum:x:7400:7400::/var/lib/rum:/nonexistent' > "$stage/system/etc/passwd"

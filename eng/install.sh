@@ -20,7 +20,7 @@ for group in "$@"; do
         deb) OPTIONAL+=(mmdebstrap systemd-container) ;;
         disk) OPTIONAL+=(qemu-system-x86 busybox-static cpio kmod iproute2 jq nbd-client e2fsprogs golang-go postgresql systemd) ;;
         helm) OPTIONAL+=(nodejs npm) ;;
-        kubernetes) OPTIONAL+=(containerd runc containernetworking-plugins nftables iptables iproute2 jq openssl curl git python3) ;;
+        kubernetes) OPTIONAL+=(containerd runc containernetworking-plugins nftables iptables iproute2 jq openssl curl git python3 python3-grpcio mmdebstrap) ;;
         image) OPTIONAL+=(mmdebstrap umoci runc jq) ;;
         kvs) OPTIONAL+=(redis-tools) ;;
         jobs) OPTIONAL+=(systemd slurmd slurmctld slurm-client) ;;

@@ -5,6 +5,7 @@
 #   eval "$(rig.sh env)"        points kubectl and helm at it; "inside COMMAND" reaches pods and services
 #   rig.sh off N | on N         cuts a node's power, or boots it again with its disk
 #   rig.sh dns SECONDS          sets how long DNS answers are cached (0 at first; many clusters use 30)
+#   rig.sh device N             offers rum.io/userfaultfd on a node, until its power is cut
 #   rig.sh down                 stops it and removes its files
 #
 # eng/install.sh kubernetes installs its programs. The control plane and each node are "machines": sets of namespaces
@@ -226,6 +227,16 @@ on() {
     touch "$S/node$n.wired"
 }
 
+# The plugin runs in the node's PID namespace, so it is killed with the node.
+device() {
+    local ns
+    ns=/proc/$(pid "node$1")/ns
+    nsenter --pid="$ns/pid_for_children" --mount="$ns/mnt" --net="$ns/net" setsid --fork /usr/bin/python3 - \
+        < "$(dirname "$0")/device_plugin.py" >> "$S/log/node$1-device" 2>&1
+    within 60 "the device of node $1" \
+        k wait --for='jsonpath={.status.allocatable.rum\.io/userfaultfd}' "node/node$1" --timeout=5s
+}
+
 # The process that holds a pod's namespaces, as an image.
 pause_image() {
     local dir=$S/pause
@@ -320,8 +331,8 @@ down() {
 }
 
 case ${1:-} in
-    up | down | on | dns | machine) "$@" ;;
+    up | down | on | dns | device | machine) "$@" ;;
     off) halt "node$2" ;;
     env) printf 'export PATH=%q:$PATH KUBECONFIG=%q KUBECACHEDIR=%q\n' "$S/bin" "$KUBECONFIG" "$S/cache" ;;
-    *) sed -n '2,8s/^# \?//p' "$0" >&2; exit 2 ;;
+    *) sed -n '2,9s/^# \?//p' "$0" >&2; exit 2 ;;
 esac

@@ -1,7 +1,8 @@
 #!/bin/bash
-# make test-kubernetes: runs the commands of docs/KUBERNETES.md on rig.sh, and prints a line for each result.
+# make test-kubernetes: runs the commands of docs/KUBERNETES.md and the Job of docs/JOBS.md on rig.sh, and prints a
+# line for each result.
 #
-#   SCENARIOS   some of: install cached_dns volumes restart scale capacity upgrade power ipv6 (default: all)
+#   SCENARIOS   some of: install cached_dns volumes restart scale capacity upgrade power ipv6 job (default: all)
 #   INSTALLS    how often install and cached_dns install with each tool (default 5)
 #
 # The logs are in artifacts/kubernetes-logs.
@@ -10,11 +11,12 @@ cd "$(dirname "$0")/../.."
 root=$PWD rig=$PWD/tests/Kubernetes/rig.sh all_logs=$PWD/artifacts/kubernetes-logs
 released=$PWD/artifacts/released/5ae6d45e-kubernetes image=localhost/rum:$(eng/version.sh)
 INSTALLS=${INSTALLS:-5}
-read -ra scenarios <<< "${SCENARIOS:-install cached_dns volumes restart scale capacity upgrade power ipv6}"
+read -ra scenarios <<< "${SCENARIOS:-install cached_dns volumes restart scale capacity upgrade power ipv6 job}"
 . tests/Kubernetes/cluster.sh
 . tests/Kubernetes/load.sh
 . tests/Kubernetes/installs.sh
 . tests/Kubernetes/operations.sh
+. tests/Kubernetes/job.sh
 
 for scenario in "${scenarios[@]}"; do
     declare -F "scenario_$scenario" > /dev/null || fail "there is no scenario $scenario; $0 lists them"
@@ -36,6 +38,7 @@ build_release() {
 run() {
     local images=("$root/out/packages/rum_${image##*:}_image.tar")
     [ "$1" != upgrade ] || images+=("$released/rum_0.1.0_image.tar")
+    [ "$1" != job ] || { build_job_image; images+=("$place/debian.tar"); }
     K8S_FAMILY=$([ "$1" = ipv6 ] && echo 6 || echo 4) "$rig" up "${images[@]}"
     eval "$("$rig" env)"
     trap 'code=$?; stop_kvs_client; [ $code = 0 ] && [ ! -e "$place/stalled" ] || dump' EXIT

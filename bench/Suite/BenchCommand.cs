@@ -54,7 +54,7 @@ internal sealed class BenchCommand
                         ", ",
                         BenchCatalog.Steps.SelectMany(step => step.Names).Select(name => name.Split('.')[0]).Distinct()
                     )
-                    + " (docs/MEASURING.md)"
+                    + " (docs/BENCHMARKS.md)"
             );
             return ExitCode.Usage;
         }
@@ -130,8 +130,15 @@ internal sealed class BenchCommand
         }
         if (page is not null && !context.Stopped)
         {
-            string when = $"Measured on {DateTime.UtcNow:yyyy-MM-dd}. Runs of each figure: {Repeats ?? 5}.";
-            page.Write(PageFile!, runner.Figures, $"{when}\nMachine: {BenchTable.Machine()}.");
+            File.WriteAllText(
+                PageFile!,
+                page.Fill(
+                    runner.Figures,
+                    $"Measured on {DateTime.UtcNow:yyyy-MM-dd}. Runs of each figure: {Repeats ?? 5}.\n"
+                        + $"Machine: {BenchTable.Machine()}."
+                )
+            );
+            Console.Error.WriteLine($"wrote the tables of {PageFile}");
         }
         return context.Stopped ? ExitCode.Interrupted
             : ProgramTables.AnyFailed(runner.Figures) ? ExitCode.Failed
@@ -166,10 +173,14 @@ internal sealed class BenchCommand
                 ExitCode.Usage,
                 "--page cannot be combined with --quick, --only or --layout"
             );
-        BenchPage page = BenchPage.Read(PageFile);
+        if (!File.Exists(PageFile))
+            throw new CommandFailedException(ExitCode.Usage, $"--page: {PageFile} does not exist");
+        var page = new BenchPage(File.ReadAllText(PageFile), BenchCatalog.Steps);
+        if (page.Unknown.FirstOrDefault() is { } unknown)
+            throw new CommandFailedException(ExitCode.Usage, $"{PageFile} names the unknown figure {unknown}");
         return page.Plan().Count > 0
             ? page
-            : throw new CommandFailedException(ExitCode.Usage, $"{PageFile} has no rows or figures marker");
+            : throw new CommandFailedException(ExitCode.Usage, $"{PageFile} has no <!-- figures ... --> marker");
     }
 
     private void Measure(

@@ -13,15 +13,11 @@
 #include "kernel.h"
 #include "lock.h"
 #include "mover.h"
-#include "report.h"
 #include "settings.h"
 #include "unpaged.h"
 
 /* The pager keeps a reserve for less than this. */
 enum { CLAIM_MIN = 2 << 20 };
-
-/* Runtimes map a few huge pages to see whether there are any. */
-enum { HUGE_REPORTED_MIN = 16 << 20 };
 
 /* MADV_GUARD_INSTALL of Linux 6.13, and the smallest range for which MADV_RANDOM is worth a look at /proc. */
 enum { GUARD_INSTALL = 102, HINTED_MIN = 128 << 10 };
@@ -62,19 +58,16 @@ static int stays_local(size_t length, int protection, int flags, void *caller)
 static int is_shared_memory(int flags, int file)
 {
     struct statfs system = {0};
-    if ((flags & MAP_TYPE) == MAP_PRIVATE ) return 0;
+    if ((flags & MAP_TYPE) == MAP_PRIVATE) return 0;
     return (flags & MAP_ANONYMOUS) || (KERNEL(fstatfs, file, &system) == 0 && system.f_type == TMPFS_MAGIC);
 }
 
 /* A stack is mapped without access at first. */
 static void before_unpaged(size_t length, int protection, int flags, int file)
 {
-    static _Atomic int said_huge;
     int writable = protection & PROT_WRITE;
-    if (flags & MAP_HUGETLB) {
-        if (length > HUGE_REPORTED_MIN && settings.job != NULL && !atomic_exchange(&said_huge, 1))
-            report_own("the program asks for huge pages (MAP_HUGETLB): ", "they stay local");
-    } else if (writable && is_shared_memory(flags, file)) {
+    if (flags & MAP_HUGETLB) unpaged_announce_huge(length);
+    else if (writable && is_shared_memory(flags, file)) {
         unpaged_announce(UNPAGED_SHARED, length);
         growth_add_local(length);
     } else if (flags & (MAP_STACK | MAP_GROWSDOWN)) unpaged_announce(UNPAGED_STACK, length);

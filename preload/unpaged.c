@@ -27,6 +27,14 @@ void unpaged_announce(int kind, size_t bytes)
     if (mover_control() != NULL) ask_pager(whole_pages(bytes) | (uint64_t)kind);
 }
 
+/* Runtimes map a few huge pages to see whether there are any. */
+void unpaged_announce_huge(size_t bytes)
+{
+    static _Atomic int said;
+    if (bytes > ANNOUNCED_MIN && settings.job != NULL && !atomic_exchange(&said, 1))
+        report_own("the program asks for huge pages (MAP_HUGETLB): ", "they stay local");
+}
+
 EXPORT int mlock(const void *start, size_t bytes)
 {
     unpaged_announce(UNPAGED_LOCKED, bytes);

@@ -7,4 +7,7 @@
 /* The kind is one of protocol.h. Call it without the lock. */
 void unpaged_announce(int kind, size_t bytes);
 
+/* Warns once about a large MAP_HUGETLB mapping, whatever the limit. */
+void unpaged_announce_huge(size_t bytes);
+
 #endif

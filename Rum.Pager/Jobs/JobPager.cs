@@ -99,7 +99,6 @@ internal sealed class JobPager : IDisposable
         {
             // Read first: once the mover is dropping, it finishes no more installs.
             bool isDropping = process.IsDropping;
-            process.Installs.IsWanted = _engine.Room.IsBulk;
             advanced |= process.Installs.Finish(_engine.Core.Reader);
             if (process.Messages.IsReadable)
                 advanced |= ReadMessages(process, process.IsMoverBusy && !isDropping, nowNs);

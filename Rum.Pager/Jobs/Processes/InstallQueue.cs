@@ -6,7 +6,7 @@ namespace Rum.Pager.Jobs;
 /// The runs of pages that a process's mover installs. It fills physical pages that it has just evicted, which is
 /// faster than having the kernel free one page and allocate another.
 /// </summary>
-internal sealed unsafe class InstallQueue(ControlArea control)
+internal sealed unsafe class InstallQueue(ControlArea control, JobRoom room)
 {
     /// <summary>For a smaller process, the spare pages and buffers would take too much of its memory.</summary>
     internal const int ProcessPagesMin = 4096;
@@ -22,9 +22,6 @@ internal sealed unsafe class InstallQueue(ControlArea control)
         _ended;
     private int _checksLeft;
 
-    /// <inheritdoc cref="JobRoom.IsBulk"/>
-    internal bool IsWanted { get; set; }
-
     internal bool IsEmpty => _begun == _ended;
 
     internal bool HasFinished => !IsEmpty && control.InstallsDone != _ended;
@@ -32,7 +29,7 @@ internal sealed unsafe class InstallQueue(ControlArea control)
     /// <inheritdoc cref="IProcessMemory.TryBeginInstall"/>
     internal bool TryBegin(long page, byte* images, int count, int ticket)
     {
-        if (count < PagesMin || !IsWanted || !control.CanMove)
+        if (count < PagesMin || !room.IsBulk || !control.CanMove)
             return false;
         if (_checksLeft == 0)
             control.KeepSpares(true);

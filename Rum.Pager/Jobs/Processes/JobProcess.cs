@@ -20,7 +20,7 @@ internal sealed unsafe class JobProcess : IProcessMemory, IDisposable
     private readonly int _groups;
 
     /// <summary>Takes over the descriptors, in the order of <see cref="JoinFile"/>.</summary>
-    internal JobProcess(ReadOnlySpan<int> files, ControlArea control, JoinFlags flags, AddressSpace space)
+    internal JobProcess(ReadOnlySpan<int> files, ControlArea control, JoinFlags flags, AddressSpace space, JobRoom room)
     {
         Faults = Userfaultfd.Adopt(files[(int)JoinFile.Faults]);
         PagerNative.Close(files[(int)JoinFile.Control]);
@@ -28,7 +28,7 @@ internal sealed unsafe class JobProcess : IProcessMemory, IDisposable
         Smaps = files[(int)JoinFile.Smaps];
         _statm = files[(int)JoinFile.Statm];
         (Control, Flags, Space, space.Memory, space.IsForking) = (control, flags, space, this, false);
-        (Messages, Installs) = (new(Faults, control), new(control));
+        (Messages, Installs) = (new(Faults, control), new(control, room));
         // The link reads /proc/PID/task/TID/statm.
         string[] path = (new FileInfo($"/proc/self/fd/{_statm}").LinkTarget ?? "").Split('/');
         Id = path is ["", "proc", var id, ..] ? id : "?";

@@ -168,7 +168,10 @@ static void reads_a_gibibyte(void) { verify(filled(1024L * MIB, 1), 1024L * MIB,
 static void has_sixteen_readers_of_a_gibibyte(void) { fork_readers(16, 1024L * MIB); }
 
 /* A shared mapping waits until the cache has shrunk to its new size. */
-static void claim_room(void) { CHECK(mmap(NULL, 2L * MIB, RW, MAP_SHARED | MAP_ANONYMOUS, -1, 0) != MAP_FAILED, "mmap"); }
+static void claim_room(void)
+{
+    CHECK(mmap(NULL, 2L * MIB, RW, MAP_SHARED | MAP_ANONYMOUS, -1, 0) != MAP_FAILED, "mmap");
+}
 
 static void forks_while_room_is_claimed(void)
 {

@@ -220,7 +220,10 @@ public sealed unsafe partial class PagePool : IDisposable
     /// <summary>Whether a page that finds no room now will find some shortly.</summary>
     internal bool AwaitsRoom =>
         SparsePagesTaken is var taken
-        && (Overflow.IsWaiting || (taken < SparsePagesMax && (Reservation.IsReached(taken) || AwaitsOthers)));
+        && (Overflow.IsWaiting || (taken < SparsePagesMax && (Reservation.IsReached(taken) || AwaitsSlots)));
+
+    // Dropped pages stop counting at once, but their slots are freed later.
+    private bool AwaitsSlots => HasGarbage || AwaitsOthers;
 
     /// <summary>Whether another engine has slots that are about to be free.</summary>
     internal bool AwaitsOthers

@@ -161,6 +161,26 @@ public abstract unsafe class PagePoolRules(bool directReads, bool warmsAhead = f
     }
 
     [Fact]
+    public void A_sparse_write_waits_for_the_slots_of_dropped_pages()
+    {
+        using PagePool pool = Pool(capacity: 2 << 20, reserve: 512);
+        pool.Fence(new SegmentId(1), 5, sparse: true, out _);
+        pool.Fence(new SegmentId(2), 5, sparse: true, out _);
+        for (int i = 0; i < 512; i++)
+            Assert.Equal(PageStatus.Ok, Write(pool, 1, i, 5, (ulong)i + 1, 1, out _));
+        Assert.False(pool.AwaitsRoom);
+        pool.DropSegment(new SegmentId(1));
+        int page = 0;
+        while (Write(pool, 2, page, 5, (ulong)page + 1, 1, out _) == PageStatus.Ok)
+            page++;
+        Assert.InRange(page, 0, 511);
+        Assert.True(pool.AwaitsRoom);
+        Settle(pool);
+        Assert.False(pool.AwaitsRoom);
+        Assert.Equal(PageStatus.Ok, Write(pool, 2, page, 5, (ulong)page + 1, 1, out _));
+    }
+
+    [Fact]
     public void A_sparse_tebibyte_costs_what_is_touched()
     {
         using var pool = new PagePool(new PagePoolOptions { CapacityBytes = 64 << 20, DirectReads = directReads });

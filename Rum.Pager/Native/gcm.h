@@ -10,12 +10,12 @@
 #define INLINE static inline __attribute__((always_inline))
 #define UNROLLED _Pragma("GCC unroll 16")
 
-enum { ROUNDS = 14, BLOCK = 16, EIGHT = 8 * BLOCK, SIXTEEN = 16 * BLOCK };
+enum { ROUNDS = 14, BLOCK = 16, EIGHT = 8 * BLOCK, SIXTEEN = 16 * BLOCK, LINE = 64, AHEAD = 4 * SIXTEEN };
 
 struct rum_seal_key {
     __m128i round[ROUNDS + 1];
     __m128i power[RUM_SEAL_POWERS]; /* of the hash's key, the highest first */
-    uint64_t vector_bits; /* 128, 256 or 512: the widest AES instructions of this processor */
+    uint64_t vector_bits; /* 128, 256 or 512: the widest AES instructions of this processor; 0 without AVX */
 };
 
 _Static_assert(sizeof(struct rum_seal_key) <= RUM_SEAL_KEY_BYTES, "callers make the room");
@@ -57,13 +57,12 @@ NARROW INLINE __m128i reduce(struct product p)
  */
 INLINE void prefetch_text(const uint8_t *from, size_t done, size_t bytes)
 {
-    enum { LINE = 64, AHEAD = 4 * SIXTEEN };
     size_t end = done + AHEAD + SIXTEEN < bytes ? done + AHEAD + SIXTEEN : bytes;
     for (size_t at = done == 0 ? 0 : done + AHEAD; at < end; at += LINE) __builtin_prefetch(from + at + LINE - 1);
 }
 
 /*
- * Encrypts or decrypts all whole groups of sixteen blocks, of which there is at least one, from counter `number` on,
+ * Encrypts or decrypts all whole groups of a text that has at least sixteen blocks, from counter `number` on,
  * and adds the ciphertext to `sum`. Returns how many bytes that was.
  */
 typedef size_t gcm_pass(const struct rum_seal_key *key, __m128i first, uint32_t number, __m128i *sum,
@@ -76,9 +75,9 @@ typedef __m128i gcm_apply(const struct rum_seal_key *key, const uint8_t *keystre
 
 #pragma GCC visibility push(hidden)
 
-gcm_pass gcm_seal_256, gcm_open_256, gcm_seal_512, gcm_open_512;
-gcm_keystream gcm_keystream_256, gcm_keystream_512;
-gcm_apply gcm_apply_256, gcm_apply_512;
+gcm_pass gcm_seal_128, gcm_open_128, gcm_seal_256, gcm_open_256, gcm_seal_512, gcm_open_512;
+gcm_keystream gcm_keystream_128, gcm_keystream_256, gcm_keystream_512;
+gcm_apply gcm_apply_128, gcm_apply_256, gcm_apply_512;
 
 #pragma GCC visibility pop
 

@@ -7,6 +7,8 @@
 
 #include <string.h>
 
+#define WIDEST(key, name) ((key)->vector_bits == 512 ? name##_512 : (key)->vector_bits == 256 ? name##_256 : name##_128)
+
 int rum_seal_works(void)
 {
     __builtin_cpu_init();
@@ -16,7 +18,7 @@ int rum_seal_works(void)
 static unsigned vector_bits(void)
 {
     if (!__builtin_cpu_supports("avx2") || !__builtin_cpu_supports("vaes") || !__builtin_cpu_supports("vpclmulqdq"))
-        return 128;
+        return __builtin_cpu_supports("avx") ? 128 : 0;
     int avx512 = __builtin_cpu_supports("avx512f") && __builtin_cpu_supports("avx512dq")
         && __builtin_cpu_supports("avx512vl") && __builtin_cpu_supports("avx512bw");
     return avx512 ? 512 : 256;
@@ -163,8 +165,8 @@ NARROW INLINE __m128i nonce_block(const uint8_t nonce[12])
 
 NARROW int rum_seal_keystream(const struct rum_seal_key *key, const uint8_t nonce[12], void *to, size_t bytes)
 {
-    if (key->vector_bits == 128 || bytes % SIXTEEN != 0) return 0;
-    (key->vector_bits == 512 ? gcm_keystream_512 : gcm_keystream_256)(key, nonce_block(nonce), 2, to, bytes);
+    if (key->vector_bits == 0 || bytes % SIXTEEN != 0) return 0;
+    WIDEST(key, gcm_keystream)(key, nonce_block(nonce), 2, to, bytes);
     return 1;
 }
 
@@ -176,14 +178,11 @@ NARROW INLINE __m128i run(const struct rum_seal_key *key, const uint8_t nonce[12
     __m128i lengths = _mm_set_epi64x((long long)beside_bytes * 8, (long long)bytes * 8);
     if (bytes == 0 && beside_bytes == HEADER) return _mm_xor_si128(reversed(hash_header(key, beside, lengths)), mask);
     __m128i sum = hash_all(key, _mm_setzero_si128(), beside, beside_bytes);
-    gcm_apply *apply = key->vector_bits == 512 ? gcm_apply_512 : gcm_apply_256;
     size_t done = 0;
     if (keystream)
-        sum = apply(key, keystream, sum, from, to, done = bytes, opens);
-    else if (key->vector_bits == 512 && bytes >= SIXTEEN)
-        done = (opens ? gcm_open_512 : gcm_seal_512)(key, first, 2, &sum, from, to, bytes);
-    else if (key->vector_bits == 256 && bytes >= SIXTEEN)
-        done = (opens ? gcm_open_256 : gcm_seal_256)(key, first, 2, &sum, from, to, bytes);
+        sum = WIDEST(key, gcm_apply)(key, keystream, sum, from, to, done = bytes, opens);
+    else if (key->vector_bits != 0 && bytes >= SIXTEEN)
+        done = (opens ? WIDEST(key, gcm_open) : WIDEST(key, gcm_seal))(key, first, 2, &sum, from, to, bytes);
     sum = pass(key, first, 2 + (uint32_t)(done / BLOCK), sum, from + done, to + done, bytes - done, opens);
     sum = multiply(_mm_xor_si128(sum, lengths), key->power[RUM_SEAL_POWERS - 1]);
     return _mm_xor_si128(reversed(sum), mask);

@@ -5,10 +5,12 @@ namespace Rum.Transport.Tests.Keys;
 /// <summary>AES-256-GCM by one of the library's code paths, or the widest below it that this processor has.</summary>
 internal sealed unsafe class Cipher : IDisposable
 {
-    /// <summary>Each width of vectors; the wide ones also with the keystream computed ahead.</summary>
+    /// <summary>The code without AVX, and each width of vectors, also with the keystream computed ahead.</summary>
     public static readonly (uint Bits, bool Ahead)[] Paths =
     [
+        (0, false),
         (128, false),
+        (128, true),
         (256, false),
         (256, true),
         (512, false),
@@ -25,7 +27,7 @@ internal sealed unsafe class Cipher : IDisposable
         fixed (byte* start = secret)
             SealLibrary.rum_seal_prepare(_key, start);
         var bits = (ulong*)(_key + VectorBitsAt);
-        Assert.True(*bits is 128 or 256 or 512);
+        Assert.True(*bits is 0 or 128 or 256 or 512);
         (*bits, _ahead) = (Math.Min(*bits, path.Bits), path.Ahead);
     }
 

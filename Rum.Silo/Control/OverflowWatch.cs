@@ -117,11 +117,15 @@ internal sealed partial class OverflowWatch(
         RumError result = (answer as CommandAnswer)?.Result.Error ?? RumError.Pending;
         if (result == RumError.None)
             LogMoving(log);
-        return result;
+        return result == RumError.OutOfMemory && status.Members.Any(MayReturn) ? RumError.Pending : result;
 
         bool IsReceiving(ShardId shard) =>
             view.Shards[shard.Value].Replicas is [.., { State: ReplicaState.Learning } last] && last.Silo == silo;
     }
+
+    // The council judged without this silo, which may have the capacity or may be receiving a shard already.
+    private static bool MayReturn(MemberStatus silo) =>
+        silo is { Member.State: MemberState.Up or MemberState.Silent, SilentMs: > 0 and < WaitMsMax };
 
     [LoggerMessage(290, LogLevel.Information, "this silo is nearly full; moving shards to silos with free capacity")]
     private static partial void LogMoving(ILogger log);

@@ -191,12 +191,11 @@ internal sealed unsafe class PageHandler(
     }
 
     /// <summary>
-    /// Slots that fall free in this very step are not free yet: then the sender's resend finds them. Else there is
-    /// really no space.
+    /// If slots are about to be free, the sender's next try finds them. Otherwise there is really no space.
     /// </summary>
     private void RefuseForSpace(ServerPort port, PeerAddress peer, FrameHeader* header)
     {
-        if (pool.Slots.Held > 0 || pool.AwaitsOthers)
+        if (pool.AwaitsSlots)
             state.Counters.AnswersDropped++;
         else
             responder.Refuse(port, peer, header, PageStatus.OutOfMemory);

@@ -222,8 +222,8 @@ public sealed unsafe partial class PagePool : IDisposable
         SparsePagesTaken is var taken
         && (Overflow.IsWaiting || (taken < SparsePagesMax && (Reservation.IsReached(taken) || AwaitsSlots)));
 
-    // Dropped pages stop counting at once, but their slots are freed later.
-    private bool AwaitsSlots => HasGarbage || AwaitsOthers;
+    /// <summary>Whether slots are about to be free. Dropped pages stop counting before their slots are.</summary>
+    internal bool AwaitsSlots => HasGarbage || AwaitsOthers;
 
     /// <summary>Whether another engine has slots that are about to be free.</summary>
     internal bool AwaitsOthers

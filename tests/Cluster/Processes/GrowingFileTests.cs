@@ -35,6 +35,25 @@ public sealed class GrowingFileTests : IDisposable
         );
     }
 
+    [Fact]
+    public async Task A_write_to_a_full_silo_waits_for_a_receiver_that_is_briefly_unresponsive()
+    {
+        Task writer = RunAsync("write", await StartAsync("224 448 896", 1));
+        while (!writer.IsCompleted)
+        {
+            int moves = Moves();
+            await Eventually.Async(() => Task.FromResult(writer.IsCompleted || Moves() > moves), "a shard moves");
+            using (_cluster!.Silo(2).Stall())
+                await Eventually.Async(
+                    async () => (await _cluster.StatusAsync()).Silos.Any(static it => it.SilentSeconds >= 2),
+                    "the largest silo is unresponsive"
+                );
+        }
+        await writer;
+
+        int Moves() => Regex.Count(_cluster!.Silo(0).Said + _cluster.Silo(1).Said, "moving shards");
+    }
+
     [Theory]
     [MemberData(nameof(Clusters))]
     public async Task The_library_of_the_previous_release_finds_every_extent(string sizes, int copies)

@@ -2,6 +2,7 @@
 #include "connection.h"
 
 #include <fcntl.h>
+#include <poll.h>
 #include <sched.h>
 #include <string.h>
 #include <sys/socket.h>
@@ -11,7 +12,8 @@
 #include "kernel.h"
 #include "settings.h"
 
-enum { TRIES = 1000, STACK_BYTES = 4096, UNTRACED_VFORK = CLONE_VM | CLONE_VFORK | CLONE_UNTRACED };
+enum { TRIES = 1000, END_WAIT_MS = 3000 };
+enum { STACK_BYTES = 4096, UNTRACED_VFORK = CLONE_VM | CLONE_VFORK | CLONE_UNTRACED };
 
 /* In the abstract namespace, which needs no directory and no cleaning up. */
 static struct sockaddr_un address;
@@ -150,4 +152,15 @@ int connection_ask(uint32_t kind, uint64_t argument, struct reply *reply)
     int answered = connection_receive(socket, reply);
     KERNEL(close, socket);
     return answered;
+}
+
+/* The socket stays open: its closing tells the pager that the process has exited. */
+void connection_end(uint64_t secret)
+{
+    /* Not on the stack, which may be paged. */
+    static struct pollfd answer = {.events = POLLIN};
+    if (address_bytes == 0) choose_address();
+    answer.fd = connection_reopen();
+    if (answer.fd >= 0 && connection_send(answer.fd, MESSAGE_END, secret, NULL, 0) > 0)
+        KERNEL(poll, &answer, 1, END_WAIT_MS);
 }

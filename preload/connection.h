@@ -21,4 +21,7 @@ int connection_receive(int socket, struct reply *reply);
 /* Sends one message on a connection of its own, and waits for the reply. Returns 0 if the job has no pager. */
 int connection_ask(uint32_t kind, uint64_t argument, struct reply *reply);
 
+/* Announces this process's exit. If that ends the job, it waits a bounded time for the pager to close its session. */
+void connection_end(uint64_t secret);
+
 #endif

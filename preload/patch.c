@@ -6,6 +6,7 @@
 #include <string.h>
 #include <sys/mman.h>
 
+#include "ending.h"
 #include "exec.h"
 #include "fork.h"
 #include "kernel.h"
@@ -57,7 +58,7 @@ const char *patch_library(void)
     } functions[] = {
         {"munmap", mappings_munmap}, {"mremap", mappings_mremap},     {"madvise", mappings_madvise},
         {"brk", mappings_brk},       {"mprotect", mappings_mprotect}, {"mmap", mappings_mmap},
-        {"execve", exec_execve},
+        {"execve", exec_execve},     {"_exit", ending_exit},
     };
     void *library = dlopen("libc.so.6", RTLD_LAZY | RTLD_NOLOAD);
     if (library == NULL) return "the program does not use glibc";

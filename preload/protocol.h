@@ -9,7 +9,7 @@
 enum { PROTOCOL_VERSION = 2, BATCH_PAGES = 128, INSTALLS = 4, INSTALL_PAGES = 64, REASON_BYTES = 1000 };
 
 /* Messages on the socket. JOIN carries the descriptors below; the pager replies to all but LOOK. */
-enum { MESSAGE_JOIN = 1, MESSAGE_FORK, MESSAGE_LOOK, MESSAGE_ROOM, MESSAGE_UNPAGED };
+enum { MESSAGE_JOIN = 1, MESSAGE_FORK, MESSAGE_LOOK, MESSAGE_ROOM, MESSAGE_UNPAGED, MESSAGE_END };
 enum { FILE_FAULTS, FILE_CONTROL, FILE_PAGEMAP, FILE_SMAPS, FILE_STATM, FILE_STDERR, FILES };
 
 /*
@@ -23,7 +23,7 @@ enum { UNPAGED_STACK, UNPAGED_LOCKED, UNPAGED_FILE, UNPAGED_SHARED };
 
 struct message {
     uint32_t version, kind;
-    uint64_t argument; /* JOIN: its flags; FORK: the parent's secret; ROOM: bytes that will not be paged */
+    uint64_t argument; /* JOIN: its flags; FORK, END: the sender's secret; ROOM: bytes that will not be paged */
 };
 
 struct reply {

@@ -39,6 +39,7 @@ long sandbox_call(long number, const long *a)
     if (installs_filter(number, a) && settings.job != NULL && !atomic_exchange(&said_filter, 1))
         report_own("the program installs a seccomp filter: ",
                    "unless that permits systemd's @system-service, growing or forking may fail or raise SIGSYS");
+    if (said_filter) settings.ends_container = 0; /* a forbidden call at the exit would change its status */
     long result = kernel_call(number, a[0], a[1], a[2], a[3], a[4], a[5]);
     if (result == 0 && changes_network(number, a) && settings.job != NULL && !atomic_exchange(&said_network, 1))
         report_own("the program leaves the job's network namespace: ",

@@ -119,6 +119,7 @@ int settings_read(void)
     snprintf(settings.name, sizeof settings.name, "%s", program_invocation_short_name);
     read_sizes();
     name_job();
+    settings.ends_container = getpid() == 1 || getppid() == 1;
     if (is_set("RUM_RUN_CHILDREN", "off")) leave_children_alone();
     const char *preloaded = getenv("LD_PRELOAD");
     settings.children = preloaded != NULL && strstr(preloaded, "librum-preload.so") != NULL;

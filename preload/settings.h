@@ -14,6 +14,7 @@ extern struct settings {
     int requires;       /* exit if there is no remote memory */
     int children;       /* programs that it starts should be paged too */
     int first;          /* the id of the job's first process */
+    int ends_container; /* this process or its parent is the first of a PID namespace */
     char name[32];      /* of the program */
     const char *job;    /* names the pager's socket */
     const char *path;   /* of this library */

@@ -1,4 +1,4 @@
-/* The start and the exit of a program under rum run. docs/ARCHITECTURE.md describes the parts. */
+/* The start of a program under rum run. docs/ARCHITECTURE.md describes the parts. */
 #define _GNU_SOURCE
 #include <malloc.h>
 #include <stdlib.h>
@@ -8,8 +8,6 @@
 #include "faults.h"
 #include "growth.h"
 #include "kernel.h"
-#include "lock.h"
-#include "mover.h"
 #include "patch.h"
 #include "settings.h"
 
@@ -40,19 +38,4 @@ __attribute__((constructor)) static void begin(void)
     if (why != NULL) growth_give_up(why);
     else growth_begin();
     errno = error;
-}
-
-__attribute__((destructor)) static void end(void)
-{
-    if (!settings.statistics || settings.first != KERNEL(getpid, 0) || mover_control() == NULL) return;
-    uint64_t signals = lock_take();
-    mover_request(REQUEST_STATISTICS);
-    lock_release(signals);
-}
-
-/* Shells exit this way. */
-EXPORT void _exit(int status)
-{
-    end();
-    for (;;) KERNEL(exit_group, status);
 }

@@ -24,6 +24,9 @@ internal sealed record ClientSettings
     // that there is no silo.
     private static readonly TimeSpan StartTimeoutDefault = TimeSpan.FromSeconds(8);
 
+    /// <summary>The name of the session; null: this process's program and id.</summary>
+    public string? ClientName { get; init; }
+
     /// <summary>RUM_MACHINES: the machines file, empty for the local development silo.</summary>
     public string Machines { get; private init; } = "";
 

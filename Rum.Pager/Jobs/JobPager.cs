@@ -68,17 +68,18 @@ internal sealed class JobPager : IDisposable
 
     private long TimeoutNs => (long)_options.FaultTimeout.TotalNanoseconds;
 
-    /// <summary>Returns when the job's last process has exited, or when its session has ended.</summary>
-    internal void Run()
+    /// <summary>Runs until the job's last process exits, or its session ends.</summary>
+    /// <returns>The process that delays its exit until the session is closed, if any.</returns>
+    internal JobSocket? Run()
     {
         _members.Poll(0);
         while (true)
         {
             // The thread whose fault was just resolved may be waiting for this CPU.
-            while (Step(MonotonicClock.NowNs) && !_waiter.IsIdle || _waiter.Spin())
+            while (_members.Ending is null && (Step(MonotonicClock.NowNs) && !_waiter.IsIdle || _waiter.Spin()))
                 _members.Poll(0);
-            if (!_members.Any || _cluster.IsRevoked)
-                return;
+            if (!_members.Any || _cluster.IsRevoked || _members.Ending is not null)
+                return _members.Ending;
             _waiter.Block(NextStepNs());
         }
     }

@@ -15,9 +15,11 @@ internal static class JobRuntime
     /// Serves the processes that connect to a listening socket, until the last has exited. Throws
     /// <see cref="CallException"/> if it cannot begin.
     /// </summary>
-    internal static void Serve(int listener)
+    internal static void Serve(int listener) => RunSession(listener)?.AwaitExit();
+
+    private static JobSocket? RunSession(int listener)
     {
-        ClientSettings settings = ClientSettings.Read(ClientOverrides.Read);
+        ClientSettings settings = ClientSettings.Read(ClientOverrides.Read) with { ClientName = ReadJobName() };
         long memoryBytes = ReadMemory();
         // Messages wait until there is a process whose stderr can take them.
         List<string> early = [];
@@ -62,7 +64,21 @@ internal static class JobRuntime
             (pager = started).Reports.Postpone(early);
         // No collection follows for a long time, and what the start has left behind counts against the job's limit.
         GC.Collect(GC.MaxGeneration, GCCollectionMode.Aggressive, blocking: true, compacting: true);
-        started.Run();
+        return started.Run();
+    }
+
+    // The variable starts with the id of the job's first process.
+    private static string ReadJobName()
+    {
+        string? first = ClientOverrides.Read("RUM_RUN_JOB")?.Split('-')[0];
+        try
+        {
+            return $"{File.ReadAllText($"/proc/{first}/comm").TrimEnd()}:{first}";
+        }
+        catch (Exception failure) when (failure is IOException or UnauthorizedAccessException)
+        {
+            return $"rum-pager:{Environment.ProcessId}";
+        }
     }
 
     private static bool IsOn(string variable) =>

@@ -84,7 +84,7 @@ internal sealed class SiloConnection : IDisposable
                     ? () => new ControlClient(UdpDriver.Toward([gateway]), [UdpPeer.From(gateway)])
                     : null,
                 () => string.Join(", ", addresses.Current),
-                $"{Path.GetFileName(Environment.ProcessPath)}:{Environment.ProcessId}",
+                settings.ClientName ?? $"{Path.GetFileName(Environment.ProcessPath)}:{Environment.ProcessId}",
                 settings.Lease,
                 settings.StartTimeout,
                 view =>

@@ -87,8 +87,6 @@ scenario_job() {
     "$rig" device 1
     install_chart
     wait_whole 3
-    # shellcheck disable=SC2016 # for the shell in the container
-    expect_paged job-wrapped bash -c '"$@"; code=$?; sleep 5; exit $code' - "${perl[@]}"
     expect_paged job-perl "${perl[@]}"
     expect_paged job-sort "${sort[@]}"
     expect_oom_kill job-perl-local "${perl[@]}"

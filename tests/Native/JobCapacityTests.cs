@@ -41,6 +41,33 @@ public sealed class JobCapacityTests(NativePrograms programs) : IClassFixture<Na
         await PassesAsync(job);
     }
 
+    [Theory]
+    [InlineData("exec \"$@\"", "exec \"$@\"", 0)]
+    [InlineData("exec \"$@\"", "\"$@\"; exit 7", 7)]
+    [InlineData("\"$@\"; exit 8", "exec \"$@\"", 8)]
+    public async Task The_exit_of_a_container_returns_its_capacity(string init, string first, int exit)
+    {
+        using var group = new LimitedGroup(64 * Mib);
+        using var cluster = new TestCluster(1);
+        await cluster.StartAllAsync();
+        string[] container = ["unshare", "--pid", "--fork", "--mount-proc", "sh", "-c", init, "-"];
+        // The outer rum run only sets the variables, so that the job starts inside the container.
+        using var job = RumProcess.Start(
+            new Dictionary<string, string> { ["RUM_MACHINES"] = cluster.Machines },
+            [
+                .. (string[])["run", "--lease", "30m", "--", "sh", "-c"],
+                "echo $$ > \"$0\"; export LIBRARY=$LD_PRELOAD; unset LD_PRELOAD RUM_RUN_JOB; exec \"$@\"",
+                group.Processes,
+                .. container,
+                .. (string[])["sh", "-c", "LD_PRELOAD=$LIBRARY exec \"$@\"", "-", "sh", "-c", first, "-"],
+                programs.Compile("job"),
+                "uses_memory_of_every_kind",
+            ]
+        );
+        Assert.True(await job.ExitAsync() == exit && job.Output.Contains("ok "), job.Said);
+        await Eventually.Async(async () => (await cluster.StatusAsync()).ChargedBytes == 0, "capacity returns");
+    }
+
     [Fact]
     public async Task A_job_without_remote_pages_survives_the_restart_of_its_silo()
     {

@@ -53,6 +53,9 @@ internal sealed unsafe class JobMembers
     /// <summary>Whether any process of the job is connected, or is being forked.</summary>
     internal bool Any => _processes.Count > 0 || _links.Values.Any(static link => !link.IsStranger);
 
+    /// <summary>The process whose exit ends the job, and which waits for the session to close.</summary>
+    internal JobSocket? Ending { get; private set; }
+
     /// <summary>Whether pages may have to be evicted.</summary>
     internal bool IsWatched => _watched;
 
@@ -211,6 +214,7 @@ internal sealed unsafe class JobMembers
                 { Kind: MessageKind.Fork } when link is { Process: null, Parent: null } => Fork(link, message.Argument),
                 { Kind: MessageKind.Room } when !link.IsStranger => Claim(link, message.Argument, nowNs),
                 { Kind: MessageKind.Unpaged } => link.IsStranger ? null : _reports.Unpaged.Announce(message.Argument),
+                { Kind: MessageKind.End } when !link.IsStranger => End(link, message.Argument),
                 { Kind: MessageKind.Look } => null,
                 _ => "the pager belongs to another user",
             };
@@ -227,6 +231,15 @@ internal sealed unsafe class JobMembers
     {
         _claims.Add(link.Socket, bytes, nowNs);
         _watched = _watched || _budget.Unpromised() < 0;
+        return null;
+    }
+
+    private string? End(Link link, ulong secret)
+    {
+        bool isLast = _links.Values.All(it => it == link || it.IsStranger || it.Process?.Control.Secret == secret);
+        if (!isLast && !link.Socket.IsInit)
+            return "other processes of the job are running";
+        Ending = link.Socket;
         return null;
     }
 
@@ -266,6 +279,7 @@ internal sealed unsafe class JobMembers
     private void Drop(Link link)
     {
         _links.Remove(link.Socket.Descriptor);
+        Ending = Ending == link.Socket ? null : Ending;
         _claims.Remove(link.Socket);
         link.Wait?.Dispose();
         if (link.Inheritance is { } unclaimed)

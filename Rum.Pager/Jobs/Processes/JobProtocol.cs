@@ -12,6 +12,7 @@ internal enum MessageKind : uint
     Look,
     Room,
     Unpaged,
+    End,
 }
 
 [Flags]

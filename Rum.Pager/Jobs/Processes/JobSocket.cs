@@ -1,10 +1,11 @@
 using System.Runtime.InteropServices;
 using System.Text;
+using Rum.FastPath.Linux;
 using Rum.Pager.Linux;
 
 namespace Rum.Pager.Jobs;
 
-/// <summary>The pager's end of the socket to one process. It never blocks.</summary>
+/// <summary>The pager's end of the socket to one process. Messages never block.</summary>
 internal sealed unsafe partial class JobSocket : IDisposable
 {
     private const int DontWait = 0x40,
@@ -12,7 +13,8 @@ internal sealed unsafe partial class JobSocket : IDisposable
         SocketLevel = 1,
         PeerCredentials = 17,
         ControlHeaderBytes = 16,
-        ReasonBytesMax = 998;
+        ReasonBytesMax = 998,
+        ExitWaitMs = 10_000;
 
     private JobSocket(int descriptor)
     {
@@ -22,12 +24,16 @@ internal sealed unsafe partial class JobSocket : IDisposable
         IsSameUser =
             getsockopt(descriptor, SocketLevel, PeerCredentials, credentials, &bytes) == 0
             && credentials[1] == geteuid();
+        IsInit = IsSameUser && credentials[0] == 1;
     }
 
     internal int Descriptor { get; }
 
     /// <summary>Whether the peer had the pager's user when it connected.</summary>
     internal bool IsSameUser { get; }
+
+    /// <summary>Whether the peer is the first process of the pager's PID namespace.</summary>
+    internal bool IsInit { get; }
 
     /// <summary>The next connection of a non-blocking listener; null if none is waiting.</summary>
     internal static JobSocket? Accept(int listener) =>
@@ -65,6 +71,19 @@ internal sealed unsafe partial class JobSocket : IDisposable
         byte[] reply = [refusal is null ? (byte)0 : (byte)1, 0, 0, 0, .. reason.Take(ReasonBytesMax)];
         fixed (byte* bytes = reply)
             _ = send(Descriptor, bytes, (nuint)reply.Length, DontWait | NoSignal);
+    }
+
+    /// <summary>
+    /// Lets the peer exit, and blocks until it has: a process that outlived its pager would report a failure. The exit
+    /// of a namespace's first process kills the pager and all others.
+    /// </summary>
+    internal void AwaitExit()
+    {
+        Reply();
+        if (IsInit)
+            Thread.Sleep(ExitWaitMs);
+        else
+            Polling.WaitReadable([Descriptor], ExitWaitMs * 1_000_000L, out _);
     }
 
     public void Dispose() => PagerNative.Close(Descriptor);

@@ -141,9 +141,17 @@ internal static partial class BenchCommands
             Arity = ArgumentArity.OneOrMore,
         };
         Option<string> charts = ChartsOption();
+        var page = new Option<string?>("--page")
+        {
+            Description = "Also rewrite the tables and charts of this Markdown file that show these results",
+            HelpName = "file",
+        };
         command.Arguments.Add(files);
         command.Options.Add(charts);
-        command.SetAction(parsed => FigureReport.Run(parsed.GetValue(files)!, parsed.GetValue(charts)!));
+        command.Options.Add(page);
+        command.SetAction(parsed =>
+            FigureReport.Run(parsed.GetValue(files)!, parsed.GetValue(charts)!, parsed.GetValue(page))
+        );
         return command;
     }
 

@@ -54,7 +54,7 @@ internal sealed class BenchCommand
                         ", ",
                         BenchCatalog.Steps.SelectMany(step => step.Names).Select(name => name.Split('.')[0]).Distinct()
                     )
-                    + " (docs/BENCHMARKS.md)"
+                    + " (docs/MEASURING.md)"
             );
             return ExitCode.Usage;
         }
@@ -130,15 +130,8 @@ internal sealed class BenchCommand
         }
         if (page is not null && !context.Stopped)
         {
-            File.WriteAllText(
-                PageFile!,
-                page.Fill(
-                    runner.Figures,
-                    $"Measured on {DateTime.UtcNow:yyyy-MM-dd}. Runs of each figure: {Repeats ?? 5}.\n"
-                        + $"Machine: {BenchTable.Machine()}."
-                )
-            );
-            Console.Error.WriteLine($"wrote the tables of {PageFile}");
+            string when = $"Measured on {DateTime.UtcNow:yyyy-MM-dd}. Runs of each figure: {Repeats ?? 5}.";
+            page.Write(PageFile!, runner.Figures, $"{when}\nMachine: {BenchTable.Machine()}.");
         }
         return context.Stopped ? ExitCode.Interrupted
             : ProgramTables.AnyFailed(runner.Figures) ? ExitCode.Failed
@@ -173,14 +166,10 @@ internal sealed class BenchCommand
                 ExitCode.Usage,
                 "--page cannot be combined with --quick, --only or --layout"
             );
-        if (!File.Exists(PageFile))
-            throw new CommandFailedException(ExitCode.Usage, $"--page: {PageFile} does not exist");
-        var page = new BenchPage(File.ReadAllText(PageFile), BenchCatalog.Steps);
-        if (page.Unknown.FirstOrDefault() is { } unknown)
-            throw new CommandFailedException(ExitCode.Usage, $"{PageFile} names the unknown figure {unknown}");
+        BenchPage page = BenchPage.Read(PageFile);
         return page.Plan().Count > 0
             ? page
-            : throw new CommandFailedException(ExitCode.Usage, $"{PageFile} has no <!-- figures ... --> marker");
+            : throw new CommandFailedException(ExitCode.Usage, $"{PageFile} has no rows or figures marker");
     }
 
     private void Measure(

@@ -11,8 +11,9 @@ internal static class FigureReport
     /// <summary>
     /// Reads files of lines that <c>--json</c> printed; a figure that several have counts as the last says.
     /// </summary>
-    public static int Run(IReadOnlyList<string> files, string chartDirectory)
+    public static int Run(IReadOnlyList<string> files, string chartDirectory, string? pageFile)
     {
+        BenchPage? page = pageFile is null ? null : BenchPage.Read(pageFile);
         var figures = new List<Figure>();
         foreach (string file in files)
         {
@@ -49,6 +50,8 @@ internal static class FigureReport
         Console.WriteLine();
         foreach (string path in ChartSet.Write(chartDirectory, figures))
             Console.WriteLine(path);
+        if (figures.Count > 0)
+            page?.Write(pageFile!, figures, machine: null);
         return figures.Count > 0 ? ExitCode.Ok : ExitCode.Failed;
     }
 

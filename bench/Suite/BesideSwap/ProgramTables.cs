@@ -1,5 +1,4 @@
 using System.Globalization;
-using Rum.Bench.Charts;
 
 namespace Rum.Bench;
 
@@ -17,34 +16,6 @@ internal static class ProgramTables
     public static bool AnyFailed(IEnumerable<Figure> figures) =>
         RowsOf(figures)
             .Any(static row => row is { Variant: Variants.Rum or Variants.Network, Figure.Failure: not null });
-
-    /// <summary>The times at half of the memory, over the network if that was measured; null for none.</summary>
-    public static string? Chart(IEnumerable<Figure> figures)
-    {
-        Row[] rows = [.. RowsOf(figures).Where(static row => row is { Limit: "50%", Figure.Failure: null })];
-        bool isLinked = rows.Any(static row => row.Variant == Variants.Network);
-        (string Variant, string Name)[] series =
-        [
-            (Variants.Local, "all memory local"),
-            isLinked ? (Variants.Network, "RUM, MTU 1,500") : (Variants.Rum, "RUM, loopback"),
-            (Variants.Swap, "swap on disk"),
-        ];
-        Bar[] bars =
-        [
-            .. from one in series
-            join row in rows on one.Variant equals row.Variant
-            select new Bar(row.Program, one.Name, row.Figure.P50Us / 1e6, 0),
-        ];
-        return bars.Length == 0
-            ? null
-            : BarChart.Draw(
-                "Unmodified programs with half of their memory",
-                "shorter is better; a program that did not finish has no bar",
-                "seconds (logarithmic)",
-                bars,
-                [.. series.Select(static one => one.Name)]
-            );
-    }
 
     private static Row[] RowsOf(IEnumerable<Figure> figures) =>
         [

@@ -27,7 +27,7 @@ internal static class ChartSet
         );
         Put("latency.svg", Latency(figures));
         Put("throughput.svg", Throughput(figures));
-        Put("programs.svg", ProgramTables.Chart(figures));
+        Put(ProgramComparison.ChartFile, ProgramComparison.Chart(figures));
         Put("threads.svg", ThreadCurves(figures));
         Put("slowdown-light.svg", SlowDown(figures, "light", "a program that sums each page up, 0.2 us"));
         Put("slowdown-heavy.svg", SlowDown(figures, "heavy", "a program that hashes each page, 4 us"));

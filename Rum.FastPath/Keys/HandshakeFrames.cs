@@ -26,6 +26,8 @@ internal static unsafe class HandshakeFrames
     public static ulong EchoOf(ReadOnlySpan<byte> initiation) =>
         System.Runtime.InteropServices.MemoryMarshal.Read<ulong>(initiation[ClusterKeys.CardBytes..]) | 1;
 
+    public static bool NamesAegis(in RxFrame frame) => (((KeysFrame*)frame.Header)->Ciphers & KeysFrame.Aegis) != 0;
+
     /// <summary>Sends one frame about a key's number. What the driver doesn't take is lost.</summary>
     public static void Send(
         IDriver driver,
@@ -33,7 +35,8 @@ internal static unsafe class HandshakeFrames
         FrameType type,
         uint number,
         ReadOnlySpan<byte> payload,
-        ulong refused = 0
+        ulong refused = 0,
+        bool aegis = false
     )
     {
         KeysFrame keys;
@@ -41,6 +44,7 @@ internal static unsafe class HandshakeFrames
         ((AnyRequest*)&keys)->Engine = (byte)to.Engine;
         keys.KeyId = number;
         keys.RefusedEcho = refused;
+        keys.Ciphers = aegis ? KeysFrame.Aegis : 0;
         keys.Header.Length = (ushort)payload.Length;
         keys.Header.MessageLength = (uint)payload.Length;
         fixed (byte* start = payload)

@@ -7,8 +7,13 @@ namespace Rum.FastPath.Keys;
 /// <summary>
 /// The handshakes that this side begins. The driver's owner computes them: 0.1 ms for each peer every two minutes.
 /// </summary>
-internal sealed class HandshakeInitiator(IDriver driver, SealPolicy policy, KeyTable table, HandshakeRandom random)
-    : IDisposable
+internal sealed class HandshakeInitiator(
+    IDriver driver,
+    SealPolicy policy,
+    KeyTable table,
+    HandshakeRandom random,
+    bool? offersAegis = null
+) : IDisposable
 {
     private const long RetryNs = 20_000_000,
         AbandonedNs = 10_000_000_000;
@@ -22,6 +27,9 @@ internal sealed class HandshakeInitiator(IDriver driver, SealPolicy policy, KeyT
 
     /// <summary>Handshakes that gave a key.</summary>
     public long Completed { get; private set; }
+
+    // With wider AES instructions, AES-GCM is as fast or faster.
+    private bool OffersAegis => offersAegis ?? SealLibrary.rum_seal_vector_bits() == 128;
 
     /// <summary>How long an initiator waits after so many earlier tries.</summary>
     public static long BackOffNs(int tries) => RetryNs << Math.Min(tries, DoublingsMax);
@@ -39,7 +47,7 @@ internal sealed class HandshakeInitiator(IDriver driver, SealPolicy policy, KeyT
                 Remove(attempt);
             attempt = Add(peer);
         }
-        HandshakeFrames.Send(driver, peer, FrameType.Keys, 0, attempt.Initiation);
+        HandshakeFrames.Send(driver, peer, FrameType.Keys, 0, attempt.Initiation, aegis: OffersAegis);
         (attempt.RetryNs, attempt.Tries) = (nowNs + BackOffNs(tries), tries + 1);
     }
 
@@ -47,11 +55,19 @@ internal sealed class HandshakeInitiator(IDriver driver, SealPolicy policy, KeyT
     /// Takes a response; None: there is a key for <paramref name="address"/> now. It is matched by number, since a
     /// machine with several addresses may answer from another one than it was asked at.
     /// </summary>
-    public SealFault Complete(uint number, ReadOnlySpan<byte> response, long nowNs, out PeerAddress address)
+    public SealFault Complete(
+        uint number,
+        ReadOnlySpan<byte> response,
+        long nowNs,
+        out PeerAddress address,
+        bool aegis = false
+    )
     {
         address = default;
         if (!_byNumber.TryGetValue(number, out Attempt? attempt))
             return SealFault.UnknownKey;
+        if (aegis && OffersAegis)
+            attempt.Noise.UseAegis();
         Span<byte> theirs = stackalloc byte[sizeof(uint)];
         FrameKey? key = attempt.Noise.ReadSecond(response, theirs)
             ? new FrameKey(attempt.Noise, number, MemoryMarshal.Read<uint>(theirs), initiated: true, default, nowNs)

@@ -37,7 +37,7 @@ internal sealed class HandshakeResponder(IDriver driver, SealPolicy policy, KeyT
     /// Takes an initiation, of the right length. That of a tenant without a number is dropped: the silo asks the
     /// council for one, and the initiator tries again.
     /// </summary>
-    public SealFault Accept(PeerAddress from, ReadOnlySpan<byte> initiation, long nowNs)
+    public SealFault Accept(PeerAddress from, ReadOnlySpan<byte> initiation, long nowNs, bool offersAegis = false)
     {
         ReadOnlySpan<byte> card = initiation[..ClusterKeys.CardBytes],
             message = initiation[ClusterKeys.CardBytes..];
@@ -72,6 +72,8 @@ internal sealed class HandshakeResponder(IDriver driver, SealPolicy policy, KeyT
         _queued++;
         _queuedByOwner[owner] = queued + 1;
         _history.Add(id);
+        if (offersAegis && SealLibrary.rum_seal_vector_bits() != 0)
+            noise.UseAegis();
         worker.Post(
             new IncomingHandshake(noise, nowNs)
             {
@@ -126,7 +128,14 @@ internal sealed class HandshakeResponder(IDriver driver, SealPolicy policy, KeyT
     {
         if (handshake.Key is not { Proven: false, IsErased: false } || !handshake.TryRespond(nowNs))
             return false;
-        HandshakeFrames.Send(driver, to, FrameType.KeysAnswer, handshake.Theirs, handshake.Response);
+        HandshakeFrames.Send(
+            driver,
+            to,
+            FrameType.KeysAnswer,
+            handshake.Theirs,
+            handshake.Response,
+            aegis: handshake.UsesAegis
+        );
         return true;
     }
 

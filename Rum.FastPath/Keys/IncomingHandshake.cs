@@ -26,6 +26,8 @@ internal sealed class IncomingHandshake(Noise noise, long bornNs) : IDisposable
     /// <summary>Where this side's number for the key must lie; null for anywhere.</summary>
     public IKeyNumberRange? Numbers { get; init; }
 
+    public bool UsesAegis => noise.UsesAegis;
+
     public byte[] Response { get; } = new byte[HandshakeFrames.ResponseBytes];
 
     /// <summary>After <see cref="Agree"/>; null where the initiator's point was of small order.</summary>

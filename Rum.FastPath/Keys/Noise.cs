@@ -38,6 +38,9 @@ internal sealed unsafe class Noise : IDisposable
         SetKey(key);
     }
 
+    /// <summary>Whether the frames to come use AEGIS-256 instead of AES-256-GCM.</summary>
+    public bool UsesAegis { get; private set; }
+
     private Span<byte> Chain => new(_memory, KeySize);
 
     private Span<byte> Hash => new(_memory + KeySize, KeySize);
@@ -59,6 +62,13 @@ internal sealed unsafe class Noise : IDisposable
     /// </summary>
     public bool ReadFirst(ReadOnlySpan<byte> message, Span<byte> payload) => Read(message, payload, second: false);
 
+    /// <summary>Between the two messages, so that the second one authenticates the choice.</summary>
+    public void UseAegis()
+    {
+        MixHash("AEGIS-256"u8);
+        UsesAegis = true;
+    }
+
     /// <summary>Who answers: writes the second message. False: the other side's point is none to agree with.</summary>
     public bool WriteSecond(ReadOnlySpan<byte> drawn, ReadOnlySpan<byte> payload, Span<byte> to) =>
         Write(drawn, payload, to, second: true);
@@ -78,6 +88,10 @@ internal sealed unsafe class Noise : IDisposable
             SealLibrary.rum_seal_prepare(second, secret);
         one.Clear();
         two.Clear();
+        if (!UsesAegis)
+            return;
+        SealLibrary.rum_seal_use_aegis(first);
+        SealLibrary.rum_seal_use_aegis(second);
     }
 
     public void Dispose()

@@ -33,6 +33,12 @@ internal static unsafe partial class SealLibrary
     public static partial void rum_seal_prepare(byte* key, byte* secret);
 
     [LibraryImport(Name)]
+    public static partial uint rum_seal_vector_bits();
+
+    [LibraryImport(Name)]
+    public static partial void rum_seal_use_aegis(byte* key);
+
+    [LibraryImport(Name)]
     [SuppressGCTransition]
     public static partial int rum_seal_keystream(byte* key, byte* nonce, void* to, nuint bytes);
 

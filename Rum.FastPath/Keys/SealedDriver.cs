@@ -49,7 +49,7 @@ public sealed unsafe class SealedDriver : IDriver
         Traits = inner.Traits with { Checksummed = false, UsesLanding = !_options.Private };
         _policy = _options.Policy ?? new SealPolicy(keys, _options.Rule);
         var random = new HandshakeRandom(keys, _options.Random);
-        _initiator = new HandshakeInitiator(inner, _policy, _table, random);
+        _initiator = new HandshakeInitiator(inner, _policy, _table, random, _options.OffersAegis);
         // Beside a system call nobody would notice the gain.
         if (inner is IBufferedDriver && !inner.Traits.SendCostsSystemCall)
             (_sendAhead, _receiveAhead) = (new Keystream(sending: true), new Keystream(sending: false));
@@ -271,7 +271,7 @@ public sealed unsafe class SealedDriver : IDriver
         if (_responder is null || frame.PayloadLength != HandshakeFrames.InitiationBytes)
             return false;
         var initiation = new ReadOnlySpan<byte>(frame.Payload, frame.PayloadLength);
-        SealFault fault = _responder.Accept(frame.Peer, initiation, nowNs);
+        SealFault fault = _responder.Accept(frame.Peer, initiation, nowNs, HandshakeFrames.NamesAegis(frame));
         if (fault == SealFault.WrongKey && nowNs >= _refusalNs)
         {
             _refusalNs = nowNs + RefusalNs;
@@ -298,7 +298,8 @@ public sealed unsafe class SealedDriver : IDriver
             number,
             new(frame.Payload, frame.PayloadLength),
             nowNs,
-            out PeerAddress peer
+            out PeerAddress peer,
+            HandshakeFrames.NamesAegis(frame)
         );
         if (fault == SealFault.None)
             _sealer.SendHeld(peer, nowNs);

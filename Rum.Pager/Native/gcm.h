@@ -1,4 +1,4 @@
-/* What the implementations of AES-256-GCM for each vector width share. */
+/* What the implementations of AES-256-GCM for each vector width share, also with AEGIS-256. */
 #ifndef RUM_NATIVE_GCM_H
 #define RUM_NATIVE_GCM_H
 
@@ -16,6 +16,7 @@ struct rum_seal_key {
     __m128i round[ROUNDS + 1];
     __m128i power[RUM_SEAL_POWERS]; /* of the hash's key, the highest first */
     uint64_t vector_bits; /* 128, 256 or 512: the widest AES instructions of this processor; 0 without AVX */
+    uint64_t is_aegis;    /* then only the first two round keys are used, which are the secret itself */
 };
 
 _Static_assert(sizeof(struct rum_seal_key) <= RUM_SEAL_KEY_BYTES, "callers make the room");
@@ -78,6 +79,10 @@ typedef __m128i gcm_apply(const struct rum_seal_key *key, const uint8_t *keystre
 gcm_pass gcm_seal_128, gcm_open_128, gcm_seal_256, gcm_open_256, gcm_seal_512, gcm_open_512;
 gcm_keystream gcm_keystream_128, gcm_keystream_256, gcm_keystream_512;
 gcm_apply gcm_apply_128, gcm_apply_256, gcm_apply_512;
+
+/* Encrypts or decrypts with AEGIS-256, and returns the tag. Needs AVX. */
+__m128i aegis_run(const __m128i key[2], __m128i nonce, const void *beside, size_t beside_bytes, const void *from,
+                  void *to, size_t bytes, int opens);
 
 #pragma GCC visibility pop
 

@@ -15,7 +15,7 @@ int rum_seal_works(void)
     return __builtin_cpu_supports("aes") && __builtin_cpu_supports("pclmul") && __builtin_cpu_supports("sse4.1");
 }
 
-static unsigned vector_bits(void)
+unsigned rum_seal_vector_bits(void)
 {
     if (!__builtin_cpu_supports("avx2") || !__builtin_cpu_supports("vaes") || !__builtin_cpu_supports("vpclmulqdq"))
         return __builtin_cpu_supports("avx") ? 128 : 0;
@@ -77,8 +77,10 @@ NARROW void rum_seal_prepare(struct rum_seal_key *key, const uint8_t secret[32])
         key->power[i] = power;
         power = multiply(power, first);
     }
-    key->vector_bits = vector_bits();
+    key->vector_bits = rum_seal_vector_bits();
 }
+
+void rum_seal_use_aegis(struct rum_seal_key *key) { key->is_aegis = 1; }
 
 /* Up to sixteen whole blocks. */
 NARROW INLINE __m128i hash_blocks(const struct rum_seal_key *key, __m128i sum, const uint8_t *at, size_t blocks)
@@ -165,7 +167,7 @@ NARROW INLINE __m128i nonce_block(const uint8_t nonce[12])
 
 NARROW int rum_seal_keystream(const struct rum_seal_key *key, const uint8_t nonce[12], void *to, size_t bytes)
 {
-    if (key->vector_bits == 0 || bytes % SIXTEEN != 0) return 0;
+    if (key->is_aegis || key->vector_bits == 0 || bytes % SIXTEEN != 0) return 0;
     WIDEST(key, gcm_keystream)(key, nonce_block(nonce), 2, to, bytes);
     return 1;
 }
@@ -174,6 +176,7 @@ NARROW INLINE __m128i run(const struct rum_seal_key *key, const uint8_t nonce[12
                           size_t beside_bytes, const uint8_t *from, uint8_t *to, size_t bytes,
                           const void *keystream, int opens)
 {
+    if (key->is_aegis) return aegis_run(key->round, nonce_block(nonce), beside, beside_bytes, from, to, bytes, opens);
     __m128i first = nonce_block(nonce), mask = encrypt(key, counter(first, 1));
     __m128i lengths = _mm_set_epi64x((long long)beside_bytes * 8, (long long)bytes * 8);
     if (bytes == 0 && beside_bytes == HEADER) return _mm_xor_si128(reversed(hash_header(key, beside, lengths)), mask);
@@ -200,5 +203,8 @@ NARROW int rum_seal_open(const struct rum_seal_key *key, const uint8_t nonce[12]
                          const uint8_t tag[16], const void *keystream)
 {
     __m128i wrong = _mm_xor_si128(run(key, nonce, beside, beside_bytes, from, to, bytes, keystream, 1), load(tag));
-    return _mm_testz_si128(wrong, wrong);
+    if (_mm_testz_si128(wrong, wrong)) return 1;
+    /* Text that is not verified would reveal the state of AEGIS. */
+    if (bytes > 0) memset(to, 0, bytes);
+    return 0;
 }

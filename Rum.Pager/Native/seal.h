@@ -18,6 +18,12 @@ int rum_seal_works(void);
 
 void rum_seal_prepare(struct rum_seal_key *key, const uint8_t secret[32]);
 
+/* The width of this processor's AES instructions; 0 without AVX. */
+unsigned rum_seal_vector_bits(void);
+
+/* Makes a prepared key that is still unused one for AEGIS-256. Needs AVX. */
+void rum_seal_use_aegis(struct rum_seal_key *key);
+
 /*
  * Computes ahead of time the `keystream` for a call below with the same key, nonce and length; it is NULL otherwise.
  * 0: not for this length, or not on this processor.
@@ -29,7 +35,7 @@ void rum_seal(const struct rum_seal_key *key, const uint8_t nonce[12], const voi
               size_t beside_bytes, const void *from, void *to, size_t bytes,
               uint8_t tag[16], const void *keystream);
 
-/* 1: the tag is right. 0: it isn't, and what stands in `to` is worth nothing. */
+/* 1: the tag is right. 0: it isn't, and `to` is filled with zeros. */
 int rum_seal_open(const struct rum_seal_key *key, const uint8_t nonce[12], const void *beside,
                   size_t beside_bytes, const void *from, void *to, size_t bytes,
                   const uint8_t tag[16], const void *keystream);

@@ -19,6 +19,12 @@ internal struct KeysFrame
     [FieldOffset(HeaderOffsets.Token)]
     public ulong RefusedEcho;
 
+    /// <summary>The ciphers besides AES-GCM that an initiation offers, or the one that a response chooses.</summary>
+    [FieldOffset(HeaderOffsets.Sequence)]
+    public ulong Ciphers;
+
+    public const ulong Aegis = 1;
+
     /// <summary>For packet filters.</summary>
     public const int KeyIdOffset = HeaderOffsets.Slot;
 }

@@ -31,6 +31,13 @@ internal sealed unsafe class Cipher : IDisposable
         (*bits, _ahead) = (Math.Min(*bits, path.Bits), path.Ahead);
     }
 
+    public static Cipher Aegis(byte[] secret)
+    {
+        var cipher = new Cipher(secret, (128, true));
+        SealLibrary.rum_seal_use_aegis(cipher._key);
+        return cipher;
+    }
+
     public (byte[] Sealed, byte[] Tag) Seal(byte[] nonce, byte[] beside, byte[] text)
     {
         byte[] to = new byte[text.Length],
@@ -59,9 +66,10 @@ internal sealed unsafe class Cipher : IDisposable
                 sum = tag,
                 ahead = Keystream(nonce, text.Length)
         )
-            return SealLibrary.rum_seal_open(_key, number, extra, besideBytes, start, start, bytes, sum, ahead) != 0
-                ? text
-                : null;
+            if (SealLibrary.rum_seal_open(_key, number, extra, besideBytes, start, start, bytes, sum, ahead) != 0)
+                return text;
+        Assert.False(text.AsSpan().ContainsAnyExcept((byte)0), "Text that is not verified was released.");
+        return null;
     }
 
     public void Dispose() => KeyMemory.Return(_key);

@@ -15,11 +15,11 @@ internal sealed class SealedPair : DriverPair
     private readonly SealedDriver _client,
         _server;
 
-    public SealedPair(DriverPair plain, bool aside)
+    public SealedPair(DriverPair plain, bool aside, bool aegis = false)
     {
         Plain = plain;
         // Their frames are of no type that a program may send.
-        _client = new SealedDriver(plain.Client, TestKeys.Root);
+        _client = new SealedDriver(plain.Client, TestKeys.Root, new SealedDriverOptions { OffersAegis = aegis });
         _server = new SealedDriver(
             plain.Server,
             TestKeys.Root,
@@ -63,6 +63,14 @@ internal sealed class SealedPair : DriverPair
 public sealed class SealedUdpConformance : DatagramConformance
 {
     protected override DriverPair Create() => new SealedPair(new UdpPair(IPAddress.Loopback), aside: true);
+
+    protected override void InjectGarbage(DriverPair pair, int length) =>
+        ((UdpPair)((SealedPair)pair).Plain).Inject(length);
+}
+
+public sealed class AegisUdpConformance : DatagramConformance
+{
+    protected override DriverPair Create() => new SealedPair(new UdpPair(IPAddress.Loopback), aside: true, aegis: true);
 
     protected override void InjectGarbage(DriverPair pair, int length) =>
         ((UdpPair)((SealedPair)pair).Plain).Inject(length);

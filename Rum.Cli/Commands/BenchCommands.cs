@@ -226,18 +226,23 @@ internal static partial class BenchCommands
         var cache = new Option<int>("--cache-mib") { Description = "Local cache, MiB", DefaultValueFactory = _ => 8 };
         Option<string> peers = PeersOption();
         var dictionary = new Option<bool>("--dictionary") { Description = "Measure RumDictionary, with fixed sizes" };
-        foreach (Option option in new Option[] { machines, mib, cache, dictionary, peers })
+        var array = new Option<bool>("--array") { Description = "Measure filling and scanning an array" };
+        foreach (Option option in new Option[] { machines, mib, cache, dictionary, array, peers })
             command.Options.Add(option);
         command.SetAction(
             (parsed, _) =>
                 parsed.GetValue(dictionary)
                     ? DictionaryCalls.RunAsync(parsed.GetValue(machines)!, parsed.GetValue(peers)!)
-                    : ClientCalls.RunAsync(
-                        parsed.GetValue(machines)!,
-                        parsed.GetValue(mib),
-                        parsed.GetValue(cache),
-                        parsed.GetValue(peers)!
+                : parsed.GetValue(array)
+                    ? Task.FromResult(
+                        ArrayLoops.Run(parsed.GetValue(machines)!, parsed.GetValue(mib), parsed.GetValue(cache))
                     )
+                : ClientCalls.RunAsync(
+                    parsed.GetValue(machines)!,
+                    parsed.GetValue(mib),
+                    parsed.GetValue(cache),
+                    parsed.GetValue(peers)!
+                )
         );
         return command;
     }

@@ -23,6 +23,8 @@ internal static class BenchCatalog
         .. MapSteps.All(),
         .. ProgramSteps.All(),
         .. BesideSwapSteps.All(),
+        ArraySteps.Step(),
+        ArraySteps.LargeStep(),
         ColdMemorySteps.Step(),
         .. DpdkSteps.All(),
         .. AgentSteps.All(),

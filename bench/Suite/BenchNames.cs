@@ -42,7 +42,7 @@ internal sealed class BenchNames
 
     /// <summary>What was asked for and is the name of nothing.</summary>
     public IEnumerable<string> Unknown(IEnumerable<BenchStep> steps) =>
-        Asked.Where((_, i) => !steps.Any(step => step.Names.Any(name => _patterns[i].IsMatch(name))));
+        Asked.Where((_, i) => !steps.Where(MayRun).Any(step => step.Names.Any(name => _patterns[i].IsMatch(name))));
 
     /// <summary>
     /// The steps to run, in their order: those with a figure that is asked for, and those whose figures these are
@@ -50,6 +50,7 @@ internal sealed class BenchNames
     /// </summary>
     public IReadOnlyList<BenchStep> Select(IReadOnlyList<BenchStep> steps)
     {
+        steps = [.. steps.Where(MayRun)];
         if (All)
             return steps;
         IReadOnlySet<string> references = References(steps);
@@ -92,6 +93,9 @@ internal sealed class BenchNames
     /// <summary>The names of the figures to print: a step may yield more.</summary>
     public IReadOnlySet<string> Wanted(IReadOnlyList<BenchStep> steps) =>
         new HashSet<string>(steps.SelectMany(step => step.Names).Where(Match).Concat(References(steps)));
+
+    private bool MayRun(BenchStep step) =>
+        !step.OnlyByName || Asked.Any(text => text.Split('.')[0] == step.Names[0].Split('.')[0]);
 
     private HashSet<string> References(IReadOnlyList<BenchStep> steps) =>
         [.. steps.SelectMany(step => step.Names.Where(Match).Select(step.Of)).OfType<string>()];

@@ -81,7 +81,7 @@ internal sealed class BenchServer : IDisposable
         string rum = Path.Combine(outDirectory, "bin", "rum");
         List<string> command = kind switch
         {
-            "silo" or "silo.static" or "silo.sealed" or "silo.sealed.large" or "orleans" =>
+            "silo" or "silo.static" or "silo.sealed" or "silo.sealed.large" or "silo.sealed.huge" or "orleans" =>
             [
                 rum,
                 "silo",
@@ -95,7 +95,9 @@ internal sealed class BenchServer : IDisposable
                 "--data",
                 Path.Combine(directory, "data"),
                 "--memory",
-                kind is "orleans" or "silo.sealed.large" ? "4G" : "2G",
+                kind == "silo.sealed.huge" ? "13G"
+                : kind is "orleans" or "silo.sealed.large" ? "4G"
+                : "2G",
                 "--http",
                 http,
                 .. kind == "silo.static" ? (string[])["--plane", "static"] : [],

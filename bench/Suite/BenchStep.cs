@@ -24,6 +24,9 @@ internal sealed record BenchStep(
     /// <summary>The layouts that <c>--quick</c> measures it in, unless asked for by name.</summary>
     public BenchLayout[] Quick { get; init; } = [];
 
+    /// <summary>Whether it runs only if <c>--only</c> names its group without a wildcard.</summary>
+    public bool OnlyByName { get; init; }
+
     /// <summary>Why the step can't run on this machine, or null.</summary>
     public Func<string?> Missing { get; init; } = () => null;
 

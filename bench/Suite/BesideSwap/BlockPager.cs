@@ -39,16 +39,19 @@ internal sealed class BlockPager : IDisposable
     public string[] Launcher(Workload workload, long limitBytes)
     {
         (int blockKib, bool fifo, int unpagedMib) = Settings[workload.Name];
-        return
+        return Launcher(blockKib, ((long)(limitBytes * CacheShare) >> 20) - unpagedMib, fifo);
+    }
+
+    /// <summary>The same for any command.</summary>
+    public string[] Launcher(int blockKib, long cacheMib, bool fifo = false) =>
         [
             "env",
             $"BLOCK_PORT={_port}",
             $"BLOCK_KIB={blockKib}",
             $"BLOCK_FIFO={(fifo ? 1 : 0)}",
-            $"BLOCK_CACHE_MIB={((long)(limitBytes * CacheShare) >> 20) - unpagedMib}",
+            $"BLOCK_CACHE_MIB={cacheMib}",
             $"LD_PRELOAD={_directory}/block-pager.so",
         ];
-    }
 
     public void Dispose() => _server.Dispose();
 }

@@ -8,8 +8,8 @@ namespace Rum.Bench;
 /// <param name="limitBytes">Its local memory, except in the local variant; null for no limit.</param>
 internal sealed class VariantRunner(BenchContext context, PreparedWorkload program, long? limitBytes)
 {
-    private const string SiloKind = "silo.sealed.large",
-        NetworkSiloKind = "silo.sealed.large.1500.veth";
+    public const string SiloKind = "silo.sealed.large";
+    private const string NetworkSiloKind = "silo.sealed.large.1500.veth";
 
     private static readonly ConditionalWeakTable<BenchServer, object> WarmSilos = [];
 
@@ -23,7 +23,7 @@ internal sealed class VariantRunner(BenchContext context, PreparedWorkload progr
         context.StopServersOfOtherKinds(SiloKind, NetworkSiloKind);
         Dictionary<string, BenchServer> silos = variants
             .Where(variant => variant is Variants.Rum or Variants.Other or Variants.Network && WhyNot(variant) is null)
-            .ToDictionary(static variant => variant, WarmSilo);
+            .ToDictionary(static variant => variant, variant => WarmSilo(context, variant));
         Dictionary<string, Sample> samples = [];
         foreach (string variant in variants)
         {
@@ -103,7 +103,7 @@ internal sealed class VariantRunner(BenchContext context, PreparedWorkload progr
     }
 
     // A new silo has not compiled its code yet.
-    private BenchServer WarmSilo(string variant)
+    public static BenchServer WarmSilo(BenchContext context, string variant)
     {
         const BenchLayout Layout = BenchLayout.Free;
         BenchServer silo = context.Server(

@@ -18,6 +18,13 @@ public sealed class BenchNamesTests
     public void ANameIsItselfItsBeginningOrAPattern(string asked, string name, bool expected) =>
         Assert.Equal(expected, new BenchNames([asked]).Match(name));
 
+    [Theory]
+    [InlineData("", false)]
+    [InlineData("array,*.scan", false)]
+    [InlineData("large-array", true)]
+    public void TheLargeArrayRunsOnlyByName(string asked, bool runs) =>
+        Assert.Equal(runs, new BenchNames([asked]).Select(BenchCatalog.Steps).Any(step => step.OnlyByName));
+
     [Fact]
     public void CommasAndSeveralValuesAreTheSame()
     {

@@ -30,8 +30,8 @@ static void *allocate_remote(size_t bytes) {
 
 int main(int argc, char **argv) {
     int remote = argc == 3 && strcmp(argv[2], "rum_alloc") == 0;
-    require(argc == 2 + remote && atoi(argv[1]) > 0, "usage: array MIB [rum_alloc]");
-    size_t bytes = (size_t)atoi(argv[1]) << 20, count = bytes / sizeof(uint64_t);
+    require(argc == 2 + remote && strtol(argv[1], NULL, 10) > 0, "usage: array MIB [rum_alloc]");
+    size_t bytes = (size_t)strtol(argv[1], NULL, 10) << 20, count = bytes / sizeof(uint64_t);
     // Volatile, so that each pass loads every word singly, as .NET does.
     volatile uint64_t *words = remote ? allocate_remote(bytes) : malloc(bytes);
     require(words != NULL, "out of memory");
@@ -50,5 +50,6 @@ int main(int argc, char **argv) {
     }
     double pages = (double)count / PAGE_WORDS, scan_ns = (double)(now_ns() - filled) / PASSES;
     printf("{\"fill\":%.0f,\"scan\":%.0f}\n", pages * 1e9 / (double)(filled - begun), pages * 1e9 / scan_ns);
+    if (!remote) free((void *)words);
     return remote ? ((int (*)(void))librum("rum_end"))() : 0;
 }

@@ -100,6 +100,7 @@ void fork_end_in_child(const struct forking *forking)
             KERNEL(exit_group, EXIT_NO_MEMORY);
         }
         if (why != NULL) growth_give_up(why);
+        else if (growth_is_watched()) mover_request(REQUEST_FORKED);
     }
     lock_release(forking->signals);
 }

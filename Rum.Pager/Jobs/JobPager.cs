@@ -107,6 +107,7 @@ internal sealed class JobPager : IDisposable
         }
 
         _members.Serve(nowNs);
+        advanced |= _processes.Exists(static process => process is { UnprotectedFrom: not null, IsMoverBusy: false });
         if (_members.IsWatched)
         {
             // Measuring comes last: a fault's request is on its way meanwhile.

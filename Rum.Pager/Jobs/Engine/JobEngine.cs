@@ -14,6 +14,7 @@ internal sealed class JobEngine : IDisposable
     private const int BulkPages = 6144;
 
     private readonly List<AddressSpace> _spaces = [];
+    private readonly RetiredLeaves _retired;
 
     // Pages brought ahead of scans at the last check, and at the one before it.
     private (long Last, long Before) _scanned;
@@ -31,6 +32,7 @@ internal sealed class JobEngine : IDisposable
             Trace = trace,
         };
         Core = new(Room, Slots, options);
+        _retired = new(Slots);
         Sweeper = new(_spaces, Slots, Core.Writer);
     }
 
@@ -43,7 +45,7 @@ internal sealed class JobEngine : IDisposable
     internal SlotSweeper Sweeper { get; }
 
     /// <inheritdoc cref="PagerCore.IsIdle"/>
-    internal bool IsIdle => Core.IsIdle && !Sweeper.IsSweeping;
+    internal bool IsIdle => Core.IsIdle && !Sweeper.IsSweeping && _retired.IsEmpty;
 
     /// <summary>An empty address space, or the child of one that has no batch. Both are then forking.</summary>
     internal AddressSpace Add(AddressSpace? parent = null)
@@ -55,7 +57,7 @@ internal sealed class JobEngine : IDisposable
             Core.StopScans(parent);
         }
 
-        _spaces.Add(Core.Add(new SparseLeaves(), parent: parent));
+        _spaces.Add(Core.Add(new SparseLeaves(_retired), parent: parent));
         return _spaces[^1];
     }
 
@@ -93,7 +95,7 @@ internal sealed class JobEngine : IDisposable
     internal bool Step(long nowNs)
     {
         Room.IsBulk = Core.Counts.BroughtAhead - _scanned.Before >= BulkPages;
-        return Core.Step(nowNs) | Sweeper.Step(nowNs);
+        return Core.Step(nowNs) | Sweeper.Step(nowNs) | _retired.Step();
     }
 
     /// <summary>Called now and then: eviction no longer waits for a batch or a fork that is under way.</summary>
@@ -109,6 +111,7 @@ internal sealed class JobEngine : IDisposable
     public void Dispose()
     {
         _spaces.ForEach(static space => space.Dispose());
+        while (_retired.Step()) { }
         Core.Dispose();
         Room.Dispose();
         Slots.Dispose();

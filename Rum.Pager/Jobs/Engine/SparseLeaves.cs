@@ -7,7 +7,7 @@ namespace Rum.Pager.Jobs;
 /// The leaves of a whole process, which relatives may share. It has one directory for each GiB that is used,
 /// so a reservation costs nothing.
 /// </summary>
-internal sealed unsafe class SparseLeaves : ILeafIndex
+internal sealed unsafe class SparseLeaves(RetiredLeaves? retired = null) : ILeafIndex
 {
     private const int Shift = 9,
         Mask = (1 << Shift) - 1;
@@ -42,6 +42,15 @@ internal sealed unsafe class SparseLeaves : ILeafIndex
         copy->Sharers = 0;
         leaf->Entries->Sharers--;
         leaf->Entries = copy;
+    }
+
+    public bool TryRetire(LeafEntries* entries)
+    {
+        if (retired is null)
+            return false;
+        entries->Sharers++;
+        retired.Add(entries);
+        return true;
     }
 
     public void Remove(long number)

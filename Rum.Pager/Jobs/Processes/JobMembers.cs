@@ -147,15 +147,16 @@ internal sealed unsafe class JobMembers
             control.GrowthBytes = process.Allowance << Layout.PageShift;
         }
         else if (request == RequestKind.Forked && process.Space.IsForking)
-        {
-            process.Space.IsForking = false;
-            _adopter.ProtectShared(process);
-        }
+            (process.Space.IsForking, process.UnprotectedFrom) = (false, 0);
         else if (request == RequestKind.Statistics)
         {
             _budget.Measure(nowNs);
             _reports.WriteStatistics(process);
         }
+        if (process.UnprotectedFrom is not null && process.TryDrain())
+            _adopter.ProtectShared(process);
+        if (process.UnprotectedFrom is not null)
+            return false;
         if (_watched && !process.IsWatched && !process.Space.IsForking)
         {
             _adopter.Search(process);

@@ -76,6 +76,9 @@ internal sealed unsafe class JobProcess : IProcessMemory, IDisposable
     /// <summary>Whether it may have mappings that nobody has reported.</summary>
     internal bool NeedsSearch { get; set; }
 
+    /// <summary>After a fork: the page from which its memory is still to be write-protected.</summary>
+    internal long? UnprotectedFrom { get; set; }
+
     internal ProcessMessages Messages { get; }
 
     internal InstallQueue Installs { get; }

@@ -15,7 +15,8 @@ internal sealed class MappingAdopter(Action<JobProcess> readEvents)
 {
     // The page map of a larger mapping is read only if smaps has counted a page in it.
     private const long SmallPages = 1L << (30 - Layout.PageShift);
-    private const int ProtectTriesMax = 10_000;
+    private const int ProtectTriesMax = 10_000,
+        ProtectedLeavesAtOnce = 256;
 
     // Of an entry of the page map (Documentation/admin-guide/mm/pagemap.rst).
     private const ulong PresentOrSwapped = 3UL << 62,
@@ -56,38 +57,39 @@ internal sealed class MappingAdopter(Action<JobProcess> readEvents)
             bool used = child.Table.NextUsed(mapping.First, end) < end;
             if (!used && !IsPaged(child, mapping))
                 continue;
-            if (TryRegister(child, mapping))
-                Protect(child, mapping.First, end, true);
-            else if (used)
+            if (!TryRegister(child, mapping) && used)
                 return false;
         }
         child.Table.Clear(end, long.MaxValue);
         child.UnpagedPages = child.AnonymousPages - child.Table.Local;
+        child.UnprotectedFrom = 0;
         return end > 0;
     }
 
     /// <summary>
     /// After a fork, a store makes the kernel copy the page, which takes memory. Write protection lets the pager make
-    /// room first.
+    /// room first. Each call protects a part, so that faults go on. The mover must be idle.
     /// </summary>
-    internal void ProtectShared(JobProcess parent)
+    internal void ProtectShared(JobProcess process)
     {
-        PageTable table = parent.Table;
-        for (long page = table.NextLocal(0, long.MaxValue); page < long.MaxValue; )
+        PageTable table = process.Table;
+        long page = table.NextLocal(process.UnprotectedFrom!.Value, long.MaxValue);
+        for (int left = ProtectedLeavesAtOnce; left > 0 && page < long.MaxValue; left--)
         {
             long end = (page | (PageTable.LeafPages - 1)) + 1;
             // The rest of the 2 MiB may belong to other mappings.
-            bool whole = Protect(parent, page, end, true);
+            bool whole = Protect(process, page, end, true);
             while (!whole && page < end)
             {
                 long last = page;
                 while (last + 1 < end && table[last + 1].IsLocal)
                     last++;
-                Protect(parent, page, last + 1, true);
+                Protect(process, page, last + 1, true);
                 page = table.NextLocal(last + 1, end);
             }
             page = table.NextLocal(end, long.MaxValue);
         }
+        process.UnprotectedFrom = page < long.MaxValue ? page : null;
     }
 
     private static bool IsPaged(JobProcess process, Mapping mapping) =>

@@ -48,6 +48,9 @@ internal unsafe interface ILeafIndex
     /// <summary>Gives a leaf its own copy of its entries.</summary>
     void Unshare(PageLeaf* leaf) => throw new NotSupportedException();
 
+    /// <summary>Takes over the entries of a leaf that is about to be removed, to release their slots later.</summary>
+    bool TryRetire(LeafEntries* entries) => false;
+
     /// <summary>Frees a leaf, and its entries unless they are shared.</summary>
     void Remove(long number);
 }

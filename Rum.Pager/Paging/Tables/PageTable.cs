@@ -1,3 +1,4 @@
+using System.Numerics;
 using System.Runtime.CompilerServices;
 using System.Runtime.InteropServices;
 using Rum.Core;
@@ -122,6 +123,8 @@ internal sealed unsafe class PageTable(
                 stop = Math.Min(end, page + LeafPages - Math.Max(page % LeafPages, target % LeafPages));
             PageLeaf* source = OwnLeafOf(page),
                 destination = OwnLeafOf(target);
+            for (int moved; page < stop && source->Entries->InTransit == 0; page += moved, target += moved)
+                moved = MoveRun(source, (int)(page % LeafPages), destination, (int)(target % LeafPages), stop - page);
             for (; page < stop; page++, target++)
             {
                 var entry = new PageEntry(source->Entries->Bits[page % LeafPages] ^ blank.Bits);
@@ -193,6 +196,33 @@ internal sealed unsafe class PageTable(
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
     private bool Is(PageEntry entry, Kind kind) =>
         kind == Kind.Used ? entry != blank : entry.IsLocal | (kind == Kind.Active & entry.Slot >= 0);
+
+    // Moves a job's entries at rest, as far as both ends stay in one block. Returns their number.
+    private int MoveRun(PageLeaf* source, int from, PageLeaf* destination, int to, long most)
+    {
+        const int pages = PageBlock.Pages;
+        int count = (int)Math.Min(most, pages - Math.Max(from % pages, to % pages));
+        var bits = new Span<ulong>(source->Entries->Bits + from, count);
+        PageBlock* block = (PageBlock*)&destination->Blocks + to / pages;
+        ulong resident = source->Blocks[from / pages].Resident & PageSet.Run(from % pages, count);
+        (int local, int used) = (BitOperations.PopCount(resident), count - bits.Count(0UL));
+        bits.CopyTo(new(destination->Entries->Bits + to, count));
+        bits.Clear();
+        source->Blocks[from / pages].Resident &= ~resident;
+        block->Resident |= resident >> from << to;
+        Add(source->Entries, -1);
+        Add(destination->Entries, 1);
+        if (resident != 0 && block->Next == null)
+            queues.MoveToRecent(block);
+        return count;
+
+        void Add(LeafEntries* entries, int sign)
+        {
+            entries->Local += sign * local;
+            entries->Used += sign * used;
+            entries->Active += sign * used;
+        }
+    }
 
     // The leaf of a page, which this table then shares with no other.
     private PageLeaf* OwnLeafOf(long page)
@@ -273,8 +303,9 @@ internal sealed unsafe class PageTable(
         LeafEntries* entries = leaf->Entries;
         (Local, Used) = (Local - entries->Local, Used - entries->Used);
         Unlink(leaf);
-        for (int i = 0; i < LeafPages && entries->Sharers == 0 && entries->Active > 0; i++)
-            slots.Release(new PageEntry(entries->Bits[i] ^ blank.Bits).Slot);
+        if (entries->Sharers == 0 && entries->Active > 0 && !leaves.TryRetire(entries))
+            for (int i = 0; i < LeafPages; i++)
+                slots.Release(new PageEntry(entries->Bits[i] ^ blank.Bits).Slot);
         leaves.Remove(number);
         _last = null;
     }

@@ -12,16 +12,17 @@ public sealed class JobTableTests
     [InlineData(1)]
     [InlineData(2)]
     [InlineData(3)]
-    public void Tables_follow_forks_moves_and_unmaps_and_a_slot_is_free_when_none_names_it(int seed)
+    public unsafe void Tables_follow_forks_moves_and_unmaps_and_a_slot_is_free_when_none_names_it(int seed)
     {
         var random = new Random(seed);
         using var slots = new SlotTable();
         using var queues = new BlockQueues();
+        var retired = new RetiredLeaves(slots);
         slots.Add(default, 64);
         slots.Add(default, Slots - 64);
         List<(PageTable Table, Dictionary<long, PageEntry> Model)> processes =
         [
-            (new(slots, queues, new SparseLeaves(), default), []),
+            (new(slots, queues, new SparseLeaves(retired), default), []),
         ];
         for (int step = 0; step < 400; step++)
         {
@@ -32,7 +33,7 @@ public sealed class JobTableTests
             switch (random.Next(8))
             {
                 case 0 when processes.Count < 5:
-                    processes.Add((new(slots, queues, new SparseLeaves(), default), new(model)));
+                    processes.Add((new(slots, queues, new SparseLeaves(retired), default), new(model)));
                     processes[^1].Table.Inherit(table);
                     break;
                 case 1 when processes.Count > 1:
@@ -67,9 +68,18 @@ public sealed class JobTableTests
             long[] local = [.. model.Where(static pair => pair.Value.IsLocal).Select(static pair => pair.Key)];
             Assert.Equal((model.Count, local.Length), (table.Used, table.Local));
             Assert.Equal(local.Where(page => page >= first).Append(end).Min(), table.NextLocal(first, end));
+            foreach ((long page, PageEntry entry) in model)
+            {
+                PageBlock* block = table.BlockOf(page);
+                Assert.Equal(table.Find(new(block->First, ulong.MaxValue), PagePlace.Resident).Bits, block->Resident);
+                Assert.True(!entry.IsLocal || block->Next != null);
+            }
+            while (retired.Step()) { }
             Assert.Equal(Slots - InUse().Count, slots.Free);
         }
         processes.ForEach(static process => process.Table.Dispose());
+        Assert.NotEqual(Slots, slots.Free);
+        while (retired.Step()) { }
         Assert.Equal(Slots, slots.Free);
 
         HashSet<int> InUse() => [.. processes.SelectMany(static it => it.Model.Values).Select(static it => it.Slot)];

@@ -263,7 +263,7 @@ internal sealed unsafe class BatchEvictor(
         if (!isStored)
         {
             byte* image = space.Memory.ImageOf(index);
-            hash = options.Hash.Of(image);
+            hash = space.Memory.HashOf(index) ?? options.Hash.Of(image);
             isStored = backing.IsStored(space, page, hash, writer.IsZero(image, hash), out slot);
         }
 

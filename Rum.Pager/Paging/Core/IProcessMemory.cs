@@ -58,6 +58,9 @@ internal unsafe interface IProcessMemory
 
     byte* ImageOf(int index);
 
+    /// <summary>The hash of that image, if it was computed already.</summary>
+    ulong? HashOf(int index) => null;
+
     void EndBatch();
 }
 

@@ -92,6 +92,9 @@ public sealed unsafe class PageHash
             h = k2 - k1;
         for (byte* end = page + Layout.PageSize; page < end; page += 128)
         {
+            // Evicted pages are in no cache, and the processor's own prefetching stops at the end of each.
+            Sse.Prefetch1(page + Layout.PageSize);
+            Sse.Prefetch1(page + Layout.PageSize + 64);
             a = Aes.Encrypt(Aes.Encrypt(a ^ Vector128.Load(page), k1), k2);
             b = Aes.Encrypt(Aes.Encrypt(b ^ Vector128.Load(page + 16), k1), k2);
             c = Aes.Encrypt(Aes.Encrypt(c ^ Vector128.Load(page + 32), k1), k2);

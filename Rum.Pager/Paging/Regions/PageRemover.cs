@@ -14,13 +14,13 @@ internal sealed unsafe class PageRemover(
     PageHash hash
 )
 {
-    private PerPage<(PageOutcome Outcome, int Frame)> _results;
+    private PerPage<(PageOutcome Outcome, int Frame, ulong Hash)> _results;
 
     // How many more changed pages may leave with this batch.
     private int _writes;
 
     /// <summary>What became of a page of the last batch. One that has changed is in a frame.</summary>
-    internal (PageOutcome Outcome, int Frame) this[int index] => _results[index];
+    internal (PageOutcome Outcome, int Frame, ulong Hash) this[int index] => _results[index];
 
     /// <summary>Looks at a local page. One that is found changed is not looked at again.</summary>
     internal bool IsUnchanged(Region region, long page)
@@ -61,7 +61,7 @@ internal sealed unsafe class PageRemover(
     {
         mapper.Drop(region.AddressOf(page), count);
         cache.GiveUnbacked(count);
-        ((Span<(PageOutcome, int)>)_results).Slice(index, count).Fill((PageOutcome.Unchanged, 0));
+        ((Span<(PageOutcome, int, ulong)>)_results).Slice(index, count).Fill((PageOutcome.Unchanged, 0, 0));
         return count;
     }
 
@@ -75,8 +75,9 @@ internal sealed unsafe class PageRemover(
         byte* images = mapper.ViewSlots(frame, done);
         for (int i = 0; i < done; i++)
         {
-            PageOutcome outcome = Judge(region, page + i, images + (i << Layout.PageShift));
-            _results[index + i] = (outcome, frame + i);
+            ulong found = hash.Of(images + (i << Layout.PageShift));
+            PageOutcome outcome = Judge(region, page + i, found);
+            _results[index + i] = (outcome, frame + i, found);
             if (outcome == PageOutcome.Unchanged)
                 cache.GiveFrame(frame + i);
             else if (outcome == PageOutcome.Kept)
@@ -92,7 +93,8 @@ internal sealed unsafe class PageRemover(
         nint address = region.AddressOf(page);
         mapper.Protect(address, true);
         byte* image = mapper.View(address);
-        PageOutcome outcome = Judge(region, page, image);
+        ulong found = hash.Of(image);
+        PageOutcome outcome = Judge(region, page, found);
         if (outcome == PageOutcome.Kept)
         {
             mapper.Protect(address, false);
@@ -103,14 +105,14 @@ internal sealed unsafe class PageRemover(
         if (outcome == PageOutcome.Moved)
             CacheRoom.Copy(cache.AddressOf(frame = cache.TakeFrames(1, out _)), image);
         Drop(region, page, 1, index);
-        _results[index] = (outcome, frame);
+        _results[index] = (outcome, frame, found);
         mapper.Wake(address);
         return 1;
     }
 
     // Nobody can store into the page now.
-    private PageOutcome Judge(Region region, long page, byte* image) =>
-        hash.Of(image) == backing.HashOf(region[page]) ? PageOutcome.Unchanged
+    private PageOutcome Judge(Region region, long page, ulong found) =>
+        found == backing.HashOf(region[page]) ? PageOutcome.Unchanged
         : _writes-- > 0 ? PageOutcome.Moved
         : PageOutcome.Kept;
 }

@@ -99,6 +99,8 @@ internal sealed unsafe class RegionMemory(
 
     public byte* ImageOf(int index) => cache.AddressOf(remover[index].Frame);
 
+    public ulong? HashOf(int index) => remover[index].Hash;
+
     public void EndBatch() { }
 
     // Has the kernel allocate pages, with copies of images or with zeros for null. Returns how many.

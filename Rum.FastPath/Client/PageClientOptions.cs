@@ -102,4 +102,7 @@ public sealed record PageClientOptions
     /// out of date. Must be quick. See also <see cref="PageClient.StaleViewReports"/>.
     /// </summary>
     public Action? ViewIsStale { get; init; }
+
+    /// <summary>Whether writes have several pages once a silo's replies show that it accepts that.</summary>
+    internal bool LearnsWritePages { get; init; }
 }

@@ -51,6 +51,7 @@ internal sealed class SiloConnection : IDisposable
         var silos = new PageClientOptions
         {
             ViewIsStale = () => session?.ViewIsStale(),
+            LearnsWritePages = true,
             WayIsNarrow = silo =>
             {
                 if (settings.Log >= LogLevel.Warn && transports.NarrowNews(silo) is { } news)

@@ -97,6 +97,9 @@ internal sealed unsafe class ReplyReceiver(
         if (pages->EngineCount != 0 && !slot->IsQuestion && !relayed)
             peer.Steer((int)Math.Min(pages->EngineCount, int.MaxValue));
         FrameFlags answered = header->Flags & Transmissions.Mask;
+        // Each release that echoes these flags accepts writes of several pages, so no Hello has to ask.
+        if (answered != Transmissions.Unknown && !relayed && options.LearnsWritePages)
+            peer.WritePages = FrameCodec.WritePagesMax;
         bool isCurrent = slot->Awaits(answered) && (!good || slot->IsQuestion || header->Epoch == slot->Epoch);
         if (isCurrent && answered == Transmissions.LossProbe)
             retransmitter.ProbeAnswered(peer, slot);

@@ -26,7 +26,7 @@ internal sealed unsafe class ClientPeer(
     public PeerAddress Address => address;
 
     /// <summary>See <see cref="SiloRoute.WritePages"/>.</summary>
-    public int WritePages { get; init; } = 1;
+    public int WritePages { get; set; } = 1;
 
     /// <summary>Its queues: reads on demand, other reads, and all other requests.</summary>
     public SlotList Demands = SlotList.Empty,
@@ -79,7 +79,7 @@ internal sealed unsafe class ClientPeer(
     public bool Turned { get; set; }
 
     /// <summary>Whether one write may have many pages there now.</summary>
-    public bool TakesMany => WritePages > 1 && LongPart == Layout.PageSize && !Sending.Narrow;
+    public bool TakesMany => WritePages > 1 && LongPart == Layout.PageSize && !Sending.Narrow && Relay is null;
 
     /// <summary>Bytes of a page in a frame, by the path's MTU as the driver knows it now.</summary>
     public int LongPart => FrameCodec.PagePart(port.Driver.MaxPayloadTo(address));

@@ -43,6 +43,7 @@ internal sealed class SimulatedProcess : IPagerEvents, IDisposable
             {
                 Requests = scenario.Requests,
                 AssembliesMax = 24,
+                LearnsWritePages = true,
                 ResendNsMin = 300_000,
                 ClockNs = () => world.NowNs,
                 ViewIsStale = () => Control!.ViewIsStale(),

@@ -18,12 +18,16 @@ internal sealed unsafe class BatchEvictor(
 
     private const int KeptLives = 3;
 
+    // What faults leave that bring one or two pages each.
+    private const int RandomAppetite = 6;
+
     // Pages that are kept have so many turns while the hottest page grows cold.
     private const int KeptTurns = PageEntry.LivesMax / (KeptLives + 1) + 2;
 
     // Those that have a batch.
     private readonly List<AddressSpace> _busy = [];
     private long _keptSinceEviction;
+    private long _cleanInRow;
     private int _appetite;
 
     // Pages that should leave although there is room; negative if a batch has taken more.
@@ -39,7 +43,7 @@ internal sealed unsafe class BatchEvictor(
         _keptSinceEviction > (options.IsInProcess ? KeptTurns * room.Local : Math.Min(room.Local, 4096));
 
     /// <summary>Whether there is too little room for the faults to come.</summary>
-    internal bool IsDue => Missing >= Math.Min(options.EvictionBatch, room.Reserve);
+    internal bool IsDue => Missing >= (EvictsSingly ? 1 : Math.Min(options.EvictionBatch, room.Reserve));
 
     /// <summary>How many pages it keeps free now.</summary>
     internal int Target => Math.Max(room.Reserve, _appetite);
@@ -59,6 +63,10 @@ internal sealed unsafe class BatchEvictor(
             return false;
         }
     }
+
+    // Batches only save sends. A clean page can leave unnoticed while a random fault waits for its answer.
+    private bool EvictsSingly =>
+        options.EvictionBatch > 1 && _cleanInRow >= PageBlock.Pages && _appetite <= RandomAppetite;
 
     private bool IsBlocked => IsStuck || !writer.IsIdle && writer.Awaited == 0;
 
@@ -142,6 +150,7 @@ internal sealed unsafe class BatchEvictor(
                 break;
             AddressSpace space = block->Space;
             int most = Math.Min(room.BatchPages, Math.Min(PageBlock.Pages, options.WritesPerSilo));
+            most = EvictsSingly ? (int)Math.Min(most, Missing) : most;
             if (!writer.IsIdle && backing.SiloOf(space, block->First) is var silo && writer.LeftFor(silo) < most)
             {
                 int writes = writer.LeftFor(silo);
@@ -219,6 +228,7 @@ internal sealed unsafe class BatchEvictor(
             space.Batch[changed++] = space.Batch[i];
         }
 
+        _cleanInRow = changed > 0 ? 0 : _cleanInRow + pages;
         if (changed > 0)
             WriteBack(space, images[..changed], nowNs);
         space.Memory.EndBatch();

@@ -92,7 +92,7 @@ void fork_end_in_child(const struct forking *forking)
 {
     mover_forget();
     if (forking->socket >= 0) {
-        const char *why = mover_start(forking->socket);
+        const char *why = mover_start(forking->socket, forking->evicted);
         KERNEL(close, forking->socket);
         restore_huge_pages(forking);
         if (why != NULL && forking->evicted) {

@@ -56,7 +56,7 @@ static uint64_t mapped_bytes(void)
 
 static void ask_to_grow(uint64_t mapped)
 {
-    const char *why = mover_control() == NULL ? mover_start(-1) : NULL;
+    const char *why = mover_control() == NULL ? mover_start(-1, 0) : NULL;
     struct control *control = mover_control();
     if (control == NULL) {
         growth_give_up(why != NULL ? why : "its pager exited");

@@ -24,7 +24,7 @@ enum { STOPPED, STARTING, RUNNING };
 
 static _Atomic uint32_t state;
 static struct batch_tools tools;
-static int pager, process;
+static int pager, process, inherits_remote;
 static const char *failure;
 static struct reply reply;
 
@@ -81,6 +81,17 @@ static const char *introduce(const int *files, int count, uint64_t flags)
     return "the pager exited; check the limits on memory (ulimit -v), processes (ulimit -u) and open files (ulimit -n)";
 }
 
+/* Reading smaps walks all page tables. A forked child does that for the pager, which has faults to resolve. */
+static uint64_t copy_smaps(int smaps)
+{
+    for (uint64_t at = 0; at < sizeof tools.control->pages;) {
+        long bytes = KERNEL(pread64, smaps, (char *)tools.control->pages + at, sizeof tools.control->pages - at, at);
+        if (bytes <= 0) return bytes == 0 ? at : 0;
+        at += (uint64_t)bytes;
+    }
+    return 0;
+}
+
 static const char *join(void)
 {
     int has_stderr = close_inherited();
@@ -107,6 +118,7 @@ static const char *join(void)
             return "/proc/self is not readable (as after a change of user), or the limit on open files is too low "
                    "(ulimit -n)";
     tools.control->moves = (uint32_t)tools.moves;
+    if (inherits_remote) tools.control->bytes = copy_smaps(files[FILE_SMAPS]);
     int count = has_stderr ? FILES : FILE_STDERR;
     const char *why = introduce(files, count, flags);
     for (int i = FILE_CONTROL; i < count; i++) KERNEL(close, files[i]);
@@ -225,7 +237,7 @@ static int run(void *unused)
     return 0;
 }
 
-const char *mover_start(int socket)
+const char *mover_start(int socket, int evicted)
 {
     static const unsigned long flags =
         CLONE_VM | CLONE_FS | CLONE_SIGHAND | CLONE_THREAD | CLONE_SYSVSEM | CLONE_UNTRACED;
@@ -238,6 +250,7 @@ const char *mover_start(int socket)
     tools.staging = (char *)own + STACK_BYTES;
     tools.spares = 0;
     pager = socket;
+    inherits_remote = evicted;
     state = STARTING;
     if (kernel_clone(flags, tools.staging, run, NULL) < 0) {
         state = STOPPED;

@@ -8,8 +8,11 @@
 
 #include "protocol.h"
 
-/* Signals must be blocked. socket: one that the parent has prepared for its child, or -1. Returns NULL, or why not. */
-const char *mover_start(int socket);
+/*
+ * Signals must be blocked. socket: one that the parent has prepared for its child, or -1. evicted: whether that parent
+ * has had remote pages. Returns NULL, or why not.
+ */
+const char *mover_start(int socket, int evicted);
 
 /* NULL while there is no mover or no pager. */
 struct control *mover_control(void);

@@ -56,7 +56,8 @@ struct control {
     _Atomic uint32_t evicted; /* whether a page has ever left this process */
     uint32_t batch_pages;
     uint64_t secret;
-    uint64_t start, bytes; /* WATCH: the range; GROW: bytes that are mapped, and then bytes that may be */
+    /* WATCH: the range; GROW: bytes that are mapped, and then bytes that may be; JOIN: bytes of smaps in pages */
+    uint64_t start, bytes;
     uint64_t addresses[BATCH_PAGES];
     uint8_t outcomes[BATCH_PAGES];
     uint32_t moves; /* whether the kernel can move pages, without which the pager installs all of them itself */

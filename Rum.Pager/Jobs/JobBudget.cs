@@ -213,11 +213,11 @@ internal sealed class JobBudget(
     {
         long evictions = engine.Core.Counts.Evictions,
             safePages = _freePages + (free.ReserveBeyondLean >> Layout.PageShift);
-        if (
-            _room.Free >= -_room.Reserve
-            || safePages < PageBlock.Pages
-            || evictions - _evictionsAtGrant < EvictionsPerBlock * processes.Count
-        )
+        // No page leaves a process while it forks.
+        bool isDue = processes.Exists(static process => process.Space.IsForking)
+            ? _room.Free < PageBlock.Pages
+            : _room.Free < -_room.Reserve && evictions - _evictionsAtGrant >= EvictionsPerBlock * processes.Count;
+        if (!isDue || safePages < PageBlock.Pages)
             return;
         _evictionsAtGrant = evictions;
         _room.Overdraw(PageBlock.Pages);

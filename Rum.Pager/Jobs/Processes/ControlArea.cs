@@ -41,6 +41,10 @@ internal sealed unsafe partial class ControlArea : IDisposable
     /// <summary>With <see cref="RequestKind.Grow"/>: the bytes that are mapped, and then those that may be.</summary>
     internal ref long GrowthBytes => ref _header->Bytes;
 
+    /// <summary>When a child joins: the text of its smaps, if it has copied that here.</summary>
+    internal ReadOnlySpan<byte> Smaps =>
+        new(ImageOf(0), (int)Math.Clamp(_header->Bytes, 0, InstallsAt - Layout.PageSize));
+
     internal BatchState Batch => _header->Batch;
 
     /// <summary>Physical pages that the mover keeps for installs.</summary>

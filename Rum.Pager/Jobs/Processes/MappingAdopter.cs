@@ -50,7 +50,7 @@ internal sealed class MappingAdopter(Action<JobProcess> readEvents)
         child.Control.MarkEvicted();
         child.IsWatched = true;
         long end = 0;
-        foreach (Mapping mapping in _list.Read(child.Smaps, child.Unpaged))
+        foreach (Mapping mapping in _list.Read(child.Smaps, child.Unpaged, child.Control.Smaps))
         {
             child.Table.Clear(end, mapping.IsWipedOnFork ? mapping.End : mapping.First);
             end = mapping.End;

@@ -31,12 +31,13 @@ internal sealed class MappingList
     private long _anonymousBytes;
 
     /// <summary>In the order of their addresses; valid until the next call. Also counts what stays local.</summary>
-    internal List<Mapping> Read(int smaps, UnpagedMemory unpaged)
+    /// <param name="copy">Unless it is empty, it is read in place of the file.</param>
+    internal List<Mapping> Read(int smaps, UnpagedMemory unpaged, ReadOnlySpan<byte> copy = default)
     {
         _mappings.Clear();
         unpaged.Clear();
         long offset = 0;
-        for (int kept = 0; ProcFile.Read(smaps, _text.AsSpan(kept), offset).Length is > 0 and var bytes; )
+        for (int kept = 0; ReadPart(smaps, copy, _text.AsSpan(kept), offset) is > 0 and var bytes; )
         {
             offset += bytes;
             ReadOnlySpan<byte> rest = _text.AsSpan(0, kept + bytes);
@@ -50,6 +51,15 @@ internal sealed class MappingList
             kept = rest.Length;
         }
         return _mappings;
+    }
+
+    private static int ReadPart(int smaps, ReadOnlySpan<byte> copy, Span<byte> to, long offset)
+    {
+        if (copy.IsEmpty)
+            return ProcFile.Read(smaps, to, offset).Length;
+        int bytes = Math.Min(to.Length, copy.Length - (int)offset);
+        copy.Slice((int)offset, bytes).CopyTo(to);
+        return bytes;
     }
 
     private void ReadLine(ReadOnlySpan<byte> line)

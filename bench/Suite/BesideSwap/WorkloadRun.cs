@@ -19,7 +19,7 @@ internal sealed record WorkloadRun(
     string Errors
 )
 {
-    private const int SecondsMax = 180;
+    private const int SecondsMax = 600;
 
     // Only the program enters the cgroup. Its output goes to a pipe, because a file would be charged to the cgroup.
     private const string Script = """

@@ -68,6 +68,9 @@ internal static class ArraySteps
                 context.Notes.Add($"not measured: array.*.{variant}: {why}");
                 continue;
             }
+            // The silo returns idle memory to the kernel, while the block server touches all of its own in advance.
+            if (variant != "blocks")
+                _ = Run(context, On(silo, alloc));
             Result result = variant switch
             {
                 "blocks" => OnBlocks(context),

@@ -277,7 +277,9 @@ internal sealed unsafe class FaultHandler(
     // While pages are evicted, another process fills their physical pages best by itself, as it does for a fetch.
     private void FillAhead(AddressSpace space, PageSet pages)
     {
-        if (options.IsInProcess || pages.Bits == 0 || room.Free > 2 * evictor.Target || reader.Channel is null)
+        // Until then it takes every second block, so that two CPUs allocate pages.
+        bool isOwnTurn = room.Free > 2 * evictor.Target && (pages.First & PageBlock.Pages) == 0;
+        if (options.IsInProcess || pages.Bits == 0 || isOwnTurn || reader.Channel is null)
         {
             FillZeros(space, pages);
             return;

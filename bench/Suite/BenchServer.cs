@@ -168,8 +168,10 @@ internal sealed class BenchServer : IDisposable
         if (IsSealed(kind))
         {
             ClusterKeys.Create(KeyIn(directory));
-            // Direct reads as without keys: the silo has one tenant.
-            command.AddRange(["--key-file", KeyIn(directory), "--direct-reads", "on"]);
+            command.AddRange(["--key-file", KeyIn(directory)]);
+            // Direct reads as without keys: the silo has one tenant. The larger silos of programs keep the defaults.
+            if (kind.Split('.') is not [_, _, "large" or "huge", ..])
+                command.AddRange(["--direct-reads", "on"]);
         }
         else if (isSilo)
         {

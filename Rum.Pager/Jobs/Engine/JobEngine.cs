@@ -45,7 +45,9 @@ internal sealed class JobEngine : IDisposable
     internal SlotSweeper Sweeper { get; }
 
     /// <inheritdoc cref="PagerCore.IsIdle"/>
-    internal bool IsIdle => Core.IsIdle && !Sweeper.IsSweeping && _retired.IsEmpty;
+    internal bool IsIdle => Core.IsIdle && !IsFreeingSlots;
+
+    internal bool IsFreeingSlots => Sweeper.IsSweeping || !_retired.IsEmpty;
 
     /// <summary>An empty address space, or the child of one that has no batch. Both are then forking.</summary>
     internal AddressSpace Add(AddressSpace? parent = null)

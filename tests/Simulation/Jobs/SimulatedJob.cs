@@ -77,8 +77,7 @@ internal sealed class SimulatedJob : IDisposable
         Step();
         RunUntil(
             () =>
-                Engine
-                    is { Core: { Reader.Count: 0, Writer.IsIdle: true, Evictor.Moving: 0 }, Sweeper.IsSweeping: false }
+                Engine is { Core: { Reader.Count: 0, Writer.IsIdle: true, Evictor.Moving: 0 }, IsFreeingSlots: false }
                 && (!Engine.Core.Evictor.IsDue || Engine.Room.Local == 0)
                 && !Processes.Exists(static process => process.IsChanging),
             "the engine to become idle"

@@ -65,7 +65,8 @@ internal sealed class VariantRunner(BenchContext context, PreparedWorkload progr
     {
         using var file = new SwapFile(context);
         var counters = new SwapCounters(file.Device);
-        Sample sample = Limited([], maySwap: true);
+        // A hypervisor's work for the swap disk shows as steal time, and repeating the run would not remove it.
+        Sample sample = Limited([], maySwap: true) with { StealPct = 0 };
         return sample.Counts is { } counts ? sample with { Counts = counters.AddTo(counts) } : sample;
     }
 

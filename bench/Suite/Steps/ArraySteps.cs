@@ -54,12 +54,15 @@ internal static class ArraySteps
             .. (string[])[context.Server("rum"), "bench", "client", "--array", "--machines", silo.MachinesFile],
             .. (string[])["--mib", $"{Mib}", "--cache-mib", $"{CacheMib}"],
         ];
+        string? noBlocks = Environment.IsPrivilegedProcess ? BlockPager.WhyNot() : "it needs root";
+        // It runs to the end: a hypervisor that reclaims its memory would disturb the next variant.
+        using BlockPager? blocks = noBlocks is null ? new BlockPager(context) : null;
         Dictionary<string, Sample> samples = [];
         foreach (string variant in VariantNames.Where(one => FiguresOf(one).Any(context.Wants)))
         {
             string? why = variant switch
             {
-                "blocks" => Environment.IsPrivilegedProcess ? BlockPager.WhyNot() : "it needs root",
+                "blocks" => noBlocks,
                 "run" => noCgroups,
                 _ => null,
             };
@@ -73,7 +76,7 @@ internal static class ArraySteps
                 _ = Run(context, On(silo, alloc));
             Result result = variant switch
             {
-                "blocks" => OnBlocks(context),
+                "blocks" => OnBlocks(context, blocks!),
                 "run" => UnderRumRun(context, silo, Mib),
                 "alloc" => Run(context, On(silo, alloc), countsForeign: true),
                 _ => Run(context, On(silo, dotnet), countsForeign: true),
@@ -100,9 +103,8 @@ internal static class ArraySteps
         };
     }
 
-    private static Result OnBlocks(BenchContext context)
+    private static Result OnBlocks(BenchContext context, BlockPager pager)
     {
-        using var pager = new BlockPager(context);
         Result With(int kib) => Run(context, [.. pager.Launcher(kib, CacheMib), context.Program("array"), $"{Mib}"]);
         static Sample Faster(Sample one, Sample other) => one.OpsPerSecond > other.OpsPerSecond ? one : other;
         Result small = With(256),

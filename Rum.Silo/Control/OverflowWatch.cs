@@ -2,6 +2,7 @@ using Microsoft.Extensions.Logging;
 using Rum.Core;
 using Rum.Core.Council;
 using Rum.FastPath.Server;
+using Rum.FastPath.Server.Pool;
 using Rum.Silo.Council;
 
 namespace Rum.Silo.Control;
@@ -22,6 +23,7 @@ internal sealed partial class OverflowWatch(
     private const int RefusalsMax = 2;
     private const long AskMs = 90,
         AskRarelyMs = 1000,
+        SettleMs = 10_000,
         WaitMsMax = 60_000;
 
     // Longer than a client's pause between retries, so that each waiting write sees a refusal.
@@ -32,6 +34,7 @@ internal sealed partial class OverflowWatch(
         _blockedMs,
         _waitingSinceMs;
     private long _askedAtPages;
+    private long? _refusedAt;
     private bool _blocked;
     private int _refusals;
     private bool _mayWait = true;
@@ -53,12 +56,12 @@ internal sealed partial class OverflowWatch(
             pages = server.SparseUse.Pages,
             free = self.Capacity - charged - (pages << Layout.PageShift);
         if (_blocked && (free >= ReserveSparse.StepBytes || (!_overflowed && now - _blockedMs > QuietMs)))
-            (_blocked, _refusals, _nextMs) = (false, 0, 0);
+            (_blocked, _refusals, _nextMs, _refusedAt) = (false, 0, 0, null);
         if (_overflowed && (!_blocked || now >= _nextMs))
         {
             _overflowed = false;
             ShardId? shard = await server.TakeOverflowAsync();
-            if (shard is not null && free < Layout.PageSize)
+            if (shard is not null && free < SparseOverflow.SlackPages * Layout.PageSize)
             {
                 if (!_blocked)
                     _waitingSinceMs = now;
@@ -117,15 +120,24 @@ internal sealed partial class OverflowWatch(
         RumError result = (answer as CommandAnswer)?.Result.Error ?? RumError.Pending;
         if (result == RumError.None)
             LogMoving(log);
-        return result == RumError.OutOfMemory && status.Members.Any(MayReturn) ? RumError.Pending : result;
+        _refusedAt = result == RumError.OutOfMemory && blocked is not null ? _refusedAt ?? time.GetTimestamp() : null;
+        return _refusedAt is { } since && status.Members.Any(it => MayHelp(it, time.GetElapsedTime(since)))
+            ? RumError.Pending
+            : result;
 
         bool IsReceiving(ShardId shard) =>
             view.Shards[shard.Value].Replicas is [.., { State: ReplicaState.Learning } last] && last.Silo == silo;
     }
 
-    // The council judged without this silo, which may have the capacity or may be receiving a shard already.
-    private static bool MayReturn(MemberStatus silo) =>
-        silo is { Member.State: MemberState.Up or MemberState.Silent, SilentMs: > 0 and < WaitMsMax };
+    // The council judged without an unresponsive silo. It also counted a receiver as stuck that has filled up, although
+    // that one is about to move its own shards away.
+    private static bool MayHelp(MemberStatus silo, TimeSpan refused) =>
+        silo switch
+        {
+            { Member.State: MemberState.Up or MemberState.Silent, SilentMs: > 0 } => silo.SilentMs < WaitMsMax,
+            { Member.State: MemberState.Silent } or { Learning: > 0 } => refused.TotalMilliseconds < SettleMs,
+            _ => false,
+        };
 
     [LoggerMessage(290, LogLevel.Information, "this silo is nearly full; moving shards to silos with free capacity")]
     private static partial void LogMoving(ILogger log);

@@ -255,7 +255,8 @@ public sealed unsafe partial class PagePool : IDisposable
         long taken = _store.SparsePagesTaken + _othersSparse;
         if (taken < SparsePagesMax && Reservation.Admits(taken) && !(_slots.OnlyReserveLeft && !GiveUpCut()))
             return true;
-        if (taken >= SparsePagesMax)
+        // Unfinished writes hold slots too, so those may run out a few pages before the capacity.
+        if (taken >= SparsePagesMax || (_slots.OnlyReserveLeft && SparsePagesMax - taken < SparseOverflow.SlackPages))
             Overflow.Note(shard);
         // The next page is judged by fresh counts.
         _admittedUnseen = AdmittedUnseenMax;

@@ -1,10 +1,14 @@
 using Rum.Core;
+using Rum.Core.Council;
 
 namespace Rum.FastPath.Server.Pool;
 
 /// <summary>Sparse pages for which the silo has no capacity, unless shards move away. The page thread.</summary>
 internal sealed class SparseOverflow
 {
+    /// <summary>A silo may be full although fewer than so many pages of its capacity are unused.</summary>
+    public const long SlackPages = ReserveSparse.StepBytes >> Layout.PageShift;
+
     private ShardId? _blocked;
 
     /// <summary>Called for the first such page after each <see cref="Take"/>. Must be quick.</summary>

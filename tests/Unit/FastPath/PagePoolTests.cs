@@ -181,6 +181,21 @@ public abstract unsafe class PagePoolRules(bool directReads, bool warmsAhead = f
     }
 
     [Fact]
+    public void A_pool_whose_last_slot_is_held_by_an_unfinished_write_reports_that_it_is_full()
+    {
+        using PagePool pool = Pool(capacity: 2 << 20, reserve: 512);
+        pool.Overflow.MayWait = true;
+        pool.Fence(new SegmentId(1), 5, sparse: true, out _);
+        Assert.NotEqual(0u, pool.Slots.Take());
+        int page = 0;
+        while (Write(pool, 1, page, 5, (ulong)page + 1, 1, out _) == PageStatus.Ok)
+            page++;
+        Assert.Equal(511, page);
+        Assert.True(pool.AwaitsRoom);
+        Assert.NotNull(pool.Overflow.Take());
+    }
+
+    [Fact]
     public void A_sparse_tebibyte_costs_what_is_touched()
     {
         using var pool = new PagePool(new PagePoolOptions { CapacityBytes = 64 << 20, DirectReads = directReads });

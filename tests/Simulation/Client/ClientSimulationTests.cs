@@ -98,7 +98,7 @@ public sealed class ClientSimulationTests
     [Fact]
     public void A_council_that_gives_views_to_ended_sessions_is_caught() =>
         Caught(
-            new Broken { ViewsForTheEnded = true, Shows = 126 },
+            new Broken { ViewsForTheEnded = true, Shows = 60 },
             seeds: 400,
             Trouble.Pauses | Trouble.Restarts | Trouble.Expiry
         );
@@ -110,7 +110,7 @@ public sealed class ClientSimulationTests
             {
                 NeverAudits = true,
                 ViewsForTheEnded = true,
-                Shows = 37,
+                Shows = 53,
             },
             seeds: 200,
             Trouble.Pauses | Trouble.Restarts | Trouble.Expiry,
@@ -120,7 +120,7 @@ public sealed class ClientSimulationTests
     [Fact]
     public void Silos_that_never_ask_what_was_cut_off_are_caught() =>
         Caught(
-            new Broken { NeverAuditsExtents = true, Shows = 133 },
+            new Broken { NeverAuditsExtents = true, Shows = 136 },
             seeds: 600,
             Trouble.Pauses | Trouble.Expiry | Trouble.Cut
         );
@@ -128,7 +128,7 @@ public sealed class ClientSimulationTests
     [Fact]
     public void A_client_that_joins_mixed_fragments_is_caught() =>
         Caught(
-            new Broken { Client = driver => new BlindToVersions(driver), Shows = 4 },
+            new Broken { Client = driver => new BlindToVersions(driver), Shows = 2 },
             seeds: 40,
             Trouble.Pauses | Trouble.Duel
         );

@@ -127,7 +127,7 @@ public sealed class ClusterSimulationTests
     [Fact]
     public void A_silo_that_drops_a_shard_before_it_has_the_view_is_caught() =>
         Caught(
-            new BrokenCluster { Council = council => new DropsBeforeTheView(council), Shows = 13 },
+            new BrokenCluster { Council = council => new DropsBeforeTheView(council), Shows = 41 },
             seeds: 100,
             ClusterTrouble.None,
             " sees ",

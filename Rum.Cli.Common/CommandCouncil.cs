@@ -47,7 +47,8 @@ internal sealed class CommandCouncil : IDisposable
             ? (T)answer
             : throw new CommandFailedException(ExitCode.Failed, $"{answer.Message} ({answer.Error})");
 
-    private async Task<CouncilAnswer> AskAnyAsync(CouncilRequest request)
+    /// <summary>Returns a refusal too.</summary>
+    public async Task<CouncilAnswer> AskAnyAsync(CouncilRequest request)
     {
         try
         {

@@ -1,5 +1,6 @@
 using System.Collections.ObjectModel;
 using Rum.Core;
+using Rum.Core.Council;
 
 namespace Rum;
 
@@ -61,14 +62,21 @@ public readonly record struct RumAllocation
     /// </summary>
     public bool? AcrossRacks { get; init; }
 
-    /// <summary>For messages; null unless <see cref="Key"/> was made from it.</summary>
+    /// <summary>Null unless <see cref="Key"/> was made from it.</summary>
     internal string? Name
     {
         get => _name is not null && SegmentKey.FromName(_name) == Key ? _name : null;
         init => _name = value;
     }
 
-    /// <summary>A named segment; the name is hashed to its key.</summary>
+    internal SegmentKind Kind { get; init; }
+
+    internal SegmentTag? Tag => Key.IsAnonymous ? null : SegmentTag.Of(Name ?? "", Kind);
+
+    /// <summary>
+    /// A named segment; the name is hashed to its key. Listings show a name of up to 255 bytes of UTF-8, and the key
+    /// in place of a longer one.
+    /// </summary>
     public static RumAllocation Named(string name) => new() { Key = SegmentKey.FromName(name), Name = name };
 
     /// <summary>Compares all properties, and <see cref="Silos"/> by its elements.</summary>

@@ -1,6 +1,7 @@
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Logging.Abstractions;
 using Rum.Core;
+using Rum.Core.Council;
 using Rum.Diagnostics;
 using Rum.Native;
 using Rum.Session;
@@ -101,7 +102,7 @@ public sealed class RumClient : IAsyncDisposable
             session => RumSegment.AllocateAsync(session, bytes, allocation, cancellationToken),
             cancellationToken
         );
-        RumSegment segment = await NamingAsync(allocation.Name, allocating).ConfigureAwait(false);
+        RumSegment segment = await NamingAsync(allocation.Name, allocating, allocation.Kind).ConfigureAwait(false);
         RumClientLog.Allocated(_logger, bytes, segment.Id.Value);
         return segment;
     }
@@ -109,29 +110,18 @@ public sealed class RumClient : IAsyncDisposable
     /// <summary>Opens a named segment.</summary>
     /// <exception cref="SegmentNotFoundException">No segment has that key.</exception>
     /// <exception cref="SegmentBusyException">For writing: another session has it open for writing.</exception>
-    public async ValueTask<RumSegment> OpenAsync(
+    public ValueTask<RumSegment> OpenAsync(
         SegmentKey key,
         RumAccess access = RumAccess.Write,
         CancellationToken cancellationToken = default
-    )
-    {
-        if (key.IsAnonymous)
-            throw new ArgumentException("A segment key must not be zero.", nameof(key));
-        RumSegment segment = await CallAsync(
-                session => RumSegment.OpenAsync(session, key, access, cancellationToken),
-                cancellationToken
-            )
-            .ConfigureAwait(false);
-        RumClientLog.Opened(_logger, key, access, segment.Id.Value);
-        return segment;
-    }
+    ) => OpenAsync(key, null, access, cancellationToken);
 
     /// <summary>Opens the segment of a name.</summary>
     public ValueTask<RumSegment> OpenAsync(
         string name,
         RumAccess access = RumAccess.Write,
         CancellationToken cancellationToken = default
-    ) => NamingAsync(name, OpenAsync(SegmentKey.FromName(name), access, cancellationToken));
+    ) => OpenAsync(name, SegmentKind.Segment, access, cancellationToken);
 
     /// <summary>Deletes a named segment and its bytes. False: there was none.</summary>
     /// <exception cref="SegmentBusyException">A session has it open.</exception>
@@ -243,6 +233,36 @@ public sealed class RumClient : IAsyncDisposable
         return Session.ProbeAsync();
     }
 
+    internal ValueTask<RumSegment> OpenAsync(
+        string name,
+        SegmentKind kind,
+        RumAccess access,
+        CancellationToken cancellationToken
+    ) =>
+        NamingAsync(
+            name,
+            OpenAsync(SegmentKey.FromName(name), SegmentTag.Of(name, kind), access, cancellationToken),
+            kind
+        );
+
+    private async ValueTask<RumSegment> OpenAsync(
+        SegmentKey key,
+        SegmentTag? tag,
+        RumAccess access,
+        CancellationToken cancellationToken
+    )
+    {
+        if (key.IsAnonymous)
+            throw new ArgumentException("A segment key must not be zero.", nameof(key));
+        RumSegment segment = await CallAsync(
+                session => RumSegment.OpenAsync(session, key, tag, access, cancellationToken),
+                cancellationToken
+            )
+            .ConfigureAwait(false);
+        RumClientLog.Opened(_logger, key, access, segment.Id.Value);
+        return segment;
+    }
+
     private static async ValueTask<bool> DeleteAsync(
         ClientSession session,
         string name,
@@ -261,8 +281,8 @@ public sealed class RumClient : IAsyncDisposable
         }
     }
 
-    // The silos know only the key that a name is hashed to.
-    private static async ValueTask<T> NamingAsync<T>(string? name, ValueTask<T> call)
+    // Not every message has the name: older silos know only its key.
+    private static async ValueTask<T> NamingAsync<T>(string? name, ValueTask<T> call, SegmentKind kind = default)
     {
         try
         {
@@ -270,7 +290,8 @@ public sealed class RumClient : IAsyncDisposable
         }
         catch (RumException failure) when (name is not null)
         {
-            throw RumErrors.Of(failure.Error, $"Segment '{name}': {failure.Message}");
+            string cause = SegmentTag.Of(name, kind).Abridge(failure.Message);
+            throw RumErrors.Of(failure.Error, $"Segment '{UserText.Printable(name)}': {cause}");
         }
     }
 

@@ -104,7 +104,7 @@ public static class RumMemory
     /// <summary>Maps a named segment and tells its length in bytes.</summary>
     public static nint Get(SegmentKey key, out long length, RumAccess access = RumAccess.Write)
     {
-        RumErrors.ThrowOnFailure(Calls.Open(key, access, out NativeSegment segment));
+        RumErrors.ThrowOnFailure(Calls.Open(key, null, access, out NativeSegment segment));
         length = segment.Length;
         return segment.Address;
     }

@@ -1,4 +1,5 @@
 using Rum.Core;
+using Rum.Core.Council;
 using Rum.Native;
 using Rum.Session;
 
@@ -17,6 +18,11 @@ public sealed partial class RumSegment
 
     internal nint Address => _address;
 
+    /// <summary>What messages call it.</summary>
+    internal string Title => Tag?.Title ?? $"{Id}";
+
+    private SegmentTag? Tag { get; init; }
+
     internal static ValueTask<RumSegment> AllocateAsync(
         ClientSession session,
         long bytes,
@@ -24,7 +30,15 @@ public sealed partial class RumSegment
         CancellationToken cancellationToken
     )
     {
-        return MapAsync(session, "allocate", Allocate, allocation.Key, RumAccess.Write, cancellationToken);
+        return MapAsync(
+            session,
+            "allocate",
+            Allocate,
+            allocation.Key,
+            allocation.Tag,
+            RumAccess.Write,
+            cancellationToken
+        );
 
         int Allocate(out NativeSegment mapped) => Calls.Allocate(bytes, allocation, out mapped);
     }
@@ -32,21 +46,22 @@ public sealed partial class RumSegment
     internal static async ValueTask<RumSegment> OpenAsync(
         ClientSession session,
         SegmentKey key,
+        SegmentTag? tag,
         RumAccess access,
         CancellationToken cancellationToken
     )
     {
         try
         {
-            return await MapAsync(session, "open", Open, key, access, cancellationToken, creates: false)
+            return await MapAsync(session, "open", Open, key, tag, access, cancellationToken, creates: false)
                 .ConfigureAwait(false);
         }
         catch (SegmentNotFoundException absent)
         {
-            throw RumErrors.Create(absent.Error, absent.Message, "'rum segment list' shows the existing keys.");
+            throw RumErrors.Create(absent.Error, absent.Message, "'rum segment list' shows the existing segments.");
         }
 
-        int Open(out NativeSegment mapped) => Calls.Open(key, access, out mapped);
+        int Open(out NativeSegment mapped) => Calls.Open(key, tag, access, out mapped);
     }
 
     internal void CheckOpen()
@@ -144,7 +159,7 @@ public sealed partial class RumSegment
 
         int Open()
         {
-            int code = Calls.Open(Key, Access, out mapped);
+            int code = Calls.Open(Key, Tag, Access, out mapped);
             if (code != 0 || mapped.Id == Id.Value)
                 return code;
             _ = LibRum.rum_close(mapped.Address);
@@ -158,6 +173,7 @@ public sealed partial class RumSegment
         string name,
         MapCall call,
         SegmentKey key,
+        SegmentTag? tag,
         RumAccess access,
         CancellationToken cancellationToken,
         bool creates = true,
@@ -169,7 +185,7 @@ public sealed partial class RumSegment
             await session
                 .ControlAsync(name, () => call(out mapped), Undo, cancellationToken, source?.Enter())
                 .ConfigureAwait(false);
-            return SharedLengths.Add(new RumSegment(session, mapped, key, access));
+            return SharedLengths.Add(new RumSegment(session, mapped, key, access) { Tag = tag });
 
             void Undo()
             {

@@ -228,6 +228,6 @@ public sealed partial class RumSegment
     internal void CheckWritable()
     {
         if (Access == RumAccess.Read)
-            throw RumErrors.Create(RumError.ReadOnly, $"{Id} is open read-only.");
+            throw RumErrors.Create(RumError.ReadOnly, $"{Title} is open read-only.");
     }
 }

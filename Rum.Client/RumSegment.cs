@@ -1,5 +1,7 @@
 using System.Diagnostics.CodeAnalysis;
+using System.Runtime.CompilerServices;
 using Rum.Core;
+using Rum.Core.Council;
 using Rum.Native;
 using Rum.Session;
 
@@ -126,21 +128,29 @@ public sealed partial class RumSegment : IAsyncDisposable, ISessionHandle
     /// <exception cref="SegmentExistsException">There is a segment with that key.</exception>
     /// <exception cref="OutOfRemoteMemoryException">It exceeds the silos' capacity or the quota.</exception>
     /// <exception cref="RumException">A silo is older than RUM 0.2.</exception>
-    public async ValueTask<RumSegment> CloneAsync(
-        SegmentKey key = default,
-        CancellationToken cancellationToken = default
-    )
+    [OverloadResolutionPriority(1)]
+    public ValueTask<RumSegment> CloneAsync(SegmentKey key = default, CancellationToken cancellationToken = default) =>
+        CloneAsync(key, "", cancellationToken);
+
+    /// <summary>The same with a name, which listings show as they do for <see cref="RumAllocation.Named"/>.</summary>
+    public ValueTask<RumSegment> CloneAsync(string name, CancellationToken cancellationToken = default) =>
+        CloneAsync(SegmentKey.FromName(name), name, cancellationToken);
+
+    private async ValueTask<RumSegment> CloneAsync(SegmentKey key, string name, CancellationToken cancellationToken)
     {
+        SegmentTag? tag = key.IsAnonymous
+            ? null
+            : SegmentTag.Of(name, Content is null ? SegmentKind.Segment : SegmentKind.Dictionary);
         cancellationToken.ThrowIfCancellationRequested();
         if (Access == RumAccess.Read)
-            throw RumErrors.Create(RumError.ReadOnly, $"{Id} is open read-only and cannot be cloned.");
+            throw RumErrors.Create(RumError.ReadOnly, $"{Title} is open read-only and cannot be cloned.");
         if (Content is { } content)
             await content.FlushAsync(cancellationToken).ConfigureAwait(false);
         CheckOpen();
-        return await MapAsync(_session, "clone", Clone, key, RumAccess.Write, cancellationToken, source: this)
+        return await MapAsync(_session, "clone", Clone, key, tag, RumAccess.Write, cancellationToken, source: this)
             .ConfigureAwait(false);
 
-        int Clone(out NativeSegment mapped) => Calls.Clone(_address, key, out mapped);
+        int Clone(out NativeSegment mapped) => Calls.Clone(_address, key, tag, out mapped);
     }
 
     /// <summary>
@@ -162,7 +172,7 @@ public sealed partial class RumSegment : IAsyncDisposable, ISessionHandle
         _disposal.RunAsync(async () =>
         {
             if (!Key.IsAnonymous && Access == RumAccess.Write)
-                _unreported = ClientSession.Expired($"{Id}");
+                _unreported = ClientSession.Expired(Title);
             await CloseAsync().ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         });
 
@@ -263,7 +273,7 @@ public sealed partial class RumSegment : IAsyncDisposable, ISessionHandle
     }
 
     private Exception Unusable() =>
-        !_closed ? new InvalidOperationException($"{Id} is being mapped again: wait for that first.")
-        : _session.IsExpired ? ClientSession.Expired($"{Id}")
-        : new ObjectDisposedException(nameof(RumSegment), $"{Id} was disposed.");
+        !_closed ? new InvalidOperationException($"{Title} is being mapped again: wait for that first.")
+        : _session.IsExpired ? ClientSession.Expired(Title)
+        : new ObjectDisposedException(nameof(RumSegment), $"{Title} was disposed.");
 }

@@ -53,6 +53,9 @@ public sealed record PagerOptions
     /// </summary>
     public Func<FastPath.Client.SegmentHandle, long, string>? Describe { get; init; }
 
+    /// <summary>What messages call a segment instead of its number. Called by the pager thread.</summary>
+    internal Func<SegmentId, string?>? TitleOf { get; init; }
+
     /// <summary>Where the pager thread notes the moments of a fault; null: nowhere. For benchmarks.</summary>
     public StageTrace? Trace { get; init; }
 

@@ -61,7 +61,10 @@ extern "C" {
 #define RUM_WRITE 1          /* for writing: fails while another session writes */
 #define RUM_WRITE_ELSE_READ 2 /* for writing if nobody does, else read-only */
 
-/* Flags of rum_alloc_segment. */
+/* The longest name that the cluster stores and shows, in bytes. */
+#define RUM_NAME_MAX 255
+
+/* Flags of rum_create and rum_alloc_segment. */
 #define RUM_SPARSE 1u        /* charge nothing up front; a later store may then find the silos full */
 #define RUM_RACKS 2u         /* copies in different racks, of which there must be as many */
 #define RUM_ANY_RACK 4u      /* copies anywhere, though the cluster's default is different racks */
@@ -152,11 +155,21 @@ void *rum_clone(const void *source, const HASH_TYPE *key);
 int rum_free_hash(void *pointer, HASH_TYPE key);
 int rum_free_location_hash(Location location, HASH_TYPE key);
 
-/* The key of a name of any length. */
+/*
+ * The key of a name of any length. Calls that take one of the last 1,024 keys made here pass its name to the cluster,
+ * if that is UTF-8 of at most RUM_NAME_MAX bytes.
+ */
 HASH_TYPE rum_key(const char *name);
 
 /* Maps a named segment: for writing if nobody writes it, else read-only. The location is not needed to find it. */
 void *rum_get(HASH_TYPE key, Location location);
+
+/*
+ * Creates a named segment of zeros, which outlives the program, and maps it for writing; AlreadyExists if there is one.
+ * name: 1 to RUM_NAME_MAX bytes of UTF-8 (else InvalidArgument); as in rum_open, 32 hex digits are a key. flags: as in
+ * rum_alloc_segment.
+ */
+void *rum_create(const char *name, size_t size, unsigned flags);
 
 /*
  * Maps a named segment. name: 32 hex digits are a key, anything else is a name. *size (may be NULL) becomes its size in

@@ -37,7 +37,7 @@ internal static class SegmentCommands
                 bool json = parsed.GetValue(options.Json);
                 List<SegmentReport> all = await council.ListAsync<SegmentsAnswer, SegmentReport>(
                     lines.Max(parsed, json),
-                    after => new ListSegments(new SegmentId(after), CouncilMachine.ListMax),
+                    after => new ListSegments(new SegmentId(after), CouncilMachine.ListMax) { WithTags = true },
                     answer => (answer.Segments.Select(s => ReportMapper.Report(s, view)), answer.More),
                     segment => segment.Id
                 );
@@ -115,14 +115,15 @@ internal static class SegmentCommands
                 if (info.Owner.Value != 0)
                     throw new CommandFailedException(
                         ExitCode.Failed,
-                        $"{info.Id} is being restored by {info.Owner}; it is freed if that restore is cancelled"
+                        $"{info.Tag?.Title ?? $"{info.Id}"} is being restored by {info.Owner}; "
+                            + "it is freed if that restore is cancelled"
                     );
                 await council.DecideAsync(new Free(default, info.Id, default));
                 string name = $"segment {info.Id.Value}";
                 if (parsed.GetValue(options.Json))
                     Report.Json(new DoneReport("delete", name), ReportJson.Default.DoneReport);
                 else
-                    Console.WriteLine($"Deleted {name} ({ByteSize.Format(info.Size)}).");
+                    Console.WriteLine($"Deleted {info.Tag?.Title ?? name} ({ByteSize.Format(info.Size)}).");
             }
         );
         return command;
@@ -131,63 +132,90 @@ internal static class SegmentCommands
     private static async Task<ClusterView> ViewAsync(CommandCouncil council) =>
         (await council.AskAsync<ViewAnswer>(new GetView(0))).View!;
 
-    // A number is an id; 32 hex digits are a key; anything else is a name, whose hash is the key.
     internal static async Task<SegmentDetails> FindAsync(CommandCouncil council, string which)
     {
-        if (ulong.TryParse(which, NumberStyles.None, CultureInfo.InvariantCulture, out ulong id) && which.Length < 20)
-            return (await council.AskAsync<SegmentAnswer>(new ShowSegment(UInt128.Zero, new SegmentId(id)))).Details!;
-        if (SegmentKey.TryParse(which, out SegmentKey key))
-            return (await council.AskAsync<SegmentAnswer>(new ShowSegment(key.Value, default))).Details!;
-        foreach (SegmentKey named in (SegmentKey[])[SegmentKey.FromName(which), SegmentKey.FromDirectory(which)])
+        foreach (ShowSegment show in Meanings(which))
         {
-            if (await council.FindAsync<SegmentAnswer>(new ShowSegment(named.Value, default)) is { } found)
+            if (await council.FindAsync<SegmentAnswer>(show with { WithTags = true }) is { } found)
                 return found.Details!;
         }
         throw new CommandFailedException(
             ExitCode.Failed,
-            $"there is no segment or directory '{which}'; rum segment list shows all segments by the "
-                + $"hashes of their names"
+            $"there is no segment or directory '{UserText.Printable(which)}'; rum segment list shows all segments"
         );
     }
 
-    /// <summary>A key is too long to be typed, and its begin is enough to tell it from others.</summary>
+    /// <summary>A segment whose name is unknown is shown by its key.</summary>
     internal static TextTable Table(IReadOnlyList<SegmentReport> segments) =>
         new(
             [
-                ">id",
-                new Column("key") { Cut = Cut.First },
+                new Column("name") { Cut = Cut.Last },
+                new Column("kind") { Spare = 1 },
+                new Column("tenant") { Cut = Cut.First },
                 ">size",
-                new Column("charged", Right: true) { Spare = 2 },
-                new Column("kind") { Spare = 3 },
-                new Column("silo", Right: true) { Spare = 1 },
-                new Column("owner", Right: true) { Spare = 4 },
-                ">writer",
-                ">readers",
+                new Column("charged", Right: true) { Spare = 5 },
+                new Column("created") { Spare = 2 },
+                ">id",
+                new Column("placement") { Spare = 7 },
+                new Column("silo", Right: true) { Spare = 6 },
+                new Column("owner", Right: true) { Spare = 8 },
+                new Column("writer", Right: true) { Spare = 3 },
+                new Column("readers", Right: true) { Spare = 4 },
+                new Column("key") { Spare = 9 },
             ],
             segments.Select(static s =>
                 (IReadOnlyList<string>)
                     [
-                        $"{s.Id}",
-                        s.Key.Length == 0 ? "(anonymous)" : s.Key,
+                        s.Name ?? (s.Key.Length == 0 ? "(anonymous)" : s.Key),
+                        s.Kind ?? "",
+                        s.Tenant ?? "",
                         ByteSize.Format(s.SizeBytes),
                         ByteSize.Format(s.ChargedBytes),
-                        Kind(s),
+                        s.CreatedTimeMs is { } time ? Report.LocalTime(time) : "",
+                        $"{s.Id}",
+                        Placement(s),
                         Number((ulong)s.Silo),
                         Number(s.Owner),
                         Number(s.Writer),
                         $"{s.Readers}",
+                        s.Key,
                     ]
             )
         );
 
+    // A number is always an id. 32 hex digits are a key first, but may be a name too, such as a GUID.
+    private static ShowSegment[] Meanings(string which)
+    {
+        if (ulong.TryParse(which, NumberStyles.None, CultureInfo.InvariantCulture, out ulong id) && which.Length < 20)
+            return [new(UInt128.Zero, new SegmentId(id))];
+        if (which.Length == 0)
+            return [];
+        ShowSegment[] names =
+        [
+            new(SegmentKey.FromName(which).Value, default),
+            new(SegmentKey.FromDirectory(which).Value, default),
+        ];
+        return SegmentKey.TryParse(which, out SegmentKey key) ? [new(key.Value, default), .. names] : names;
+    }
+
     private static void Print(SegmentDetailsReport details)
     {
         SegmentReport segment = details.Segment;
+        if (segment.Key.Length > 0)
+        {
+            Console.WriteLine($"name        {UserText.Printable(segment.Name ?? "(unknown)")}");
+            Console.WriteLine($"kind        {segment.Kind ?? "(unknown)"}");
+            Console.WriteLine(
+                $"created     {(segment.CreatedTimeMs is { } time ? Report.LocalTime(time) : "(unknown)")}"
+            );
+        }
+        Console.WriteLine($"tenant      {UserText.Printable(segment.Tenant ?? "none")}");
         Console.WriteLine($"segment     {segment.Id}");
         Console.WriteLine($"key         {(segment.Key.Length == 0 ? "(anonymous)" : segment.Key)}");
         Console.WriteLine($"size        {ByteSize.Format(segment.SizeBytes)} ({segment.SizeBytes} bytes)");
         Console.WriteLine(
-            $"kind        {Kind(segment)}, {segment.Copies} {(segment.Copies == 1 ? "copy" : "copies")} of each page"
+            $"placement   {Placement(segment)}, "
+                + $"{segment.Copies} {(segment.Copies == 1 ? "copy" : "copies")} of each page"
         );
         Console.WriteLine(
             $"writer      {(segment.Writer == 0 ? "none" : $"session {segment.Writer}")}, token {details.Token}"
@@ -203,7 +231,7 @@ internal static class SegmentCommands
         );
     }
 
-    private static string Kind(SegmentReport s) =>
+    private static string Placement(SegmentReport s) =>
         (s.Pinned ? "pinned" : "spread")
         + (s.Sparse ? ", sparse" : "")
         + (s.Owner != 0 && s.Key.Length > 0 ? ", being restored" : "");

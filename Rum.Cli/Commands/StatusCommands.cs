@@ -26,6 +26,7 @@ internal static class StatusCommands
                 using CommandCouncil council = options.OpenCouncil(parsed, cancellation);
                 ClusterStatus status = (await council.AskAsync<StatusAnswer>(new Describe())).Status;
                 ClusterReport report = SiloUse.AddTo(ReportMapper.Report(status));
+                report = await new NameLookup(council.AskAnyAsync).AddToAsync(report);
                 if (status.Details is null)
                     report = await SiloVersionQuery.AddToAsync(report, cancellation);
                 if (parsed.GetValue(options.Json))

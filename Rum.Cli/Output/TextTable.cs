@@ -1,4 +1,5 @@
 using System.Text;
+using Rum.Core;
 
 namespace Rum.Cli.Output;
 
@@ -13,7 +14,7 @@ internal sealed class TextTable(IReadOnlyList<Column> columns, IEnumerable<IRead
 
     private const int CutMin = 12;
 
-    private readonly string[][] _rows = [.. rows.Select(static row => row.Select(Printable).ToArray())];
+    private readonly string[][] _rows = [.. rows.Select(static row => row.Select(UserText.Printable).ToArray())];
 
     /// <summary>Whether all of it fits.</summary>
     public bool Fits(int width) => Total([.. Enumerable.Range(0, columns.Count)], Widths(), 1) <= width;
@@ -54,10 +55,6 @@ internal sealed class TextTable(IReadOnlyList<Column> columns, IEnumerable<IRead
         text.Length <= width
             ? text
             : string.Concat(text.AsSpan(0, width / 2), "\u2026", text.AsSpan(text.Length - (width - (width / 2) - 1)));
-
-    // Names are what programs call themselves: nothing in them may move the cursor.
-    private static string Printable(string text) =>
-        text.Any(char.IsControl) ? string.Concat(text.Select(static c => char.IsControl(c) ? '?' : c)) : text;
 
     /// <summary>The widths where all that may be cut by then is.</summary>
     private int[] Narrowed(List<int> shown, int width, Cut when)

@@ -2,7 +2,6 @@ using System.CommandLine;
 using Microsoft.Win32.SafeHandles;
 using Rum.Cli.Commands;
 using Rum.Cli.Output;
-using Rum.Core;
 using Rum.Core.Configuration;
 using Rum.Silo.Reporting;
 using Rum.Silo.Snapshots.Files;
@@ -141,7 +140,7 @@ internal static class ExportCommand
         foreach (SegmentCopy copy in damaged.Take(20))
         {
             SnapshotWork.Warn(
-                $"segment {new SegmentKey(copy.Segment.Key)} had already lost "
+                $"{copy.Segment.Title} had already lost "
                     + $"{SnapshotWork.Count(copy.Lost.Count, "extent")}; "
                     + "export an earlier snapshot with --name for a complete copy"
             );

@@ -3,6 +3,7 @@ using Rum.Cli.Commands;
 using Rum.Cli.Output;
 using Rum.Core;
 using Rum.Core.Configuration;
+using Rum.Core.Council;
 using Rum.Core.Snapshots;
 using Rum.Silo.Council;
 using Rum.Silo.Reporting;
@@ -162,17 +163,22 @@ internal sealed class RestoreCommand
         }
     }
 
-    private static RestoreReport ReportOf(Restorer restorer) =>
-        new(
+    private static RestoreReport ReportOf(Restorer restorer)
+    {
+        ILookup<UInt128, string?> names = restorer.Segments.ToLookup(
+            static it => it.Segment.Key,
+            static it => it.Segment.Tag?.KnownName
+        );
+        return new(
             restorer.Source.Header.Name,
             restorer.Segments.Count,
             restorer.Segments.Sum(static it => it.Segment.Size),
             restorer.Pages,
             [
-                .. restorer.Lost.Select(static lost => new LostExtentReport(
-                    new SegmentKey(lost.Key).ToString(),
-                    lost.Extent
-                )),
+                .. restorer.Lost.Select(lost => new LostExtentReport(new SegmentKey(lost.Key).ToString(), lost.Extent)
+                {
+                    Name = names[lost.Key].FirstOrDefault(),
+                }),
             ]
         )
         {
@@ -186,9 +192,13 @@ internal sealed class RestoreCommand
                     "restored",
                     it.From.Name,
                     it.From.TimeMs
-                ),
+                )
+                {
+                    Name = it.Segment.Tag?.KnownName,
+                },
             ],
         };
+    }
 
     private static void Print(RestoreReport report, Restorer restorer)
     {
@@ -206,14 +216,14 @@ internal sealed class RestoreCommand
         foreach (SegmentRecoveryReport earlier in report.FromEarlier.Take(ListedMax))
         {
             Console.WriteLine(
-                $"Segment {earlier.Key} is from snapshot {earlier.Snapshot} of "
+                $"Segment {SnapshotText.NameAndKey(earlier.Name, earlier.Key)} is from snapshot {earlier.Snapshot} of "
                     + $"{Report.LocalTime(earlier.SnapshotTimeMs)}, the newest that holds all of it."
             );
         }
         foreach (LostExtentReport lost in report.Lost.Take(ListedMax))
         {
             Console.WriteLine(
-                $"Lost: extent {lost.Extent} of segment {lost.Key} (bytes "
+                $"Lost: extent {lost.Extent} of segment {SnapshotText.NameAndKey(lost.Name, lost.Key)} (bytes "
                     + $"{lost.Extent << Layout.ExtentShift} to {((lost.Extent + 1) << Layout.ExtentShift) - 1}): "
                     + "no file holds it intact, so accesses to it fail."
             );

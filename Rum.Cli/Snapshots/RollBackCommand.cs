@@ -97,7 +97,7 @@ internal sealed class RollBackCommand(CommandCouncil council, string? name, Canc
             foreach (RecoveredSegment back in status.Recovered.Where(it => it.Number > before && chosen.Remove(it.Id)))
             {
                 _lines.Add(
-                    $"Segment {new SegmentKey(back.Key)} went back to snapshot {back.Snapshot.Name} of "
+                    $"The {await TitleAsync(back.Id)} went back to snapshot {back.Snapshot.Name} of "
                         + $"{Report.LocalTime(back.Snapshot.TimeMs)}."
                 );
             }
@@ -106,7 +106,7 @@ internal sealed class RollBackCommand(CommandCouncil council, string? name, Canc
                 { } stuck
             )
                 throw new IOException(
-                    $"segment {new SegmentKey(stuck.Key)} was not recovered: {stuck.Detail}. See rum status"
+                    $"{await TitleAsync(stuck.Id)} was not recovered: {stuck.Detail}. See rum status"
                 );
             if (chosen.Count == 0 || !status.IsRunning)
                 return;
@@ -149,9 +149,15 @@ internal sealed class RollBackCommand(CommandCouncil council, string? name, Canc
         }
         throw new IOException(
             $"no snapshot on the silos' disks holds {(why.Length > 0 ? "an intact copy" : "all")} of "
-                + $"{segments.Except(chosen.Keys).First()}. Nothing was changed. Import a backup with "
-                + "rum snapshot import --free-first, or delete the segment"
+                + $"{await TitleAsync(segments.Except(chosen.Keys).First())}. Nothing was changed. "
+                + "Import a backup with rum snapshot import --free-first, or delete the segment"
         );
+    }
+
+    private async Task<string> TitleAsync(SegmentId id)
+    {
+        SegmentAnswer? found = await council.FindAsync<SegmentAnswer>(new ShowSegment(default, id) { WithTags = true });
+        return found?.Details?.Info.Tag?.Title ?? $"{id}";
     }
 
     private async Task<RecoveryStatus> StatusAsync() =>

@@ -59,6 +59,7 @@ internal static class SnapshotCommands
                 SnapshotInfo made = await FollowAsync(council, time, cancellation);
                 if (parsed.GetValue(options.Json))
                     Report.Json(ReportMapper.Report(made), ReportJson.Default.SnapshotReport);
+                made = made with { Reason = await new NameLookup(council.AskAnyAsync).AddToAsync(made.Reason) };
                 if (made.State == SnapshotState.Failed)
                     throw new CommandFailedException(ExitCode.Failed, $"snapshot {made.Name} failed: {made.Reason}");
                 if (made.IsIncomplete)

@@ -2,6 +2,7 @@ using System.CommandLine;
 using System.Globalization;
 using Rum.Cli.Commands;
 using Rum.Cli.Output;
+using Rum.Core;
 using Rum.Core.Configuration;
 using Rum.Core.Council;
 using Rum.Silo.Reporting;
@@ -62,13 +63,11 @@ internal static class SnapshotListing
             : snapshot.Problems.FirstOrDefault();
     }
 
-    private static async Task<SnapshotReport[]> OfClusterAsync(CommandCouncil opened)
+    private static async Task<IReadOnlyList<SnapshotReport>> OfClusterAsync(CommandCouncil opened)
     {
         using CommandCouncil council = opened;
-        return
-        [
-            .. (await council.AskAsync<SnapshotsAnswer>(new ListSnapshots())).Snapshots.Select(ReportMapper.Report),
-        ];
+        SnapshotsAnswer all = await council.AskAsync<SnapshotsAnswer>(new ListSnapshots());
+        return await new NameLookup(council.AskAnyAsync).AddToAsync(all.Snapshots.Select(ReportMapper.Report));
     }
 
     private static SnapshotReport[] OfFiles(SnapshotCatalog catalog) =>
@@ -78,13 +77,16 @@ internal static class SnapshotListing
     {
         using StoredSnapshot snapshot = catalog.Open(entry);
         string? why = WhyIncomplete(catalog, entry, snapshot);
-        SegmentCopy[] lost = [.. entry.Header.Segments.Select(snapshot.Locate).Where(static it => it.Lost.Count > 0)];
+        SnapshotSegment[] lost = [.. entry.Header.Segments.Where(it => snapshot.Locate(it).Lost.Count > 0)];
         return new SnapshotReport(
             entry.Header.Snapshot,
             entry.Header.Name,
             entry.Header.TimeMs,
             why is null ? "complete" : "incomplete",
-            why ?? SnapshotText.Lacks([.. lost.Select(static copy => copy.Segment.Key)]),
+            why
+                ?? SnapshotText.Lacks([
+                    .. lost.Select(static it => SnapshotText.NameAndKey(it.Tag?.Name, $"{new SegmentKey(it.Key)}")),
+                ]),
             entry.Header.Segments.Count,
             entry.Header.Segments.Sum(static segment => segment.Size),
             entry.Files.Sum(static file => file.Length),

@@ -1,6 +1,7 @@
 using System.Runtime.CompilerServices;
 using Rum.Collections;
 using Rum.Core;
+using Rum.Core.Council;
 
 namespace Rum;
 
@@ -31,6 +32,7 @@ public sealed partial class RumDictionary<TKey, TValue>
     {
         DictionaryHeader header = HashTable<TKey, TValue>.NewHeader(options, capacity);
         long bytes = HashTable<TKey, TValue>.BytesFor(header);
+        allocation = allocation with { Kind = SegmentKind.Dictionary };
         RumSegment segment = await client.AllocateAsync(bytes, allocation, cancellationToken).ConfigureAwait(false);
         return await OwnAsync(segment, options, header).ConfigureAwait(false);
     }
@@ -61,7 +63,9 @@ public sealed partial class RumDictionary<TKey, TValue>
         CancellationToken cancellationToken = default
     )
     {
-        RumSegment segment = await client.OpenAsync(name, access, cancellationToken).ConfigureAwait(false);
+        RumSegment segment = await client
+            .OpenAsync(name, SegmentKind.Dictionary, access, cancellationToken)
+            .ConfigureAwait(false);
         return await OwnAsync(segment, options, null).ConfigureAwait(false);
     }
 
@@ -131,7 +135,9 @@ public sealed partial class RumDictionary<TKey, TValue>
         CancellationToken cancellationToken = default
     )
     {
-        RumSegment segment = await client.OpenAsync(name, RumAccess.Write, cancellationToken).ConfigureAwait(false);
+        RumSegment segment = await client
+            .OpenAsync(name, SegmentKind.Dictionary, RumAccess.Write, cancellationToken)
+            .ConfigureAwait(false);
         await using (segment.ConfigureAwait(false))
             return await Task.Run(
                     () => TableOpener<TKey, TValue>.Migrate(segment, options ?? new(), cancellationToken),

@@ -1,4 +1,5 @@
 using Rum.Core;
+using Rum.Core.Council;
 using Rum.Session;
 
 namespace Rum.Native;
@@ -10,6 +11,7 @@ internal static unsafe class Calls
 
     internal static int Allocate(long bytes, in RumAllocation allocation, out NativeSegment segment)
     {
+        SegmentTag? tag = allocation.Tag;
         AllocateRequest request = new()
         {
             Bytes = bytes,
@@ -33,10 +35,10 @@ internal static unsafe class Calls
             Silo4 = allocation.SiloAt(4),
         };
         fixed (NativeSegment* result = &segment)
-            return LibRum.rum_client_allocate(&request, result);
+            return LibRum.rum_client_allocate(&request, result, tag?.Name, (int)(tag?.Kind ?? default));
     }
 
-    internal static int Open(SegmentKey key, RumAccess access, out NativeSegment segment)
+    internal static int Open(SegmentKey key, SegmentTag? tag, RumAccess access, out NativeSegment segment)
     {
         fixed (NativeSegment* result = &segment)
         {
@@ -44,15 +46,24 @@ internal static unsafe class Calls
                 (ulong)(key.Value >> 64),
                 (ulong)key.Value,
                 access == RumAccess.Write ? 1 : 0,
-                result
+                result,
+                tag?.Name,
+                (int)(tag?.Kind ?? default)
             );
         }
     }
 
-    internal static int Clone(nint source, SegmentKey key, out NativeSegment segment)
+    internal static int Clone(nint source, SegmentKey key, SegmentTag? tag, out NativeSegment segment)
     {
         fixed (NativeSegment* result = &segment)
-            return LibRum.rum_client_clone(source, (ulong)(key.Value >> 64), (ulong)key.Value, result);
+            return LibRum.rum_client_clone(
+                source,
+                (ulong)(key.Value >> 64),
+                (ulong)key.Value,
+                result,
+                tag?.Name,
+                (int)(tag?.Kind ?? default)
+            );
     }
 
     internal static int Delete(SegmentKey key) => LibRum.rum_client_delete((ulong)(key.Value >> 64), (ulong)key.Value);

@@ -44,16 +44,35 @@ internal static unsafe partial class LibRum
     internal static partial int rum_client_may_fault(nint address, long length);
 
     /// <summary>Makes a segment of its own and maps it. Blocks.</summary>
-    [LibraryImport(Library)]
-    internal static partial int rum_client_allocate(AllocateRequest* request, NativeSegment* segment);
+    [LibraryImport(Library, StringMarshalling = StringMarshalling.Utf8)]
+    internal static partial int rum_client_allocate(
+        AllocateRequest* request,
+        NativeSegment* segment,
+        string? name,
+        int kind
+    );
 
     /// <summary>Opens a named segment and maps it. Blocks.</summary>
-    [LibraryImport(Library)]
-    internal static partial int rum_client_open(ulong keyHigh, ulong keyLow, int write, NativeSegment* segment);
+    [LibraryImport(Library, StringMarshalling = StringMarshalling.Utf8)]
+    internal static partial int rum_client_open(
+        ulong keyHigh,
+        ulong keyLow,
+        int write,
+        NativeSegment* segment,
+        string? name,
+        int kind
+    );
 
     /// <summary>Clones the segment at an address and maps the clone; key 0 for an anonymous one. Blocks.</summary>
-    [LibraryImport(Library)]
-    internal static partial int rum_client_clone(nint source, ulong keyHigh, ulong keyLow, NativeSegment* segment);
+    [LibraryImport(Library, StringMarshalling = StringMarshalling.Utf8)]
+    internal static partial int rum_client_clone(
+        nint source,
+        ulong keyHigh,
+        ulong keyLow,
+        NativeSegment* segment,
+        string? name,
+        int kind
+    );
 
     /// <summary>Frees a named segment. Blocks. NotFound: there is none.</summary>
     [LibraryImport(Library)]

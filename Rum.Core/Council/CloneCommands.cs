@@ -12,7 +12,13 @@ internal abstract record CloneCommand(SessionId Session) : Command
 /// Creates an empty anonymous segment with the size, shards and write token of <paramref name="Source"/>, whose writer
 /// the session must be. <paramref name="Key"/> is only checked, so that a name in use fails before any work is done.
 /// </summary>
-internal sealed record BeginClone(SessionId Session, SegmentId Source, UInt128 Key) : CloneCommand(Session);
+internal sealed record BeginClone(SessionId Session, SegmentId Source, UInt128 Key) : CloneCommand(Session)
+{
+    internal override UInt128 TaggedKey => Key;
+}
 
 /// <summary>Confirms that a clone has lost no pages, and names it unless <paramref name="Key"/> is zero.</summary>
-internal sealed record CommitClone(SessionId Session, SegmentId Segment, UInt128 Key) : CloneCommand(Session);
+internal sealed record CommitClone(SessionId Session, SegmentId Segment, UInt128 Key) : CloneCommand(Session)
+{
+    internal override UInt128 TaggedKey => Key;
+}

@@ -115,6 +115,12 @@ public sealed record SegmentInfo(
 {
     /// <summary>The shard of extent 0: whoever holds it is the segment's home.</summary>
     public ShardId FirstShard { get; init; }
+
+    /// <summary>Null unless it was asked for and is known.</summary>
+    internal SegmentTag? Tag { get; init; }
+
+    /// <summary>Its tenant's name; empty for none, and unless tags were asked for.</summary>
+    internal string Tenant { get; init; } = "";
 }
 
 /// <summary>A segment, closely looked at.</summary>

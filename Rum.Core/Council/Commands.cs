@@ -17,6 +17,12 @@ public abstract record Command
     /// The <see cref="FeatureLevel"/> below which the leader refuses this command without logging it.
     /// </summary>
     internal virtual int RequiredLevel => FeatureLevel.Released;
+
+    /// <summary>Describes the segment with <see cref="TaggedKey"/>. It is dropped below feature level 2.</summary>
+    internal SegmentTag? Tag { get; init; }
+
+    /// <summary>The key of the segment that the command creates or opens; zero if it takes no tag.</summary>
+    internal virtual UInt128 TaggedKey => UInt128.Zero;
 }
 
 /// <summary>
@@ -112,6 +118,8 @@ public sealed record Allocate(SessionId Session, UInt128 Key, long Size, byte Co
 {
     /// <inheritdoc/>
     public override SessionId Speaker => Session;
+
+    internal override UInt128 TaggedKey => Key;
 }
 
 /// <summary>Opens a named segment.</summary>
@@ -119,6 +127,8 @@ public sealed record Open(SessionId Session, UInt128 Key, OpenMode Mode) : Comma
 {
     /// <inheritdoc/>
     public override SessionId Speaker => Session;
+
+    internal override UInt128 TaggedKey => Key;
 }
 
 /// <summary>Gives back a named segment's write token, or a reader's place.</summary>

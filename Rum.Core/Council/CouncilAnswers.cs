@@ -7,7 +7,13 @@ namespace Rum.Core.Council;
 /// <param name="Message">What a person should read, empty when it could.</param>
 /// <param name="Decree">The last decree applied.</param>
 /// <param name="ViewDecree">The decree of the newest view: fetch it when yours is older.</param>
-public record CouncilAnswer(RumError Error, string Message, ulong Decree, ulong ViewDecree);
+public record CouncilAnswer(RumError Error, string Message, ulong Decree, ulong ViewDecree)
+{
+    /// <summary>Whether the silo could not decode the request, as happens when it runs an older version.</summary>
+    internal bool IsUnreadable =>
+        this is { Error: RumError.InvalidArgument, Decree: 0 }
+        && Message.StartsWith("the control request can't be read", StringComparison.Ordinal);
+}
 
 /// <summary>Answers <see cref="CommandRequest"/>; the outcome stands in <paramref name="Result"/>.</summary>
 public sealed record CommandAnswer(RumError Error, string Message, ulong Decree, ulong ViewDecree, Result Result)

@@ -245,6 +245,24 @@ public sealed partial class CouncilMachine
             _ => command is CommitRestore,
         };
 
+    /// <summary>The form in which a command is logged: with a tag only if all voters can read it.</summary>
+    /// <param name="command">What a client sent.</param>
+    /// <param name="nowMs">The leader's Unix time, which a new segment gets; 0 if it has none.</param>
+    internal Command Stamp(Command command, long nowMs)
+    {
+        SegmentTag? tag =
+            Level < FeatureLevel.V03 || command.TaggedKey == UInt128.Zero ? null
+            : command is Allocate or CommitClone && nowMs > 0
+                ? (command.Tag ?? SegmentTag.Unknown) with
+                {
+                    CreatedMs = nowMs,
+                }
+            : command.Tag;
+        return tag == command.Tag ? command : command with { Tag = tag };
+    }
+
+    internal SegmentTag? TagOf(SegmentId id) => _segments.GetValueOrDefault(id.Value)?.Tag;
+
     private bool IsNamed(SegmentId id) => _segments.GetValueOrDefault(id.Value) is { IsNamed: true };
 
     private SiloNews NewsFor(SiloRecord silo) =>

@@ -74,6 +74,8 @@ public sealed partial class CouncilMachine
             {
                 Pause.Write(ref to);
                 _upkeep.Write(ref to);
+                _segments.WriteTags(ref to);
+                _snapshots.WriteTags(ref to);
             }
         }
         _restores.Write(ref to);
@@ -153,7 +155,8 @@ public sealed partial class CouncilMachine
         && (Level < FeatureLevel.V03 || _shards.ReadDiversions(ref from))
         && _stops.Read(ref from)
         && _silos.ReadReservations(ref from)
-        && (Level < FeatureLevel.V03 || (Pause.Read(ref from) && _upkeep.Read(ref from)));
+        && (Level < FeatureLevel.V03 || (Pause.Read(ref from) && _upkeep.Read(ref from)))
+        && (Level < FeatureLevel.V03 || (_segments.ReadTags(ref from) && _snapshots.ReadTags(ref from)));
 
     // Computes what wasn't written; false when the tables contradict each other.
     private bool Rebuild()

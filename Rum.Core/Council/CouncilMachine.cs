@@ -204,7 +204,7 @@ public sealed partial class CouncilMachine
             _placement,
             _quotas
         );
-        _segmentQueries = new SegmentQueries(_decrees, _segments, _shards, _restores);
+        _segmentQueries = new SegmentQueries(_decrees, _tenants, _segments, _shards, _restores);
         _status = new StatusQuery(
             _decrees,
             _policy,
@@ -373,6 +373,12 @@ public sealed partial class CouncilMachine
     private Result Dispatch(Command command) =>
         command switch
         {
+            { Tag: not null } when Level < FeatureLevel.V03 => Dispatch(command with { Tag = null }),
+            { Tag: { } tag } when !tag.Fits(command.TaggedKey) => _decrees.Refuse(
+                RumError.InvalidArgument,
+                $"the name does not match the segment key {new SegmentKey(command.TaggedKey)}, or has more than "
+                    + $"{SegmentTag.NameBytesMax} bytes. Derive the key from the name, or send no name."
+            ),
             Join it => _siloLifecycle.Execute(it),
             Leave it => _siloLifecycle.Execute(it),
             Suspect it => _siloLifecycle.Execute(it),

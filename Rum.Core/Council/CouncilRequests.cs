@@ -22,6 +22,9 @@ public sealed record CommandRequest(RequestId Id, Command Command) : CouncilRequ
     /// no further. Only on the Orleans plane.
     /// </summary>
     public bool Carried { get; init; }
+
+    internal override CouncilRequest? ReleasedForm =>
+        Command.Tag is null ? null : this with { Command = Command with { Tag = null } };
 }
 
 /// <summary>
@@ -120,13 +123,25 @@ public sealed record Describe : CouncilRequest
 }
 
 /// <summary>Segments in the order of their ids, behind one of them. Answered by <see cref="SegmentsAnswer"/>.</summary>
-public sealed record ListSegments(SegmentId After, int Max) : CouncilRequest;
+public sealed record ListSegments(SegmentId After, int Max) : CouncilRequest
+{
+    /// <summary>Asks for <see cref="SegmentInfo.Tag"/> and <see cref="SegmentInfo.Tenant"/> too.</summary>
+    internal bool WithTags { get; init; }
+
+    internal override CouncilRequest? ReleasedForm => WithTags ? this with { WithTags = false } : null;
+}
 
 /// <summary>
 /// One segment, by key or, key zero, by id. A key is looked up as the tenant in <paramref name="Segment"/> sees it, if
 /// there is one. Answered by <see cref="SegmentAnswer"/>.
 /// </summary>
-public sealed record ShowSegment(UInt128 Key, SegmentId Segment) : CouncilRequest;
+public sealed record ShowSegment(UInt128 Key, SegmentId Segment) : CouncilRequest
+{
+    /// <summary>Asks for <see cref="SegmentInfo.Tag"/> and <see cref="SegmentInfo.Tenant"/> too.</summary>
+    internal bool WithTags { get; init; }
+
+    internal override CouncilRequest? ReleasedForm => WithTags ? this with { WithTags = false } : null;
+}
 
 /// <summary>Sessions in the order of their ids, behind one of them. Answered by <see cref="SessionsAnswer"/>.</summary>
 public sealed record ListSessions(SessionId After, int Max) : CouncilRequest;

@@ -39,12 +39,15 @@ public static class Rights
     /// The request as it goes on: a session that a tenant's key opens is that tenant's, whatever it says.
     /// </summary>
     public static CouncilRequest As(KeyOwner asker, CouncilRequest request) =>
-        request is CommandRequest { Command: OpenSession open } command
-            ? command with
+        request switch
+        {
+            CommandRequest { Command: OpenSession open } command when asker.IsTenant => command with
             {
-                Command = open with { Owner = asker.IsTenant ? asker : open.Owner },
-            }
-            : request;
+                Command = open with { Owner = asker },
+            },
+            ShowSegment show when !asker.MaySeeNameOf(show.Segment) => show with { WithTags = false },
+            _ => request,
+        };
 
     private static string? OfSession(KeyOwner asker, SessionId session) =>
         asker.MaySpeakFor(session) ? null : $"{session} belongs to another tenant.";

@@ -11,11 +11,12 @@ internal static class SnapshotText
     private const int NamedMax = 5;
 
     /// <summary>Names the segments that had lost pages before a snapshot; empty for none.</summary>
-    public static string Lacks(IReadOnlyList<UInt128> keys) =>
-        keys.Count == 0
-            ? ""
-            : "lacks the lost pages of "
-                + Segments([.. keys.Take(NamedMax).Select(static it => new SegmentKey(it).ToString())], keys.Count);
+    public static string Lacks(IReadOnlyList<string> segments) =>
+        segments.Count == 0 ? "" : "lacks the lost pages of " + Segments(segments, segments.Count);
+
+    /// <summary>For operators, who also meet the bare key in metrics and on routes that need no credentials.</summary>
+    public static string NameAndKey(string? name, string key) =>
+        string.IsNullOrEmpty(name) ? key : $"'{UserText.Printable(name)}' ({key})";
 
     /// <summary>"segment A", or "segments A, B and 7 more".</summary>
     public static string Segments(IReadOnlyList<string> keys, long count) =>

@@ -70,6 +70,8 @@ public sealed record RestoreSegment(Allocate Segment) : SnapshotCommand
 
     /// <inheritdoc/>
     public override SessionId Speaker => Segment.Session;
+
+    internal override UInt128 TaggedKey => Segment.Key;
 }
 
 /// <summary>How much of the session's restore is done, for those who ask for its segments.</summary>
@@ -157,7 +159,14 @@ public readonly record struct SnapshotSegment(
     SegmentFlags Flags,
     byte Copies,
     ShardId FirstShard
-);
+)
+{
+    /// <summary>Null in snapshots from before feature level 2.</summary>
+    internal SegmentTag? Tag { get; init; }
+
+    /// <summary>For messages to operators.</summary>
+    internal string Title => Tag?.Title ?? $"segment {new SegmentKey(Key)}";
+}
 
 /// <summary>All snapshots. Answered by <see cref="SnapshotsAnswer"/>.</summary>
 public sealed record ListSnapshots : CouncilRequest;

@@ -54,6 +54,9 @@ public readonly record struct KeyOwner(uint Value)
     /// <summary>Whether it may speak for a session.</summary>
     public bool MaySpeakFor(SessionId session) => !IsTenant || Of(session.Value) == this;
 
+    /// <summary>A tenant may use segments without an owner, but is not told their names.</summary>
+    internal bool MaySeeNameOf(SegmentId segment) => !IsTenant || Of(segment.Value) == this;
+
     /// <summary>Whether it may use a segment.</summary>
     public bool MayUse(SegmentId segment) =>
         !IsTenant || Of(segment.Value) is { Value: var owner } && (owner == 0 || owner == Value);

@@ -34,8 +34,11 @@ public static class SnapshotFormat
     /// </summary>
     public const uint Version = 2;
 
-    /// <summary>The version that silos write: an index follows the footer and may refer to earlier files.</summary>
+    /// <summary>From this version on, an index follows the footer and may refer to earlier files.</summary>
     internal const uint IndexedVersion = 3;
+
+    /// <summary>The header ends with the segments' tags. Only clusters at feature level 2 have any.</summary>
+    internal const uint TaggedVersion = 4;
 
     /// <summary>No header or footer is longer.</summary>
     public const int BodyBytesMax = 256 << 20;
@@ -56,7 +59,7 @@ public static class SnapshotFormat
         byte[] body = Grow((ref SpanWriter to) => header.Write(ref to));
         byte[] bytes = new byte[Padded(HeaderFront + body.Length)];
         HeaderMagic.CopyTo(bytes);
-        BinaryPrimitives.WriteUInt32LittleEndian(bytes.AsSpan(8), header.Extras is null ? Version : IndexedVersion);
+        BinaryPrimitives.WriteUInt32LittleEndian(bytes.AsSpan(8), header.Version);
         BinaryPrimitives.WriteInt32LittleEndian(bytes.AsSpan(12), body.Length);
         BinaryPrimitives.WriteUInt32LittleEndian(bytes.AsSpan(16), Checksum.Crc(0, body));
         BinaryPrimitives.WriteUInt32LittleEndian(bytes.AsSpan(20), Checksum.Crc(0, bytes.AsSpan(0, 20)));
@@ -76,8 +79,8 @@ public static class SnapshotFormat
             wrong = "is not a RUM snapshot file (it does not start with the magic number)";
         else if (BinaryPrimitives.ReadUInt32LittleEndian(front[20..]) != Checksum.Crc(0, front[..20]))
             wrong = "has a damaged header (its checksum is wrong)";
-        else if (BinaryPrimitives.ReadUInt32LittleEndian(front[8..]) is var version && version is 0 or > IndexedVersion)
-            wrong = $"has format version {version}; this build reads versions 1 to {IndexedVersion}";
+        else if (BinaryPrimitives.ReadUInt32LittleEndian(front[8..]) is var version && version is 0 or > TaggedVersion)
+            wrong = $"has format version {version}; this build reads versions 1 to {TaggedVersion}";
         else if (BinaryPrimitives.ReadInt32LittleEndian(front[12..]) is < 0 or > BodyBytesMax)
             wrong = "has a damaged header (its length is wrong)";
         return wrong.Length > 0 ? 0 : Padded(HeaderFront + BinaryPrimitives.ReadInt32LittleEndian(front[12..]));

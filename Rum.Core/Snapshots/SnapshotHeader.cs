@@ -37,6 +37,12 @@ public sealed record SnapshotHeader(
     /// <summary>What version 3 added; null in earlier versions.</summary>
     internal SnapshotExtras? Extras { get; init; }
 
+    /// <summary>The oldest format that can hold it.</summary>
+    internal uint Version =>
+        Extras is null ? SnapshotFormat.Version
+        : TagCodec.HasTags(Segments) ? SnapshotFormat.TaggedVersion
+        : SnapshotFormat.IndexedVersion;
+
     internal void Write(ref SpanWriter to)
     {
         to.Guid(ClusterId);
@@ -55,6 +61,8 @@ public sealed record SnapshotHeader(
         RecoveryCodec.WriteNumbers(ref to, [.. Extras.Unsaved.Select(static id => id.Value)]);
         to.U32((uint)Extras.Tenants.Length);
         to.Raw(Extras.Tenants);
+        if (Version >= SnapshotFormat.TaggedVersion)
+            TagCodec.Write(ref to, Segments);
     }
 
     internal static SnapshotHeader Read(ref SpanReader from, uint version)
@@ -78,6 +86,8 @@ public sealed record SnapshotHeader(
                     ? null
                     : new SnapshotExtras(RecoveryCodec.ReadSegments(ref from), from.Raw(from.Count(1)).ToArray()),
         };
+        if (version >= SnapshotFormat.TaggedVersion)
+            header = header with { Segments = TagCodec.Read(ref from, header.Segments) };
         if (header.RingShards is < 2 or > 1 << 15)
             from.Fail();
         foreach (SnapshotSegment segment in header.Segments)

@@ -76,7 +76,7 @@ public sealed class GrainCalls
                     await SegmentAsync(
                         new SegmentKey(open.Key),
                         default,
-                        grain => grain.OpenAsync(new OpenSegment(mark, (byte)open.Mode)),
+                        grain => grain.OpenAsync(CallOf(mark, open)),
                         cancellation
                     )
                 );
@@ -199,8 +199,15 @@ public sealed class GrainCalls
             (ushort)allocate.Flags,
             allocate.Silos.First.Value,
             others
-        );
+        )
+        {
+            Name = allocate.Tag?.Name,
+            Kind = (byte)(allocate.Tag?.Kind ?? default),
+        };
     }
+
+    private static OpenSegment CallOf(RequestMark mark, Open open) =>
+        new(mark, (byte)open.Mode) { Name = open.Tag?.Name, Kind = (byte)(open.Tag?.Kind ?? default) };
 
     private ISessionGrain Session(SessionId session) =>
         _grains.GetGrain<ISessionGrain>(GrainKeys.OfSession(session.Value));

@@ -32,11 +32,29 @@ public sealed record CreateSegment(
     [property: Id(3)] ushort Flags,
     [property: Id(4)] ushort Silo,
     [property: Id(5)] ushort[]? Others = null
-);
+)
+{
+    /// <summary>The name from which the segment's key was derived, if it is known.</summary>
+    [Id(6)]
+    public string? Name { get; init; }
+
+    /// <summary>With a name: 0 for a segment, 1 dictionary, 2 file store, 3 disk, 4 map.</summary>
+    [Id(7)]
+    public byte Kind { get; init; }
+}
 
 /// <summary>Opens a segment; the mode is Rum.Core.Council.OpenMode's number.</summary>
 [GenerateSerializer, Immutable, Alias("rum.OpenSegment")]
-public sealed record OpenSegment([property: Id(0)] RequestMark Mark, [property: Id(1)] byte Mode);
+public sealed record OpenSegment([property: Id(0)] RequestMark Mark, [property: Id(1)] byte Mode)
+{
+    /// <summary>The name from which the segment's key was derived, if it is known.</summary>
+    [Id(2)]
+    public string? Name { get; init; }
+
+    /// <summary>With a name: 0 for a segment, 1 dictionary, 2 file store, 3 disk, 4 map.</summary>
+    [Id(3)]
+    public byte Kind { get; init; }
+}
 
 /// <summary>Changes a segment's size.</summary>
 [GenerateSerializer, Immutable, Alias("rum.ResizeSegment")]

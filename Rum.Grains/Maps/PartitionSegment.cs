@@ -18,6 +18,7 @@ internal sealed class PartitionSegment(MapStorage storage, PartitionId id) : IMa
         MovePollMs = 50;
 
     private readonly UInt128 _key = SegmentKey.FromName(id.SegmentName).Value;
+    private readonly SegmentTag _tag = SegmentTag.Of(id.SegmentName, SegmentKind.Map);
     private Task<TenantSession>? _rented;
     private TenantSession _session = null!;
     private PageTransfers _pages = null!;
@@ -34,11 +35,13 @@ internal sealed class PartitionSegment(MapStorage storage, PartitionId id) : IMa
     public async Task OpenAsync()
     {
         await JoinSessionAsync().ConfigureAwait(false);
-        Result result = await _session.DecideAsync(new Open(_session.Id, _key, OpenMode.Write)).ConfigureAwait(false);
+        Result result = await _session
+            .DecideAsync(new Open(_session.Id, _key, OpenMode.Write) { Tag = _tag })
+            .ConfigureAwait(false);
         if (result.Error == RumError.NotFound)
         {
             var create = new Allocate(_session.Id, _key, InitialPages * Layout.PageSize, 0, SegmentFlags.None, default);
-            result = await ChargeAsync(create).ConfigureAwait(false);
+            result = await ChargeAsync(create with { Tag = _tag }).ConfigureAwait(false);
         }
         if (result is not SegmentResult { Error: RumError.None } opened)
             throw TenantSession.FailureOf(result);

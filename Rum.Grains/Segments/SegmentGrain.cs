@@ -67,7 +67,10 @@ internal sealed class SegmentGrain(
             : DecideAsync(
                 GrainCall.SegmentCreate,
                 call.Mark,
-                GrainCouncil.AllocateOf(new SessionId(call.Mark.Session), _key.Value, call)
+                GrainCouncil.AllocateOf(new SessionId(call.Mark.Session), _key.Value, call) with
+                {
+                    Tag = TagOf(call.Name, call.Kind),
+                }
             );
 
     /// <inheritdoc/>
@@ -82,6 +85,9 @@ internal sealed class SegmentGrain(
                 GrainCall.SegmentOpen,
                 call.Mark,
                 new Open(new SessionId(call.Mark.Session), _key.Value, (OpenMode)call.Mode)
+                {
+                    Tag = TagOf(call.Name, call.Kind),
+                }
             );
 
     /// <inheritdoc/>
@@ -242,6 +248,11 @@ internal sealed class SegmentGrain(
         else
             LeaveSoon();
     }
+
+    private static SegmentTag? TagOf(string? name, byte kind) =>
+        name is null ? null
+        : Enum.IsDefined((SegmentKind)kind) ? SegmentTag.Of(name, (SegmentKind)kind)
+        : throw new ArgumentOutOfRangeException(nameof(kind), kind, "The kind of segment is unknown.");
 
     private static SegmentReply Refused(string why) =>
         new(new GrainReply((ushort)RumError.InvalidArgument, why, 0, 0), 0, UInt128.Zero, 0, 0, 0, 0);

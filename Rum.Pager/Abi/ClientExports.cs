@@ -34,7 +34,7 @@ internal static unsafe class ClientExports
         );
 
     [UnmanagedCallersOnly(EntryPoint = "rum_client_allocate")]
-    private static int ClientAllocate(ClientAllocation* request, ClientSegment* segment)
+    private static int ClientAllocate(ClientAllocation* request, ClientSegment* segment, byte* name, int kind)
     {
         try
         {
@@ -42,6 +42,7 @@ internal static unsafe class ClientExports
             nint address = runtime.Segments.Allocate(
                 (nuint)request->Bytes,
                 new UInt128(request->KeyHigh, request->KeyLow),
+                TagOf(name, kind),
                 request->Silos(),
                 Arguments.FlagsOf((uint)request->Flags),
                 Arguments.CopiesOf((uint)request->Flags)
@@ -56,13 +57,14 @@ internal static unsafe class ClientExports
     }
 
     [UnmanagedCallersOnly(EntryPoint = "rum_client_open")]
-    private static int ClientOpen(ulong keyHigh, ulong keyLow, int write, ClientSegment* segment)
+    private static int ClientOpen(ulong keyHigh, ulong keyLow, int write, ClientSegment* segment, byte* name, int kind)
     {
         try
         {
             RumRuntime runtime = ProcessRuntime.Current;
             nint address = runtime.Segments.Open(
                 new UInt128(keyHigh, keyLow),
+                TagOf(name, kind),
                 write != 0 ? OpenMode.Write : OpenMode.Read,
                 out _
             );
@@ -76,12 +78,20 @@ internal static unsafe class ClientExports
     }
 
     [UnmanagedCallersOnly(EntryPoint = "rum_client_clone")]
-    private static int ClientClone(nint source, ulong keyHigh, ulong keyLow, ClientSegment* segment)
+    private static int ClientClone(
+        nint source,
+        ulong keyHigh,
+        ulong keyLow,
+        ClientSegment* segment,
+        byte* name,
+        int kind
+    )
     {
         try
         {
             RumRuntime runtime = ProcessRuntime.Current;
-            *segment = Describe(runtime.Segments.At(runtime.Segments.Clone(source, new UInt128(keyHigh, keyLow))));
+            nint address = runtime.Segments.Clone(source, new UInt128(keyHigh, keyLow), TagOf(name, kind));
+            *segment = Describe(runtime.Segments.At(address));
             return 0;
         }
         catch (Exception failure)
@@ -248,6 +258,9 @@ internal static unsafe class ClientExports
             return LastError.Set(failure);
         }
     }
+
+    private static SegmentTag? TagOf(byte* name, int kind) =>
+        Marshal.PtrToStringUTF8((nint)name) is { } text ? SegmentTag.Of(text, (SegmentKind)kind) : null;
 
     private static ClientSegment Describe(MappedSegment segment) =>
         new()

@@ -30,7 +30,40 @@ internal static unsafe class SegmentExports
                 if (count > 1 && silos[i].Value == 0)
                     throw new CallException(RumError.InvalidArgument, "each of several locations needs an address.");
             }
-            return runtime.Segments.Allocate(size, named, SiloSet.Of(silos), kind, Arguments.CopiesOf(flags));
+            return runtime.Segments.Allocate(
+                size,
+                named,
+                RecentNames.Find(named),
+                SiloSet.Of(silos),
+                kind,
+                Arguments.CopiesOf(flags)
+            );
+        }
+        catch (Exception failure)
+        {
+            return LastError.SetAndReturnNull(failure);
+        }
+    }
+
+    [UnmanagedCallersOnly(EntryPoint = "rum_managed_create")]
+    private static nint Create(byte* name, nuint size, uint flags)
+    {
+        try
+        {
+            (UInt128 key, SegmentTag? tag) = Resolve(Arguments.ReadName(name));
+            if (tag is { Name: "" })
+                throw new CallException(
+                    RumError.InvalidArgument,
+                    $"a segment name must be UTF-8 of at most {SegmentTag.NameBytesMax} bytes; choose another."
+                );
+            return ProcessRuntime.Current.Segments.Allocate(
+                size,
+                key,
+                tag,
+                default,
+                Arguments.FlagsOf(flags),
+                Arguments.CopiesOf(flags)
+            );
         }
         catch (Exception failure)
         {
@@ -43,16 +76,21 @@ internal static unsafe class SegmentExports
     {
         try
         {
-            return ProcessRuntime.Current.Segments.Clone(
-                source,
-                key == null ? UInt128.Zero : Arguments.ReadKey(key).Value
-            );
+            SegmentMapper segments = ProcessRuntime.Current.Segments;
+            UInt128 named = key == null ? UInt128.Zero : Arguments.ReadKey(key).Value;
+            return segments.Clone(source, named, RecentNames.Find(named));
         }
         catch (Exception failure)
         {
             return LastError.SetAndReturnNull(failure);
         }
     }
+
+    // 32 hex digits are a key.
+    private static (UInt128 Key, SegmentTag? Tag) Resolve(ReadOnlySpan<byte> name) =>
+        SegmentKey.TryParse(Encoding.Latin1.GetString(name), out SegmentKey key) && !key.IsAnonymous
+            ? (key.Value, null)
+            : (SegmentKey.FromName(name).Value, SegmentTag.Of(name, SegmentKind.Segment));
 
     private static SiloId SiloAt(RumRuntime runtime, byte* location)
     {
@@ -83,7 +121,9 @@ internal static unsafe class SegmentExports
     {
         try
         {
-            return ProcessRuntime.Current.Segments.Open(Arguments.ReadKey(key).Value, OpenMode.WriteElseRead, out _);
+            SegmentMapper segments = ProcessRuntime.Current.Segments;
+            UInt128 named = Arguments.ReadKey(key).Value;
+            return segments.Open(named, RecentNames.Find(named), OpenMode.WriteElseRead, out _);
         }
         catch (Exception failure)
         {
@@ -102,9 +142,8 @@ internal static unsafe class SegmentExports
                     RumError.InvalidArgument,
                     $"the mode {mode} is unknown; valid modes are RUM_READ, RUM_WRITE and RUM_WRITE_ELSE_READ."
                 );
-            if (!SegmentKey.TryParse(Encoding.Latin1.GetString(given), out SegmentKey key) || key.IsAnonymous)
-                key = SegmentKey.FromName(given);
-            nint address = ProcessRuntime.Current.Segments.Open(key.Value, (OpenMode)mode, out long bytes);
+            (UInt128 key, SegmentTag? tag) = Resolve(given);
+            nint address = ProcessRuntime.Current.Segments.Open(key, tag, (OpenMode)mode, out long bytes);
             if (size != null)
                 *size = (nuint)bytes;
             return address;

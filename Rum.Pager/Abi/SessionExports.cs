@@ -94,7 +94,10 @@ internal static unsafe class SessionExports
     {
         try
         {
-            Arguments.WriteKey(SegmentKey.FromName(Arguments.ReadName(name)), key);
+            ReadOnlySpan<byte> given = Arguments.ReadName(name);
+            var derived = SegmentKey.FromName(given);
+            RecentNames.Add(derived.Value, given);
+            Arguments.WriteKey(derived, key);
         }
         catch (Exception failure)
         {

@@ -167,16 +167,15 @@ internal sealed unsafe partial class FileDriver
     {
         if (nowNs < Volatile.Read(ref _lookNs))
             return;
-        bool waits;
-        SegmentHandle segment;
+        RemoteDirectory? waiting;
         long page,
             waited;
         lock (_gate)
         {
             Volatile.Write(ref _lookNs, nowNs + LookNs);
-            waits = _engine.CheckWaiting(nowNs, out segment, out page, out waited);
+            waiting = _engine.CheckWaiting(nowNs, out page, out waited);
         }
-        if (waits)
-            _news.Waits(segment, page, waited);
+        if (waiting is not null)
+            _news.Waits(waiting.Title, waiting.Handle, page, waited);
     }
 }

@@ -76,8 +76,8 @@ internal sealed unsafe class FileEngine : IDisposable
     }
 
     /// <inheritdoc cref="FileRequestTable.CheckWaiting"/>
-    public bool CheckWaiting(long nowNs, out SegmentHandle segment, out long page, out long waitedNs) =>
-        _requests.CheckWaiting(nowNs, TimeoutNs, out segment, out page, out waitedNs);
+    public RemoteDirectory? CheckWaiting(long nowNs, out long page, out long waitedNs) =>
+        _requests.CheckWaiting(nowNs, TimeoutNs, out page, out waitedNs);
 
     /// <summary>
     /// The session is over: everything fails from now on, also what is under way. No view leads this client to silos

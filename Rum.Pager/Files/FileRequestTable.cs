@@ -97,10 +97,11 @@ internal sealed unsafe class FileRequestTable(OperationScheduler operations, IPa
         return skip;
     }
 
-    /// <summary>Gives up what is late. True: the oldest of the others waits for long.</summary>
-    public bool CheckWaiting(long nowNs, long timeoutNs, out SegmentHandle segment, out long page, out long waitedNs)
+    /// <summary>Gives up what is late. Returns whose request has waited longest, if that is long.</summary>
+    public RemoteDirectory? CheckWaiting(long nowNs, long timeoutNs, out long page, out long waitedNs)
     {
-        (segment, page, waitedNs) = (default, 0, 0);
+        RemoteDirectory? oldest = null;
+        (page, waitedNs) = (0, 0);
         for (int i = 0; i < _requests.Length; i++)
         {
             ref FileRequest request = ref _requests[i];
@@ -121,10 +122,10 @@ internal sealed unsafe class FileRequestTable(OperationScheduler operations, IPa
             }
             else if (waited > waitedNs)
             {
-                (segment, page, waitedNs) = (request.Directory.Handle, request.Page, waited);
+                (oldest, page, waitedNs) = (request.Directory, request.Page, waited);
             }
         }
-        return waitedNs >= WaitNs;
+        return waitedNs >= WaitNs ? oldest : null;
     }
 
     /// <summary>Fails and cancels all that is under way.</summary>

@@ -39,8 +39,14 @@ internal sealed unsafe partial class FileService
         out LastWriter previous
     )
     {
-        UInt128 key = name.Length == 0 ? UInt128.Zero : SegmentKey.FromName(name).Value;
-        SegmentResult segment = new VolumeOpener(_council, _copies).Open(key, bytes, flags, copies, wait, out previous);
+        SegmentResult segment = new VolumeOpener(_council, _copies).Open(
+            name,
+            bytes,
+            flags,
+            copies,
+            wait,
+            out previous
+        );
         var handle = new SegmentHandle(segment.Segment, segment.Token, segment.FirstShard, segment.Flags);
         var volume = new RemoteDirectory(name, handle, segment.Size, _news) { IsVolume = true };
         volume.Pages.Length = volume.Pages.Touched = segment.Size;

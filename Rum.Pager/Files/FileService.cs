@@ -197,7 +197,7 @@ internal sealed partial class FileService : IDisposable
         if (freed.Error == RumError.NotFound)
             throw NoSuch(name);
         if (freed.Error != RumError.None)
-            throw new CallException(freed.Error, $"the directory '{name}': {freed.Message}");
+            throw Refused(name, freed);
     }
 
     /// <summary>Closes what is open, and fails what is under way. No more calls are let in by now.</summary>
@@ -254,17 +254,20 @@ internal sealed partial class FileService : IDisposable
     private SegmentResult OpenSegment(string name, bool write, int copies, TimeSpan wait, out bool fresh)
     {
         UInt128 key = SegmentKey.FromDirectory(name).Value;
+        var tag = SegmentTag.Of(name, SegmentKind.FileStore);
         long end = Environment.TickCount64 + (long)wait.TotalMilliseconds;
         while (true)
         {
             fresh = false;
-            Result result = _council.Execute(new Open(_council.Session, key, write ? OpenMode.Write : OpenMode.Read));
+            Result result = _council.Execute(
+                new Open(_council.Session, key, write ? OpenMode.Write : OpenMode.Read) { Tag = tag }
+            );
             if (result.Error == RumError.NotFound && write)
             {
                 fresh = true;
-                result = Allocate(key, SegmentBytes, copies);
+                result = Allocate(key, tag, SegmentBytes, copies);
                 if (result.Error == RumError.OutOfMemory)
-                    result = Allocate(key, SegmentBytesMin, copies);
+                    result = Allocate(key, tag, SegmentBytesMin, copies);
                 if (result.Error == RumError.AlreadyExists)
                     continue;
             }
@@ -273,12 +276,12 @@ internal sealed partial class FileService : IDisposable
             if (result.Error == RumError.NotFound)
                 throw NoSuch(name);
             if (result.Error != RumError.SegmentBusy || Environment.TickCount64 >= end || _calls.IsClosed)
-                throw new CallException(result.Error, $"the directory '{name}': {result.Message}");
+                throw Refused(name, result);
             Thread.Sleep(BusyPause);
         }
     }
 
-    private Result Allocate(UInt128 key, long bytes, int copies) =>
+    private Result Allocate(UInt128 key, SegmentTag tag, long bytes, int copies) =>
         _council.Execute(
             new Allocate(
                 _council.Session,
@@ -288,6 +291,15 @@ internal sealed partial class FileService : IDisposable
                 SegmentFlags.Sparse,
                 default
             )
+            {
+                Tag = tag,
+            }
+        );
+
+    private static CallException Refused(string name, Result result) =>
+        new(
+            result.Error,
+            $"the directory '{name}': {SegmentTag.Of(name, SegmentKind.FileStore).Abridge(result.Message)}"
         );
 
     private static CallException NoSuch(string name) => new(RumError.NotFound, $"there is no directory '{name}'.");

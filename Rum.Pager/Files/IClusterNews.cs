@@ -16,5 +16,5 @@ internal interface IClusterNews
     string Room();
 
     /// <summary>A page is waited for since long.</summary>
-    void Waits(in SegmentHandle segment, long page, long waitedNs);
+    void Waits(string title, in SegmentHandle segment, long page, long waitedNs);
 }

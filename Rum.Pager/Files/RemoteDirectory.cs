@@ -34,6 +34,10 @@ internal sealed class RemoteDirectory
     /// <summary>It has no table: <see cref="Pages"/> is the whole segment.</summary>
     public bool IsVolume { get; init; }
 
+    /// <summary>What messages call it.</summary>
+    public string Title =>
+        Name.Length == 0 ? "the disk" : $"the {(IsVolume ? "disk" : "directory")} '{UserText.Printable(Name)}'";
+
     /// <summary>Whether a page keeps its memory when zeros are written to it; null: none does.</summary>
     public Func<long, bool>? StoresZeros { get; set; }
 
@@ -77,10 +81,7 @@ internal sealed class RemoteDirectory
     /// <summary>The same in words. May ask the silos.</summary>
     public string Describe(PageStatus status, FileRecord file, long page)
     {
-        string what =
-            IsVolume ? "the disk"
-            : file.IsTable ? $"the directory '{Name}'"
-            : $"the file '{file.Name}' in the directory '{Name}'";
+        string what = IsVolume || file.IsTable ? Title : $"the file '{file.Name}' in {Title}";
         return status switch
         {
             PageStatus.OutOfMemory when page < 0 => $"{what} cannot grow: "

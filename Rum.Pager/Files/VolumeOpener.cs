@@ -12,14 +12,14 @@ internal sealed class VolumeOpener(ICouncilSession council, byte defaultCopies)
     private static readonly TimeSpan BusyPause = TimeSpan.FromMilliseconds(100);
 
     /// <summary>Opens or creates the segment.</summary>
-    /// <param name="key">Zero: a new anonymous segment.</param>
+    /// <param name="name">Empty: a new anonymous segment.</param>
     /// <param name="bytes">The size of a new segment; 0: none is created.</param>
     /// <param name="flags">Of a new segment. An existing one must not be sparse unless these are.</param>
     /// <param name="copies">Which an existing segment must have too; 0: any, and the default for a new one.</param>
     /// <param name="wait">How long to wait for another writer.</param>
     /// <param name="previous">The writer before this one; token 0 for a new segment.</param>
     public SegmentResult Open(
-        UInt128 key,
+        string name,
         long bytes,
         SegmentFlags flags,
         int copies,
@@ -28,9 +28,14 @@ internal sealed class VolumeOpener(ICouncilSession council, byte defaultCopies)
     )
     {
         previous = default;
+        UInt128 key = name.Length == 0 ? UInt128.Zero : SegmentKey.FromName(name).Value;
+        SegmentTag? tag = name.Length == 0 ? null : SegmentTag.Of(name, SegmentKind.Disk);
         // An open waits for a running recovery, and a later recovery ends the sessions of readers. From here on,
         // therefore, no recovery can issue a token unnoticed.
-        Result result = key == UInt128.Zero ? Create() : council.Execute(new Open(council.Session, key, OpenMode.Read));
+        Result result =
+            key == UInt128.Zero
+                ? Create()
+                : council.Execute(new Open(council.Session, key, OpenMode.Read) { Tag = tag });
         if (result.Error == RumError.NotFound && bytes > 0)
             return Checked(Create());
         SegmentResult reading = Checked(result);
@@ -45,7 +50,7 @@ internal sealed class VolumeOpener(ICouncilSession council, byte defaultCopies)
             previous = council.Query(new GetLastWriter(reading.Segment)) is LastWriterAnswer last
                 ? last.Writer
                 : new LastWriter(details.Token, false);
-            result = council.Execute(new Open(council.Session, key, OpenMode.Write));
+            result = council.Execute(new Open(council.Session, key, OpenMode.Write) { Tag = tag });
             if (result.Error != RumError.SegmentBusy || Environment.TickCount64 >= end)
                 return Checked(result);
             Thread.Sleep(BusyPause);
@@ -54,6 +59,9 @@ internal sealed class VolumeOpener(ICouncilSession council, byte defaultCopies)
         Result Create() =>
             council.Execute(
                 new Allocate(council.Session, key, bytes, copies == 0 ? defaultCopies : (byte)copies, flags, default)
+                {
+                    Tag = tag,
+                }
             );
     }
 

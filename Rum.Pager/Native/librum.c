@@ -317,6 +317,14 @@ EXPORT void *rum_get(HASH_TYPE key, Location location)
     return rum_refused() ? NULL : MANAGED(rum_managed_get(&key));
 }
 
+EXPORT void *rum_create(const char *name, size_t size, unsigned flags)
+{
+    char *copy = rum_refused() ? NULL : rum_local_copy(name);
+    void *memory = copy == NULL ? NULL : MANAGED(rum_managed_create(copy, size, flags));
+    free(copy);
+    return memory;
+}
+
 EXPORT void *rum_open(const char *name, int mode, size_t *size)
 {
     size_t bytes = 0;

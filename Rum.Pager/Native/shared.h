@@ -60,6 +60,7 @@ void *rum_managed_calloc(size_t num, size_t size);
 void *rum_managed_realloc(void *pointer, size_t size);
 size_t rum_managed_usable_size(const void *pointer);
 void *rum_managed_alloc_segment(size_t size, const void *key, const void *locations, int count, unsigned flags);
+void *rum_managed_create(const char *name, size_t size, unsigned flags);
 void *rum_managed_clone(const void *source, const void *key);
 int rum_managed_free_key(void *pointer, const void *key);
 void rum_managed_key(const char *name, void *key);

@@ -15,13 +15,14 @@ internal static class ProgramName
     public static string? Take(ICouncilSession council, string name, TimeSpan wait)
     {
         UInt128 key = SegmentKey.FromName(name).Value;
+        var tag = SegmentTag.Of(name, SegmentKind.Segment);
         long end = Environment.TickCount64 + (long)wait.TotalMilliseconds;
         while (true)
         {
-            Result result = council.Execute(new Open(council.Session, key, OpenMode.Write));
+            Result result = council.Execute(new Open(council.Session, key, OpenMode.Write) { Tag = tag });
             if (result.Error == RumError.NotFound)
                 result = council.Execute(
-                    new Allocate(council.Session, key, Layout.PageSize, 0, SegmentFlags.Sparse, default)
+                    new Allocate(council.Session, key, Layout.PageSize, 0, SegmentFlags.Sparse, default) { Tag = tag }
                 );
             if (result.Error == RumError.None)
                 return null;

@@ -39,13 +39,13 @@ internal sealed class ClusterNews(ICouncilSession council, WaitNews waits) : ICl
         }
     }
 
-    public void Waits(in SegmentHandle segment, long page, long waitedNs)
+    public void Waits(string title, in SegmentHandle segment, long page, long waitedNs)
     {
         ClusterView view = council.View;
         if (!waits.IsDue(PageLocations.SilosOf(view, segment, page), waitedNs, MonotonicClock.NowNs))
             return;
         Host.Say(
-            $"rum: page {page} of {segment.Segment}, a directory of files or a disk, is unavailable since "
+            $"rum: page {page} of {title} is unavailable since "
                 + $"{waitedNs / 1e9:F1} s ago ({PageLocations.Describe(view, segment, page)})"
         );
     }

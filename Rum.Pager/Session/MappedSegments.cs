@@ -1,4 +1,5 @@
 using Rum.Core;
+using Rum.Core.Council;
 
 namespace Rum.Pager.Session;
 
@@ -137,6 +138,11 @@ internal sealed class MappedSegment
 
     /// <summary>Its key; zero for an anonymous one.</summary>
     public required UInt128 Key { get; init; }
+
+    /// <summary>What this program knows it by.</summary>
+    public required SegmentTag? Tag { get; init; }
+
+    public string Title => Tag?.Title ?? $"{Segment}";
 
     /// <summary>Whether this session may write it.</summary>
     public required bool Writable { get; init; }

@@ -43,10 +43,7 @@ internal sealed partial class RumRuntime
     public void FlushNamed()
     {
         foreach (MappedSegment segment in Segments.NamedAndWritable())
-            Failures.Check(
-                _pager.Flush(segment.Address, segment.Bytes),
-                $"{segment.Segment} could not be written back"
-            );
+            Failures.Check(_pager.Flush(segment.Address, segment.Bytes), $"{segment.Title} could not be written back");
     }
 
     private void EndHere()
@@ -62,7 +59,7 @@ internal sealed partial class RumRuntime
             if (error != RumError.None)
                 first ??= new CallException(
                     error,
-                    $"{segment.Segment} could not be written back: {Failures.Explain(error)}"
+                    $"{segment.Title} could not be written back: {Failures.Explain(error)}"
                 );
         }
         _pager.Dispose();

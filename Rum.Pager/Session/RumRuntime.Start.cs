@@ -56,6 +56,7 @@ internal sealed partial class RumRuntime
                 Log = Host.Say,
                 ShouldReport = silos.ShouldReport,
                 Describe = silos.Describe,
+                TitleOf = id => runtime?.Segments.TitleOf(id),
                 EnginesMax = PagerCount.Choose(settings, silos.Bypasses, Environment.ProcessorCount),
                 EnginesAtStart = Math.Max(settings.Pagers, 1),
                 OpenChannel = silos.OpenChannel,

@@ -8,7 +8,7 @@ namespace Rum.Pager.Session;
 internal sealed partial class SegmentMapper
 {
     /// <summary>Clones the segment at an address and maps the clone. <paramref name="key"/> zero: anonymous.</summary>
-    public nint Clone(nint address, UInt128 key)
+    public nint Clone(nint address, UInt128 key, SegmentTag? tag)
     {
         MappedSegment source = _segments.At(address)
             ?? throw new CallException(
@@ -20,23 +20,23 @@ internal sealed partial class SegmentMapper
         {
             throw new CallException(
                 RumError.ReadOnly,
-                $"{source.Segment} is open read-only, so another program could change it during the clone. "
+                $"{source.Title} is open read-only, so another program could change it during the clone. "
                     + "Open it for writing first."
             );
         }
         if (key == UInt128.Zero)
-            return TakeAndClone(source, key);
+            return TakeAndClone(source, key, tag);
         // Threads that open the key wait until the clone is mapped under it.
-        if (_segments.BeginOpen(key, static _ => { }) is not null)
+        if (_segments.BeginOpen(key, static _ => { }) is { } existing)
         {
             throw new CallException(
                 RumError.AlreadyExists,
-                $"a segment with key {new SegmentKey(key)} exists; free it first, or give the clone another name."
+                $"{existing.Title} exists; free it first, or give the clone another name."
             );
         }
         try
         {
-            return TakeAndClone(source, key);
+            return TakeAndClone(source, key, tag);
         }
         finally
         {
@@ -44,7 +44,7 @@ internal sealed partial class SegmentMapper
         }
     }
 
-    private nint TakeAndClone(MappedSegment source, UInt128 key)
+    private nint TakeAndClone(MappedSegment source, UInt128 key, SegmentTag? tag)
     {
         if (!_segments.Take(source))
             throw Failures.BadPointer(source.Address);
@@ -52,7 +52,7 @@ internal sealed partial class SegmentMapper
         {
             if (source.ShrinkUnreported)
                 ResizeAtCouncil(source, source.Bytes);
-            return Fill(BeginClone(source, key), source, key);
+            return Fill(BeginClone(source, key, tag), source, key, tag);
         }
         finally
         {
@@ -60,11 +60,11 @@ internal sealed partial class SegmentMapper
         }
     }
 
-    private SegmentResult BeginClone(MappedSegment source, UInt128 key)
+    private SegmentResult BeginClone(MappedSegment source, UInt128 key, SegmentTag? tag)
     {
         try
         {
-            return Opened(council.Execute(new BeginClone(council.Session, source.Segment, key)));
+            return Opened(council.Execute(new BeginClone(council.Session, source.Segment, key) { Tag = tag }));
         }
         catch (CallException old)
             when (old.Message.StartsWith("the control request can't be read", StringComparison.Ordinal))
@@ -77,7 +77,7 @@ internal sealed partial class SegmentMapper
         }
     }
 
-    private nint Fill(SegmentResult clone, MappedSegment source, UInt128 key)
+    private nint Fill(SegmentResult clone, MappedSegment source, UInt128 key, SegmentTag? tag)
     {
         RegionOptions region = RegionOf(clone, fresh: false);
         nint address = 0;
@@ -88,12 +88,13 @@ internal sealed partial class SegmentMapper
             {
                 throw new CallException(
                     error,
-                    $"{source.Segment} could not be cloned: the silos have no capacity for its sparse pages, or this "
+                    $"{source.Title} could not be cloned: the silos have no capacity for its sparse pages, or this "
                         + "process has reached its limit of address space. Free memory, or add capacity."
                 );
             }
-            Failures.Check(error, $"{source.Segment} could not be cloned");
-            return Add(Opened(council.Execute(new CommitClone(council.Session, clone.Segment, key))), region, address);
+            Failures.Check(error, $"{source.Title} could not be cloned");
+            var commit = new CommitClone(council.Session, clone.Segment, key) { Tag = tag };
+            return Add(Opened(council.Execute(commit)), tag, region, address);
         }
         catch (CallException)
         {

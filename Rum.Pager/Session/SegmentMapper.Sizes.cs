@@ -17,12 +17,12 @@ internal sealed partial class SegmentMapper
         {
             throw new CallException(
                 RumError.InvalidArgument,
-                $"cannot resize {segment.Segment} to {size} bytes: its current mapping allows 1 to "
+                $"cannot resize {segment.Title} to {size} bytes: its current mapping allows 1 to "
                     + $"{segment.ReservedBytes} bytes."
             );
         }
         if (!segment.Writable)
-            throw new CallException(RumError.ReadOnly, $"{segment.Segment} is open read-only.");
+            throw new CallException(RumError.ReadOnly, $"{segment.Title} is open read-only.");
         if (!_segments.Take(segment))
             throw Failures.BadPointer(segment.Address);
         try
@@ -31,7 +31,7 @@ internal sealed partial class SegmentMapper
             if (segment.Opens > 1 && !(openersFollow && (long)size > segment.Bytes))
                 throw new CallException(
                     RumError.SegmentBusy,
-                    $"{segment.Segment} is open {segment.Opens} times in this process; close the other "
+                    $"{segment.Title} is open {segment.Opens} times in this process; close the other "
                         + $"handles before resizing it."
                 );
             return ResizeTaken(segment, size);
@@ -75,7 +75,7 @@ internal sealed partial class SegmentMapper
             ClearTail(segment, (long)size);
         if (grows)
             ResizeAtCouncil(segment, (long)size);
-        Failures.Check(pager.Resize(segment.Address, (long)size), $"{segment.Segment} could not be resized");
+        Failures.Check(pager.Resize(segment.Address, (long)size), $"{segment.Title} could not be resized");
         segment.Bytes = (long)size;
         segment.ShrinkUnreported = !grows;
         if (!grows)

@@ -25,6 +25,9 @@ internal sealed partial class SegmentMapper(
     /// <summary>The segment that is mapped at an address.</summary>
     public MappedSegment At(nint address) => _segments.At(address) ?? throw Failures.BadPointer(address);
 
+    /// <summary>What messages call a mapped segment; null if it is not mapped here.</summary>
+    public string? TitleOf(SegmentId id) => Array.Find(_segments.All(), it => it.Segment == id)?.Title;
+
     /// <summary>Whether a range lies within one mapped segment.</summary>
     public bool Contains(nint address, long length) => _segments.Holding(address, length) is not null;
 
@@ -36,7 +39,7 @@ internal sealed partial class SegmentMapper(
     /// Creates a segment and maps it. <paramref name="key"/> zero: anonymous; <paramref name="silos"/> empty: anywhere;
     /// <paramref name="copies"/> 0: as the process or the cluster is set.
     /// </summary>
-    public nint Allocate(nuint size, UInt128 key, SiloSet silos, SegmentFlags flags, int copies)
+    public nint Allocate(nuint size, UInt128 key, SegmentTag? tag, SiloSet silos, SegmentFlags flags, int copies)
     {
         if (size == 0 || size > (ulong)Layout.MaxSegmentSize)
         {
@@ -57,11 +60,14 @@ internal sealed partial class SegmentMapper(
                     flags,
                     silos
                 )
+                {
+                    Tag = tag,
+                }
             )
         );
         try
         {
-            return Map(made, fresh: true);
+            return Map(made, tag, fresh: true);
         }
         catch (CallException)
         {
@@ -71,7 +77,7 @@ internal sealed partial class SegmentMapper(
     }
 
     /// <summary>Maps a named segment; an opened one again at the same address.</summary>
-    public nint Open(UInt128 key, OpenMode mode, out long bytes)
+    public nint Open(UInt128 key, SegmentTag? tag, OpenMode mode, out long bytes)
     {
         MappedSegment? mapped = _segments.BeginOpen(key, known =>
         {
@@ -79,7 +85,7 @@ internal sealed partial class SegmentMapper(
             {
                 throw new CallException(
                     RumError.ReadOnly,
-                    $"the segment {new SegmentKey(key)} is already open read-only in this process; close it first."
+                    $"{known.Title} is already open read-only in this process; close it first."
                 );
             }
             known.Opens++;
@@ -91,11 +97,11 @@ internal sealed partial class SegmentMapper(
         }
         try
         {
-            SegmentResult opened = Opened(council.Execute(new Open(council.Session, key, mode)));
+            SegmentResult opened = Opened(council.Execute(new Open(council.Session, key, mode) { Tag = tag }));
             bytes = opened.Size;
             try
             {
-                return Map(opened, fresh: false);
+                return Map(opened, tag, fresh: false);
             }
             catch (CallException)
             {
@@ -143,7 +149,7 @@ internal sealed partial class SegmentMapper(
     public void Refresh(nint address)
     {
         MappedSegment segment = At(address);
-        Failures.Check(pager.FlushAndDrop(address, segment.Bytes), $"{segment.Segment} could not be refreshed");
+        Failures.Check(pager.FlushAndDrop(address, segment.Bytes), $"{segment.Title} could not be refreshed");
     }
 
     /// <summary>The silo at a place; 0 for anywhere. Throws UnknownSilo.</summary>
@@ -173,15 +179,16 @@ internal sealed partial class SegmentMapper(
         );
     }
 
-    private nint Map(SegmentResult segment, bool fresh)
+    private nint Map(SegmentResult segment, SegmentTag? tag, bool fresh)
     {
+        string title = tag?.Title ?? $"{segment.Segment}";
         RegionOptions region = RegionOf(segment, fresh);
         RumError error = pager.Map(region, out nint address, out Incarnation silent);
         if (error == RumError.Timeout && silent.Value != 0)
         {
             throw new CallException(
                 error,
-                $"cannot open {segment.Segment} for writing: silo "
+                $"cannot open {title} for writing: silo "
                     + $"{PageLocations.NameOf(council.View, silent)} holds part of it and does not answer, "
                     + $"so its previous writer cannot be fenced. Retry when 'rum status' shows that the silo "
                     + $"is back or replaced, or open it read-only."
@@ -194,9 +201,9 @@ internal sealed partial class SegmentMapper(
                     ? "this process has reached its limit of address space (ulimit -v) or mappings "
                         + "(vm.max_map_count)."
                     : Failures.Explain(error);
-            throw new CallException(error, $"{segment.Segment} of {segment.Size} bytes could not be mapped: {why}");
+            throw new CallException(error, $"{title} of {segment.Size} bytes could not be mapped: {why}");
         }
-        return Add(segment, region, address);
+        return Add(segment, tag, region, address);
     }
 
     private static RegionOptions RegionOf(SegmentResult segment, bool fresh)
@@ -206,7 +213,7 @@ internal sealed partial class SegmentMapper(
         return new RegionOptions(handle, reserved, segment.Size, ReadOnly: segment.Token == 0, fresh);
     }
 
-    private nint Add(SegmentResult segment, in RegionOptions region, nint address)
+    private nint Add(SegmentResult segment, SegmentTag? tag, in RegionOptions region, nint address)
     {
         Host.Remember(address, region.ReservedBytes);
         _segments.Add(
@@ -215,6 +222,7 @@ internal sealed partial class SegmentMapper(
                 Address = address,
                 Segment = segment.Segment,
                 Key = segment.Key,
+                Tag = tag,
                 Writable = !region.ReadOnly,
                 ReservedBytes = region.ReservedBytes,
                 Bytes = segment.Size,
@@ -247,11 +255,11 @@ internal sealed partial class SegmentMapper(
             if (error == RumError.Timeout)
                 throw new CallException(
                     error,
-                    $"{segment.Segment} could not be written back and stays open: {Failures.Explain(error)}"
+                    $"{segment.Title} could not be written back and stays open: {Failures.Explain(error)}"
                 );
             _segments.Remove(segment);
             Result closed = council.Execute(new Close(council.Session, segment.Segment));
-            Failures.Check(error, $"{segment.Segment} could not be written back");
+            Failures.Check(error, $"{segment.Title} could not be written back");
             ThrowIfRefused(closed);
         }
         finally
@@ -270,7 +278,7 @@ internal sealed partial class SegmentMapper(
             // Others may have it open: then the program has it still.
             if (named)
                 FreeAtSilos(segment);
-            Failures.Check(pager.Unmap(segment.Address, writeBack: false), $"{segment.Segment} could not be unmapped");
+            Failures.Check(pager.Unmap(segment.Address, writeBack: false), $"{segment.Title} could not be unmapped");
             _segments.Remove(segment);
             if (!named)
                 FreeAtSilos(segment);

@@ -253,7 +253,7 @@ internal sealed partial class Leadership(SeatState seat, SiloSigns signs, SeatPo
             {
                 OpenSession { LeaseMs: 0 } open => open with { LeaseMs = seat.LeaseMs },
                 BeginStop stop => stop with { Missing = FindMissing() },
-                _ => request.Command,
+                _ => seat.Machine.Stamp(request.Command, seat.UnixMs),
             };
             _proposals.Add(new Proposal(request.Id, command));
         }

@@ -109,7 +109,7 @@ internal sealed partial class RecoveryWatch(SeatState seat, SiloSigns signs, Sil
         foreach (RecoveredSegment it in recovered)
             LogWentBack(
                 seat.Log,
-                new SegmentKey(it.Key).ToString(),
+                SnapshotText.NameAndKey(seat.Machine.TagOf(it.Id)?.Name, new SegmentKey(it.Key).ToString()),
                 it.Snapshot.Name,
                 SnapshotText.Utc(it.Snapshot.TimeMs)
             );

@@ -88,7 +88,7 @@ public sealed class RemoteCouncil : ICouncil, IDisposable
     internal CouncilAnswer Ask(CouncilRequest request, CancellationToken cancellation)
     {
         CouncilAnswer answer = AskOnce(request, cancellation);
-        if (!IsUnreadable(answer) || request is GetSiloFacts)
+        if (!answer.IsUnreadable || request is GetSiloFacts)
             return answer;
         if (request is Describe { WithProblems: true } describe)
             return Ask(describe with { OmitsProblems = true }, cancellation);
@@ -96,7 +96,7 @@ public sealed class RemoteCouncil : ICouncil, IDisposable
         CouncilAnswer released = AskOnce(request.ReleasedForm ?? new Describe { WithDetails = false }, cancellation);
         if (!Address.Equals(refusing))
             answer = AskOnce(request, cancellation);
-        if (!IsUnreadable(answer))
+        if (!answer.IsUnreadable)
             return answer;
         return request.ReleasedForm is not null
             ? released
@@ -107,10 +107,6 @@ public sealed class RemoteCouncil : ICouncil, IDisposable
                     + $"version of RUM. Upgrade every silo to {FeatureLevel.ProductVersion} first",
             };
     }
-
-    private static bool IsUnreadable(CouncilAnswer answer) =>
-        answer is { Error: RumError.InvalidArgument, Decree: 0 }
-        && answer.Message.StartsWith("the control request can't be read", StringComparison.Ordinal);
 
     private CouncilAnswer AskOnce(CouncilRequest request, CancellationToken cancellation)
     {

@@ -29,6 +29,9 @@ internal sealed class SeatState(Guid clusterId, uint generation, ILogger log, Fu
     /// <summary>Monotonic.</summary>
     public long NowNs => nowNs();
 
+    /// <summary>The time of day; 0 under a host's own clock, whose runs must be repeatable.</summary>
+    public long UnixMs => Drive is null ? DateTimeOffset.UtcNow.ToUnixTimeMilliseconds() : 0;
+
     /// <summary>What was decided and noticed lately.</summary>
     public CouncilJournal Journal { get; } = new(TimeProvider.System);
 

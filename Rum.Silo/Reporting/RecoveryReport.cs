@@ -1,3 +1,5 @@
+using System.Text.Json.Serialization;
+
 namespace Rum.Silo.Reporting;
 
 /// <summary>What the cluster has lost and recovered, and what a power cut would cost now.</summary>
@@ -34,6 +36,10 @@ public sealed record RecoveryReport(
 /// <param name="SnapshotTimeMs">When the snapshot was requested, Unix time in milliseconds.</param>
 public sealed record SegmentRecoveryReport(ulong Id, string Key, string State, string Snapshot, long SnapshotTimeMs)
 {
+    /// <summary>The segment's name; null if it is unknown or withheld.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public string? Name { get; init; }
+
     /// <summary>Why it waits; empty if the state says it all.</summary>
     public string Detail { get; init; } = "";
 

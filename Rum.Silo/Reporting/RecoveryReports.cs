@@ -49,7 +49,7 @@ internal static class RecoveryReports
             if (listed.Length == 0)
                 continue;
             string segments = SnapshotText.Segments(
-                [.. listed.Select(static it => it.Key)],
+                [.. listed.Select(static it => SnapshotText.NameAndKey(it.Name, it.Key))],
                 report.LostCounts[NameOf(state)]
             );
             SegmentRecoveryReport oldest = listed.MinBy(static it => it.SnapshotTimeMs)!;
@@ -136,7 +136,7 @@ internal static class RecoveryReports
             .Take(LinesMax)
             .Select(static group =>
                 SnapshotText.Segments(
-                    [.. group.Select(static it => it.Key).Distinct()],
+                    [.. group.Select(static it => SnapshotText.NameAndKey(it.Name, it.Key)).Distinct()],
                     group.DistinctBy(static it => it.Id).Count()
                 )
                 + $" went back to snapshot {group.Key.Snapshot} of {SnapshotText.Utc(group.Key.SnapshotTimeMs)} "

@@ -112,7 +112,13 @@ public static class ReportMapper
             info.FirstShard.Value < view.Shards.Count && view.Shards[info.FirstShard.Value].Replicas is [{ } home, ..]
                 ? home.Silo.Value
                 : 0
-        );
+        )
+        {
+            Name = info.Tag?.KnownName,
+            Kind = info.Tag?.KindText,
+            Tenant = info.Tenant.Length > 0 ? info.Tenant : null,
+            CreatedTimeMs = info.Tag?.CreatedMs > 0 ? info.Tag.CreatedMs : null,
+        };
 
     /// <summary>A segment, closely looked at.</summary>
     public static SegmentDetailsReport Report(SegmentDetails details, ClusterView view) =>

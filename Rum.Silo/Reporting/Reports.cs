@@ -150,7 +150,24 @@ public sealed record SegmentReport(
     int Readers,
     long ChargedBytes,
     int Silo
-);
+)
+{
+    /// <summary>The segment's name; null if it is unknown or withheld.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public string? Name { get; init; }
+
+    /// <summary>segment, dictionary, file store, disk or map; null if it is unknown or withheld.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public string? Kind { get; init; }
+
+    /// <summary>Its tenant's name; null if there is none or it is withheld.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public string? Tenant { get; init; }
+
+    /// <summary>When it was created, Unix time in milliseconds; null if it is unknown or withheld.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public long? CreatedTimeMs { get; init; }
+}
 
 /// <summary>A segment, as <c>rum segment show --json</c> prints it.</summary>
 public sealed record SegmentDetailsReport(
@@ -217,7 +234,12 @@ public sealed record RestoreReport(
 }
 
 /// <summary>An extent that came back as lost.</summary>
-public sealed record LostExtentReport(string Key, long Extent);
+public sealed record LostExtentReport(string Key, long Extent)
+{
+    /// <summary>The segment's name; null if it is unknown or withheld.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public string? Name { get; init; }
+}
 
 /// <summary>A point that <c>rum doctor</c> looked at; its state is good, note or bad, its fixes are commands.</summary>
 public sealed record CheckReport(string Point, string State, string Found, IReadOnlyList<string> Fixes);

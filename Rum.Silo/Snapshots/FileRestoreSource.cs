@@ -1,4 +1,3 @@
-using Rum.Core;
 using Rum.Core.Council;
 using Rum.Core.Snapshots;
 using Rum.FastPath.Server;
@@ -41,7 +40,7 @@ internal sealed class FileRestoreSource(
             throw new SnapshotFileException(
                 $"{incomplete[0].WhyMissing}\nNothing was changed. No file given holds an intact copy of "
                     + $"{incomplete.Sum(static copy => copy.Missing.Count)} extents of {incomplete.Length} segments, "
-                    + $"such as {new SegmentKey(incomplete[0].Segment.Key)}. With --accept-loss they come back as lost."
+                    + $"such as {incomplete[0].Segment.Title}. With --accept-loss they come back as lost."
             );
         }
         if (newest.Parts.Count == 0 && copies.Length == 0)

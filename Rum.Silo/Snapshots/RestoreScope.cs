@@ -43,15 +43,29 @@ internal sealed record RestoreScope(IReadOnlyList<string> Segments, string? Tena
     {
         if (NewName is null)
             return segment;
-        // In the shared namespace of 0.1, the copy would replace the original.
+        SegmentTag tag = segment.Tag ?? SegmentTag.Unknown;
         if (RenamesTenant)
-            return segment with { Flags = segment.Flags | SegmentName.PerTenant };
-        if (!SegmentKey.TryParse(NewName, out SegmentKey key) || key.IsAnonymous)
         {
-            bool isDirectory = segment.Key == SegmentKey.FromDirectory(Segments[0]).Value;
-            key = isDirectory ? SegmentKey.FromDirectory(NewName) : SegmentKey.FromName(NewName);
+            // In the shared namespace of 0.1, the copy would replace the original.
+            segment = segment with { Flags = segment.Flags | SegmentName.PerTenant };
+            // The names of a map's partitions include their tenant's.
+            return tag.Kind == SegmentKind.Map && tag.Name.Split('/') is ["map", _, var map, var index]
+                ? Named($"map/{NewName}/{map}/{index}", tag.Kind)
+                : segment;
         }
-        return segment with { Key = key.Value };
+        if (SegmentKey.TryParse(NewName, out SegmentKey key) && !key.IsAnonymous)
+            return segment with { Key = key.Value, Tag = tag with { Name = "" } };
+        return Named(
+            NewName,
+            segment.Key == SegmentKey.FromDirectory(Segments[0]).Value ? SegmentKind.FileStore : tag.Kind
+        );
+
+        SnapshotSegment Named(string name, SegmentKind kind) =>
+            segment with
+            {
+                Key = SegmentTag.KeyOf(name, kind),
+                Tag = SegmentTag.Of(name, kind) with { CreatedMs = tag.CreatedMs },
+            };
     }
 
     public static KeyOwner OwnerOf(SnapshotSegment segment) => KeyOwner.Of(segment.Id.Value);

@@ -22,20 +22,20 @@ public sealed partial class Restorer
         ];
         Settle(filler);
         _lost.AddRange(lost.Select(one => new LostExtent(Scope.Rename(one.Segment).Key, one.Extent)));
-        CheckLoss(replacing);
+        CheckLoss(lost, replacing);
         foreach ((SnapshotSegment segment, long extent) in lost)
             filler.Lose(_made[segment.Id].Handle, extent);
         Settle(filler);
     }
 
     // What is there may be better.
-    private void CheckLoss(Replacing replacing)
+    private void CheckLoss(IReadOnlyList<(SnapshotSegment Segment, long Extent)> lost, Replacing replacing)
     {
         if (_lost.Count == 0 || AcceptLoss || replacing != Replacing.WhenWhole)
             return;
         throw new IOException(
             $"{_lost.Count} extents were already lost when the snapshot was taken; the first is extent "
-                + $"{_lost[0].Extent} of segment {new SegmentKey(_lost[0].Key)}. Nothing was replaced. "
+                + $"{_lost[0].Extent} of {lost[0].Segment.Title}. Nothing was replaced. "
                 + "With --accept-loss they come back as lost"
         );
     }

@@ -78,6 +78,8 @@ public sealed partial class Restorer
         if (closesAll)
             _notice(ClosesAll);
         await Task.Run(() => Prepare(stop), stop);
+        if (level < FeatureLevel.V03 && TagCodec.HasTags(source.Header.Segments))
+            _notice("until every silo runs RUM 0.3, segments are listed by key; programs still find them by name");
         await _session.AwaitRecoveryAsync(planned: replacing != Replacing.First, stop);
         await _tenants.PlanAsync(Scope, source.Header, level, stop);
         if (replacing == Replacing.First && closesAll)
@@ -176,7 +178,7 @@ public sealed partial class Restorer
         foreach ((SnapshotSegment segment, _) in Segments)
         {
             byte copies = CopiesOf(segment, silos);
-            string name = $"segment {new SegmentKey(segment.Key)}";
+            string name = segment.Title;
             if (copies < segment.Copies)
                 _notice($"{name} had {segment.Copies} copies of each page; with {silos} silos it now has {copies}");
             if ((segment.Flags & SegmentFlags.Pinned) != 0)
@@ -190,7 +192,7 @@ public sealed partial class Restorer
             }
             var allocate = new Allocate(_session.Id, segment.Key, segment.Size, copies, flags, default);
             Result made = await _session.AskAsync(
-                new RestoreSegment(allocate) { Owner = _tenants.OwnerOf(segment) },
+                new RestoreSegment(allocate) { Owner = _tenants.OwnerOf(segment), Tag = segment.Tag },
                 stop
             );
             if (made is not SegmentResult it)

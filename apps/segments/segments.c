@@ -30,7 +30,7 @@ static int put(const char *name, FILE *file)
     struct stat about;
     if (fstat(fileno(file), &about) != 0 || !S_ISREG(about.st_mode)) return failed("FILE must be a regular file");
     size_t size = (size_t)about.st_size;
-    struct content *segment = rum_alloc_hash(sizeof *segment + size, rum_key(name));
+    struct content *segment = rum_create(name, sizeof *segment + size, 0);
     if (segment == NULL) return failed(rum_last_error());
     while (segment->length < size) {
         size_t count = fread(buffer, 1, size - segment->length < Chunk ? size - segment->length : Chunk, file);

@@ -172,6 +172,20 @@ public sealed class ContractTests(Silo silo)
     }
 
     [Fact]
+    public async Task The_cluster_knows_a_dictionary_and_a_clone_by_name()
+    {
+        await using RumClient client = await silo.ConnectAsync();
+        string name = $"{Guid.NewGuid():N}";
+        await (await RumDictionary<int, int>.OpenOrCreateAsync(client, name)).DisposeAsync();
+        await using RumSegment segment = await client.OpenAsync(name),
+            clone = await segment.CloneAsync($"{name} \u00e9"),
+            unlisted = await segment.CloneAsync(name.PadRight(100_000));
+        Assert.Equivalent(new { Name = name, Kind = "dictionary" }, await silo.ShowAsync(name));
+        Assert.Equal($"{name} \u00e9", (await silo.ShowAsync($"{clone.Key}")).Name);
+        Assert.Null((await silo.ShowAsync($"{unlisted.Key}")).Name);
+    }
+
+    [Fact]
     public async Task Errors_give_the_name_of_a_segment()
     {
         await using RumClient client = await silo.ConnectAsync();

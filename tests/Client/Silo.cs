@@ -1,3 +1,5 @@
+using Rum.Silo.Reporting;
+
 namespace Rum.Client.Tests;
 
 /// <summary>A silo as a process of its own, for all tests of the assembly.</summary>
@@ -26,6 +28,9 @@ public sealed class Silo : IAsyncLifetime
         RumClientOptions options = Options;
         return await RumClient.ConnectAsync(change is null ? options : change(options));
     }
+
+    internal async Task<SegmentReport> ShowAsync(string name) =>
+        (await _cluster.AskAsync(ReportJson.Default.SegmentDetailsReport, "segment", "show", name)).Segment;
 
     /// <summary>Stops the silo's process in its tracks; whoever disposes the result lets it go on.</summary>
     internal IDisposable Stall() => _cluster.Silo(0).Stall();

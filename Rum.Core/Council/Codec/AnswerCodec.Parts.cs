@@ -205,6 +205,27 @@ public static partial class AnswerCodec
             FirstShard = new ShardId(from.U16()),
         };
 
+    // They end an answer. Older clients never ask for them, and so receive the bytes that they know.
+    private static void WriteTags(ref SpanWriter to, IReadOnlyList<SegmentInfo> segments)
+    {
+        if (segments.All(static it => it is { Tag: null, Tenant: "" }))
+            return;
+        foreach (SegmentInfo info in segments)
+        {
+            TagCodec.Write(ref to, info.Tag);
+            to.String(info.Tenant);
+        }
+    }
+
+    private static SegmentInfo[] ReadTags(ref SpanReader from, SegmentInfo[] segments)
+    {
+        if (from.Remaining == 0)
+            return segments;
+        for (int i = 0; i < segments.Length; i++)
+            segments[i] = segments[i] with { Tag = TagCodec.Read(ref from), Tenant = from.String() };
+        return segments;
+    }
+
     private static void WriteDetails(ref SpanWriter to, SegmentDetails details)
     {
         WriteInfo(ref to, details.Info);
@@ -217,6 +238,7 @@ public static partial class AnswerCodec
             to.I64(place.Extents);
             to.I64(place.Bytes);
         }
+        WriteTags(ref to, [details.Info]);
     }
 
     private static SegmentDetails ReadDetails(ref SpanReader from)
@@ -227,7 +249,7 @@ public static partial class AnswerCodec
         var places = new SegmentPlace[from.Count(PlaceBytes)];
         for (int i = 0; i < places.Length; i++)
             places[i] = new SegmentPlace(new SiloId(from.U16()), from.I64(), from.I64());
-        return new SegmentDetails(info, token, first, places);
+        return new SegmentDetails(ReadTags(ref from, [info])[0], token, first, places);
     }
 
     private static void WriteSession(ref SpanWriter to, SessionInfo info)

@@ -101,6 +101,7 @@ public static partial class AnswerCodec
                 foreach (SegmentInfo info in it.Segments)
                     WriteInfo(ref to, info);
                 to.Bool(it.More);
+                WriteTags(ref to, it.Segments);
                 break;
             case SegmentAnswer it:
                 to.Bool(it.Details is not null);
@@ -123,6 +124,9 @@ public static partial class AnswerCodec
                 to.Bool(it.More);
                 SnapshotCodec.WriteShards(ref to, it.Shards);
                 SnapshotCodec.WriteShards(ref to, it.Lost);
+                // Only at feature level 2, so older silos never receive them.
+                if (TagCodec.HasTags(it.Segments))
+                    TagCodec.Write(ref to, it.Segments);
                 break;
             case LeasesAnswer it:
                 to.U32((uint)it.Counters.Count);
@@ -232,7 +236,8 @@ public static partial class AnswerCodec
                 var segments = new SegmentInfo[from.Count(InfoBytes)];
                 for (int i = 0; i < segments.Length; i++)
                     segments[i] = ReadInfo(ref from);
-                return new SegmentsAnswer(error, message, decree, view, segments, from.Bool());
+                bool more = from.Bool();
+                return new SegmentsAnswer(error, message, decree, view, ReadTags(ref from, segments), more);
             case Kind.Segment:
                 return new SegmentAnswer(error, message, decree, view, from.Bool() ? ReadDetails(ref from) : null);
             case Kind.Sessions:
@@ -246,7 +251,7 @@ public static partial class AnswerCodec
                     snapshots[i] = SnapshotCodec.ReadInfo(ref from);
                 return new SnapshotsAnswer(error, message, decree, view, snapshots);
             case Kind.SnapshotDuty:
-                return new SnapshotDutyAnswer(
+                var duty = new SnapshotDutyAnswer(
                     error,
                     message,
                     decree,
@@ -256,6 +261,7 @@ public static partial class AnswerCodec
                     SnapshotCodec.ReadShards(ref from),
                     SnapshotCodec.ReadShards(ref from)
                 );
+                return from.Remaining > 0 ? duty with { Segments = TagCodec.Read(ref from, duty.Segments) } : duty;
             case Kind.Leases:
                 ulong[] counters = new ulong[from.Count(8)];
                 for (int i = 0; i < counters.Length; i++)

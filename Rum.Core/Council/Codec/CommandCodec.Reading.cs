@@ -8,7 +8,22 @@ public static partial class CommandCodec
     /// <summary>Reads a command; null when the bytes are none.</summary>
     public static Command? Read(ref SpanReader from)
     {
-        Command? command = (Kind)from.U8() switch
+        var kind = (Kind)from.U8();
+        if (kind != Kind.Tagged)
+            return Read(kind, ref from);
+        if (
+            TagCodec.Read(ref from) is { } tag
+            && Read((Kind)from.U8(), ref from) is { } command
+            && command.TaggedKey != UInt128.Zero
+        )
+            return command with { Tag = tag };
+        from.Fail();
+        return null;
+    }
+
+    private static Command? Read(Kind kind, ref SpanReader from)
+    {
+        Command? command = kind switch
         {
             Kind.Join => ViewCodec.ReadMember(ref from) is { } member ? new Join(member) : null,
             Kind.Leave => new Leave(new SiloId(from.U16()), new Incarnation(from.U64())),

@@ -63,11 +63,19 @@ public static partial class CommandCodec
         CommitRestore = 69,
         RestoreOwnedSegment = 70,
         FreeForRestore = 88,
+
+        // A tag, followed by the command that has it.
+        Tagged = 90,
     }
 
     /// <summary>Writes a command.</summary>
     public static void Write(ref SpanWriter to, Command command)
     {
+        if (command.Tag is not null)
+        {
+            to.U8((byte)Kind.Tagged);
+            TagCodec.Write(ref to, command.Tag);
+        }
         switch (command)
         {
             case Join it:

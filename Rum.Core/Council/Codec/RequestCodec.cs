@@ -38,6 +38,8 @@ public static class RequestCodec
         ReadMembership = 26,
         ListGateways = 27,
         DescribeWithProblems = 28,
+        ListSegmentsWithTags = 29,
+        ShowSegmentWithTags = 30,
     }
 
     /// <summary>Writes a request and returns its length; -1 when it doesn't fit.</summary>
@@ -86,12 +88,12 @@ public static class RequestCodec
                 to.U8((byte)(it.WithDetails ? Kind.DescribeWithDetails : Kind.Describe));
                 break;
             case ListSegments it:
-                to.U8((byte)Kind.ListSegments);
+                to.U8((byte)(it.WithTags ? Kind.ListSegmentsWithTags : Kind.ListSegments));
                 to.U64(it.After.Value);
                 to.U32((uint)it.Max);
                 break;
             case ShowSegment it:
-                to.U8((byte)Kind.ShowSegment);
+                to.U8((byte)(it.WithTags ? Kind.ShowSegmentWithTags : Kind.ShowSegment));
                 to.U128(it.Key);
                 to.U64(it.Segment.Value);
                 break;
@@ -218,10 +220,18 @@ public static class RequestCodec
                 };
                 break;
             case Kind.ListSegments:
-                request = new ListSegments(new SegmentId(from.U64()), (int)from.U32());
+            case Kind.ListSegmentsWithTags:
+                request = new ListSegments(new SegmentId(from.U64()), (int)from.U32())
+                {
+                    WithTags = kind != Kind.ListSegments,
+                };
                 break;
             case Kind.ShowSegment:
-                request = new ShowSegment(from.U128(), new SegmentId(from.U64()));
+            case Kind.ShowSegmentWithTags:
+                request = new ShowSegment(from.U128(), new SegmentId(from.U64()))
+                {
+                    WithTags = kind != Kind.ShowSegment,
+                };
                 break;
             case Kind.ListSessions:
                 request = new ListSessions(new SessionId(from.U64()), (int)from.U32());

@@ -22,7 +22,7 @@ internal sealed class CloneLifecycle(
         if (
             (
                 segmentLifecycle.CheckWriter(begin.Session, begin.Source, out SegmentRecord source)
-                ?? segmentLifecycle.CheckKey(begin.Key, KeyOwner.Of(begin.Session.Value))
+                ?? segmentLifecycle.CheckKey(begin.Key, KeyOwner.Of(begin.Session.Value), begin.Tag)
                 ?? FindLoss(source)
                 ?? quotas.Check(begin, default)
             ) is
@@ -52,11 +52,11 @@ internal sealed class CloneLifecycle(
             || clone.Owner != commit.Session
         )
             return decrees.Refuse(RumError.NotFound, $"{commit.Segment} is not an unfinished clone of this session.");
-        if ((segmentLifecycle.CheckKey(commit.Key, tenant) ?? FindLoss(clone)) is { } wrong)
+        if ((segmentLifecycle.CheckKey(commit.Key, tenant, commit.Tag) ?? FindLoss(clone)) is { } wrong)
             return decrees.Refuse(wrong);
         if (commit.Key != UInt128.Zero)
         {
-            (clone.Key, clone.Owner) = (commit.Key, default);
+            (clone.Key, clone.Tag, clone.Owner) = (commit.Key, commit.Tag, default);
             clone.Flags |= tenant.IsTenant ? SegmentName.PerTenant : SegmentFlags.None;
             segments.Publish(clone);
             restores.Forget(clone.Name);
@@ -75,8 +75,8 @@ internal sealed class CloneLifecycle(
             {
                 return new Refusal(
                     RumError.ShardLost,
-                    $"{segment.Id} has lost pages, so no clone was made. Recover the source (rum status), "
-                        + "and clone it again."
+                    $"{segment.TitleFor(segment.Writer)} has lost pages, so no clone was made. "
+                        + "Recover the source (rum status), and clone it again."
                 );
             }
         }

@@ -28,8 +28,7 @@ internal sealed class HolderQueries(
         SegmentRecord? segment = command switch
         {
             Open { Mode: not OpenMode.Read } open => segments.Names.Find(open.Key, asker),
-            Free { Segment.Value: 0 } free => segments.Names.Find(free.Key, asker),
-            Free free => segments.GetValueOrDefault(free.Segment.Value),
+            Free free => Find(free),
             _ => null,
         };
         // A command that will be refused as Forbidden must not end, or learn about, another tenant's sessions.
@@ -47,11 +46,11 @@ internal sealed class HolderQueries(
     /// </summary>
     public Result? Objection(Command command)
     {
-        if (command is not Free || HoldersAgainst(command) is not [var holder, ..])
+        if (command is not Free free || HoldersAgainst(command) is not [var holder, ..])
             return null;
         return decrees.Refuse(
             RumError.SegmentBusy,
-            $"the segment is open in {holder} ({sessions[holder.Value].ClientName}); "
+            $"{Find(free)!.TitleFor(free.Session)} is open in {sessions[holder.Value].TitleFor(free.Session)}; "
                 + $"free it after that session has closed it. Nothing was changed."
         );
     }
@@ -113,6 +112,11 @@ internal sealed class HolderQueries(
     /// <summary>What there is to give back of a session's anonymous memory.</summary>
     public long AnonymousOf(SessionId session) =>
         sessions.OwnedBy(session).Sum(static segment => SegmentTable.Info(segment).Charged);
+
+    private SegmentRecord? Find(Free free) =>
+        free.Segment.Value == 0
+            ? segments.Names.Find(free.Key, KeyOwner.Of(free.Session.Value))
+            : segments.GetValueOrDefault(free.Segment.Value);
 
     private bool Fits(Command command, IReadOnlyList<SessionId> without, int count)
     {

@@ -58,7 +58,7 @@ internal sealed class RecoveryQueries(
         KeyOwner asker = KeyOwner.Of(open.Session.Value);
         if (segments.Names.Find(open.Key, asker) is not { } segment || !asker.MayUse(segment.Id))
             return null;
-        string name = $"segment {new SegmentKey(segment.Key)}";
+        string name = open.Tag?.Title ?? segment.Title;
         if (table.Job is { } job && job.Entries.GetValueOrDefault(segment.Id.Value) is { Snapshot: not 0 } entry)
             return $"{name} is returning to snapshot {snapshots.Find(entry.Snapshot)!.Info.Name}, {job.Percent}% done";
         ExtentRuns lost = assessor.LostExtents(segment);

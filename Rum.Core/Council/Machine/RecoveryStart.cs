@@ -29,7 +29,7 @@ internal sealed class RecoveryStart(
         {
             return decrees.Refuse(
                 RumError.InvalidArgument,
-                $"segment {new SegmentKey(segment.Key)} has lost no pages. "
+                $"{segment.Title} has lost no pages. "
                     + "To replace it with a saved copy, use rum snapshot restore --replace."
             );
         }
@@ -37,7 +37,7 @@ internal sealed class RecoveryStart(
         {
             return decrees.Refuse(
                 RumError.NotFound,
-                $"snapshot {command.Snapshot} does not hold all of segment {new SegmentKey(segment.Key)}."
+                $"snapshot {command.Snapshot} does not hold all of {segment.Title}."
             );
         }
         if (table.Job?.Entries.ContainsKey(segment.Id.Value) == true)
@@ -188,6 +188,6 @@ internal sealed class RecoveryStart(
     }
 
     private static string WhyClosed(SegmentRecord segment, SnapshotInfo snapshot) =>
-        $"segment {new SegmentKey(segment.Key)}, which this program had open, lost pages and went back to snapshot "
+        $"{segment.Title}, which this program had open, lost pages and went back to snapshot "
         + $"{snapshot.Name} of {SnapshotText.Utc(snapshot.TimeMs)}. Restart the program.";
 }

@@ -42,7 +42,7 @@ internal sealed class RestoreLifecycle(
 
     public Result Execute(RestoreSegment restore)
     {
-        Allocate segment = restore.Segment;
+        Allocate segment = restore.Segment with { Tag = restore.Tag };
         if (!restores.IsRunBy(segment.Session) || segment.Key == UInt128.Zero)
             return decrees.Refuse(RumError.InvalidArgument, RestoreState.NoRestore(segment.Session));
         var name = SegmentName.Of(segment.Key, restore.Owner, segment.Flags);
@@ -54,7 +54,7 @@ internal sealed class RestoreLifecycle(
             !restores.Replaces
             && segments.Names.CollidingWith(segment.Key, restore.Owner, segment.Flags).FirstOrDefault() is { } existing
         )
-            return decrees.Refuse(SegmentLifecycle.Exists(existing));
+            return decrees.Refuse(SegmentLifecycle.Exists(existing, restore.Tag ?? existing.Tag));
         Result made = segmentLifecycle.Create(segment, segment.Session, restore.Owner);
         if (made.Error == RumError.None)
             restores.Add(name);
@@ -123,7 +123,7 @@ internal sealed class RestoreLifecycle(
         foreach (SegmentRecord old in replaced.Where(static it => it.Writer.Value != 0 || it.Readers.Count > 0))
         {
             string why =
-                $"segment {new SegmentKey(old.Key)}, which this program had open, was replaced by "
+                $"{old.Title}, which this program had open, was replaced by "
                 + $"{restores.UnderWay}. Restart the program.";
             foreach (ulong user in old.Readers.Append(old.Writer.Value).Except([0UL, restore.Value]))
                 users.TryAdd(user, (new SessionId(user), why));

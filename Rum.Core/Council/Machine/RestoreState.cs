@@ -82,18 +82,23 @@ internal sealed class RestoreState(
     }
 
     /// <summary>Why no segment is found by a key.</summary>
-    public Refusal Missing(UInt128 key, KeyOwner asker)
+    public Refusal Missing(UInt128 key, KeyOwner asker, SegmentTag? asked = null)
     {
         if (segments.Names.IsAmbiguous(key, asker))
-            return Ambiguous(key);
+            return Ambiguous(key, asked);
         if (IsBeingRestored(key, asker))
             return new Refusal(
                 RumError.SegmentBusy,
-                $"the segment with key {new SegmentKey(key)} is being restored: {NameOf(_restore!)}, "
-                    + $"{_restore!.Percent}% done. It can be opened when the restore is complete."
+                $"{asked?.Title ?? $"the segment with key {new SegmentKey(key)}"} is being restored: "
+                    + $"{NameOf(_restore!)}, {_restore!.Percent}% done. It can be opened when the restore is complete."
             );
         string why = Includes(key, asker) ? $": {NameOf(_restore!)}, was interrupted. Run it again." : ".";
-        return new Refusal(RumError.NotFound, $"no segment has the key {new SegmentKey(key)}{why}");
+        return new Refusal(
+            RumError.NotFound,
+            asked?.Title is { } title
+                ? $"{title} does not exist{why}"
+                : $"no segment has the key {new SegmentKey(key)}{why}"
+        );
     }
 
     /// <summary>Whether a client will find a segment by this key when the restore is complete.</summary>
@@ -173,7 +178,7 @@ internal sealed class RestoreState(
                     > 0
         );
 
-    private Refusal Ambiguous(UInt128 key)
+    private Refusal Ambiguous(UInt128 key, SegmentTag? asked)
     {
         IEnumerable<string> found =
             from tenant in tenants.Values
@@ -182,7 +187,8 @@ internal sealed class RestoreState(
             select $"{segment.Id} of tenant {tenant.Name}";
         return new Refusal(
             RumError.InvalidArgument,
-            $"several tenants have a segment with key {new SegmentKey(key)} ({string.Join(", ", found.Take(8))}). "
+            $"several tenants have a {asked?.Title ?? $"segment with key {new SegmentKey(key)}"} "
+                + $"({string.Join(", ", found.Take(8))}). "
                 + "Use that tenant's key, or give rum segment the segment's number."
         );
     }

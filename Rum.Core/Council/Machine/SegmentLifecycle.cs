@@ -19,7 +19,7 @@ internal sealed class SegmentLifecycle(
         if (
             (
                 placement.CheckAllocate(allocate)
-                ?? CheckKey(allocate.Key, KeyOwner.Of(allocate.Session.Value))
+                ?? CheckKey(allocate.Key, KeyOwner.Of(allocate.Session.Value), allocate.Tag)
                 ?? quotas.Check(allocate, default)
             ) is
             { } wrong
@@ -37,17 +37,22 @@ internal sealed class SegmentLifecycle(
         SessionId session = open.Session;
         KeyOwner asker = KeyOwner.Of(session.Value);
         if (segments.Names.Find(open.Key, asker) is not { } segment)
-            return decrees.Refuse(restores.Missing(open.Key, asker));
+            return decrees.Refuse(restores.Missing(open.Key, asker, open.Tag));
         if (!asker.MayUse(segment.Id))
-            return decrees.Refuse(OfAnother(open.Key));
+            return decrees.Refuse(OfAnother(open.Key, open.Tag));
         if (segments.IsBlocked(segment))
-            return decrees.Refuse(RumError.Pending, $"{RecoveryStatus.WaitPrefix}{segment.Id} is only partly loaded");
+            return decrees.Refuse(
+                RumError.Pending,
+                $"{RecoveryStatus.WaitPrefix}{segment.TitleFor(session)} is only partly loaded"
+            );
         bool write =
             open.Mode == OpenMode.Write
             || (open.Mode == OpenMode.WriteElseRead && (segment.Writer.Value == 0 || segment.Writer == session));
         if (write && segment.Writer.Value != 0 && segment.Writer != session)
-            return decrees.Refuse(RumError.SegmentBusy, Busy(segment));
+            return decrees.Refuse(RumError.SegmentBusy, Busy(segment, open));
 
+        if (open.Tag is { Name.Length: > 0 } tag)
+            segment.Tag = (segment.Tag ?? SegmentTag.Unknown).CompletedBy(tag);
         if (write)
         {
             if (segment.Writer != session)
@@ -168,7 +173,7 @@ internal sealed class SegmentLifecycle(
         if (!asker.MayUse(segment.Id))
             return decrees.Refuse(OfAnother(segment.Key));
         if (segment.Writer.Value != 0 && segment.Writer != free.Session)
-            return decrees.Refuse(RumError.SegmentBusy, Busy(segment));
+            return decrees.Refuse(RumError.SegmentBusy, Busy(segment, free));
 
         foreach (ulong reader in segment.Readers)
             sessions[reader].Segments.Remove(segment.Id.Value);
@@ -190,7 +195,7 @@ internal sealed class SegmentLifecycle(
             return decrees.Refuse(why);
 
         ledger.Charge(segment, ranges, allocate.Size);
-        segment.Size = allocate.Size;
+        (segment.Size, segment.Tag) = (allocate.Size, allocate.Tag);
         segments.GrantWrite(segment, allocate.Session);
         segments.Add(segment);
         quotas.Book(segment);
@@ -211,20 +216,20 @@ internal sealed class SegmentLifecycle(
         siloLifecycle.LeaveWhenDrained();
     }
 
-    public static Refusal Exists(SegmentRecord existing) =>
+    public static Refusal Exists(SegmentRecord existing, SegmentTag? asked) =>
         new(
             RumError.AlreadyExists,
-            $"a segment with key {new SegmentKey(existing.Key)} exists ({ByteText.Format(existing.Size)}); "
-                + "open it, or free it first."
+            (asked?.Title ?? $"a segment with key {new SegmentKey(existing.Key)}")
+                + $" exists ({ByteText.Format(existing.Size)}); open it, or free it first."
         );
 
     /// <summary>Whether a new segment may have a key.</summary>
-    public Refusal? CheckKey(UInt128 key, KeyOwner asker)
+    public Refusal? CheckKey(UInt128 key, KeyOwner asker, SegmentTag? tag)
     {
         if (segments.Names.Find(key, asker) is { } existing)
-            return asker.MayUse(existing.Id) ? Exists(existing) : OfAnother(key);
+            return asker.MayUse(existing.Id) ? Exists(existing, tag) : OfAnother(key, tag);
         return restores.IsBeingRestored(key, asker) || segments.Names.IsAmbiguous(key, asker)
-            ? restores.Missing(key, asker)
+            ? restores.Missing(key, asker, tag)
             : null;
     }
 
@@ -238,7 +243,7 @@ internal sealed class SegmentLifecycle(
             ? new Refusal(RumError.NotFound, $"{id} does not exist or is not this session's.")
             : new Refusal(
                 RumError.ReadOnly,
-                $"{id} is not open for writing by this session; open it for writing first."
+                $"{segment.TitleFor(session)} is not open for writing by this session; open it for writing first."
             );
     }
 
@@ -255,16 +260,16 @@ internal sealed class SegmentLifecycle(
             segment.Flags
         );
 
-    private static Refusal OfAnother(UInt128 key) =>
+    private static Refusal OfAnother(UInt128 key, SegmentTag? asked = null) =>
         new(
             RumError.Forbidden,
-            $"the segment with key {new SegmentKey(key)} is another tenant's. "
+            $"{asked?.Title ?? $"the segment with key {new SegmentKey(key)}"} is another tenant's. "
                 + "Segments that were created before the upgrade to RUM 0.2 share one namespace; use another name."
         );
 
-    private string Busy(SegmentRecord segment) =>
-        $"{segment.Id} is open for writing by {segment.Writer} ({sessions[segment.Writer.Value].ClientName}); "
-        + "wait until it is closed, or open it read-only.";
+    private string Busy(SegmentRecord segment, Command command) =>
+        $"{command.Tag?.Title ?? segment.TitleFor(command.Speaker)} is open for writing by "
+        + $"{sessions[segment.Writer.Value].TitleFor(command.Speaker)}; wait until it is closed, or open it read-only.";
 
     private static string Dropping(SegmentId id) =>
         $"the silos are still freeing the released pages of {id}; try again.";

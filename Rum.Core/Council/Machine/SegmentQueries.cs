@@ -3,6 +3,7 @@ namespace Rum.Core.Council.Machine;
 /// <summary>Answers about segments: for operators, and for silos that audit what they hold.</summary>
 internal sealed class SegmentQueries(
     DecreeCounter decrees,
+    TenantTable tenants,
     SegmentTable segments,
     ShardTable shards,
     RestoreState restores
@@ -17,7 +18,7 @@ internal sealed class SegmentQueries(
         {
             if (more = found.Count == max)
                 break;
-            found.Add(SegmentTable.Info(segment));
+            found.Add(Info(segment, list.WithTags));
         }
         return new SegmentsAnswer(RumError.None, "", decrees.Current, decrees.ViewDecree, found, more);
     }
@@ -73,7 +74,7 @@ internal sealed class SegmentQueries(
             decrees.Current,
             decrees.ViewDecree,
             new SegmentDetails(
-                SegmentTable.Info(segment),
+                Info(segment, show.WithTags),
                 segment.Token,
                 segment.FirstShard,
                 [
@@ -120,4 +121,13 @@ internal sealed class SegmentQueries(
         }
         return new DropsAnswer(RumError.None, "", decrees.Current, decrees.ViewDecree, cut, More: false);
     }
+
+    private SegmentInfo Info(SegmentRecord segment, bool withTag) =>
+        withTag
+            ? SegmentTable.Info(segment) with
+            {
+                Tag = segment.Tag,
+                Tenant = tenants.Find(KeyOwner.Of(segment.Id.Value))?.Name ?? "",
+            }
+            : SegmentTable.Info(segment);
 }

@@ -14,6 +14,9 @@ internal sealed class SegmentRecord
     /// </summary>
     public required SessionId Owner;
 
+    /// <summary>Null if it is anonymous, or older than feature level 2 and not yet opened by its name.</summary>
+    public SegmentTag? Tag;
+
     public ShardId FirstShard;
 
     public long Size;
@@ -41,6 +44,13 @@ internal sealed class SegmentRecord
     public bool IsNamed => !IsAnonymous && Owner.Value == 0;
 
     public SegmentName Name => SegmentName.Of(Key, KeyOwner.Of(Id.Value), Flags);
+
+    /// <summary>For messages to operators, and to programs that know its key.</summary>
+    public string Title => Tag?.Title ?? (IsAnonymous ? $"{Id}" : $"segment {new SegmentKey(Key)}");
+
+    /// <summary>For messages to a session that may only have guessed its number.</summary>
+    public string TitleFor(SessionId asker) =>
+        (KeyOwner.Of(asker.Value).MaySeeNameOf(Id) ? Tag?.Title : null) ?? $"{Id}";
 
     public long ChargeOf(long extent, long size) => Sparse ? 0 : SegmentLayout.ChargeOf(extent, size);
 

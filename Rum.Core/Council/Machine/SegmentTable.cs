@@ -192,6 +192,19 @@ internal sealed class SegmentTable(DecreeCounter decrees)
         return !from.Failed;
     }
 
+    public void WriteTags(ref SpanWriter to)
+    {
+        foreach (SegmentRecord segment in Values)
+            TagCodec.Write(ref to, segment.Tag);
+    }
+
+    public bool ReadTags(ref SpanReader from)
+    {
+        foreach (SegmentRecord segment in Values)
+            segment.Tag = TagCodec.Read(ref from);
+        return !from.Failed;
+    }
+
     private static void WriteSegment(ref SpanWriter to, SegmentRecord segment)
     {
         to.U64(segment.Id.Value);

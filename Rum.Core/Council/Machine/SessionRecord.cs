@@ -14,4 +14,8 @@ internal sealed class SessionRecord
 
     /// <summary>The last request of each slot and its result.</summary>
     public SortedDictionary<uint, (uint Counter, Result Result)> Slots = [];
+
+    /// <summary>For messages. Another tenant learns only its number.</summary>
+    public string TitleFor(SessionId asker) =>
+        KeyOwner.Of(asker.Value).MaySpeakFor(Id) ? $"{Id} ({UserText.Printable(ClientName)})" : $"{Id}";
 }

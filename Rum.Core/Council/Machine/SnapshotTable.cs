@@ -146,6 +146,9 @@ internal sealed class SnapshotTable(
                     segment.Copies,
                     segment.FirstShard
                 )
+                {
+                    Tag = segment.Tag,
+                }
             );
             foreach ((long first, long end) in segment.Held.Runs)
                 for (long extent = first; extent < end; extent++)
@@ -190,7 +193,11 @@ internal sealed class SnapshotTable(
         };
         if (policy.Level != FeatureLevel.Released)
         {
-            UInt128[] lacking = [.. snapshot.Missing(shards.RingShards).Select(number => segments[number].Key)];
+            // Keys, because tenants see the reason too.
+            string[] lacking =
+            [
+                .. snapshot.Missing(shards.RingShards).Select(number => $"{new SegmentKey(segments[number].Key)}"),
+            ];
             snapshot.Info = snapshot.Info with { Reason = SnapshotText.Lacks(lacking) };
         }
         Settle(snapshot);
@@ -354,6 +361,19 @@ internal sealed class SnapshotTable(
         return !from.Failed;
     }
 
+    public void WriteTags(ref SpanWriter to)
+    {
+        foreach (SnapshotRecord snapshot in Records.Where(static it => it.UnderWay))
+            TagCodec.Write(ref to, snapshot.Segments);
+    }
+
+    public bool ReadTags(ref SpanReader from)
+    {
+        foreach (SnapshotRecord snapshot in Records.Where(static it => it.UnderWay))
+            snapshot.Segments = TagCodec.Read(ref from, snapshot.Segments);
+        return !from.Failed;
+    }
+
     private void Settle(SnapshotRecord snapshot)
     {
         ChangedIn = decrees.Current;
@@ -374,6 +394,8 @@ internal sealed class SnapshotTable(
             return;
         }
         snapshot.Info = snapshot.Info with { State = SnapshotState.Complete };
+        // The files have the tags now.
+        snapshot.Segments = snapshot.Segments.ConvertAll(static it => it with { Tag = null });
         LastFailure = "";
     }
 

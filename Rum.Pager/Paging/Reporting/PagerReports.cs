@@ -67,6 +67,7 @@ internal sealed class PagerReports(EngineContext context, CommandPages commands)
     }
 
     private string Name(in PageTrouble trouble) =>
-        $"page {trouble.Page} of {trouble.Segment.Segment}"
+        $"page {trouble.Page} of "
+        + (context.Options.TitleOf?.Invoke(trouble.Segment.Segment) ?? $"{trouble.Segment.Segment}")
         + (context.Options.Describe is { } describe ? $" ({describe(trouble.Segment, trouble.Page)})" : "");
 }

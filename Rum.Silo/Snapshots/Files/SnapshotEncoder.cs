@@ -3,7 +3,7 @@ using Rum.Core.Snapshots;
 
 namespace Rum.Silo.Snapshots.Files;
 
-/// <summary>Writes a version 3 file from front to end without seeking, so the target can be a pipe. One task.</summary>
+/// <summary>Writes an indexed file from front to end without seeking, so the target can be a pipe. One task.</summary>
 internal sealed class SnapshotEncoder
 {
     private readonly Append _append;

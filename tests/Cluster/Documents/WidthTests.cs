@@ -47,6 +47,12 @@ public sealed class WidthTests
         [
             new(1, "", 200 * Mib, false, false, 1, 4, 4, 0, 200 * Mib, 1),
             new(17, "8acc7feb5bdc7d833d79c0ea494e9083", 6 * Gib, true, true, 2, 0, 5, 12, 12 * Gib, 2),
+            new(18, "7dfb4cf67742cb0660305e56ef816c53", Gib, false, false, 1, 0, 0, 0, Gib, 1)
+            {
+                Name = "users",
+                Kind = "dictionary",
+                Tenant = "web",
+            },
         ];
         SessionReport[] sessions =
         [

@@ -78,7 +78,7 @@ public sealed partial class KeyTests
         using (NativeProgram other = Start(cluster, program, shop, "", "open", "orders"))
         {
             Assert.True(await other.ExitAsync() != 0, other.Output);
-            Assert.Contains("no segment has the key", other.Output, StringComparison.Ordinal);
+            Assert.Contains("' does not exist", other.Output, StringComparison.Ordinal);
         }
         string[][] commands =
         [

@@ -274,7 +274,7 @@ public abstract class SnapshotSuite
             .. files,
         ]);
         Assert.True(exit == 4, output + errors);
-        Assert.Contains($"Lost: extent 0 of segment {SegmentKey.FromName("single")}", output);
+        Assert.Contains($"Lost: extent 0 of segment 'single' ({SegmentKey.FromName("single")})", output);
         Assert.Equal(1, output.Split('\n').Count(line => line.StartsWith("Lost:")));
         Assert.Contains("is damaged", errors);
         string verified = await VerifyAsync(

@@ -33,12 +33,12 @@ public sealed class RecoveryTests : IDisposable
         Assert.Equal(Moments.First + 10, await moments.VerifyAsync("two"));
         string status = await moments.RumAsync(0, "status");
         Assert.Contains("went back to snapshot changes", status);
-        Assert.Contains(Key("two"), status);
+        Assert.Contains($"'two' ({Key("two")})", status);
         Assert.Contains("would lose the changes of the last", status);
         await SaysAsync(cluster, "/metrics", $"segment=\"{Key("two")}\"");
         await SaysAsync(cluster, "/rum/api/overview", "went back to snapshot changes");
         Assert.Contains(
-            $"segment {Key("two")} had lost pages and went back to snapshot changes",
+            $"segment 'two' ({Key("two")}) had lost pages and went back to snapshot changes",
             string.Concat(Enumerable.Range(0, 3).Select(silo => cluster.Silo(silo).Errors))
         );
     }

@@ -36,6 +36,7 @@ public sealed class UpgradeTests
         File.WriteAllText(own, (await RumProcess.RunAsync("key", "tenant", "web", "--key-file", root)).Output);
         string writes = NativeProgram.CompileOwn("replicas", directory),
             clones = NativeProgram.CompileOwn("clones", directory),
+            names = NativeProgram.CompileOwn("names", directory),
             small = NativeProgram.CompileOwn("leftovers", directory);
         var environment = new Dictionary<string, string>
         {
@@ -65,6 +66,8 @@ public sealed class UpgradeTests
                     using NativeProgram cloner = NativeProgram.Start(clones, environment, "too_old");
                     Assert.True(await cloner.ExitAsync() == 0, cloner.Output);
                 }
+                using (NativeProgram namer = NativeProgram.Start(names, environment, "reopen"))
+                    Assert.True(await namer.ExitAsync() == 0, namer.Output);
                 await _silos[silo]!.KillAsync();
                 Start(silo, Path.Combine(AppContext.BaseDirectory, "rum.dll"), directory, after);
                 // Until then the cluster looks whole: nobody has missed the silo yet.

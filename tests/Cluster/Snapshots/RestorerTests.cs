@@ -243,6 +243,15 @@ public sealed class RestorerTests
         Assert.Equal(decree, _council.Machine.Decree);
     }
 
+    [Fact]
+    public void A_renamed_tenant_finds_its_maps()
+    {
+        var saved = new SnapshotSegment { Tag = new("map/shop/carts/3", SegmentKind.Map, 5) };
+        SnapshotSegment renamed = new RestoreScope([], "shop", "copy").Rename(saved);
+        Assert.Equal(new("map/copy/carts/3", SegmentKind.Map, 5), renamed.Tag);
+        Assert.Equal(SegmentKey.FromName("map/copy/carts/3").Value, renamed.Key);
+    }
+
     private TenantEntry[] Tenants => [.. ((TenantsAnswer)_council.Machine.Query(new ListTenants())).Tenants];
 
     private IEnumerable<(string Tenant, UInt128 Key)> Stored =>

@@ -453,6 +453,6 @@ internal sealed unsafe class FileSimulation : IDisposable
 
         public string Room() => "";
 
-        public void Waits(in SegmentHandle segment, long page, long waitedNs) { }
+        public void Waits(string title, in SegmentHandle segment, long page, long waitedNs) { }
     }
 }

@@ -200,6 +200,6 @@ public sealed unsafe class FileDriverTests
 
         public string Room() => "";
 
-        public void Waits(in SegmentHandle segment, long page, long waitedNs) { }
+        public void Waits(string title, in SegmentHandle segment, long page, long waitedNs) { }
     }
 }

@@ -137,9 +137,10 @@ internal sealed unsafe class Userfaultfd : IDisposable
         : error is Errno.EMFILE or Errno.ENFILE or Errno.ENOMEM
             ? $"cannot open a userfaultfd: {ResourceLimits.Explain(new ErrnoException("userfaultfd", error))}."
         : $"userfaultfd is not permitted here (error {error}, {Marshal.GetPInvokeErrorMessage(error)}). Permit"
-            + " it in one of these ways: give this user access to /dev/userfaultfd (chmod 666 /dev/userfaultfd, "
-            + "or a group on it); sysctl -w vm.unprivileged_userfaultfd=1; run with CAP_SYS_PTRACE; in a contain"
-            + "er, allow the userfaultfd system call in the seccomp profile or pass --device /dev/userfaultfd.";
+            + " it in one of these ways: give this user access to /dev/userfaultfd "
+            + "(setfacl -m u:$USER:rw /dev/userfaultfd); sysctl -w vm.unprivileged_userfaultfd=1; run with "
+            + "CAP_SYS_PTRACE; in a container, allow the userfaultfd system call in the seccomp profile or pass "
+            + "--device /dev/userfaultfd.";
 
     private const int UserModeOnlyFlag = 1;
 

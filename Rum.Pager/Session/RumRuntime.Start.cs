@@ -105,7 +105,7 @@ internal sealed partial class RumRuntime
         {
             yield return "rum: userfaultfd is permitted here for user mode only: loads and stores work, "
                 + "but system calls (read, write, send) on remote memory that is not resident fail with EFAULT; "
-                + "rum_pin it first, or permit /dev/userfaultfd (chmod 666 /dev/userfaultfd)";
+                + "rum_pin it first, or permit /dev/userfaultfd (setfacl -m u:$USER:rw /dev/userfaultfd)";
         }
         if (!moves)
         {

@@ -18,7 +18,7 @@ public sealed class RefusalTests
             string way in new[]
             {
                 words,
-                "chmod 666 /dev/userfaultfd",
+                "setfacl -m u:$USER:rw /dev/userfaultfd",
                 "vm.unprivileged_userfaultfd=1",
                 "CAP_SYS_PTRACE",
                 "seccomp",

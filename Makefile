@@ -26,7 +26,7 @@ HEADERS       := $(patsubst include/%,$(OUT)/include/%,$(wildcard include/*.h))
 export DOTNET_CLI_TELEMETRY_OPTOUT := 1
 export DOTNET_NOLOGO := 1
 
-.PHONY: all install packages dist deb try-deb image try-image try-monitoring try-manifests test-kubernetes helm dotnet native apps benches demo demo-programs demo-kvs demo-s3 demo-power-cut demo-lua test test-long soak test-orleans sim chaos fuzz dpdk-soak bench bench-cache format lint api clean help install-packages
+.PHONY: all install packages dist deb try-deb image try-image try-monitoring try-manifests test-kubernetes helm dotnet native apps benches demo demo-programs demo-kvs demo-s3 demo-power-cut demo-lua test test-long soak test-orleans sim chaos fuzz dpdk-soak bench bench-cache bench-estimate format lint api clean help install-packages
 .DEFAULT_GOAL := all
 
 # INSTALL=no: say what would be installed, and do nothing else.
@@ -216,6 +216,9 @@ bench: all ## Measure the figures of docs/BENCHMARKS.md and rewrite its tables; 
 
 bench-cache: all ## Compare the cache policy with LRU, S3-FIFO and the optimum on real programs' traces
 	$(if $(ONLY_LIST),@:,@eng/install.sh tests && eng/bench-cache.sh)
+
+bench-estimate: all ## Compare the faults that rum run --stats estimates for more memory with real runs; PROGRAMS="graph sort"
+	$(if $(ONLY_LIST),@:,@eng/install.sh programs && eng/bench-estimate.sh)
 
 format: ## Format the C# code
 	dotnet tool restore && dotnet csharpier format .

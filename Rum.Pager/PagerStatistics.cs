@@ -56,6 +56,18 @@ public sealed record PagerStatistics
     /// <summary>Bytes allocated on the managed heap by the pager thread since its start; stays 0 per fault.</summary>
     public long ManagedBytesAllocated { get; init; }
 
+    /// <summary>An estimate of <see cref="Faults"/> with 1.5 times the cache.</summary>
+    internal long FaultsWithHalfMore { get; init; }
+
+    /// <summary>The same with twice the cache.</summary>
+    internal long FaultsWithTwice { get; init; }
+
+    /// <summary>The cache limit at the last fault on an evicted page; 0 if there was none.</summary>
+    internal long RefaultCacheBytes { get; init; }
+
+    /// <summary>The sum of the times that faults have taken.</summary>
+    internal long WaitedNs { get; init; }
+
     /// <summary>Pager engines that are running.</summary>
     internal int Engines { get; init; } = 1;
 
@@ -64,6 +76,10 @@ public sealed record PagerStatistics
         this with
         {
             Faults = Faults + other.Faults,
+            FaultsWithHalfMore = FaultsWithHalfMore + other.FaultsWithHalfMore,
+            FaultsWithTwice = FaultsWithTwice + other.FaultsWithTwice,
+            RefaultCacheBytes = RefaultCacheBytes + other.RefaultCacheBytes,
+            WaitedNs = WaitedNs + other.WaitedNs,
             ZeroFills = ZeroFills + other.ZeroFills,
             PagesFetched = PagesFetched + other.PagesFetched,
             PagesPrefetched = PagesPrefetched + other.PagesPrefetched,

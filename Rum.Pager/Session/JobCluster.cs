@@ -32,7 +32,8 @@ internal sealed class JobCluster(ClientSettings settings, Func<PagerStatistics> 
     }
 
     public string DescribeStatistics() =>
-        _silos is { } silos ? StatisticsOf(silos).Describe(json: false) : SessionStatistics.Describe(paging());
+        (_silos is { } silos ? StatisticsOf(silos).Describe(json: false) : SessionStatistics.Describe(paging()))
+        + MemoryAdvice.For(paging());
 
     public string Describe(PageTrouble trouble) =>
         $"page {trouble.Page} of {trouble.Segment.Segment} ({_silos!.Describe(trouble.Segment, trouble.Page)})";

@@ -284,7 +284,9 @@ internal sealed unsafe class BatchEvictor(
                 frame = room.Keep(image);
         }
 
-        table.BlockOf(page)->WasDirty = !isStored && entry.Slot != PageEntry.NoSlot;
+        PageBlock* block = table.BlockOf(page);
+        policy.Evicted(entry, block, isBlank: isStored && slot == PageEntry.NoSlot);
+        block->WasDirty = !isStored && entry.Slot != PageEntry.NoSlot;
         if (isStored)
             table[page] =
                 slot == PageEntry.NoSlot ? default : entry.At(PagePlace.Remote).WithSlot(backing.AtRest(slot));

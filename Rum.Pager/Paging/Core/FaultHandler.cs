@@ -269,6 +269,7 @@ internal sealed unsafe class FaultHandler(
                 space.Memory.Wake(page);
             else
             {
+                policy.Arrived(default, space.Table.BlockOf(page), hasFaulted: true);
                 _readAhead.Filled(space, page, first, first + filled, most);
                 if (most == PageBlock.Pages && !space.IsForking)
                     FillRest(space, page);

@@ -76,6 +76,7 @@ internal sealed unsafe partial class PageReader
             int slot = fetch.At[i].Slot;
             if ((fetch.Wanted >> i & 1) != 0)
                 counts.Resolved(fetch.SinceNs, slot == PageEntry.NoSlot ? null : backing.Locate(slot));
+            policy.Arrived(table[fetch.First + i], table.BlockOf(fetch.First + i), (fetch.Wanted >> i & 1) != 0);
             End(ref fetch, i);
             slot = backing.Keeps(slot, (fetch.Zeros >> i & 1) != 0) ? slot : PageEntry.NoSlot;
             table[fetch.First + i] = table[fetch.First + i].At(PagePlace.Resident).WithSlot(slot);

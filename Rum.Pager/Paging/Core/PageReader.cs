@@ -6,6 +6,7 @@ namespace Rum.Pager.Paging;
 
 /// <summary>Fetches remote pages of a block, and installs them when all have arrived.</summary>
 internal sealed unsafe partial class PageReader(
+    EvictionPolicy policy,
     Backing backing,
     CacheRoom room,
     PageWriter writer,

@@ -22,9 +22,9 @@ internal sealed unsafe class PagerCore : IDisposable
         (_room, _backing, _isInProcess) = (room, backing, options.IsInProcess);
         _policy = new(_queues, room);
         _scans = new(_policy, room);
-        Counts = new(options.ClockNs);
+        Counts = new(options.ClockNs, _policy.Distances);
         Writer = new(backing, room, options);
-        Reader = new(backing, room, Writer, Counts, options.GoneTimeoutNs);
+        Reader = new(_policy, backing, room, Writer, Counts, options.GoneTimeoutNs);
         Evictor = new(_policy, room, backing, Writer, Counts, options);
         Faults = new(room, _policy, _scans, Reader, Evictor, Counts, options);
     }

@@ -78,6 +78,8 @@ internal sealed unsafe class EvictionPolicy(BlockQueues queues, CacheRoom room)
 
     internal long CachePages => room.Size;
 
+    internal RefaultDistances Distances { get; } = new(room);
+
     /// <summary>The block whose turn it is; null if no page is resident.</summary>
     internal PageBlock* Next(out Turn turn)
     {
@@ -151,7 +153,7 @@ internal sealed unsafe class EvictionPolicy(BlockQueues queues, CacheRoom room)
     internal void Demanded(PageTable table, long page, PageSet pages)
     {
         PageEntry entry = table[page];
-        int away = (_tick - entry.Tick) & PageEntry.TickMask,
+        int away = AgeOf(entry.Tick),
             heat = Math.Clamp(entry.Heat + (away < SoonTicks ? 1 : -1), 0, PageEntry.HeatMax),
             lives = DemandLives + heat * LivesPerHeat;
         // A cache that is too small for scans gets their pages this way too.
@@ -202,6 +204,27 @@ internal sealed unsafe class EvictionPolicy(BlockQueues queues, CacheRoom room)
 
     internal void ScanPassed(PageBlock* block) => queues.MoveToRecent(block);
 
+    /// <summary>A page that was taken has left. If it had only zeros, its entry is blank again.</summary>
+    internal void Evicted(PageEntry entry, PageBlock* block, bool isBlank)
+    {
+        if (isBlank)
+            block->ZerosTick = (ushort)entry.Tick;
+        else
+            Distances.Left(AgeOf(entry.Tick));
+    }
+
+    /// <summary>A page with this entry has been fetched or filled.</summary>
+    internal void Arrived(PageEntry entry, PageBlock* block, bool hasFaulted)
+    {
+        int tick = entry.Slot == PageEntry.NoSlot ? block->ZerosTick : entry.Tick;
+        if (entry.Tick != 0)
+            Distances.Returned(AgeOf(entry.Tick));
+        if (hasFaulted && tick != 0)
+            Distances.Faulted(AgeOf(tick), byScan: block->Period > 0);
+    }
+
+    private int AgeOf(int tick) => (_tick - tick) & PageEntry.TickMask;
+
     // A scan looks back if it needs a block much sooner than before, while other blocks still have long periods.
     private void NotePeriod(uint period, uint before)
     {
@@ -240,7 +263,9 @@ internal sealed unsafe class EvictionPolicy(BlockQueues queues, CacheRoom room)
     {
         table[page] = table[page].At(PagePlace.Moving).WithLives(0).WithTick(tick);
         _fruitlessTurns = 0;
-        if ((_tickPart += TicksPerCache) >= room.Size)
-            (_tickPart, _tick) = (0, _tick + 1);
+        if ((_tickPart += TicksPerCache) < room.Size)
+            return;
+        (_tickPart, _tick) = (0, _tick + 1);
+        Distances.Tick();
     }
 }

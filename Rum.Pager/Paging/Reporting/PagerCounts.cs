@@ -4,7 +4,7 @@ using Rum.FastPath.Client;
 namespace Rum.Pager.Paging;
 
 /// <summary>What the engine has done since its start.</summary>
-internal sealed class PagerCounts(Func<long> clockNs)
+internal sealed class PagerCounts(Func<long> clockNs, RefaultDistances distances)
 {
     internal long Faults;
     internal long ZeroFills;
@@ -44,7 +44,11 @@ internal sealed class PagerCounts(Func<long> clockNs)
     internal PagerStatistics Snapshot(CacheRoom room, int waiting) =>
         new()
         {
+            FaultsWithTwice = Math.Max(Faults - (long)distances.SparedByTwice, 0),
+            FaultsWithHalfMore = Math.Max(Faults - (long)distances.SparedByHalfMore, 0),
+            RefaultCacheBytes = distances.CachePages << Layout.PageShift,
             Faults = Faults,
+            WaitedNs = WaitedNs,
             ZeroFills = ZeroFills,
             PagesFetched = Fetched,
             PagesPrefetched = Prefetched,

@@ -41,6 +41,9 @@ internal unsafe struct PageBlock
     /// <summary>Whether the page that last left it had to be written.</summary>
     internal bool WasDirty;
 
+    /// <summary>The tick in which a page of zeros last left it; 0: none did.</summary>
+    internal ushort ZerosTick;
+
     internal readonly AddressSpace Space => (AddressSpace)Owner.Target!;
 
     internal readonly bool IsProbe(long page) => page - First + 1 == Probe;

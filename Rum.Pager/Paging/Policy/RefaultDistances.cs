@@ -1,0 +1,54 @@
+namespace Rum.Pager.Paging;
+
+/// <summary>
+/// Estimates how many faults a larger cache would have spared. Its extra room would hold the pages that left last, so a
+/// page's distance is the number of pages that left after it and are still away. Time is counted in the ticks of
+/// <see cref="EvictionPolicy"/>.
+/// </summary>
+internal sealed class RefaultDistances(CacheRoom room)
+{
+    // Pages that left longer ago count as having left in the oldest of these ticks.
+    private const int Ticks = 256;
+
+    // By age in ticks: the pages that are still away, and their distance as of the last tick.
+    private readonly long[] _away = new long[Ticks],
+        _distances = new long[Ticks];
+
+    /// <summary>The faults that 1.5 times the cache would have spared.</summary>
+    internal double SparedByHalfMore { get; private set; }
+
+    /// <summary>The same for twice the cache.</summary>
+    internal double SparedByTwice { get; private set; }
+
+    /// <summary>The cache's size at the last fault on an evicted page, or 0.</summary>
+    internal long CachePages { get; private set; }
+
+    internal void Left(int age) => _away[Limit(age)]++;
+
+    internal void Tick()
+    {
+        _away[^2] += _away[^1];
+        _away.AsSpan(..^1).CopyTo(_away.AsSpan(1));
+        long later = _away[0] = 0;
+        for (int age = 0; age < Ticks; later += _away[age++])
+            _distances[age] = later + _away[age] / 2;
+    }
+
+    /// <summary>After a fork, a page can return more than once.</summary>
+    internal void Returned(int age) => _away[Limit(age)] -= Math.Sign(_away[Limit(age)]);
+
+    internal void Faulted(int age, bool byScan)
+    {
+        CachePages = room.Size;
+        double caches = (double)_distances[Limit(age)] / Math.Max(CachePages, 1);
+        SparedByHalfMore += ChanceOfHit(2 * caches, byScan);
+        SparedByTwice += ChanceOfHit(caches, byScan);
+    }
+
+    private static int Limit(int age) => Math.Min(age, Ticks - 1);
+
+    // The distance is relative to the extra room. Of a loop, the policy keeps the part that fits. Otherwise it only
+    // approximates LRU, and loses some pages that would just fit; the power was fitted to the benchmark's programs.
+    private static double ChanceOfHit(double distance, bool byScan) =>
+        byScan ? 1 / Math.Max(distance, 1) : Math.Max(1 - distance * distance * distance, 0);
+}

@@ -1,6 +1,7 @@
 using System.Globalization;
 using System.Text.Json;
 using System.Text.Json.Serialization;
+using System.Text.Json.Serialization.Metadata;
 
 namespace Rum.Collections;
 
@@ -27,6 +28,45 @@ internal static class CanonicalJson
         || type == typeof(Half)
         || type == typeof(DateTime)
         || type == typeof(DateTimeOffset);
+
+    /// <summary>
+    /// The part of such JSON that is an object's state: without computed properties, and with members, sets and
+    /// dictionaries in a fixed order. Its hash is stored.
+    /// </summary>
+    internal static string StateOf(JsonElement json, JsonTypeInfo? type)
+    {
+        if (json.ValueKind is not (JsonValueKind.Object or JsonValueKind.Array))
+            return json.GetRawText();
+        if (type is not null && Nullable.GetUnderlyingType(type.Type) is { } underlying)
+            type = InfoOf(underlying);
+        if (json.ValueKind == JsonValueKind.Array)
+        {
+            IEnumerable<string> items = json.EnumerateArray().Select(item => StateOf(item, InfoOf(type?.ElementType)));
+            bool isSet = type is not null && RoundTrip.IsUnordered(type.Type);
+            return $"[{string.Join(',', isSet ? items.Order(StringComparer.Ordinal) : items)}]";
+        }
+        IEnumerable<string> members =
+            from member in json.EnumerateObject()
+            let property = type?.Properties.FirstOrDefault(it => it.Name == member.Name)
+            where property is null || IsRestored(property, type!)
+            select $"{member.Name.Length}:{member.Name}="
+                + StateOf(member.Value, InfoOf(property?.PropertyType ?? type?.ElementType));
+        return $"{{{string.Join(',', members.Order(StringComparer.Ordinal))}}}";
+
+        JsonTypeInfo? InfoOf(Type? part) =>
+            part is not null && type!.Options.TryGetTypeInfo(part, out JsonTypeInfo? info) ? info : null;
+    }
+
+    // What a base type cannot set, a derived one may.
+    private static bool IsRestored(JsonPropertyInfo property, JsonTypeInfo type) =>
+        property.Set is not null
+        || property.AssociatedParameter is not null
+        || type.PolymorphismOptions is not null
+        || (
+            property.ObjectCreationHandling
+            ?? type.PreferredPropertyObjectCreationHandling
+            ?? type.Options.PreferredObjectCreationHandling
+        ) == JsonObjectCreationHandling.Populate;
 
     private sealed class Writer<T>(Func<T, T> canonical, string? format = null) : JsonConverter<T>
         where T : IFormattable

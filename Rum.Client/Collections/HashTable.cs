@@ -36,13 +36,16 @@ internal sealed class HashTable<TKey, TValue> : Table<TKey, TValue>
                             : ""
                     )
             );
+        header.KeyLayout.Require<TKey>($"The dictionary in {segment.Id}", options.AllowRenamedTypes);
+        header.ValueLayout.Require<TValue>($"The dictionary in {segment.Id}", options.AllowRenamedTypes);
         KeyComparison comparison = header.Fields.Comparison;
-        if (comparison != KeyRule<TKey>.ComparisonOf(options.Comparer))
+        if (comparison != KeyRule<TKey>.ComparisonOf(options.Comparer) && comparison != KeyRule<TKey>.Choose(options))
             throw new InvalidDataException(
                 $"The dictionary in {segment.Id} was created with "
                     + comparison switch
                     {
                         KeyComparison.Default => "no comparer",
+                        KeyComparison.JsonState => "no comparer and a RumJsonSerializer",
                         KeyComparison.IgnoreCase => "StringComparer.OrdinalIgnoreCase",
                         _ => "a comparer of its own",
                     }
@@ -77,14 +80,18 @@ internal sealed class HashTable<TKey, TValue> : Table<TKey, TValue>
         ArgumentOutOfRangeException.ThrowIfNegative(capacity);
         ArgumentOutOfRangeException.ThrowIfGreaterThan(capacity, (long)entries << BucketDirectory.DepthMax);
         int depth = BitOperations.Log2(BitOperations.RoundUpToPowerOf2((ulong)((capacity + entries - 1) / entries)));
-        KeyComparison comparison = KeyRule<TKey>.ComparisonOf(options.Comparer);
+        KeyComparison comparison = KeyRule<TKey>.Choose(options);
         long seed = BitConverter.ToInt64(RandomNumberGenerator.GetBytes(sizeof(long)));
         return new(
             new(seed, firstRoot, depth, keyBytes, valueBytes, comparison),
             ValueCodec<TKey>.Name,
             ValueCodec<TValue>.Name,
             comparison == KeyComparison.Default ? KeyPlan.Of<TKey>() : []
-        );
+        )
+        {
+            KeyLayout = StructLayoutId.Of<TKey>(),
+            ValueLayout = StructLayoutId.Of<TValue>(),
+        };
     }
 
     /// <summary>The length of a new dictionary's segment.</summary>
@@ -110,6 +117,7 @@ internal sealed class HashTable<TKey, TValue> : Table<TKey, TValue>
         ReadOnlySpan<byte> keyBytes = Limited(_keys.Encode(ref key), KeyBytesMax, nameof(key)),
             valueBytes = Limited(_values.Encode(ref value), ValueBytesMax, nameof(value));
         uint tag = _keys.TagOf(key, keyBytes);
+        _keys.RequireFindable(keyBytes, tag);
         var finder = new Finder(this, key, keyBytes, Wanted.Nothing);
         if (!replaces || _keys.IsExact || _store.Header.Fields.KeyBytes > 0)
             return !_store.Set(tag, ref finder, keyBytes, valueBytes, replaces);
@@ -130,6 +138,15 @@ internal sealed class HashTable<TKey, TValue> : Table<TKey, TValue>
         bool found = _store.Find(_keys.TagOf(key, bytes), ref finder, ref fetch) == true;
         stored = finder.Key;
         return found;
+    }
+
+    /// <summary>The stored form of a key's value; null if there is none.</summary>
+    internal byte[]? GetStored(TKey key)
+    {
+        ReadOnlySpan<byte> bytes = _keys.Encode(ref key);
+        var finder = new Finder(this, key, bytes, Wanted.Stored);
+        var fetch = new Fetch(waits: true);
+        return _store.Find(_keys.TagOf(key, bytes), ref finder, ref fetch) == true ? finder.Stored : null;
     }
 
     internal override bool Remove(TKey key)
@@ -187,6 +204,7 @@ internal sealed class HashTable<TKey, TValue> : Table<TKey, TValue>
         Nothing,
         Key,
         Value,
+        Stored,
     }
 
     private ref struct Finder(HashTable<TKey, TValue> table, TKey sought, ReadOnlySpan<byte> bytes, Wanted wanted)
@@ -198,6 +216,8 @@ internal sealed class HashTable<TKey, TValue> : Table<TKey, TValue>
 
         internal TValue Value { get; private set; } = default!;
 
+        internal byte[]? Stored { get; private set; }
+
         public readonly void Begin() { }
 
         public bool Visit(scoped ReadOnlySpan<byte> key, scoped ReadOnlySpan<byte> value)
@@ -206,6 +226,8 @@ internal sealed class HashTable<TKey, TValue> : Table<TKey, TValue>
                 return false;
             if (wanted == Wanted.Value)
                 Value = table._values.Decode(value);
+            else if (wanted == Wanted.Stored)
+                Stored = value.ToArray();
             else if (wanted == Wanted.Key)
                 Key = table._keys.Codec.Decode(key);
             return true;

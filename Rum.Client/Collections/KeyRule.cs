@@ -33,6 +33,10 @@ internal sealed class KeyRule<TKey>(DictionaryHeader header, RumDictionaryOption
             : KeyComparison.Comparer;
     }
 
+    /// <summary>The comparison of a new dictionary.</summary>
+    internal static KeyComparison Choose(RumDictionaryOptions<TKey> options) =>
+        JsonOf(options) is null ? ComparisonOf(options.Comparer) : KeyComparison.JsonState;
+
     /// <summary>Throws unless equal keys can be recognized.</summary>
     internal static void Require(RumDictionaryOptions<TKey> options)
     {
@@ -55,7 +59,7 @@ internal sealed class KeyRule<TKey>(DictionaryHeader header, RumDictionaryOption
         if (_comparison == KeyComparison.IgnoreCase)
             bytes = MemoryMarshal.AsBytes(((string)(object)key!).ToUpperInvariant().AsSpan());
         else if (_json is not null)
-            bytes = _json.Canonical(key);
+            bytes = ComparedJson(key);
         ulong hash =
             _comparison == KeyComparison.Comparer ? StableHash.Mix((ulong)_seed, (uint)_comparer!.GetHashCode(key!))
             : _plan.Length > 0 ? XxHash3.HashToUInt64(Canonical(ref key), _seed)
@@ -69,10 +73,23 @@ internal sealed class KeyRule<TKey>(DictionaryHeader header, RumDictionaryOption
             return bytes.SequenceEqual(stored);
         TKey other = Codec.Decode(stored);
         if (_json is not null)
-            return bytes.SequenceEqual(stored) || _json.Canonical(key).AsSpan().SequenceEqual(_json.Canonical(other));
+            return bytes.SequenceEqual(stored) || ComparedJson(key).AsSpan().SequenceEqual(ComparedJson(other));
         return _plan.Length > 0
             ? Canonical(ref key).SequenceEqual(Canonical(ref other))
             : _comparer!.Equals(key, other);
+    }
+
+    /// <summary>Throws if a key with this stored form and tag would not be found again.</summary>
+    internal void RequireFindable(ReadOnlySpan<byte> bytes, uint tag)
+    {
+        if (!ValueCodec<TKey>.IsSerialized || _comparison == KeyComparison.Comparer)
+            return;
+        TKey copy = Codec.Decode(bytes);
+        if (TagOf(copy, _json is null ? Codec.Encode(ref copy) : bytes) != tag)
+            throw new ArgumentException(
+                $"A key of {typeof(TKey).Name} is serialized differently each time, so it could not be found again. "
+                    + "Create the dictionary with RumDictionaryOptions.Comparer."
+            );
     }
 
     // Null unless keys are compared by their canonical JSON.
@@ -92,6 +109,9 @@ internal sealed class KeyRule<TKey>(DictionaryHeader header, RumDictionaryOption
                 nameof(key)
             );
     }
+
+    private byte[] ComparedJson(TKey key) =>
+        _comparison == KeyComparison.JsonState ? _json!.StateOf(key) : _json!.Canonical(key);
 
     private Span<byte> Canonical(ref TKey copy)
     {

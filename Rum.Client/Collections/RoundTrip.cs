@@ -21,7 +21,8 @@ internal sealed class RoundTrip
 
     private static readonly ConcurrentDictionary<Type, Shape> Shapes = new();
 
-    private readonly HashSet<object> _entered = new(ReferenceEqualityComparer.Instance);
+    // Pairs that are alike or are being compared. A pair that differs takes back those that were entered after it.
+    private readonly OrderedDictionary<Pair, bool> _entered = [];
 
     /// <summary>The path of a member that differs, such as <c>Order.Lines[2].Price</c>; null if none does.</summary>
     internal static string? FindLoss(object? original, object? copy) =>
@@ -44,6 +45,17 @@ internal sealed class RoundTrip
             && type.Name != typeof(KeyValuePair<,>).Name
         );
 
+    /// <summary>Whether a collection may list the same items in another order.</summary>
+    internal static bool IsUnordered(Type type) =>
+        ShapeOf(type).Library is { IsArray: false, Name: var name } library
+        && library.Namespace?.StartsWith("System.Collections", StringComparison.Ordinal) == true
+        && !name.Contains("Ordered", StringComparison.Ordinal)
+        && (
+            name == typeof(ConcurrentBag<>).Name
+            || name.Contains("Set", StringComparison.Ordinal)
+            || name.Contains("Dictionary", StringComparison.Ordinal)
+        );
+
     private static Shape ShapeOf(Type type) => Shapes.GetOrAdd(type, static type =>
         {
             List<FieldInfo> fields = [];
@@ -63,6 +75,19 @@ internal sealed class RoundTrip
             it.AttributeType.Name is "JsonIgnoreAttribute" or "NonSerializedAttribute" or "IgnoreDataMemberAttribute"
         );
 
+    private static bool HasId(MemberInfo member) =>
+        member.CustomAttributes.Any(static it => it.AttributeType.FullName == "Orleans.IdAttribute");
+
+    private static bool MayBeCache(FieldInfo field) => !field.IsPublic && field.Name[0] != '<' && !HasId(field);
+
+    // The same for items that are alike, so that each is compared with few others.
+    private static int HashOf(object? item, int depth = 3) =>
+        item is null || depth == 0 ? 0
+        : item.GetType().IsPrimitive || item is string or Enum or Guid or DateTime or decimal ? item.GetHashCode()
+        : StateOf(item.GetType())
+            .Where(static field => !MayBeCache(field) || field.DeclaringType!.Name == typeof(KeyValuePair<,>).Name)
+            .Aggregate(0, (hash, field) => HashCode.Combine(hash, HashOf(field.GetValue(item), depth - 1)));
+
     private static bool IsOrdinal(object? comparer) =>
         comparer is null
         || comparer == EqualityComparer<string>.Default
@@ -80,11 +105,23 @@ internal sealed class RoundTrip
         // A member that is declared as an interface may come back as another collection.
         if (type != copy.GetType() && !(shape.Library == type && original is IEnumerable && copy is IEnumerable))
             return "";
-        if (!type.IsValueType && !_entered.Add(original))
+        int entered = _entered.Count;
+        if (!type.IsValueType && !_entered.TryAdd(new(original, copy), true))
             return null;
         RuntimeHelpers.EnsureSufficientExecutionStack();
+        string? path = CompareParts(original, copy, shape);
+        while (path is not null && _entered.Count > entered)
+            _entered.RemoveAt(_entered.Count - 1);
+        return path;
+    }
+
+    private string? CompareParts(object original, object copy, Shape shape)
+    {
         foreach (FieldInfo field in shape.Fields)
-            if (Compare(field.GetValue(original), field.GetValue(copy)) is { } path)
+            if (
+                Compare(field.GetValue(original), field.GetValue(copy)) is { } path
+                && !(path is "" or ".Count" && IsCache(field, original, copy))
+            )
                 return $".{NameOf(field)}{path}";
         if (shape.Library == typeof(object) || shape.Library == typeof(ValueType))
             return null;
@@ -97,6 +134,35 @@ internal sealed class RoundTrip
             // Some types, such as StringBuilder, compare only references.
             _ => original.Equals(copy) || (original is not IComparable && $"{original}" == $"{copy}") ? null : "",
         };
+    }
+
+    // A hidden field is a cache if reading the properties fills it alike. So is one that lacks the [Id] with which its
+    // type declares state to Orleans, as long as no property shows a difference.
+    private bool IsCache(FieldInfo field, object original, object copy)
+    {
+        if (!MayBeCache(field))
+            return false;
+        (object? Original, object? Copy)[] shown =
+        [
+            .. from property in original.GetType().GetProperties(Declared & ~BindingFlags.DeclaredOnly)
+            where property is { CanRead: true, PropertyType.IsByRefLike: false } && property.GetIndexParameters() is []
+            select (Read(property, original), Read(property, copy)),
+        ];
+        return Compare(field.GetValue(original), field.GetValue(copy)) is null
+            || field.DeclaringType!.GetMembers(Declared).Any(HasId)
+                && shown.All(it => Compare(it.Original, it.Copy) is null);
+
+        static object? Read(PropertyInfo property, object owner)
+        {
+            try
+            {
+                return property.GetValue(owner);
+            }
+            catch (TargetInvocationException failure)
+            {
+                return failure.InnerException?.Message;
+            }
+        }
     }
 
     private string? CompareCollections(IEnumerable original, IEnumerable copy, Shape shape)
@@ -114,18 +180,40 @@ internal sealed class RoundTrip
         // Concurrent and immutable hash tables may come back in another order.
         if (original is IDictionary from && copy is IDictionary to && from.Keys.Cast<object>().All(to.Contains))
             (items, copies) = ([.. from.Values.Cast<object?>()], [.. from.Keys.Cast<object>().Select(key => to[key])]);
-        else if (original is not IList && IsUnordered(shape.Library) && items.ToHashSet().SetEquals(copies))
-            copies = [.. items.Select(Within(copies.ToHashSet()))];
+        else if (IsUnordered(shape.Library) && !items.Zip(copies).All(it => Compare(it.First, it.Second) is null))
+            copies = Match(items, copies);
         for (int i = 0; i < items.Length; i++)
             if (Compare(items[i], copies[i]) is { } path)
                 return $"[{i}]{path}";
         return null;
+    }
 
-        static bool IsUnordered(Type type) =>
-            type.Name == typeof(ConcurrentBag<>).Name || type.Name.Contains("Set", StringComparison.Ordinal);
+    // The copies in the order of the items that they are like, or as they are if an item has none.
+    private object?[] Match(object?[] items, object?[] copies)
+    {
+        Func<object?, int> hashOf = items.ToHashSet().SetEquals(copies)
+            ? static it => it?.GetHashCode() ?? 0
+            : static it => HashOf(it);
+        var unmatched = copies.GroupBy(hashOf).ToDictionary(static it => it.Key, static it => it.ToList());
+        object?[] matched = new object?[items.Length];
+        foreach ((int i, object? item) in items.Index())
+        {
+            List<object?> candidates = unmatched.GetValueOrDefault(hashOf(item)) ?? [];
+            int found = candidates.FindLastIndex(copy => Compare(item, copy) is null);
+            if (found < 0)
+                return copies;
+            matched[i] = candidates[found];
+            candidates.RemoveAt(found);
+        }
+        return matched;
+    }
 
-        static Func<object?, object?> Within(HashSet<object?> set) =>
-            item => set.TryGetValue(item, out object? equal) ? equal : null;
+    private readonly record struct Pair(object Original, object Copy)
+    {
+        public bool Equals(Pair other) => Original == other.Original && Copy == other.Copy;
+
+        public override int GetHashCode() =>
+            HashCode.Combine(RuntimeHelpers.GetHashCode(Original), RuntimeHelpers.GetHashCode(Copy));
     }
 
     /// <param name="Fields">See <see cref="StateOf"/>.</param>

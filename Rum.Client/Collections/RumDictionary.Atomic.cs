@@ -21,7 +21,7 @@ public sealed partial class RumDictionary<TKey, TValue>
     }
 
     /// <summary>
-    /// Replaces a value if it equals <paramref name="comparisonValue"/>, or has the same stored form.
+    /// Replaces a value if it equals <paramref name="comparisonValue"/>, or has the same state.
     /// </summary>
     public bool TryUpdate(TKey key, TValue newValue, TValue comparisonValue)
     {
@@ -93,22 +93,42 @@ public sealed partial class RumDictionary<TKey, TValue>
         ArgumentNullException.ThrowIfNull(updateValueFactory);
         while (true)
         {
-            bool exists = TryGetValue(key, out TValue? old);
-            // The factory may change the object that it is given.
-            TValue copy =
-                exists && ValueCodec<TValue>.FixedBytes == 0 ? _values.Decode(_values.Encode(ref old!)) : old!;
+            bool exists = TryRead(key, out TValue old, out byte[]? stored);
             TValue made = exists
-                ? updateValueFactory(key, copy, factoryArgument)
+                ? updateValueFactory(key, old, factoryArgument)
                 : addValueFactory(key, factoryArgument);
-            if (exists ? TryUpdate(key, made, old!) : TryAdd(key, made))
+            if (
+                !exists ? TryAdd(key, made)
+                : stored is null ? TryUpdate(key, made, old)
+                : TryReplace(key, made, stored)
+            )
                 return made;
         }
     }
 
+    // A factory may change the object that it is given, so only the stored form shows another thread's change. That
+    // form is null for an unmanaged value, as all of format 1 are.
+    private bool TryRead(TKey key, out TValue value, out byte[]? stored)
+    {
+        stored = null;
+        if (ValueCodec<TValue>.FixedBytes > 0)
+            return TryGetValue(key, out value!);
+        stored = GetStored(key);
+        value = _values.Decode(stored);
+        return stored is not null;
+    }
+
+    private bool TryReplace(TKey key, TValue value, byte[] expected)
+    {
+        lock (Writable.Lock)
+            return GetStored(key) is { } stored
+                && stored.AsSpan().SequenceEqual(expected)
+                && !_table.Set(key, value, replaces: true);
+    }
+
+    private byte[]? GetStored(TKey key) => ((HashTable<TKey, TValue>)Writable).GetStored(NotNull(key));
+
     private bool Has(TKey key, TValue expected) =>
         TryGetValue(key, out TValue? found)
-        && (
-            EqualityComparer<TValue>.Default.Equals(found, expected)
-            || _values.Encode(ref found).SequenceEqual(_values.Encode(ref expected))
-        );
+        && (EqualityComparer<TValue>.Default.Equals(found, expected) || _values.HaveSameState(found, expected));
 }

@@ -1,3 +1,4 @@
+using System.Collections;
 using System.Diagnostics.CodeAnalysis;
 using Rum.Collections;
 
@@ -14,7 +15,7 @@ namespace Rum;
 /// needs a comparer. Strings are compared ordinally, and byte arrays and other objects by their contents.
 /// </typeparam>
 /// <typeparam name="TValue">Values are copies, so changing an object does not change the dictionary.</typeparam>
-public sealed partial class RumDictionary<TKey, TValue> : IAsyncDisposable
+public sealed partial class RumDictionary<TKey, TValue> : IReadOnlyDictionary<TKey, TValue>, IAsyncDisposable
 {
     private readonly RumSegment _segment;
     private readonly bool _ownsSegment;
@@ -34,6 +35,14 @@ public sealed partial class RumDictionary<TKey, TValue> : IAsyncDisposable
 
     /// <summary>Entries.</summary>
     public long Count => _table.Count;
+
+    /// <summary>The keys of <see cref="Entries"/>.</summary>
+    public IEnumerable<TKey> Keys => Entries().Select(static entry => entry.Key);
+
+    /// <summary>The values of <see cref="Entries"/>.</summary>
+    public IEnumerable<TValue> Values => Entries().Select(static entry => entry.Value);
+
+    int IReadOnlyCollection<KeyValuePair<TKey, TValue>>.Count => checked((int)Count);
 
     /// <summary>About how many entries fit before it grows.</summary>
     public long Capacity => _table.Capacity;
@@ -101,6 +110,11 @@ public sealed partial class RumDictionary<TKey, TValue> : IAsyncDisposable
         _segment.CheckOpen();
         return _table.Entries();
     }
+
+    /// <inheritdoc cref="Entries"/>
+    public IEnumerator<KeyValuePair<TKey, TValue>> GetEnumerator() => Entries().GetEnumerator();
+
+    IEnumerator IEnumerable.GetEnumerator() => GetEnumerator();
 
     /// <summary>Returns when all changes made before the call are on the silos.</summary>
     public ValueTask FlushAsync(CancellationToken cancellationToken = default) =>

@@ -14,6 +14,6 @@ public sealed record RumDictionaryOptions<TKey>
     /// <summary>For keys and values that are neither unmanaged, strings nor byte arrays. Default: JSON.</summary>
     public IRumSerializer? Serializer { get; init; }
 
-    /// <summary>Opens a dictionary whose objects were stored under other type names.</summary>
+    /// <summary>Opens a dictionary although its object types or struct fields were renamed.</summary>
     public bool AllowRenamedTypes { get; init; }
 }

@@ -1,5 +1,6 @@
 using System.Diagnostics.CodeAnalysis;
 using System.Reflection;
+using System.Text;
 using System.Text.Json;
 using System.Text.Json.Serialization;
 using System.Text.Json.Serialization.Metadata;
@@ -34,6 +35,14 @@ public sealed class RumJsonSerializer(JsonSerializerOptions options) : IRumSeria
 
     /// <summary>The same bytes for all keys whose members are equal.</summary>
     internal byte[] Canonical<T>(T key) => JsonSerializer.SerializeToUtf8Bytes(key, InfoOf<T>(CanonicalOptions));
+
+    /// <summary>The same bytes for all objects whose state is equal.</summary>
+    internal byte[] StateOf<T>(T value)
+    {
+        JsonTypeInfo<T> type = InfoOf<T>(CanonicalOptions);
+        using JsonDocument json = JsonSerializer.SerializeToDocument(value, type);
+        return Encoding.UTF8.GetBytes(CanonicalJson.StateOf(json.RootElement, type));
+    }
 
     [UnconditionalSuppressMessage("Trimming", "IL2026", Justification = "Reflection is off in a trimmed program.")]
     [UnconditionalSuppressMessage("AOT", "IL3050", Justification = "The same.")]

@@ -2,6 +2,7 @@ using System.Buffers;
 using System.Runtime.CompilerServices;
 using System.Runtime.InteropServices;
 using System.Text;
+using System.Text.Json;
 using System.Text.Unicode;
 
 namespace Rum.Collections;
@@ -57,6 +58,20 @@ internal readonly struct ValueCodec<T>(IRumSerializer? serializer)
                     ? Encoding.UTF8.GetString(bytes[1..])
                     : new string(MemoryMarshal.Cast<byte, char>(bytes[1..]))
             );
+
+    /// <summary>Whether two values would come back alike.</summary>
+    internal bool HaveSameState(T one, T other)
+    {
+        if (IsSerialized && Serializer is RumJsonSerializer json)
+            return json.StateOf(one).AsSpan().SequenceEqual(json.StateOf(other));
+        ReadOnlySpan<byte> bytes = Encode(ref one);
+        // Where a serializer's output varies, as with a nonce, the fields decide.
+        return bytes.SequenceEqual(Encode(ref other))
+            || IsSerialized
+                && JsonSerializer.IsReflectionEnabledByDefault
+                && !bytes.SequenceEqual(Encode(ref one))
+                && RoundTrip.FindLoss(other, one) is null;
+    }
 
     // Without namespaces, so that a type may move.
     private static string NameOf(Type type) =>

@@ -9,6 +9,9 @@ internal enum KeyComparison
     Default,
     IgnoreCase,
     Comparer,
+
+    /// <summary>By <see cref="CanonicalJson.StateOf"/>. With Default, all JSON of an object counts.</summary>
+    JsonState,
 }
 
 /// <summary>
@@ -31,6 +34,12 @@ internal sealed record DictionaryHeader(HeaderFields Fields, string KeyType, str
 
     private const int FieldsOffset = 64;
 
+    /// <summary>Unknown in a dictionary of 0.2, whose header has zeros here.</summary>
+    internal StructLayoutId KeyLayout { get; init; }
+
+    /// <inheritdoc cref="KeyLayout"/>
+    internal StructLayoutId ValueLayout { get; init; }
+
     /// <summary>Bytes of a slot: with the entry if it has a fixed size, else with a <see cref="BlobSlot"/>.</summary>
     internal int SlotBytes => SlotBytesOf(Fields.KeyBytes, Fields.ValueBytes);
 
@@ -48,7 +57,11 @@ internal sealed record DictionaryHeader(HeaderFields Fields, string KeyType, str
             reader.ReadString(),
             reader.ReadString(),
             reader.ReadBytes(reader.ReadInt32())
-        );
+        )
+        {
+            KeyLayout = new(reader.ReadUInt32(), reader.ReadUInt32()),
+            ValueLayout = new(reader.ReadUInt32(), reader.ReadUInt32()),
+        };
     }
 
     /// <summary>Makes the segment a dictionary of this format, on the silos too.</summary>
@@ -61,6 +74,7 @@ internal sealed record DictionaryHeader(HeaderFields Fields, string KeyType, str
         writer.Write(ValueType);
         writer.Write(KeyPlan.Length);
         writer.Write(KeyPlan);
+        writer.Write(MemoryMarshal.AsBytes([KeyLayout, ValueLayout]));
         segment.Write(FieldsOffset, bytes.ToArray().AsSpan());
         segment.Write(0, Magic);
         if (!segment.Key.IsAnonymous)

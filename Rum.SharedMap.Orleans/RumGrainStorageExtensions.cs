@@ -41,6 +41,7 @@ public static class RumGrainStorageExtensions
                 services.GetRequiredService<IActivatorProvider>()
             )
         );
+        GrainExceptions.Allow(builder.Services);
         return builder;
     }
 }

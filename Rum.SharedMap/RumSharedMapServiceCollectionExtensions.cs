@@ -18,6 +18,7 @@ public static class RumSharedMapServiceCollectionExtensions
     )
     {
         services.AddOptions<RumSharedMapOptions>().Configure(options => configure?.Invoke(options));
+        GrainExceptions.Allow(services);
         services.TryAddSingleton(static provider => new RumSharedMap(OptionsOf(provider, Options.Options.DefaultName)));
         return services;
     }
@@ -45,6 +46,7 @@ public static class RumSharedMapServiceCollectionExtensions
         services.AddSingleton<IBufferDistributedCache>(static provider => new SharedCache(
             OptionsOf(provider, CacheOptions)
         ));
+        GrainExceptions.Allow(services);
         return services.AddSingleton<IDistributedCache>(static provider =>
             provider.GetRequiredService<IBufferDistributedCache>()
         );

@@ -7,10 +7,13 @@ namespace Rum;
 /// </summary>
 public class RumException : IOException
 {
+    // Orleans carries Data to a grain's caller, but no fields.
+    private const string ErrorKey = "Rum.Error";
+
     /// <summary>Makes an exception for an error code.</summary>
     public RumException(RumError error, string message, Exception? inner = null)
-        : base(message, inner) => Error = error;
+        : base(message, inner) => Data[ErrorKey] = (int)error;
 
     /// <summary>The code, as in rum.h.</summary>
-    public RumError Error { get; }
+    public RumError Error => Data[ErrorKey] is int error ? (RumError)error : default;
 }

@@ -90,6 +90,7 @@ public static class RumClientServiceCollectionExtensions
 
     private static IServiceCollection Add(IServiceCollection services, object? key, Action<RumClientOptions>? configure)
     {
+        GrainExceptions.Allow(services);
         string name = key?.ToString() ?? Options.Options.DefaultName;
         OptionsBuilder<RumClientOptions> options = services.AddOptions<RumClientOptions>(name).ValidateOnStart();
         if (configure is not null)

@@ -6,6 +6,7 @@ using Microsoft.Extensions.Options;
 using Orleans.Configuration;
 using Orleans.Metadata;
 using Orleans.Runtime.Placement;
+using Rum;
 using Rum.Grains;
 using Rum.Grains.Clustering;
 using Rum.Grains.Dashboard;
@@ -64,6 +65,7 @@ public static class RumSiloBuilderExtensions
         builder.Services.Insert(0, ServiceDescriptor.Singleton<IConfigureOptions<SiloConnectionOptions>, LinkGuard>());
         ConnectionBounds.AddTo(builder.Services);
         GrainClasses.AddTo(builder.Services);
+        GrainExceptions.Allow(builder.Services);
         builder.Services.AddSingleton<IPlacementStrategyResolver, RingPlacementResolver>();
         builder.Services.AddSingleton<GrainStates>();
         MemoryCounters.AddTo(builder.Services);

@@ -1,6 +1,10 @@
+using System.Collections.Concurrent;
+using System.Collections.Immutable;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
+using Orleans.Serialization;
 using Orleans.Storage;
+using Rum.Core;
 
 namespace Rum.Grains.Tests.Maps;
 
@@ -69,6 +73,107 @@ public sealed class GrainStorageTests(MapCluster cluster)
         Assert.NotNull(
             await Record.ExceptionAsync(() => storage.ReadStateAsync("account", grain, new GrainState<Other>()))
         );
+    }
+
+    [Fact]
+    public async Task Caches_and_unordered_collections_are_accepted_unless_something_in_them_is_lost()
+    {
+        using IHost host = HostFromSettings();
+        IGrainStorage storage = host.Services.GetRequiredKeyedService<IGrainStorage>("shop");
+        Account[] accounts = [.. Enumerable.Range(0, 40).Select(static i => new Account { History = { i / 2 } })];
+        var bank = new Bank { Set = [.. accounts], Bag = [.. accounts] };
+        Assert.Equal(380, bank.Sum());
+        await WriteAsync(bank);
+        GrainState<Bank> read = new();
+        await storage.ReadStateAsync("bank", GrainId.Create("bank", "b"), read);
+        Assert.Equal((40, 380), (read.State!.Count, read.State.Sum()));
+
+        accounts[7].Deposit(1);
+        await Assert.ThrowsAsync<InvalidOperationException>(() => WriteAsync(new() { Set = [.. accounts] }));
+        await Assert.ThrowsAsync<InvalidOperationException>(() => WriteAsync(new() { Bag = [.. accounts] }));
+        await Assert.ThrowsAsync<InvalidOperationException>(() => WriteAsync(new Bank().Close()));
+
+        Task WriteAsync(Bank state) =>
+            storage.WriteStateAsync("bank", GrainId.Create("bank", "b"), new GrainState<Bank>(state));
+    }
+
+    [Theory]
+    [InlineData("Endpoint")]
+    [InlineData("Map:Endpoint")]
+    public void A_misspelled_setting_is_refused(string key) =>
+        Assert.Matches(
+            @"\bEndpoint\b",
+            Assert
+                .ThrowsAny<Exception>(() =>
+                {
+                    using IHost host = HostFromSettings(key);
+                    host.Services.GetRequiredKeyedService<IGrainStorage>("shop");
+                })
+                .Message
+        );
+
+    [Fact]
+    public void Exceptions_reach_a_caller_with_their_type_code_and_cause()
+    {
+        using ServiceProvider caller = new ServiceCollection().AddSerializer().BuildServiceProvider();
+        var lost = new RumSharedMapException(RumSharedMapError.DataLost, "lost");
+        foreach (
+            var grain in new[]
+            {
+                new ServiceCollection().AddRumSharedMap(),
+                new ServiceCollection().AddRumSharedCache(),
+            }
+        )
+            Assert.Equal((lost.Error, "lost"), (Pass(grain, lost).Error, Pass(grain, lost).Message));
+        RumException failure = Pass(
+            new ServiceCollection().AddRumClient(),
+            new RumException(RumError.NotFound, "gone", lost)
+        );
+        Assert.Equal((RumError.NotFound, "lost"), (failure.Error, failure.InnerException?.Message));
+
+        T Pass<T>(IServiceCollection grain, T thrown)
+            where T : Exception
+        {
+            using ServiceProvider silo = grain.AddSerializer().BuildServiceProvider();
+            byte[] bytes = silo.GetRequiredService<Serializer>().SerializeToArray<Exception>(thrown);
+            return Assert.IsType<T>(caller.GetRequiredService<Serializer>().Deserialize<Exception>(bytes));
+        }
+    }
+
+    private IHost HostFromSettings(string endpointsKey = "Endpoints")
+    {
+        RumSharedMapOptions map = new();
+        cluster.Configure(map);
+        HostApplicationBuilder builder = Host.CreateEmptyApplicationBuilder(null);
+        var section = builder.Configuration.GetSection("Orleans:GrainStorage:shop");
+        (section["ProviderType"], section[endpointsKey], section["Map:KeyFile"]) = ("Rum", map.Endpoints, map.KeyFile);
+        builder.UseOrleans(static silo => silo.UseLocalhostClustering());
+        return builder.Build();
+    }
+
+    private sealed class Bank
+    {
+        private int? _count,
+            _sum;
+        private int _closings;
+
+        [Id(0)]
+        public ImmutableHashSet<Account> Set { get; set; } = [];
+
+        [Id(1)]
+        public ConcurrentBag<Account> Bag { get; set; } = [];
+
+        public int Count => _count ??= Set.Count;
+
+        public bool IsClosed => _closings > 0;
+
+        public int Sum() => _sum ??= Bag.Sum(static account => account.History.Sum());
+
+        public Bank Close()
+        {
+            _closings++;
+            return this;
+        }
     }
 
     private sealed class Account

@@ -286,7 +286,9 @@ public sealed partial class CouncilLeader
     {
         byte[] state = CouncilSnapshot.Encode(_seat.Machine, _stateBytes + (_stateBytes / 4));
         _stateBytes = state.Length;
+        Volatile.Write(ref _writingSinceNs, _seat.NowNs);
         _store.Replace(_seat.Core.Chosen, state, _seat.Core.Remainder());
+        Volatile.Write(ref _writingSinceNs, long.MaxValue);
         _seat.Counters.Checkpoints++;
         _seat.Counters.LogBytes = _store.LogBytes;
     }

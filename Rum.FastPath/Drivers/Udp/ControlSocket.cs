@@ -15,7 +15,8 @@ internal sealed unsafe class ControlSocket : IDisposable
         nameof(Polling.epoll_create1)
     );
     private long _readNs;
-    private bool _wasReadLast;
+    private bool _wasReadLast,
+        _wasWoken;
 
     public ControlSocket(UdpDriver socket, int pageSocket)
     {
@@ -35,8 +36,15 @@ internal sealed unsafe class ControlSocket : IDisposable
     /// <summary>Readable while either socket is.</summary>
     public int WaitDescriptor => _epoll.Value;
 
-    /// <summary>The owner has waited, perhaps for this socket.</summary>
-    public void Woken() => (_readNs, _wasReadLast) = (0, false);
+    /// <summary>The owner has waited, perhaps for this socket. Faults are more urgent, so pages come first.</summary>
+    public void Woken() => (_wasReadLast, _wasWoken) = (_wasReadLast || !_wasWoken, true);
+
+    /// <summary>Whether to read it because the owner was woken and has found no page.</summary>
+    public bool TakeWakeUp()
+    {
+        (bool wasWoken, _wasWoken) = (_wasWoken, false);
+        return wasWoken;
+    }
 
     /// <summary>Whether to read it before the pages. It never is twice in a row, so it cannot starve them.</summary>
     public bool TakeTurn(long nowNs)

@@ -212,6 +212,8 @@ public sealed unsafe partial class UdpDriver
             ReadSocket(_control.Socket._fd, Math.Min(frames.Length, BurstMax));
         if (!HasFrames)
             ReadSocket(_fd, Math.Min(frames.Length, _rxLong > 0 ? LongMessagesMax : BurstMax));
+        if (!HasFrames && _control is not null && _control.TakeWakeUp())
+            ReadSocket(_control.Socket._fd, Math.Min(frames.Length, BurstMax));
         int kept = 0;
         while (HasFrames && kept < frames.Length)
             kept += Split(frames[kept..]);

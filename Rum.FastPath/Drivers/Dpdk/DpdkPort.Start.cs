@@ -23,6 +23,12 @@ public sealed unsafe partial class DpdkPort
         Mtu = ChooseMtu(options);
         int[] before = SharesBuffers ? SocketsOf(AddressFamilyXdp, 0) : [];
         Queues = Math.Min(options.Queues, QueuesMax);
+        // The kernel spreads flows over all of the device's sockets, whether they are read or not.
+        if (DriverName == "net_af_packet" && Queues < QueuesMax)
+            throw new DpdkException(
+                $"port {Name} has qpairs={QueuesMax}, but only {Queues} would be read, so packets would be lost. "
+                    + $"Set qpairs={Queues}."
+            );
         (_receiveGates, _sendGates) = (NewGates(), NewGates());
         NativePortSetup setup = SetupFor(options);
         int error = NativeMethods.rum_dpdk_adjust(Id, &setup);

@@ -69,7 +69,7 @@ start_silos() {
 
 # start_programs COUNT write|read
 start_programs() {
-    head -c $((8 * $1)) /dev/zero > "$place/counts"
+    head -c $((16 * $1)) /dev/zero > "$place/counts"
     for i in $(seq 0 $(($1 - 1))); do
         "${at_programs[@]}" "$place/load" "$2" "$place/counts" "$i" 2>> "$place/programs.log" &
         programs+=($!)
@@ -84,7 +84,7 @@ stop_programs() {
     programs=()
 }
 
-counts() { od -v -An -td8 -w8 "$place/counts"; }
+counts() { od -v -An -td8 -w16 "$place/counts"; }
 
 all_have_done() { check_programs; counts | awk -v pages="$1" '$1 < pages { exit 1 }'; }
 

@@ -35,7 +35,7 @@ measure() {
     sleep $(($2 < 100 ? 20 : 5))
     paste <(counts) - <<< "$before" | awk -v bytes=$(($(carried "$1") - bytes)) -v rate="$2" -v since="$since" \
         -v now="$EPOCHREALTIME" '
-        { pages = $1 - $2; all += pages; if (NR == 1 || pages < least) least = pages }
+        { pages = $2 - $4; all += pages; if (NR == 1 || pages < least) least = pages }
         END {
             busy = bytes * 8 / rate / 1e6 / (now - since); useful = all * 4096 / bytes; share = least * NR / (all + 1)
             printf "%3.0f%% | %3.0f%% | %.2f", 100 * busy, 100 * useful, share

@@ -1,6 +1,7 @@
 using System.Net;
 using System.Text;
 using Rum.Core.Configuration;
+using Rum.Core.Council;
 using Rum.Hosting;
 
 namespace Rum;
@@ -83,6 +84,11 @@ public sealed record RumClientOptions
     public string? Collector { get; set; }
 
     /// <summary>
+    /// Shown to operators with the program's name (<c>RUM_LABEL</c>): at most 64 printable characters; default none.
+    /// </summary>
+    public string? Label { get; set; }
+
+    /// <summary>
     /// Threads that wait for absent pages on behalf of asynchronous calls, started when needed; default 64. So many
     /// calls can wait at once, the others queue behind them.
     /// </summary>
@@ -137,6 +143,8 @@ public sealed record RumClientOptions
             yield return $"FaultTimeout is {timeout}: it must be from a millisecond to a day, or infinite.";
         if (Lease is { } lease && (lease < TimeSpan.FromSeconds(1) || lease > TimeSpan.FromHours(1)))
             yield return $"Lease is {lease}: it must be from 1 s to 1 h.";
+        if (Label is not null && !ProgramIdentity.IsValid(Label))
+            yield return $"Label is invalid: it must have {ProgramIdentity.ExpectedLabel}.";
         if (WaitThreads is < 1 or > 1024)
             yield return $"WaitThreads is {WaitThreads}: it must be from 1 to 1024.";
     }

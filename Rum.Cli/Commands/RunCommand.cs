@@ -34,6 +34,11 @@ internal static class RunCommand
             Description = "Keep the job's remote memory while it is suspended for up to this time, at most 24h",
             HelpName = "time",
         };
+        var label = new Option<string?>("--label")
+        {
+            Description = "Shown with the job's name on the dashboard and in rum top",
+            HelpName = "text",
+        };
         var atLeast = new Option<string?>("--at-least")
         {
             Description = "With RUM_FAULT and no /dev/userfaultfd: the smallest remote block (default: 128K)",
@@ -74,6 +79,7 @@ internal static class RunCommand
             cache,
             stall,
             lease,
+            label,
             atLeast,
             all,
             maps,
@@ -102,6 +108,7 @@ internal static class RunCommand
                         static it => JobStall.TryParse(it, out _),
                         JobStall.Expected
                     ),
+                    ["RUM_LABEL"] = Checked(parsed, label, ProgramIdentity.IsValid, ProgramIdentity.ExpectedLabel),
                     ["RUM_LEASE"] = Checked(
                         parsed,
                         lease,

@@ -32,6 +32,7 @@ internal static class RumClientOptionsReader
         [nameof(RumClientOptions.Lease)] = static (to, text) => to.Lease = Time(text),
         [nameof(RumClientOptions.Relay)] = static (to, text) => to.Relay = Flag(text),
         [nameof(RumClientOptions.Collector)] = static (to, text) => to.Collector = text,
+        [nameof(RumClientOptions.Label)] = static (to, text) => to.Label = text,
         [nameof(RumClientOptions.WaitThreads)] = static (to, text) => to.WaitThreads = Number(text),
     };
 

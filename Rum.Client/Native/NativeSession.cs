@@ -1,4 +1,5 @@
 using System.Globalization;
+using System.Reflection;
 using Rum.Core;
 using Rum.Core.Configuration;
 using Rum.Session;
@@ -148,6 +149,8 @@ internal sealed class NativeSession
         );
         Configure("RUM_KEY_FILE", options.KeyFile);
         Configure("RUM_OTLP", options.Collector);
+        Configure("RUM_LABEL", options.Label);
+        Configure("program", Assembly.GetEntryAssembly()?.GetName().Name);
         using var machines = new MachinesPath(options);
         RumErrors.ThrowOnFailure(LibRum.rum_init(machines.Path));
     }

@@ -59,6 +59,9 @@ public sealed partial class CouncilMachine
     /// <summary>What the leader needs to know about lost segments.</summary>
     internal RecoveryQueries Recovery { get; }
 
+    /// <summary>Who holds the memory.</summary>
+    internal HoldingsQuery Holdings { get; }
+
     /// <summary>The segments whose writes wait because of an orderly stop.</summary>
     internal WritePause Pause { get; }
 
@@ -130,6 +133,8 @@ public sealed partial class CouncilMachine
                         News = beat.Facts is null ? null : NewsFor(sender),
                     }
                     : _decrees.Answer(RumError.StaleView, SiloTable.Replaced(beat.Silo));
+            case NoteProgram or NoteSparse:
+                return _decrees.Answer(RumError.None, "");
             case DoubtSilo doubt:
                 return _silos.FindIncarnation(doubt.Silo, doubt.Incarnation) is null
                     ? _decrees.Answer(RumError.StaleView, SiloTable.Replaced(doubt.Silo))

@@ -64,7 +64,11 @@ public readonly record struct ExtentId(SegmentId Segment, uint Extent);
 /// <summary>
 /// A client renews its lease. Answered by a plain <see cref="CouncilAnswer"/>: None or SessionExpired.
 /// </summary>
-public sealed record Heartbeat(SessionId Session) : CouncilRequest;
+public sealed record Heartbeat(SessionId Session) : CouncilRequest
+{
+    /// <summary>What the program reports about itself. Silos before 0.3 refuse a heartbeat that has it.</summary>
+    internal ProgramStatus? Status { get; init; }
+}
 
 /// <summary>
 /// A silo renews the leases of sessions that it heard of, at most <see cref="LeaseMark.BatchMax"/>. Answered by

@@ -26,6 +26,7 @@ public static class Rights
                 Command.Speaker: { Value: not 0 } speaker
             } => OfSession(asker, speaker),
             Heartbeat beat => OfSession(asker, beat.Session),
+            NoteProgram note => OfSession(asker, note.Session),
             GetView view => view.Session.Value == 0 ? null : OfSession(asker, view.Session),
             // By number only: a name may belong to another tenant's segment.
             ShowSegment show when show.Key == UInt128.Zero && asker.MayUse(show.Segment) => null,
@@ -86,6 +87,7 @@ public static class Rights
             or JudgeLeases
             or SiloHeartbeat
             or DoubtSilo
+            or NoteSparse
             or GetWritePause
             or GetUpkeep
             or GetRecoveryDuty

@@ -46,9 +46,15 @@ public sealed class TimeHistogram
     {
         var sum = new TimeHistogram();
         foreach (TimeHistogram part in parts)
-            for (int bucket = 0; bucket < Buckets; bucket++)
-                sum._counts[bucket] += part._counts[bucket];
+            part.AddTo(sum._counts);
         return sum;
+    }
+
+    /// <summary>Adds the counts to those of <paramref name="sum"/>.</summary>
+    internal void AddTo(Span<long> sum)
+    {
+        for (int bucket = 0; bucket < Buckets; bucket++)
+            sum[bucket] += _counts[bucket];
     }
 
     /// <summary>A copy of the counts.</summary>

@@ -43,7 +43,7 @@ internal sealed class TenantSession
     public static async Task<TenantSession> OpenAsync(SiloNode node, GrainCouncil council, PartitionId of)
     {
         UInt128 nonce = BinaryPrimitives.ReadUInt128LittleEndian(RandomNumberGenerator.GetBytes(16));
-        string name = $"maps on {node.Settings.Self}";
+        string name = HeldSession.MapServerPrefix + node.Settings.Self;
         var open = new CommandRequest(default, new OpenSession(nonce, of.Tenant, name, LeaseMs) { Owner = of.Owner });
         Result result = ResultOf(await council.AskAsync(open).ConfigureAwait(false));
         if (result is not SessionResult { Error: RumError.None } opened)

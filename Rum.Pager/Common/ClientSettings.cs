@@ -1,6 +1,7 @@
 using System.Net;
 using Rum.Core;
 using Rum.Core.Configuration;
+using Rum.Core.Council;
 using Rum.FastPath.Agent;
 using Rum.FastPath.Client;
 using Rum.FastPath.Drivers.Udp;
@@ -26,6 +27,9 @@ internal sealed record ClientSettings
 
     /// <summary>The name of the session; null: this process's program and id.</summary>
     public string? ClientName { get; init; }
+
+    /// <summary>RUM_LABEL: shown to operators with the program's name.</summary>
+    public string Label { get; private init; } = "";
 
     /// <summary>RUM_MACHINES: the machines file, empty for the local development silo.</summary>
     public string Machines { get; private init; } = "";
@@ -114,6 +118,7 @@ internal sealed record ClientSettings
         new()
         {
             Machines = variable("RUM_MACHINES") ?? "",
+            Label = LabelOf(variable("RUM_LABEL") ?? ""),
             Commands = Address(variable, "RUM_COMMANDS"),
             CacheBytes = Size(variable, "RUM_CACHE", CacheBytesDefault),
             CacheIsAuto = IsAuto(variable("RUM_CACHE")),
@@ -152,6 +157,11 @@ internal sealed record ClientSettings
 
     private static Collector? CollectorOf(string? text) =>
         string.IsNullOrEmpty(text) ? null : Collector.Parse(text) ?? throw Wrong("RUM_OTLP", text, Collector.Expected);
+
+    private static string LabelOf(string text) =>
+        ProgramIdentity.IsValid(text)
+            ? text
+            : throw Wrong("RUM_LABEL", UserText.Printable(text), ProgramIdentity.ExpectedLabel);
 
     private static string? AgentOf(string? text) =>
         string.IsNullOrEmpty(text) ? AgentSocket.DefaultPath

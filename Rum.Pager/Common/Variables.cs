@@ -23,6 +23,7 @@ internal static class Variables
         "RUM_FAULT_TIMEOUT",
         "RUM_START_TIMEOUT",
         "RUM_LEASE",
+        "RUM_LABEL",
         "RUM_COPIES",
         "RUM_RELAY",
         "RUM_SHARE_CPU",

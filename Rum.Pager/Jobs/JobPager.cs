@@ -65,7 +65,11 @@ internal sealed class JobPager : IDisposable
     internal JobReports Reports { get; }
 
     /// <summary>Any thread.</summary>
-    internal PagerStatistics Statistics => _engine.Core.Counts.Snapshot(_engine.Room, _engine.Core.Waiting);
+    internal PagerStatistics Statistics => Measure(null);
+
+    /// <inheritdoc cref="PagerCounts.Snapshot"/>
+    internal PagerStatistics Measure(long[]? faultTimes) =>
+        _engine.Core.Counts.Snapshot(_engine.Room, _engine.Core.Waiting, faultTimes);
 
     private long TimeoutNs => (long)_options.FaultTimeout.TotalNanoseconds;
 

@@ -134,8 +134,11 @@ public sealed partial class Pager : IPager, IResidentAccess
     }
 
     /// <inheritdoc/>
-    public PagerStatistics Statistics =>
-        _engines.Engines.Select(static engine => engine.Statistics).Aggregate(static (sum, one) => sum.Add(one)) with
+    public PagerStatistics Statistics => Measure(null);
+
+    /// <inheritdoc cref="PagerCounts.Snapshot"/>
+    internal PagerStatistics Measure(long[]? faultTimes) =>
+        _engines.Engines.Select(engine => engine.Measure(faultTimes)).Aggregate(static (sum, one) => sum.Add(one)) with
         {
             CacheBytes = (_engines.Sizer?.Pages ?? _context.CachePages) << Layout.PageShift,
         };

@@ -1,4 +1,5 @@
 using System.Collections.Concurrent;
+using Rum.Core.Council;
 
 namespace Rum.Pager.Session;
 
@@ -12,6 +13,10 @@ internal static class ClientOverrides
 
     /// <summary>Whether the program uses the .NET API, to which the names of C functions mean nothing.</summary>
     public static bool IsDotNet { get; set; }
+
+    /// <summary>The program's name: a .NET program's entry assembly, otherwise its executable.</summary>
+    public static string Program =>
+        ProgramIdentity.Fit(Values.GetValueOrDefault("program") ?? Path.GetFileName(Environment.ProcessPath) ?? "");
 
     /// <summary>Sets a setting under its environment's name; null: what the environment says.</summary>
     public static void Set(string name, string? value)

@@ -9,6 +9,11 @@ namespace Rum.Pager.Session;
 // The control thread. Everything here runs on it, or before it starts, or after it ended.
 internal sealed partial class CouncilSession
 {
+    // How long heartbeats carry no status after a silo of an older version has refused one.
+    private const long StatusPauseNs = 60_000_000_000;
+
+    private Func<ProgramStatus>? _status;
+    private long _statusDueNs;
     private bool _wholeView;
     private long _renewedNs;
     private int _probeWanted;
@@ -40,6 +45,8 @@ internal sealed partial class CouncilSession
     private void Loop()
     {
         _course.Begin(_leaseMs, MonotonicClock.NowNs);
+        // The first heartbeat is seconds away. The answer does not matter, and does not delay the program's exit.
+        Exchange(_line, new NoteProgram(Session, _status!()), _course.CallTimeout, _over.Token, out _);
         while (!_stopping && !_ended)
         {
             long wait = Math.Min(_course.WaitNs(MonotonicClock.NowNs), KeyWaitNs);
@@ -55,7 +62,7 @@ internal sealed partial class CouncilSession
         if (CheckKey() | _course.TryBeat(MonotonicClock.NowNs) | Interlocked.Exchange(ref _probeWanted, 0) != 0)
         {
             long asked = MonotonicClock.NowNs;
-            CouncilAnswer? answer = TryAsk(new Heartbeat(Session), _course.CallTimeout);
+            CouncilAnswer? answer = SendHeartbeat(asked);
             if (answer is { Error: RumError.None })
             {
                 Volatile.Write(ref _renewedNs, asked);
@@ -81,6 +88,18 @@ internal sealed partial class CouncilSession
         // again.
         if (ReferenceEquals(before, _view) && _routesBroken())
             _viewChanged(_view);
+    }
+
+    private CouncilAnswer? SendHeartbeat(long nowNs)
+    {
+        if (nowNs >= _statusDueNs)
+        {
+            CouncilAnswer? answer = TryAsk(new Heartbeat(Session) { Status = _status!() }, _course.CallTimeout);
+            if (answer is not { Error: RumError.InvalidArgument })
+                return answer;
+            _statusDueNs = nowNs + StatusPauseNs;
+        }
+        return TryAsk(new Heartbeat(Session), _course.CallTimeout);
     }
 
     private void FetchView(TimeSpan patience)

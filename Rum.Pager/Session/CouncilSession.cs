@@ -147,9 +147,10 @@ internal sealed partial class CouncilSession : ICouncilSession, IDisposable
         }
     }
 
-    /// <summary>Starts the control thread: heartbeats and new views from now on.</summary>
-    public void Run()
+    /// <summary>Starts the control thread: heartbeats with this status, and new views, from now on.</summary>
+    public void Run(Func<ProgramStatus> status)
     {
+        _status = status;
         _thread = new Thread(Loop) { IsBackground = true, Name = "rum-control" };
         _thread.Start();
     }

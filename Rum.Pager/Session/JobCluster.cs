@@ -5,7 +5,9 @@ using Rum.Pager.Paging;
 namespace Rum.Pager.Session;
 
 /// <summary>The session of a job's pager, with its telemetry.</summary>
-internal sealed class JobCluster(ClientSettings settings, Func<PagerStatistics> paging) : IJobCluster, IDisposable
+internal sealed class JobCluster(ClientSettings settings, Func<long[]?, PagerStatistics> paging)
+    : IJobCluster,
+        IDisposable
 {
     private volatile SiloConnection? _silos;
 
@@ -24,7 +26,7 @@ internal sealed class JobCluster(ClientSettings settings, Func<PagerStatistics> 
         if (_silos is null)
         {
             SiloConnection silos = SiloConnection.Open(null, settings with { StartTimeout = timeout });
-            silos.Session.Run();
+            silos.Session.Run(new StatusMeter(silos, paging, static () => null).Measure);
             silos.StartTelemetry(StatisticsOf(silos));
             _silos = silos;
         }
@@ -32,8 +34,8 @@ internal sealed class JobCluster(ClientSettings settings, Func<PagerStatistics> 
     }
 
     public string DescribeStatistics() =>
-        (_silos is { } silos ? StatisticsOf(silos).Describe(json: false) : SessionStatistics.Describe(paging()))
-        + MemoryAdvice.For(paging());
+        (_silos is { } silos ? StatisticsOf(silos).Describe(json: false) : SessionStatistics.Describe(paging(null)))
+        + MemoryAdvice.For(paging(null));
 
     public string Describe(PageTrouble trouble) =>
         $"page {trouble.Page} of {trouble.Segment.Segment} ({_silos!.Describe(trouble.Segment, trouble.Page)})";
@@ -46,5 +48,5 @@ internal sealed class JobCluster(ClientSettings settings, Func<PagerStatistics> 
         _silos?.Dispose();
     }
 
-    private SessionStatistics StatisticsOf(SiloConnection silos) => new(silos, paging, null, null);
+    private SessionStatistics StatisticsOf(SiloConnection silos) => new(silos, () => paging(null), null, null);
 }

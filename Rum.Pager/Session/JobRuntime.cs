@@ -49,7 +49,7 @@ internal static class JobRuntime
             FaultTimeout = settings.FaultTimeout,
             PageTrace = SiloConnection.OpenPageTrace(settings),
         };
-        using var cluster = new JobCluster(settings, () => pager?.Statistics ?? new());
+        using var cluster = new JobCluster(settings, faultTimes => pager?.Measure(faultTimes) ?? new());
         bool warns = ClientOverrides.Read("RUM_RUN_WAIT") == "warn";
         // DPDK starts only once in a process, and its paths need their time.
         bool waits = (warns || IsOn("RUM_RUN_WAIT")) && settings is { Transport: not "dpdk", DpdkFallback: true };

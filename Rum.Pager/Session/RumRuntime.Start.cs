@@ -72,7 +72,7 @@ internal sealed partial class RumRuntime
                 )
             )
                 Host.Say(line);
-            silos.Session.Run();
+            silos.Session.Run(new StatusMeter(silos, pager.Measure, () => runtime?._files.Client).Measure);
             runtime = new RumRuntime(
                 silos,
                 pager!,

@@ -85,7 +85,7 @@ internal sealed class SiloConnection : IDisposable
                     ? () => new ControlClient(UdpDriver.Toward([gateway]), [UdpPeer.From(gateway)])
                     : null,
                 () => string.Join(", ", addresses.Current),
-                settings.ClientName ?? $"{Path.GetFileName(Environment.ProcessPath)}:{Environment.ProcessId}",
+                settings.ClientName ?? $"{ClientOverrides.Program}:{Environment.ProcessId}",
                 settings.Lease,
                 settings.StartTimeout,
                 view =>

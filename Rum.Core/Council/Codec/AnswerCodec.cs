@@ -24,6 +24,7 @@ public static partial class AnswerCodec
         Sessions = 9,
         Leases = 10,
         Silent = 11,
+        Usage = 12,
         Snapshots = 20,
         SnapshotDuty = 21,
         StatusWithDetails = 22,
@@ -73,6 +74,10 @@ public static partial class AnswerCodec
             case MembershipAnswer it:
                 to.U32((uint)it.Version);
                 PlaneCodec.WriteRows(ref to, it.Rows);
+                break;
+            case UsageAnswer it:
+                to.U32((uint)it.Json.Length);
+                to.Raw(it.Json);
                 break;
             case GatewaysAnswer it:
                 to.Strings(it.Gateways);
@@ -160,6 +165,7 @@ public static partial class AnswerCodec
             TenantsAnswer => Kind.Tenants,
             MembershipAnswer => Kind.Membership,
             GatewaysAnswer => Kind.Gateways,
+            UsageAnswer => Kind.Usage,
             SiloFactsAnswer => Kind.SiloFacts,
             StatusAnswer it => it.Status.Details is null ? Kind.Status : Kind.StatusWithDetails,
             SegmentsAnswer => Kind.Segments,
@@ -212,6 +218,8 @@ public static partial class AnswerCodec
                 return new SiloFactsAnswer(error, message, decree, view, DetailsCodec.ReadFacts(ref from));
             case Kind.Membership:
                 return new MembershipAnswer(decree, view, (int)from.U32(), PlaneCodec.ReadRows(ref from));
+            case Kind.Usage:
+                return new UsageAnswer(decree, view, from.Raw(from.Count(1)).ToArray());
             case Kind.Gateways:
                 return new GatewaysAnswer(decree, view, PlaneCodec.ReadGateways(ref from));
             case Kind.Tenants:

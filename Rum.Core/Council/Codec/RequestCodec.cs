@@ -64,7 +64,7 @@ public static class RequestCodec
                 to.U64(it.Incarnation.Value);
                 to.U64(it.After);
                 break;
-            case Heartbeat it:
+            case Heartbeat { Status: null } it:
                 to.U8((byte)Kind.Heartbeat);
                 to.U64(it.Session.Value);
                 break;
@@ -160,7 +160,7 @@ public static class RequestCodec
                 }
                 break;
             default:
-                if (RecoveryCodec.TryWrite(ref to, request))
+                if (UsageCodec.TryWrite(ref to, request) || RecoveryCodec.TryWrite(ref to, request))
                     break;
                 throw new ArgumentException($"{request.GetType().Name} has no encoding.", nameof(request));
         }
@@ -285,7 +285,7 @@ public static class RequestCodec
                 request = new JudgeLeases(marks);
                 break;
             default:
-                request = RecoveryCodec.ReadRequest((byte)kind, ref from);
+                request = UsageCodec.Read((byte)kind, ref from) ?? RecoveryCodec.ReadRequest((byte)kind, ref from);
                 break;
         }
         if (from.Failed || from.Remaining != 0)

@@ -41,7 +41,8 @@ internal sealed class PagerCounts(Func<long> clockNs, RefaultDistances distances
     }
 
     /// <summary>Any thread; the values are then those of slightly different moments.</summary>
-    internal PagerStatistics Snapshot(CacheRoom room, int waiting) =>
+    /// <param name="faultTimes">If given, the fault times are added to it instead of being copied.</param>
+    internal PagerStatistics Snapshot(CacheRoom room, int waiting, long[]? faultTimes) =>
         new()
         {
             FaultsWithTwice = Math.Max(Faults - (long)distances.SparedByTwice, 0),
@@ -60,6 +61,14 @@ internal sealed class PagerCounts(Func<long> clockNs, RefaultDistances distances
             ResidentBytes = room.Local << Layout.PageShift,
             CacheBytes = room.Size << Layout.PageShift,
             FaultsWaiting = waiting,
-            FaultNs = _faultTimes.Snapshot(),
+            FaultNs = ReadFaultTimes(faultTimes),
         };
+
+    private long[] ReadFaultTimes(long[]? sum)
+    {
+        if (sum is null)
+            return _faultTimes.Snapshot();
+        _faultTimes.AddTo(sum);
+        return [];
+    }
 }

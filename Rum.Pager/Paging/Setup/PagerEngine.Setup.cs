@@ -136,8 +136,11 @@ public sealed partial class PagerEngine
     /// Counters and gauges as of now; may be called from any thread, the values are then those of slightly different
     /// moments.
     /// </summary>
-    public PagerStatistics Statistics(long managedBytes) =>
-        _core.Counts.Snapshot(_cache, _core.Waiting) with
+    public PagerStatistics Statistics(long managedBytes) => Statistics(managedBytes, null);
+
+    /// <inheritdoc cref="PagerCounts.Snapshot"/>
+    internal PagerStatistics Statistics(long managedBytes, long[]? faultTimes) =>
+        _core.Counts.Snapshot(_cache, _core.Waiting, faultTimes) with
         {
             ResidentBytes = (_cache.Size - _cache.Unbacked) << Layout.PageShift,
             CacheBytes = (long)_options.CachePages << Layout.PageShift,

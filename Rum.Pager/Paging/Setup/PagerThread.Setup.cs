@@ -82,7 +82,8 @@ internal sealed partial class PagerThread : IDisposable
     /// <summary>Null where the load starts no engines.</summary>
     internal EngineLoad? Load { get; }
 
-    internal PagerStatistics Statistics => _engine.Statistics(Volatile.Read(ref _managedBytes));
+    internal PagerStatistics Measure(long[]? faultTimes) =>
+        _engine.Statistics(Volatile.Read(ref _managedBytes), faultTimes);
 
     /// <summary>Starts the threads, which can fail. The engine waits for <see cref="Resume"/>.</summary>
     internal void Start()

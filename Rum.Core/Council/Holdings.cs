@@ -1,0 +1,34 @@
+namespace Rum.Core.Council;
+
+/// <summary>A copy of who holds what in the council's state, which other threads may read.</summary>
+/// <param name="Charged">Invariant: the sum of the segments' bytes, and of those that silos have yet to drop.</param>
+internal sealed record Holdings(
+    long Capacity,
+    long Charged,
+    IReadOnlyList<HeldSegment> Segments,
+    IReadOnlyList<HeldSession> Sessions,
+    IReadOnlyList<TenantStatus> Quotas
+);
+
+/// <param name="Owner">The session of an anonymous segment; 0 for a named one.</param>
+/// <param name="Users">The sessions that have a named segment open, its writer first.</param>
+/// <param name="Bytes">What the ledger charges for it on all silos; 0 if it is sparse.</param>
+internal readonly record struct HeldSegment(
+    SegmentId Id,
+    UInt128 Key,
+    SegmentTag? Tag,
+    string Tenant,
+    long Size,
+    byte Copies,
+    SessionId Owner,
+    ulong[] Users,
+    long Bytes
+);
+
+internal readonly record struct HeldSession(SessionId Id, string Tenant, string ClientName)
+{
+    /// <summary>How the names begin of the sessions in which silos open the segments of shared maps.</summary>
+    public const string MapServerPrefix = "maps on ";
+
+    public bool ServesMaps => ClientName.StartsWith(MapServerPrefix, StringComparison.Ordinal);
+}

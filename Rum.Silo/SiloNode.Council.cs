@@ -105,7 +105,7 @@ public sealed partial class SiloNode
         CouncilStore.Enroll(directory, view.ClusterId, view.Generation);
         CouncilLeader seat = TakeSeat(CouncilStore.Open(directory, message => LogStore(message)));
         seat.OwnSilo = _self;
-        (seat.News, seat.OwnFacts) = (NotifyMembership, () => _membership.Facts);
+        (seat.News, seat.OwnFacts, seat.Surveyed) = (NotifyMembership, () => _membership.Facts, _census.Check);
         _council.Here = seat;
         _control.Seat(seat);
         LogSeat(directory, seat.Seat.ToString("x16"));

@@ -34,6 +34,8 @@ public sealed partial class SiloNode : IAsyncDisposable
     private readonly TaskCompletionSource _defect = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private readonly CouncilRouter _council;
     private readonly ControlPlane _control;
+    private readonly UsageFeed _usage;
+    private readonly SparseCensus _census;
     private readonly PageServer _server;
     private readonly PageServerThread _thread;
     private readonly Membership _membership = null!;
@@ -97,8 +99,11 @@ public sealed partial class SiloNode : IAsyncDisposable
             throw;
         }
         _council = new CouncilRouter(Whom(settings, seat is not null), TimeSpan.FromSeconds(2)) { Here = seat };
+        _usage = new UsageFeed(_council);
+        Names = new NameAccess(settings);
         _control = new ControlPlane(Plane, () => _council.KnownLeader, _log)
         {
+            Usage = _usage,
             Generation = () => _membership?.Map?.FrameGeneration ?? 0,
             View = () => _membership?.Map?.View,
             ReadFile = request => _snapshots?.ReadFile(request) ?? SnapshotKeeper.NotReady,
@@ -128,6 +133,7 @@ public sealed partial class SiloNode : IAsyncDisposable
         _thread = new PageServerThread(_server, Fail, placements);
         _dpdk = new DpdkWatch(_drivers, _log);
         _control.Start(_server, _council);
+        _census = new SparseCensus(_incarnation, _server, _usage);
         _membership = new Membership(Describe(), _council, _server, _log)
         {
             Joined = silo =>
@@ -141,6 +147,7 @@ public sealed partial class SiloNode : IAsyncDisposable
             {
                 _control.CountProgress();
                 _devKey?.Check();
+                _census.Check();
                 RenewKeys();
             },
             DpdkLinksDown = () => _dpdk.LinksDown,
@@ -164,7 +171,7 @@ public sealed partial class SiloNode : IAsyncDisposable
             Beside = () => _council.Here?.Stall ?? Plane.ReadinessTrouble,
         };
         if (seat is not null)
-            (seat.News, seat.OwnFacts) = (NotifyMembership, () => _membership.Facts);
+            (seat.News, seat.OwnFacts, seat.Surveyed) = (NotifyMembership, () => _membership.Facts, _census.Check);
         _snapshots = new SnapshotKeeper(
             new SnapshotOptions(settings.SnapshotDirectory, settings.SnapshotEvery, settings.SnapshotKeep),
             _council,
@@ -221,6 +228,9 @@ public sealed partial class SiloNode : IAsyncDisposable
 
     /// <summary>What answers below /dashboard, null for nothing.</summary>
     public Microsoft.AspNetCore.Http.RequestDelegate? Dashboard { get; set; }
+
+    /// <summary>Who sees names on its HTTP endpoints.</summary>
+    internal NameAccess Names { get; }
 
     /// <summary>Its control plane.</summary>
     internal PlaneState Plane { get; }
@@ -292,6 +302,7 @@ public sealed partial class SiloNode : IAsyncDisposable
             )
             {
                 Password = _settings.Orleans.DashboardPassword,
+                Names = Names,
             };
             await _http.StartAsync(stop);
         }
@@ -322,7 +333,8 @@ public sealed partial class SiloNode : IAsyncDisposable
         Task keeper = Task.WhenAll(
             _snapshots.RunAsync(end.Token),
             _recovery.RunAsync(end.Token),
-            _upkeep.RunAsync(end.Token)
+            _upkeep.RunAsync(end.Token),
+            _usage.RunAsync(end.Token)
         );
         Task member = _membership.RunAsync(end.Token);
         Task first = await Task.WhenAny(member, _membership.Serving, _defect.Task);

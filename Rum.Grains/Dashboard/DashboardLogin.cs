@@ -1,10 +1,7 @@
-using System.Net;
 using System.Security.Cryptography;
-using Microsoft.AspNetCore.Connections.Features;
 using Microsoft.AspNetCore.Http;
 using Microsoft.Extensions.Logging;
 using Rum.FastPath.Keys;
-using Rum.Grains.Hosting;
 using Rum.Silo.Configuration;
 using Rum.Silo.Http;
 
@@ -34,32 +31,14 @@ internal sealed partial class DashboardLogin
         LogPassword(log, settings.KeyFile is null ? _password : Deposit(settings, _password));
     }
 
+    /// <summary>Empty unless the password was generated.</summary>
+    public string GeneratedPassword => _generated ? _password! : "";
+
     /// <summary>Whether a request that <see cref="HttpAccess"/> let through may see the dashboard.</summary>
     public bool Admits(HttpContext context) =>
-        _password is null || HttpAccess.HasPassword(context.Request, _password) || (_generated && IsOwner(context));
-
-    // The silo's user and root can read a generated password anyway. kubectl port-forward connects as root. Another
-    // site that their browser shows must not act for them, whether by its own host name or by embedding an address.
-    private static bool IsOwner(HttpContext context)
-    {
-        HttpRequest request = context.Request;
-        bool embedded =
-            request.Headers["Sec-Fetch-Site"].ToString() is "cross-site" or "same-site"
-            && !(request.Headers["Sec-Fetch-Dest"] == "document" && DashboardPages.IsIndex(request.Path));
-        if (embedded || !HttpAccess.NamesLoopback(request.Host.Host))
-            return false;
-        ConnectionInfo connection = context.Connection;
-        IDictionary<object, object?> known = context.Features.Get<IConnectionItemsFeature>()?.Items ?? context.Items;
-        // Looked up once for a connection: the kernel's table lists every socket of the machine.
-        if (!known.TryGetValue(typeof(DashboardLogin), out object? owner))
-            known[typeof(DashboardLogin)] = owner =
-                connection is { RemoteIpAddress: { } peer, LocalIpAddress: { } own }
-                && LoopbackPeer.IsThisUserOrRoot(
-                    new IPEndPoint(peer, connection.RemotePort),
-                    new IPEndPoint(own, connection.LocalPort)
-                );
-        return owner is true;
-    }
+        _password is null
+        || HttpAccess.HasPassword(context.Request, _password)
+        || (_generated && NameAccess.IsOwner(context, DashboardPages.IsIndex(context.Request.Path)));
 
     // The log of a silo with keys holds no secret.
     private static string Deposit(SiloSettings settings, string password) =>

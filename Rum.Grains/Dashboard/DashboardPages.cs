@@ -25,6 +25,7 @@ internal sealed class DashboardPages : IDisposable
     {
         _node = node;
         _login = new DashboardLogin(node.Settings, log);
+        node.Names.GeneratedPassword = _login.GeneratedPassword;
         node.Dashboard = AnswerAsync;
     }
 
@@ -101,7 +102,8 @@ internal sealed class DashboardPages : IDisposable
             response.Body = body;
         }
         string script =
-            $"<script src=\"./{Script}\" data-log-stream=\"{(routes.StreamsLog ? "on" : "off")}\"></script>";
+            "<link rel=\"stylesheet\" href=\"../rum/usage.css\"><script src=\"../rum/usage.js\"></script>"
+            + $"<script src=\"./{Script}\" data-log-stream=\"{(routes.StreamsLog ? "on" : "off")}\"></script>";
         response.ContentLength = null;
         response.Headers.ETag = default;
         await response.WriteAsync(Encoding.UTF8.GetString(page.ToArray()).Replace("</head>", script + "</head>"));

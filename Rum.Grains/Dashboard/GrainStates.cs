@@ -3,6 +3,7 @@ using Rum.Core;
 using Rum.Core.Configuration;
 using Rum.Core.Council;
 using Rum.Silo;
+using Rum.Silo.Usage;
 
 namespace Rum.Grains.Dashboard;
 
@@ -17,7 +18,10 @@ internal sealed class GrainStates(SiloNode node, GrainCouncil council)
             return Failure(answer.Message);
         return new()
         {
-            ["Segment"] = info.Id.Value,
+            ["Name"] = info.Tag?.Title ?? (info.Key == UInt128.Zero ? "none (anonymous)" : "not stored yet"),
+            ["Tenant"] = info.Tenant is { Length: > 0 } tenant ? tenant : "none",
+            ["Created"] = info.Tag is { CreatedMs: > 0 and long created } ? SnapshotText.Utc(created) : "unknown",
+            ["Segment"] = Exact(info.Id.Value),
             ["Key"] = info.Key == UInt128.Zero ? "none (anonymous)" : new SegmentKey(info.Key).ToString(),
             ["Size"] = ByteSize.Format(info.Size),
             ["SizeBytes"] = info.Size,
@@ -37,10 +41,17 @@ internal sealed class GrainStates(SiloNode node, GrainCouncil council)
         (SessionInfo? info, string why) = await FindAsync(new SessionId(session));
         if (info is null)
             return Failure(why);
+        var request = new GetUsage(Rows: 1, WithNames: true) { After = new SessionId(session - 1) };
+        ProgramUsage? program = UsageReport
+            .Of(await council.AskAsync(request))
+            ?.Programs.FirstOrDefault(it => it.Session == session);
         return new()
         {
-            ["Session"] = info.Id.Value,
             ["Client"] = info.ClientName,
+            ["Label"] = program?.Label ?? "",
+            ["Host"] = program?.Host ?? "",
+            ["User"] = program?.User ?? "",
+            ["Session"] = Exact(session),
             ["Tenant"] = info.Tenant.Length > 0 ? info.Tenant : "none",
             ["LeaseMs"] = info.LeaseMs,
             ["AnonymousMemory"] = ByteSize.Format(info.Anonymous),
@@ -48,20 +59,23 @@ internal sealed class GrainStates(SiloNode node, GrainCouncil council)
         };
     }
 
+    // The dashboard's script would round the long numbers of tenants.
+    private static object Exact(ulong number) => KeyOwner.Of(number).IsTenant ? $"{number}" : number;
+
     private static Dictionary<string, object> Failure(string why) => new() { ["Error"] = why };
 
     private async Task<CouncilAnswer> FindAsync(string id)
     {
         if (GrainKeys.TryParseSegment(id, out SegmentKey key, out SegmentId segment))
-            return await council.AskAsync(new ShowSegment(key.Value, segment));
+            return await council.AskAsync(new ShowSegment(key.Value, segment) { WithTags = true });
         // The dashboard's form cannot send the '#' of a grain key. A name may consist of digits too.
         if (
             ulong.TryParse(id, NumberStyles.None, CultureInfo.InvariantCulture, out ulong number)
-            && await council.AskAsync(new ShowSegment(UInt128.Zero, new SegmentId(number)))
+            && await council.AskAsync(new ShowSegment(UInt128.Zero, new SegmentId(number)) { WithTags = true })
                 is { Error: not RumError.NotFound } numbered
         )
             return numbered;
-        return await council.AskAsync(new ShowSegment(SegmentKey.FromName(id).Value, default));
+        return await council.AskAsync(new ShowSegment(SegmentKey.FromName(id).Value, default) { WithTags = true });
     }
 
     private async Task<(SessionInfo? Info, string Why)> FindAsync(SessionId session)
@@ -79,7 +93,7 @@ internal sealed class GrainStates(SiloNode node, GrainCouncil council)
 
     private async Task<string> SessionAsync(SessionId session, string none) =>
         session.Value == 0 ? none
-        : (await FindAsync(session)).Info is { } info ? $"session {session.Value} ({info.ClientName})"
+        : (await FindAsync(session)).Info is { } info ? $"{info.ClientName} (session {session.Value})"
         : $"session {session.Value}";
 
     private string Describe(SegmentPlace place) =>

@@ -10,6 +10,7 @@ using Rum.Core;
 using Rum.FastPath.Keys;
 using Rum.Grains.Links;
 using Rum.Silo;
+using Rum.Silo.Http;
 
 namespace Rum.Grains.Hosting;
 

@@ -79,6 +79,9 @@ public sealed partial class ControlPlane : IControlSink, ISeatHolder, IDisposabl
     /// <summary>Answers requests for this silo's snapshot files. It blocks on the disk.</summary>
     internal Func<ReadSnapshotFile, CouncilAnswer>? ReadFile { get; init; }
 
+    /// <summary>Takes the status out of heartbeats that go through grains, which only renew leases.</summary>
+    internal UsageFeed? Usage { get; init; }
+
     /// <summary>Requests that were none.</summary>
     public long Malformed => Interlocked.Read(ref _malformed);
 
@@ -232,7 +235,15 @@ public sealed partial class ControlPlane : IControlSink, ISeatHolder, IDisposabl
         else if (
             _plane.Carrier is not null
             && _seat is null
-            && decoded is GetView or Describe or ListSegments or ShowSegment or ListSessions or ListSnapshots
+            && decoded
+                is GetView
+                    or Describe
+                    or ListSegments
+                    or ShowSegment
+                    or ListSessions
+                    or ListSnapshots
+                    or GetUsage
+                    or NoteProgram
         )
         {
             if (_forwarded.Wait(0))
@@ -275,6 +286,8 @@ public sealed partial class ControlPlane : IControlSink, ISeatHolder, IDisposabl
                 Answer(request, known);
             return;
         }
+        if (decoded is Heartbeat { Status: { } status } beat)
+            Usage?.Post(new NoteProgram(beat.Session, status));
         _plane.BeginCarrying();
         carrier.Carry(decoded, answer =>
         {

@@ -1,5 +1,6 @@
 using Rum.Core;
 using Rum.Core.Council;
+using Rum.Silo.Usage;
 
 namespace Rum.Silo.Council;
 
@@ -21,10 +22,13 @@ public sealed class CouncilJournal(TimeProvider time)
 
     private readonly List<JournalEntry> _entries = new(Max);
 
-    // The entry that says how large a segment is now, by segment: one that grows step by step is told once.
-    private readonly Dictionary<ulong, ulong> _sizes = [];
+    // Resizes are routine, so only the latest keeps its entry.
+    private ulong _lastResize;
     private ulong _next = 1;
     private int _lost;
+
+    /// <summary>The events with names, which <see cref="Entries"/> must not have. Only the writing thread.</summary>
+    internal NamedEvents Named { get; } = new(time);
 
     /// <summary>What is kept, oldest first.</summary>
     public IReadOnlyList<JournalEntry> Entries
@@ -121,15 +125,9 @@ public sealed class CouncilJournal(TimeProvider time)
 
     private void Resized(ulong decree, Resize resize, SegmentResult now)
     {
-        if (_sizes.Remove(now.Segment.Value, out ulong before))
-        {
-            lock (_entries)
-                _entries.RemoveAll(entry => entry.Number == before);
-        }
-        // Of those whose entries are gone nothing need be known.
-        if (_sizes.Count >= Max)
-            _sizes.Clear();
-        _sizes[now.Segment.Value] = _next;
+        lock (_entries)
+            _entries.RemoveAll(entry => entry.Number == _lastResize);
+        _lastResize = _next;
         Add(
             decree,
             "segment",
@@ -140,6 +138,8 @@ public sealed class CouncilJournal(TimeProvider time)
 
     private void Add(ulong decree, string kind, string text)
     {
+        if (kind is not ("session" or "expired" or "segment" or "freed"))
+            Named.Add(kind, text);
         lock (_entries)
         {
             if (_entries.Count == Max)

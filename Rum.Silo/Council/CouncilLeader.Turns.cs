@@ -198,6 +198,8 @@ public sealed partial class CouncilLeader
         {
             (long changes, (int, int) there) = (machine.ViewChanges, machine.Counts);
             Command command = proposals[i].Command;
+            if (_leadership is { Leads: true })
+                _seat.Journal.Named.Prepare(machine, command);
             Result result = machine.Apply(decree, proposals[i]);
             if (_leadership is { Leads: true } leads)
                 leads.Learn(decree, command, result, machine.ViewChanges != changes, machine.Counts != there);

@@ -158,6 +158,13 @@ public sealed partial class CouncilLeader : ICouncil, IDisposable
         init => _seat.RecoversAutomatically = value;
     }
 
+    /// <inheritdoc cref="SeatState.Surveyed"/>
+    internal Action? Surveyed
+    {
+        get => _seat.Surveyed;
+        set => _seat.Surveyed = value;
+    }
+
     /// <inheritdoc cref="SeatState.OwnFacts"/>
     internal Func<SiloFacts>? OwnFacts
     {

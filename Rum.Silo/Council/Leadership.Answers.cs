@@ -45,6 +45,18 @@ internal sealed partial class Leadership
             case SiloHeartbeat report:
                 _versions.Take(report);
                 break;
+            case Heartbeat { Status: { } program } heartbeat:
+                Usage.Take(heartbeat.Session, program);
+                break;
+            case NoteProgram note:
+                Usage.Take(note.Session, note.Status);
+                break;
+            case NoteSparse note:
+                Usage.Take(note);
+                break;
+            case GetUsage usage:
+                Usage.Answer(usage, asked.Answer);
+                return;
             case ListSilent:
                 asked.Answer(_sessions.ListSilent());
                 return;

@@ -26,6 +26,7 @@ internal sealed partial class Leadership(SeatState seat, SiloSigns signs, SeatPo
     private StopPermitWatch? _permits;
     private RecoveryWatch? _recovery;
     private WritePauseWatch? _pause;
+    private UsageWatch? _usage;
     private readonly NamedSegmentHold _names = new(seat);
     private readonly List<Asked> _commands = [];
     private readonly List<(Asked Asked, ulong Confirm)> _reads = [];
@@ -53,6 +54,8 @@ internal sealed partial class Leadership(SeatState seat, SiloSigns signs, SeatPo
     private StopPermitWatch Permits => _permits ??= new StopPermitWatch(seat, _versions);
 
     private RecoveryWatch Recovery => _recovery ??= new RecoveryWatch(seat, signs, _silos, _versions);
+
+    private UsageWatch Usage => _usage ??= new UsageWatch(seat, _sessions, _versions);
 
     private WritePauseWatch Pause => _pause ??= new WritePauseWatch(seat, FindMissing);
 
@@ -189,6 +192,8 @@ internal sealed partial class Leadership(SeatState seat, SiloSigns signs, SeatPo
     {
         _sessions.Learn(command, result, cameOrWent);
         seat.Journal.Decided(decree, command, result, viewChanged, cameOrWent);
+        if (result.Error == RumError.None && (cameOrWent || (command is CommitClone && result.Decree == decree)))
+            seat.Journal.Named.Decided(seat.Machine, command, result);
         if (command is PermitStop permit && result.Error == RumError.None)
             seat.Log.LogStopPermitted(seat.NameOf(permit.Silo));
         if (command is ExpireStop expired)
@@ -231,7 +236,7 @@ internal sealed partial class Leadership(SeatState seat, SiloSigns signs, SeatPo
         request switch
         {
             GetView get => get.Session.Value == 0 || seat.Machine.IsOpen(get.Session),
-            GetDrops or SiloHeartbeat or DoubtSilo or GetWritePause => true,
+            GetDrops or SiloHeartbeat or DoubtSilo or GetWritePause or NoteProgram or NoteSparse => true,
             _ => false,
         };
 

@@ -77,6 +77,9 @@ internal sealed class SeatState(Guid clusterId, uint generation, ILogger log, Fu
     /// <summary>The current report of this process's silo, whose heartbeats are rare while it leads.</summary>
     public Func<SiloFacts>? OwnFacts { get; set; }
 
+    /// <summary>Called when the use of memory is surveyed, so that this silo renews its own figures.</summary>
+    public Action? Surveyed { get; set; }
+
     /// <summary>What frames of the cluster carry. Any thread.</summary>
     public uint FrameGeneration => Volatile.Read(ref _frameGeneration);
 

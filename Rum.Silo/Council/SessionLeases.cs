@@ -143,6 +143,7 @@ internal sealed class SessionLeases(SeatState seat, SessionEnds ends)
                 continue;
             seat.Log.LogSessionSilent(session.Value, Text(seat.LeaseGrace));
             seat.Journal.Silent(session);
+            seat.Journal.Named.Add("session", seat.Machine.Holdings.Find(session), "is unresponsive");
         }
         if (_due.Count == 0 && now < _copiesAtNs)
             return;

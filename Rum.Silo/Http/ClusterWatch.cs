@@ -61,6 +61,14 @@ public sealed class ClusterWatch(ICouncil council, LocalView here, string token)
         }
     }
 
+    /// <summary>As <see cref="LookAsync"/>, with the names of the segments that its problems mention.</summary>
+    internal async Task<OverviewReport> LookWithNamesAsync(CancellationToken cancellation)
+    {
+        OverviewReport overview = await LookAsync(cancellation);
+        var names = new NameLookup(request => AskAsync<CouncilAnswer>(request, cancellation));
+        return Explain(overview with { Cluster = await names.AddToAsync(overview.Cluster) });
+    }
+
     /// <inheritdoc/>
     public void Dispose()
     {
@@ -90,25 +98,30 @@ public sealed class ClusterWatch(ICouncil council, LocalView here, string token)
             );
         }
         LocalReport? leader = said.Select(one => one.Local).FirstOrDefault(local => local is { Leads: true });
-        return new OverviewReport(
-            here.Name,
-            DateTimeOffset.UtcNow.ToUnixTimeMilliseconds(),
-            answer.ViewDecree,
-            cluster,
-            live,
-            leader?.Events ?? [],
-            leader is null ? "the council's leader is not reachable from here" : ""
-        )
+        return Explain(
+            new OverviewReport(
+                here.Name,
+                DateTimeOffset.UtcNow.ToUnixTimeMilliseconds(),
+                answer.ViewDecree,
+                cluster,
+                live,
+                leader?.Events ?? [],
+                leader is null ? "the council's leader is not reachable from here" : ""
+            )
+        );
+    }
+
+    private static OverviewReport Explain(OverviewReport overview) =>
+        overview with
         {
-            Problems = Problems.Of(cluster),
+            Problems = Problems.Of(overview.Cluster),
             SnapshotNotes =
             [
                 .. RecoveryReports
-                    .Notes(cluster, DateTimeOffset.UtcNow)
+                    .Notes(overview.Cluster, DateTimeOffset.UtcNow)
                     .Select(static it => $"{char.ToUpperInvariant(it.Label[0])}{it.Label[1..]}: {it.Text}."),
             ],
         };
-    }
 
     private bool IsHere(SiloReport silo) => silo.Incarnation == here.Incarnation;
 

@@ -132,9 +132,7 @@ public sealed class OtlpSender : IAsyncDisposable
     }
 
     private static Measurement<long> Measure(Metric metric, long value) =>
-        metric.Label.Length == 0
-            ? new(value)
-            : new(value, KeyValuePair.Create(metric.Label, (object?)metric.LabelValue));
+        new(value, metric.AllLabels.Select(static it => KeyValuePair.Create(it.Name, (object?)it.Value)));
 
     // A meter of its own, since a meter alone can be given up.
     private sealed class Family : IDisposable

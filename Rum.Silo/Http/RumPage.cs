@@ -15,7 +15,7 @@ namespace Rum.Silo.Http;
 /// The page /rum and what it reads below /rum/api. Its files are part of this assembly; it loads nothing from elsewhere
 /// and changes nothing.
 /// </summary>
-internal sealed class RumPage(ClusterWatch watch, LocalView here)
+internal sealed class RumPage(ClusterWatch watch, LocalView here, NameAccess? access)
 {
     private const int RowsMax = 200;
 
@@ -30,9 +30,15 @@ internal sealed class RumPage(ClusterWatch watch, LocalView here)
         MapFile(app, "/rum", "rum.html", "text/html; charset=utf-8");
         MapFile(app, "/rum/rum.css", "rum.css", "text/css; charset=utf-8");
         MapFile(app, "/rum/rum.js", "rum.js", "text/javascript; charset=utf-8");
+        MapFile(app, "/rum/usage.css", "usage.css", "text/css; charset=utf-8");
+        MapFile(app, "/rum/usage.js", "usage.js", "text/javascript; charset=utf-8");
         app.MapGet("/rum/api/local", () => Json(here.Report(), ReportJson.Default.LocalReport));
-        app.MapGet("/rum/api/overview", (CancellationToken aborted) =>
-            AnswerAsync(watch.LookAsync, ReportJson.Default.OverviewReport, aborted)
+        app.MapGet("/rum/api/overview", (bool? names, HttpContext context, CancellationToken aborted) =>
+            AnswerAsync(
+                names == true && access?.Admits(context) == true ? watch.LookWithNamesAsync : watch.LookAsync,
+                ReportJson.Default.OverviewReport,
+                aborted
+            )
         );
         app.MapGet("/rum/api/ring", (CancellationToken aborted) =>
             AnswerAsync(RingAsync, ReportJson.Default.RingReport, aborted)

@@ -43,7 +43,8 @@ public sealed class SiloHttp : IAsyncDisposable
 
         void Map(WebApplication app)
         {
-            new RumPage(_watch, here).Map(app);
+            new RumPage(_watch, here, Names).Map(app);
+            new UsageRoutes(_watch, Names).Map(app);
             app.MapGet("/health/live", () => Results.Text("live\n"));
             app.MapGet("/health/ready", () =>
                 membership.Ready
@@ -55,9 +56,11 @@ public sealed class SiloHttp : IAsyncDisposable
             );
             app.MapGet("/health", (CancellationToken aborted) => HealthAsync(membership, council, here, aborted));
             app.MapGet("/stats", () => WebPages.Json(metrics.Report(), ReportJson.Default.StatsReport));
-            app.MapGet("/metrics", async (CancellationToken aborted) =>
-                Results.Text(PrometheusText.Write(await readings.ReadAsync(aborted)), PrometheusText.ContentType)
-            );
+            app.MapGet("/metrics", async (HttpRequest request, CancellationToken aborted) =>
+            {
+                var values = await readings.ReadAsync(Names?.HasCredentials(request) == true, aborted);
+                return Results.Text(PrometheusText.Write(values), PrometheusText.ContentType);
+            });
             app.MapGet("/status", (CancellationToken aborted) => StatusAsync(council, aborted));
             app.Map("/dashboard/{**path}", context => dashboard()?.Invoke(context) ?? NoDashboardAsync(context));
             app.MapGet("/rum/api/dashboard", () =>
@@ -80,6 +83,9 @@ public sealed class SiloHttp : IAsyncDisposable
     {
         init => _pages.Access.Password = value;
     }
+
+    /// <summary>Who sees names; null: nobody.</summary>
+    internal NameAccess? Names { get; init; }
 
     /// <summary>Listens. Throws <see cref="SiloStartException"/> when the address can't be had.</summary>
     public Task StartAsync(CancellationToken stop) => _pages.StartAsync(stop);

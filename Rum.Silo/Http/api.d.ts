@@ -32,13 +32,3 @@ interface LiveReport { silo: number; missing: string; at_ms: number; pages: numb
 interface OverviewReport {
   here: string; at_ms: number; view_decree: number; cluster: ClusterReport; live: LiveReport[]; events: EventReport[]; events_missing: string; problems: string[]; snapshot_notes: string[];
 }
-
-interface SegmentReport {
-  id: number; key: string; size_bytes: number; pinned: boolean; sparse: boolean; copies: number; owner: number; writer: number; readers: number; charged_bytes: number; silo: number;
-}
-
-interface SegmentPageReport { search: string; more: boolean; segments: SegmentReport[] }
-
-interface SessionReport { id: number; tenant: string; client: string; lease_ms: number; anonymous_bytes: number; segments: number; silent_seconds: number }
-
-interface SessionPageReport { search: string; more: boolean; sessions: SessionReport[] }

@@ -18,4 +18,10 @@ public sealed record Metric(string Name, string Unit, string Help, bool IsCounte
 
     /// <summary>This one's value of it: "udp".</summary>
     public string LabelValue { get; init; } = "";
+
+    /// <summary>Further labels. Those with an empty value are left out.</summary>
+    internal (string Name, string Value)[] Labels { get; init; } = [];
+
+    internal IEnumerable<(string Name, string Value)> AllLabels =>
+        Labels.Prepend((Name: Label, Value: LabelValue)).Where(static it => it.Name.Length > 0 && it.Value.Length > 0);
 }

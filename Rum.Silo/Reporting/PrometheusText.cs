@@ -38,12 +38,9 @@ public static class PrometheusText
             foreach ((Metric metric, long value) in family)
             {
                 text.Append(family.Key);
-                if (metric.Label.Length > 0)
-                    text.Append('{')
-                        .Append(metric.Label)
-                        .Append("=\"")
-                        .Append(Escaped(metric.LabelValue))
-                        .Append("\"}");
+                string[] labels = [.. metric.AllLabels.Select(static it => $"{it.Name}=\"{Escaped(it.Value)}\"")];
+                if (labels.Length > 0)
+                    text.Append('{').AppendJoin(',', labels).Append('}');
                 text.Append(' ')
                     .Append(
                         metric.Unit == "ns"

@@ -192,6 +192,18 @@ public sealed record SessionReport(
 {
     /// <summary>Since nothing was heard of it, where its lease is over and it is kept all the same; else 0.</summary>
     public double SilentSeconds { get; init; }
+
+    /// <summary>The program's machine; null if it is unknown or withheld.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public string? Host { get; init; }
+
+    /// <summary>The user that runs it; null if it is unknown or withheld.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public string? User { get; init; }
+
+    /// <summary>Its RUM_LABEL; null if it is unknown or withheld.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public string? Label { get; init; }
 }
 
 /// <summary>

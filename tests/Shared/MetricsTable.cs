@@ -47,7 +47,7 @@ internal static partial class MetricsTable
     }
 
     [GeneratedRegex(
-        """^(# (HELP [a-z][a-z0-9_]* [^\\]+|TYPE [a-z][a-z0-9_]* (counter|gauge))|[a-z][a-z0-9_]*(\{[a-z]+="[^"\\]+"\})? [0-9.E-]+)$"""
+        """^(# (HELP [a-z][a-z0-9_]* [^\\]+|TYPE [a-z][a-z0-9_]* (counter|gauge))|[a-z][a-z0-9_]*(\{(,?[a-z]+="([^"\\]|\\["\\n])+")+\})? [0-9.E-]+)$"""
     )]
     private static partial Regex Line();
 

@@ -43,11 +43,11 @@ public sealed class DashboardTests
         await Shoot(page, "dashboard-overview.png");
         Assert.DoesNotContain("Log Stream", await browser.TextAsync("#menu"));
 
-        await page.ClickAsync("#rum-segments tr:has-text('128 MiB') a >> nth=0");
+        await page.ClickAsync("#rum-sessions a:has-text('128 MiB')");
         await browser.UntilAsync("#content pre", text => text.Contains("\"Size\": \"128 MiB\""), "the state is shown");
         string state = await browser.TextAsync("#content pre");
         Assert.Contains("\"Copies\": 1", state);
-        Assert.Matches(@"""Owner"": ""session \d+ \(", state);
+        Assert.Matches(@"""Owner"": ""Rum.Web.Tests:\d+ \(session ", state);
         Assert.Matches(@"""Placement"": \[\s+""silo \d \(silo-[ab]\): \d extent", state);
         await page.Locator("#rum-sessions").WaitForAsync();
         await Shoot(page, "dashboard-state.png");
@@ -89,7 +89,7 @@ public sealed class DashboardTests
         await Shoot(page, "dashboard-silo.png");
 
         await page.ClickAsync("#rum-link");
-        await page.ClickAsync("#segment-rows tr:has-text('4 GiB') a");
+        await page.ClickAsync("#segments tr:has-text('4 GiB') a");
         await browser.UntilAsync(
             "#content pre",
             text => text.Contains("\"Size\": \"4 GiB\""),
@@ -136,7 +136,7 @@ public sealed class DashboardTests
             await browser.Page.ClickAsync("#dashboard");
             await browser.UntilAsync(
                 "#content",
-                text => text.Contains("Nothing is allocated.") && text.Contains("256 MiB"),
+                text => text.Contains("There is no named data.") && text.Contains("256 MiB"),
                 "the dashboard opens"
             );
             Assert.Empty(browser.Complaints);

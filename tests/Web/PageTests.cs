@@ -1,5 +1,4 @@
 using Microsoft.Playwright;
-using Rum.Core;
 
 namespace Rum.Tests.Web;
 
@@ -28,12 +27,12 @@ public sealed class PageTests
             text => text.Contains("silo-a") && text.Contains("silo-b"),
             "the shards are counted by silo"
         );
+        await browser.UntilAsync("#segments .usage", text => text.Contains(Site.SegmentName), "the segment is listed");
         await browser.UntilAsync(
-            "#segment-rows",
-            text => text.Contains(SegmentKey.FromName(Site.SegmentName).ToString()),
-            "the segment is listed"
+            "#sessions",
+            text => text.Contains($"Rum.Web.Tests:{Environment.ProcessId}"),
+            "the session is listed"
         );
-        await browser.UntilAsync("#session-rows", text => text.Length > 0, "the session is listed");
         await browser.UntilAsync(
             "#event-list",
             text => text.Contains("silo silo-b joined"),
@@ -53,19 +52,20 @@ public sealed class PageTests
             "pages read are shown as a rate"
         );
         await Shoot(page, "rum-light-1440x900.png");
-        await page.ScreenshotAsync(new PageScreenshotOptions { Path = Path.Combine(Screenshots, "rum-page.png") });
 
-        // The search filters, by the name that the key was made of.
-        await page.FillAsync("#segment-search", Site.SegmentName);
-        await browser.UntilAsync("#segment-words", text => text == "1 found.", "the search by name finds the segment");
-        await page.FillAsync("#segment-search", "no such segment");
+        // The search filters.
+        await page.FillAsync("#usage-search", "no such segment");
         await browser.UntilAsync(
-            "#segment-words",
+            "#segments .usage",
             text => text == "No match.",
             "the search for what isn't there finds nothing"
         );
-        await page.FillAsync("#segment-search", "");
-        await browser.UntilAsync("#segment-rows", text => text.Length > 0, "without a search all are back");
+        await page.FillAsync("#usage-search", "WEB-");
+        await browser.UntilAsync(
+            "#segments .usage",
+            text => text.Contains(Site.SegmentName),
+            "a part of the name finds the segment"
+        );
 
         // A silo that is killed.
         await site.DisconnectAsync();
@@ -100,7 +100,7 @@ public sealed class PageTests
         await site.InitializeAsync();
         await using Browser browser = await Browser.OpenAsync(site.Page, width, height, scheme);
         IPage page = browser.Page;
-        await browser.UntilAsync("#segment-rows", text => text.Length > 0, "the segment is listed");
+        await browser.UntilAsync("#segments .usage", text => text.Contains(Site.SegmentName), "the segment is listed");
         await browser.UntilAsync("#shard-list", text => text.Contains("silo-b"), "the shards are counted");
 
         Assert.Equal(
@@ -119,14 +119,10 @@ public sealed class PageTests
         // The first stop of the tabulator leads past the links, a later one to the search.
         await page.Keyboard.PressAsync("Tab");
         Assert.Equal("Skip to the silos", await page.EvaluateAsync<string>("document.activeElement.textContent"));
-        for (
-            int i = 0;
-            i < 20 && await page.EvaluateAsync<string>("document.activeElement.id") != "segment-search";
-            i++
-        )
+        for (int i = 0; i < 20 && await page.EvaluateAsync<string>("document.activeElement.id") != "usage-search"; i++)
             await page.Keyboard.PressAsync("Tab");
         await page.Keyboard.TypeAsync("no such segment");
-        await browser.UntilAsync("#segment-words", text => text == "No match.", "what is typed filters");
+        await browser.UntilAsync("#segments .usage", text => text == "No match.", "what is typed filters");
 
         Assert.Empty(browser.Complaints);
     }

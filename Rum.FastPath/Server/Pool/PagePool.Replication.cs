@@ -73,6 +73,10 @@ public sealed unsafe partial class PagePool
     /// <inheritdoc cref="PoolLists.MeasureShards"/>
     internal ulong MeasureShards(ulong cursor, Span<long> bytes) => _lists.MeasureShards(cursor, bytes);
 
+    /// <inheritdoc cref="PoolLists.MeasureSparse"/>
+    internal int MeasureSparse(ref ulong cursor, Span<(SegmentId Segment, long Bytes)> found) =>
+        _lists.MeasureSparse(ref cursor, found);
+
     /// <inheritdoc cref="UnlevelLists.IsUnlevel"/>
     internal bool IsUnlevel(ulong segment) => _unlevel.IsUnlevel(segment);
 

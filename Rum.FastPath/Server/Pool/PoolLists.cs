@@ -99,6 +99,20 @@ internal sealed unsafe class PoolLists(SegmentIndex segments, PageIndex extents,
         return cursor;
     }
 
+    /// <summary>The next extents of sparse segments, with the bytes that they store.</summary>
+    public int MeasureSparse(ref ulong cursor, Span<(SegmentId Segment, long Bytes)> found)
+    {
+        int count = 0;
+        for (var scan = new Scan(ref cursor, extents.End); scan.Next(count < found.Length, out int at); )
+        {
+            ExtentRecord* extent = extents.At(at);
+            ReplicaSegment* owner = extent->Stored == 0 ? null : segments.Find(extent->Segment);
+            if (owner != null && owner->Sparse)
+                found[count++] = (new SegmentId(extent->Segment), (long)extent->Stored << Layout.PageShift);
+        }
+        return count;
+    }
+
     private static CopyEntry Entry(ReplicaSegment* record) =>
         new()
         {

@@ -1,7 +1,7 @@
 // The page /rum: asks this silo once a second while it is in view, and draws what it says. Texts go in as text, never as markup.
 'use strict';
 
-const PERIOD_MS = 1000, TABLE_PERIOD_MS = 2000, HISTORY = 60, CARDS_MAX = 60;
+const PERIOD_MS = 1000, HISTORY = 60, CARDS_MAX = 60;
 const colours = ['#2563eb', '#c2410c', '#15803d', '#7c3aed', '#a16207', '#be185d', '#0e7490', '#4d7c0f'];
 
 /** @typedef {{ read: number, written: number }} Rates */
@@ -9,26 +9,16 @@ const colours = ['#2563eb', '#c2410c', '#15803d', '#7c3aed', '#a16207', '#be185d
 const before = new Map();
 /** @type {Map<number, number[]>} Pages a second of a silo, the latest last. */
 const past = new Map();
-let tablesAt = 0, asking = false;
+let asking = false;
+const { svg, bytes, time } = RumUsage;
+const view = new RumUsage.View(query => ask(`usage?${query}`));
 
 const $ = (/** @type {string} */ id) => /** @type {HTMLElement} */ (document.getElementById(id));
 const part = (/** @type {Element} */ of, /** @type {string} */ selector) => /** @type {HTMLElement} */ (of.querySelector(selector));
-const typed = (/** @type {string} */ id) => /** @type {HTMLInputElement} */ ($(id)).value.trim();
 const colour = (/** @type {number} */ silo) => colours[(silo - 1) % colours.length];
 const plural = (/** @type {number} */ n, /** @type {string} */ what) => `${n} ${what}${n === 1 ? '' : 's'}`;
 const count = (/** @type {number} */ n) =>
   n >= 1e6 ? (n / 1e6).toFixed(2) + 'M' : n >= 1e4 ? (n / 1e3).toFixed(0) + 'k' : n >= 1e3 ? (n / 1e3).toFixed(1) + 'k' : Math.round(n).toString();
-
-function bytes(/** @type {number} */ n) {
-  const units = ['B', 'KiB', 'MiB', 'GiB', 'TiB', 'PiB'];
-  let unit = 0;
-  while (n >= 1024 && unit < units.length - 1) { n /= 1024; unit++; }
-  return (n >= 100 ? n.toFixed(0) : n.toFixed(1).replace('.0', '')) + ' ' + units[unit];
-}
-
-function time(/** @type {number} */ ns) {
-  return ns >= 1e9 ? (ns / 1e9).toFixed(1) + ' s' : ns >= 1e6 ? (ns / 1e6).toFixed(1) + ' ms' : ns >= 1e3 ? (ns / 1e3).toFixed(1) + ' µs' : Math.round(ns) + ' ns';
-}
 
 /** @param {string} tag @param {string} [text] @param {string} [css] */
 function make(tag, text, css) {
@@ -42,19 +32,10 @@ function put(/** @type {Element} */ element, /** @type {string} */ text) {
   if (element.textContent !== text) element.textContent = text;
 }
 
-/** @param {string} tag @param {Record<string, string | number>} attributes @param {string} [text] */
-function svg(tag, attributes, text) {
-  const element = document.createElementNS('http://www.w3.org/2000/svg', tag);
-  for (const [name, value] of Object.entries(attributes)) element.setAttribute(name, String(value));
-  if (text !== undefined) element.textContent = text;
-  return element;
-}
-
 async function ask(/** @type {string} */ path) {
   const response = await fetch(location.origin + '/rum/api/' + path, { cache: 'no-store' });
   if (!response.ok) throw new Error((await response.text()).trim() || 'HTTP ' + response.status);
-  // The numbers of tenants' sessions and segments are longer than a number of this language is exact.
-  return JSON.parse(await response.text(), (_, value, /** @type {any[]} */ ...more) => Number.isInteger(value) && !Number.isSafeInteger(value) ? more[0]?.source ?? value : value);
+  return response.json();
 }
 
 // Rates since the last answer of that silo; a counter that fell belongs to a new incarnation.
@@ -76,7 +57,8 @@ function rates(/** @type {LiveReport} */ live) {
 function showCluster(/** @type {OverviewReport} */ overview) {
   const cluster = overview.cluster;
   put($('cluster'), `cluster ${cluster.cluster_id.slice(0, 8)}, log index ${cluster.decree}, seen from silo ${overview.here}`);
-  put($('used'), `${bytes(cluster.charged_bytes)} of ${bytes(cluster.capacity_bytes)}`);
+  const used = cluster.silos.reduce((sum, silo) => sum + silo.sparse_bytes, cluster.charged_bytes);
+  put($('used'), `${bytes(used)} of ${bytes(cluster.capacity_bytes)}`);
   put($('segment-count'), count(cluster.segments));
   put($('session-count'), count(cluster.sessions));
   put($('lost'), String(cluster.shards.lost));
@@ -216,57 +198,18 @@ function quantile(live, total, share) {
   return 0;
 }
 
-function showEvents(/** @type {OverviewReport} */ overview) {
-  put($('event-words'), overview.events_missing ? `Events are unavailable: ${overview.events_missing}.` : 'Council events since the current leader started.');
-  const list = $('event-list'), key = `${overview.events.at(-1)?.number ?? 0}/${overview.events.length}`;
+function showEvents(/** @type {UsageEvent[]} */ events, /** @type {string} */ missing) {
+  put($('event-words'), missing ? `Events are unavailable: ${missing}.` : 'Council events since the current leader started.');
+  const list = $('event-list'), key = `${events.at(-1)?.number}/${events.at(-1)?.text}`;
   if (list.dataset.key === key) return;
   list.dataset.key = key;
-  list.replaceChildren(...overview.events.toReversed().map(event => {
+  list.replaceChildren(...events.toReversed().map(event => {
     const item = make('li'), at = /** @type {HTMLTimeElement} */ (make('time', new Date(event.at_ms).toLocaleTimeString([], { hour12: false })));
     item.dataset.kind = event.kind;
     at.dateTime = new Date(event.at_ms).toISOString();
-    item.append(at, make('span', event.kind, 'kind'), make('span', event.text + (event.decree ? ` (log index ${event.decree})` : ''), 'text'));
+    item.append(at, make('span', event.kind, 'kind'), make('span', event.text, 'text'));
     return item;
   }));
-}
-
-/**
- * Rows of a table; each cell a text and its class. The first, a number, leads to its grain on Orleans' dashboard.
- * @template T
- * @param {'segment' | 'session'} kind @param {T[]} items @param {(item: T) => [string, string?][]} cells
- */
-function rows(kind, items, cells) {
-  const body = $(kind + '-rows'), made = items.map(item => {
-    const row = make('tr'), line = cells(item), number = line[0][0];
-    row.append(...line.map(([text, css]) => make('td', text, css)));
-    if (!$('dashboard').hidden) row.children[0].replaceChildren(Object.assign(make('a', number), { href: `/dashboard/?${kind}=${number}#/grainDetails`, title: 'Show its grain' }));
-    return row;
-  });
-  // A link that is replaced loses the keyboard's focus.
-  if (made.length !== body.children.length || made.some((row, i) => !row.isEqualNode(body.children[i]))) body.replaceChildren(...made);
-}
-
-/** @param {number} n @param {boolean} more @param {string} none */
-const found = (n, more, none) => n === 0 ? none : more ? `Showing the first ${n}; search to find others.` : `${n} found.`;
-
-async function showTables() {
-  /** @type {SegmentPageReport} */
-  const segments = await ask('segments?search=' + encodeURIComponent(typed('segment-search')));
-  if (segments.search === typed('segment-search')) {
-    put($('segment-words'), found(segments.segments.length, segments.more, segments.search ? 'No match.' : 'Nothing is allocated.'));
-    rows('segment', segments.segments, s => [
-      [String(s.id)], [s.key || 'anonymous', s.key ? 'key' : 'quiet'], [bytes(s.size_bytes), 'number'], [bytes(s.charged_bytes), 'number spare'], [s.owner ? String(s.owner) : '', 'number spare'],
-      [s.writer ? String(s.writer) : '', 'number spare'], [String(s.readers), 'number spare'], [[s.copies > 1 && s.copies + ' copies', s.pinned && 'pinned', s.sparse && 'sparse'].filter(Boolean).join(', '), 'spare'],
-    ]);
-  }
-  /** @type {SessionPageReport} */
-  const sessions = await ask('sessions?search=' + encodeURIComponent(typed('session-search')));
-  if (sessions.search === typed('session-search')) {
-    put($('session-words'), found(sessions.sessions.length, sessions.more, sessions.search ? 'No match.' : 'No program is connected.'));
-    rows('session', sessions.sessions, s => [
-      [String(s.id)], [s.client + (s.tenant ? ` (${s.tenant})` : '') + (s.silent_seconds ? `, silent for ${s.silent_seconds.toFixed(0)} s` : ''), 'long'], [(s.lease_ms / 1000).toFixed(1).replace('.0', '') + ' s', 'number spare'], [bytes(s.anonymous_bytes), 'number'], [String(s.segments), 'number spare'],
-    ]);
-  }
 }
 
 async function tick() {
@@ -274,16 +217,15 @@ async function tick() {
   asking = true;
   try {
     /** @type {OverviewReport} */
-    const overview = await ask('overview');
+    const overview = await ask('overview?names=true');
     showCluster(overview);
     showSilos(overview);
     showTimes(overview.live);
-    showEvents(overview);
-    if (performance.now() - tablesAt >= TABLE_PERIOD_MS) {
-      tablesAt = performance.now();
-      $('dashboard').hidden = !await ask('dashboard');
-      await showTables();
-    }
+    view.dashboard = await ask('dashboard') ? '/dashboard/' : null;
+    $('dashboard').hidden = view.dashboard === null;
+    const usage = await view.refresh();
+    if (usage?.names) showEvents(usage.events, '');
+    else showEvents(overview.events, overview.events_missing);
     $('link').dataset.state = 'live';
     put($('link'), 'live');
   } catch (error) {
@@ -294,12 +236,9 @@ async function tick() {
   }
 }
 
-function search() {
-  tablesAt = performance.now();
-  showTables().catch(error => put($('segment-words'), error.message));
-}
-
-for (const id of ['segment-search', 'session-search']) $(id).addEventListener('input', search);
+$('memory').append(view.memory);
+$('sessions').append(view.programs);
+$('segments').append(view.data);
 document.addEventListener('visibilitychange', tick);
 setInterval(tick, PERIOD_MS);
 tick();

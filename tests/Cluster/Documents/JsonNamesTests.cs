@@ -1,5 +1,6 @@
 using System.Text.RegularExpressions;
 using Rum.Silo.Reporting;
+using Rum.Silo.Usage;
 
 namespace Rum.Cluster.Tests.Documents;
 
@@ -28,7 +29,7 @@ public sealed class JsonNamesTests
         SegmentRecoveryReport: id key state snapshot snapshot_time_ms detail recovered_time_ms
         SegmentReport: id key size_bytes pinned sparse copies owner writer readers charged_bytes silo
         SessionPageReport: search more sessions
-        SessionReport: id tenant client lease_ms anonymous_bytes segments silent_seconds
+        SessionReport: id tenant client lease_ms anonymous_bytes segments silent_seconds host user label
         ShardsReport: ring served unassigned lost learning incomplete
         SilentSiloReport: id name silent_seconds
         SiloPlaneReport: name clustering orleans_silos trouble
@@ -54,6 +55,22 @@ public sealed class JsonNamesTests
                 $"{type.Name}: {string.Join(' ', ReportJson.Default.GetTypeInfo(type)!.Properties.Select(p => p.Name))}"
             );
         Assert.Equal(Known.Split('\n', StringSplitOptions.TrimEntries), lines);
+    }
+
+    [Fact]
+    public void TheUsageReportHasTheNamesOfItsTypeDeclarations()
+    {
+        string types = File.ReadAllText(Path.Combine(Repository.Root, "Rum.Silo", "Http", "usage.d.ts"));
+        MatchCollection interfaces = Regex.Matches(types, @"interface (\w+) \{(.*?)\}", RegexOptions.Singleline);
+        Assert.NotEmpty(interfaces);
+        foreach (Match one in interfaces)
+        {
+            Type type = typeof(UsageJson).Assembly.GetType($"Rum.Silo.Usage.{one.Groups[1]}", throwOnError: true)!;
+            Assert.Equal(
+                Regex.Matches(one.Groups[2].Value, @"(\w+):").Select(static it => it.Groups[1].Value),
+                UsageJson.Default.GetTypeInfo(type)!.Properties.Select(static it => it.Name)
+            );
+        }
     }
 
     /// <summary>The script of /rum is checked against types that say the same.</summary>

@@ -2,7 +2,7 @@ using System.Net;
 using Microsoft.AspNetCore.Connections;
 using Rum.FastPath.Linux;
 
-namespace Rum.Grains.Hosting;
+namespace Rum.Silo.Http;
 
 /// <summary>Peer credentials of a TCP connection within this machine, from the kernel's table of sockets.</summary>
 internal static class LoopbackPeer

@@ -4,6 +4,7 @@ using Rum.Core.Council;
 using Rum.FastPath.Keys;
 using Rum.FastPath.Linux;
 using Rum.Silo.Council;
+using Rum.Silo.Usage;
 
 namespace Rum.Cli;
 
@@ -141,6 +142,12 @@ internal sealed class CommandCouncil : IDisposable
         await _council.AskAsync(new ListSilent(), _cancellation) is SilentAnswer answer
             ? answer.Sessions.ToDictionary(static silent => silent.Session.Value)
             : [];
+
+    /// <summary>Who holds the memory; null if the leader runs a version before 0.3.</summary>
+    public async Task<UsageReport?> UsageAsync(GetUsage request) =>
+        await AskAnyAsync(request) is { Error: not RumError.InvalidArgument } answer
+            ? UsageReport.Of(Checked<UsageAnswer>(answer))
+            : null;
 
     public void Dispose() => _council.Dispose();
 

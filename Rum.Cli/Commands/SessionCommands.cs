@@ -4,6 +4,7 @@ using Rum.Core;
 using Rum.Core.Configuration;
 using Rum.Core.Council;
 using Rum.Silo.Reporting;
+using Rum.Silo.Usage;
 using Command = System.CommandLine.Command;
 
 namespace Rum.Cli.Commands;
@@ -42,7 +43,7 @@ internal static class SessionCommands
                 await council.DecideAsync(new CloseSession(found.Id));
                 SiloMemberCommands.PrintOutcome(
                     "close",
-                    $"session {number} is closed, which frees "
+                    $"{UserText.Printable(found.ClientName)}: session {number} is closed, which frees "
                         + ByteSize.Format(ReportMapper.Report(found).AnonymousBytes),
                     parsed.GetValue(options.Json)
                 );
@@ -79,6 +80,7 @@ internal static class SessionCommands
                         }
                     ),
                 ];
+                await AddIdentitiesAsync(council, all);
                 if (json)
                     Report.Json(all, ReportJson.Default.IReadOnlyListSessionReport);
                 else
@@ -90,27 +92,46 @@ internal static class SessionCommands
         return command;
     }
 
+    private static async Task AddIdentitiesAsync(CommandCouncil council, List<SessionReport> sessions)
+    {
+        Dictionary<ulong, ProgramUsage> programs = [];
+        for (int i = 0; i < sessions.Count; i++)
+        {
+            if (i % GetUsage.RowsMax == 0)
+            {
+                var next = new GetUsage(GetUsage.RowsMax, WithNames: true) { After = new(sessions[i].Id - 1) };
+                programs = (await council.UsageAsync(next))?.Programs.ToDictionary(static it => it.Session) ?? [];
+            }
+            if (programs.GetValueOrDefault(sessions[i].Id) is { Host.Length: > 0 } program)
+                sessions[i] = sessions[i] with { Host = program.Host, User = program.User, Label = program.Label };
+        }
+    }
+
     internal static TextTable Table(IReadOnlyList<SessionReport> sessions) =>
         new(
             [
+                new Column("client") { Cut = Cut.Last },
                 ">id",
-                new Column("client") { Cut = Cut.First },
                 new Column("tenant") { Spare = 2, Cut = Cut.Last },
-                new Column("lease", Right: true) { Spare = 1 },
+                new Column("lease", Right: true) { Spare = 4 },
                 ">silent",
                 ">anonymous",
-                ">segments",
+                new Column("segments", Right: true) { Spare = 3 },
+                new Column("user@host") { Spare = 1, Cut = Cut.First },
+                new Column("label") { Spare = 1, Cut = Cut.First },
             ],
             sessions.Select(static s =>
                 (IReadOnlyList<string>)
                     [
-                        $"{s.Id}",
                         s.Client,
+                        $"{s.Id}",
                         s.Tenant,
                         TimeSpanText.Format(TimeSpan.FromMilliseconds(s.LeaseMs)),
                         s.SilentSeconds > 0 ? $"{s.SilentSeconds:0}s" : "",
                         ByteSize.Format(s.AnonymousBytes),
                         $"{s.Segments}",
+                        s.Host is null ? "" : $"{s.User}@{s.Host}",
+                        s.Label ?? "",
                     ]
             )
         );

@@ -11,7 +11,8 @@ namespace Rum.Cli.Top;
 internal static class TopCommand
 {
     private const int RowsOnce = 10,
-        LinesBesides = 10,
+        LinesBesides = 18,
+        Tables = 5,
         RowsMin = 3;
     private static readonly TimeSpan s_keys = TimeSpan.FromMilliseconds(100),
         s_patience = TimeSpan.FromSeconds(3),
@@ -21,8 +22,8 @@ internal static class TopCommand
     {
         var command = new ExampleCommand(
             "top",
-            "Show the busiest silos, programs and segments, live; q quits. Direct reads from a local "
-                + "silo's memory are not counted.",
+            "Show who holds the memory, why programs are slow, and the busiest silos, live; q quits. Silos do not "
+                + "count direct reads from their memory.",
             "rum top",
             "rum top --once --machines machines.csv"
         );
@@ -95,7 +96,7 @@ internal static class TopCommand
                         before,
                         now,
                         Report.Width,
-                        Math.Max(RowsMin, (Console.WindowHeight - LinesBesides) / 3)
+                        Math.Max(RowsMin, (Console.WindowHeight - LinesBesides) / Tables)
                     );
                     before = now;
                 }

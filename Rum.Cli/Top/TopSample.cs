@@ -3,6 +3,7 @@ using Rum.Core;
 using Rum.Core.Council;
 using Rum.Silo.Http;
 using Rum.Silo.Reporting;
+using Rum.Silo.Usage;
 
 namespace Rum.Cli.Top;
 
@@ -22,7 +23,11 @@ internal sealed record TopSample(
 )
 {
     private const int SessionsMax = 1000,
-        SegmentsMax = 20;
+        SegmentsMax = 20,
+        UsageRows = 100;
+
+    /// <summary>Null if the leader runs a version before 0.3. Only then are there <see cref="Sessions"/>.</summary>
+    public UsageReport? Usage { get; init; }
 
     /// <summary>Pages a second over all silos, by what <paramref name="key"/> takes of a use.</summary>
     public Dictionary<ulong, double> Rates(Func<UseReport, ulong> key) =>
@@ -39,6 +44,7 @@ internal sealed record TopSample(
     )
     {
         ClusterReport cluster = ReportMapper.Report((await council.AskAsync<StatusAnswer>(new Describe())).Status);
+        cluster = await new NameLookup(council.AskAnyAsync).AddToAsync(cluster);
         (int Id, LocalReport? Local)[] said = await Task.WhenAll(
             cluster.Silos.Select(async silo =>
                 (
@@ -49,13 +55,14 @@ internal sealed record TopSample(
         );
         var silos = said.Where(static one => one.Local is not null)
             .ToDictionary(static one => one.Id, static one => one.Local!);
+        UsageReport? usage = await council.UsageAsync(new GetUsage(UsageRows, WithNames: true));
         List<SessionReport> sessions = await council.ListAsync<SessionsAnswer, SessionReport>(
-            SessionsMax,
+            usage is null ? SessionsMax : 0,
             static after => new ListSessions(new SessionId(after), CouncilMachine.ListMax),
             static answer => (answer.Sessions.Select(ReportMapper.Report), answer.More),
             static session => session.Id
         );
-        var sample = new TopSample(cluster, silos, sessions, []);
+        var sample = new TopSample(cluster, silos, sessions, []) { Usage = usage };
         ClusterView view = (await council.AskAsync<ViewAnswer>(new GetView(0))).View!;
         var segments = new List<SegmentReport>();
         foreach (
@@ -71,7 +78,9 @@ internal sealed record TopSample(
                     ReportMapper
                         .Report(
                             (
-                                await council.AskAsync<SegmentAnswer>(new ShowSegment(UInt128.Zero, new SegmentId(id)))
+                                await council.AskAsync<SegmentAnswer>(
+                                    new ShowSegment(UInt128.Zero, new SegmentId(id)) { WithTags = true }
+                                )
                             ).Details!,
                             view
                         )

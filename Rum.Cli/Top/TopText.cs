@@ -2,6 +2,7 @@ using System.Globalization;
 using Rum.Cli.Output;
 using Rum.Core.Configuration;
 using Rum.Silo.Reporting;
+using Rum.Silo.Usage;
 
 namespace Rum.Cli.Top;
 
@@ -44,6 +45,8 @@ internal static class TopText
         ];
         Dictionary<ulong, double> sessions = now.Rates(static use => use.Session),
             segments = now.Rates(static use => use.Segment);
+        if (now.Usage is { } usage)
+            lines.AddRange(UsageText.Lines(usage, width, rows));
         if (now.Sessions.Count > 0)
             lines.AddRange(["", .. Programs(now, sessions, rows).Lines(width)]);
         if (now.Segments.Count > 0)
@@ -166,8 +169,8 @@ internal static class TopText
     private static TextTable Segments(TopSample now, Dictionary<ulong, double> rates, int rows) =>
         new(
             [
+                new Column("busiest segments") { Cut = Cut.Last },
                 ">segment",
-                new Column("key") { Cut = Cut.First },
                 ">pages/s",
                 ">size",
                 new Column("copies", Right: true) { Spare = 2 },
@@ -178,8 +181,8 @@ internal static class TopText
                 .Select(segment =>
                     (IReadOnlyList<string>)
                         [
+                            NameOf(segment, now.Usage),
                             $"{segment.Id}",
-                            segment.Key.Length == 0 ? "(anonymous)" : segment.Key,
                             Number(rates.GetValueOrDefault(segment.Id)),
                             ByteSize.Format(segment.SizeBytes),
                             $"{segment.Copies}",
@@ -188,6 +191,11 @@ internal static class TopText
                 )
         );
 
-    private static string Number(double? rate) =>
+    private static string NameOf(SegmentReport segment, UsageReport? usage) =>
+        segment.Name is { Length: > 0 } name ? name
+        : segment.Key.Length > 0 ? segment.Key
+        : $"({usage?.Programs.FirstOrDefault(it => it.Session == segment.Owner)?.Name ?? "anonymous"})";
+
+    internal static string Number(double? rate) =>
         rate is { } known ? known.ToString("#,0", CultureInfo.InvariantCulture) : "";
 }

@@ -24,8 +24,8 @@ public sealed class TopTests
             Assert.Single(lines, static line => line.StartsWith("redis", StringComparison.Ordinal))
         );
         // The busiest first, on both silos together.
-        Assert.Matches(@"^ +9 +\(anonymous\) +1,200 ", lines[^2]);
-        Assert.Matches(@"^ +4 +\(anonymous\) +300 ", lines[^1]);
+        Assert.Matches(@"^\(anonymous\) +9 +1,200 ", lines[^2]);
+        Assert.Matches(@"^\(anonymous\) +4 +300 ", lines[^1]);
     }
 
     [Fact]

@@ -94,7 +94,34 @@ internal sealed class UserList(AccessControlList users, string file)
     public void Save()
     {
         lock (_gate)
-            File.WriteAllBytes(file, [.. All.SelectMany(static user => ScopedUser.Describe(user).Append((byte)'\n'))]);
+            Replace([.. All.SelectMany(static user => ScopedUser.Describe(user).Append((byte)'\n'))]);
+    }
+
+    // A kill or a full disk leaves the old file. Its mode and a link to it are kept.
+    private void Replace(ReadOnlySpan<byte> text)
+    {
+        bool exists = File.Exists(file);
+        string target = (exists ? File.ResolveLinkTarget(Path.GetFullPath(file), true)?.FullName : null) ?? file,
+            temporary = $"{target}.{Guid.NewGuid():N}";
+        var options = new FileStreamOptions
+        {
+            Mode = FileMode.CreateNew,
+            Access = FileAccess.Write,
+            UnixCreateMode = exists ? File.GetUnixFileMode(target) : UnixFileMode.UserRead | UnixFileMode.UserWrite,
+        };
+        try
+        {
+            using (var stream = new FileStream(temporary, options))
+            {
+                stream.Write(text);
+                stream.Flush(flushToDisk: true);
+            }
+            File.Move(temporary, target, overwrite: true);
+        }
+        finally
+        {
+            File.Delete(temporary);
+        }
     }
 
     private void Put(User user)

@@ -140,7 +140,13 @@ public sealed class AclTests(SharedServer server, SharedSilo silo) : IClassFixtu
                     (name, client.Ask("SET", "app:a", "1") == "+OK\n", client.Ask("SET", "b", "1") == "+OK\n")
                 );
             }
+            // The old file is replaced, and never written to.
+            using StreamReader old = File.OpenText(file);
+            string before = await File.ReadAllTextAsync(file);
+            File.SetUnixFileMode(file, UnixFileMode.UserRead | UnixFileMode.UserWrite);
             Assert.Equal("+OK\n+OK\n", client.Ask("ACL", "SAVE") + client.Ask("ACL", "LOAD"));
+            Assert.Equal(before, await old.ReadToEndAsync());
+            Assert.Equal(UnixFileMode.UserRead | UnixFileMode.UserWrite, File.GetUnixFileMode(file));
         }
 
         await File.WriteAllTextAsync(file, "# users\nuser app on (~a +get)\n");

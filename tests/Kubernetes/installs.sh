@@ -78,7 +78,7 @@ lose_volume() {
 init_says() { kubectl logs rum-silo-0 -c init | grep -- "$1"; }
 
 scenario_volumes() {
-    local id keys program_round kvs_round
+    local id keys program_round kvs_round others
     start_cluster volumes
     id=$(cluster_id) keys=$(secrets)
     mark
@@ -89,10 +89,14 @@ scenario_volumes() {
     result lost-volume "rum-silo-0 joined the same cluster; $verdict"
 
     program_round=$(last_round program) kvs_round=$(last_round kvs)
+    others=kubernetes.io/hostname!=$(kubectl get pod rum-silo-0 -o jsonpath='{.spec.nodeName}')
     uninstall
     kubectl delete pvc data-rum-silo-0
+    # The volumes are local, so the new one must not take the node of another silo.
+    kubectl cordon -l "$others"
     manual '^helm install' 's/ --wait/ --set silos=1/'
     within 60 "refusal to create a cluster" init_says 'not creating a cluster'
+    kubectl uncordon -l "$others"
     manual '^helm upgrade.*silos=' 's/silos=1/silos=3,kvs=true/'
     # The service has a new address.
     stop_kvs_client

@@ -109,6 +109,32 @@ public static class RumMemory
         return segment.Address;
     }
 
+    /// <summary>Maps a named segment for writing. If there is none, it creates one that is filled with zeros.</summary>
+    /// <exception cref="SegmentExistsException">The existing segment is shorter. It is left as it is.</exception>
+    /// <exception cref="SegmentBusyException">Another session has it open for writing.</exception>
+    public static nint GetOrAlloc(long size, string name)
+    {
+        ArgumentOutOfRangeException.ThrowIfLessThan(size, 1);
+        var named = RumAllocation.Named(name);
+        NativeSegment segment;
+        int code;
+        do
+        {
+            code = Calls.Open(named.Key, named.Tag, RumAccess.Write, out segment);
+            if (code == (int)RumError.NotFound)
+                code = Calls.Allocate(size, named, out segment);
+        } while (code == (int)RumError.AlreadyExists);
+        RumErrors.ThrowOnFailure(code);
+        if (segment.Length >= size)
+            return segment.Address;
+        Close(segment.Address);
+        throw RumErrors.Of(
+            RumError.AlreadyExists,
+            $"Segment '{UserText.Printable(name)}' exists with {segment.Length} bytes, but {size} were requested. "
+                + "Resize or delete it, or use another name."
+        );
+    }
+
     /// <summary>Flushes and unmaps a named segment, which stays at the silos.</summary>
     public static void Close(nint address) => RumErrors.ThrowOnFailure(LibRum.rum_close(address));
 

@@ -19,7 +19,7 @@ public sealed partial class RumSegment
     internal nint Address => _address;
 
     /// <summary>What messages call it.</summary>
-    internal string Title => Tag?.Title ?? $"{Id}";
+    internal string Title => Tag?.KnownName is { } name ? $"segment '{UserText.Printable(name)}'" : $"{Id}";
 
     private SegmentTag? Tag { get; init; }
 

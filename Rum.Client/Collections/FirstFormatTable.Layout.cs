@@ -19,18 +19,18 @@ internal sealed partial class FirstFormatTable<TKey, TValue>
     {
         Header header = segment.Length >= HeaderBytes ? segment.Read<Header>(0) : default;
         if (header.Magic != Magic)
-            throw new InvalidDataException($"{segment.Id} holds no RumDictionary.");
+            throw new InvalidDataException($"{segment.Title} holds no RumDictionary.");
         if (header.KeyBytes != ValueCodec<TKey>.FixedBytes || header.ValueBytes != ValueCodec<TValue>.FixedBytes)
         {
             throw new InvalidDataException(
-                $"The dictionary in {segment.Id} has keys of {header.KeyBytes} bytes and values of "
+                $"The dictionary in {segment.Title} has keys of {header.KeyBytes} bytes and values of "
                     + $"{header.ValueBytes}, not {ValueCodec<TKey>.Name} and {ValueCodec<TValue>.Name}."
             );
         }
 
         if (header.Growing != 0)
             throw new InvalidDataException(
-                $"The dictionary in {segment.Id} was being enlarged when its program exited, so its "
+                $"The dictionary in {segment.Title} was being enlarged when its program exited, so its "
                     + $"entries cannot be recovered."
             );
         return header;

@@ -158,7 +158,9 @@ internal sealed partial class FirstFormatTable<TKey, TValue>
     {
         Span<Slot> window = buffer[..(int)Math.Min(buffer.Length, SlotsOf(_header.CapacityLog2) - at)];
         if (window.Length == 0)
-            throw new InvalidDataException($"{Segment.Id}: a probe ran past the end of the table, which is corrupt.");
+            throw new InvalidDataException(
+                $"{Segment.Title}: a probe ran past the end of the table, which is corrupt."
+            );
         ReadSlots(at, window);
         return window;
     }

@@ -28,7 +28,7 @@ internal sealed class HashTable<TKey, TValue> : Table<TKey, TValue>
             || !ValueCodec<TValue>.Opens(header.ValueType, options.AllowRenamedTypes)
         )
             throw new InvalidDataException(
-                $"The dictionary in {segment.Id} maps {header.KeyType} to {header.ValueType}, not "
+                $"The dictionary in {segment.Title} maps {header.KeyType} to {header.ValueType}, not "
                     + $"{ValueCodec<TKey>.Name} to {ValueCodec<TValue>.Name}."
                     + (
                         ValueCodec<TKey>.Opens(header.KeyType, true) && ValueCodec<TValue>.Opens(header.ValueType, true)
@@ -36,12 +36,12 @@ internal sealed class HashTable<TKey, TValue> : Table<TKey, TValue>
                             : ""
                     )
             );
-        header.KeyLayout.Require<TKey>($"The dictionary in {segment.Id}", options.AllowRenamedTypes);
-        header.ValueLayout.Require<TValue>($"The dictionary in {segment.Id}", options.AllowRenamedTypes);
+        header.KeyLayout.Require<TKey>($"The dictionary in {segment.Title}", options.AllowRenamedTypes);
+        header.ValueLayout.Require<TValue>($"The dictionary in {segment.Title}", options.AllowRenamedTypes);
         KeyComparison comparison = header.Fields.Comparison;
         if (comparison != KeyRule<TKey>.ComparisonOf(options.Comparer) && comparison != KeyRule<TKey>.Choose(options))
             throw new InvalidDataException(
-                $"The dictionary in {segment.Id} was created with "
+                $"The dictionary in {segment.Title} was created with "
                     + comparison switch
                     {
                         KeyComparison.Default => "no comparer",
@@ -57,8 +57,8 @@ internal sealed class HashTable<TKey, TValue> : Table<TKey, TValue>
             && !Tagged().Take(KeysChecked).All(it => TagOf(it.Entry.Key) == it.Tag)
         )
             throw new InvalidDataException(
-                $"The comparer's hash codes are not those with which the dictionary in {segment.Id} was written. They "
-                    + "must be the same in every process, which those of string and HashCode are not."
+                $"The comparer's hash codes are not those with which the dictionary in {segment.Title} was written. "
+                    + "They must be the same in every process, which those of string and HashCode are not."
             );
     }
 

@@ -83,11 +83,11 @@ internal static class TableOpener<TKey, TValue>
         var table = new FirstFormatTable<TKey, TValue>(segment);
         if (KeyRule<TKey>.ComparisonOf(options.Comparer) != KeyComparison.Default)
             throw new InvalidDataException(
-                $"RUM 0.1 stored the dictionary in {segment.Id}, so it has no comparer. MigrateAsync gives it one."
+                $"RUM 0.1 stored the dictionary in {segment.Title}, so it has no comparer. MigrateAsync gives it one."
             );
         return SegmentContents.Share(segment, () => table) as FirstFormatTable<TKey, TValue>
             ?? throw new InvalidDataException(
-                $"This process has the dictionary in {segment.Id} open with other types."
+                $"This process has the dictionary in {segment.Title} open with other types."
             );
     }
 }

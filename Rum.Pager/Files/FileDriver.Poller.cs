@@ -1,4 +1,3 @@
-using Rum.FastPath.Client;
 using Rum.FastPath.Linux;
 using Rum.FastPath.Memory;
 

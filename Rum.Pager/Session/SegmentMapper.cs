@@ -50,6 +50,23 @@ internal sealed partial class SegmentMapper(
         }
         if (!silos.IsSound)
             throw new CallException(RumError.InvalidArgument, "an allocation must not name a silo twice.");
+        if (key == UInt128.Zero)
+            return Create(size, key, tag, silos, flags, copies);
+        // A thread that opened the key before it is mapped here would map it a second time.
+        bool claimed = _segments.BeginOpen(key, static _ => { }) is null;
+        try
+        {
+            return Create(size, key, tag, silos, flags, copies);
+        }
+        finally
+        {
+            if (claimed)
+                _segments.EndOpen(key);
+        }
+    }
+
+    private nint Create(nuint size, UInt128 key, SegmentTag? tag, SiloSet silos, SegmentFlags flags, int copies)
+    {
         SegmentResult made = Opened(
             council.Execute(
                 new Allocate(

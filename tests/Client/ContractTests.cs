@@ -186,6 +186,22 @@ public sealed class ContractTests(Silo silo)
     }
 
     [Fact]
+    public async Task GetOrAlloc_keeps_the_contents_and_refuses_a_shorter_segment()
+    {
+        await using RumClient client = await silo.ConnectAsync();
+        string name = $"kept {Guid.NewGuid()}";
+        nint[] racers = await Task.WhenAll(
+            Enumerable.Range(0, 8).Select(_ => Task.Run(() => RumMemory.GetOrAlloc(Page, name)))
+        );
+        RumMemory.Span(Assert.Single(racers.Distinct()), 1)[0] = 42;
+        Array.ForEach(racers, RumMemory.Close);
+        Assert.Throws<SegmentExistsException>(() => RumMemory.GetOrAlloc(Page + 1, name));
+        nint again = RumMemory.GetOrAlloc(1, name);
+        Assert.Equal(42, RumMemory.Span(again, 1)[0]);
+        RumMemory.Free(again);
+    }
+
+    [Fact]
     public async Task Errors_give_the_name_of_a_segment()
     {
         await using RumClient client = await silo.ConnectAsync();

@@ -219,14 +219,14 @@ internal sealed class HashStore : ISegmentContent
     private HashState Intact() =>
         _state.IsBroken
             ? throw new InvalidOperationException(
-                $"A change of the dictionary in {_pages.Segment.Id} failed half way. Dispose it and open it again, "
+                $"A change of the dictionary in {_pages.Segment.Title} failed half way. Dispose it and open it again, "
                     + "which returns it to its last flush."
             )
             : _state;
 
     private InvalidDataException Damaged() =>
         new(
-            $"The dictionary in {_pages.Segment.Id} is damaged"
+            $"The dictionary in {_pages.Segment.Title} is damaged"
                 + (
                     _isForeign
                         ? ", or its writer flushes too often for it to be read."

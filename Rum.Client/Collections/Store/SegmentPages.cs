@@ -66,7 +66,7 @@ internal sealed class SegmentPages(RumSegment segment)
         if (bytes > _segment.Length)
             throw RumErrors.Create(
                 RumError.SegmentBusy,
-                $"The dictionary in {_segment.Id} has grown, and this process also has it open as a plain segment. "
+                $"The dictionary in {_segment.Title} has grown, and this process also has it open as a plain segment. "
                     + "Dispose that handle."
             );
     }

@@ -15,7 +15,7 @@ public sealed class JsonNamesTests
         HealthReport: ready trouble silent
         LiveReport: silo missing at_ms pages resident_bytes pages_read pages_written service
         LocalReport: silo at_ms leads counters service events uses version security
-        LostExtentReport: key extent
+        LostExtentReport: key extent name
         OverviewReport: here at_ms view_decree cluster live events events_missing problems snapshot_notes
         PlaneReport: name clustering recorded
         QuotaReport: bytes sessions segments
@@ -26,8 +26,8 @@ public sealed class JsonNamesTests
         SegmentDetailsReport: segment token first_shard places
         SegmentPageReport: search more segments
         SegmentPlaceReport: silo extents bytes
-        SegmentRecoveryReport: id key state snapshot snapshot_time_ms detail recovered_time_ms
-        SegmentReport: id key size_bytes pinned sparse copies owner writer readers charged_bytes silo
+        SegmentRecoveryReport: id key state snapshot snapshot_time_ms name detail recovered_time_ms
+        SegmentReport: id key size_bytes pinned sparse copies owner writer readers charged_bytes silo name kind tenant created_time_ms
         SessionPageReport: search more sessions
         SessionReport: id tenant client lease_ms anonymous_bytes segments silent_seconds host user label
         ShardsReport: ring served unassigned lost learning incomplete

@@ -16,11 +16,12 @@ public sealed class ReadmeTests
     }
 
     [Fact]
-    public async Task TheCSharpExampleCompilesAndRuns()
+    public async Task TheCSharpExampleCompilesAndRunsTwice()
     {
         using var directory = new TemporaryDirectory();
         string program = await CSharpProgram.CompileAsync(SampleSilo.Block("README.md", "csharp"), directory);
         using var silo = new SampleSilo(directory);
+        await silo.SaysAsync("42", "dotnet", program);
         await silo.SaysAsync("42", "dotnet", program);
     }
 }

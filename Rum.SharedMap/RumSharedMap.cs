@@ -1,3 +1,5 @@
+using System.Buffers.Binary;
+using System.Globalization;
 using System.Runtime.InteropServices;
 using System.Text;
 using Rum.SharedMap.Connections;
@@ -13,7 +15,7 @@ namespace Rum;
 /// Operations throw <see cref="RumSharedMapException"/>, and <see cref="ArgumentException"/> for a key or value beyond
 /// its limit. A write that is cancelled may still take effect.
 /// </remarks>
-public sealed class RumSharedMap : IDisposable
+public sealed partial class RumSharedMap : IDisposable
 {
     /// <summary>The longest key, in bytes of UTF-8.</summary>
     public const int MaxKeyBytes = MapLimits.KeyBytesMax;
@@ -37,6 +39,8 @@ public sealed class RumSharedMap : IDisposable
         ArgumentNullException.ThrowIfNull(options);
         _client = new MapClient(options, blocks);
     }
+
+    internal MapClient Client => _client;
 
     /// <summary>The entry of a key, or null. Extends a sliding expiry.</summary>
     public async ValueTask<RumMapEntry?> GetAsync(string key, CancellationToken cancellationToken = default)
@@ -78,6 +82,29 @@ public sealed class RumSharedMap : IDisposable
         return await SucceedsAsync(request, cancellationToken).ConfigureAwait(false) ? request.Version : null;
     }
 
+    /// <summary>
+    /// Atomically adds to a 64-bit integer that is stored as decimal text, and returns the sum. An absent key counts as
+    /// 0 and gets <paramref name="expiry"/>; an existing one keeps its expiry.
+    /// </summary>
+    /// <exception cref="InvalidOperationException">The value is not such an integer, or the sum overflows.</exception>
+    public async ValueTask<long> IncrementAsync(
+        string key,
+        long delta = 1,
+        RumMapExpiry expiry = default,
+        CancellationToken cancellationToken = default
+    )
+    {
+        byte[] addend = new byte[sizeof(long)];
+        BinaryPrimitives.WriteInt64LittleEndian(addend, delta);
+        MapRequest request = SetRequest(key, addend, expiry) with { Operation = MapOperation.Increment };
+        MapReply reply = await _client.SendAsync(request, cancellationToken).ConfigureAwait(false);
+        return reply.Status == MapStatus.Ok
+            ? long.Parse(reply.Payload.Span, CultureInfo.InvariantCulture)
+            : throw new InvalidOperationException(
+                $"The key was not incremented, because {reply.Reason}. Set or remove it."
+            );
+    }
+
     /// <summary>Removes a key. False if it was absent.</summary>
     public ValueTask<bool> RemoveAsync(string key, CancellationToken cancellationToken = default) =>
         SucceedsAsync(Request(MapOperation.Remove, key), cancellationToken);
@@ -107,7 +134,7 @@ public sealed class RumSharedMap : IDisposable
             Expected = expectedVersion,
         };
 
-    private static MapRequest Request(MapOperation operation, string key)
+    internal static MapRequest Request(MapOperation operation, string key)
     {
         ArgumentNullException.ThrowIfNull(key);
         byte[] bytes = s_utf8.GetBytes(key);
@@ -119,7 +146,7 @@ public sealed class RumSharedMap : IDisposable
             );
     }
 
-    private static MapRequest SetRequest(string key, ReadOnlyMemory<byte> value, RumMapExpiry expiry)
+    internal static MapRequest SetRequest(string key, ReadOnlyMemory<byte> value, RumMapExpiry expiry)
     {
         if (value.Length > MaxValueBytes)
             throw new ArgumentException(

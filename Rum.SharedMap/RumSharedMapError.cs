@@ -9,7 +9,10 @@ public enum RumSharedMapError
     /// <summary>A silo or the connection failed during a write, which may or may not take effect.</summary>
     OutcomeUnknown,
 
-    /// <summary>The tenant is at its quota, or the silos are full. Nothing has changed.</summary>
+    /// <summary>
+    /// The map is at its size limit, the tenant at its quota, or the silos are full. The key keeps its value, except
+    /// that the cache removes it.
+    /// </summary>
     OutOfMemory,
 
     /// <summary>Every copy of a page of the map is lost. Restore a snapshot, or delete the map.</summary>

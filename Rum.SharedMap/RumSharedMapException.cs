@@ -14,4 +14,7 @@ public sealed class RumSharedMapException : Exception
 
     /// <summary>The kind of failure.</summary>
     public RumSharedMapError Error => Data[ErrorKey] is int error ? (RumSharedMapError)error : default;
+
+    /// <inheritdoc cref="SharedMap.Wire.MapReply.LacksClusterMemory"/>
+    internal bool LacksClusterMemory { get; init; }
 }

@@ -17,7 +17,9 @@ public sealed class RumSharedMapOptions
     /// </summary>
     public string? KeyFile { get; set; }
 
-    /// <summary>How long an operation waits for the silos, including a failover. The default is 30 seconds.</summary>
+    /// <summary>
+    /// How long an operation waits for the silos, including a failover. The default is 30 seconds, and 5 for the cache.
+    /// </summary>
     public TimeSpan Timeout { get; set; } = TimeSpan.FromSeconds(30);
 
     /// <summary>
@@ -31,4 +33,11 @@ public sealed class RumSharedMapOptions
     /// its keys fail with <see cref="RumSharedMapError.DataLost"/>.
     /// </summary>
     public bool DiscardLostData { get; set; }
+
+    /// <summary>
+    /// The bytes of remote memory, for each copy, beyond which this client's writes do not grow the map: at least
+    /// 1 MiB, or null for no limit. Each of the 16 partitions gets an equal share, which a value must fit into. At the
+    /// limit a write evicts cache entries, or else fails with <see cref="RumSharedMapError.OutOfMemory"/>.
+    /// </summary>
+    public long? SizeLimit { get; set; }
 }

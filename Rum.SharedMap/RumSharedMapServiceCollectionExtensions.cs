@@ -26,7 +26,7 @@ public static class RumSharedMapServiceCollectionExtensions
     /// <summary>
     /// Adds an <see cref="IDistributedCache"/> that all instances of an application share. It is also an
     /// <see cref="IBufferDistributedCache"/>. By default its map is named "cache", discards lost data, and fails
-    /// quickly while no silo answers.
+    /// within 5 seconds. It evicts the least used entries at its size limit, at its quota and in a full cluster.
     /// </summary>
     public static IServiceCollection AddRumSharedCache(
         this IServiceCollection services,
@@ -36,12 +36,10 @@ public static class RumSharedMapServiceCollectionExtensions
         services
             .AddOptions<RumSharedMapOptions>(CacheOptions)
             .Configure(static options =>
-                (options.Name, options.DiscardLostData, options.ConnectTimeout) = (
-                    "cache",
-                    true,
-                    TimeSpan.FromSeconds(1)
-                )
-            )
+            {
+                (options.Name, options.DiscardLostData) = ("cache", true);
+                (options.Timeout, options.ConnectTimeout) = (TimeSpan.FromSeconds(5), TimeSpan.FromSeconds(1));
+            })
             .Configure(options => configure?.Invoke(options));
         services.AddSingleton<IBufferDistributedCache>(static provider => new SharedCache(
             OptionsOf(provider, CacheOptions)

@@ -60,6 +60,9 @@ public sealed class SiloMetrics : IDisposable
             AddSeals(ways);
     }
 
+    /// <summary>The metrics of the shared maps that this silo serves now. Their labels are users' names.</summary>
+    internal Func<IEnumerable<(Metric Metric, long Value)>> ReadMaps { get; set; } = static () => [];
+
     /// <summary>All of them as of now.</summary>
     public IReadOnlyList<(Metric Metric, long Value)> Read()
     {

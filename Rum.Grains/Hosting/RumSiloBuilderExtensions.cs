@@ -6,6 +6,7 @@ using Microsoft.Extensions.Options;
 using Orleans.Configuration;
 using Orleans.Metadata;
 using Orleans.Runtime.Placement;
+using Orleans.Storage;
 using Rum;
 using Rum.Grains;
 using Rum.Grains.Clustering;
@@ -41,7 +42,7 @@ public static class RumSiloBuilderExtensions
         );
         builder.Services.AddSingleton<ILifecycleParticipant<ISiloLifecycle>, CohostedSilo>();
         CohostedDashboard.AddTo(builder.Services, settings);
-        return AddGrains(builder, settings.Name);
+        return AddGrains(builder, settings.Name, isEmbedded: true);
     }
 
     /// <summary>
@@ -53,10 +54,10 @@ public static class RumSiloBuilderExtensions
         // As instances: what a container is given it doesn't dispose.
         builder.Services.AddSingleton(node);
         builder.Services.AddSingleton(gateway);
-        return AddGrains(builder, node.Settings.Name);
+        return AddGrains(builder, node.Settings.Name, isEmbedded: false);
     }
 
-    private static ISiloBuilder AddGrains(ISiloBuilder builder, string name)
+    private static ISiloBuilder AddGrains(ISiloBuilder builder, string name, bool isEmbedded)
     {
         builder.Services.Configure<SiloOptions>(options => options.SiloName ??= name);
         builder.Services.AddSingleton<IGrainPropertiesProvider, SiloMatcher.Publisher>();
@@ -81,7 +82,14 @@ public static class RumSiloBuilderExtensions
         builder.Services.AddSingleton<MapStorage>();
         builder.Services.AddSingleton<LocalPartitions>();
         builder.Services.AddSingleton<MapBuffers>();
-        builder.Services.AddSingleton<ILifecycleParticipant<ISiloLifecycle>, MapEndpoint>();
+        builder.Services.AddSingleton<MapFeatures>();
+        builder.Services.AddSingleton<StandbyPartitions>();
+        builder.Services.AddSingleton<ILifecycleParticipant<ISiloLifecycle>>(services =>
+            ActivatorUtilities.CreateInstance<MapEndpoint>(
+                services,
+                isEmbedded || builder.Services.Any(static service => service.ServiceType == typeof(IGrainStorage))
+            )
+        );
         return builder.AddPlacementDirector<RingPlacement, RingPlacementDirector>();
     }
 }

@@ -1,15 +1,64 @@
 using System.Collections.Concurrent;
+using Rum.Grains.Maps.Store;
+using Rum.SharedMap.Wire;
+using Rum.Silo;
+using Rum.Silo.Reporting;
 
 namespace Rum.Grains.Maps;
 
-/// <summary>The partitions whose grains are active in this Orleans host. Any thread.</summary>
-internal sealed class LocalPartitions
+/// <summary>The partitions whose grains are active in this Orleans host, and their metrics. Any thread.</summary>
+internal sealed class LocalPartitions : IDisposable
 {
+    private static readonly (Metric Metric, Func<IEnumerable<MapPartition>, long> Read)[] s_metrics =
+    [
+        (new("rum.map.entries", "{entry}", "Entries", IsCounter: false), map => map.Sum(it => it.Size?.Entries ?? 0)),
+        (new("rum.map.size", "By", "Remote memory of each copy", IsCounter: false), map =>
+            map.Sum(it => it.Size?.Bytes ?? 0)
+        ),
+        (new("rum.map.hits", "{get}", "Gets that found their key", IsCounter: true), map => map.First().Counters.Hits),
+        (new("rum.map.misses", "{get}", "Gets of an absent key", IsCounter: true), map => map.First().Counters.Misses),
+        (new("rum.map.evictions", "{entry}", "Cache entries evicted for lack of memory", IsCounter: true), map =>
+            map.First().Counters.Evictions
+        ),
+    ];
+
     private readonly ConcurrentDictionary<PartitionId, MapPartition> _partitions = new();
+    private readonly MapStorage _storage;
+
+    public LocalPartitions(SiloNode node, MapStorage storage)
+    {
+        _storage = storage;
+        node.Metrics.ReadMaps = ReadMetrics;
+    }
 
     public MapPartition? Find(PartitionId id) => _partitions.GetValueOrDefault(id);
 
-    public void Add(MapPartition partition) => _partitions[partition.Id] = partition;
+    /// <summary>A map's partitions share their counters, which therefore do not fall when one of them leaves.</summary>
+    public MapPartition Add(PartitionId id)
+    {
+        lock (_partitions)
+        {
+            MapCounters? counters = null;
+            for (int index = 0; index < MapLimits.Partitions; index++)
+                counters ??= Find(id with { Index = index })?.Counters;
+            return _partitions[id] = new MapPartition(_storage, id, counters ?? new());
+        }
+    }
 
     public void Remove(MapPartition partition) => _partitions.TryRemove(new(partition.Id, partition));
+
+    /// <summary>Stops the upkeep of activations that Orleans dropped without deactivating them.</summary>
+    public void Dispose()
+    {
+        foreach (MapPartition partition in _partitions.Values)
+            _ = partition.CloseAsync();
+        _partitions.Clear();
+    }
+
+    private IEnumerable<(Metric, long)> ReadMetrics() =>
+        from partition in _partitions.Values
+        where partition.Size is not null
+        group partition by partition.Id.MapLabel into map
+        from one in s_metrics
+        select (one.Metric with { Label = "map", LabelValue = map.Key }, one.Read(map));
 }

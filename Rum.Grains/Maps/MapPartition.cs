@@ -5,14 +5,19 @@ namespace Rum.Grains.Maps;
 
 /// <summary>
 /// Serves one partition: opens its table on demand, and commits the calls that arrived during one commit together in
-/// the next. Any thread.
+/// the next. Steps of upkeep alternate with these batches. Any thread.
 /// </summary>
-internal sealed class MapPartition(MapStorage storage, PartitionId id)
+internal sealed class MapPartition
 {
     private const int CallsMax = 4096;
     private const int BatchBytesMax = 256 << 10;
 
-    private readonly PartitionSegment _segment = new(storage, id);
+    // A partition that no client uses opens its table after this time, so that its entries expire.
+    private const long ReopenMs = 20_000;
+
+    private readonly BucketCache _cache;
+    private readonly PartitionSegment _segment;
+    private readonly UpkeepTimer _upkeep;
     private readonly Queue<Call> _waiting = new();
     private readonly TaskCompletionSource _closed = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private bool _running,
@@ -23,7 +28,22 @@ internal sealed class MapPartition(MapStorage storage, PartitionId id)
     private readonly List<MapRequest> _requests = [];
     private MapTable? _table;
 
-    public PartitionId Id => id;
+    public MapPartition(MapStorage storage, PartitionId id, MapCounters counters)
+    {
+        (Id, Counters, _cache, _segment) = (id, counters, storage.Cache, new PartitionSegment(storage, id));
+        _upkeep = new UpkeepTimer(Wake);
+        _upkeep.Set(ReopenMs);
+    }
+
+    public PartitionId Id { get; }
+
+    public MapCounters Counters { get; }
+
+    /// <summary>Null unless its table is open.</summary>
+    public PartitionSize? Size => _table?.Size;
+
+    /// <summary>Whether it has work ahead that no request will trigger, such as entries that expire.</summary>
+    public bool HasUpkeep => _upkeep.IsSet;
 
     /// <summary>Answers each request with the same failure.</summary>
     public static byte[] Refuse(ReadOnlyMemory<byte> frames, MapStatus status, string reason)
@@ -57,13 +77,25 @@ internal sealed class MapPartition(MapStorage storage, PartitionId id)
     public Task CloseAsync()
     {
         lock (_waiting)
-        {
             _closing = true;
+        Wake();
+        return _closed.Task;
+    }
+
+    // A repeated removal may have found its key before the map was deleted.
+    private static MapReply AnswerWithoutSegment(MapRequest request, string reason) =>
+        request.Stores || request.Flags.HasFlag(MapFlags.Repeated)
+            ? MapReply.OutOfMemory(request.Id, reason, isLimit: false)
+            : new MapReply(request.Id, MapStatus.Absent, 0, default);
+
+    private void Wake()
+    {
+        lock (_waiting)
+        {
             if (Interlocked.Exchange(ref _running, true))
-                return _closed.Task;
+                return;
         }
         _ = RunAsync();
-        return _closed.Task;
     }
 
     private async Task RunAsync()
@@ -76,23 +108,27 @@ internal sealed class MapPartition(MapStorage storage, PartitionId id)
                 await Task.CompletedTask.ConfigureAwait(ConfigureAwaitOptions.ForceYielding);
             try
             {
-                MapReply[] replies = await ServeAsync().ConfigureAwait(false);
+                MapReply[] replies = _calls.Count == 0 ? [] : await ServeAsync().ConfigureAwait(false);
                 int at = 0;
                 foreach (Call call in _calls)
                 {
                     call.SetResult(MapReply.Encode(replies.AsSpan(at, call.Requests)));
                     at += call.Requests;
                 }
+                if (!first && !closes && _upkeep.IsDue)
+                    await UpkeepAsync().ConfigureAwait(false);
             }
             // A defect must reach the callers, and leave no half-changed table behind.
             catch (Exception e)
             {
                 _table = null;
+                _upkeep.Set(ReopenMs);
                 _calls.ForEach(call => call.TrySetException(e));
             }
         }
         if (!closes)
             return;
+        _upkeep.Dispose();
         await _segment.ReleaseAsync().ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         _closed.SetResult();
     }
@@ -110,8 +146,9 @@ internal sealed class MapPartition(MapStorage storage, PartitionId id)
             )
                 _calls.Add(call);
             closes = _closing;
-            _running = _calls.Count > 0 || closes;
-            return _calls.Count > 0;
+            bool hasWork = _calls.Count > 0 || (!closes && _upkeep.IsDue);
+            _running = hasWork || closes;
+            return hasWork;
         }
     }
 
@@ -129,12 +166,12 @@ internal sealed class MapPartition(MapStorage storage, PartitionId id)
                 return await DeleteAsync().ConfigureAwait(false);
             if (_table is null || _segment.HasEnded)
             {
-                _table = null;
-                await _segment.CloseAsync().ConfigureAwait(false);
-                await _segment.OpenAsync().ConfigureAwait(false);
-                _table = await MapTable.OpenAsync(_segment, storage.Cache, TimeProvider.System).ConfigureAwait(false);
+                bool creates = _requests.Exists(static request => request.CreatesPartition);
+                if (await OpenAsync(creates).ConfigureAwait(false) is { } reason)
+                    return [.. _requests.Select(request => AnswerWithoutSegment(request, reason))];
             }
             began = true;
+            _upkeep.Advance(_table!.UpkeepIntervalMs);
             return await _table.ExecuteAsync(_requests).ConfigureAwait(false);
         }
         catch (MapFailure failure)
@@ -143,9 +180,55 @@ internal sealed class MapPartition(MapStorage storage, PartitionId id)
         }
     }
 
+    /// <inheritdoc cref="PartitionSegment.OpenAsync"/>
+    private async Task<string?> OpenAsync(bool creates)
+    {
+        _table = null;
+        _upkeep.Set(ReopenMs);
+        await _segment.CloseAsync().ConfigureAwait(false);
+        if (await _segment.OpenAsync(creates).ConfigureAwait(false) is { } reason)
+            return reason;
+        _table = await MapTable.OpenAsync(_segment, _cache, TimeProvider.System, Counters).ConfigureAwait(false);
+        return null;
+    }
+
+    private async Task UpkeepAsync()
+    {
+        try
+        {
+            if (_table is not null && _segment.HasEnded)
+            {
+                // A restore may have ended the session, and must find the segment closed.
+                await DropTableAsync(MapStatus.Unavailable).ConfigureAwait(false);
+            }
+            else if (_table is null && await OpenAsync(creates: false).ConfigureAwait(false) is not null)
+            {
+                _upkeep.Set(UpkeepTimer.Never);
+                await _segment.ReleaseAsync().ConfigureAwait(false);
+            }
+            else
+            {
+                long delayMs = await _table!.UpkeepStepAsync().ConfigureAwait(false);
+                _upkeep.Set(delayMs == 0 ? 0 : Math.Max(delayMs, _table.UpkeepIntervalMs));
+            }
+        }
+        catch (MapFailure failure)
+        {
+            await DropTableAsync(failure.Status).ConfigureAwait(false);
+        }
+    }
+
+    private Task DropTableAsync(MapStatus cause)
+    {
+        _table = null;
+        _upkeep.Set(cause is MapStatus.Unavailable or MapStatus.OutOfMemory ? ReopenMs : UpkeepTimer.Never);
+        return _segment.CloseAsync();
+    }
+
     private async Task<MapReply[]> DeleteAsync()
     {
         _table = null;
+        _upkeep.Set(UpkeepTimer.Never);
         await _segment.FreeAsync().ConfigureAwait(false);
         await _segment.ReleaseAsync().ConfigureAwait(false);
         return Answer(
@@ -156,7 +239,6 @@ internal sealed class MapPartition(MapStorage storage, PartitionId id)
 
     private async Task<MapReply[]> FailAsync(MapFailure failure, bool began)
     {
-        _table = null;
         MapStatus status = failure.Status;
         if (
             status == MapStatus.Lost
@@ -166,7 +248,7 @@ internal sealed class MapPartition(MapStorage storage, PartitionId id)
             await _segment.FreeAsync().ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             status = MapStatus.Unavailable;
         }
-        await _segment.CloseAsync().ConfigureAwait(false);
+        await DropTableAsync(status).ConfigureAwait(false);
         bool interrupted = began && status is not (MapStatus.Lost or MapStatus.Incompatible);
         return Answer(_ => interrupted ? MapStatus.Interrupted : status, failure.Message);
     }

@@ -11,11 +11,12 @@ namespace Rum.Grains.Maps;
 [HashBasedPlacement]
 [Immovable]
 [Reentrant]
-internal sealed class MapPartitionGrain(MapStorage storage, LocalPartitions local, MapBuffers buffers, GrainRing ring)
+internal sealed class MapPartitionGrain(LocalPartitions local, MapBuffers buffers, GrainRing ring)
     : Grain,
         IMapPartitionGrain
 {
     private const long RingCheckMs = 2000;
+    private static readonly TimeSpan StayInterval = TimeSpan.FromMinutes(1);
 
     private MapPartition _partition = null!;
     private (ulong, long) _ringVersion;
@@ -23,9 +24,9 @@ internal sealed class MapPartitionGrain(MapStorage storage, LocalPartitions loca
 
     public override Task OnActivateAsync(CancellationToken cancellationToken)
     {
-        _partition = new MapPartition(storage, PartitionId.Parse(this.GetPrimaryKeyString()));
+        _partition = local.Add(PartitionId.Parse(this.GetPrimaryKeyString()));
         _ringVersion = ring.Version;
-        local.Add(_partition);
+        this.RegisterGrainTimer(StayForUpkeepAsync, StayInterval, StayInterval);
         return Task.CompletedTask;
     }
 
@@ -62,6 +63,13 @@ internal sealed class MapPartitionGrain(MapStorage storage, LocalPartitions loca
         while (!frames.IsEmpty)
             bytes += MapRequest.Take(ref frames).ValueBytesMax;
         return (int)Math.Min(bytes, MapBuffers.PartBytes);
+    }
+
+    private Task StayForUpkeepAsync()
+    {
+        if (_partition.HasUpkeep)
+            DelayDeactivation(3 * StayInterval);
+        return Task.CompletedTask;
     }
 
     private async Task FollowRingAsync()

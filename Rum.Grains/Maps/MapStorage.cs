@@ -10,7 +10,7 @@ namespace Rum.Grains.Maps;
 /// What the map partitions of one Orleans host share: a page client, a cache, and a session for each tenant that has
 /// any open. It costs nothing until the first partition opens. Any thread.
 /// </summary>
-internal sealed class MapStorage(SiloNode node, GrainCouncil council) : IDisposable
+internal sealed class MapStorage(SiloNode node, GrainCouncil council, MapFeatures features) : IDisposable
 {
     // 64 MiB.
     private const int CachedPagesMax = 16_384;
@@ -22,6 +22,8 @@ internal sealed class MapStorage(SiloNode node, GrainCouncil council) : IDisposa
     private readonly HashSet<PartitionId> _renters = [];
     private PageTransfers? _pages;
     private bool _disposed;
+
+    public MapFeatures Features => features;
 
     public BucketCache Cache { get; } = new(CachedPagesMax);
 

@@ -16,6 +16,9 @@ internal readonly record struct PartitionId(KeyOwner Owner, string Tenant, strin
     /// </summary>
     public string SegmentName => Tenant.Length == 0 ? $"map/{Map}/{Index}" : $"map/{Tenant}/{Map}/{Index}";
 
+    /// <summary>The map's name in metrics.</summary>
+    public string MapLabel => Tenant.Length == 0 ? Map : $"{Tenant}/{Map}";
+
     public static PartitionId Parse(string key) =>
         key.Split('/') is [var owner, var tenant, var map, var index]
             ? new(

@@ -13,7 +13,7 @@ namespace Rum.Grains.Maps;
 /// </summary>
 internal sealed class PartitionSegment(MapStorage storage, PartitionId id) : IMapSegment
 {
-    private const int InitialPages = 16;
+    private const int InitialPages = SegmentSpace.PagesMin;
     private const int MoveWaitMs = 5000,
         MovePollMs = 50;
 
@@ -28,21 +28,27 @@ internal sealed class PartitionSegment(MapStorage storage, PartitionId id) : IMa
 
     public bool IsLeased => _session.IsLeased;
 
+    public bool AllowsFormat2 => storage.Features.IsUpgraded;
+
     public bool HasEnded => _session.HasEnded;
 
     /// <summary>Opens or creates it. <see cref="CloseAsync"/> must come before it is opened again.</summary>
+    /// <returns>Null if it is open; otherwise it does not exist, and this is why.</returns>
     /// <exception cref="MapFailure">It is unavailable.</exception>
-    public async Task OpenAsync()
+    public async Task<string?> OpenAsync(bool creates)
     {
+        await storage.Features.LearnAsync().ConfigureAwait(false);
         await JoinSessionAsync().ConfigureAwait(false);
         Result result = await _session
             .DecideAsync(new Open(_session.Id, _key, OpenMode.Write) { Tag = _tag })
             .ConfigureAwait(false);
-        if (result.Error == RumError.NotFound)
+        if (result.Error == RumError.NotFound && creates)
         {
             var create = new Allocate(_session.Id, _key, InitialPages * Layout.PageSize, 0, SegmentFlags.None, default);
             result = await ChargeAsync(create with { Tag = _tag }).ConfigureAwait(false);
         }
+        if (result.Error is RumError.NotFound or RumError.OutOfMemory)
+            return result.Message;
         if (result is not SegmentResult { Error: RumError.None } opened)
             throw TenantSession.FailureOf(result);
         _handle = new SegmentHandle(opened.Segment, opened.Token, opened.FirstShard, opened.Flags);
@@ -54,12 +60,13 @@ internal sealed class PartitionSegment(MapStorage storage, PartitionId id) : IMa
         Pages = (int)Math.Min(opened.Size / Layout.PageSize, int.MaxValue);
         _pages = storage.Pages;
         Check(await _pages.TakeOverAsync(_handle.Value, Pages).ConfigureAwait(false));
+        return null;
     }
 
     public async Task TransferAsync(List<PageTransfer> transfers) =>
         Check(await _pages.RunAsync(_handle!.Value, transfers).ConfigureAwait(false));
 
-    public async Task<string?> TryGrowAsync(int pages)
+    public async Task<string?> TryResizeAsync(int pages)
     {
         var resize = new Resize(_session.Id, _handle!.Value.Segment, (long)pages * Layout.PageSize);
         Result result = await ChargeAsync(resize).ConfigureAwait(false);

@@ -1,14 +1,13 @@
 using System.Buffers;
 using Microsoft.Extensions.Caching.Distributed;
+using Rum.SharedMap.Wire;
 
 namespace Rum.SharedMap.Caching;
 
 /// <summary>ASP.NET Core's distributed cache on a shared map. Any thread.</summary>
 internal sealed class SharedCache(RumSharedMapOptions settings) : IBufferDistributedCache, IDisposable
 {
-    // A cache promises no exactly-once writes, so an interrupted one is simply made again.
-    private const int AttemptsMax = 3;
-
+    private readonly CacheWriter _writer = new();
     private readonly RumSharedMap _map = new(settings);
 
     // Synchronous callers may occupy the thread pool, so they have a connection that does not need it.
@@ -24,7 +23,7 @@ internal sealed class SharedCache(RumSharedMapOptions settings) : IBufferDistrib
         string key,
         IBufferWriter<byte> destination,
         CancellationToken token = default
-    ) => TryCopy((await _map.GetAsync(key, token).ConfigureAwait(false))?.Value, destination);
+    ) => TryCopy((await _map.GetAsync(CacheKey.Of(key), token).ConfigureAwait(false))?.Value, destination);
 
     public void Set(string key, byte[] value, DistributedCacheEntryOptions options) =>
         Set(key, new ReadOnlySequence<byte>(value ?? throw new ArgumentNullException(nameof(value))), options);
@@ -50,9 +49,10 @@ internal sealed class SharedCache(RumSharedMapOptions settings) : IBufferDistrib
         CancellationToken token = default
     ) => new(SetAsync(_map, key, value, options, token));
 
-    public void Refresh(string key) => _blocking.RefreshAsync(key).AsTask().GetAwaiter().GetResult();
+    public void Refresh(string key) => _blocking.RefreshAsync(CacheKey.Of(key)).AsTask().GetAwaiter().GetResult();
 
-    public Task RefreshAsync(string key, CancellationToken token = default) => _map.RefreshAsync(key, token).AsTask();
+    public Task RefreshAsync(string key, CancellationToken token = default) =>
+        _map.RefreshAsync(CacheKey.Of(key), token).AsTask();
 
     public void Remove(string key) => RemoveAsync(_blocking, key, default).GetAwaiter().GetResult();
 
@@ -72,9 +72,9 @@ internal sealed class SharedCache(RumSharedMapOptions settings) : IBufferDistrib
     }
 
     private static async Task<byte[]?> GetAsync(RumSharedMap map, string key, CancellationToken token) =>
-        (await map.GetAsync(key, token).ConfigureAwait(false))?.Value;
+        (await map.GetAsync(CacheKey.Of(key), token).ConfigureAwait(false))?.Value;
 
-    private static async Task SetAsync(
+    private async Task SetAsync(
         RumSharedMap map,
         string key,
         ReadOnlySequence<byte> value,
@@ -88,30 +88,10 @@ internal sealed class SharedCache(RumSharedMapOptions settings) : IBufferDistrib
             options.SlidingExpiration
         );
         ReadOnlyMemory<byte> bytes = value.IsSingleSegment ? value.First : value.ToArray();
-        for (int attempt = 1; ; attempt++)
-        {
-            try
-            {
-                await map.SetAsync(key, bytes, expiry, token).ConfigureAwait(false);
-                return;
-            }
-            catch (RumSharedMapException e) when (Repeats(e, attempt)) { }
-        }
+        MapRequest set = RumSharedMap.SetRequest(CacheKey.Of(key), bytes, expiry) with { Flags = MapFlags.Evictable };
+        await _writer.WriteAsync(map.Client, set, token).ConfigureAwait(false);
     }
 
-    private static async Task RemoveAsync(RumSharedMap map, string key, CancellationToken token)
-    {
-        for (int attempt = 1; ; attempt++)
-        {
-            try
-            {
-                await map.RemoveAsync(key, token).ConfigureAwait(false);
-                return;
-            }
-            catch (RumSharedMapException e) when (Repeats(e, attempt)) { }
-        }
-    }
-
-    private static bool Repeats(RumSharedMapException failure, int attempt) =>
-        failure.Error == RumSharedMapError.OutcomeUnknown && attempt < AttemptsMax;
+    private Task RemoveAsync(RumSharedMap map, string key, CancellationToken token) =>
+        _writer.WriteAsync(map.Client, RumSharedMap.Request(MapOperation.Remove, CacheKey.Of(key)), token);
 }

@@ -1,4 +1,5 @@
 using System.Net;
+using System.Net.Sockets;
 using Rum.SharedMap.Wire;
 
 namespace Rum.SharedMap.Connections;
@@ -9,12 +10,14 @@ namespace Rum.SharedMap.Connections;
 /// </summary>
 internal sealed class BlockingConnection : MapConnection
 {
+    private const int WriteBytesMax = 16 << 10;
+
     private readonly Lock _writing = new();
 
-    public BlockingConnection(Stream stream, IPEndPoint silo, int timeoutMs)
+    public BlockingConnection(Stream stream, IPEndPoint silo)
         : base(stream, silo)
     {
-        (stream.ReadTimeout, stream.WriteTimeout) = (SilenceMsMax, timeoutMs);
+        stream.ReadTimeout = SilenceMsMax;
         new Thread(Receive) { IsBackground = true, Name = "rum map reader" }.UnsafeStart();
     }
 
@@ -23,18 +26,23 @@ internal sealed class BlockingConnection : MapConnection
         byte[] frame = GC.AllocateUninitializedArray<byte>(request.Bytes);
         request.WriteTo(frame);
         if (_writing.TryEnter(MapClient.Until(pending.DeadlineMs)))
-            Write(frame);
+            Write(frame, pending.DeadlineMs);
         while (!pending.Task.Wait(MapClient.Until(pending.DeadlineMs)))
             InterruptOverdue();
     }
 
-    private void Write(byte[] frame)
+    private void Write(byte[] frame, long deadlineMs)
     {
         try
         {
-            Stream.Write(frame);
+            // The timeout applies to each write to the socket, of which a large frame has many.
+            for (int at = 0; at < frame.Length; at += WriteBytesMax)
+            {
+                Stream.WriteTimeout = Math.Max(1, (int)MapClient.Until(deadlineMs).TotalMilliseconds);
+                Stream.Write(frame, at, Math.Min(WriteBytesMax, frame.Length - at));
+            }
         }
-        catch (Exception e) when (e is IOException or InvalidOperationException)
+        catch (Exception e) when (e is IOException or SocketException or InvalidOperationException)
         {
             Fail(e.Message);
         }

@@ -159,8 +159,10 @@ internal sealed class MapDialer
                 RemoteCertificateValidationCallback = static (_, certificate, _, _) => certificate is not null,
             };
             tls.AuthenticateAsClient(options);
-            Prove(tls, key, address);
-            return _wrap(socket, tls, address);
+            MapReply verdict = Prove(tls, key, address);
+            MapConnection connection = _wrap(socket, tls, address);
+            connection.NoteProtocol(verdict);
+            return connection;
         }
         catch
         {
@@ -170,7 +172,7 @@ internal sealed class MapDialer
         }
     }
 
-    private void Prove(SslStream tls, MapKey? key, IPEndPoint address)
+    private MapReply Prove(SslStream tls, MapKey? key, IPEndPoint address)
     {
         byte[] greeting = new byte[MapHandshake.GreetingBytes];
         tls.ReadExactly(greeting);
@@ -191,5 +193,6 @@ internal sealed class MapDialer
             throw new RumSharedMapException(RumSharedMapError.Forbidden, $"Silo {address} refused: {verdict.Reason}");
         if (!CryptographicOperations.FixedTimeEquals(verdict.Payload.Span, expected))
             throw new AuthenticationException("it could not prove that it belongs to the key's cluster");
+        return verdict;
     }
 }

@@ -14,4 +14,12 @@ internal enum MapFlags : byte
 
     /// <summary>A partition whose pages are lost starts again empty.</summary>
     DiscardsLost = 4,
+
+    // Protocol 2 adds the following.
+
+    /// <summary>An unconditional set stores a cache entry. If it lacks memory, it removes the old value.</summary>
+    Evictable = 8,
+
+    /// <summary>The frame ends with <see cref="MapRequest.SizeLimit"/>.</summary>
+    Limited = 16,
 }

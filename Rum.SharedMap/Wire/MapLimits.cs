@@ -7,6 +7,9 @@ internal static class MapLimits
     public const int ValueBytesMax = 8 << 20;
     public const int NameLengthMax = 100;
 
+    /// <summary>What the partitions of an empty map take.</summary>
+    public const long SizeLimitMin = 1 << 20;
+
     /// <summary>Part of the stored format: a key's hash selects one of these.</summary>
     public const int Partitions = 16;
 

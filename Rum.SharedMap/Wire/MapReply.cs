@@ -5,11 +5,14 @@ namespace Rum.SharedMap.Wire;
 
 /// <summary>
 /// A reply frame, little-endian: <c>length:4 id:4 status:1 version:8 payload</c>. The payload is a value, or the reason
-/// for a failure. Id 0 is a heartbeat.
+/// for a failure. Id 0 is a heartbeat or the end of the handshake; its version is <see cref="Protocol2"/> or 0.
 /// </summary>
 internal readonly record struct MapReply(uint Id, MapStatus Status, long Version, ReadOnlyMemory<byte> Payload)
 {
     public const int HeaderBytes = 17;
+
+    /// <summary>Announces that every silo of the cluster understands protocol 2.</summary>
+    public const long Protocol2 = 2;
 
     public int Bytes => HeaderBytes + Payload.Length;
 
@@ -17,6 +20,12 @@ internal readonly record struct MapReply(uint Id, MapStatus Status, long Version
 
     /// <summary>The value's length if this reply is <see cref="Oversized"/>; otherwise 0.</summary>
     public long OversizedBytes => Status == MapStatus.Deferred ? Version : 0;
+
+    /// <summary>Whether a write met a quota or full silos, as opposed to a limit of its map.</summary>
+    public bool LacksClusterMemory => Status == MapStatus.OutOfMemory && Version == 0;
+
+    public static MapReply OutOfMemory(uint id, string reason, bool isLimit) =>
+        new(id, MapStatus.OutOfMemory, isLimit ? 1 : 0, Encoding.UTF8.GetBytes(reason));
 
     /// <summary>The value exceeds <see cref="MapRequest.ValueBytesMax"/>. Only silos receive this reply.</summary>
     public static MapReply Oversized(uint id, int valueBytes) => new(id, MapStatus.Deferred, valueBytes, default);

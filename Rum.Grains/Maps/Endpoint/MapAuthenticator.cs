@@ -11,7 +11,7 @@ using Rum.Silo;
 namespace Rum.Grains.Maps.Endpoint;
 
 /// <summary>The silo's end of <see cref="MapHandshake"/>. Any thread.</summary>
-internal sealed class MapAuthenticator(SiloNode node)
+internal sealed class MapAuthenticator(SiloNode node, MapFeatures features)
 {
     /// <summary>Null if the client was refused; it has been told why.</summary>
     public async Task<MapCaller?> AcceptAsync(SslStream tls, CancellationToken cancellation)
@@ -27,6 +27,7 @@ internal sealed class MapAuthenticator(SiloNode node)
             hello = new byte[MapHandshake.HelloBytes];
         await tls.WriteAsync(greeting, cancellation).ConfigureAwait(false);
         await tls.ReadExactlyAsync(hello, cancellation).ConfigureAwait(false);
+        await features.LearnAsync().WaitAsync(cancellation).ConfigureAwait(false);
         MapReply verdict = Judge(TlsLink.OwnCertificate.TargetCertificate, greeting, hello, out MapCaller? caller);
         await tls.WriteAsync(MapReply.Encode([verdict]), cancellation).ConfigureAwait(false);
         return caller;
@@ -42,6 +43,8 @@ internal sealed class MapAuthenticator(SiloNode node)
         );
         if (!hello.AsSpan().StartsWith(MapHandshake.Magic) || !MapLimits.IsName(map))
             return Refuse("this is not the handshake of a shared map's client");
+        if (!features.IsKnown)
+            return MapReply.Failure(0, MapStatus.Unavailable, "it has not reached the council yet");
         ReadOnlySpan<byte> card = hello.AsSpan(MapHandshake.CardAt..MapHandshake.NameAt);
         SealPolicy? policy = node.Security;
         if (!card.ContainsAnyExcept((byte)0))
@@ -49,7 +52,12 @@ internal sealed class MapAuthenticator(SiloNode node)
             if (policy?.Rule == SealRule.Require)
                 return Refuse("it requires a key. Set KeyFile or RUM_KEY_FILE to a file from: rum key tenant NAME");
             caller = new MapCaller(map, null, null);
-            return new MapReply(0, MapStatus.Ok, 0, MapHandshake.Proofs([], certificate, greeting, hello).Silo);
+            return new MapReply(
+                0,
+                MapStatus.Ok,
+                features.Protocol,
+                MapHandshake.Proofs([], certificate, greeting, hello).Silo
+            );
         }
         if (policy is null)
             return Refuse("it runs without keys, and this client has one. Give the silos their key (--key-file)");
@@ -73,6 +81,6 @@ internal sealed class MapAuthenticator(SiloNode node)
             return MapReply.Failure(0, MapStatus.Unavailable, $"the council has not admitted tenant {name} yet");
         }
         caller = new MapCaller(map, ClusterKeys.RootIn(card), tenant);
-        return new MapReply(0, MapStatus.Ok, 0, own);
+        return new MapReply(0, MapStatus.Ok, features.Protocol, own);
     }
 }

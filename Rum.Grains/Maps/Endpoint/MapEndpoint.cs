@@ -8,11 +8,17 @@ using Rum.Silo;
 
 namespace Rum.Grains.Maps.Endpoint;
 
-/// <summary>Accepts clients of shared maps while this Orleans silo is active.</summary>
+/// <summary>
+/// Accepts clients of shared maps while this Orleans silo is active. In an application's silo it does so for the whole
+/// life of the grains, which may keep their state here.
+/// </summary>
 internal sealed partial class MapEndpoint(
+    bool servesOwnGrains,
     SiloNode node,
     IGrainFactory grains,
     LocalPartitions local,
+    StandbyPartitions standby,
+    MapFeatures features,
     MapBuffers buffers,
     IClusterMembershipService membership,
     ILogger<MapEndpoint> log
@@ -26,13 +32,16 @@ internal sealed partial class MapEndpoint(
     private static readonly TimeSpan Pause = TimeSpan.FromSeconds(1);
 
     private readonly CancellationTokenSource _stop = new();
-    private readonly MapAuthenticator _authenticator = new(node);
+    private readonly MapAuthenticator _authenticator = new(node, features);
     private readonly Queue<CancellationTokenSource> _handshakes = new();
     private readonly Dictionary<string, int> _connections = [];
 
     public void Participate(ISiloLifecycle lifecycle) =>
-        lifecycle.Subscribe(nameof(MapEndpoint), ServiceLifecycleStage.Active + 1, StartAsync, _ =>
-            _stop.CancelAsync()
+        lifecycle.Subscribe(
+            nameof(MapEndpoint),
+            servesOwnGrains ? ServiceLifecycleStage.AfterRuntimeGrainServices : ServiceLifecycleStage.Active + 1,
+            StartAsync,
+            StopAsync
         );
 
     public void Dispose() => _stop.Cancel();
@@ -44,9 +53,17 @@ internal sealed partial class MapEndpoint(
         return Task.CompletedTask;
     }
 
+    private async Task StopAsync(CancellationToken cancellation)
+    {
+        await _stop.CancelAsync();
+        await standby.CloseAsync().WaitAsync(cancellation).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+    }
+
     // A port that is in use must not keep the silo from its other work.
     private async Task ListenAsync(IPEndPoint address, MembershipChanges changes)
     {
+        // Then clients can connect while the council is away.
+        _ = features.LearnAsync();
         for (string logged = ""; !_stop.IsCancellationRequested; )
         {
             try
@@ -106,8 +123,9 @@ internal sealed partial class MapEndpoint(
                 tls,
                 new RequestPoller(socket),
                 buffers,
+                features,
                 () => caller.IsAllowedBy(node.Security),
-                index => new PartitionCaller(caller.Partition(index), grains, local, changes),
+                index => new PartitionCaller(caller.Partition(index), grains, local, standby, changes),
                 () => LogStalled(client, caller.Map, MapPeer.StalledSecondsMax)
             ).RunAsync();
         }

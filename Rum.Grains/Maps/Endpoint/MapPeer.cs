@@ -10,6 +10,7 @@ namespace Rum.Grains.Maps.Endpoint;
 /// <param name="stream">The connection.</param>
 /// <param name="poller">Polls its socket.</param>
 /// <param name="buffers">The silo's buffers, of which one connection gets only a share.</param>
+/// <param name="features">The protocol that heartbeats announce.</param>
 /// <param name="isAllowed">Whether the client's key still holds.</param>
 /// <param name="partitions">Makes the caller of a partition.</param>
 /// <param name="onStalled">Called when the connection is closed because it holds buffers that others wait for.</param>
@@ -17,6 +18,7 @@ internal sealed class MapPeer(
     Stream stream,
     RequestPoller poller,
     MapBuffers buffers,
+    MapFeatures features,
     Func<bool> isAllowed,
     Func<int, PartitionCaller> partitions,
     Action onStalled
@@ -25,9 +27,7 @@ internal sealed class MapPeer(
     public const int StalledSecondsMax = 5;
 
     // Reserved with each small request, for its reply.
-    private const int SmallValueBytesMax = 8 << 10;
-
-    private static readonly byte[] s_heartbeat = MapReply.Encode([default]);
+    private const int SmallValueBytesMax = KeyList.BytesMax;
 
     private readonly FrameReader _reader = new(stream);
     private readonly ReplySender _sender = new(stream);
@@ -87,7 +87,12 @@ internal sealed class MapPeer(
                 break;
             }
             if (!_sender.IsSending)
-                _sender.Send(s_heartbeat, null, 0, gather: false);
+                _sender.Send(
+                    MapReply.Encode([new(0, MapStatus.Ok, features.Protocol, default)]),
+                    null,
+                    0,
+                    gather: false
+                );
         }
         await stream.DisposeAsync().ConfigureAwait(false);
     }
@@ -101,7 +106,7 @@ internal sealed class MapPeer(
         while (!frames.IsEmpty)
         {
             MapRequest request = MapRequest.Take(ref frames);
-            if (request.Operation == MapOperation.Get)
+            if (request.ReturnsValue)
                 request = request with { ValueBytesMax = SmallValueBytesMax };
             if (_receiving > 0)
             {

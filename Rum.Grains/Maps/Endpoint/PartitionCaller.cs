@@ -7,6 +7,7 @@ internal sealed class PartitionCaller(
     PartitionId id,
     IGrainFactory grains,
     LocalPartitions local,
+    StandbyPartitions standby,
     MembershipChanges changes
 )
 {
@@ -31,15 +32,18 @@ internal sealed class PartitionCaller(
         MapStatus failure = MapStatus.Unavailable;
         try
         {
-            if (Environment.TickCount64 < _directUntilMs && local.Find(id) is { } partition)
+            if ((Environment.TickCount64 < _directUntilMs || standby.MayServe) && local.Find(id) is { } partition)
             {
                 failure = MapStatus.Interrupted;
                 return await partition.ExecuteAsync(frames).ConfigureAwait(false);
             }
             _directUntilMs = Environment.TickCount64 + GrainCallMs;
             long version = changes.Version;
-            if (_answeredIn != version)
-                await AwaitAsync(_grain.ExecuteAsync(s_probe)).ConfigureAwait(false);
+            if (_answeredIn != version && !await TryReachAsync().ConfigureAwait(false))
+            {
+                failure = MapStatus.Interrupted;
+                return await standby.ExecuteAsync(id, frames).ConfigureAwait(false);
+            }
             (failure, _answeredIn) = (MapStatus.Interrupted, version);
             return (await AwaitAsync(_grain.ExecuteAsync(new MapFrames(frames))).ConfigureAwait(false)).Bytes;
         }
@@ -51,13 +55,29 @@ internal sealed class PartitionCaller(
         }
     }
 
+    // False: this silo starts or stops, and no other one runs the grain.
+    private async Task<bool> TryReachAsync()
+    {
+        if (standby.MustServe)
+            return false;
+        try
+        {
+            await AwaitAsync(_grain.ExecuteAsync(s_probe)).ConfigureAwait(false);
+            return true;
+        }
+        catch (Exception) when (standby.MayServe)
+        {
+            return false;
+        }
+    }
+
     // Orleans notices a lost message only at its response timeout, which is far longer than a failover.
     private async ValueTask<MapFrames> AwaitAsync(Task<MapFrames> call)
     {
         for (int checks = 1; !call.IsCompleted; checks++)
         {
             await ((Task)call).WaitAsync(CheckInterval).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-            if (!call.IsCompleted && checks > 1 && changes.IsRecent)
+            if (!call.IsCompleted && checks > 1 && (changes.IsRecent || standby.MayServe))
                 throw new TimeoutException("it did not answer while silos joined or left");
         }
         return await call.ConfigureAwait(false);

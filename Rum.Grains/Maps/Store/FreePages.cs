@@ -1,68 +1,66 @@
+using Rum.Core;
+using Rum.SharedMap.Wire;
+
 namespace Rum.Grains.Maps.Store;
 
 /// <summary>
-/// The unused pages of a segment, allocated by best fit. It is not stored, so that a crash can leak none: a new writer
-/// derives it from the buckets.
+/// The unused pages of a segment. The lowest are allocated first, which keeps the end free for shrinking. It is not
+/// stored, so that a crash can leak none: a new writer derives it from the buckets.
 /// </summary>
-internal sealed class FreePages
+internal sealed class FreePages(int pages)
 {
-    private readonly SortedSet<(int Count, int First)> _bySize = [];
-    private readonly Dictionary<int, int> _endByFirst = [],
-        _firstByEnd = [];
+    private static readonly bool[] s_free = new bool[MapLimits.ValueBytesMax / Layout.PageSize];
 
-    /// <summary>All pages of a segment except the used ones.</summary>
-    /// <exception cref="MapFailure">Those overlap, or exceed the segment.</exception>
-    public FreePages(int pages, List<PageRun> used)
+    private bool[] _used = new bool[pages];
+
+    // No page below it is free.
+    private int _lowest;
+
+    public int Used { get; private set; }
+
+    /// <summary>All pages from this one on are free.</summary>
+    public int End => _used.AsSpan().LastIndexOf(true) + 1;
+
+    /// <summary>Marks pages as used.</summary>
+    /// <exception cref="MapFailure">They are in use already, or exceed the segment.</exception>
+    public void Claim(PageRun run)
     {
-        used.Add(new PageRun(pages, 0));
-        used.Sort(static (one, other) => (one.First, other.Count).CompareTo((other.First, one.Count)));
-        long end = 0;
-        foreach (PageRun run in used)
+        if (run.First < 0 || run.First > _used.Length - run.Count || SpanOf(run).Contains(true))
+            throw SplitLog.NotAMap();
+        SpanOf(run).Fill(true);
+        Used += run.Count;
+    }
+
+    /// <summary>The first page of each piece; null unless all fit below the page <paramref name="end"/>.</summary>
+    public int[]? TryTake(ValueShape shape, int end)
+    {
+        _lowest = _used.AsSpan(_lowest).IndexOf(false) is >= 0 and int skipped ? _lowest + skipped : _used.Length;
+        int[] pieces = new int[shape.Pieces];
+        for (int piece = 0, from = Math.Min(_lowest, end); piece < pieces.Length; from += shape.PagesOf(piece++))
         {
-            if (run.First < end || run.First > pages)
-                throw SplitLog.NotAMap();
-            Add(new PageRun((int)end, run.First - (int)end));
-            end = (long)run.First + run.Count;
+            int found = _used.AsSpan(from..end).IndexOf(s_free.AsSpan(0, shape.PagesOf(piece)));
+            if (found < 0)
+                return null;
+            pieces[piece] = from += found;
         }
+        for (int piece = 0; piece < pieces.Length; piece++)
+            Claim(new PageRun(pieces[piece], shape.PagesOf(piece)));
+        return pieces;
     }
-
-    public bool TryTake(int count, out PageRun run)
-    {
-        (int size, int first) = _bySize.GetViewBetween((count, 0), (int.MaxValue, 0)).Min;
-        run = new PageRun(first, count);
-        if (size == 0)
-            return false;
-        Remove(first, first + size);
-        Add(new PageRun(first + count, size - count));
-        return true;
-    }
-
-    /// <summary>How many free pages there are just below a page.</summary>
-    public int Before(int page) => page - _firstByEnd.GetValueOrDefault(page, page);
 
     public void Add(PageRun run)
     {
-        if (run.Count == 0)
-            return;
-        (int first, int end) = (run.First, run.First + run.Count);
-        if (_firstByEnd.TryGetValue(first, out int earlier))
-        {
-            Remove(earlier, first);
-            first = earlier;
-        }
-        if (_endByFirst.TryGetValue(end, out int later))
-        {
-            Remove(end, later);
-            end = later;
-        }
-        _bySize.Add((end - first, first));
-        (_endByFirst[first], _firstByEnd[end]) = (end, first);
+        SpanOf(run).Clear();
+        Used -= run.Count;
+        _lowest = Math.Min(_lowest, run.First);
     }
 
-    private void Remove(int first, int end)
+    public void Resize(int count)
     {
-        _bySize.Remove((end - first, first));
-        _endByFirst.Remove(first);
-        _firstByEnd.Remove(end);
+        Invariant.Check(count >= End);
+        Array.Resize(ref _used, count);
+        _lowest = Math.Min(_lowest, count);
     }
+
+    private Span<bool> SpanOf(PageRun run) => _used.AsSpan(run.First, run.Count);
 }

@@ -10,11 +10,14 @@ internal interface IMapSegment
     /// <summary>True only while no other writer can have opened the segment.</summary>
     bool IsLeased { get; }
 
+    /// <summary>Whether every silo can read format 2, which has merged buckets and scattered values.</summary>
+    bool AllowsFormat2 { get; }
+
     /// <summary>Transfers pages in any order; a completed write is on all replicas.</summary>
     /// <exception cref="MapFailure">Any of the writes may have been applied.</exception>
     Task TransferAsync(List<PageTransfer> transfers);
 
-    /// <summary>Null if it has grown, else why there is no capacity.</summary>
+    /// <summary>Null if it is resized, else why there is no capacity. Added pages have any contents.</summary>
     /// <exception cref="MapFailure">The council did not decide it.</exception>
-    Task<string?> TryGrowAsync(int pages);
+    Task<string?> TryResizeAsync(int pages);
 }

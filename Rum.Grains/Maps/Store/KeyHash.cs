@@ -22,7 +22,5 @@ internal static class KeyHash
     }
 
     public static int PartitionOf(in MapRequest request) =>
-        request.Operation == MapOperation.DeletePartition
-            ? (int)request.Expected
-            : (int)(Of(request.Key.Span) >> BucketBits);
+        request.NamesPartition ? (int)request.Expected : (int)(Of(request.Key.Span) >> BucketBits);
 }

@@ -1,164 +1,134 @@
-using System.Runtime.InteropServices;
+using Rum.Core;
 using Rum.SharedMap.Wire;
 
 namespace Rum.Grains.Maps.Store;
 
 /// <summary>
-/// Runs batches of requests on the hash table in one segment, with one commit for each batch. After an exception it
-/// must be opened again. One task at a time.
+/// Runs batches of requests on the hash table in one segment, usually with one commit for each batch. After an
+/// exception it must be opened again. One task at a time.
 /// </summary>
 internal sealed class MapTable
 {
-    // Silos of 0.2.0 set no limit on their gets. A batch defers those once it returns so many bytes of large values.
-    private const int ReplyBytesMax = 4 << 20;
-
     // For each set, so many buckets are checked for expired entries, which therefore cannot pile up.
-    private const int SweptPerSet = 2,
-        SweptPerCommit = 256;
+    private const int SweptPerSet = 2;
 
     private readonly TablePages _pages;
     private readonly TimeProvider _time;
-    private int _sweepAt,
-        _replyBytes;
+    private readonly BucketCursor _sweep;
+    private readonly KeyRequests _keys;
+    private readonly Reclaimer _reclaimer;
     private long _nowMs;
 
-    private MapTable(TablePages pages, TimeProvider time) => (_pages, _time) = (pages, time);
+    private MapTable(TablePages pages, TimeProvider time, MapCounters counters)
+    {
+        (_pages, _time, _sweep) = (pages, time, new BucketCursor(pages.Log));
+        var compactor = new Compactor(pages);
+        var evictor = new Evictor(pages, compactor, counters);
+        (_keys, _reclaimer) = (new KeyRequests(pages, evictor, counters), new Reclaimer(pages, compactor, evictor));
+    }
 
-    public static async Task<MapTable> OpenAsync(IMapSegment segment, BucketCache cache, TimeProvider time) =>
-        segment.Pages <= TablePages.PagesMax
-            ? new(new TablePages(segment, await SplitLog.OpenAsync(segment).ConfigureAwait(false), cache), time)
-            : throw SplitLog.NotAMap();
+    /// <summary>Complete after the first write or upkeep. Any thread.</summary>
+    public PartitionSize Size =>
+        new(_pages.Totals.Entries, (long)_pages.Space.Pages * Layout.PageSize, _pages.Totals.DurableBytes);
 
-    /// <summary>Applies requests in order. The replies hold once it has returned.</summary>
+    /// <summary>The least time between two rounds of upkeep, each of which looks at every bucket.</summary>
+    public long UpkeepIntervalMs => 2000 + (_pages.Log.Buckets.Count / 16);
+
+    private long NowMs => _time.GetUtcNow().ToUnixTimeMilliseconds();
+
+    public static async Task<MapTable> OpenAsync(
+        IMapSegment segment,
+        BucketCache cache,
+        TimeProvider time,
+        MapCounters counters
+    )
+    {
+        if (segment.Pages > SegmentSpace.PagesMax)
+            throw SplitLog.NotAMap();
+        SplitLog log = await SplitLog.OpenAsync(segment).ConfigureAwait(false);
+        return new(new TablePages(segment, log, cache, time), time, counters);
+    }
+
+    /// <summary>
+    /// Applies concurrent requests. Writes that lack memory, and requests for the whole partition, come after the
+    /// others. The replies hold once it has returned.
+    /// </summary>
     public async ValueTask<MapReply[]> ExecuteAsync(List<MapRequest> requests)
     {
-        int sets = 0;
-        foreach (MapRequest request in requests)
-            sets += request.Operation == MapOperation.Set ? 1 : 0;
-        if (sets > 0)
+        if (requests.Exists(static request => request.Stores))
             await _pages.ScanAsync().ConfigureAwait(false);
-        (_nowMs, _replyBytes) = (_time.GetUtcNow().ToUnixTimeMilliseconds(), 0);
+        long began = _time.GetTimestamp();
+        _keys.Begin(_nowMs = NowMs);
         foreach (MapRequest request in requests)
-            _pages.Use(BucketOf(request));
-        Sweep(sets * SweptPerSet);
-        bool expired = await _pages.LoadAsync(_nowMs).ConfigureAwait(false);
+            UseBuckets(request);
+        await _pages.LoadAsync(_nowMs).ConfigureAwait(false);
         var replies = new MapReply[requests.Count];
         for (int i = 0; i < replies.Length; i++)
-            replies[i] = TryAnswer(requests[i]) ?? await SetAsync(requests[i]).ConfigureAwait(false);
+        {
+            if (!requests[i].NamesPartition)
+                replies[i] = await _keys.ApplyAsync(requests[i], lastResort: false).ConfigureAwait(false);
+        }
         await _pages.CommitAsync().ConfigureAwait(false);
-        if (Array.Exists(replies, static reply => reply.Status == MapStatus.OutOfMemory))
-            await DeferIfAnyExpiredAsync(replies, expired).ConfigureAwait(false);
+        for (int i = 0; i < replies.Length; i++)
+        {
+            if (requests[i].NamesPartition)
+                replies[i] = await ApplyToPartitionAsync(requests[i]).ConfigureAwait(false);
+            else if (replies[i].Status == MapStatus.OutOfMemory)
+                replies[i] = await ReclaimForAsync(requests[i], began).ConfigureAwait(false);
+        }
         return replies;
     }
 
-    private Bucket BucketOf(in MapRequest request) => _pages.Log.Find(KeyHash.Of(request.Key.Span));
+    /// <inheritdoc cref="Reclaimer.UpkeepStepAsync"/>
+    public Task<long> UpkeepStepAsync() => _reclaimer.UpkeepStepAsync(NowMs);
 
-    // Adds those of the next buckets to the batch that have expired entries; true if there are any.
-    private bool Sweep(int count)
+    private void UseBuckets(in MapRequest request)
     {
-        bool found = false;
-        for (IReadOnlyList<Bucket> buckets = _pages.Log.Buckets; count > 0; count--)
+        if (!request.NamesPartition)
+            _pages.Use(_keys.BucketOf(request));
+        if (!request.Stores)
+            return;
+        _reclaimer.Limit = SegmentSpace.ShareOf(request.SizeLimit);
+        for (int i = 0; i < SweptPerSet; i++)
         {
-            Bucket bucket = buckets[_sweepAt = (_sweepAt + 1) % buckets.Count];
-            if (bucket.ExpiresMs >= _nowMs)
-                continue;
-            _pages.Use(bucket);
-            found = true;
-        }
-        return found;
-    }
-
-    // The pages of expired entries are free only after a commit, so a refused set may fit when it comes again.
-    private async Task DeferIfAnyExpiredAsync(MapReply[] replies, bool found)
-    {
-        for (int left = _pages.Log.Buckets.Count; left > 0; left -= SweptPerCommit)
-        {
-            if (!Sweep(Math.Min(left, SweptPerCommit)))
-                continue;
-            found |= await _pages.LoadAsync(_nowMs).ConfigureAwait(false);
-            await _pages.CommitAsync().ConfigureAwait(false);
-        }
-        for (int i = 0; found && i < replies.Length; i++)
-        {
-            if (replies[i].Status == MapStatus.OutOfMemory)
-                replies[i] = replies[i] with { Status = MapStatus.Deferred };
+            if (_sweep.Next() is { } bucket && bucket.ExpiresMs < _nowMs)
+                _pages.Use(bucket);
         }
     }
 
-    // Null: it is a set that applies.
-    private MapReply? TryAnswer(in MapRequest request)
+    private async Task<MapReply> ApplyToPartitionAsync(MapRequest request)
     {
-        Bucket bucket = BucketOf(request);
-        int at = bucket.Entries.Find(request.Key.Span);
-        if (!request.Writes)
-            return at == 0 ? new MapReply(request.Id, MapStatus.Absent, 0, default) : Get(request, bucket, at);
-        long version = at == 0 ? 0 : bucket.Entries[at].Version;
-        if (Judge(request, version) is { } status)
-            return new MapReply(request.Id, status, version, default);
-        if (request.Operation == MapOperation.Set)
-            return null;
-        if (at != 0)
-            _pages.Remove(bucket, at);
-        return new MapReply(request.Id, at == 0 ? MapStatus.Absent : MapStatus.Ok, 0, default);
+        if (request.Operation == MapOperation.ListKeys)
+            return await KeyScan.RunAsync(_pages, request, _nowMs).ConfigureAwait(false);
+        await _pages.ScanAsync().ConfigureAwait(false);
+        await _reclaimer.PurgeAsync(_nowMs).ConfigureAwait(false);
+        if (request.Operation == MapOperation.Release)
+            await _reclaimer.ReleaseAsync((int)Layout.PagesFor(request.Version), _nowMs).ConfigureAwait(false);
+        return new MapReply(request.Id, MapStatus.Ok, 0, Size.Encode());
     }
 
-    // The outcome of a write that does not apply. A version never returns, but absence does, so only a write that
-    // expects a version can be repeated.
-    private static MapStatus? Judge(in MapRequest write, long version)
+    private async Task<MapReply> ReclaimForAsync(MapRequest write, long began)
     {
-        bool conditional = write.Flags.HasFlag(MapFlags.Conditional);
-        if (write.Operation == MapOperation.Set && version == write.Version)
-            return MapStatus.Ok;
-        if (write.Flags.HasFlag(MapFlags.Repeated))
-            return conditional && version != 0 && version == write.Expected ? null : MapStatus.Unknown;
-        return conditional && version != write.Expected ? MapStatus.Conflict : null;
-    }
-
-    private MapReply Get(in MapRequest request, Bucket bucket, int at)
-    {
-        Entry entry = bucket.Entries[at];
-        byte[] value = [];
-        if (request.Operation == MapOperation.Get && entry.IsInline)
+        // A cache must not go on serving the old value, and the new one can use its pages.
+        if (write.Flags.HasFlag(MapFlags.Evictable))
+            await ApplyAloneAsync(new MapRequest(MapOperation.Remove, write.Key)).ConfigureAwait(false);
+        do
         {
-            value = entry.InlineValue.ToArray();
-        }
-        else if (request.Operation == MapOperation.Get)
-        {
-            if (request.ValueBytesMax > 0 && entry.ValueLength > request.ValueBytesMax)
-                return MapReply.Oversized(request.Id, entry.ValueLength);
-            if (request.ValueBytesMax == 0 && _replyBytes >= ReplyBytesMax)
-                return MapReply.Failure(request.Id, MapStatus.Deferred, "too many large values are being read");
-            _replyBytes += entry.ValueLength;
-            _pages.Transfer(entry.Run, value = new byte[entry.ValueLength], writes: false);
-        }
-        bucket.IsDirty |= entry.TrySlide(_nowMs);
-        return new MapReply(request.Id, MapStatus.Ok, entry.Version, value);
+            if (await ApplyAloneAsync(write).ConfigureAwait(false) is { Status: not MapStatus.OutOfMemory } reply)
+                return reply;
+        } while (await _reclaimer.RelieveAsync(_keys.Shortage, _nowMs).ConfigureAwait(false));
+        // Only once, because it may undo the splits that each attempt makes.
+        await _reclaimer.PackAsync().ConfigureAwait(false);
+        _pages.Space.ForgetRefusalBefore(began);
+        return await ApplyAloneAsync(write, lastResort: true).ConfigureAwait(false);
     }
 
-    private async ValueTask<MapReply> SetAsync(MapRequest set)
+    private async ValueTask<MapReply> ApplyAloneAsync(MapRequest request, bool lastResort = false)
     {
-        (int bytes, int pages) = Entry.SizeOf(set);
-        Bucket bucket;
-        while (!Fits(bucket = BucketOf(set), set, bytes))
-        {
-            if (!await _pages.TrySplitAsync(bucket).ConfigureAwait(false))
-                return MapReply.Failure(set.Id, MapStatus.OutOfMemory, _pages.Refusal);
-        }
-        if ((pages == 0 ? default(PageRun) : await _pages.AllocateAsync(pages).ConfigureAwait(false)) is not { } run)
-            return MapReply.Failure(set.Id, MapStatus.OutOfMemory, _pages.Refusal);
-        _pages.Transfer(run, MemoryMarshal.AsMemory(set.Value), writes: true);
-        if (bucket.Entries.Find(set.Key.Span) is > 0 and int old)
-            _pages.Remove(bucket, old);
-        Entry entry = bucket.Entries.Append(bytes);
-        entry.Write(set, run, _nowMs);
-        (bucket.IsDirty, bucket.ExpiresMs) = (true, Math.Min(bucket.ExpiresMs, entry.ExpiresMs));
-        return new MapReply(set.Id, MapStatus.Ok, set.Version, default);
-    }
-
-    private static bool Fits(Bucket bucket, in MapRequest set, int bytes)
-    {
-        BucketPage entries = bucket.Entries;
-        return bytes <= entries.Free
-            || (entries.Find(set.Key.Span) is > 0 and int old && bytes <= entries.Free + entries[old].Bytes);
+        _pages.Use(_keys.BucketOf(request));
+        await _pages.LoadAsync(_nowMs).ConfigureAwait(false);
+        MapReply reply = await _keys.ApplyAsync(request, lastResort).ConfigureAwait(false);
+        await _pages.CommitAsync().ConfigureAwait(false);
+        return reply;
     }
 }

@@ -1,3 +1,4 @@
+using System.Numerics;
 using Rum.Core;
 using Rum.FastPath.Client;
 using Rum.SharedMap.Wire;
@@ -8,60 +9,67 @@ namespace Rum.Grains.Maps.Store;
 /// <summary>
 /// Finds the bucket of a hash (extendible hashing). It is stored as the list of all splits, in a chain of pages that
 /// begins at page 0, little-endian:
-/// <code>magic:8 nextPage:4 count:4 (splitBucket:4 newPage:4)...</code>
-/// Bucket 0 is page 1. A split moves the keys whose next hash bit is set into a new bucket.
+/// <code>magic:7 format:1 nextPage:4 count:4 (splitBucket:4 newPage:4)...</code>
+/// Bucket 0 is page 1, and record n makes bucket n + 1. A split moves the keys whose next hash bit is set into the new
+/// bucket. In format 2, a merge undoes a split by zeroing its record, so it needs no free page.
 /// </summary>
 internal sealed class SplitLog
 {
     private const int HeaderBytes = 16,
         RecordBytes = 8,
         RecordsPerPage = (Layout.PageSize - HeaderBytes) / RecordBytes;
+    private const byte Format1 = (byte)'1',
+        Format2 = (byte)'2';
 
-    private readonly List<Bucket> _buckets = [new(0, 1, 0, 0)];
+    // By number; null after a merge.
+    private readonly List<Bucket?> _buckets = [new(0, 1, 0, 0)];
 
-    // The bucket that each split made, by its suffix. That ends with the set bit, so it is unique.
+    // The suffix of a bucket that a split made ends with the set bit, so it is unique.
     private readonly Dictionary<ulong, Bucket> _bySuffix = [];
-    private readonly List<int> _pages = [0];
+    private readonly List<int> _pages = [];
 
-    // The last stored page of the chain, and those that are added to it but not stored yet.
-    private readonly List<PageTransfer> _tail = [new(0, new byte[Layout.PageSize], Writes: true)];
+    // Indexes into _pages. The stored chain reaches only the first _linked of them.
+    private readonly HashSet<int> _dirty = [];
+    private int _linked;
+    private byte _format = Format1;
 
-    public IReadOnlyList<Bucket> Buckets => _buckets;
+    private SplitLog() => _bySuffix[0] = _buckets[0]!;
+
+    /// <summary>By number, with gaps.</summary>
+    public IReadOnlyList<Bucket?> Buckets => _buckets;
 
     public IReadOnlyList<int> Pages => _pages;
 
-    public bool IsDirty { get; private set; }
-
     /// <summary>Whether the next split needs <see cref="AddPage"/> first.</summary>
-    public bool IsFull => ReadInt32LittleEndian(Last[12..]) == RecordsPerPage;
+    public bool IsFull => _buckets.Count - 1 == _pages.Count * RecordsPerPage;
 
-    /// <summary>The one write that commits all splits since the last commit.</summary>
-    public PageTransfer Commit => _tail[0];
+    /// <summary>The free pages that <see cref="Rewrite"/> needs.</summary>
+    public int RewritePages => Math.Max(0, _bySuffix.Count - 2) / RecordsPerPage;
 
-    /// <summary>What must be written before <see cref="Commit"/>.</summary>
-    public IEnumerable<PageTransfer> AddedPages => _tail.Skip(1);
+    /// <summary>Whether a rewrite would halve it.</summary>
+    public bool IsBloated => _pages.Count >= 2 * (RewritePages + 1);
 
-    // The last byte is the version of the format.
-    private static ReadOnlySpan<byte> Magic => "RUM map1"u8;
-
-    private Span<byte> Last => _tail[^1].Data.Span;
+    private static ReadOnlySpan<byte> Magic => "RUM map"u8;
 
     /// <summary>Reads the log, or begins one in a segment that was never written.</summary>
     public static async Task<SplitLog> OpenAsync(IMapSegment segment)
     {
         var log = new SplitLog();
-        for (int page = 0; ; log._pages.Add(page))
+        byte[] image = new byte[Layout.PageSize];
+        HashSet<int> seen = [];
+        for (int page = 0; seen.Add(page); )
         {
-            log._tail[0] = log._tail[0] with { Page = page };
-            await segment.TransferAsync([log._tail[0] with { Writes = false }]).ConfigureAwait(false);
-            if (page == 0 && segment.Pages > 1 && !log.Last.ContainsAnyExcept((byte)0))
-            {
-                Magic.CopyTo(log.Last);
-                log.IsDirty = true;
-            }
-            if ((page = log.Replay(segment.Pages)) == 0)
+            log._pages.Add(page);
+            log._linked++;
+            await segment.TransferAsync([new(page, image, Writes: false)]).ConfigureAwait(false);
+            if (page == 0 && segment.Pages > 1 && !image.ContainsAnyExcept((byte)0))
+                log._dirty.Add(0);
+            else
+                page = log.Replay(image, segment.Pages);
+            if (page == 0)
                 return log;
         }
+        throw NotAMap();
     }
 
     public static MapFailure NotAMap() =>
@@ -72,7 +80,7 @@ internal sealed class SplitLog
 
     public Bucket Find(ulong hash)
     {
-        Bucket bucket = _buckets[0];
+        Bucket bucket = _buckets[0]!;
         for (int bit = 0; bit < bucket.Depth; bit++)
         {
             if (((hash >> bit) & 1) != 0)
@@ -81,29 +89,98 @@ internal sealed class SplitLog
         return bucket;
     }
 
+    /// <summary>The other half of a bucket's last split, unless that was split again.</summary>
+    public Bucket? BuddyOf(Bucket bucket) =>
+        bucket.Depth > 0
+        && _bySuffix[bucket.Suffix ^ (1UL << (bucket.Depth - 1))] is var other
+        && other.Depth == bucket.Depth
+            ? other
+            : null;
+
+    /// <summary>From the next commit on, versions that know only format 1 refuse the table.</summary>
+    public void RequireFormat2()
+    {
+        if (_format != Format2)
+            _dirty.Add(_linked - 1);
+        _format = Format2;
+    }
+
     public void AddPage(int page)
     {
-        WriteInt32LittleEndian(Last[8..], page);
+        _dirty.UnionWith([_pages.Count - 1, _pages.Count]);
         _pages.Add(page);
-        _tail.Add(new(page, new byte[Layout.PageSize], Writes: true));
-        Magic.CopyTo(Last);
-        IsDirty = true;
     }
 
     public Bucket Split(Bucket bucket, int page)
     {
-        int count = ReadInt32LittleEndian(Last[12..]);
-        WriteInt32LittleEndian(Last[(HeaderBytes + (count * RecordBytes))..], bucket.Number);
-        WriteInt32LittleEndian(Last[(HeaderBytes + (count * RecordBytes) + 4)..], page);
-        WriteInt32LittleEndian(Last[12..], count + 1);
-        IsDirty = true;
+        _dirty.Add(_pages.Count - 1);
         return AddBucket(bucket, page);
     }
 
-    public void MarkCommitted()
+    /// <summary>Undoes a split. A commit may have one merge for each bucket, since its pages have no order.</summary>
+    public void Merge(Bucket kept, Bucket removed)
     {
-        _tail.RemoveRange(0, _tail.Count - 1);
-        IsDirty = false;
+        Invariant.Check(BuddyOf(kept) == removed && kept.Suffix < removed.Suffix);
+        RequireFormat2();
+        Move(removed, 0);
+        _buckets[removed.Number] = null;
+        _bySuffix.Remove(removed.Suffix);
+        kept.Depth--;
+    }
+
+    public void Move(Bucket bucket, int page)
+    {
+        Invariant.Check(bucket.Number > 0);
+        bucket.Page = page;
+        _dirty.Add((bucket.Number - 1) / RecordsPerPage);
+    }
+
+    /// <summary>Drops the zeroed records, and moves all pages but the first, whose write commits this.</summary>
+    public void Rewrite(int[] pages)
+    {
+        Invariant.Check(pages.Length == RewritePages);
+        _buckets.RemoveAll(static bucket => bucket is null);
+        _buckets.TrimExcess();
+        _bySuffix.TrimExcess();
+        for (int number = 0; number < _buckets.Count; number++)
+            _buckets[number]!.Number = number;
+        _pages.RemoveRange(1, _pages.Count - 1);
+        _pages.AddRange(pages);
+        _dirty.UnionWith(Enumerable.Range(0, _pages.Count));
+        _linked = 1;
+    }
+
+    /// <summary>Adds the writes of pages that nothing refers to yet, and those that then commit the changes.</summary>
+    public void TakeWrites(List<PageTransfer> unlinked, List<PageTransfer> commits)
+    {
+        foreach (int index in _dirty)
+            (index < _linked ? commits : unlinked).Add(WriteOf(index));
+        _dirty.Clear();
+        _linked = _pages.Count;
+    }
+
+    /// <summary>The write of one of its <see cref="Pages"/>.</summary>
+    public PageTransfer WriteOf(int index)
+    {
+        byte[] image = new byte[Layout.PageSize];
+        int first = 1 + (index * RecordsPerPage),
+            count = Math.Min(_buckets.Count - first, RecordsPerPage);
+        Magic.CopyTo(image);
+        image[Magic.Length] = _format;
+        WriteInt32LittleEndian(image.AsSpan(8), index + 1 < _pages.Count ? _pages[index + 1] : 0);
+        WriteInt32LittleEndian(image.AsSpan(12), count);
+        for (int i = 0; i < count; i++)
+        {
+            if (_buckets[first + i] is not { } bucket)
+                continue;
+            Span<byte> record = image.AsSpan(HeaderBytes + (i * RecordBytes));
+            WriteInt32LittleEndian(
+                record,
+                _bySuffix[bucket.Suffix ^ (1UL << BitOperations.Log2(bucket.Suffix))].Number
+            );
+            WriteInt32LittleEndian(record[4..], bucket.Page);
+        }
+        return new(_pages[index], image, Writes: true);
     }
 
     private Bucket AddBucket(Bucket from, int page)
@@ -114,31 +191,35 @@ internal sealed class SplitLog
         return bucket;
     }
 
-    // Returns the next page. The checks also end a chain that is a cycle.
-    private int Replay(int segmentPages)
+    // Returns the next page.
+    private int Replay(ReadOnlySpan<byte> image, int segmentPages)
     {
-        int next = ReadInt32LittleEndian(Last[8..]),
-            count = ReadInt32LittleEndian(Last[12..]);
+        int next = ReadInt32LittleEndian(image[8..]),
+            count = ReadInt32LittleEndian(image[12..]);
+        byte format = image[Magic.Length];
         if (
-            !Last.StartsWith(Magic)
+            !image.StartsWith(Magic)
+            || format is not (Format1 or Format2)
             || (uint)count > RecordsPerPage
             || (uint)next >= segmentPages
             || (next != 0 && count != RecordsPerPage)
-            || _buckets.Count + count >= segmentPages
         )
             throw NotAMap();
+        _format = Math.Max(_format, format);
         for (int i = 0; i < count; i++)
         {
-            int number = ReadInt32LittleEndian(Last[(HeaderBytes + (i * RecordBytes))..]),
-                page = ReadInt32LittleEndian(Last[(HeaderBytes + (i * RecordBytes) + 4)..]);
-            if (
-                (uint)number >= _buckets.Count
-                || (uint)page >= segmentPages
-                || _buckets[number].Depth == KeyHash.BucketBits
+            int number = ReadInt32LittleEndian(image[(HeaderBytes + (i * RecordBytes))..]),
+                page = ReadInt32LittleEndian(image[(HeaderBytes + (i * RecordBytes) + 4)..]);
+            if ((number, page, format) is (0, 0, Format2))
+                _buckets.Add(null);
+            else if (
+                (uint)page < segmentPages
+                && _buckets.ElementAtOrDefault(number) is { Depth: < KeyHash.BucketBits } from
             )
+                AddBucket(from, page);
+            else
                 throw NotAMap();
-            AddBucket(_buckets[number], page);
         }
-        return next;
+        return _bySuffix.Count < segmentPages ? next : throw NotAMap();
     }
 }

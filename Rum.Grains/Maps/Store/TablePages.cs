@@ -5,28 +5,35 @@ namespace Rum.Grains.Maps.Store;
 
 /// <summary>
 /// The pages of a hash table, changed in batches. A commit writes in three steps: pages that nothing refers to yet, the
-/// log page that commits splits, and then the buckets. So a crash leaves each key old or new, and the table valid.
+/// log pages that commit them, and then the other buckets. So a crash leaves each key old or new, and the table valid.
 /// After any exception it must be opened again. One task at a time.
 /// </summary>
-internal sealed class TablePages(IMapSegment segment, SplitLog log, BucketCache cache)
+internal sealed class TablePages(IMapSegment segment, SplitLog log, BucketCache cache, TimeProvider time)
 {
-    /// <summary>64 GiB.</summary>
-    public const int PagesMax = 1 << 24;
-
-    private const int ScanBuckets = 256;
+    /// <summary>Work on a whole table proceeds in batches of so many buckets or pages.</summary>
+    public const int StepPages = 256;
 
     private readonly List<Bucket> _used = [];
     private readonly List<PageTransfer> _first = [],
+        _commits = [],
         _last = [];
 
     // Stored buckets refer to these until the commit.
     private readonly List<PageRun> _released = [];
-    private FreePages? _free;
 
     public SplitLog Log => log;
 
-    /// <summary>Why the last allocation failed.</summary>
-    public string Refusal { get; private set; } = "";
+    public bool AllowsFormat2 => segment.AllowsFormat2;
+
+    /// <summary>Whether <see cref="Space"/>, <see cref="Totals"/> and the buckets' bounds are known.</summary>
+    public bool IsScanned { get; private set; }
+
+    public SegmentSpace Space { get; } = new(segment, time);
+
+    public TableTotals Totals { get; } = new();
+
+    /// <summary>The pages that new entries must leave free.</summary>
+    public int Reserve => Math.Max(Totals.OverwritePages, log.IsBloated ? log.RewritePages : 0);
 
     /// <summary>Adds a bucket to the batch. <see cref="LoadAsync"/> must follow.</summary>
     public void Use(Bucket bucket)
@@ -39,8 +46,7 @@ internal sealed class TablePages(IMapSegment segment, SplitLog log, BucketCache 
     }
 
     /// <summary>Reads the batch's buckets, and removes expired entries: no slower clock may see them again.</summary>
-    /// <returns>Whether any had expired.</returns>
-    public async ValueTask<bool> LoadAsync(long nowMs)
+    public async ValueTask LoadAsync(long nowMs)
     {
         await FetchAsync(caches: true).ConfigureAwait(false);
         foreach (Bucket bucket in _used)
@@ -48,94 +54,101 @@ internal sealed class TablePages(IMapSegment segment, SplitLog log, BucketCache 
             if (bucket.ExpiresMs <= nowMs)
                 Purge(bucket, nowMs);
         }
-        return _released.Count > 0;
     }
 
-    /// <summary>Finds free pages and expiry times, once. Between batches, before the first allocation.</summary>
+    /// <summary>Reads all buckets, once. Between batches, before the first allocation.</summary>
     public async ValueTask ScanAsync()
     {
-        if (_free is not null)
+        if (IsScanned)
             return;
-        List<PageRun> used = [.. log.Pages.Select(static page => new PageRun(page, 1))];
-        foreach (Bucket[] buckets in log.Buckets.Chunk(ScanBuckets))
+        foreach (int page in log.Pages)
+            Space.Free.Claim(new PageRun(page, 1));
+        foreach (Bucket[] buckets in log.Buckets.OfType<Bucket>().Chunk(StepPages))
         {
             Array.ForEach(buckets, Use);
             await FetchAsync(caches: false).ConfigureAwait(false);
-            foreach (Bucket bucket in buckets)
-            {
-                used.Add(new PageRun(bucket.Page, 1));
-                BucketPage entries = bucket.Entries;
-                for (int at = BucketPage.First; at < entries.End; at = entries.Next(at))
-                {
-                    if (!entries[at].IsInline)
-                        used.Add(entries[at].Run);
-                }
-            }
+            Array.ForEach(buckets, Claim);
             EndBatch();
         }
-        _free = new FreePages(segment.Pages, used);
+        IsScanned = true;
     }
 
-    /// <summary>Takes free pages, and grows the segment for them. Null: see <see cref="Refusal"/>.</summary>
-    public async ValueTask<PageRun?> AllocateAsync(int count)
+    /// <summary>Splits a bucket of the batch into a page that was allocated for it.</summary>
+    public void Split(Bucket bucket, int page)
     {
-        if (_free!.TryTake(count, out PageRun run))
-            return run;
-        int before = segment.Pages,
-            needed = before + count - _free.Before(before);
-        if (needed > PagesMax)
-        {
-            Refusal = $"a partition is limited to {ByteText.Format((long)PagesMax * Layout.PageSize)}. Use more maps";
-            return null;
-        }
-        int wanted = Math.Clamp(before + Math.Min(before / 4, Layout.PagesPerExtent), needed, PagesMax);
-        string? refusal = await segment.TryGrowAsync(wanted).ConfigureAwait(false);
-        if (refusal is not null && wanted > needed)
-            refusal = await segment.TryGrowAsync(needed).ConfigureAwait(false);
-        Refusal = refusal ?? "";
-        _free.Add(new PageRun(before, segment.Pages - before));
-        return _free.TryTake(count, out run) ? run : null;
-    }
-
-    /// <summary>Splits a bucket of the batch. False: see <see cref="Refusal"/>.</summary>
-    public async ValueTask<bool> TrySplitAsync(Bucket bucket)
-    {
-        if (bucket.Depth == KeyHash.BucketBits)
-        {
-            Refusal = "too many of its keys have the same hash. Use other keys";
-            return false;
-        }
-        if (log.IsFull && await AllocateAsync(1).ConfigureAwait(false) is { } logPage)
-            log.AddPage(logPage.First);
-        if (log.IsFull || await AllocateAsync(1).ConfigureAwait(false) is not { } page)
-            return false;
-        Bucket added = log.Split(bucket, page.First);
-        (added.Image, added.ExpiresMs, added.IsNew) = (new byte[Layout.PageSize], bucket.ExpiresMs, true);
-        added.IsDirty = bucket.IsDirty = true;
+        Bucket added = log.Split(bucket, page);
+        (added.Image, added.ExpiresMs, added.ValuesEnd) = (
+            new byte[Layout.PageSize],
+            bucket.ExpiresMs,
+            bucket.ValuesEnd
+        );
+        added.IsNew = added.IsDirty = bucket.IsDirty = true;
         MoveForeign(bucket, added.Image);
         new BucketPage(added.Image).Depth = added.Depth;
         _used.Add(added);
         cache.Add(added);
-        return true;
+    }
+
+    /// <summary>
+    /// Merges two buckets, in a batch that stores no values. Until the log is written, the merged page's depth differs
+    /// from the log's, so that a new writer would ignore the added entries.
+    /// </summary>
+    public void Merge(Bucket kept, Bucket removed)
+    {
+        Release(new PageRun(removed.Page, 1));
+        log.Merge(kept, removed);
+        for (BucketPage entries = removed.Entries; entries.End > BucketPage.First; )
+        {
+            kept.Cover(entries[BucketPage.First]);
+            entries.MoveTo(kept.Image!, BucketPage.First);
+        }
+        new BucketPage(kept.Image!).Depth = kept.Depth;
+        (kept.IsNew, kept.IsDirty, removed.IsDirty, removed.Cached) = (true, true, false, null);
     }
 
     public void Remove(Bucket bucket, int at)
     {
-        _released.Add(bucket.Entries[at].Run);
+        Entry entry = bucket.Entries[at];
+        if (IsScanned)
+        {
+            Totals.Count(entry, -1);
+            for (int piece = entry.Shape.Pieces - 1; piece >= 0; piece--)
+                Release(entry.PieceAt(piece));
+        }
         bucket.Entries.Remove(at);
         bucket.IsDirty = true;
     }
 
+    /// <summary>Frees pages after the commit.</summary>
+    public void Release(PageRun run) => _released.Add(run);
+
     /// <summary>Writes a value with the commit, or reads it then: it may have been set in this batch.</summary>
-    public void Transfer(PageRun run, Memory<byte> value, bool writes)
+    public void Transfer(Entry entry, Memory<byte> value, bool writes)
     {
-        if (run.First < 0 || run.First > segment.Pages - run.Count)
-            throw SplitLog.NotAMap();
-        for (int i = 0; i < run.Count; i++)
+        for (int piece = 0, pieces = entry.Shape.Pieces; piece < pieces; piece++)
         {
-            Memory<byte> part = value[(i * Layout.PageSize)..];
-            (writes ? _first : _last).Add(new(run.First + i, part[..Math.Min(part.Length, Layout.PageSize)], writes));
+            PageRun run = entry.PieceAt(piece);
+            if (run.First < 0 || run.First > segment.Pages - run.Count)
+                throw SplitLog.NotAMap();
+            for (int page = run.First; page < run.End; page++)
+            {
+                int bytes = Math.Min(value.Length, Layout.PageSize);
+                (writes ? _first : _last).Add(new(page, value[..bytes], writes));
+                value = value[bytes..];
+            }
         }
+    }
+
+    /// <summary>Reads pages now, and writes them to newly allocated ones with the commit.</summary>
+    public async Task CopyAsync(List<(int From, int To)> pages)
+    {
+        List<PageTransfer> reads = pages.ConvertAll(static page => new PageTransfer(
+            page.From,
+            new byte[Layout.PageSize],
+            Writes: false
+        ));
+        _first.AddRange(reads.Zip(pages, static (read, page) => new PageTransfer(page.To, read.Data, Writes: true)));
+        await FlushAsync(reads).ConfigureAwait(false);
     }
 
     /// <summary>Ends the batch. When it returns, no other writer had the segment before the batch began.</summary>
@@ -146,18 +159,15 @@ internal sealed class TablePages(IMapSegment segment, SplitLog log, BucketCache 
             if (bucket.IsDirty)
                 (bucket.IsNew ? _first : _last).Add(new(bucket.Page, bucket.Image, Writes: true));
         }
-        if (log.IsDirty)
-            _first.AddRange(log.AddedPages);
+        log.TakeWrites(_first, _commits);
         await FlushAsync(_first).ConfigureAwait(false);
-        if (log.IsDirty)
-            await segment.TransferAsync([log.Commit]).ConfigureAwait(false);
-        log.MarkCommitted();
+        await FlushAsync(_commits).ConfigureAwait(false);
         await FlushAsync(_last).ConfigureAwait(false);
         // Without a lease, only an accepted write shows that what was read was current.
         if (!segment.IsLeased)
-            await segment.TransferAsync([log.Commit]).ConfigureAwait(false);
+            await segment.TransferAsync([log.WriteOf(log.Pages.Count - 1)]).ConfigureAwait(false);
         foreach (PageRun run in _released)
-            _free?.Add(run);
+            Space.Free.Add(run);
         EndBatch();
     }
 
@@ -174,6 +184,18 @@ internal sealed class TablePages(IMapSegment segment, SplitLog log, BucketCache 
         entries.Depth = bucket.Depth;
     }
 
+    private void Claim(Bucket bucket)
+    {
+        Space.Free.Claim(new PageRun(bucket.Page, 1));
+        BucketPage entries = bucket.Entries;
+        for (int at = BucketPage.First; at < entries.End; at = entries.Next(at))
+        {
+            Totals.Count(entries[at], 1);
+            for (int piece = entries[at].Shape.Pieces - 1; piece >= 0; piece--)
+                Space.Free.Claim(entries[at].PieceAt(piece));
+        }
+    }
+
     private async ValueTask FetchAsync(bool caches)
     {
         if (_first.Count == 0)
@@ -185,7 +207,7 @@ internal sealed class TablePages(IMapSegment segment, SplitLog log, BucketCache 
                 continue;
             if (!bucket.Entries.IsValid)
                 throw SplitLog.NotAMap();
-            // A writer crashed between a split and this page's write. The new bucket has the moved entries.
+            // A writer crashed in a split or a merge. The other bucket has the current entries.
             if (bucket.Entries.Depth != bucket.Depth)
                 MoveForeign(bucket, new byte[Layout.PageSize]);
             Purge(bucket, long.MinValue);
@@ -205,7 +227,7 @@ internal sealed class TablePages(IMapSegment segment, SplitLog log, BucketCache 
                 Remove(bucket, at);
                 continue;
             }
-            bucket.ExpiresMs = Math.Min(bucket.ExpiresMs, entries[at].ExpiresMs);
+            bucket.Cover(entries[at]);
             at = entries.Next(at);
         }
     }
@@ -220,7 +242,10 @@ internal sealed class TablePages(IMapSegment segment, SplitLog log, BucketCache 
     private void EndBatch()
     {
         foreach (Bucket bucket in _used)
+        {
+            bucket.UsedBytes = BucketPage.Capacity - bucket.Entries.Free;
             (bucket.Image, bucket.IsDirty, bucket.IsNew) = (null, false, false);
+        }
         _used.Clear();
         _released.Clear();
     }

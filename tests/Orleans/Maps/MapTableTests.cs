@@ -5,10 +5,11 @@ using Rum.SharedMap.Wire;
 namespace Rum.Grains.Tests.Maps;
 
 /// <summary>A partition's hash table, without silos.</summary>
-public sealed class MapTableTests
+public sealed partial class MapTableTests
 {
     private readonly Random _random = new(1);
     private readonly Clock _clock = new();
+    private readonly MapCounters _counters = new();
     private readonly MemorySegment _segment;
     private long _versions;
 
@@ -92,7 +93,6 @@ public sealed class MapTableTests
         Assert.Equal((MapStatus.OutOfMemory, "over quota"), (refused.Status, refused.Reason));
         Assert.True(Shows(await RunAsync(table, Get("kept")), kept));
         _clock.NowMs = 11;
-        Assert.Equal(MapStatus.Deferred, (await RunAsync(table, Set("kept", 200_000))).Status);
         Assert.Equal(MapStatus.Ok, (await RunAsync(table, Set("kept", 200_000))).Status);
     }
 
@@ -149,7 +149,9 @@ public sealed class MapTableTests
             }
             try
             {
-                await (await OpenAsync()).ExecuteAsync([.. Enumerable.Range(0, 10).Select(_ => RandomRequest())]);
+                MapTable table = await OpenAsync();
+                await table.ExecuteAsync([.. Enumerable.Range(0, 10).Select(_ => RandomRequest())]);
+                await RunAsync(table, new MapRequest(MapOperation.ListKeys, default));
             }
             catch (MapFailure e) when (e.Status == MapStatus.Incompatible)
             {
@@ -175,7 +177,7 @@ public sealed class MapTableTests
     private static async Task<MapReply> RunAsync(MapTable table, MapRequest request) =>
         (await table.ExecuteAsync([request]))[0];
 
-    private Task<MapTable> OpenAsync() => MapTable.OpenAsync(_segment, new BucketCache(20), _clock);
+    private Task<MapTable> OpenAsync() => MapTable.OpenAsync(_segment, new BucketCache(20), _clock, _counters);
 
     private MapRequest Set(string key, int bytes)
     {
@@ -198,8 +200,12 @@ public sealed class MapTableTests
 
     private sealed class Clock : TimeProvider
     {
+        private long _ticks;
+
         public long NowMs { get; set; }
 
         public override DateTimeOffset GetUtcNow() => DateTimeOffset.FromUnixTimeMilliseconds(NowMs);
+
+        public override long GetTimestamp() => ++_ticks;
     }
 }

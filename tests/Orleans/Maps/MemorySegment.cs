@@ -16,6 +16,10 @@ internal sealed class MemorySegment(Random random) : IMapSegment
 
     public bool IsLeased { get; set; } = true;
 
+    public bool AllowsFormat2 { get; set; } = true;
+
+    public int Resizes { get; private set; }
+
     /// <summary>The probability that a transfer with writes fails.</summary>
     public double CrashRate { get; set; }
 
@@ -33,8 +37,11 @@ internal sealed class MemorySegment(Random random) : IMapSegment
         return crashes ? throw new MapFailure(MapStatus.Unavailable, "crashed") : Task.CompletedTask;
     }
 
-    public Task<string?> TryGrowAsync(int pages)
+    public Task<string?> TryResizeAsync(int pages)
     {
+        Resizes++;
+        for (int page = pages; page < Pages; page++)
+            Stored.Remove(page);
         Pages = pages <= PagesMax ? pages : Pages;
         return Task.FromResult(pages <= PagesMax ? null : "over quota");
     }

@@ -2,6 +2,7 @@ using System.Buffers;
 using Microsoft.Extensions.Caching.Distributed;
 using Microsoft.Extensions.Caching.Hybrid;
 using Microsoft.Extensions.DependencyInjection;
+using Rum.SharedMap.Caching;
 
 namespace Rum.Grains.Tests.Maps;
 
@@ -30,6 +31,23 @@ public sealed class SharedCacheTests(MapCluster cluster)
         await Assert.ThrowsAsync<ArgumentOutOfRangeException>(() =>
             one.SetAsync("past", [1], new() { AbsoluteExpiration = DateTimeOffset.UnixEpoch })
         );
+    }
+
+    [Fact]
+    public async Task Any_string_is_a_key()
+    {
+        await using ServiceProvider instance = Instance(0);
+        IDistributedCache cache = instance.GetRequiredService<IDistributedCache>();
+        string[] keys = ["", "\0", "\ud800", "\ud801", new('é', 513), new('é', 100_000), CacheKey.Of("\ud800")];
+        foreach ((int index, string key) in keys.Index())
+            await cache.SetStringAsync(key, $"{index}");
+        foreach ((int index, string key) in keys.Index())
+        {
+            await cache.RefreshAsync(key);
+            Assert.Equal($"{index}", await cache.GetStringAsync(key));
+            await cache.RemoveAsync(key);
+            Assert.Null(await cache.GetAsync(key));
+        }
     }
 
     [Fact]

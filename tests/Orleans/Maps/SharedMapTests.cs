@@ -30,6 +30,52 @@ public sealed class SharedMapTests(MapCluster cluster)
     }
 
     [Fact]
+    public async Task Batches_counts_and_enumerations_agree()
+    {
+        using RumSharedMap map = cluster.Open("bulk");
+        Assert.Equal((0, 0), (await map.CountAsync(), await map.EnumerateAsync().CountAsync()));
+        Assert.Equal(0, await map.GetSizeAsync());
+        Dictionary<string, byte[]> entries = Enumerable
+            .Range(0, 700)
+            .ToDictionary(static key => $"é{key}", static key => new byte[key == 12 ? 50_000 : key]);
+        await Assert.ThrowsAsync<ArgumentException>(() =>
+            map.SetManyAsync([new("unset", []), new(new('k', 2000), [])])
+        );
+        await map.SetManyAsync([new("é1", [7, 7]), .. entries]);
+        Assert.Equal(entries.Count, await map.CountAsync());
+        RumMapEntry?[] read = await map.GetManyAsync(["unset", .. entries.Keys]);
+        Assert.Equal(
+            [null, .. entries.Values.Select(static value => value.Length)],
+            read.Select(static entry => entry?.Value.Length)
+        );
+        Assert.Equal(
+            entries
+                .Where(static entry => entry.Key[1] == '1')
+                .Select(static entry => (entry.Key, entry.Value.Length))
+                .Order(),
+            await map.EnumerateAsync("é1")
+                .Select(static entry => (entry.Key, entry.Value.Value.Length))
+                .Order()
+                .ToArrayAsync()
+        );
+        await map.DeleteAsync();
+    }
+
+    [Fact]
+    public async Task Concurrent_increments_each_get_another_sum()
+    {
+        using RumSharedMap one = cluster.Open("shared", silo: 0),
+            other = cluster.Open("shared", silo: 1);
+        await one.SetAsync("sum", BitConverter.GetBytes((int)'1'));
+        await Assert.ThrowsAsync<InvalidOperationException>(() => other.IncrementAsync("sum").AsTask());
+        await one.RemoveAsync("sum");
+        long[] sums = await Task.WhenAll(
+            Enumerable.Range(0, 200).Select(i => (i % 2 == 0 ? one : other).IncrementAsync("sum").AsTask())
+        );
+        Assert.Equal(Enumerable.Sequence(1L, 200, 1), sums.Order());
+    }
+
+    [Fact]
     public async Task Keys_and_values_work_up_to_their_limits_and_are_refused_beyond()
     {
         using RumSharedMap map = cluster.Open("shared");

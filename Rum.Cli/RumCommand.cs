@@ -6,6 +6,7 @@ using Rum.Cli.Disks;
 using Rum.Cli.Doctor;
 using Rum.Cli.Files;
 using Rum.Cli.Kubernetes;
+using Rum.Cli.Maps;
 using Rum.Cli.Output;
 using Rum.Cli.Snapshots;
 using Rum.Cli.Top;
@@ -51,6 +52,7 @@ internal static class RumCommand
             SessionCommands.Build(),
             SnapshotCommands.Build(),
             FileCommands.Build(),
+            MapCommands.Build(),
             RunCommand.Build(),
             DiskCommands.Build(),
             SwapCommands.Build(),

@@ -122,7 +122,7 @@ internal static class ExportCommand
     }
 
     // Renaming a finished file over one of those would replace it. They have no length, unlike an earlier export.
-    private static bool IsPipeOrDevice(string path) =>
+    internal static bool IsPipeOrDevice(string path) =>
         new FileInfo(path) is { Exists: true } file
         && (file.ResolveLinkTarget(true) as FileInfo ?? file) is not { Exists: true, Length: > 0 };
 

@@ -1,5 +1,7 @@
 using System.Globalization;
 using Rum.Core;
+using Rum.Core.Council;
+using Rum.SharedMap.Wire;
 
 namespace Rum.Grains.Maps;
 
@@ -18,6 +20,19 @@ internal readonly record struct PartitionId(KeyOwner Owner, string Tenant, strin
 
     /// <summary>The map's name in metrics.</summary>
     public string MapLabel => Tenant.Length == 0 ? Map : $"{Tenant}/{Map}";
+
+    /// <summary>The partition that a segment stores, if its name is known and is that of one.</summary>
+    public static PartitionId? Of(SegmentInfo segment)
+    {
+        if (
+            segment.Tag is not { Kind: SegmentKind.Map } tag
+            || tag.Name.Split('/') is not [.., var map, var number]
+            || !byte.TryParse(number, CultureInfo.InvariantCulture, out byte index)
+        )
+            return null;
+        var id = new PartitionId(KeyOwner.Of(segment.Id.Value), segment.Tenant, map, index);
+        return id.SegmentName == tag.Name && index < MapLimits.Partitions && MapLimits.IsName(map) ? id : null;
+    }
 
     public static PartitionId Parse(string key) =>
         key.Split('/') is [var owner, var tenant, var map, var index]

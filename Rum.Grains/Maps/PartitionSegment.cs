@@ -68,6 +68,12 @@ internal sealed class PartitionSegment(MapStorage storage, PartitionId id) : IMa
 
     public async Task<string?> TryResizeAsync(int pages)
     {
+        // Takeovers and snapshots rely on truncated pages having been trimmed at a higher version.
+        for (int page = pages, count; page < Pages; page += count)
+        {
+            count = Math.Min(Pages - page, Layout.PagesPerExtent - (page % Layout.PagesPerExtent));
+            await TransferAsync([new(page, default, Writes: true) { Trims = count }]).ConfigureAwait(false);
+        }
         var resize = new Resize(_session.Id, _handle!.Value.Segment, (long)pages * Layout.PageSize);
         Result result = await ChargeAsync(resize).ConfigureAwait(false);
         if (result.Error == RumError.OutOfMemory)

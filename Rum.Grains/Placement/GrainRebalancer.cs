@@ -2,6 +2,7 @@ using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
 using Rum.Core;
 using Rum.Core.Council;
+using Rum.Grains.Maps;
 using Rum.Silo;
 
 namespace Rum.Grains.Placement;
@@ -102,11 +103,18 @@ internal sealed partial class GrainRebalancer(
         var afterSegment = default(SegmentId);
         do
         {
-            answer = await council.AskAsync(new ListSegments(afterSegment, CouncilMachine.ListMax));
+            answer = await council.AskAsync(new ListSegments(afterSegment, CouncilMachine.ListMax) { WithTags = true });
             if (answer is not SegmentsAnswer { Segments.Count: > 0 } page)
                 break;
             foreach (SegmentInfo info in page.Segments)
             {
+                // Only an active partition returns the memory of entries that expire. No client may ever call it again.
+                if (ring.IsHere(info.FirstShard) && PartitionId.Of(info) is { } partition)
+                    await AddAsync(
+                        calls,
+                        grains.GetGrain<IMapPartitionGrain>($"{partition}").ExecuteAsync(new([])),
+                        stop
+                    );
                 string key = GrainKeys.OfSegment(new SegmentKey(info.Key), info.Id);
                 if (here.Contains(key) || !ring.IsHere(info.FirstShard))
                     continue;

@@ -39,6 +39,7 @@ public sealed class SiloReadings(Membership membership, ICouncil council, LocalV
             (s_ready, membership.Ready ? 1 : 0),
             .. metrics.Read(),
             .. usage is null ? [] : UsageMetrics.Of(usage),
+            .. withNames ? metrics.ReadMaps() : [],
             .. status is null ? [] : ClusterMetrics.Of(ReportMapper.Report(status)),
         ];
     }

@@ -1,5 +1,5 @@
 // The distributed cache and the grain storage on RUM and on Redis, by turns. rum bench starts it with
-//   --map ENDPOINT --redis ENDPOINT --port ORLEANS_PORT
+//   --map ENDPOINT --redis ENDPOINT (--port ORLEANS_PORT | --eviction true)
 using Microsoft.Extensions.Caching.Distributed;
 using Microsoft.Extensions.Caching.StackExchangeRedis;
 using Microsoft.Extensions.Configuration;
@@ -12,6 +12,11 @@ using StackExchange.Redis;
 
 HostApplicationBuilder builder = Host.CreateApplicationBuilder(args);
 (string map, string redis) = (builder.Configuration["map"]!, builder.Configuration["redis"]!);
+if (builder.Configuration.GetValue<bool>("eviction"))
+{
+    await EvictionBench.RunAsync(map, redis);
+    return;
+}
 builder.Logging.ClearProviders();
 builder.Services.AddSingleton<IGrainStorageSerializer, OrleansGrainStorageSerializer>();
 builder.Services.AddRumSharedCache(options => options.Endpoints = map);

@@ -70,6 +70,7 @@ internal sealed class BenchRunner(BenchContext context, int repeats, int extraRu
         Figure? of = references.FirstOrDefault(other => other.Layout == figure.Layout) ?? references.FirstOrDefault();
         (double value, double than) =
             figure.Mib is { } mib ? (mib, of?.Mib ?? 0)
+            : figure.Percent is { } percent ? (percent, of?.Percent ?? 0)
             : step.RatioOfRates ? (figure.OpsPerSecond, of?.OpsPerSecond ?? 0)
             : (figure.P50Us, of?.P50Us ?? 0);
         return than > 0 ? figure with { Ratio = value / than, Of = of!.Name } : figure with { Ratio = null, Of = null };
@@ -137,6 +138,8 @@ internal sealed class BenchRunner(BenchContext context, int repeats, int extraRu
         );
         if (runs[0][name].Mib is not null)
             figure.Mib = Sample.Median(runs.Select(run => run[name].Mib ?? 0));
+        if (runs[0][name].Percent is not null)
+            figure.Percent = Sample.Median(runs.Select(run => run[name].Percent ?? 0));
         return Compared(figure, step, _figures);
     }
 

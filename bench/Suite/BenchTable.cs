@@ -37,7 +37,9 @@ internal static class BenchTable
             figure.Name,
             figure.Layout,
             figure.Threads.ToString(CultureInfo.InvariantCulture),
-            figure.Mib is { } mib ? string.Create(CultureInfo.InvariantCulture, $"{mib:F1} MiB") : Number(figure.P50Us),
+            figure.Mib is { } mib ? string.Create(CultureInfo.InvariantCulture, $"{mib:F1} MiB")
+            : figure.Percent is { } percent ? string.Create(CultureInfo.InvariantCulture, $"{percent:F1}%")
+            : Number(figure.P50Us),
             figure.P99Us > 0 ? Number(figure.P99Us) : "",
             figure.OpsPerSecond > 0 ? figure.OpsPerSecond.ToString("N0", CultureInfo.InvariantCulture) : "",
             figure.Ratio is double ratio ? ratio.ToString(ratio < 0.1 ? "F3" : "F2", CultureInfo.InvariantCulture) : "",

@@ -24,6 +24,12 @@ public sealed record Figure(
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     internal double? Mib { get; set; }
 
+    /// <summary>The result of a figure that is a share, such as a hit rate.</summary>
+    [JsonInclude]
+    [JsonPropertyName("percent")]
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    internal double? Percent { get; set; }
+
     /// <summary>What each finished run of a workload cost.</summary>
     [JsonInclude]
     [JsonPropertyName("counts")]

@@ -28,6 +28,9 @@ public readonly record struct Sample(
     /// <summary>The result of a figure that is a size instead of a time or a rate.</summary>
     internal double? Mib { get; init; }
 
+    /// <summary>The result of a figure that is a share, such as a hit rate.</summary>
+    internal double? Percent { get; init; }
+
     /// <summary>What a run of a workload cost.</summary>
     internal RunCounts? Counts { get; init; }
 

@@ -272,6 +272,8 @@ internal sealed unsafe class PageTransfers : IDisposable, IThreadPoolWorkItem
     {
         if (job.Transfers?[job.Issued] is not { } transfer)
             return _client.TryTakeOver(job.Segment, job.Pages, (ulong)slot);
+        if (transfer.Trims > 0)
+            return _client.TryTrim(job.Segment, transfer.Page, transfer.Trims, (ulong)slot);
         if (!transfer.Writes)
             return _client.TryRead(job.Segment, transfer.Page, 1, (ulong)slot, ImageOf(slot));
         var image = new Span<byte>(ImageOf(slot), Layout.PageSize);

@@ -17,7 +17,7 @@ internal interface IMapSegment
     /// <exception cref="MapFailure">Any of the writes may have been applied.</exception>
     Task TransferAsync(List<PageTransfer> transfers);
 
-    /// <summary>Null if it is resized, else why there is no capacity. Added pages have any contents.</summary>
+    /// <summary>Null if it is resized, else why there is no capacity.</summary>
     /// <exception cref="MapFailure">The council did not decide it.</exception>
     Task<string?> TryResizeAsync(int pages);
 }

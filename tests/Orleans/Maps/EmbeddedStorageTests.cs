@@ -22,7 +22,12 @@ public sealed class EmbeddedStorageTests
             foreach (string name in (string[])["first", "second"])
             {
                 var map = new IPEndPoint(IPAddress.Loopback, Ports.Free());
-                SiloSettings settings = cluster.Rum(name) with { Orleans = new() { MapEndpoint = map } };
+                // There is one copy, so the silo that stops earlier must hold no pages.
+                SiloSettings settings = cluster.Rum(name) with
+                {
+                    Memory = name == "first" ? 64 << 20 : 0,
+                    Orleans = new() { MapEndpoint = map },
+                };
                 await cluster.StartSiloAsync(silo =>
                     silo.AddRum(settings)
                         .AddRumGrainStorageAsDefault(options => options.Map.Endpoints = $"{map}")
@@ -32,7 +37,8 @@ public sealed class EmbeddedStorageTests
                 );
             }
         }
-        Assert.Equal(Enumerable.Repeat("started stopped", 2 * Grains), saved);
+        Assert.All(saved, static state => Assert.True(state == "started stopped", state));
+        Assert.Equal(2 * Grains, saved.Count);
     }
 
     private static Task<string[]> GreetAsync(IGrainFactory grains, string silo) =>
@@ -51,9 +57,9 @@ public sealed class EmbeddedStorageTests
         public override async Task OnDeactivateAsync(DeactivationReason reason, CancellationToken cancellationToken)
         {
             State.Add("stopped");
-            await WriteStateAsync();
-            await ReadStateAsync();
-            saved.Enqueue(string.Join(' ', State));
+            Exception? failure = await Record.ExceptionAsync(WriteStateAsync)
+                ?? await Record.ExceptionAsync(ReadStateAsync);
+            saved.Enqueue(failure?.Message ?? string.Join(' ', State));
         }
     }
 }

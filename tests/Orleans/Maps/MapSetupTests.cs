@@ -40,6 +40,29 @@ public sealed class MapSetupTests(Client.Tests.Silo silo)
     }
 
     [Fact]
+    public async Task The_cache_gives_up_on_an_unavailable_partition_at_its_own_timeout()
+    {
+        string name = $"map/cache/{KeyHash.Of("key"u8) >> KeyHash.BucketBits}";
+        await using RumClient rum = await silo.ConnectAsync();
+        await using ServiceProvider services = new ServiceCollection()
+            .AddRumSharedCache(options => (options.Endpoints, options.ConnectTimeout) = (Options.Endpoints, null))
+            .BuildServiceProvider();
+        IDistributedCache cache = services.GetRequiredService<IDistributedCache>();
+        // The silo cannot open the partition while this session has it.
+        await using (await rum.AllocateAsync(1 << 20, RumAllocation.Named(name)))
+        {
+            Task set = cache.SetAsync("key", [1]);
+            Assert.Contains(
+                "unavailable for 5 s",
+                Assert.Throws<RumSharedMapException>(() => cache.Get("key")).Message
+            );
+            await Assert.ThrowsAsync<RumSharedMapException>(() => set);
+        }
+        using var map = new RumSharedMap(new() { Name = "cache", Endpoints = Options.Endpoints });
+        await map.DeleteAsync();
+    }
+
+    [Fact]
     [Trait("plane", "static")]
     public async Task On_the_static_plane_the_error_names_the_next_step()
     {

@@ -31,6 +31,10 @@ public sealed class OtlpSender : IAsyncDisposable
     private readonly string _service;
     private readonly BaseExportingMetricReader _reader;
     private readonly MeterProvider _metrics;
+
+    // For gauges whose series come and go, as programs do. A cumulative reader keeps every series until it is full.
+    private readonly BaseExportingMetricReader _transientReader;
+    private readonly MeterProvider _transientMetrics;
     private readonly TracerProvider _traces;
     private readonly Task _running;
 
@@ -53,14 +57,13 @@ public sealed class OtlpSender : IAsyncDisposable
         ResourceBuilder resource = ResourceBuilder
             .CreateDefault()
             .AddService(service, autoGenerateServiceInstanceId: false, serviceInstanceId: instance);
-        _reader = new BaseExportingMetricReader(new OtlpMetricExporter(To("metrics")));
-        _metrics = Sdk.CreateMeterProviderBuilder()
-            .SetResourceBuilder(resource)
-            .AddMeter(service)
-            // Meters are known by name, and a process may have several silos.
-            .AddView(instrument => instrument.Meter.Scope == this ? null : MetricStreamConfiguration.Drop)
-            .AddReader(_reader)
-            .Build();
+        OtlpExporterOptions metrics = To("metrics");
+        _reader = new(new OtlpMetricExporter(metrics));
+        _transientReader = new(new OtlpMetricExporter(metrics))
+        {
+            TemporalityPreference = MetricReaderTemporalityPreference.Delta,
+        };
+        (_metrics, _transientMetrics) = (ProviderOf(_reader), ProviderOf(_transientReader));
         _traces = Sdk.CreateTracerProviderBuilder()
             .SetResourceBuilder(resource)
             .AddSource(ControlTraces.Name)
@@ -68,17 +71,27 @@ public sealed class OtlpSender : IAsyncDisposable
             .Build();
         _running = Task.Run(() => RunAsync(read));
 
+        MeterProvider ProviderOf(MetricReader reader) =>
+            Sdk.CreateMeterProviderBuilder()
+                .SetResourceBuilder(resource)
+                .AddMeter(service)
+                // Meters are known by name, and a process may have several silos.
+                .AddView(instrument => instrument.Meter.Scope == reader ? null : MetricStreamConfiguration.Drop)
+                .AddReader(reader)
+                .Build();
+
         HttpClient ClientOf(Uri address, string signal) =>
             new(new CollectorNews(address, signal, logger, _end.Token)) { Timeout = s_patience };
 
         OtlpExporterOptions To(string signal)
         {
             var address = new Uri($"{collector.AbsoluteUri.TrimEnd('/')}/v1/{signal}");
+            HttpClient? client = null;
             return new OtlpExporterOptions
             {
                 Endpoint = address,
                 Protocol = OtlpExportProtocol.HttpProtobuf,
-                HttpClientFactory = () => ClientOf(address, signal),
+                HttpClientFactory = () => client ??= ClientOf(address, signal),
             };
         }
     }
@@ -91,6 +104,7 @@ public sealed class OtlpSender : IAsyncDisposable
         await _running;
         _traces.Dispose();
         _metrics.Dispose();
+        _transientMetrics.Dispose();
         foreach (Family family in _families.Values)
             family.Dispose();
         _stop.Dispose();
@@ -106,6 +120,7 @@ public sealed class OtlpSender : IAsyncDisposable
             {
                 Report(await read(_stop.Token));
                 _reader.Collect();
+                _transientReader.Collect();
             } while (await timer.WaitForNextTickAsync(_stop.Token));
         }
         catch (OperationCanceledException) when (_stop.IsCancellationRequested)
@@ -120,13 +135,18 @@ public sealed class OtlpSender : IAsyncDisposable
         // Who leads the council no more says nothing of the cluster.
         foreach (string gone in _families.Keys.Where(name => !now.Contains(name)).ToArray())
         {
-            _families.Remove(gone, out Family? family);
-            family!.Dispose();
+            Family family = _families[gone];
+            family.Values = [];
+            // A reader takes only so many meters in its life.
+            if (family.Scope != _transientReader && _families.Remove(gone))
+                family.Dispose();
         }
         foreach (IGrouping<string, (Metric Metric, long Value)> values in now)
         {
+            Metric first = values.First().Metric;
+            MetricReader reader = first is { IsCounter: false, Labels.Length: > 0 } ? _transientReader : _reader;
             if (!_families.TryGetValue(values.Key, out Family? family))
-                _families.Add(values.Key, family = new Family(_service, this, values.First().Metric));
+                _families.Add(values.Key, family = new Family(_service, reader, first));
             family.Values = [.. values.Select(static one => Measure(one.Metric, one.Value))];
         }
     }
@@ -147,6 +167,8 @@ public sealed class OtlpSender : IAsyncDisposable
             else
                 _meter.CreateObservableGauge(first.Family, () => Values, first.Unit, first.Help);
         }
+
+        public object? Scope => _meter.Scope;
 
         public Measurement<long>[] Values { get; set; } = [];
 

@@ -53,6 +53,7 @@ public sealed class MetricsTests
         Assert.Equal(HttpStatusCode.OK, status);
         Assert.Contains("\nrum_client_cache_limit_bytes 4194304\n", text);
         MetricsTable.Check(text, "rum_client_");
+        await collector.TakeAsync("/otlp/v1/metrics", "rum.usage.program");
     }
 
     [Fact]

@@ -186,7 +186,7 @@ internal static class TopText
                             Number(rates.GetValueOrDefault(segment.Id)),
                             ByteSize.Format(segment.SizeBytes),
                             $"{segment.Copies}",
-                            segment.Writer == 0 ? "" : $"{segment.Writer}",
+                            segment.Writer == 0 ? "" : ProgramOf(segment.Writer, now.Usage) ?? $"{segment.Writer}",
                         ]
                 )
         );
@@ -194,7 +194,10 @@ internal static class TopText
     private static string NameOf(SegmentReport segment, UsageReport? usage) =>
         segment.Name is { Length: > 0 } name ? name
         : segment.Key.Length > 0 ? segment.Key
-        : $"({usage?.Programs.FirstOrDefault(it => it.Session == segment.Owner)?.Name ?? "anonymous"})";
+        : $"({ProgramOf(segment.Owner, usage) ?? "anonymous"})";
+
+    private static string? ProgramOf(ulong session, UsageReport? usage) =>
+        usage?.Programs.FirstOrDefault(it => it.Session == session)?.Name;
 
     internal static string Number(double? rate) =>
         rate is { } known ? known.ToString("#,0", CultureInfo.InvariantCulture) : "";

@@ -18,15 +18,16 @@ internal sealed class GrainStates(SiloNode node, GrainCouncil council)
             return Failure(answer.Message);
         return new()
         {
-            ["Name"] = info.Tag?.Title ?? (info.Key == UInt128.Zero ? "none (anonymous)" : "not stored yet"),
+            ["Name"] = info.Tag?.KnownName ?? (info.Key == UInt128.Zero ? "none (anonymous)" : "unknown"),
+            ["Kind"] = (info.Tag ?? SegmentTag.Unknown).KindText,
             ["Tenant"] = info.Tenant is { Length: > 0 } tenant ? tenant : "none",
             ["Created"] = info.Tag is { CreatedMs: > 0 and long created } ? SnapshotText.Utc(created) : "unknown",
-            ["Segment"] = Exact(info.Id.Value),
+            ["Segment"] = info.Id.Value,
             ["Key"] = info.Key == UInt128.Zero ? "none (anonymous)" : new SegmentKey(info.Key).ToString(),
             ["Size"] = ByteSize.Format(info.Size),
             ["SizeBytes"] = info.Size,
             ["Copies"] = (int)info.Copies,
-            ["Flags"] = info.Flags.ToString(),
+            ["Flags"] = (info.Flags & Enum.GetValues<SegmentFlags>().Aggregate(static (a, b) => a | b)).ToString(),
             ["Owner"] = await SessionAsync(info.Owner, "none (a named segment outlives sessions)"),
             ["Writer"] = await SessionAsync(info.Writer, "none"),
             ["Readers"] = info.Readers,
@@ -51,16 +52,13 @@ internal sealed class GrainStates(SiloNode node, GrainCouncil council)
             ["Label"] = program?.Label ?? "",
             ["Host"] = program?.Host ?? "",
             ["User"] = program?.User ?? "",
-            ["Session"] = Exact(session),
+            ["Session"] = session,
             ["Tenant"] = info.Tenant.Length > 0 ? info.Tenant : "none",
             ["LeaseMs"] = info.LeaseMs,
             ["AnonymousMemory"] = ByteSize.Format(info.Anonymous),
             ["Segments"] = info.Segments,
         };
     }
-
-    // The dashboard's script would round the long numbers of tenants.
-    private static object Exact(ulong number) => KeyOwner.Of(number).IsTenant ? $"{number}" : number;
 
     private static Dictionary<string, object> Failure(string why) => new() { ["Error"] = why };
 

@@ -64,7 +64,7 @@ internal sealed class UsageSurvey(Holdings held, long nowNs)
         if (after is { Value: var last })
             return [.. programs.Where(it => it.Session > last).OrderBy(static it => it.Session).Take(rows)];
         var slowest = programs.Where(static it => WaitOf(it) > 0).OrderByDescending(WaitOf).Take((rows + 1) / 2);
-        var largest = programs.OrderByDescending(static it => it.Bytes);
+        var largest = programs.OrderByDescending(static it => (it.Bytes, it.OpenBytes));
         return [.. slowest.Union(largest).Take(rows).OrderByDescending(static it => it.Bytes)];
     }
 

@@ -73,6 +73,7 @@ public sealed class UsageTests : IDisposable
         Assert.Contains($"{Environment.UserName}@{Environment.MachineName}", await browser.TextAsync("#rum-sessions"));
         await browser.UntilAsync("#rum-segments", text => text.Contains("WW\t1 MiB"), "sparse pages are attributed");
         Assert.Single(Regex.Matches(await browser.TextAsync("#rum-segments"), "\tmap\t"));
+        await browser.UntilAsync("#rum-silos", text => text.Contains("udp"), "the silos are listed");
         await AssertFitsAsync(browser.Page, "usage-dashboard.png");
         await AssertOtherViewsAsync();
 
@@ -88,10 +89,12 @@ public sealed class UsageTests : IDisposable
         );
         await AssertFitsAsync(browser.Page, "usage-rum.png");
 
-        await _silos.Silo(0).KillAsync();
-        await browser.Page.ReloadAsync();
-        await FindsBothAsync(browser);
         Assert.Empty(browser.Complaints);
+
+        int leader = await LeaderAsync();
+        await _silos.Silo(leader).KillAsync();
+        await browser.Page.GotoAsync(Address((leader + 1) % 3, "/rum/login").ToString());
+        await FindsBothAsync(browser);
     }
 
     private static Task FindsBothAsync(Browser browser) =>

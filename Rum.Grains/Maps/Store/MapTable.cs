@@ -18,6 +18,7 @@ internal sealed class MapTable
     private readonly KeyRequests _keys;
     private readonly Reclaimer _reclaimer;
     private long _nowMs;
+    private bool _isPacked;
 
     private MapTable(TablePages pages, TimeProvider time, MapCounters counters)
     {
@@ -59,6 +60,7 @@ internal sealed class MapTable
             await _pages.ScanAsync().ConfigureAwait(false);
         long began = _time.GetTimestamp();
         _keys.Begin(_nowMs = NowMs);
+        _isPacked = false;
         foreach (MapRequest request in requests)
             UseBuckets(request);
         await _pages.LoadAsync(_nowMs).ConfigureAwait(false);
@@ -116,11 +118,22 @@ internal sealed class MapTable
         {
             if (await ApplyAloneAsync(write).ConfigureAwait(false) is { Status: not MapStatus.OutOfMemory } reply)
                 return reply;
-        } while (await _reclaimer.RelieveAsync(_keys.Shortage, _nowMs).ConfigureAwait(false));
-        // Only once, because it may undo the splits that each attempt makes.
-        await _reclaimer.PackAsync().ConfigureAwait(false);
+        } while (
+            await _reclaimer.RelieveAsync(_keys.Shortage, _nowMs).ConfigureAwait(false)
+            || await TryPackAsync().ConfigureAwait(false)
+        );
         _pages.Space.ForgetRefusalBefore(began);
         return await ApplyAloneAsync(write, lastResort: true).ConfigureAwait(false);
+    }
+
+    // Once for each batch: it looks at every bucket, and may undo the splits that an attempt to write has made.
+    private async Task<bool> TryPackAsync()
+    {
+        if (Interlocked.Exchange(ref _isPacked, true))
+            return false;
+        await _reclaimer.PurgeAsync(_nowMs).ConfigureAwait(false);
+        await _reclaimer.PackAsync().ConfigureAwait(false);
+        return true;
     }
 
     private async ValueTask<MapReply> ApplyAloneAsync(MapRequest request, bool lastResort = false)

@@ -31,8 +31,7 @@ internal sealed class Reclaimer(TablePages pages, Compactor compactor, Evictor e
             return true;
         // A value that can never fit must not empty the cache.
         bool canFit = end >= FixedPages + (pages.Totals.DurableBytes / Layout.PageSize);
-        return (canFit && await evictor.StepAsync(Math.Max(missing, 1), nowMs).ConfigureAwait(false))
-            || await compactor.PurgeStepAsync(nowMs).ConfigureAwait(false);
+        return canFit && await evictor.StepAsync(Math.Max(missing, 1), nowMs).ConfigureAwait(false);
     }
 
     /// <summary>Merges all buckets that fit together.</summary>

@@ -146,6 +146,7 @@ public sealed partial class JobTests(NativePrograms programs) : IClassFixture<Na
             .. words,
         ]);
         Assert.Equal(("300000", 1), (output, errors.Split("evictions").Length - 1));
+        Assert.Matches(@"\nThe job waited .* page faults.*\nIt would have had about .* twice as much\.", errors);
         Assert.True(Figure(errors, "evictions") > 0, errors);
     }
 

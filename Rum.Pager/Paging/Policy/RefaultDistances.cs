@@ -40,15 +40,20 @@ internal sealed class RefaultDistances(CacheRoom room)
     internal void Faulted(int age, bool byScan)
     {
         CachePages = room.Size;
-        double caches = (double)_distances[Limit(age)] / Math.Max(CachePages, 1);
-        SparedByHalfMore += ChanceOfHit(2 * caches, byScan);
-        SparedByTwice += ChanceOfHit(caches, byScan);
+        SparedByHalfMore += ChanceOfHit(_distances[Limit(age)], CachePages / 2 + 1, byScan);
+        SparedByTwice += ChanceOfHit(_distances[Limit(age)], CachePages + 1, byScan);
     }
 
     private static int Limit(int age) => Math.Min(age, Ticks - 1);
 
-    // The distance is relative to the extra room. Of a loop, the policy keeps the part that fits. Otherwise it only
-    // approximates LRU, and loses some pages that would just fit; the power was fitted to the benchmark's programs.
-    private static double ChanceOfHit(double distance, bool byScan) =>
-        byScan ? 1 / Math.Max(distance, 1) : Math.Max(1 - distance * distance * distance, 0);
+    // Of a loop, the policy keeps the part that fits. Otherwise it only approximates LRU, and loses some pages that
+    // would just fit, unless nearly all would. The curves for that were fitted to the benchmark's programs.
+    private double ChanceOfHit(long distance, double extraPages, bool byScan)
+    {
+        double ratio = distance / extraPages;
+        if (byScan)
+            return 1 / Math.Max(ratio, 1);
+        double pressure = Math.Clamp(3 * (1 - extraPages / (_distances[^1] + 1)), 0, 1);
+        return ratio >= 1 ? 0 : 1 - pressure * ratio * ratio * ratio;
+    }
 }

@@ -12,7 +12,7 @@ public sealed class ConfigurationTests
         RumClientOptions read = RumClientOptions.Parse(
             "silos=a:1, b;Machines='/x;y.csv';Commands=127.0.0.1:9;CacheBytes=1.5G;Transport=udp;Dpdk=-l 0 --vdev=x;"
                 + "Paging=Copy;Faults=Inline;FaultTimeout=infinite;Lease=30;Relay=false;KeyFile=k;"
-                + "Collector=http://c:1;WaitThreads=3"
+                + "Collector=http://c:1;WaitThreads=3;Label=eu"
         );
         var expected = new RumClientOptions
         {
@@ -30,6 +30,7 @@ public sealed class ConfigurationTests
             KeyFile = "k",
             Collector = "http://c:1",
             WaitThreads = 3,
+            Label = "eu",
         };
         Assert.Equal(expected, read);
         Assert.All(typeof(RumClientOptions).GetProperties(), option =>

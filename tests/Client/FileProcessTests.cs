@@ -49,7 +49,7 @@ public sealed partial class FileProcessTests
                 await client.OpenDirectoryAsync(Journal)
             );
             Assert.Contains($"the directory '{Journal}'", busy.Message);
-            Assert.Contains($"dotnet:{first.Id}", busy.Message);
+            Assert.Contains($"rum-client-child:{first.Id}", busy.Message);
             await using RumDirectory directory = await client.OpenDirectoryAsync(Journal, RumAccess.Read);
             Assert.Equal("journal", Assert.Single(directory.ListFiles()).Name);
         }

@@ -60,5 +60,5 @@ internal sealed class LocalPartitions : IDisposable
         where partition.Size is not null
         group partition by partition.Id.MapLabel into map
         from one in s_metrics
-        select (one.Metric with { Label = "map", LabelValue = map.Key }, one.Read(map));
+        select (one.Metric with { Labels = [("map", map.Key)] }, one.Read(map));
 }

@@ -43,6 +43,8 @@ internal static class EvictionBench
         foreach (int phase in s_phases)
         {
             int[] keys = Draw(10 * LimitBytes / phase, random);
+            // A figure gets its ratio only if its reference comes first.
+            theirs += (await PlayAsync("redis.hits", redisCache, phase, keys, data)).Percent;
             (double percent, long bytes) = await PlayAsync(
                 "hits",
                 services.GetRequiredService<IBufferDistributedCache>(),
@@ -51,12 +53,11 @@ internal static class EvictionBench
                 data
             );
             (ours, written, size) = (ours + percent, written + bytes, Math.Max(size, await map.GetSizeAsync()));
-            theirs += (await PlayAsync("redis.hits", redisCache, phase, keys, data)).Percent;
         }
         if (size > LimitBytes)
             throw new InvalidDataException($"the cache took {size} bytes, which exceeds its limit");
-        Print(new { name = "eviction.hits.mean", percent = ours / s_phases.Length });
         Print(new { name = "eviction.redis.hits.mean", percent = theirs / s_phases.Length });
+        Print(new { name = "eviction.hits.mean", percent = ours / s_phases.Length });
         Print(new { name = "eviction.size", mib = size / 1048576.0 });
         Print(new { name = "eviction.written", mib = written / 1048576.0 });
     }

@@ -82,6 +82,8 @@ internal sealed class CongestionWindow
     /// </summary>
     public int Grant(int pages, bool splits, bool onDemand, long baseRoundTripNs, long nowNs)
     {
+        // In a window this small, the pages that come with a fault would multiply the program's share.
+        onDemand &= pages == 1 || _size >= RestartPages;
         int room = Size - InFlight + (onDemand ? DemandPages : 0);
         _roundWasLimited |= Size - InFlight < pages;
         // Tiny parts would cost a request and a system call for each page.

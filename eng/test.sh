@@ -97,8 +97,6 @@ if [ "${LONG:-}" != only ]; then
         check $! artifacts/test/glibc.log "symbol versions: a native file needs a newer glibc than 2.34"
     fi
 fi
-while read -r part; do missing "optional part $part was not built (artifacts/features.props)"; done \
-    < <(sed -n 's|.*>false</\(.*\)>|\1|p' artifacts/features.props)
 
 if [ -n "${RUM_SOAK:-}" ]; then
     if step "Packages in an empty project" eng/packages.sh; then passed=$((passed + 1)); else fail "packages in an empty project"; fi

@@ -118,8 +118,6 @@ internal static partial class BenchCommands
         return command;
     }
 
-    static partial void AddOrleans(Command bench);
-
     private static Option<string> ChartsOption() =>
         new("--charts")
         {

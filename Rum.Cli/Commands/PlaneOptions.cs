@@ -1,5 +1,4 @@
 using System.CommandLine;
-using Rum.Cli.Planes;
 using Rum.Core.Council;
 using Rum.Silo.Configuration;
 
@@ -23,10 +22,8 @@ internal sealed class PlaneOptions
     public PlaneChoice ForNewCluster(ParseResult parsed)
     {
         string? plane = parsed.GetValue(Plane) ?? Variable("PLANE", PlaneChoice.PlaneNames);
-        if (plane == "orleans" && !PlaneCatalog.HasOrleans)
-            throw new CommandFailedException(ExitCode.Usage, PlaneCatalog.NoOrleans);
         return PlaneChoice.Default.With(
-            PlaneCatalog.HasOrleans ? plane : "static",
+            plane,
             parsed.GetValue(Clustering) ?? Variable("CLUSTERING", PlaneChoice.ProviderNames)
         );
     }

@@ -79,12 +79,11 @@ internal static class SiloCommands
         }
     }
 
-    // A build without Orleans runs the static plane, and records that in a new cluster.
     private static SiloSettings CheckPlane(SiloSettings settings)
     {
-        if (settings.Plane == SiloPlane.Orleans && PlaneCatalog.Objection(settings) is { } why)
+        if (settings.Plane == SiloPlane.Orleans && PlaneRunner.Objection(settings) is { } why)
             throw new CommandFailedException(ExitCode.Usage, why);
-        return PlaneCatalog.HasOrleans ? settings : settings with { PlaneSettings = new("static", null) };
+        return settings;
     }
 
     // The plane stops before the silo leaves, so that it can still write to a membership table on the council.

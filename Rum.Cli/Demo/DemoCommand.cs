@@ -1,7 +1,6 @@
 using System.CommandLine;
 using Rum.Cli.Commands;
 using Rum.Cli.Output;
-using Rum.Cli.Planes;
 using Rum.FastPath.Keys;
 using Command = System.CommandLine.Command;
 
@@ -125,15 +124,10 @@ internal static class DemoCommand
     {
         string? text = said ?? Environment.GetEnvironmentVariable("PLANE");
         if (string.IsNullOrEmpty(text))
-            return PlaneCatalog.HasOrleans ? "orleans" : "static";
-        if (text == "static" || (text == "orleans" && PlaneCatalog.HasOrleans))
+            return "orleans";
+        if (text is "static" or "orleans")
             return text;
-        throw new CommandFailedException(
-            ExitCode.Usage,
-            text == "orleans"
-                ? "plane: this build has no Orleans, because its packages could not be restored"
-                : $"plane: '{text}' is invalid; expected static or orleans"
-        );
+        throw new CommandFailedException(ExitCode.Usage, $"plane: '{text}' is invalid; expected static or orleans");
     }
 
     private static int Number(

@@ -1,6 +1,8 @@
+using System.Runtime.CompilerServices;
 using Microsoft.Extensions.Logging;
 using Rum.Core.Council;
 using Rum.Silo;
+using Rum.Silo.Configuration;
 
 namespace Rum.Cli.Planes;
 
@@ -12,6 +14,19 @@ internal sealed partial class PlaneRunner(SiloNode node, ILoggerFactory loggers)
 {
     private readonly ILogger _log = loggers.CreateLogger("Rum.Silo");
     private IPlane? _orleans;
+
+    /// <summary>Why a silo cannot run Orleans, starting with the setting at fault; null if it can.</summary>
+    public static string? Objection(SiloSettings settings)
+    {
+        if (settings.Self.Port + OrleansSettings.GatewayOffset > 65535)
+        {
+            return $"self: port {settings.Self.Port} is too high for the orleans plane, whose gateway "
+                + $"uses that port + {OrleansSettings.GatewayOffset}";
+        }
+        return settings.Orleans.TlsCertificate.Length > 0 && OrleansTls.Check(settings.Orleans) is { } wrong
+            ? $"tls-certificate: {wrong}"
+            : null;
+    }
 
     /// <summary>Begins when the silo serves pages, and runs until stopped.</summary>
     public async Task RunAsync(CancellationToken stop)
@@ -45,17 +60,20 @@ internal sealed partial class PlaneRunner(SiloNode node, ILoggerFactory loggers)
         string? objection =
             choice.NeedsConnection && node.Settings.Orleans.Connection.Length == 0
                 ? $"connection: missing; the cluster's clustering is {choice.ProviderName}"
-                : PlaneCatalog.Objection(node.Settings);
+                : Objection(node.Settings);
         if (objection is not null)
         {
             LogCannotRun(objection);
             node.Plane.Fail(choice, $"Orleans cannot start: {objection}");
             return Task.CompletedTask;
         }
-        IPlane orleans = _orleans ??= PlaneCatalog.MakeOrleans(node, loggers);
+        IPlane orleans = _orleans ??= MakeOrleans();
         node.Plane.Run(choice, orleans.Carrier);
         return Task.Run(() => orleans.RunAsync(choice.Provider, stop), CancellationToken.None);
     }
+
+    [MethodImpl(MethodImplOptions.NoInlining)]
+    private IPlane MakeOrleans() => new OrleansPlane(node, loggers);
 
     [LoggerMessage(804, LogLevel.Information, "switching the control plane to {Plane}")]
     private partial void LogSwitching(string plane);

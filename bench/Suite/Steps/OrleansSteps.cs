@@ -6,7 +6,7 @@ namespace Rum.Bench;
 /// The Orleans plane: a grain call, a named segment made and freed by grains, one after the other and 63 at a time, the
 /// heartbeats of 10,000 sessions, and faults beside grains that work as hard as they can.
 /// </summary>
-internal static partial class OrleansSteps
+internal static class OrleansSteps
 {
     private static readonly string[] OrleansNames =
     [
@@ -24,21 +24,12 @@ internal static partial class OrleansSteps
             new(OrleansNames, FreeOnly, 1, Orleans)
             {
                 Of = name => name == "orleans.create_free" ? "orleans.call" : null,
-                Missing = WithoutOrleans,
             },
             new(SaturatedNames, SplitOnly, 1, Saturated)
             {
                 Of = name => name == SaturatedNames[1] ? SaturatedNames[0] : null,
-                Missing = WithoutOrleans,
             },
         ];
-
-    public static string? WithoutOrleans()
-    {
-        bool found = false;
-        FindOrleans(ref found);
-        return found ? null : "Orleans is not in this build: its packages could not be restored";
-    }
 
     private static Dictionary<string, Sample> Orleans(BenchContext context, BenchLayout layout)
     {
@@ -103,7 +94,4 @@ internal static partial class OrleansSteps
             one => one.Value.OrderBy(sample => sample.P99Us).ElementAt(one.Value.Count / 2)
         );
     }
-
-    // Its folder is only compiled where the packages restore; a partial method without a body is no call.
-    static partial void FindOrleans(ref bool found);
 }

@@ -36,7 +36,6 @@ internal static class PlaneSteps
         new([.. figures.SelectMany(figure => Planes.Select(plane => Name(plane, figure)))], layouts, 1, run)
         {
             Of = static name => name.Contains(".orleans.") ? name.Replace(".orleans.", ".static.") : null,
-            Missing = OrleansSteps.WithoutOrleans,
         };
 
     private static string Name(string plane, string figure) => $"plane.{plane}.{figure}";

@@ -5,29 +5,29 @@ using Rum.Silo.Configuration;
 
 namespace Rum.Cli.Planes;
 
-/// <content>TLS between silos and at the gateway.</content>
-internal sealed partial class OrleansPlane
+/// <summary>TLS between silos and at the gateway.</summary>
+internal static class OrleansTls
 {
     private const string ForServers = "1.3.6.1.5.5.7.3.1",
         ForClients = "1.3.6.1.5.5.7.3.2";
 
-    static partial void CheckTls(OrleansSettings settings, ref string wrong)
+    /// <summary>What is wrong with the certificate, or null.</summary>
+    internal static string? Check(OrleansSettings settings)
     {
         try
         {
             using X509Certificate2 own = X509CertificateLoader.LoadPkcs12FromFile(settings.TlsCertificate, null);
-            wrong =
-                !own.HasPrivateKey ? $"{settings.TlsCertificate} has no private key"
+            return !own.HasPrivateKey ? $"{settings.TlsCertificate} has no private key"
                 : !Serves(own, ForServers)
                     ? $"{settings.TlsCertificate} is not a server certificate (extended key usage {ForServers})"
                 : settings.TlsMutual && !Serves(own, ForClients)
                     ? $"{settings.TlsCertificate} is a server certificate only; with tls-mutual, silos "
                         + $"also use it as clients (extended key usage {ForClients})"
-                : "";
+                : null;
         }
         catch (Exception e) when (e is CryptographicException or IOException or UnauthorizedAccessException)
         {
-            wrong = $"cannot read {settings.TlsCertificate}: {e.Message}";
+            return $"cannot read {settings.TlsCertificate}: {e.Message}";
         }
     }
 
@@ -37,7 +37,7 @@ internal sealed partial class OrleansPlane
             .Extensions.OfType<X509EnhancedKeyUsageExtension>()
             .All(extension => extension.EnhancedKeyUsages.Cast<Oid>().Any(oid => oid.Value == usage));
 
-    static partial void UseTls(ISiloBuilder silo, OrleansSettings settings)
+    internal static void AddTo(ISiloBuilder silo, OrleansSettings settings)
     {
         X509Certificate2 own = X509CertificateLoader.LoadPkcs12FromFile(settings.TlsCertificate, null);
         X509Certificate2Collection? authority = null;

@@ -17,7 +17,7 @@ using StackExchange.Redis;
 namespace Rum.Cli.Planes;
 
 /// <summary>An Orleans silo beside RUM's: clustering, dashboard and TLS as the settings say.</summary>
-internal sealed partial class OrleansPlane : IPlane
+internal sealed class OrleansPlane : IPlane
 {
     private readonly SiloNode _node;
     private readonly SiloSettings _settings;
@@ -46,9 +46,6 @@ internal sealed partial class OrleansPlane : IPlane
     /// <inheritdoc/>
     public ValueTask DisposeAsync() => _gateway.DisposeAsync();
 
-    /// <summary>Sets <paramref name="wrong"/> to what is wrong with the certificate, if TLS is built in.</summary>
-    public static void CheckCertificate(OrleansSettings settings, ref string wrong) => CheckTls(settings, ref wrong);
-
     private void Configure(HostApplicationBuilder builder, MembershipProvider provider)
     {
         builder.UseOrleans(silo =>
@@ -74,7 +71,7 @@ internal sealed partial class OrleansPlane : IPlane
             Cluster(silo, provider);
             DashboardSleep.AddTo(silo);
             if (_settings.Orleans.TlsCertificate.Length > 0)
-                UseTls(silo, _settings.Orleans);
+                OrleansTls.AddTo(silo, _settings.Orleans);
         });
     }
 
@@ -116,8 +113,4 @@ internal sealed partial class OrleansPlane : IPlane
         }
         silo.Services.AddSingleton<ILifecycleParticipant<ISiloLifecycle>, ForeignSilos>();
     }
-
-    static partial void CheckTls(OrleansSettings settings, ref string wrong);
-
-    static partial void UseTls(ISiloBuilder silo, OrleansSettings settings);
 }

@@ -8,7 +8,7 @@ namespace Rum.Cli.Commands;
 /// <content><c>rum bench orleans</c>.</content>
 internal static partial class BenchCommands
 {
-    static partial void AddOrleans(Command bench)
+    private static void AddOrleans(Command bench)
     {
         var command = new ExampleCommand(
             "orleans",

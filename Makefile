@@ -11,12 +11,10 @@ OUT           := out
 LIBRUM        := artifacts/native/linux-x64/librum.so
 # Only where libdpdk-dev is.
 DPDK_SHIM     := artifacts/native/linux-x64/librum_dpdk.so
-C_SOURCES     := $(wildcard apps/*/*.c)
-CXX_SOURCES   := $(wildcard apps/*/*.cpp)
 SERVERS       := rum rum-kvs rum-s3
 DPDK          := $(shell pkg-config --exists 'libdpdk >= 22.11' 2> /dev/null && echo yes)
 BENCHES       := $(filter-out $(if $(DPDK),,dpdk),$(patsubst bench/%.c,%,$(wildcard bench/*.c)))
-APPS          := $(filter-out lua,$(sort $(patsubst apps/%/,%,$(dir $(C_SOURCES) $(CXX_SOURCES)))))
+APPS          := $(sort $(patsubst apps/samples/%/,%,$(dir $(wildcard apps/samples/*/*.c apps/samples/*/*.cpp))))
 # Only where liblua5.4-dev is.
 LUA           := $(shell pkg-config --exists lua5.4 2> /dev/null && echo yes)
 # Only where libsqlite3-dev is.
@@ -116,7 +114,7 @@ install-packages:
 dotnet: install-packages
 	@mkdir -p $(OUT)/bin $(OUT)/lib
 ifdef ONLY_RUM
-	@. eng/steps.sh && step "Compile" dotnet publish Rum.Cli -c $(CONFIGURATION) -nologo -v:minimal -p:RunAnalyzers=false -p:RumReadyToRun=false --property:PublishDir=$(abspath $(OUT))/lib/rum/
+	@. eng/steps.sh && step "Compile" dotnet publish apps/rum -c $(CONFIGURATION) -nologo -v:minimal -p:RunAnalyzers=false -p:RumReadyToRun=false --property:PublishDir=$(abspath $(OUT))/lib/rum/
 else
 	@. eng/steps.sh && step "Compile" dotnet build Rum.slnx -c $(CONFIGURATION) -nologo -v:minimal -clp:NoSummary
 	@. eng/steps.sh && step "Publish" dotnet msbuild eng/publish.proj -m -nologo -v:quiet -p:Configuration=$(CONFIGURATION) -p:Place=$(abspath $(OUT))/lib
@@ -137,7 +135,7 @@ $(OUT)/lib/pkgconfig/rum.pc: eng/rum.pc.in Directory.Build.props
 	@mkdir -p $(@D)
 	@sed -e "s|@VERSION@|$$(eng/version.sh)|" $< > $@
 
-# A program is a folder of apps/. One with C or C++ sources is linked to librum.so and finds it in ../lib; one with a project is published (target dotnet).
+# A sample is a folder of apps/samples. One with C or C++ sources is linked to librum.so and finds it in ../lib; one with a project is published (target dotnet).
 apps: native $(addprefix $(OUT)/bin/,$(APPS) $(if $(LUA),rum-lua)) $(if $(SQLITE),$(OUT)/lib/librum_sqlite.so)
 
 LINK := -L$(OUT)/lib -Wl,-rpath,'$$ORIGIN/../lib' -lrum -lpthread -lm
@@ -147,14 +145,14 @@ $(OUT)/bin/rum-lua: $(wildcard apps/lua/*) Rum.Pager/Native/share.h $(HEADERS) |
 	$(CC) -std=c11 -D_GNU_SOURCE $(CFLAGS) $(WARNINGS) -I$(OUT)/include $$(pkg-config --cflags lua5.4) -o $@ $(wildcard apps/lua/*.c) $(LINK) $$(pkg-config --libs lua5.4)
 
 # SQLite's extension finds librum.so beside it.
-$(OUT)/lib/librum_sqlite.so: $(wildcard sqlite/*) $(HEADERS) | native
+$(OUT)/lib/librum_sqlite.so: $(wildcard Rum.Sqlite/Extension/*) $(HEADERS) | native
 	$(CC) -std=c11 -D_GNU_SOURCE $(CFLAGS) $(WARNINGS) -I$(OUT)/include -shared -fPIC -fvisibility=hidden \
-	    -Wl,-soname,librum_sqlite.so -o $@ $(wildcard sqlite/*.c) -L$(OUT)/lib -Wl,-rpath,'$$ORIGIN' -lrum -lpthread
+	    -Wl,-soname,librum_sqlite.so -o $@ $(wildcard Rum.Sqlite/Extension/*.c) -L$(OUT)/lib -Wl,-rpath,'$$ORIGIN' -lrum -lpthread
 
 .SECONDEXPANSION:
-$(OUT)/bin/%: $$(wildcard apps/%/*.c apps/%/*.cpp apps/%/*.h) $(HEADERS) | native
+$(OUT)/bin/%: $$(wildcard apps/samples/%/*.c apps/samples/%/*.cpp apps/samples/%/*.h) $(HEADERS) | native
 	@mkdir -p $(@D)
-	$(if $(wildcard apps/$*/*.cpp),$(CXX) -std=c++17,$(CC) -std=c11) -D_GNU_SOURCE $(CFLAGS) $(WARNINGS) -I$(OUT)/include -o $@ $(wildcard apps/$*/*.c apps/$*/*.cpp) $(LINK)
+	$(if $(wildcard apps/samples/$*/*.cpp),$(CXX) -std=c++17,$(CC) -std=c11) -D_GNU_SOURCE $(CFLAGS) $(WARNINGS) -I$(OUT)/include -o $@ $(wildcard apps/samples/$*/*.c apps/samples/$*/*.cpp) $(LINK)
 
 # DPDK's headers use GNU's C.
 DPDK_FLAGS := -std=gnu11 $(if $(DPDK),$(shell pkg-config --cflags libdpdk))

@@ -14,7 +14,7 @@ internal static class ActiveSwap
             );
     }
 
-    // disk/swap.c names the device.
+    // apps/disk/swap.c names the device.
     private static bool IsRumSwap(string line) =>
         line.Split([' ', '\t'], StringSplitOptions.RemoveEmptyEntries) is [var path, "partition", ..]
         && path.EndsWith("/rum-swap", StringComparison.Ordinal);

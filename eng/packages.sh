@@ -42,7 +42,7 @@ dotnet new console -o samples --no-restore > /dev/null
     sample docs/PACKAGES.md | entry Packages; echo 'return 0; }'
     sample README.md | entry Readme; echo 'return 0; }'
     sample docs/DOTNET.md | entry Guide; echo 'Console.WriteLine(table[42]); return 0; }'
-    sed 's|^/// <summary>A value|}\n&|' "$root/apps/hash_table/Program.cs" | entry Table
+    sed 's|^/// <summary>A value|}\n&|' "$root/apps/samples/hash_table/Program.cs" | entry Table
 } > samples/Program.cs
 cp "$root/eng/Hosted.cs" samples
 for package in Rum.Client Microsoft.Extensions.Hosting; do

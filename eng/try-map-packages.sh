@@ -21,7 +21,7 @@ await_line() {
 # new_project TEMPLATE SAMPLE PACKAGE
 new_project() {
     dotnet new "$1" -o "$2" --no-restore > /dev/null
-    cp "$root/apps/$2"/*.cs "$2"
+    cp "$root/apps/samples/$2"/*.cs "$2"
     dotnet add "$2" package "$3" --version "$("$root/eng/version.sh")" --no-restore > /dev/null
 }
 

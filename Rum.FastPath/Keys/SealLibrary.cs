@@ -3,7 +3,7 @@ using System.Runtime.InteropServices;
 namespace Rum.FastPath.Keys;
 
 /// <summary>
-/// What seals frames, under its C names (Rum.Pager/Native/seal.h): a part of librum.so, and in librum_seal.so beside
+/// What seals frames, under its C names (Native/seal.h): a part of librum.so, and in librum_seal.so beside
 /// programs that run on .NET.
 /// </summary>
 internal static unsafe partial class SealLibrary

@@ -3,7 +3,7 @@ using Rum.Pager.Session;
 
 namespace Rum.Pager.Abi;
 
-/// <summary>What preload/pager_main.c calls. Not part of the C ABI.</summary>
+/// <summary>What Rum.Pager/Preload/pager_main.c calls. Not part of the C ABI.</summary>
 internal static class JobExports
 {
     /// <summary>Returns 0 when the job has ended, or an error code.</summary>

@@ -2,7 +2,7 @@ using Rum.Core.Configuration;
 
 namespace Rum.Pager.Jobs;
 
-/// <summary>Why memory stays local. The first four are those of preload/protocol.h.</summary>
+/// <summary>Why memory stays local. The first four are those of Rum.Pager/Preload/protocol.h.</summary>
 internal enum UnpagedKind
 {
     Stack,

@@ -388,7 +388,7 @@ EXPORT size_t rum_stats_json(char *buffer, size_t length)
     return whole;
 }
 
-/* All that rum-pager does (preload/pager_main.c). Returns NULL when its job has ended, or why it cannot begin. */
+/* All that rum-pager does (Preload/pager_main.c). Returns NULL when its job has ended, or why it cannot begin. */
 EXPORT const char *rum_client_serve_job(int listener)
 {
     rum_host_is_pager = 1;

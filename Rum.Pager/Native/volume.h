@@ -1,6 +1,6 @@
 /*
  * A volume is a whole segment that is read, written and discarded through the rum_file functions. This is the private
- * interface between librum.so and rum-nbd (disk/), which are always shipped together.
+ * interface between librum.so and rum-nbd (apps/disk/), which are always shipped together.
  */
 #ifndef RUM_NATIVE_VOLUME_H
 #define RUM_NATIVE_VOLUME_H

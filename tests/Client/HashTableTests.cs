@@ -1,6 +1,6 @@
 namespace Rum.Client.Tests;
 
-/// <summary>The program of apps/hash_table, on a cache far smaller than its table.</summary>
+/// <summary>The program of apps/samples/hash_table, on a cache far smaller than its table.</summary>
 public sealed class HashTableTests(Silo silo)
 {
     private static readonly int Entries = Soak.Or(400_000, 1_100_000);

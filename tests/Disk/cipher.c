@@ -1,5 +1,5 @@
 /* Fails unless swap's cipher hides equal pages, restores them, and allocates nothing after its start. */
-#include "../../disk/cipher.h"
+#include "../../apps/disk/cipher.h"
 
 #include <openssl/crypto.h>
 #include <stdio.h>

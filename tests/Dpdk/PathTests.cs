@@ -5,7 +5,7 @@ namespace Rum.Dpdk.Tests;
 public sealed class PathTests
 {
     private const string Rate = "tests/Cluster/Programs/rate.c",
-        Demo = "apps/demo/demo.c",
+        Demo = "apps/samples/demo/demo.c",
         SiloPort = DpdkCluster.SiloFace + "m",
         ClientPort = DpdkCluster.ClientFace + "m";
 

@@ -60,7 +60,7 @@ public sealed class WireTests
         await using DpdkCluster cluster = await DpdkCluster.StartAsync(Way.Of(way));
         // The cache has 8 MiB.
         int mib = Soak is null ? 24 : 64;
-        (int code, string output) = await cluster.RunAsync("apps/demo/demo.c", $"{mib}");
+        (int code, string output) = await cluster.RunAsync("apps/samples/demo/demo.c", $"{mib}");
         Assert.True(code == 0, output);
         Assert.Contains($"result {mib << 20} 0\n", output);
     }

@@ -3,7 +3,7 @@ using Rum.Pager.Paging;
 
 namespace Rum.Pager.Jobs;
 
-// What a process exchanges with its job's pager. preload/protocol.h is the other end and explains the values.
+// What a process exchanges with its job's pager. Rum.Pager/Preload/protocol.h is the other end and explains the values.
 
 internal enum MessageKind : uint
 {

@@ -64,7 +64,7 @@ internal unsafe interface IProcessMemory
     void EndBatch();
 }
 
-/// <summary>What became of a page of a batch. The values are those of preload/protocol.h.</summary>
+/// <summary>What became of a page of a batch. The values are those of Rum.Pager/Preload/protocol.h.</summary>
 internal enum PageOutcome : byte
 {
     /// <summary>It stays, because the mappings are changing.</summary>

@@ -54,7 +54,7 @@ public sealed class SwapTests
             "-o",
             program,
             Path.Combine(Repository.Root, "tests/Disk/cipher.c"),
-            Path.Combine(Repository.Root, "disk/cipher.c"),
+            Path.Combine(Repository.Root, "apps/disk/cipher.c"),
             "-lcrypto"
         );
         await DiskRig.RunAsync(program);

@@ -31,7 +31,7 @@ public sealed class ManualTests
         // Long literals are broken over several lines.
         string sources = Regex.Replace(
             string.Concat(
-                from folder in Directory.GetDirectories(Repository.Root, "Rum.*")
+                from folder in Directory.GetDirectories(Repository.Root, "Rum.*").Append($"{Repository.Root}/apps")
                 from file in Directory.GetFiles(folder, "*.cs", SearchOption.AllDirectories)
                 select File.ReadAllText(file)
             ),

@@ -5,7 +5,7 @@ namespace Rum.Cluster.Tests.Processes;
 
 public sealed class DemoTests
 {
-    // Prints what apps/demo prints, so that the orchestration is tested without waiting for pages.
+    // Prints what apps/samples/demo prints, so that the orchestration is tested without waiting for pages.
     private const string Program = """
         #!/bin/sh
         test -s "$RUM_MACHINES" && test "$RUM_CACHE" = 8M && test "$1" = 16 || exit 9

@@ -74,7 +74,7 @@ public sealed partial class SourceRuleTests
     }
 
     private static IEnumerable<string> Files(string pattern) =>
-        ((string[])["Rum.*", "apps", "bench", "include", "preload", "sqlite", "tests"])
+        ((string[])["Rum.*", "apps", "bench", "include", "tests"])
             .SelectMany(static folder => Directory.GetDirectories(Repository.Root, folder))
             .SelectMany(folder => Directory.GetFiles(folder, pattern, SearchOption.AllDirectories))
             // What a release had stays as it was.

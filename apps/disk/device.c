@@ -15,7 +15,7 @@
 #include <sys/random.h>
 #include <time.h>
 
-#include "../Rum.Pager/Native/volume.h"
+#include "../../Rum.Pager/Native/volume.h"
 #include "allocation.h"
 #include "protocol.h"
 #include "system.h"
@@ -168,7 +168,8 @@ void device_open_swap(struct device *device, uint64_t bytes, unsigned flags)
     static struct cipher cipher;
     uint8_t key[CIPHER_KEY_BYTES];
     if (getrandom(key, sizeof key, 0) != sizeof key) fail("cannot generate an encryption key: %s", strerror(errno));
-    if (!cipher_init(&cipher, key)) fail("libcrypto does not offer XTS-AES-128, which encrypts swap; check openssl.cnf");
+    if (!cipher_init(&cipher, key))
+        fail("libcrypto does not offer XTS-AES-128, which encrypts swap; check openssl.cnf");
     explicit_bzero(key, sizeof key);
     struct rum_volume_facts facts;
     open_volume(device, bytes, flags, &facts);

@@ -6,7 +6,7 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-#include "../include/rum.h"
+#include "../../include/rum.h"
 #include "cipher.h"
 
 enum { PAGE_BYTES = 4096 };

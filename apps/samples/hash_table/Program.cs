@@ -2,7 +2,7 @@
 // up, remove.
 //
 //   rum silo run --dev                                     in another terminal
-//   dotnet run --project apps/hash_table -- 1500000        entries; default 1,500,000
+//   dotnet run --project apps/samples/hash_table -- 1500000        entries; default 1,500,000
 //
 // RUM_CACHE=8M makes the local cache far smaller than the table. Exit code 0: every entry was right.
 using System.Diagnostics;

@@ -6,7 +6,7 @@ using Rum.Core.Configuration;
 
 namespace Rum.Cli.Disks;
 
-/// <summary>The program rum-nbd (disk/main.c), and the arguments that disks and swap share.</summary>
+/// <summary>The program rum-nbd (apps/disk/main.c), and the arguments that disks and swap share.</summary>
 internal static class NbdServer
 {
     private const long BytesMin = 1 << 20;

@@ -107,7 +107,8 @@ static enum step info(const struct negotiation *it)
         uint16_t type;
         uint32_t minimum, preferred, maximum;
     } sizes = {htobe16(INFO_BLOCK_SIZE), htobe32(1), htobe32(PAGE_BYTES), htobe32(PAYLOAD_MAX)};
-    if (reply(it, REPLY_INFO, &export, sizeof export) == CLOSE || reply(it, REPLY_INFO, &sizes, sizeof sizes) == CLOSE ||
+    if (reply(it, REPLY_INFO, &export, sizeof export) == CLOSE ||
+        reply(it, REPLY_INFO, &sizes, sizeof sizes) == CLOSE ||
         reply(it, REPLY_ACK, NULL, 0) == CLOSE)
         return CLOSE;
     return it->option == OPTION_GO ? TRANSMIT : NEXT_OPTION;

@@ -4,7 +4,7 @@ using System.Text.Json;
 
 namespace Rum.Cli.Demo;
 
-/// <summary>The program under demonstration, and what it prints (apps/demo says which lines).</summary>
+/// <summary>The program under demonstration, and what it prints (apps/samples/demo says which lines).</summary>
 internal sealed class DemoProgram(DemoOptions options, string machines)
 {
     // The first load of a page that is local takes a cache miss; one that takes longer than this waited for a fault.

@@ -7,7 +7,7 @@
 
 #include <stdbool.h>
 
-#include "../include/rum.h"
+#include "../../include/rum.h"
 #include "label.h"
 
 void allocation_open(uint64_t disk_bytes, const struct allocation_map *stored);

@@ -81,7 +81,8 @@ void kernel_attach(struct attachment *it, struct device *device)
     /* Without a timeout, requests wait through a failover instead of failing. */
     if (ioctl(it->control, NBD_SET_BLKSIZE, (long)PAGE_BYTES) != 0 ||
         ioctl(it->control, NBD_SET_SIZE_BLOCKS, (long)(device->bytes / PAGE_BYTES)) != 0 ||
-        ioctl(it->control, NBD_SET_FLAGS, (long)NBD_FLAG_HAS_FLAGS) != 0 || ioctl(it->control, NBD_SET_TIMEOUT, 0L) != 0)
+        ioctl(it->control, NBD_SET_FLAGS, (long)NBD_FLAG_HAS_FLAGS) != 0 ||
+        ioctl(it->control, NBD_SET_TIMEOUT, 0L) != 0)
         fail("cannot configure %s: %s; see dmesg", it->path, strerror(errno));
     int error = start_thread(&it->server, run_server, it);
     if (error == 0) error = start_thread(&it->client, run_client, it);

@@ -7,7 +7,7 @@ using Command = System.CommandLine.Command;
 
 namespace Rum.Cli.Commands;
 
-/// <summary><c>rum run</c>: any program on remote memory, by librum-preload.so (preload/).</summary>
+/// <summary><c>rum run</c>: any program on remote memory, by librum-preload.so (Rum.Pager/Preload/).</summary>
 internal static class RunCommand
 {
     private const string Library = "librum-preload.so";

@@ -4,7 +4,7 @@ using Rum.Pager.Session;
 namespace Rum.Pager.Programs;
 
 /// <summary>
-/// Does for a program in C what apps/shared does for a server: its log, its name, its web pages and its stop. Members
+/// Does for a program in C what apps/common does for a server: its log, its name, its web pages and its stop. Members
 /// throw <see cref="CallException"/>.
 /// </summary>
 internal sealed class HostedProgram

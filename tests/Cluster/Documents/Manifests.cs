@@ -133,7 +133,7 @@ internal static partial class Manifests
     ];
 
     private static IEnumerable<string> Of(string source, string prefix) =>
-        from file in (string[])[source, "shared/ServerSetting.cs"]
+        from file in (string[])[source, "common/Servers/ServerSetting.cs"]
         from key in SettingKey().Matches(File.ReadAllText(Path.Combine(Repository.Root, "apps", file)))
         select prefix + key.Groups[1].Value.ToUpperInvariant().Replace('-', '_');
 

@@ -145,7 +145,7 @@ public sealed unsafe class EngineTests
         for (int extent = 0; extent < 2 * Engines; extent++)
             Touch(at + (nint)(extent * Extent), 1);
         Assert.Equal(RumError.None, rum.Pager.FlushAndDrop(0, 0));
-        Assert.All(rum.Pager.Engines.Engines, static engine => Assert.Equal(Engines, engine.Statistics.Evictions));
+        Assert.All(rum.Pager.Engines.Engines, static engine => Assert.Equal(Engines, engine.Measure(null).Evictions));
         for (int extent = 0; extent < 2 * Engines; extent++)
             Assert.Equal(1UL, Native.Load(at + (nint)(extent * Extent)));
     }
@@ -160,7 +160,7 @@ public sealed unsafe class EngineTests
             Touch(at + (nint)(extent * Extent), 1);
         Assert.Throws<IOException>(() => rum.Pager.Engines.TrySplit(rum.Pager.Engines.First, 0b1010));
         Assert.Equal(RumError.None, rum.Pager.FlushAndDrop(0, 0));
-        Assert.Equal(Engines, Assert.Single(rum.Pager.Engines.Engines).Statistics.Evictions);
+        Assert.Equal(Engines, Assert.Single(rum.Pager.Engines.Engines).Measure(null).Evictions);
         for (int extent = 0; extent < Engines; extent++)
             Assert.Equal(1UL, Native.Load(at + (nint)(extent * Extent)));
     }

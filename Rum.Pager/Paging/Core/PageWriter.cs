@@ -15,6 +15,8 @@ internal sealed unsafe class PageWriter(Backing backing, CacheRoom room, CoreOpt
     /// <summary>Eviction does not wait for a silo that has acknowledged nothing for so long.</summary>
     internal const long StallNs = 20_000_000;
 
+    private const long OutageNs = 1_000_000_000;
+
     private const int RunPagesMax = 16;
 
     private readonly Write[] _writes = new Write[options.Writes];
@@ -176,13 +178,15 @@ internal sealed unsafe class PageWriter(Backing backing, CacheRoom room, CoreOpt
                 channel.Cancel(Cookie | (uint)index);
     }
 
-    /// <summary>The write that has waited longest; null if there is none.</summary>
+    /// <summary>The write that has waited longest for a silo that refuses it or takes none; null if there is none.</summary>
     internal PageTrouble? Oldest(long nowNs, bool refusedOnly = false)
     {
         Write oldest = default;
         foreach (Write write in _writes)
         {
-            bool counts = write.Stage == Stage.Writing && (!refusedOnly || write.Status != PageStatus.Ok);
+            // On a slow link a write waits for its turn, which is no outage.
+            bool isStalled = !refusedOnly && nowNs - _silos[write.Silo].ProgressNs >= OutageNs,
+                counts = write.Stage == Stage.Writing && (isStalled || write.Status != PageStatus.Ok);
             if (counts && (oldest.Stage == Stage.Unused || write.StartNs < oldest.StartNs))
                 oldest = write;
         }

@@ -70,6 +70,9 @@ internal sealed class JobBudget(
     /// <summary>Whether the job can exceed its cache without being killed.</summary>
     internal bool HasSpareMemory => _freePages > FreeMemory.FloorPages;
 
+    /// <summary>The memory of processes whose pages are not tracked yet, because the job fits.</summary>
+    internal long UnwatchedBytes { get; private set; }
+
     /// <summary>What the children of the forks that wait will take. It counts as used.</summary>
     internal long ForkPages { get; set; }
 
@@ -143,6 +146,7 @@ internal sealed class JobBudget(
             // Evicting a shared page frees no memory, which only the next measurement shows.
             lean &= !process.Space.HasRelatives;
         }
+        UnwatchedBytes = unwatched << Layout.PageShift;
         (_measuredNs, _freePages) = (nowNs, free.Measure(lean, thorough) >> Layout.PageShift);
         _freePages -= ForkPages + (engine.Core.Channel is null ? ConnectionPages : 0);
         _sizeByMemory = local + unwatched + _freePages;

@@ -68,8 +68,16 @@ internal sealed class JobPager : IDisposable
     internal PagerStatistics Statistics => Measure(null);
 
     /// <inheritdoc cref="PagerCounts.Snapshot"/>
-    internal PagerStatistics Measure(long[]? faultTimes) =>
-        _engine.Core.Counts.Snapshot(_engine.Room, _engine.Core.Waiting, faultTimes);
+    internal PagerStatistics Measure(long[]? faultTimes)
+    {
+        PagerStatistics paged = _engine.Core.Counts.Snapshot(_engine.Room, _engine.Core.Waiting, faultTimes);
+        long unwatched = _budget.UnwatchedBytes;
+        return paged with
+        {
+            ResidentBytes = paged.ResidentBytes + unwatched,
+            CacheBytes = paged.CacheBytes + unwatched,
+        };
+    }
 
     private long TimeoutNs => (long)_options.FaultTimeout.TotalNanoseconds;
 

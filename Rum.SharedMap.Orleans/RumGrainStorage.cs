@@ -107,16 +107,31 @@ internal sealed class RumGrainStorage(
     {
         IGrainStorageSerializer serializer = options.GrainStorageSerializer;
         BinaryData bytes = serializer.Serialize(state);
-        if (
-            (options.VerifyState ?? serializer is not OrleansGrainStorageSerializer)
-            && RoundTrip.FindLoss(state, serializer.Deserialize<T>(bytes)) is { } member
-        )
-            throw new InvalidOperationException(
+        if (!(options.VerifyState ?? serializer is not OrleansGrainStorageSerializer))
+            return bytes;
+        T? copy;
+        try
+        {
+            copy = serializer.Deserialize<T>(bytes);
+        }
+        catch (Exception e) when (e is not OutOfMemoryException)
+        {
+            throw Refusal($"it: {e.Message} Mark its types [GenerateSerializer] and use plain collections", e);
+        }
+        return RoundTrip.FindLoss(state, copy) is { } member
+            ? throw Refusal(
+                $"{member}. Make it public and settable with no initial value, or mark it [JsonIgnore]",
+                null
+            )
+            : bytes;
+
+        InvalidOperationException Refusal(string what, Exception? cause) =>
+            new(
                 $"State {stateName} of grain {grainId} was not written, because {serializer.GetType().Name} would not "
-                    + $"restore {member}. Make it public and settable, mark it [JsonIgnore], or set "
-                    + "RumGrainStorageOptions.GrainStorageSerializer or VerifyState."
+                    + $"restore {what}. Or set RumGrainStorageOptions.GrainStorageSerializer to "
+                    + "OrleansGrainStorageSerializer, which cannot read state that was stored as JSON.",
+                cause
             );
-        return bytes;
     }
 
     private void Reset<T>(IGrainState<T> grainState) =>

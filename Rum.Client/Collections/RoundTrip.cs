@@ -62,7 +62,7 @@ internal sealed class RoundTrip
             Type library = type;
             for (; !IsOfLibrary(library); library = library.BaseType!)
                 fields.AddRange(library.GetFields(Declared).Where(IsState));
-            return new([.. fields], library, library.GetProperty("Comparer"));
+            return new([.. fields], library, library.GetProperty("Comparer") ?? library.GetProperty("KeyComparer"));
         });
 
     private static bool IsState(FieldInfo field) =>
@@ -92,7 +92,10 @@ internal sealed class RoundTrip
         comparer is null
         || comparer == EqualityComparer<string>.Default
         || comparer == StringComparer.Ordinal
-        || comparer.GetType().Namespace == typeof(List<>).Namespace;
+        // That namespace has the default comparers, but also those that wrap a delegate.
+        || comparer.GetType() is var type
+            && type.Namespace == typeof(List<>).Namespace
+            && !Array.Exists(type.GetFields(Declared), static it => it.FieldType.IsAssignableTo(typeof(Delegate)));
 
     private string? Compare(object? original, object? copy)
     {

@@ -119,6 +119,8 @@ public sealed partial class SerializationTests(Silo silo)
         await RefusedAsync<(int, object)>((1, 2), ".Item2.");
         await RefusedAsync(new Stack<int>([1, 2]), "[0].");
         await RefusedAsync(new HashSet<string>(StringComparer.OrdinalIgnoreCase), ".Comparer.");
+        await RefusedAsync(new SortedSet<int>([1, 2], Comparer<int>.Create(static (a, b) => b - a)), ".Comparer.");
+        await RefusedAsync(ImmutableHashSet.Create<string>(StringComparer.OrdinalIgnoreCase, "a"), ".Comparer.");
         await RefusedAsync(new Word("\ud800"), "Word.Text.");
         var account = new Account();
         account.Deposit(1);

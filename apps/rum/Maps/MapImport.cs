@@ -52,9 +52,14 @@ internal static class MapImport
         foreach (ReadOnlyMemory<byte> text in LinesOf(input, copy))
         {
             number++;
-            if (text.Span.Trim(" \t\r"u8).IsEmpty)
+            if (number == 1 && text.Span is [0xFF, 0xFE, ..] or [0xFE, 0xFF, ..])
+                throw Invalid("the input is UTF-16; save it as UTF-8");
+            ReadOnlySpan<byte> json = text.Span[
+                (text.Span.StartsWith(Encoding.UTF8.Preamble) ? Encoding.UTF8.Preamble.Length : 0)..
+            ];
+            if (json.Trim(" \t\r"u8).IsEmpty)
                 continue;
-            (MapLine? line, MapRequest? set) = Parse(text.Span, number);
+            (MapLine? line, MapRequest? set) = Parse(json, number);
             switch (line)
             {
                 case { Key: { } key }:

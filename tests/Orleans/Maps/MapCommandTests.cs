@@ -20,7 +20,8 @@ public sealed class MapCommandTests(Client.Tests.Silo silo) : IDisposable
         ];
         File.WriteAllLines(
             file,
-            [.. entries, """{"key":"b","text":"pear"}""", """{"key":"a3","text":"","expires_ms":1}"""]
+            [.. entries, """{"key":"b","text":"pear"}""", """{"key":"a3","text":"","expires_ms":1}"""],
+            new System.Text.UTF8Encoding(encoderShouldEmitUTF8Identifier: true)
         );
         using var map = new RumSharedMap(new() { Name = "fruit", Endpoints = MapCluster.EndpointOf(Cluster, 0) });
         Assert.Null(await map.GetAsync("b"));

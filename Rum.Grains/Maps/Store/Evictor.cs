@@ -64,6 +64,9 @@ internal sealed class Evictor(TablePages pages, Compactor compactor, MapCounters
     private void Evict(List<Candidate> candidates, long bytes)
     {
         candidates.Sort(static (one, other) => one.Score.CompareTo(other.Score));
+        // Just above the median, because many entries may have the same score.
+        if (candidates.Count > 0)
+            _uses.Floor = candidates[candidates.Count / 2].Score * 1.01f;
         int count = 0;
         for (; bytes > 0 && count * SampledPerVictim < candidates.Count; count++)
             bytes -= candidates[count].Bucket.Entries[candidates[count].At].Footprint;

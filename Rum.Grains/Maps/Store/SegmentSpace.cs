@@ -68,7 +68,7 @@ internal sealed class SegmentSpace(IMapSegment segment, TimeProvider time)
         limit == PagesMax
             ? $"a partition is limited to {ByteText.Format((long)limit * Layout.PageSize)}. Use more maps"
             : $"its size limit allows {ByteText.Format((long)limit * Layout.PageSize)} for each of its "
-                + $"{MapLimits.Partitions} partitions. Remove entries, or raise SizeLimit";
+                + $"{MapLimits.Partitions} partitions. Raise SizeLimit, or store fewer or smaller values";
 
     private async ValueTask<bool> TryReachAsync(int needed, int wanted, int limit)
     {

@@ -25,6 +25,9 @@ internal sealed class UseSketch
     private Half[] _slots = [];
     private double _weight = 1;
 
+    /// <summary>A use gives at least this score, so that a new entry is not the next to be evicted.</summary>
+    public float Floor { get; set; }
+
     /// <summary>Comparable with that of other keys until the next use.</summary>
     public float ScoreOf(ulong hash)
     {
@@ -37,13 +40,13 @@ internal sealed class UseSketch
         int slots = (int)Math.Clamp(entries * SlotsPerEntry, SlotsMin, SlotsMax);
         if (slots > _slots.Length || slots < _slots.Length / 8)
             Resize((int)BitOperations.RoundUpToPowerOf2((uint)slots));
-        var score = (Half)Math.Min(ScoreOf(hash) + _weight, UsesMax * _weight);
+        var score = (Half)Math.Min(Math.Max(ScoreOf(hash) + _weight, Floor), UsesMax * _weight);
         (int one, int other) = SlotsOf(hash);
         (_slots[one], _slots[other]) = (Half.Max(_slots[one], score), Half.Max(_slots[other], score));
         _weight *= 1 + (Math.Log(2) / (HalfLifeUses * (entries + 1)));
         if (_weight < WeightMax)
             return;
-        _weight /= WeightMax;
+        (_weight, Floor) = (_weight / WeightMax, Floor / WeightMax);
         foreach (ref Half slot in _slots.AsSpan())
             slot /= (Half)WeightMax;
     }

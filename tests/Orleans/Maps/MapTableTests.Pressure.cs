@@ -115,6 +115,23 @@ public sealed partial class MapTableTests
     }
 
     [Fact]
+    public async Task New_entries_outlast_older_ones_that_were_read_more_often()
+    {
+        _segment.PagesMax = 256;
+        MapTable table = await OpenAsync();
+        for (int key = 0; key < 300; key++)
+            await RunAsync(table, Cached($"{key}", 3000));
+        for (int read = 0; read < 900; read++)
+            await RunAsync(table, Get($"{read % 300}"));
+        int kept = 0;
+        for (int key = 300; key < 340; key++)
+            await RunAsync(table, Cached($"{key}", 3000));
+        for (int key = 300; key < 340; key++)
+            kept += (await RunAsync(table, Get($"{key}"))).Status == MapStatus.Ok ? 1 : 0;
+        Assert.Equal(40, kept);
+    }
+
+    [Fact]
     public async Task A_refused_cache_write_removes_its_old_value_and_nothing_else()
     {
         _segment.PagesMax = 100;

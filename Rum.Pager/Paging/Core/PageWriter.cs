@@ -178,7 +178,7 @@ internal sealed unsafe class PageWriter(Backing backing, CacheRoom room, CoreOpt
                 channel.Cancel(Cookie | (uint)index);
     }
 
-    /// <summary>The write that has waited longest for a silo that refuses it or takes none; null if there is none.</summary>
+    /// <summary>The oldest write whose silo refuses it or has stopped acknowledging; null if there is none.</summary>
     internal PageTrouble? Oldest(long nowNs, bool refusedOnly = false)
     {
         Write oldest = default;

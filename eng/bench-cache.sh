@@ -36,10 +36,10 @@ redis() {
 seq 0 $((150000 * scale - 1)) |
     awk -v keys=$((1000000 * scale + 3)) '{ print $1 * 7919 % keys, "line", $1 }' > "$directory/lines"
 record sqlite3 "$RUM" run --require --at-least 2K -- sqlite3 -cmd ".parameter set \$rows $((100000 * scale))" :memory: \
-    < bench/programs/rows.sql
+    < bench/workloads/rows.sql
 LC_ALL=C record sort "$RUM" run --require -- sort --parallel=1 -S 256M "$directory/lines"
-record lua.trees out/bin/rum-lua -e "SCALE = $scale" bench/programs/trees.lua
-record lua.strings out/bin/rum-lua -e "SCALE = $scale" bench/programs/strings.lua
+record lua.trees out/bin/rum-lua -e "SCALE = $scale" bench/workloads/trees.lua
+record lua.strings out/bin/rum-lua -e "SCALE = $scale" bench/workloads/strings.lua
 record redis.zipf redis
 record gcc "$RUM" run --mmap -- sh tests/Native/scripts/gcc.sh 60
 record python3 "$RUM" run --mmap -- sh tests/Native/scripts/python3.sh 8000

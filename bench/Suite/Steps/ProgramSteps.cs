@@ -245,7 +245,7 @@ internal static class ProgramSteps
 
     private static string Script(string name)
     {
-        using var text = new StreamReader(typeof(BenchStep).Assembly.GetManifestResourceStream(name)!);
+        using var text = new StreamReader(typeof(BenchStep).Assembly.GetManifestResourceStream($"workloads/{name}")!);
         return text.ReadToEnd();
     }
 

@@ -145,9 +145,9 @@ $(OUT)/bin/rum-lua: $(wildcard apps/lua/*) Rum.Pager/Native/share.h $(HEADERS) |
 	$(CC) -std=c11 -D_GNU_SOURCE $(CFLAGS) $(WARNINGS) -I$(OUT)/include $$(pkg-config --cflags lua5.4) -o $@ $(wildcard apps/lua/*.c) $(LINK) $$(pkg-config --libs lua5.4)
 
 # SQLite's extension finds librum.so beside it.
-$(OUT)/lib/librum_sqlite.so: $(wildcard Rum.Sqlite/Extension/*) $(HEADERS) | native
+$(OUT)/lib/librum_sqlite.so: $(wildcard Rum.Sqlite/*/*.[ch]) $(HEADERS) | native
 	$(CC) -std=c11 -D_GNU_SOURCE $(CFLAGS) $(WARNINGS) -I$(OUT)/include -shared -fPIC -fvisibility=hidden \
-	    -Wl,-soname,librum_sqlite.so -o $@ $(wildcard Rum.Sqlite/Extension/*.c) -L$(OUT)/lib -Wl,-rpath,'$$ORIGIN' -lrum -lpthread
+	    -Wl,-soname,librum_sqlite.so -o $@ $(wildcard Rum.Sqlite/*/*.c) -L$(OUT)/lib -Wl,-rpath,'$$ORIGIN' -lrum -lpthread
 
 .SECONDEXPANSION:
 $(OUT)/bin/%: $$(wildcard apps/samples/%/*.c apps/samples/%/*.cpp apps/samples/%/*.h) $(HEADERS) | native

@@ -6,8 +6,8 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "handle.h"
-#include "open_files.h"
+#include "../Vfs/handle.h"
+#include "../Vfs/open_files.h"
 SQLITE_EXTENSION_INIT1
 
 /* Longer than the lease of a program that was killed. */

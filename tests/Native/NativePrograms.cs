@@ -77,7 +77,7 @@ public sealed class NativePrograms : IAsyncLifetime
             "sqlite3 or libsqlite3-dev"
         );
         string library = Path.Combine(_folder, "librum_sqlite.so");
-        string[] sources = Directory.GetFiles(Path.Combine(Root, "Rum.Sqlite/Extension"), "*.c");
+        string[] sources = Directory.GetFiles(Path.Combine(Root, "Rum.Sqlite"), "*.c", SearchOption.AllDirectories);
         if (!File.Exists(library))
             Compile(library, false, ["-shared", "-fPIC", "-fvisibility=hidden", .. sources]);
         return library;

@@ -17,8 +17,6 @@ BENCHES       := $(filter-out $(if $(DPDK),,dpdk),$(patsubst bench/%.c,%,$(wildc
 APPS          := $(sort $(patsubst apps/samples/%/,%,$(dir $(wildcard apps/samples/*/*.c apps/samples/*/*.cpp))))
 # Only where liblua5.4-dev is.
 LUA           := $(shell pkg-config --exists lua5.4 2> /dev/null && echo yes)
-# Only where libsqlite3-dev is.
-SQLITE        := $(wildcard /usr/include/sqlite3ext.h)
 HEADERS       := $(patsubst include/%,$(OUT)/include/%,$(wildcard include/*.h))
 
 export DOTNET_CLI_TELEMETRY_OPTOUT := 1
@@ -136,7 +134,7 @@ $(OUT)/lib/pkgconfig/rum.pc: eng/rum.pc.in Directory.Build.props
 	@sed -e "s|@VERSION@|$$(eng/version.sh)|" $< > $@
 
 # A sample is a folder of apps/samples. One with C or C++ sources is linked to librum.so and finds it in ../lib; one with a project is published (target dotnet).
-apps: native $(addprefix $(OUT)/bin/,$(APPS) $(if $(LUA),rum-lua)) $(if $(SQLITE),$(OUT)/lib/librum_sqlite.so)
+apps: native $(addprefix $(OUT)/bin/,$(APPS) $(if $(LUA),rum-lua)) $(OUT)/lib/librum_sqlite.so
 
 LINK := -L$(OUT)/lib -Wl,-rpath,'$$ORIGIN/../lib' -lrum -lpthread -lm
 
@@ -179,7 +177,7 @@ demo-s3: all ## Run rum-s3 with s3cmd and aws, kill it, and verify every byte; D
 	$(if $(ONLY_LIST),@:,@eng/install.sh s3 && eng/demo-s3.sh)
 
 demo-power-cut: all ## Kill three silos and their servers, start them again, and verify every byte; DEMO_POWER_MIB=32
-	$(if $(ONLY_LIST),@:,@eng/install.sh power-cut && { test -f $(OUT)/lib/librum_sqlite.so || $(MAKE) --no-print-directory apps; } && eng/demo-power-cut.sh)
+	$(if $(ONLY_LIST),@:,@eng/install.sh power-cut && eng/demo-power-cut.sh)
 
 demo-lua: all ## Compare rum-lua with lua5.4 on a script eight times larger than its cache; DEMO_LUA_CACHE=8M
 	$(if $(ONLY_LIST),@:,@eng/install.sh lua && { test -x $(OUT)/bin/rum-lua || $(MAKE) --no-print-directory $(OUT)/bin/rum-lua; } && eng/demo-lua.sh)

@@ -12,19 +12,19 @@ namespace Rum.Sqlite;
 public sealed class RumSqlite : IDisposable
 {
     private readonly VfsRegistration _registration;
-    private readonly OpenFiles _files;
+    private readonly Storage _storage;
 
     internal RumSqlite(IStoredFiles files, string name)
     {
-        _files = new OpenFiles(files);
-        _registration = new VfsRegistration(_files, name);
+        _storage = new Storage(files);
+        _registration = new VfsRegistration(_storage, name);
     }
 
     /// <summary>
     /// Why the last read or write of a file failed, which SQLite only calls "disk I/O error" or "database is full";
     /// null: none has.
     /// </summary>
-    public Exception? LastFailure => _files.LastFailure;
+    public Exception? LastFailure => _storage.LastFailure;
 
     /// <summary>
     /// Makes a directory's files available to SQLite under a name for <c>Vfs=</c>, which no other has.

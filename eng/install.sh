@@ -5,9 +5,9 @@ set -euo pipefail
 
 # gcc, libc6-dev: the linker step of librum.so and the C programs; g++: the C++ tests; zlib1g-dev: the AOT runtime links libz.
 # ca-certificates: NuGet talks TLS; libicu: the SDK doesn't start without it.
-# libsodium-dev: X25519, linked statically. libssl-dev: the cipher of rum swap.
+# libsodium-dev: X25519 and SHA-256, linked statically. libssl-dev: the cipher of rum swap. libsqlite3-dev: the VFS's headers.
 # liblua5.1-0-dev, lua-cjson-dev, lua-bitop-dev: the scripts of rum-kvs, linked statically.
-PACKAGES=(gcc g++ libc6-dev zlib1g-dev libsodium-dev libssl-dev liblua5.1-0-dev lua-cjson-dev lua-bitop-dev make pkg-config ca-certificates libicu)
+PACKAGES=(gcc g++ libc6-dev zlib1g-dev libsodium-dev libssl-dev libsqlite3-dev liblua5.1-0-dev lua-cjson-dev lua-bitop-dev make pkg-config ca-certificates libicu)
 
 # What rum bench compares RUM with; what checks the types of the web page's script, its browser, what the tests of Orleans' clustering start, and
 # DPDK with what makes its virtual wires.
@@ -26,15 +26,15 @@ for group in "$@"; do
         jobs) OPTIONAL+=(e2fsprogs systemd slurmd slurmctld slurm-client) ;;
         network) OPTIONAL+=(iproute2 iperf3 jq) ;;
         pci) OPTIONAL+=(qemu-system-x86 busybox-static cpio kmod iproute2 pciutils curl jq) ;;
-        power-cut) OPTIONAL+=(redis-tools s3cmd sqlite3 libsqlite3-dev) ;;
+        power-cut) OPTIONAL+=(redis-tools s3cmd sqlite3) ;;
         programs) OPTIONAL+=(sqlite3 python3-pandas default-jdk-headless) ;;
         queues) OPTIONAL+=(python3-rq python3-celery python3-redis ruby-sidekiq nodejs npm) ;;
         s3) OPTIONAL+=(s3cmd awscli) ;;
         s3-peer) OPTIONAL+=(radosgw ceph-mon ceph-osd python3 curl) ;;
-        systems) OPTIONAL+=(mmdebstrap iproute2 libsqlite3-dev systemd udev) ;;
+        systems) OPTIONAL+=(mmdebstrap iproute2 systemd udev) ;;
         lua) OPTIONAL+=(lua5.4 liblua5.4-dev) ;;
         monitoring) OPTIONAL+=(prometheus jq curl) ;;
-        tests) OPTIONAL+=(sqlite3 libsqlite3-dev lua5.4 liblua5.4-dev xz-utils python3 s3cmd awscli python3-boto3 nodejs npm chromium redis-server postgresql libdpdk-dev dpdk iproute2 ethtool nftables python3-redis redis-tools prometheus-redis-exporter curl libnbd-bin qemu-utils fio shellcheck clang-tidy flake8 "${VECTORS[@]}") ;;
+        tests) OPTIONAL+=(sqlite3 lua5.4 liblua5.4-dev xz-utils python3 s3cmd awscli python3-boto3 nodejs npm chromium redis-server postgresql libdpdk-dev dpdk iproute2 ethtool nftables python3-redis redis-tools prometheus-redis-exporter curl libnbd-bin qemu-utils fio shellcheck clang-tidy flake8 "${VECTORS[@]}") ;;
         *) echo "eng/install.sh: unknown group \"$group\"; the groups are bench, deb, disk, helm, image, jobs, kubernetes, kvs, lua, monitoring, network, pci, power-cut, programs, queues, s3, s3-peer, systems, tests" >&2; exit 2 ;;
     esac
 done
@@ -72,6 +72,7 @@ else
     present libicu || missing+=("ICU (libicu)")
     has_library libz.so || missing+=("zlib's development files (zlib-devel)")
     has_header openssl/evp.h || missing+=("OpenSSL's development files (openssl-devel)")
+    has_header sqlite3ext.h || missing+=("SQLite's headers (sqlite-devel)")
     has_header sodium.h && has_library libsodium.a || missing+=("sodium.h and libsodium.a (libsodium-static, in EPEL)")
     has_header lua5.1/lua.h && has_library liblua5.1.a || missing+=("lua5.1/lua.h and liblua5.1.a, from Lua 5.1's source")
     has_library liblua5.1-cjson.a || missing+=("liblua5.1-cjson.a, from Lua CJSON's source")

@@ -26,11 +26,6 @@ internal interface IStoredFile : IDisposable
     int Read(long offset, Span<byte> to);
 
     /// <summary>
-    /// After a crash before its return some of its pages of 4,096 bytes may be written and others not.
-    /// </summary>
-    void Write(long offset, ReadOnlySpan<byte> from);
-
-    /// <summary>
     /// Writes ranges that have nothing in common, side by side: after a crash before its return any of their pages may
     /// be missing.
     /// </summary>

@@ -34,8 +34,6 @@ internal sealed class ReadOnlyFile(IStoredFile file, RumDirectory directory, lon
         }
     }
 
-    public void Write(long offset, ReadOnlySpan<byte> from) => file.Write(offset, from);
-
     public void Write(ReadOnlySpan<WrittenPiece> pieces, ReadOnlySpan<byte> buffer) => file.Write(pieces, buffer);
 
     public void Flush() => file.Flush();

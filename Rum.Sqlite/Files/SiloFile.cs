@@ -20,19 +20,6 @@ internal sealed unsafe class SiloFile(RumFile file) : IStoredFile
     }
 
     /// <inheritdoc/>
-    public void Write(long offset, ReadOnlySpan<byte> from)
-    {
-        if (from.IsEmpty)
-            return;
-        FileWait wait = FileWait.Begin();
-        fixed (byte* buffer = from)
-        {
-            file.Write(offset, (nint)buffer, from.Length, FileWait.Done, wait);
-            wait.End();
-        }
-    }
-
-    /// <inheritdoc/>
     public void Write(ReadOnlySpan<WrittenPiece> pieces, ReadOnlySpan<byte> buffer)
     {
         FileWait wait = FileWait.Begin();

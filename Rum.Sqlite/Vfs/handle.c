@@ -6,13 +6,12 @@
 
 #include <string.h>
 
-#include "open_files.h"
-
 enum { DATABASE_HEADER = 100, LOG_HEADER = 32, FRAME_HEADER = 24, COMMIT_AT = 4, JOURNAL_HEADER = 28, RECORDS_AT = 8 };
+enum { RECORDS_END = RECORDS_AT + 4 };
 
-static int attach(struct handle *handle, double wait_seconds)
+static int attach(struct handle *handle)
 {
-    return stored_attach(handle->file, handle->flags & SQLITE_OPEN_CREATE, wait_seconds);
+    return stored_attach(handle->file, handle->files->host, handle->file->name, handle->flags & ~SQLITE_OPEN_MAIN_DB);
 }
 
 static int handle_read(sqlite3_file *base, void *to, int bytes, sqlite3_int64 offset)
@@ -24,19 +23,19 @@ static int handle_read(sqlite3_file *base, void *to, int bytes, sqlite3_int64 of
         memset(to, 0, DATABASE_HEADER);
         return SQLITE_IOERR_SHORT_READ;
     }
-    int code = attach(handle, 0);
+    int code = attach(handle);
     return code == SQLITE_OK ? stored_read(handle->file, to, bytes, offset) : code;
 }
 
 /* A journal must be stored before its database changes. */
 static int prepare_change(struct handle *handle)
 {
-    int code = attach(handle, 0);
+    int code = attach(handle);
     if (code != SQLITE_OK || !(handle->flags & SQLITE_OPEN_MAIN_DB)) return code;
-    struct stored_file *journal = open_files_take_sibling(handle->file->name, 0, "-journal");
+    struct stored_file *journal = open_files_take_journal(handle->files, handle->file->name);
     if (journal == NULL) return SQLITE_OK;
     code = stored_sync(journal);
-    open_files_release(journal);
+    open_files_release(handle->files, journal);
     return code;
 }
 
@@ -69,7 +68,9 @@ static int handle_write(sqlite3_file *base, const void *from, int bytes, sqlite3
     bool syncs = handle->flags & SQLITE_OPEN_WAL
                      ? must_sync_log(handle, from, bytes, offset)
                      : (handle->flags & SQLITE_OPEN_MAIN_JOURNAL) && must_sync_journal(handle, from, bytes, offset);
-    int code = prepare_change(handle);
+    /* A journal's records must be stored before their count. */
+    bool counts = (handle->flags & SQLITE_OPEN_MAIN_JOURNAL) && bytes == RECORDS_END;
+    int code = counts ? stored_sync(handle->file) : prepare_change(handle);
     if (code == SQLITE_OK) code = stored_write(handle->file, from, bytes, offset);
     return code == SQLITE_OK && syncs ? stored_sync(handle->file) : code;
 }
@@ -91,7 +92,7 @@ static int handle_size(sqlite3_file *base, sqlite3_int64 *size)
 {
     struct handle *handle = (struct handle *)base;
     int64_t length = 0;
-    int code = attach(handle, 0);
+    int code = attach(handle);
     if (code == SQLITE_OK) code = stored_length(handle->file, &length);
     *size = length;
     return code;
@@ -100,8 +101,8 @@ static int handle_size(sqlite3_file *base, sqlite3_int64 *size)
 static int handle_lock(sqlite3_file *base, int level)
 {
     struct handle *handle = (struct handle *)base;
-    int code = attach(handle, 0);
-    return code != SQLITE_OK || locks_raise(&handle->file->locks, &handle->held, level) ? code : SQLITE_BUSY;
+    int code = attach(handle);
+    return code == SQLITE_OK ? stored_lock(handle->file, &handle->held, level) : code;
 }
 
 static int handle_unlock(sqlite3_file *base, int level)
@@ -156,12 +157,8 @@ static int handle_close(sqlite3_file *base)
     struct handle *handle = (struct handle *)base;
     shm_unmap(base, 0);
     handle_unlock(base, SQLITE_LOCK_NONE);
-    if (handle->database != NULL) {
-        handle->database->logs--;
-        open_files_release(handle->database);
-    }
-    if (handle->flags & SQLITE_OPEN_DELETEONCLOSE) open_files_delete(handle->file->name);
-    return open_files_release(handle->file);
+    if (handle->flags & SQLITE_OPEN_DELETEONCLOSE) open_files_delete(handle->files, handle->file->name);
+    return open_files_release(handle->files, handle->file);
 }
 
 static const sqlite3_io_methods Methods = {
@@ -184,17 +181,17 @@ static const sqlite3_io_methods Methods = {
     .xShmUnmap = shm_unmap,
 };
 
-int handle_open(struct handle *handle, const char *name, int flags, double wait_seconds)
+int handle_open(struct handle *handle, struct open_files *files, const char *name, int flags)
 {
-    *handle = (struct handle){.file = open_files_take(name), .flags = flags};
+    *handle = (struct handle){.files = files, .file = open_files_take(files, name), .flags = flags};
     if (handle->file == NULL) return SQLITE_NOMEM;
-    int code = attach(handle, wait_seconds);
-    if (code != SQLITE_OK && !(code == SQLITE_BUSY && (flags & SQLITE_OPEN_MAIN_DB))) {
-        open_files_release(handle->file);
+    int is_taken = 0;
+    int code = flags & SQLITE_OPEN_EXCLUSIVE ? files->storage.exists(files->host, name, &is_taken) : SQLITE_OK;
+    if (code == SQLITE_OK) code = is_taken ? SQLITE_CANTOPEN : stored_attach(handle->file, files->host, name, flags);
+    if (code != SQLITE_OK) {
+        open_files_release(files, handle->file);
         return code;
     }
-    if (flags & SQLITE_OPEN_WAL) handle->database = open_files_take_sibling(name, strlen("-wal"), "");
-    if (handle->database != NULL) handle->database->logs++;
     /* SQLite closes what has methods. */
     handle->base.pMethods = &Methods;
     return SQLITE_OK;

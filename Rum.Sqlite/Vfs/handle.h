@@ -4,19 +4,19 @@
 
 #include <sqlite3.h>
 
-#include "stored_file.h"
+#include "open_files.h"
 
 struct handle {
     sqlite3_file base;
+    struct open_files *files;
     struct stored_file *file;
-    struct stored_file *database; /* of a write-ahead log */
-    int flags;                    /* of xOpen */
+    int flags; /* of xOpen */
     struct held_locks held;
     bool follows_commit_header;
     int64_t last_read;
 };
 
-/* Returns SQLite's result code. A database that another process has opens, and is busy when it is used. */
-int handle_open(struct handle *handle, const char *name, int flags, double wait_seconds);
+/* Returns SQLite's result code. */
+int handle_open(struct handle *handle, struct open_files *files, const char *name, int flags);
 
 #endif

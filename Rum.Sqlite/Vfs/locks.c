@@ -33,6 +33,14 @@ void locks_lower(struct locks *locks, struct held_locks *held, int level)
     pthread_mutex_unlock(&locks->gate);
 }
 
+bool locks_are_free(struct locks *locks)
+{
+    pthread_mutex_lock(&locks->gate);
+    bool are_free = locks->readers == 0;
+    pthread_mutex_unlock(&locks->gate);
+    return are_free;
+}
+
 bool locks_are_reserved(struct locks *locks)
 {
     pthread_mutex_lock(&locks->gate);

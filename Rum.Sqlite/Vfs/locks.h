@@ -30,6 +30,7 @@ struct locks {
 /* False: another connection is in the way. */
 bool locks_raise(struct locks *locks, struct held_locks *held, int level);
 void locks_lower(struct locks *locks, struct held_locks *held, int level);
+bool locks_are_free(struct locks *locks);
 bool locks_are_reserved(struct locks *locks);
 
 /* NULL: the region does not exist and was not to be made, or there is no memory. */

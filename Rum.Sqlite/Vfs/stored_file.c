@@ -1,132 +1,106 @@
 #include "stored_file.h"
 
-#include <sqlite3ext.h>
-#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-SQLITE_EXTENSION_INIT3
 
-enum { GATHERED_BYTES_MAX = 1 << 20 };
-
-/* docs/ERRORS.md */
-enum { ALREADY_INITIALIZED = 3, OUT_OF_MEMORY = 6, SEGMENT_BUSY = 9 };
-
-/* The cause goes to SQLITE_CONFIG_LOG; in the sqlite3 shell, ".log stderr" shows it. */
-static int failed(const char *name, int code)
+static int attach(struct stored_file *file, void *host, const char *name, int flags)
 {
-    if (rum_last_error_code() == OUT_OF_MEMORY) code = SQLITE_FULL;
-    if (rum_last_error_code() == SEGMENT_BUSY) code = SQLITE_BUSY;
-    sqlite3_log(code, "%s: %s", name, rum_last_error());
-    return code;
-}
-
-int directory_open(const char *name, double wait_seconds, rum_dir **dir, const char **leaf)
-{
-    const char *slash = strrchr(name, '/');
-    char directory[NAME_BYTES_MAX + 1];
-    if (slash == NULL || slash == name || slash[1] == 0) {
-        sqlite3_log(SQLITE_CANTOPEN, "'%s' must be DIRECTORY/FILE: file:app/app.db?vfs=rum", name);
-        return SQLITE_CANTOPEN;
-    }
-    *leaf = slash + 1;
-    snprintf(directory, sizeof directory, "%.*s", (int)(slash - name), name);
-    /* The program may use RUM itself. */
-    bool ready = rum_init(NULL) == 0 || rum_last_error_code() == ALREADY_INITIALIZED;
-    *dir = ready ? rum_dir_open(directory, RUM_WRITE, 0, wait_seconds) : NULL;
-    return *dir == NULL ? failed(name, SQLITE_CANTOPEN) : SQLITE_OK;
-}
-
-static int attach(struct stored_file *file, bool create, double wait_seconds)
-{
-    const char *leaf;
-    int code = directory_open(file->name, wait_seconds, &file->dir, &leaf);
-    if (code != SQLITE_OK) return code;
-    rum_file *opened = rum_file_open(file->dir, leaf, create);
-    if (opened == NULL) {
-        code = failed(file->name, SQLITE_CANTOPEN);
-        rum_dir_close(file->dir);
-        return code;
-    }
-    file->flushed = rum_file_length(opened);
+    void *opened = NULL;
+    int code = file->storage->open(host, name, flags, &opened);
+    if (code != SQLITE_OK || opened == NULL) return code;
+    file->is_log = flags & SQLITE_OPEN_WAL;
     file->file = opened;
-    return SQLITE_OK;
+    return file->storage->length(opened, &file->flushed);
 }
 
-int stored_attach(struct stored_file *file, bool create, double wait_seconds)
+int stored_attach(struct stored_file *file, void *host, const char *name, int flags)
 {
     if (file->file != NULL) return SQLITE_OK;
     pthread_mutex_lock(&file->gate);
-    int code = file->file != NULL ? SQLITE_OK : attach(file, create, wait_seconds);
+    int code = file->file != NULL ? SQLITE_OK : attach(file, host, name, flags);
     pthread_mutex_unlock(&file->gate);
     return code;
 }
 
-static int send(struct stored_file *file, const char *from, int bytes, int64_t offset)
+static int send(struct stored_file *file, const struct piece *pieces, int count, const char *buffer)
 {
-    for (int done = 0, part; done < bytes; done += part) {
-        int page_rest = PAGE_BYTES - (int)((offset + done) % PAGE_BYTES);
-        part = file->in_order && page_rest < bytes - done ? page_rest : bytes - done;
-        if (rum_file_write(file->file, (uint64_t)(offset + done), from + done, (size_t)part) != part)
-            return failed(file->name, SQLITE_IOERR_WRITE);
+    if (count == 0 || file->deleted) return SQLITE_OK;
+    if (!file->in_order) return file->storage->write(file->file, pieces, count, buffer);
+    int code = SQLITE_OK;
+    for (const struct piece *piece = pieces; piece < pieces + count; piece++) {
+        for (int done = 0; code == SQLITE_OK && done < piece->bytes;) {
+            struct piece page = {piece->offset + done, piece->start + done, piece->bytes - done};
+            int page_rest = PAGE_BYTES - (int)(page.offset % PAGE_BYTES);
+            if (page.bytes > page_rest) page.bytes = page_rest;
+            code = file->storage->write(file->file, &page, 1, buffer);
+            done += page.bytes;
+        }
     }
-    return SQLITE_OK;
+    return code;
 }
 
 /*
- * What the silos refuse is dropped, because SQLite rolls the transaction back. The pages of a checkpoint are kept:
- * SQLite may already count on them.
+ * Writes that the silos refuse are kept, because SQLite counts on them: it may roll back only a statement, from the
+ * journal. A write-ahead log's are dropped. Their whole transaction fails, and they would hold up a smaller one.
  */
 static int send_gathered(struct stored_file *file)
 {
-    int code = file->deleted ? SQLITE_OK : send(file, file->gathered, file->gathered_bytes, file->gathered_from);
-    if (code == SQLITE_OK || file->logs == 0) file->gathered_bytes = 0;
+    int code = send(file, file->gathered.pieces, file->gathered.count, file->gathered.buffer);
+    if (code == SQLITE_OK || file->is_log) gathered_truncate(&file->gathered, 0);
     return code;
 }
 
 int stored_detach(struct stored_file *file)
 {
-    int code = SQLITE_OK;
-    if (file->file != NULL) {
-        code = send_gathered(file);
-        if (rum_file_close(file->file) != 0 && code == SQLITE_OK) code = failed(file->name, SQLITE_IOERR_CLOSE);
-        if (rum_dir_close(file->dir) != 0 && code == SQLITE_OK) code = failed(file->name, SQLITE_IOERR_CLOSE);
-    }
-    free(file->gathered);
+    int sent = send_gathered(file);
+    int closed = file->file == NULL ? SQLITE_OK : file->storage->close(file->file);
+    free(file->gathered.buffer);
+    return sent != SQLITE_OK ? sent : closed;
+}
+
+int stored_lock(struct stored_file *file, struct held_locks *held, int level)
+{
+    pthread_mutex_lock(&file->gate);
+    bool begins = file->storage->begin_reading != NULL && locks_are_free(&file->locks);
+    int code = begins ? file->storage->begin_reading(file->file) : SQLITE_OK;
+    if (code == SQLITE_OK && !locks_raise(&file->locks, held, level)) code = SQLITE_BUSY;
+    pthread_mutex_unlock(&file->gate);
     return code;
 }
 
-static int64_t gathered_end(const struct stored_file *file) { return file->gathered_from + file->gathered_bytes; }
+static int read_stored(struct stored_file *file, char *to, int bytes, int64_t offset)
+{
+    int read = bytes;
+    int code = file->deleted ? SQLITE_OK : file->storage->read(file->file, offset, to, &read);
+    /* A reader may look at a journal that a writer's rollback deletes. */
+    if (file->deleted) read = 0;
+    else if (code != SQLITE_OK) return code;
+    memset(to + read, 0, (size_t)(bytes - read));
+    return read == bytes ? SQLITE_OK : SQLITE_IOERR_SHORT_READ;
+}
 
+/* It sends nothing, so that a rollback can read its journal while the silos are full. */
 int stored_read(struct stored_file *file, void *to, int bytes, int64_t offset)
 {
     pthread_mutex_lock(&file->gate);
-    bool overlaps = offset < gathered_end(file) && offset + bytes > file->gathered_from;
-    int code = overlaps ? send_gathered(file) : SQLITE_OK;
-    pthread_mutex_unlock(&file->gate);
-    if (code != SQLITE_OK) return code;
-    int64_t read = rum_file_read(file->file, (uint64_t)offset, to, (size_t)bytes);
-    if (read == bytes) return SQLITE_OK;
-    /* A reader may look at a journal that a writer's rollback deletes. */
-    if (read < 0 && !file->deleted) return failed(file->name, SQLITE_IOERR_READ);
-    if (read < 0) read = 0;
-    memset((char *)to + read, 0, (size_t)(bytes - read));
-    return SQLITE_IOERR_SHORT_READ;
+    bool is_inside = offset + bytes <= gathered_end(&file->gathered);
+    bool overlaps = !file->deleted && gathered_overlaps(&file->gathered, bytes, offset);
+    if (!overlaps) pthread_mutex_unlock(&file->gate);
+    int code = read_stored(file, to, bytes, offset);
+    if (overlaps) {
+        gathered_overlay(&file->gathered, to, bytes, offset);
+        pthread_mutex_unlock(&file->gate);
+    }
+    return code == SQLITE_IOERR_SHORT_READ && is_inside ? SQLITE_OK : code;
 }
 
 static int gather(struct stored_file *file, const void *from, int bytes, int64_t offset)
 {
     file->unsynced = true;
-    if (offset != gathered_end(file) || file->gathered_bytes + bytes > GATHERED_BYTES_MAX) {
-        int code = send_gathered(file);
-        if (code != SQLITE_OK) return code;
-    }
-    if (bytes > GATHERED_BYTES_MAX) return send(file, from, bytes, offset);
-    if (file->gathered == NULL) file->gathered = malloc(GATHERED_BYTES_MAX);
-    if (file->gathered == NULL) return SQLITE_IOERR_NOMEM;
-    if (file->gathered_bytes == 0) file->gathered_from = offset;
-    memcpy(file->gathered + file->gathered_bytes, from, (size_t)bytes);
-    file->gathered_bytes += bytes;
-    return SQLITE_OK;
+    if (gathered_add(&file->gathered, from, bytes, offset)) return SQLITE_OK;
+    int code = send_gathered(file);
+    if (code != SQLITE_OK || gathered_add(&file->gathered, from, bytes, offset)) return code;
+    return send(file, &(struct piece){offset, 0, bytes}, 1, from);
 }
 
 int stored_write(struct stored_file *file, const void *from, int bytes, int64_t offset)
@@ -140,18 +114,19 @@ int stored_write(struct stored_file *file, const void *from, int bytes, int64_t 
 int stored_length(struct stored_file *file, int64_t *length)
 {
     pthread_mutex_lock(&file->gate);
-    int64_t stored = rum_file_length(file->file);
-    *length = file->gathered_bytes > 0 && gathered_end(file) > stored ? gathered_end(file) : stored;
+    int code = file->storage->length(file->file, length);
+    int64_t end = gathered_end(&file->gathered);
     pthread_mutex_unlock(&file->gate);
-    return stored < 0 ? failed(file->name, SQLITE_IOERR_FSTAT) : SQLITE_OK;
+    if (*length < end) *length = end;
+    return code;
 }
 
 int stored_truncate(struct stored_file *file, int64_t length)
 {
     pthread_mutex_lock(&file->gate);
+    gathered_truncate(&file->gathered, length);
     int code = send_gathered(file);
-    if (code == SQLITE_OK && rum_file_set_length(file->file, (uint64_t)length) != 0)
-        code = failed(file->name, SQLITE_IOERR_TRUNCATE);
+    if (code == SQLITE_OK) code = file->storage->set_length(file->file, length);
     if (code == SQLITE_OK) file->flushed = length;
     pthread_mutex_unlock(&file->gate);
     return code;
@@ -160,11 +135,11 @@ int stored_truncate(struct stored_file *file, int64_t length)
 /* Bytes are on the silos when they are written. The length is stored only if it has changed. */
 static int sync_locked(struct stored_file *file)
 {
+    int64_t length = 0;
     int code = send_gathered(file);
+    if (code == SQLITE_OK) code = file->storage->length(file->file, &length);
+    if (code == SQLITE_OK && length != file->flushed) code = file->storage->flush(file->file);
     if (code != SQLITE_OK) return code;
-    int64_t length = rum_file_length(file->file);
-    if (length < 0 || (length != file->flushed && rum_file_flush(file->file) != 0))
-        return failed(file->name, SQLITE_IOERR_FSYNC);
     file->flushed = length;
     file->unsynced = false;
     return SQLITE_OK;

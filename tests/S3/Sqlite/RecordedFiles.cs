@@ -1,3 +1,4 @@
+using Rum.Core;
 using Rum.Sqlite.Files;
 
 namespace Rum.Tests.Sqlite;
@@ -21,6 +22,9 @@ internal sealed class RecordedFiles : IStoredFiles
         Flush,
         Resize,
     }
+
+    /// <summary>Asked before each write that would grow a file.</summary>
+    public Func<bool> IsFull { get; set; } = static () => false;
 
     /// <summary>Changes so far.</summary>
     public int Count => _changes.Count;
@@ -162,9 +166,6 @@ internal sealed class RecordedFiles : IStoredFiles
             return bytes;
         }
 
-        public void Write(long offset, ReadOnlySpan<byte> from) =>
-            files.Do(new Change(Kind.Write, name, offset, from.ToArray()));
-
         public void Write(ReadOnlySpan<WrittenPiece> pieces, ReadOnlySpan<byte> buffer)
         {
             var parts = new Change[pieces.Length];
@@ -175,6 +176,8 @@ internal sealed class RecordedFiles : IStoredFiles
                     pieces[i].Offset,
                     buffer.Slice(pieces[i].Start, pieces[i].Bytes).ToArray()
                 );
+            if (parts.Any(part => part.Offset + part.Bytes.Length > Length) && files.IsFull())
+                throw new OutOfRemoteMemoryException(RumError.OutOfMemory, "The silos are full.");
             files.Do(new Change(Kind.Pieces, name, Parts: parts));
         }
 

@@ -74,6 +74,22 @@ internal static unsafe partial class SealLibrary
     public static partial int rum_seal_agree(byte* shared, byte* secret, byte* point);
 
     [LibraryImport(Name)]
-    [SuppressGCTransition]
-    public static partial void rum_seal_compress(uint* state, byte* block);
+    public static partial void rum_seal_hash(
+        ReadOnlySpan<byte> data,
+        nint bytes,
+        ReadOnlySpan<byte> more,
+        nint more_bytes,
+        Span<byte> sum
+    );
+
+    [LibraryImport(Name)]
+    public static partial void rum_seal_hmac(
+        ReadOnlySpan<byte> key,
+        nint key_bytes,
+        ReadOnlySpan<byte> data,
+        nint bytes,
+        ReadOnlySpan<byte> more,
+        nint more_bytes,
+        Span<byte> sum
+    );
 }

@@ -43,10 +43,9 @@ int rum_seal_open(const struct rum_seal_key *key, const uint8_t nonce[12], const
 /* point NULL: the base point. 0: the result is all zeros, which says that the other side's point was none to use. */
 int rum_seal_agree(uint8_t shared[32], const uint8_t secret[32], const uint8_t point[32]);
 
-/* SHA-256's compression function (FIPS 180-4, 6.2.2). */
-void rum_seal_compress(uint32_t state[8], const uint8_t block[64]);
-
-/* What that is on processors without SHA instructions; tests compare the two. */
-void rum_seal_compress_portably(uint32_t state[8], const uint8_t block[64]);
+/* SHA-256 and HMAC-SHA-256 of `data` followed by `more`. */
+void rum_seal_hash(const uint8_t *data, size_t bytes, const uint8_t *more, size_t more_bytes, uint8_t sum[32]);
+void rum_seal_hmac(const uint8_t *key, size_t key_bytes, const uint8_t *data, size_t bytes, const uint8_t *more,
+                   size_t more_bytes, uint8_t sum[32]);
 
 #endif

@@ -11,10 +11,8 @@ internal sealed class BodyChecks : IDisposable
     // Another thread needs some time to wake up: the first bytes of a large body are summed meanwhile.
     private const int FirstBytes = 16 << 10;
 
-    // Both sums at once, or else each by itself.
-    private readonly BodySums? _sums;
-    private readonly IncrementalHash? _md5,
-        _sha256;
+    private readonly IncrementalHash _md5 = IncrementalHash.CreateHash(HashAlgorithmName.MD5);
+    private readonly IncrementalHash? _sha256;
     private readonly Lock _first = new();
     private readonly string? _saidSha256;
     private readonly byte[]? _saidMd5;
@@ -28,10 +26,6 @@ internal sealed class BodyChecks : IDisposable
     /// <summary>For bytes that no client sent, with the sum of an algorithm; null: of none but MD5.</summary>
     public BodyChecks(string? algorithm = null)
     {
-        if (BodySums.Works)
-            _sums = new BodySums();
-        else
-            _md5 = IncrementalHash.CreateHash(HashAlgorithmName.MD5);
         _algorithm = algorithm;
         if (algorithm is not null)
             _checksum = BodyChecksum.Create(algorithm);
@@ -43,15 +37,10 @@ internal sealed class BodyChecks : IDisposable
     public BodyChecks(S3Request request, string? wanted = null)
     {
         string signed = request.Header("x-amz-content-sha256") ?? "";
-        // A body that is signed in parts is hashed as it is read, best beside its MD5 sum.
-        if (BodySums.Works && !signed.StartsWith("STREAMING-AWS4", StringComparison.Ordinal))
-            _sums = new BodySums();
-        else
-            _md5 = IncrementalHash.CreateHash(HashAlgorithmName.MD5);
         if (signed.Length == 2 * SHA256.HashSizeInBytes)
         {
             _saidSha256 = signed;
-            _sha256 = _sums is null ? IncrementalHash.CreateHash(HashAlgorithmName.SHA256) : null;
+            _sha256 = IncrementalHash.CreateHash(HashAlgorithmName.SHA256);
         }
         if (request.Header("Content-MD5") is { } md5)
         {
@@ -95,26 +84,25 @@ internal sealed class BodyChecks : IDisposable
     /// <summary>Takes bytes.</summary>
     public void Append(ReadOnlySpan<byte> bytes)
     {
-        _sums?.Append(bytes);
-        _md5?.AppendData(bytes);
+        _md5.AppendData(bytes);
         _sha256?.AppendData(bytes);
         _checksum?.Append(bytes);
     }
 
     /// <summary>
-    /// The same for a part of a body, which stays as it is until the task ends. Where it <paramref name="isLarge"/> and
-    /// the sums are taken one by one, the MD5 sum is another thread's work: it takes longest.
+    /// The same for a part of a body, which stays as it is until the task ends. Where it <paramref name="isLarge"/>,
+    /// the MD5 sum is another thread's work: it takes longest.
     /// </summary>
     public Task AppendAsync(ReadOnlyMemory<byte> bytes, bool isLarge)
     {
-        if (!isLarge || _sums is not null)
+        if (!isLarge)
         {
             Append(bytes.Span);
             return Task.CompletedTask;
         }
         if (_begun)
         {
-            _summing = _summing.ContinueWith((_, _) => _md5!.AppendData(bytes.Span), null, TaskScheduler.Default);
+            _summing = _summing.ContinueWith((_, _) => _md5.AppendData(bytes.Span), null, TaskScheduler.Default);
         }
         else
         {
@@ -125,9 +113,9 @@ internal sealed class BodyChecks : IDisposable
                 _summing = Task.Run(() =>
                 {
                     lock (_first)
-                        _md5!.AppendData(bytes.Span[own..]);
+                        _md5.AppendData(bytes.Span[own..]);
                 });
-                _md5!.AppendData(bytes.Span[..own]);
+                _md5.AppendData(bytes.Span[..own]);
             }
         }
         _sha256?.AppendData(bytes.Span);
@@ -138,7 +126,7 @@ internal sealed class BodyChecks : IDisposable
     /// <summary>Compares.</summary>
     public void End(Payload payload)
     {
-        (Md5, byte[] sha256) = _sums?.End() ?? (_md5!.GetHashAndReset(), _sha256?.GetHashAndReset() ?? []);
+        (Md5, byte[] sha256) = (_md5.GetHashAndReset(), _sha256?.GetHashAndReset() ?? []);
         if (_saidMd5 is not null && !Md5.AsSpan().SequenceEqual(_saidMd5))
             throw new S3Error(400, "BadDigest", "The MD5 digest of the body does not match Content-MD5.");
         if (
@@ -164,7 +152,7 @@ internal sealed class BodyChecks : IDisposable
     /// <inheritdoc/>
     public void Dispose()
     {
-        _md5?.Dispose();
+        _md5.Dispose();
         _sha256?.Dispose();
         _checksum?.Dispose();
     }

@@ -99,26 +99,6 @@ public sealed unsafe class VectorTests
         }
     }
 
-    [Fact]
-    public void SHA_256_is_the_same_without_its_instructions()
-    {
-        var portable = (delegate* unmanaged<uint*, byte*, void>)
-            NativeLibrary.GetExport(
-                NativeLibrary.Load("librum_seal", typeof(SealLibrary).Assembly, null),
-                "rum_seal_compress_portably"
-            );
-        var random = new Random(3);
-        uint* states = stackalloc uint[16];
-        byte* block = stackalloc byte[64];
-        for (int i = 0; i < 100; i++)
-        {
-            random.NextBytes(new Span<byte>(block, 64));
-            SealLibrary.rum_seal_compress(states, block);
-            portable(states + 8, block);
-            Assert.Equal(new Span<uint>(states, 8), new Span<uint>(states + 8, 8));
-        }
-    }
-
     /// <summary>A look-up also searches the libraries that this one needs.</summary>
     [Fact]
     public void Libsodium_is_neither_loaded_nor_shown()

@@ -4,11 +4,12 @@ using System.Runtime.InteropServices;
 
 namespace Rum.Core.Wire;
 
-/// <summary>CRC32C (Castagnoli), as iSCSI and ext4 use it: what files are checked by.</summary>
+/// <summary>CRC32C (Castagnoli), as iSCSI and ext4 use it: the checksum of files and packets.</summary>
 public static class Checksum
 {
-    // The instruction has a latency of three cycles, so long input is summed in four independent lanes.
-    private const int LaneWords = 128;
+    // The instruction has a latency of three cycles, so long input is summed in four independent lanes. Together
+    // they take the 1,344 bytes that a packet carries at an MTU of 1,500.
+    private const int LaneWords = 42;
 
     // For each byte of a sum and each of its values: what a lane of zeros turns it into.
     private static readonly uint[] Shifts = CreateShifts();

@@ -30,7 +30,7 @@ public sealed unsafe class FrameCodecTests
     }
 
     [Fact]
-    public void Both_ways_to_the_crc_agree_at_every_length_and_alignment()
+    public void The_crc_equals_one_taken_byte_by_byte_at_every_length_and_alignment()
     {
         var bytes = new byte[4096 + 16];
         new Random(7).NextBytes(bytes);
@@ -39,7 +39,7 @@ public sealed unsafe class FrameCodecTests
             for (int length = 0; length <= 4096; length += length < 64 ? 1 : 61)
             for (int offset = 0; offset < 9; offset += 4)
                 Assert.Equal(
-                    ~Crc32C.UpdateSoftware(~0u, start + offset, length),
+                    ~bytes.Skip(offset).Take(length).Aggregate(~0u, System.Numerics.BitOperations.Crc32C),
                     Crc32C.Compute(start + offset, length)
                 );
         }

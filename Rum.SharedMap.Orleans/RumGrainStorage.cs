@@ -5,7 +5,7 @@ using Orleans;
 using Orleans.Runtime;
 using Orleans.Serialization.Serializers;
 using Orleans.Storage;
-using Rum.Collections;
+using Rum.Core.Serialization;
 
 namespace Rum;
 

@@ -2,6 +2,7 @@ using System.Buffers.Binary;
 using System.Text;
 using Microsoft.Win32.SafeHandles;
 using Rum.Core;
+using Rum.Core.Keys;
 using Rum.FastPath.Memory;
 
 namespace Rum.FastPath.Keys;

@@ -6,11 +6,11 @@ using System.Runtime.CompilerServices;
 using System.Text.Json;
 using System.Text.Json.Nodes;
 
-namespace Rum.Collections;
+namespace Rum.Core.Serialization;
 
 /// <summary>
 /// Finds state that serialization has lost, by comparing an object with its deserialized copy: a program's types field
-/// by field, and those of libraries by what they show. Grain storage compiles this file too.
+/// by field, and those of libraries by what they show.
 /// </summary>
 [UnconditionalSuppressMessage("Trimming", "IL2070", Justification = "Members that were trimmed are not compared.")]
 [UnconditionalSuppressMessage("Trimming", "IL2075", Justification = "The same.")]

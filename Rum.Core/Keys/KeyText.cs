@@ -1,4 +1,4 @@
-namespace Rum.FastPath.Keys;
+namespace Rum.Core.Keys;
 
 /// <summary>Key files as editors and shells save them.</summary>
 internal static class KeyText

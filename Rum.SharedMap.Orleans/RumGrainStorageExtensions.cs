@@ -41,7 +41,7 @@ public static class RumGrainStorageExtensions
                 services.GetRequiredService<IActivatorProvider>()
             )
         );
-        GrainExceptions.Allow(builder.Services);
+        builder.Services.AllowRumExceptions();
         return builder;
     }
 }

@@ -2,6 +2,7 @@ using Microsoft.Extensions.Caching.Distributed;
 using Microsoft.Extensions.DependencyInjection.Extensions;
 using Microsoft.Extensions.Options;
 using Rum;
+using Rum.Core.Serialization;
 using Rum.SharedMap.Caching;
 
 namespace Microsoft.Extensions.DependencyInjection;
@@ -18,7 +19,7 @@ public static class RumSharedMapServiceCollectionExtensions
     )
     {
         services.AddOptions<RumSharedMapOptions>().Configure(options => configure?.Invoke(options));
-        GrainExceptions.Allow(services);
+        services.AllowRumExceptions();
         services.TryAddSingleton(static provider => new RumSharedMap(OptionsOf(provider, Options.Options.DefaultName)));
         return services;
     }
@@ -44,7 +45,7 @@ public static class RumSharedMapServiceCollectionExtensions
         services.AddSingleton<IBufferDistributedCache>(static provider => new SharedCache(
             OptionsOf(provider, CacheOptions)
         ));
-        GrainExceptions.Allow(services);
+        services.AllowRumExceptions();
         return services.AddSingleton<IDistributedCache>(static provider =>
             provider.GetRequiredService<IBufferDistributedCache>()
         );
@@ -52,4 +53,10 @@ public static class RumSharedMapServiceCollectionExtensions
 
     private static RumSharedMapOptions OptionsOf(IServiceProvider provider, string optionsName) =>
         provider.GetRequiredService<IOptionsMonitor<RumSharedMapOptions>>().Get(optionsName);
+
+    internal static void AllowRumExceptions(this IServiceCollection services)
+    {
+        if (GrainExceptions.Setup() is var (service, allow))
+            services.AddSingleton(service, new ConfigureOptions<object>(allow));
+    }
 }

@@ -7,6 +7,7 @@ using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Logging.Abstractions;
 using Microsoft.Extensions.Options;
 using Rum;
+using Rum.Core.Serialization;
 using Rum.Hosting;
 
 namespace Microsoft.Extensions.DependencyInjection;
@@ -90,7 +91,8 @@ public static class RumClientServiceCollectionExtensions
 
     private static IServiceCollection Add(IServiceCollection services, object? key, Action<RumClientOptions>? configure)
     {
-        GrainExceptions.Allow(services);
+        if (GrainExceptions.Setup() is var (service, allow))
+            services.AddSingleton(service, new ConfigureOptions<object>(allow));
         string name = key?.ToString() ?? Options.Options.DefaultName;
         OptionsBuilder<RumClientOptions> options = services.AddOptions<RumClientOptions>(name).ValidateOnStart();
         if (configure is not null)

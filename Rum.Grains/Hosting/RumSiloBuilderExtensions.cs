@@ -66,7 +66,7 @@ public static class RumSiloBuilderExtensions
         builder.Services.Insert(0, ServiceDescriptor.Singleton<IConfigureOptions<SiloConnectionOptions>, LinkGuard>());
         ConnectionBounds.AddTo(builder.Services);
         GrainClasses.AddTo(builder.Services);
-        GrainExceptions.Allow(builder.Services);
+        builder.Services.AllowRumExceptions();
         builder.Services.AddSingleton<IPlacementStrategyResolver, RingPlacementResolver>();
         builder.Services.AddSingleton<GrainStates>();
         MemoryCounters.AddTo(builder.Services);

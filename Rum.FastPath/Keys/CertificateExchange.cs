@@ -1,4 +1,5 @@
 using System.Security.Cryptography;
+using Rum.Core.Keys;
 
 namespace Rum.FastPath.Keys;
 
@@ -11,7 +12,7 @@ public static class CertificateExchange
 {
     // The transcript: magic, card, the initiator's nonce and fingerprint, the responder's.
     private const int CardAt = 8,
-        InitiatorAt = CardAt + ClusterKeys.CardBytes,
+        InitiatorAt = CardAt + KeyCard.Bytes,
         ResponderAt = InitiatorAt + NonceBytes + Sha256.Size,
         TranscriptBytes = ResponderAt + NonceBytes + Sha256.Size,
         NonceBytes = 32;

@@ -19,25 +19,16 @@ public sealed unsafe class ClusterKeys
     public const int NameMax = KeyOwner.NameMax;
 
     /// <summary>
-    /// Bytes that say whose key a handshake begins with: the root key's id, whether a silo's or a tenant's, the name's
-    /// length, the name.
-    /// </summary>
-    internal const int CardBytes = 8 + 1 + 1 + NameMax;
-
-    /// <summary>
     /// For so long after a key file has changed the last root key is taken, and the one before it used still.
     /// </summary>
     public static readonly TimeSpan SettlesAfter = TimeSpan.FromMinutes(10);
 
-    private const int SecretBytes = 32,
-        FileBytesMax = 64 << 10;
-    private const byte OfSilos = 0,
-        OfTenant = 1,
-        OfOperators = 2;
+    private const int SecretBytes = KeyFileReader.SecretBytes,
+        FileBytesMax = KeyFileReader.FileBytesMax;
 
     private readonly byte* _secrets = KeyMemory.Rent(); // the roots, and at the end the own key
     private readonly List<ulong> _roots = [];
-    private readonly byte[] _card = new byte[CardBytes];
+    private readonly byte[] _card = new byte[KeyCard.Bytes];
 
     private ClusterKeys() { }
 
@@ -77,17 +68,13 @@ public sealed unsafe class ClusterKeys
         var keys = new ClusterKeys();
         try
         {
-            int number = 0;
-            ReadOnlySpan<byte> plain = KeyText.Plain(text);
-            foreach (Range line in plain.Split((byte)'\n'))
-            {
-                number++;
-                if (!keys.TryTake(plain[line].Trim(" \t\r"u8)))
-                    throw new KeyFileException(
-                        $"{path}, line {number}, is not a key. Generate a key file with: "
-                            + "rum key init FILE, rum key tenant NAME"
-                    );
-            }
+            keys.Parse(text);
+        }
+        catch (FormatException e)
+        {
+            throw new KeyFileException(
+                $"{path}: {e.Message}. Generate a key file with: rum key init FILE, rum key tenant NAME"
+            );
         }
         finally
         {
@@ -180,13 +167,13 @@ public sealed unsafe class ClusterKeys
         if (!IsRoot)
             throw new KeyFileException($"only a root key can derive other keys, and this is the key of {Owner}");
         byte[] bytes = Encoding.ASCII.GetBytes(name);
-        if (!IsName(bytes))
+        if (!KeyCard.IsName(bytes))
             throw new KeyFileException(
                 $"'{name}' is not a valid tenant name: use 1 to {NameMax} letters, digits, '-', '_' and '.'"
             );
-        Span<byte> card = stackalloc byte[CardBytes],
+        Span<byte> card = stackalloc byte[KeyCard.Bytes],
             secret = stackalloc byte[SecretBytes];
-        WriteCard(card, _roots[^1], OfTenant, bytes);
+        KeyCard.Write(card, _roots[^1], KeyCard.OfTenant, bytes);
         Invariant.Check(TryFind(card, secret, generation));
         string text =
             $"# The RUM key of tenant {name}, generation {generation}. Set RUM_KEY_FILE to this file.\n"
@@ -201,9 +188,9 @@ public sealed unsafe class ClusterKeys
     {
         if (!IsRoot)
             throw new KeyFileException($"only a root key can derive other keys, and this is the key of {Owner}");
-        Span<byte> card = stackalloc byte[CardBytes],
+        Span<byte> card = stackalloc byte[KeyCard.Bytes],
             secret = stackalloc byte[SecretBytes];
-        WriteCard(card, _roots[^1], OfOperators, default);
+        KeyCard.Write(card, _roots[^1], KeyCard.OfOperators, default);
         Invariant.Check(TryFind(card, secret));
         string text =
             "# The operator key of a RUM cluster. It grants access to all memory and settings. "
@@ -217,16 +204,15 @@ public sealed unsafe class ClusterKeys
     {
         int root = _roots.IndexOf(RootIn(card));
         ReadOnlySpan<byte> name = card.Slice(10, Math.Min(card[9], (byte)NameMax));
-        if (root < 0 || card[8] > OfOperators || (card[8] == OfTenant ? !IsName(name) : card[9] != 0))
+        if (
+            root < 0
+            || card[8] > KeyCard.OfOperators
+            || (card[8] == KeyCard.OfTenant ? !KeyCard.IsName(name) : card[9] != 0)
+        )
             return false;
         Derive(
             new ReadOnlySpan<byte>(_secrets + (root * SecretBytes), SecretBytes),
-            card[8] switch
-            {
-                OfSilos => "rum silos"u8,
-                OfOperators => "rum operators"u8,
-                _ => "rum tenant "u8,
-            },
+            KeyCard.InfoOf(card[8]),
             generation == 0 ? name : [.. name, .. Encoding.ASCII.GetBytes($"#{generation}")],
             secret
         );
@@ -242,7 +228,7 @@ public sealed unsafe class ClusterKeys
 
     /// <summary>The tenant that a card names, not yet authenticated; null for any other card.</summary>
     internal static string? TenantIn(ReadOnlySpan<byte> card) =>
-        card[8] == OfTenant && card[9] <= NameMax ? NameIn(card) : null;
+        card[8] == KeyCard.OfTenant && card[9] <= NameMax ? NameIn(card) : null;
 
     /// <summary>The id of the root key that a card names.</summary>
     internal static ulong RootIn(ReadOnlySpan<byte> card) => BinaryPrimitives.ReadUInt64LittleEndian(card);
@@ -251,16 +237,12 @@ public sealed unsafe class ClusterKeys
     internal static KeyOwner OwnerIn(ReadOnlySpan<byte> card) =>
         card[8] switch
         {
-            OfSilos => default,
-            OfOperators => KeyOwner.Operators,
+            KeyCard.OfSilos => default,
+            KeyCard.OfOperators => KeyOwner.Operators,
             _ => KeyOwner.OfTenant(card.Slice(10, card[9])),
         };
 
     private static string NameIn(ReadOnlySpan<byte> card) => Encoding.ASCII.GetString(card.Slice(10, card[9]));
-
-    internal static bool IsName(ReadOnlySpan<byte> name) =>
-        name.Length is > 0 and <= NameMax
-        && name.IndexOfAnyExcept("abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789-_."u8) < 0;
 
     private static void Derive(ReadOnlySpan<byte> root, ReadOnlySpan<byte> what, ReadOnlySpan<byte> name, Span<byte> to)
     {
@@ -270,71 +252,25 @@ public sealed unsafe class ClusterKeys
         Sha256.Derive(root, all[..(what.Length + name.Length)], to);
     }
 
-    private static void WriteCard(Span<byte> card, ulong root, byte owner, ReadOnlySpan<byte> name)
+    private void Parse(Span<byte> text)
     {
-        card.Clear();
-        BinaryPrimitives.WriteUInt64LittleEndian(card, root);
-        (card[8], card[9]) = (owner, (byte)name.Length);
-        name.CopyTo(card[10..]);
-    }
-
-    private bool TryTake(ReadOnlySpan<byte> line)
-    {
-        if (line.IsEmpty || line[0] == '#')
-            return true;
-        var own = new Span<byte>(_secrets + KeyMemory.Piece - SecretBytes, SecretBytes);
-        if (line.StartsWith("root "u8))
+        Span<byte> roots = new(_secrets, KeyMemory.Piece - SecretBytes),
+            own = new(_secrets + roots.Length, SecretBytes),
+            id = stackalloc byte[SecretBytes];
+        for (var reader = new KeyFileReader(text); reader.Read(_card, own); )
         {
-            if ((_roots.Count + 2) * SecretBytes > KeyMemory.Piece)
-                return false;
-            var root = new Span<byte>(_secrets + (_roots.Count * SecretBytes), SecretBytes);
-            if (!TryReadHex(line[5..], root))
-                return false;
-            Span<byte> id = stackalloc byte[SecretBytes];
-            Derive(root, "rum root id"u8, default, id);
+            if (reader.Roots == 0)
+                continue;
+            own.CopyTo(roots[(_roots.Count * SecretBytes)..]);
+            Derive(own, KeyCard.RootIdInfo, default, id);
             _roots.Add(BinaryPrimitives.ReadUInt64LittleEndian(id));
             SpeakBy(_roots[^1]);
-            return true;
         }
-        bool operators = line.StartsWith("operator "u8);
-        if ((!operators && !line.StartsWith("tenant "u8)) || IsRoot)
-            return false;
-        line = line[(line.IndexOf((byte)' ') + 1)..];
-        ReadOnlySpan<byte> name = operators ? default : line[..Math.Max(0, line.IndexOf((byte)' '))];
-        if (!operators && !IsName(name))
-            return false;
-        if (!operators)
-            line = line[(name.Length + 1)..];
-        Span<byte> number = stackalloc byte[8];
-        if (line.Length < 17 || line[16] != ' ' || !TryReadHex(line[..16], number))
-            return false;
-        WriteCard(_card, BinaryPrimitives.ReadUInt64BigEndian(number), operators ? OfOperators : OfTenant, name);
-        return TryReadHex(line[17..], own);
     }
 
     private void SpeakBy(ulong root)
     {
-        WriteCard(_card, root, OfSilos, default);
+        KeyCard.Write(_card, root, KeyCard.OfSilos, default);
         Invariant.Check(TryFind(_card, new Span<byte>(_secrets + KeyMemory.Piece - SecretBytes, SecretBytes)));
-    }
-
-    private static bool TryReadHex(ReadOnlySpan<byte> text, Span<byte> to)
-    {
-        if (text.Length != 2 * to.Length)
-            return false;
-        for (int i = 0; i < text.Length; i++)
-        {
-            int digit = text[i] switch
-            {
-                >= (byte)'0' and <= (byte)'9' => text[i] - '0',
-                >= (byte)'a' and <= (byte)'f' => text[i] - 'a' + 10,
-                >= (byte)'A' and <= (byte)'F' => text[i] - 'A' + 10,
-                _ => -1,
-            };
-            if (digit < 0)
-                return false;
-            to[i / 2] = (byte)((i & 1) == 0 ? digit << 4 : to[i / 2] | digit);
-        }
-        return true;
     }
 }

@@ -1,3 +1,4 @@
+using Rum.Core.Keys;
 using Rum.FastPath.Drivers;
 using Rum.FastPath.Frames;
 
@@ -7,7 +8,7 @@ namespace Rum.FastPath.Keys;
 internal static unsafe class HandshakeFrames
 {
     /// <summary>Whose key, then the Noise message with the initiator's number for the new key.</summary>
-    public const int InitiationBytes = ClusterKeys.CardBytes + Noise.Overhead + sizeof(uint);
+    public const int InitiationBytes = KeyCard.Bytes + Noise.Overhead + sizeof(uint);
 
     /// <summary>Shorter than the initiation, so that silos amplify nothing.</summary>
     public const int ResponseBytes = Noise.Overhead + sizeof(uint);
@@ -16,7 +17,7 @@ internal static unsafe class HandshakeFrames
     public static Noise Start(ReadOnlySpan<byte> secret, ReadOnlySpan<byte> card)
     {
         ReadOnlySpan<byte> protocol = "rum frames 1"u8;
-        Span<byte> prologue = stackalloc byte[protocol.Length + ClusterKeys.CardBytes];
+        Span<byte> prologue = stackalloc byte[protocol.Length + KeyCard.Bytes];
         protocol.CopyTo(prologue);
         card.CopyTo(prologue[protocol.Length..]);
         return new Noise(secret, prologue);
@@ -24,7 +25,7 @@ internal static unsafe class HandshakeFrames
 
     /// <summary>What a refusal repeats of an initiation: only a host that has seen it can claim to refuse it.</summary>
     public static ulong EchoOf(ReadOnlySpan<byte> initiation) =>
-        System.Runtime.InteropServices.MemoryMarshal.Read<ulong>(initiation[ClusterKeys.CardBytes..]) | 1;
+        System.Runtime.InteropServices.MemoryMarshal.Read<ulong>(initiation[KeyCard.Bytes..]) | 1;
 
     public static bool NamesAegis(in RxFrame frame) => (((KeysFrame*)frame.Header)->Ciphers & KeysFrame.Aegis) != 0;
 

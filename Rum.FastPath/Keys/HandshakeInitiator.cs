@@ -1,4 +1,5 @@
 using System.Runtime.InteropServices;
+using Rum.Core.Keys;
 using Rum.FastPath.Drivers;
 using Rum.FastPath.Frames;
 
@@ -120,11 +121,7 @@ internal sealed class HandshakeInitiator(
         keys.Card.CopyTo(attempt.Initiation);
         Span<byte> ephemeral = stackalloc byte[Noise.KeySize];
         random.Fill(ephemeral);
-        attempt.Noise.WriteFirst(
-            ephemeral,
-            BitConverter.GetBytes(number),
-            attempt.Initiation.AsSpan(ClusterKeys.CardBytes)
-        );
+        attempt.Noise.WriteFirst(ephemeral, BitConverter.GetBytes(number), attempt.Initiation.AsSpan(KeyCard.Bytes));
         ephemeral.Clear();
         return _byPeer[peer] = _byNumber[number] = attempt;
     }

@@ -1,6 +1,7 @@
 using System.Runtime.InteropServices;
 using Rum.Core;
 using Rum.Core.Council;
+using Rum.Core.Keys;
 using Rum.FastPath.Drivers;
 using Rum.FastPath.Frames;
 
@@ -39,8 +40,8 @@ internal sealed class HandshakeResponder(IDriver driver, SealPolicy policy, KeyT
     /// </summary>
     public SealFault Accept(PeerAddress from, ReadOnlySpan<byte> initiation, long nowNs, bool offersAegis = false)
     {
-        ReadOnlySpan<byte> card = initiation[..ClusterKeys.CardBytes],
-            message = initiation[ClusterKeys.CardBytes..];
+        ReadOnlySpan<byte> card = initiation[..KeyCard.Bytes],
+            message = initiation[KeyCard.Bytes..];
         var id = new InitiationId(MemoryMarshal.Read<ulong>(message));
         if (_history.Contains(id))
         {

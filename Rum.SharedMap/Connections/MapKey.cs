@@ -1,7 +1,7 @@
 using System.Buffers.Binary;
 using System.Net;
 using System.Security.Cryptography;
-using System.Text;
+using Rum.Core.Keys;
 using Rum.SharedMap.Wire;
 
 namespace Rum.SharedMap.Connections;
@@ -11,11 +11,6 @@ namespace Rum.SharedMap.Connections;
 /// <param name="Secret">The key.</param>
 internal sealed record MapKey(byte[] Card, byte[] Secret)
 {
-    private const byte OfSilos = 0,
-        OfTenant = 1,
-        OfOperators = 2;
-    private const int TenantLengthMax = 32;
-
     /// <summary>The named file, else RUM_KEY_FILE, else what a local silo offers to its user; null for none.</summary>
     /// <exception cref="RumSharedMapException">The file cannot be read, or holds no key.</exception>
     public static MapKey? Find(string? file, IPEndPoint endpoint)
@@ -25,50 +20,37 @@ internal sealed record MapKey(byte[] Card, byte[] Secret)
             return null;
         try
         {
-            // Of several root keys, the first is the one that every silo has.
-            return Parse(
-                File.ReadLines(path)
-                    .Select(static line => line.Trim())
-                    .FirstOrDefault(static line => line is not ("" or ['#', ..]), "")
-            );
+            using FileStream stream = File.OpenRead(path);
+            byte[] text = new byte[KeyFileReader.FileBytesMax];
+            int length = stream.ReadAtLeast(text, text.Length, throwOnEndOfStream: false);
+            return length < text.Length ? Parse(text.AsSpan(0, length)) : throw new FormatException("it is too long");
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException or FormatException)
         {
             throw new RumSharedMapException(
                 RumSharedMapError.Forbidden,
-                $"Cannot use key file {path}: {e.Message} Generate one with: rum key tenant NAME"
+                $"Cannot use key file {path}: {e.Message.TrimEnd('.')}. Generate one with: rum key tenant NAME"
             );
         }
     }
 
-    private static MapKey Parse(string line)
+    private static MapKey Parse(Span<byte> text)
     {
-        switch (line.Split(' '))
+        var key = new MapKey(new byte[KeyCard.Bytes], new byte[KeyFileReader.SecretBytes]);
+        for (var reader = new KeyFileReader(text); reader.Read(key.Card, key.Secret); )
         {
-            case ["tenant", { Length: > 0 and <= TenantLengthMax } name, { Length: 16 } id, { Length: 64 } secret]:
-                return new(CardOf(Convert.ToUInt64(id, 16), OfTenant, name), Convert.FromHexString(secret));
-            case ["operator", { Length: 16 } id, { Length: 64 } secret]:
-                return new(CardOf(Convert.ToUInt64(id, 16), OfOperators, ""), Convert.FromHexString(secret));
-            case ["root", { Length: 64 } text]:
-                byte[] root = Convert.FromHexString(text);
-                ulong rootId = BinaryPrimitives.ReadUInt64LittleEndian(Derive(root, "rum root id"u8));
-                return new(CardOf(rootId, OfSilos, ""), Derive(root, "rum silos"u8));
-            default:
-                throw new FormatException("It holds no key.");
+            // Of several root keys, the first is the one that every silo has.
+            if (reader.Roots == 0)
+                continue;
+            ulong id = BinaryPrimitives.ReadUInt64LittleEndian(Derive(key.Secret, KeyCard.RootIdInfo));
+            KeyCard.Write(key.Card, id, KeyCard.OfSilos, default);
+            return key with { Secret = Derive(key.Secret, KeyCard.InfoOf(KeyCard.OfSilos)) };
         }
+        return key.Secret.ContainsAnyExcept((byte)0) ? key : throw new FormatException("it holds no key");
     }
 
-    // HKDF with an empty salt, for one block.
-    private static byte[] Derive(byte[] root, ReadOnlySpan<byte> purpose) =>
-        HMACSHA256.HashData(HMACSHA256.HashData(new byte[MapHandshake.SecretBytes], root), (byte[])[.. purpose, 1]);
-
-    private static byte[] CardOf(ulong rootId, byte owner, string tenant)
-    {
-        byte[] card = new byte[MapHandshake.CardBytes];
-        BinaryPrimitives.WriteUInt64LittleEndian(card, rootId);
-        (card[8], card[9]) = (owner, (byte)Encoding.ASCII.GetBytes(tenant, card.AsSpan(10)));
-        return card;
-    }
+    private static byte[] Derive(byte[] root, ReadOnlySpan<byte> info) =>
+        HKDF.DeriveKey(HashAlgorithmName.SHA256, root, root.Length, info: info.ToArray());
 
     private static string? Offered(IPEndPoint endpoint)
     {

@@ -1,5 +1,6 @@
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
+using Rum.Core.Keys;
 
 namespace Rum.SharedMap.Wire;
 
@@ -16,7 +17,7 @@ namespace Rum.SharedMap.Wire;
 internal static class MapHandshake
 {
     public const int GreetingBytes = 40;
-    public const int CardBytes = 42;
+    public const int CardBytes = KeyCard.Bytes;
     public const int SecretBytes = 32;
     public const int CardAt = GreetingBytes;
     public const int NameAt = CardAt + CardBytes;

@@ -1,6 +1,7 @@
 using System.CommandLine;
 using System.Text;
 using Rum.Cli.Commands;
+using Rum.Core.Keys;
 using Rum.FastPath.Keys;
 using Rum.Silo.Snapshots;
 
@@ -50,7 +51,7 @@ internal sealed class ScopeOptions
             return null;
         if (scope.Segments.Count > 1 || scope.Tenant is null)
             return "--as renames one segment or one tenant; give one --segment, or only --tenant";
-        return ClusterKeys.IsName(Encoding.UTF8.GetBytes(scope.NewName))
+        return KeyCard.IsName(Encoding.UTF8.GetBytes(scope.NewName))
             ? null
             : $"--as: a tenant's name has up to {ClusterKeys.NameMax} letters, digits, '.', '_' and '-'";
     }

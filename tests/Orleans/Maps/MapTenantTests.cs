@@ -54,7 +54,7 @@ public sealed class MapTenantTests(MapCluster cluster) : IDisposable
                 (null, "requires a key"),
                 (directory.File("foreign"), "another cluster"),
                 (directory.File("renamed"), "another cluster"),
-                (directory.File("invalid"), "holds no key"),
+                (directory.File("invalid"), "line 1 is not a key"),
                 (directory.File("missing"), "Cannot use key file"),
             }
         )

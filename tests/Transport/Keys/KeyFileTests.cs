@@ -25,4 +25,19 @@ public sealed class KeyFileTests
         Assert.Equal("web", keys.Tenant);
         Assert.Equal(TestKeys.Tenant.Secret, keys.Secret);
     }
+
+    [Theory]
+    [InlineData("root KEY0", 1)]
+    [InlineData("# comment\n\nroot", 3)]
+    [InlineData("tenant a/b 0123456789abcdef KEY", 1)]
+    [InlineData("tenant 0123456789abcdef KEY", 1)]
+    [InlineData("operator 0123456789abcdeg KEY", 1)]
+    [InlineData("operator 0123456789abcdef KEY more", 1)]
+    [InlineData("root KEY\noperator 0123456789abcdef KEY", 2)]
+    public void The_line_that_is_not_a_key_is_named(string text, int line)
+    {
+        string file = text.Replace("KEY", new string('a', 64));
+        KeyFileException refusal = Assert.Throws<KeyFileException>(() => TestKeys.Read(file, Encoding.UTF8));
+        Assert.Contains($"line {line} is not a key", refusal.Message);
+    }
 }

@@ -1,5 +1,3 @@
-using System.Buffers.Binary;
-using System.Security.Cryptography;
 using Rum.Core;
 using Rum.Core.Council;
 using Rum.Silo.Control;
@@ -7,73 +5,39 @@ using Rum.Silo.Council;
 
 namespace Rum.Silo.Snapshots;
 
-/// <summary>A restore's session with the council: its lease, its commands and its commit.</summary>
+/// <summary>What a restore asks of the council: its commands, its progress reports and its commit.</summary>
 internal sealed class RestoreSession(ICouncil council, Action<string> notice)
 {
     public const int LeaseMs = CouncilMachine.DefaultLeaseMs;
 
     public static readonly TimeSpan Patience = TimeSpan.FromSeconds(30);
 
-    private static readonly TimeSpan BeatEvery = TimeSpan.FromSeconds(2);
+    private static readonly TimeSpan ReportEvery = TimeSpan.FromSeconds(2);
     private static readonly TimeSpan RetryAfter = TimeSpan.FromMilliseconds(500);
 
-    private uint _counter;
+    private readonly LeasedSession _session = new(council.AskAsync, LeaseMs);
     private bool _waited;
 
-    public SessionId Id { get; private set; }
+    public SessionId Id => _session.Id;
 
-    public async Task OpenAsync(CancellationToken stop)
-    {
-        UInt128 nonce = BinaryPrimitives.ReadUInt128LittleEndian(RandomNumberGenerator.GetBytes(16));
-        Id = (
-            (SessionResult)await DecideAsync(new OpenSession(nonce, "", "rum snapshot restore", LeaseMs), stop)
-        ).Session;
-    }
+    public CancellationToken Ended => _session.Ended;
+
+    public async Task OpenAsync(CancellationToken stop) =>
+        Check(await _session.OpenAsync("rum snapshot restore", "", default, stop));
 
     /// <summary>Frees whatever has not been committed.</summary>
-    public async Task CloseAsync()
-    {
-        try
-        {
-            await council.AskAsync(new CommandRequest(default, new CloseSession(Id)), CancellationToken.None);
-        }
-        catch (CouncilUnreachableException)
-        {
-            // Its lease expires.
-        }
-    }
+    public Task CloseAsync() => _session.CloseAsync();
 
-    /// <summary>Renews the lease and reports progress until cancelled; cancels when the session has expired.</summary>
-    public async Task BeatAsync(Func<byte> percent, CancellationTokenSource ended)
+    /// <summary>Reports progress until the end of the session cancels it.</summary>
+    public async Task ReportAsync(Func<byte> percent)
     {
-        byte told = 0;
-        uint counter = 0;
-        using var timer = new PeriodicTimer(BeatEvery);
-        try
+        for ((byte told, uint counter) = (0, 0); ; await Task.Delay(ReportEvery, Ended))
         {
-            while (await timer.WaitForNextTickAsync(ended.Token))
-            {
-                try
-                {
-                    if ((await council.AskAsync(new Heartbeat(Id), ended.Token)).Error == RumError.SessionExpired)
-                        await ended.CancelAsync();
-                    if (percent() == told)
-                        continue;
-                    // A slot of its own: other commands are under way.
-                    await council.AskAsync(
-                        new CommandRequest(new RequestId(Id, 1, ++counter), new ReportRestore(Id, told = percent())),
-                        ended.Token
-                    );
-                }
-                catch (CouncilUnreachableException)
-                {
-                    // The next leader gives every session a full lease.
-                }
-            }
-        }
-        catch (OperationCanceledException)
-        {
-            // The restore has ended.
+            if (percent() == told)
+                continue;
+            // A slot of its own: other commands are under way.
+            var id = new RequestId(Id, 1, ++counter);
+            await _session.TryAskAsync(new CommandRequest(id, new ReportRestore(Id, told = percent())), Ended);
         }
     }
 
@@ -82,7 +46,7 @@ internal sealed class RestoreSession(ICouncil council, Action<string> notice)
     /// </summary>
     public async Task CommitAsync(SegmentId? witness)
     {
-        var commit = new CommandRequest(NextId(), new CommitRestore(Id));
+        CommandRequest commit = _session.RequestFor(new CommitRestore(Id));
         for (long end = Environment.TickCount64 + (long)Patience.TotalMilliseconds; ; )
         {
             // The same request again is decided once.
@@ -98,7 +62,7 @@ internal sealed class RestoreSession(ICouncil council, Action<string> notice)
             }
             if (answer is not null)
             {
-                Check(ResultOf(answer));
+                Check(LeasedSession.ResultOf(answer));
                 return;
             }
             if (Environment.TickCount64 >= end)
@@ -134,8 +98,7 @@ internal sealed class RestoreSession(ICouncil council, Action<string> notice)
         long end = Environment.TickCount64 + (long)Patience.TotalMilliseconds;
         while (true)
         {
-            RequestId id = command.Speaker.Value == 0 ? default : NextId();
-            Result result = ResultOf(await council.AskAsync(new CommandRequest(id, command), stop));
+            Result result = LeasedSession.ResultOf(await council.AskAsync(_session.RequestFor(command), stop));
             // Capacity that is really missing is waited for no longer than dropping takes.
             if (result.Error == RumError.OutOfMemory)
                 end = Math.Min(end, Environment.TickCount64 + 3000);
@@ -172,23 +135,9 @@ internal sealed class RestoreSession(ICouncil council, Action<string> notice)
     // Null and why: it may still be decided. A council that cannot write may have written it all the same.
     private async Task<(CouncilAnswer? Answer, string Why)> TryAskAsync(CouncilRequest request)
     {
-        try
-        {
-            CouncilAnswer answer = await council.AskAsync(request, CancellationToken.None);
-            return answer.Error == RumError.Unavailable ? (null, answer.Message) : (answer, "");
-        }
-        catch (CouncilUnreachableException e)
-        {
-            return (null, e.Message);
-        }
+        CouncilAnswer answer = await _session.TryAskAsync(request, CancellationToken.None);
+        return answer.Error == RumError.Unavailable ? (null, answer.Message) : (answer, "");
     }
-
-    private RequestId NextId() => new(Id, 0, ++_counter);
-
-    private static Result ResultOf(CouncilAnswer answer) =>
-        answer is CommandAnswer decided
-            ? decided.Result
-            : throw new CouncilRefusedException(answer.Error, answer.Message);
 
     private static Result Check(Result result) =>
         result.Error == RumError.None ? result : throw new CouncilRefusedException(result.Error, result.Message);

@@ -85,8 +85,8 @@ public sealed partial class Restorer
         if (replacing == Replacing.First && closesAll)
             await CloseAllAndFreeOldAsync(stop);
         await _session.OpenAsync(stop);
-        using var ended = CancellationTokenSource.CreateLinkedTokenSource(stop);
-        Task beats = _session.BeatAsync(() => (byte)(_made.Count == 0 ? 0 : Percent(source.Progress)), ended);
+        using var ended = CancellationTokenSource.CreateLinkedTokenSource(stop, _session.Ended);
+        Task reports = _session.ReportAsync(() => (byte)(_made.Count == 0 ? 0 : Percent(source.Progress)));
         try
         {
             long now = DateTimeOffset.UtcNow.ToUnixTimeMilliseconds();
@@ -118,9 +118,8 @@ public sealed partial class Restorer
         }
         finally
         {
-            await ended.CancelAsync();
-            await beats;
             await _session.CloseAsync();
+            await reports.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         }
     }
 

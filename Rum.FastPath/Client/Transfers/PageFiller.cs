@@ -4,28 +4,27 @@ using Rum.Core.Council;
 using Rum.FastPath.Drivers;
 using Rum.FastPath.Drivers.Udp;
 using Rum.FastPath.Keys;
-using Rum.FastPath.Linux;
-using Rum.FastPath.Memory;
 
 namespace Rum.FastPath.Client;
 
 /// <summary>
-/// Writes pages of segments that the caller has open for writing, many at once, over UDP: what a restore needs of a
-/// client. One thread, which it blocks.
+/// Writes pages of segments that the caller has open for writing, over UDP. It collects one batch while
+/// <see cref="PageTransfers"/> sends the one before. One thread, which it blocks.
 /// </summary>
-public sealed unsafe class PageFiller : IDisposable
+public sealed class PageFiller : IDisposable
 {
-    private const int Slots = 256;
+    private const int BatchPages = 1024,
+        ViewCheckMs = 5;
 
-    private readonly PageClient _client;
-    private readonly NativeRegion _images = new((long)Slots * Layout.PageSize);
-    private readonly NativeRegion _landing;
-    private readonly Stack<int> _free = new(Enumerable.Range(0, Slots));
-    private readonly PageCompletion[] _completions = new PageCompletion[64];
+    private readonly PageTransfers _pages;
     private readonly Func<ulong, ClusterView?> _newView;
     private readonly CancellationToken _stop;
     private ulong _viewDecree;
-    private bool _stale;
+    private volatile bool _stale;
+    private Batch _collected = new(),
+        _sent = new();
+    private SegmentHandle _segment;
+    private Task<PageStatus> _sending = Task.FromResult(PageStatus.Ok);
 
     /// <summary>A filler for a session.</summary>
     /// <param name="view">The view to begin with.</param>
@@ -35,107 +34,91 @@ public sealed unsafe class PageFiller : IDisposable
     public PageFiller(ClusterView view, SessionId session, Func<ulong, ClusterView?> newView, CancellationToken stop)
     {
         (_newView, _stop) = (newView, stop);
-        _client = new PageClient(new PageClientOptions { ViewIsStale = () => _stale = true, Requests = Slots })
-        {
-            Session = session,
-        };
-        SetView(view);
-        _client.Poll(MonotonicClock.NowNs, _completions);
-        int landing = _client.LandingBuffers;
-        _landing = new NativeRegion(Math.Max(1, landing) * (long)Layout.PageSize);
-        for (int i = 0; i < landing; i++)
-            _client.Lend(_landing.Start + ((long)i * Layout.PageSize));
+        ClientRoutes routes = RoutesFor(view);
+        _pages = new(static () => null, () => _stale = true, session) { PatienceNs = long.MaxValue, Shares = 1 };
+        _pages.SetRoutes(routes);
     }
 
     /// <summary>How the first request that failed did, Ok for none. Nothing after it counts.</summary>
     public PageStatus Failure { get; private set; }
 
-    /// <summary>Writes a page; returns when it is on its way. The image is copied.</summary>
+    /// <summary>Writes a page; it is sent by the next flush at the latest. The image is copied.</summary>
     public void Write(in SegmentHandle segment, long page, ReadOnlySpan<byte> image)
     {
-        int slot = Take();
-        byte* to = _images.Start + ((long)slot * Layout.PageSize);
-        image.CopyTo(new Span<byte>(to, Layout.PageSize));
-        Invariant.Check(_client.TryWrite(segment, page, to, (ulong)slot));
+        MakeRoom(segment);
+        Memory<byte> copy = _collected.Images.AsMemory(_collected.Count * Layout.PageSize, Layout.PageSize);
+        image.CopyTo(copy.Span);
+        _collected.Add(new(page, copy[..image.Length], Writes: true));
     }
 
     /// <summary>Says that an extent is lost.</summary>
     public void Lose(in SegmentHandle segment, long extent)
     {
-        int slot = Take();
-        Invariant.Check(_client.TryLose(segment, extent, (ulong)slot));
+        MakeRoom(segment);
+        _collected.Add(new(extent * Layout.PagesPerExtent, default, Writes: true) { Loses = true });
     }
 
     /// <summary>Returns when everything is acknowledged by all replicas, or has failed; false: not in time.</summary>
     public bool Flush(TimeSpan patience)
     {
-        long end = MonotonicClock.NowNs + (long)patience.TotalNanoseconds;
-        _client.Submit();
-        while (_free.Count < Slots)
-        {
-            if (MonotonicClock.NowNs >= end)
-                return false;
-            Poll();
-        }
-        return true;
+        long endMs = Environment.TickCount64 + (long)patience.TotalMilliseconds;
+        return TrySend(endMs) && TryWait(endMs);
     }
 
     /// <inheritdoc/>
-    public void Dispose()
+    public void Dispose() => _pages.Dispose();
+
+    private void MakeRoom(in SegmentHandle segment)
     {
-        _client.Dispose();
-        _images.Dispose();
-        _landing.Dispose();
+        if (_collected.Count == BatchPages || segment != _segment)
+            TrySend(long.MaxValue);
+        _segment = segment;
     }
 
-    private int Take()
+    // One batch at a time, so that a later write of a page cannot overtake an earlier one.
+    private bool TrySend(long endMs)
     {
-        if (_free.Count == 0)
-            _client.Submit();
-        while (_free.Count == 0)
-            Poll();
-        return _free.Pop();
+        if (_collected.Count == 0)
+            return true;
+        if (!TryWait(endMs))
+            return false;
+        (_sent, _collected) = (_collected, _sent);
+        _collected.Clear();
+        _sending = _pages.RunAsync(_segment, _sent);
+        return true;
     }
 
-    private void Poll()
+    private bool TryWait(long endMs)
     {
         _stop.ThrowIfCancellationRequested();
-        long now = MonotonicClock.NowNs;
-        int count = _client.Poll(now, _completions);
-        for (int i = 0; i < count; i++)
+        while (!_sending.Wait(ViewCheckMs, _stop))
         {
-            if (_completions[i].Status is not PageStatus.Ok && Failure == PageStatus.Ok)
-                Failure = _completions[i].Status;
-            _free.Push((int)_completions[i].Cookie);
+            if (Interlocked.Exchange(ref _stale, false) && _newView(_viewDecree) is { } view)
+                _pages.SetRoutes(RoutesFor(view));
+            if (Environment.TickCount64 >= endMs)
+                return false;
         }
-        if (_stale)
-        {
-            _stale = false;
-            if (_newView(_viewDecree) is { } view)
-                SetView(view);
-        }
-        if (count > 0)
-            return;
-        Span<int> descriptors = stackalloc int[4];
-        int watched = _client.WaitDescriptors(descriptors);
-        if (_client.PrepareWait())
-            Polling.WaitReadable(descriptors[..watched], Math.Clamp(_client.NextDeadlineNs - now, 100_000, 5_000_000));
-        _client.FinishWait();
+        if (Failure == PageStatus.Ok)
+            Failure = _sending.Result;
+        return true;
     }
 
-    private void SetView(ClusterView view)
+    private ClientRoutes RoutesFor(ClusterView view)
     {
         var ways = new List<(Incarnation Incarnation, IPEndPoint Endpoint)>();
         foreach (Member member in view.Members)
             if (member.State != MemberState.Left && IPEndPoint.TryParse(member.Endpoint, out IPEndPoint? endpoint))
                 ways.Add((member.Incarnation, endpoint));
         IDriver driver = ProcessKeys.Seal(UdpDriver.Toward([.. ways.Select(static way => way.Endpoint)]));
-        _client.SetRoutes(
-            new ClientRoutes(
-                new ShardMap(view),
-                [.. ways.Select(way => new SiloRoute(way.Incarnation, driver, UdpPeer.From(way.Endpoint)))]
-            )
-        );
         _viewDecree = view.Decree;
+        return new ClientRoutes(
+            new ShardMap(view),
+            [.. ways.Select(way => new SiloRoute(way.Incarnation, driver, UdpPeer.From(way.Endpoint)))]
+        );
+    }
+
+    private sealed class Batch : List<PageTransfer>
+    {
+        public byte[] Images { get; } = new byte[BatchPages * Layout.PageSize];
     }
 }

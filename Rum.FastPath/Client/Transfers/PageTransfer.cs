@@ -5,4 +5,7 @@ internal readonly record struct PageTransfer(long Page, Memory<byte> Data, bool 
 {
     /// <summary>If positive, it instead discards so many pages of one extent, which then read as zeros.</summary>
     public int Trims { get; init; }
+
+    /// <summary>Whether it instead marks the page's extent as lost.</summary>
+    public bool Loses { get; init; }
 }

@@ -13,9 +13,6 @@ namespace Rum.FastPath.Client;
 /// </summary>
 internal sealed unsafe class PageTransfers : IDisposable, IThreadPoolWorkItem
 {
-    /// <summary>A job without progress for so long, which is longer than a failover, ends as TimedOut.</summary>
-    public const long PatienceNs = 8_000_000_000;
-
     private const int Slots = 256,
         LandingPages = 64,
         SinglesMin = 16;
@@ -47,7 +44,8 @@ internal sealed unsafe class PageTransfers : IDisposable, IThreadPoolWorkItem
 
     /// <param name="newRoutes">Called before each poll; null while the routes are unchanged.</param>
     /// <param name="viewIsStale">Asks for a newer view. Must be quick.</param>
-    public PageTransfers(Func<ClientRoutes?> newRoutes, Action viewIsStale)
+    /// <param name="session">The one session that it serves; null for those of a silo.</param>
+    public PageTransfers(Func<ClientRoutes?> newRoutes, Action viewIsStale, SessionId? session = null)
     {
         _newRoutes = newRoutes;
         _client = new PageClient(
@@ -59,14 +57,23 @@ internal sealed unsafe class PageTransfers : IDisposable, IThreadPoolWorkItem
             }
         )
         {
-            // It serves many sessions. To a silo's key, the number only selects a share of the credits.
-            Session = new SessionId((ulong)Random.Shared.NextInt64(1, 1L << KeyOwner.Shift)),
+            // To a silo's key, the number only selects a share of the credits.
+            Session = session ?? new SessionId((ulong)Random.Shared.NextInt64(1, 1L << KeyOwner.Shift)),
         };
         for (int i = 0; i < LandingPages; i++)
             _client.Lend(ImageOf(Slots + i));
-        _thread = new Thread(Run) { IsBackground = true, Name = "rum-maps" };
+        _thread = new Thread(Run) { IsBackground = true, Name = "rum-transfers" };
         _thread.UnsafeStart();
     }
+
+    /// <summary>A job without progress for so long ends as TimedOut. The default is longer than a failover.</summary>
+    public long PatienceNs { get; init; } = 8_000_000_000;
+
+    /// <summary>One job takes no more than an equal share of the requests among so many.</summary>
+    public int Shares { get; init; } = 4;
+
+    /// <inheritdoc cref="PageClient.SetRoutes"/>
+    public void SetRoutes(ClientRoutes routes) => _client.SetRoutes(routes);
 
     /// <summary>Transfers pages in any order. After a failure, any of the writes may still be applied.</summary>
     public Task<PageStatus> RunAsync(in SegmentHandle segment, List<PageTransfer> transfers) =>
@@ -258,7 +265,9 @@ internal sealed unsafe class PageTransfers : IDisposable, IThreadPoolWorkItem
             }
         }
         while (
-            job is { Status: PageStatus.Ok, Outstanding: < Slots / 4, IsIssued: false } && _free.TryPeek(out int slot)
+            job is { Status: PageStatus.Ok, IsIssued: false }
+            && job.Outstanding < Slots / Shares
+            && _free.TryPeek(out int slot)
         )
         {
             if (!TryIssue(job, slot))
@@ -272,6 +281,8 @@ internal sealed unsafe class PageTransfers : IDisposable, IThreadPoolWorkItem
     {
         if (job.Transfers?[job.Issued] is not { } transfer)
             return _client.TryTakeOver(job.Segment, job.Pages, (ulong)slot);
+        if (transfer.Loses)
+            return _client.TryLose(job.Segment, transfer.Page / Layout.PagesPerExtent, (ulong)slot);
         if (transfer.Trims > 0)
             return _client.TryTrim(job.Segment, transfer.Page, transfer.Trims, (ulong)slot);
         if (!transfer.Writes)

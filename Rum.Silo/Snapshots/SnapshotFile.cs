@@ -1,7 +1,6 @@
-using Microsoft.Win32.SafeHandles;
 using Rum.Core;
 using Rum.Core.Snapshots;
-using Rum.Core.Wire;
+using Rum.FastPath.Server;
 using Rum.Silo.Snapshots.Files;
 
 namespace Rum.Silo.Snapshots;
@@ -10,30 +9,27 @@ namespace Rum.Silo.Snapshots;
 /// The blocks of one snapshot file, read once from front to end. Damaged and unreadable blocks are skipped. A file of
 /// an incremental snapshot holds only the pages that changed. One task.
 /// </summary>
+/// <remarks>A released type. RUM itself reads through <see cref="SavedPart"/>, whose parsers this calls.</remarks>
 public sealed class SnapshotFile : IDisposable
 {
-    private readonly SafeFileHandle _file;
-    private readonly byte[] _buffer = new byte[SnapshotFormat.Block + (SnapshotFormat.PagesPerBlock * Layout.PageSize)];
-    private readonly ushort[] _pages = new ushort[SnapshotFormat.PagesPerBlock];
+    private readonly IFileReader _file;
+    private readonly PageBlock _block = new();
     private readonly long _start;
-    private long _step = SnapshotFormat.Block;
 
-    private SnapshotFile(string path, SafeFileHandle file, SnapshotHeader header, long start)
+    internal SnapshotFile(IFileReader file)
     {
-        (Path, _file, Header, _start) = (path, file, header, start);
-        Read = (to, at) => LocalDisk.ReadFully(file, to, at);
-        Length = RandomAccess.GetLength(file);
-        Position = start;
+        (Header, _start) = SavedPart.ReadHeaderAsync(_file = file, default).GetAwaiter().GetResult();
+        Position = _start;
     }
 
     /// <summary>Where it is.</summary>
-    public string Path { get; }
+    public string Path => _file.Name;
 
     /// <summary>What it says of itself.</summary>
     public SnapshotHeader Header { get; }
 
     /// <summary>Its bytes.</summary>
-    public long Length { get; }
+    public long Length => _file.Length;
 
     /// <summary>How far it was read.</summary>
     public long Position { get; private set; }
@@ -44,11 +40,6 @@ public sealed class SnapshotFile : IDisposable
     /// <summary>What the disk said first, if there was something that it didn't give.</summary>
     public string? DiskError { get; private set; }
 
-    internal delegate int ReadAt(Span<byte> to, long at);
-
-    /// <summary>Reads from the disk; tests put a bad one in its place.</summary>
-    internal ReadAt Read { get; set; }
-
     /// <summary>What is in it, by its footer; null before that was reached, or where it is damaged.</summary>
     public IReadOnlyList<SnapshotExtent>? Extents { get; private set; }
 
@@ -56,163 +47,96 @@ public sealed class SnapshotFile : IDisposable
     public SnapshotBlock Current { get; private set; }
 
     /// <summary>Its pages.</summary>
-    public ReadOnlySpan<ushort> Pages => _pages.AsSpan(0, Current.Count);
+    public ReadOnlySpan<ushort> Pages => _block.Pages;
 
     /// <summary>The image of one of them.</summary>
-    public ReadOnlySpan<byte> Image(int index) =>
-        _buffer.AsSpan(SnapshotFormat.Block + (index * Layout.PageSize), Layout.PageSize);
+    public ReadOnlySpan<byte> Image(int index) => _block.Image(index);
 
     /// <summary>The version of one of them; 0 where the file doesn't say.</summary>
-    public PageVersion VersionOf(int index) =>
-        SnapshotFormat.MarkOf(_buffer.AsSpan(0, SnapshotFormat.Block), index).Version;
+    public PageVersion VersionOf(int index) => _block.VersionOf(index);
 
     /// <summary>Opens a file; null and what is wrong with it.</summary>
     public static SnapshotFile? Open(string path, out string wrong)
     {
-        SafeFileHandle? file = null;
+        (IFileReader? file, wrong) = (null, "");
         try
         {
-            file = File.OpenHandle(path);
-            byte[] front = new byte[SnapshotFormat.Block];
-            int read = LocalDisk.ReadFully(file, front, 0);
-            int length = SnapshotFormat.HeaderLength(front.AsSpan(0, read), out wrong);
-            if (length > 0)
-            {
-                byte[] header = new byte[length];
-                read = LocalDisk.ReadFully(file, header, 0);
-                if (SnapshotFormat.ReadHeader(header.AsSpan(0, read), out wrong) is { } found)
-                    return new SnapshotFile(path, file, found, length);
-            }
+            return new SnapshotFile(file = LocalDisk.Instance.Open(path));
         }
-        catch (Exception e) when (e is IOException or UnauthorizedAccessException)
+        catch (SnapshotFileException e)
         {
-            wrong = $"cannot be read: {e.Message}";
+            file?.Dispose();
+            wrong = e.Message[(path.Length + 1)..];
+            return null;
         }
-        file?.Dispose();
-        return null;
     }
 
     /// <summary>The next whole block; false: there is none left.</summary>
     public bool Next()
     {
-        while (Position + SnapshotFormat.Block <= Length)
+        // The step doubles while the disk fails, so that a dead one soon comes to an end.
+        for (long step = 0; Position + SnapshotFormat.Block <= Length; Skip(step))
         {
-            Span<byte> page = _buffer.AsSpan(0, SnapshotFormat.Block);
-            int front = TryRead(page, Position);
-            if (front < 0)
-            {
-                // Twice as far each time in a row: a disk that gives nothing any more is at its end soon.
-                Damaged += Math.Min(_step, Length - Position);
-                Position += _step;
-                _step *= 2;
-                continue;
-            }
-            _step = SnapshotFormat.Block;
-            if (front < page.Length)
+            bool isReadable = TryRead(SnapshotFormat.Block);
+            step = Math.Max(isReadable ? 0 : 2 * step, SnapshotFormat.Block);
+            if (isReadable && SnapshotFormat.IsFooter(_block.Bytes))
                 break;
-            if (SnapshotFormat.TryReadBlock(page, out SnapshotBlock about, _pages) && about.Snapshot == Header.Snapshot)
-            {
-                Span<byte> images = _buffer.AsSpan(SnapshotFormat.Block, about.Count * Layout.PageSize);
-                int read = TryRead(images, Position + SnapshotFormat.Block);
-                bool whole = read == images.Length;
-                if (read < 0)
-                    read = images.Length;
-                Position += SnapshotFormat.Block + read;
-                if (whole && Checksum.Crc(0, images) == about.ImagesCrc)
-                {
-                    Current = about;
-                    return true;
-                }
-                // The page of the block was right, so the length was: what follows stands behind.
-                Damaged += SnapshotFormat.Block + read;
+            if (!isReadable || !_block.TryParse() || _block.About.Snapshot != Header.Snapshot)
                 continue;
-            }
-            if (SnapshotFormat.IsFooter(page))
+            int bytes = PageBlock.LengthFor(_block.Wanted);
+            if (TryRead(bytes) && _block.HasIntactImages())
             {
-                byte[] footer = new byte[Math.Min(Length - Position, SnapshotFormat.BodyBytesMax)];
-                if (TryRead(footer, Position) >= 0)
-                    Extents = SnapshotFormat.ReadFooter(footer, Header.Snapshot);
-                Position = Length;
-                if (Extents is null)
-                    Damaged += footer.Length;
-                return false;
+                (Current, Position) = (_block.About, Position + bytes);
+                return true;
             }
-            Damaged += SnapshotFormat.Block;
-            Position += SnapshotFormat.Block;
+            Skip(bytes);
+            step = 0;
         }
+        bool reachedFooter = Position < Length;
+        Position = Math.Min(Position, Length - SnapshotFormat.Block);
+        if (Extents is null && TryRead(SnapshotFormat.Block))
+            Extents = OrDefault(UnindexedFile.FindFooterAsync(_file, Header.Snapshot, _start, new(), default)).Extents;
+        if (Extents is null && reachedFooter)
+            Skip(Length);
         Position = Length;
-        // It may have been stepped over.
-        if (DiskError is not null)
-            Extents ??= FindFooter();
         return false;
     }
 
-    /// <summary>
-    /// Where the extents stand, by the file's end and a look at the last block of each: not all of it is read. Null: it
-    /// has no whole end. Extents behind damage are left out.
-    /// </summary>
-    public Dictionary<(ulong Segment, uint Extent), SnapshotPlace>? FindPlaces()
-    {
-        if (FindFooter() is not { } extents)
-            return null;
-        var places = new Dictionary<(ulong, uint), SnapshotPlace>();
-        Span<byte> page = _buffer.AsSpan(0, SnapshotFormat.Block);
-        long position = _start;
-        foreach (SnapshotExtent extent in extents)
-        {
-            var place = new SnapshotPlace(position, (int)extent.Blocks);
-            long last = place.PositionOf(place.Blocks - 1);
-            if (
-                LocalDisk.ReadFully(_file, page, last) < page.Length
-                || !SnapshotFormat.TryReadBlock(page, out SnapshotBlock about, _pages)
-            )
-                break;
-            if ((about.Segment, about.Extent, about.Index) != (extent.Segment, extent.Extent, extent.Blocks - 1))
-                break;
-            places[(extent.Segment.Value, extent.Extent)] = place;
-            position = last + SnapshotFormat.Block + ((long)about.Count * Layout.PageSize);
-        }
-        return places;
-    }
+    /// <summary>Where the extents are, without reading all of the file. Null: its footer is damaged.</summary>
+    public Dictionary<(ulong Segment, uint Extent), SnapshotPlace>? FindPlaces() =>
+        OrDefault(UnindexedFile.LocateAsync(_file, Header.Snapshot, _start, default))
+            ?.SelectMany(static extent => extent.Value.Pieces.Select(piece => (extent.Key, PlaceOf(piece))))
+            .ToDictionary();
 
     /// <inheritdoc/>
     public void Dispose() => _file.Dispose();
 
-    private SnapshotExtent[]? FindFooter()
+    private static SnapshotPlace PlaceOf(SavedPiece piece) =>
+        new(piece.Position, ((piece.Runs[0].Count - 1) / SnapshotFormat.PagesPerBlock) + 1);
+
+    private void Skip(long bytes)
     {
-        Span<byte> page = _buffer.AsSpan(0, SnapshotFormat.Block);
-        for (
-            long at = Length - SnapshotFormat.Block;
-            at >= _start && Length - at <= SnapshotFormat.BodyBytesMax;
-            at -= SnapshotFormat.Block
-        )
-        {
-            if (TryRead(page, at) < page.Length)
-                return null;
-            // Images may stand before it: a block is told by its page, so this goes on no further than to the last one.
-            if (SnapshotFormat.TryReadBlock(page, out _, _pages))
-                return null;
-            if (!SnapshotFormat.IsFooter(page))
-                continue;
-            byte[] footer = new byte[Length - at];
-            if (TryRead(footer, at) < footer.Length)
-                return null;
-            return SnapshotFormat.ReadFooter(footer, Header.Snapshot);
-        }
-        return null;
+        bytes = Math.Min(bytes, Length - Position);
+        (Damaged, Position) = (Damaged + bytes, Position + bytes);
     }
 
-    /// <summary>How many bytes there are; -1: the disk doesn't give them.</summary>
-    private int TryRead(Span<byte> to, long at)
+    private bool TryRead(int bytes)
+    {
+        return OrDefault(ReadAsync()) == bytes;
+
+        async Task<int> ReadAsync() => await _file.ReadAsync(_block.Bytes.AsMemory(0, bytes), Position, default);
+    }
+
+    private T? OrDefault<T>(Task<T> read)
     {
         try
         {
-            return Read(to, at);
+            return read.GetAwaiter().GetResult();
         }
-        catch (IOException e)
+        catch (SnapshotFileException e)
         {
-            DiskError ??= e.Message;
-            return -1;
+            DiskError ??= e.InnerException?.Message;
+            return default;
         }
     }
 }

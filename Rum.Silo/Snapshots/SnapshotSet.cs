@@ -29,25 +29,18 @@ public sealed class SnapshotSet : IDisposable
     public static SnapshotSet? Find(IEnumerable<string> places, string? name, List<string> wrong, out string none)
     {
         var catalog = new SnapshotCatalog(places, wrong);
-        CatalogEntry? chosen = catalog.Find(name);
+        CatalogEntry[] candidates = catalog.Candidates(name, out none);
         SnapshotFile[] files =
         [
-            .. (chosen?.Files ?? [])
+            .. (candidates.FirstOrDefault()?.Files ?? [])
                 .DistinctBy(static file => file.Silo)
                 .Select(static file => SnapshotFile.Open(file.Path, out _))
                 .OfType<SnapshotFile>(),
         ];
-        if (chosen is null || files.Length == 0)
-        {
-            none = name is null ? "no snapshot was found there" : $"no snapshot named {name} was found there";
+        if (files.Length == 0)
             return null;
-        }
         none = "";
-        return new SnapshotSet(
-            files,
-            catalog,
-            name is null ? [.. catalog.Entries.Where(it => it.Header.ClusterId == chosen.Header.ClusterId)] : [chosen]
-        );
+        return new SnapshotSet(files, catalog, candidates);
     }
 
     /// <summary>

@@ -15,6 +15,9 @@ internal sealed class PageBlock
 
     public SnapshotBlock About { get; private set; }
 
+    /// <summary>The numbers of its pages in the extent.</summary>
+    public ReadOnlySpan<ushort> Pages => _pages.AsSpan(0, About.Count);
+
     /// <summary>A bit for each wanted image.</summary>
     public ulong Wanted { get; private set; }
 

@@ -45,4 +45,4 @@ internal interface IFileReader : IDisposable
 }
 
 /// <summary>A snapshot file is missing, unreadable or damaged. The message names the file and the cause.</summary>
-internal sealed class SnapshotFileException(string message) : IOException(message);
+internal sealed class SnapshotFileException(string message, Exception? cause = null) : IOException(message, cause);

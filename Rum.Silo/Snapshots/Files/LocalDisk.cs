@@ -116,7 +116,7 @@ internal sealed class LocalDisk : ISnapshotDisk
             }
             catch (IOException e)
             {
-                throw new SnapshotFileException($"{Name} cannot be read at byte {at}: {e.Message}");
+                throw new SnapshotFileException($"{Name} cannot be read at byte {at}: {e.Message}", e);
             }
         }
 

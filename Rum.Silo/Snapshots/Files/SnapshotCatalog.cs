@@ -52,6 +52,18 @@ internal sealed class SnapshotCatalog
         Entries.FirstOrDefault(it => name is null || it.Header.Name == name)
         ?? Entries.FirstOrDefault(it => $"{it.Header.Snapshot}" == name);
 
+    /// <summary>
+    /// What a restore may read: the snapshot with a name, or without one all of the newest snapshot's cluster. If that
+    /// is nothing, <paramref name="none"/> says so.
+    /// </summary>
+    public CatalogEntry[] Candidates(string? name, out string none)
+    {
+        none = name is null ? "no snapshot was found there" : $"no snapshot named {name} was found there";
+        return Find(name) is not { } chosen ? []
+            : name is null ? [.. Entries.Where(it => it.Header.ClusterId == chosen.Header.ClusterId)]
+            : [chosen];
+    }
+
     /// <summary>Reads the indexes of a snapshot's files.</summary>
     public StoredSnapshot Open(CatalogEntry entry)
     {

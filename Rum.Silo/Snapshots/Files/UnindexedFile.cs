@@ -44,7 +44,7 @@ internal static class UnindexedFile
         return extents;
     }
 
-    private static async Task<(long At, SnapshotExtent[] Extents)> FindFooterAsync(
+    public static async Task<(long At, SnapshotExtent[] Extents)> FindFooterAsync(
         IFileReader file,
         ulong snapshot,
         long start,

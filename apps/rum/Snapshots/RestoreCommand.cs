@@ -8,6 +8,7 @@ using Rum.Core.Snapshots;
 using Rum.Silo.Council;
 using Rum.Silo.Reporting;
 using Rum.Silo.Snapshots;
+using Rum.Silo.Snapshots.Files;
 
 namespace Rum.Cli.Snapshots;
 
@@ -143,11 +144,12 @@ internal sealed class RestoreCommand
     private static FileRestoreSource FromFiles(string[] places, string? name)
     {
         var wrong = new List<string>();
-        using SnapshotSet? set = SnapshotSet.Find(places, name, wrong, out string none);
+        var catalog = new SnapshotCatalog(places, wrong);
+        CatalogEntry[] candidates = catalog.Candidates(name, out string none);
         wrong.ForEach(SnapshotWork.Warn);
-        return set is null
+        return candidates is []
             ? throw new CommandFailedException(ExitCode.Failed, $"{none}; nothing was changed")
-            : new FileRestoreSource(set.Catalog, set.Candidates, SnapshotWork.Warn);
+            : new FileRestoreSource(catalog, candidates, SnapshotWork.Warn);
     }
 
     // A file can be verified before anything is changed; a pipe can be read only once.

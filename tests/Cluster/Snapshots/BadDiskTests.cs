@@ -20,8 +20,7 @@ public sealed class BadDiskTests
     public void Only_the_blocks_that_the_disk_does_not_give_are_missing(int at, int length, int firstLost, int lastLost)
     {
         using var directory = new TemporaryDirectory();
-        using SnapshotFile file = Make(directory, out int start);
-        Break(file, start + at, length);
+        using var file = new SnapshotFile(new BadReader(Make(directory, out int start), start + at, length));
 
         int[] lost = [.. Enumerable.Range(0, Extents).Except(Read(file))];
         Assert.Equal(Enumerable.Range(firstLost, lastLost - firstLost + 1), lost);
@@ -34,16 +33,29 @@ public sealed class BadDiskTests
     public void What_lies_behind_a_long_gap_is_found_and_a_dead_disk_comes_to_an_end()
     {
         using var directory = new TemporaryDirectory();
-        using (SnapshotFile gap = Make(directory, out int start))
+        string path = Make(directory, out int start);
+        using (var gap = new SnapshotFile(new BadReader(path, start, BlockBytes * 10)))
         {
-            Break(gap, start, BlockBytes * 10);
             Assert.Subset(Read(gap).ToHashSet(), Enumerable.Range(21, Extents - 21).ToHashSet());
             Assert.Equal(Extents, gap.Extents!.Count);
         }
-        using SnapshotFile dead = Make(directory, out int front);
-        int asked = Break(dead, front, int.MaxValue / 2)(() => Assert.Empty(Read(dead)));
-        Assert.InRange(asked, 1, 12);
+        var disk = new BadReader(path, start, int.MaxValue / 2);
+        using var dead = new SnapshotFile(disk);
+        Assert.Empty(Read(dead));
+        Assert.InRange(disk.Failures, 1, 12);
         Assert.Null(dead.Extents);
+    }
+
+    [Fact]
+    public void An_intact_file_has_all_blocks_and_places()
+    {
+        using var directory = new TemporaryDirectory();
+        using SnapshotFile file = SnapshotFile.Open(Make(directory, out int start), out _)!;
+        Assert.Equal(new SnapshotPlace(start + (7 * BlockBytes), 1), file.FindPlaces()![(4, 7)]);
+        Assert.Equal(Enumerable.Range(0, Extents), Read(file));
+        Assert.Equal((Extents, 0, file.Length), (file.Extents!.Count, file.Damaged, file.Position));
+        Assert.Null(SnapshotFile.Open(directory.File("other"), out string wrong));
+        Assert.Equal("is missing", wrong);
     }
 
     private static List<int> Read(SnapshotFile file)
@@ -54,27 +66,8 @@ public sealed class BadDiskTests
         return found;
     }
 
-    // Returns what counts how often the disk is asked while something is done.
-    private static Func<Action, int> Break(SnapshotFile file, long from, long length)
-    {
-        int asked = 0;
-        SnapshotFile.ReadAt disk = file.Read;
-        file.Read = (to, at) =>
-        {
-            asked++;
-            return at < from + length && at + to.Length > from
-                ? throw new IOException("Input/output error")
-                : disk(to, at);
-        };
-        return done =>
-        {
-            done();
-            return asked;
-        };
-    }
-
     // A block of four pages for each extent.
-    private static SnapshotFile Make(TemporaryDirectory directory, out int start)
+    private static string Make(TemporaryDirectory directory, out int start)
     {
         var bytes = new List<byte>(
             SnapshotFormat.WriteHeader(new SnapshotHeader(Guid.NewGuid(), 9, "name", 5, 7, "silo", 64, [], [], [], 1))
@@ -104,6 +97,27 @@ public sealed class BadDiskTests
         );
         string path = directory.File("a" + SnapshotFiles.Extension);
         File.WriteAllBytes(path, [.. bytes]);
-        return SnapshotFile.Open(path, out string wrong) ?? throw new InvalidOperationException(wrong);
+        return path;
+    }
+
+    private sealed class BadReader(string path, long from, long length) : IFileReader
+    {
+        private readonly IFileReader _file = LocalDisk.Instance.Open(path);
+
+        public int Failures { get; private set; }
+
+        public string Name => _file.Name;
+
+        public long Length => _file.Length;
+
+        public ValueTask<int> ReadAsync(Memory<byte> to, long at, CancellationToken stop)
+        {
+            if (at >= from + length || at + to.Length <= from)
+                return _file.ReadAsync(to, at, stop);
+            Failures++;
+            throw new SnapshotFileException(Name, new IOException("Input/output error"));
+        }
+
+        public void Dispose() => _file.Dispose();
     }
 }

@@ -66,6 +66,9 @@ internal sealed class S3Request
     /// <summary>The request and its answer.</summary>
     public HttpContext Http { get; }
 
+    /// <summary>The users that it can name.</summary>
+    public Keyring? Keys { get; init; }
+
     /// <summary>GET, PUT ...</summary>
     public string Method => Http.Request.Method;
 

@@ -37,6 +37,7 @@ internal sealed class S3Server : IAsyncDisposable
     private readonly SignatureV4 _signatures;
     private readonly SignatureV2 _oldSignatures;
     private readonly Access _access;
+    private readonly Keyring _keys;
     private readonly UserOperations _users;
     private readonly IReadOnlyList<string> _domains;
     private readonly ILogger _logger;
@@ -56,6 +57,7 @@ internal sealed class S3Server : IAsyncDisposable
         _signatures = new SignatureV4(keys.Find, TimeProvider.System);
         _oldSignatures = new SignatureV2(keys.Find, TimeProvider.System);
         _access = new Access(store);
+        _keys = keys;
         _users = new UserOperations(store, keys);
         TimeProvider time = TimeProvider.System;
         var objects = new ObjectOperations(store, _access, time);
@@ -125,7 +127,7 @@ internal sealed class S3Server : IAsyncDisposable
             if (await Page.TryAnswerAsync(http))
                 return;
             await _store.ConfirmAsync(http.RequestAborted);
-            var request = new S3Request(http, _domains);
+            var request = new S3Request(http, _domains) { Keys = _keys };
             await HandleAsync(request);
         }
         catch (Exception e) when (http.RequestAborted.IsCancellationRequested && e is not OutOfMemoryException)

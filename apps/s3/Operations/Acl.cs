@@ -8,7 +8,8 @@ namespace Rum.S3.Operations;
 
 /// <summary>
 /// Who may read or write besides those with a right to it: everybody, everybody with a key, or single keys. Stored as
-/// the name of S3's canned ACL that says the same, else as lines "READ bob"; null: nobody.
+/// the name of S3's canned ACL, or as lines "READ bob"; null: nobody. The owner's grant is implied, unless the
+/// first line is <see cref="Exact"/>, which earlier releases skip.
 /// </summary>
 internal static class Acl
 {
@@ -20,6 +21,7 @@ internal static class Acl
     private const string Everybody = "http://acs.amazonaws.com/groups/global/AllUsers",
         WithKey = "http://acs.amazonaws.com/groups/global/AuthenticatedUsers",
         Full = "FULL_CONTROL",
+        Exact = "exact",
         HeaderPrefix = "x-amz-grant-";
 
     public static readonly XmlShape Shape = new(
@@ -60,7 +62,7 @@ internal static class Acl
         (await DocumentAsync(request), request.Http.Request.Headers.Keys.Any(IsHeader)) switch
         {
             (null, true) => FromHeader(request),
-            ({ } document, false) => FromXml(document, owner),
+            ({ } document, false) => FromXml(request, document, owner),
             (null, false) => throw new S3Error(
                 400,
                 "MissingSecurityHeader",
@@ -96,7 +98,7 @@ internal static class Acl
         if (grants.Count == 0)
             return FromName(text);
         return text is null
-            ? Join(grants)
+            ? Join(grants, request)
             : throw S3Error.InvalidRequest("Specifying both Canned ACLs and Header Grants is not allowed");
     }
 
@@ -111,10 +113,7 @@ internal static class Acl
             .AddOwner("Owner", bucket.Owner)
             .Add("AccessControlList", list =>
             {
-                foreach (
-                    Grant grant in (Grant[])
-                        [new(Full, bucket.Owner), .. Parse(acl).Where(grant => grant.Grantee != bucket.Owner)]
-                )
+                foreach (Grant grant in Listed(acl, bucket.Owner))
                 {
                     list.Add("Grant", one => one.Add("Grantee", grantee =>
                             {
@@ -129,6 +128,11 @@ internal static class Acl
                             .Add("Permission", grant.Permission));
                 }
             });
+
+    private static Grant[] Listed(string? acl, string owner) =>
+        acl?.Split('\n') is [Exact, ..]
+            ? Parse(acl)
+            : [new(Full, owner), .. Parse(acl).Where(grant => grant != new Grant(Full, owner))];
 
     // S3 has a separate error code for this document.
     private static async Task<XElement?> DocumentAsync(S3Request request)
@@ -149,7 +153,7 @@ internal static class Acl
         name.Equals("x-amz-acl", StringComparison.OrdinalIgnoreCase)
         || name.StartsWith(HeaderPrefix, StringComparison.OrdinalIgnoreCase);
 
-    private static string? FromXml(XElement document, string owner)
+    private static string? FromXml(S3Request request, XElement document, string owner)
     {
         var grants = new List<Grant>();
         if (document.Element("Owner")?.Element("ID")?.Value is { Length: > 0 } named && named != owner)
@@ -161,11 +165,10 @@ internal static class Acl
                 ?? grantee?.Element("ID")
                 ?? grantee?.Element("EmailAddress")
                 ?? throw Malformed("A Grant has no Grantee with an ID or a URI.");
-            // The owner may do everything anyway.
-            if (who.Value != owner)
-                grants.Add(NewGrant(grant.Element("Permission")?.Value ?? "", who.Name.LocalName, who.Value));
+            grants.Add(NewGrant(grant.Element("Permission")?.Value ?? "", who.Name.LocalName, who.Value));
         }
-        return Join(grants);
+        // Clients send back the owner's grant, also if that key has since been replaced.
+        return Join(grants, request, impliesOwner: grants.RemoveAll(grant => grant == new Grant(Full, owner)) > 0);
     }
 
     private static Grant NewGrant(string permission, string kind, string grantee)
@@ -204,12 +207,19 @@ internal static class Acl
                 .Select(static words => new Grant(words[0], words[1])),
         ];
 
-    private static string? Join(List<Grant> grants)
+    private static string? Join(List<Grant> grants, S3Request request, bool impliesOwner = false)
     {
-        if (grants.Count == 0)
-            return null;
-        return Canned.FirstOrDefault(one => grants.ToHashSet().SetEquals(one.Value)).Key
-            ?? string.Join('\n', grants.Distinct().Select(static grant => $"{grant.Permission} {grant.Grantee}"));
+        foreach ((_, string grantee) in grants)
+            if (grantee is not (Everybody or WithKey) && request.Keys?.Find(grantee) is null)
+                throw S3Error.InvalidArgument(
+                    $"Invalid id: there is no user '{grantee}'. Add it, or remove its grant."
+                );
+        string[] lines = [.. grants.Distinct().Select(static grant => $"{grant.Permission} {grant.Grantee}")];
+        if (!impliesOwner)
+            return string.Join('\n', [Exact, .. lines]);
+        return lines is []
+            ? null
+            : Canned.FirstOrDefault(one => grants.ToHashSet().SetEquals(one.Value)).Key ?? string.Join('\n', lines);
     }
 
     private readonly record struct Grant(string Permission, string Grantee);

@@ -1,4 +1,5 @@
 using System.Globalization;
+using System.Security.Cryptography;
 using System.Xml.Linq;
 using Rum.S3.Http;
 using Rum.S3.Routing;
@@ -47,6 +48,16 @@ internal sealed record LifecycleRule(
             throw S3Error.InvalidArgument($"A rule's ID must be unique and have at most {IdMax} characters.");
         foreach (XElement rule in document.Elements())
             CheckRule(rule);
+    }
+
+    /// <summary>Gives a random ID to each rule that has none, as S3 does.</summary>
+    public static void AssignIds(XElement document)
+    {
+        foreach (XElement rule in document.Elements().Where(static rule => rule.Element("ID")?.Value is null or ""))
+        {
+            rule.Element("ID")?.Remove();
+            rule.AddFirst(new XElement("ID", RandomNumberGenerator.GetHexString(16, lowercase: true)));
+        }
     }
 
     /// <summary>The rules of a LifecycleConfiguration that are on.</summary>

@@ -143,6 +143,8 @@ internal sealed class SettingOperations(ObjectStore store)
             _ => Operations.Ownership.Check,
         };
         check(document);
+        if (name == Lifecycle)
+            LifecycleRule.AssignIds(document);
         string? minimum = request.Header(TransitionMinimum);
         if (minimum is not (null or "varies_by_storage_class" or "all_storage_classes_128K"))
             throw S3Error.InvalidRequest($"'{minimum}' is not a valid {TransitionMinimum}.");

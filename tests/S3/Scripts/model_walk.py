@@ -73,6 +73,8 @@ class Bucket:
         return [show(server.send("GET", f"/{self.name}{self.fill(one)}", "", mode)) for one in targets]
 
 
+for grantee in "reader", "other", "sample":
+    server.do("POST", "/_/users", f"{grantee} {os.environ['AWS_SECRET_ACCESS_KEY']} none=read")
 bucket = Bucket()
 initial, failed = bucket.state(), []
 

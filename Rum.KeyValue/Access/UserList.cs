@@ -113,6 +113,8 @@ internal sealed class UserList(AccessControlList users, string file)
         {
             using (var stream = new FileStream(temporary, options))
             {
+                // The umask applied when it was created.
+                File.SetUnixFileMode(stream.SafeFileHandle, options.UnixCreateMode.Value);
                 stream.Write(text);
                 stream.Flush(flushToDisk: true);
             }

@@ -143,10 +143,13 @@ public sealed class AclTests(SharedServer server, SharedSilo silo) : IClassFixtu
             // The old file is replaced, and never written to.
             using StreamReader old = File.OpenText(file);
             string before = await File.ReadAllTextAsync(file);
-            File.SetUnixFileMode(file, UnixFileMode.UserRead | UnixFileMode.UserWrite);
+            File.SetUnixFileMode(file, UnixFileMode.UserRead | UnixFileMode.UserWrite | UnixFileMode.GroupWrite);
             Assert.Equal("+OK\n+OK\n", client.Ask("ACL", "SAVE") + client.Ask("ACL", "LOAD"));
             Assert.Equal(before, await old.ReadToEndAsync());
-            Assert.Equal(UnixFileMode.UserRead | UnixFileMode.UserWrite, File.GetUnixFileMode(file));
+            Assert.Equal(
+                UnixFileMode.UserRead | UnixFileMode.UserWrite | UnixFileMode.GroupWrite,
+                File.GetUnixFileMode(file)
+            );
         }
 
         await File.WriteAllTextAsync(file, "# users\nuser app on (~a +get)\n");

@@ -1,6 +1,6 @@
 namespace Rum.Client.Tests;
 
-public sealed class CollectionTests(Silo silo)
+public class CollectionTests(Silo silo)
 {
     [Fact]
     public async Task A_named_dictionary_is_found_again_and_its_types_are_checked()

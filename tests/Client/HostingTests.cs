@@ -7,7 +7,7 @@ using Microsoft.Extensions.Options;
 
 namespace Rum.Client.Tests;
 
-public sealed class HostingTests(Silo silo)
+public class HostingTests(Silo silo)
 {
     [Fact]
     public async Task A_host_connects_at_its_start_checks_health_and_disposes()

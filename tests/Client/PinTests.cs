@@ -1,6 +1,6 @@
 namespace Rum.Client.Tests;
 
-public sealed class PinTests(Silo silo)
+public class PinTests(Silo silo)
 {
     [Fact]
     public async Task A_pinned_range_stays_resident_and_its_memory_is_the_segment()

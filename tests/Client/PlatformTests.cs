@@ -1,6 +1,5 @@
 using System.IO.Compression;
 using System.Reflection.PortableExecutable;
-using Rum.Cluster.Tests;
 
 namespace Rum.Client.Tests;
 

@@ -3,7 +3,7 @@ using System.Text.RegularExpressions;
 namespace Rum.Client.Tests;
 
 /// <summary>What takes a process of its own: its end, its garbage collector, its session's end.</summary>
-public sealed class ProcessTests(Silo silo)
+public class ProcessTests(Silo silo)
 {
     private static int StressSeconds =>
         int.TryParse(Environment.GetEnvironmentVariable("RUM_STRESS_SECONDS"), out int seconds)

@@ -2,7 +2,7 @@ using Rum.Core;
 
 namespace Rum.Client.Tests;
 
-public sealed class SegmentTests(Silo silo)
+public class SegmentTests(Silo silo)
 {
     [Fact]
     public async Task What_was_written_is_read_through_a_cache_far_smaller()

@@ -3,7 +3,7 @@ using System.Diagnostics;
 namespace Rum.Client.Tests;
 
 /// <summary>A silo that doesn't answer for four seconds.</summary>
-public sealed class StallTests(Silo silo)
+public class StallTests(Silo silo)
 {
     private const int StallMs = 4_000;
 

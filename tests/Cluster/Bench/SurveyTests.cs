@@ -1,6 +1,5 @@
 using System.Text.Json;
 using Rum.Bench.Survey;
-using Rum.Tests;
 
 namespace Rum.Cluster.Tests.Bench;
 

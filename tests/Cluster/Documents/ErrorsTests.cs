@@ -1,6 +1,5 @@
 using System.Text.RegularExpressions;
 using Rum.Cluster.Tests.Processes;
-using Rum.Cluster.Tests.Programs;
 using Rum.Core;
 using Rum.Core.Council;
 using Rum.Core.Council.Codec;

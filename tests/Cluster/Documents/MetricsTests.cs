@@ -1,6 +1,5 @@
 using System.Net;
 using Rum.Cluster.Tests.Processes;
-using Rum.Cluster.Tests.Programs;
 using Rum.Silo.Reporting;
 
 namespace Rum.Cluster.Tests.Documents;

@@ -1,5 +1,4 @@
 using System.Text.RegularExpressions;
-using Rum.Cluster.Tests.Programs;
 
 namespace Rum.Cluster.Tests.Documents;
 

@@ -1,5 +1,4 @@
 using System.Text.RegularExpressions;
-using Rum.Cluster.Tests.Programs;
 using Rum.Silo.Configuration;
 
 namespace Rum.Cluster.Tests.Documents;

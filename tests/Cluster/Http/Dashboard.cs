@@ -1,5 +1,4 @@
 using System.Text.Json;
-using Rum.Cluster.Tests.Programs;
 
 namespace Rum.Cluster.Tests.Http;
 

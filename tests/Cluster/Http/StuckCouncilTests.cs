@@ -1,5 +1,4 @@
 using System.Net;
-using Rum.Cluster.Tests.Programs;
 using Rum.Silo.Council;
 
 namespace Rum.Cluster.Tests.Http;

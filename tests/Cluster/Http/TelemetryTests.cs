@@ -1,5 +1,3 @@
-using Rum.Cluster.Tests.Programs;
-
 namespace Rum.Cluster.Tests.Http;
 
 /// <summary>Silos and programs tell a collector of OpenTelemetry their counters, commands and faults.</summary>

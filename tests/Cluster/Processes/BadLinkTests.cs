@@ -1,6 +1,5 @@
 using System.Text.Json;
 using System.Text.RegularExpressions;
-using Rum.Cluster.Tests.Programs;
 using Rum.Silo.Reporting;
 
 namespace Rum.Cluster.Tests.Processes;

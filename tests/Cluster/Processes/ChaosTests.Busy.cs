@@ -1,6 +1,5 @@
 using System.Diagnostics;
 using System.Globalization;
-using Rum.Cluster.Tests.Programs;
 using Rum.Core.Council;
 using Rum.Silo.Council;
 

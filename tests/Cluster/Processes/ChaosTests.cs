@@ -1,7 +1,6 @@
 using System.Diagnostics;
 using System.Globalization;
 using System.Text.RegularExpressions;
-using Rum.Cluster.Tests.Programs;
 using Rum.Silo.Reporting;
 
 namespace Rum.Cluster.Tests.Processes;

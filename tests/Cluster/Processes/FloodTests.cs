@@ -3,7 +3,6 @@ using System.Net;
 using System.Net.Sockets;
 using System.Runtime.CompilerServices;
 using System.Text.Json;
-using Rum.Cluster.Tests.Programs;
 using Rum.FastPath.Keys;
 using Rum.Silo.Council;
 using Rum.Silo.Reporting;

@@ -1,6 +1,5 @@
 using System.Globalization;
 using System.Text.Json;
-using Rum.Cluster.Tests.Programs;
 using Rum.Silo.Reporting;
 
 namespace Rum.Cluster.Tests.Processes;

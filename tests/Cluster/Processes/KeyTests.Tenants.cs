@@ -1,4 +1,3 @@
-using Rum.Cluster.Tests.Programs;
 using Rum.Core;
 
 namespace Rum.Cluster.Tests.Processes;

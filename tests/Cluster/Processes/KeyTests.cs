@@ -1,5 +1,4 @@
 using System.Globalization;
-using Rum.Cluster.Tests.Programs;
 
 namespace Rum.Cluster.Tests.Processes;
 

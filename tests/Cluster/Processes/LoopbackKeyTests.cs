@@ -1,6 +1,5 @@
 using System.Diagnostics;
 using System.Text.RegularExpressions;
-using Rum.Tests;
 
 namespace Rum.Cluster.Tests.Processes;
 

@@ -1,6 +1,5 @@
 using System.Security.Cryptography;
 using System.Text;
-using Rum.Cluster.Tests.Programs;
 
 namespace Rum.Cluster.Tests.Processes;
 

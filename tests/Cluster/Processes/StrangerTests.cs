@@ -1,5 +1,4 @@
 using Microsoft.Extensions.Logging.Abstractions;
-using Rum.Cluster.Tests.Programs;
 using Rum.Core;
 using Rum.Core.Council;
 using Rum.Silo.Council;

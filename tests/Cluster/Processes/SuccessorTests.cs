@@ -1,5 +1,3 @@
-using Rum.Cluster.Tests.Programs;
-
 namespace Rum.Cluster.Tests.Processes;
 
 /// <summary>

@@ -1,5 +1,3 @@
-using Rum.Cluster.Tests.Programs;
-
 namespace Rum.Cluster.Tests.Recovery;
 
 /// <summary>A drained silo's disk is not needed after a power cut.</summary>

@@ -1,5 +1,3 @@
-using Rum.Cluster.Tests.Programs;
-
 namespace Rum.Cluster.Tests.Recovery;
 
 /// <summary>Silos with <c>--snapshot-on-stop</c> are stopped while a program writes and flushes.</summary>

@@ -1,5 +1,4 @@
 using Rum.Cluster.Tests.Processes;
-using Rum.Cluster.Tests.Programs;
 using Rum.Core;
 using Rum.Silo.Reporting;
 

@@ -1,6 +1,5 @@
 using System.Diagnostics;
 using Rum.Cluster.Tests.Processes;
-using Rum.Cluster.Tests.Programs;
 
 namespace Rum.Cluster.Tests.Recovery;
 

@@ -1,4 +1,3 @@
-using Rum.Cluster.Tests.Programs;
 using Rum.Silo.Reporting;
 
 namespace Rum.Cluster.Tests.Recovery;

@@ -1,6 +1,5 @@
 using System.CommandLine;
 using Rum.Cli;
-using Rum.Cluster.Tests.Programs;
 
 namespace Rum.Cluster.Tests.Released;
 

@@ -1,5 +1,4 @@
 using System.Text.Json;
-using Rum.Cluster.Tests.Programs;
 using Rum.Cluster.Tests.Recovery;
 using Rum.FastPath.Keys;
 using Rum.Silo.Reporting;

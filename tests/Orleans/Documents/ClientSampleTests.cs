@@ -1,7 +1,6 @@
 using System.Net;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
-using Rum.Cluster.Tests;
 using Rum.Silo.Configuration;
 
 namespace Rum.Grains.Tests.Documents;
@@ -9,7 +8,7 @@ namespace Rum.Grains.Tests.Documents;
 /// <summary>
 /// The client of docs/ORLEANS.md, word for word, against a silo that was started with nothing but the plane's name.
 /// </summary>
-public sealed class ClientSampleTests(Rum.Client.Tests.Silo silo)
+public sealed class ClientSampleTests(OrleansSilo silo)
 {
     [Fact]
     public async Task The_documents_client_connects_and_writes()

@@ -6,7 +6,7 @@ using Rum.Silo.Configuration;
 namespace Rum.Grains.Tests.InProcess;
 
 /// <summary>A silo and plain loads in one process would deadlock at a garbage collection.</summary>
-public sealed class CohostedLoadTests(Rum.Client.Tests.Silo other)
+public sealed class CohostedLoadTests(OrleansSilo other)
 {
     private static readonly IPEndPoint Self = new(IPAddress.Loopback, Ports.Free());
 

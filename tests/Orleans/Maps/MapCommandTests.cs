@@ -1,7 +1,7 @@
 namespace Rum.Grains.Tests.Maps;
 
 /// <summary><c>rum map</c>, and a map's metrics.</summary>
-public sealed class MapCommandTests(Client.Tests.Silo silo) : IDisposable
+public sealed class MapCommandTests(OrleansSilo silo) : IDisposable
 {
     private readonly TemporaryDirectory _directory = new();
 

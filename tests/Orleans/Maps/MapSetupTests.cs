@@ -7,7 +7,7 @@ using Rum.Grains.Maps.Store;
 namespace Rum.Grains.Tests.Maps;
 
 /// <summary>Maps on silos without keys, or without Orleans.</summary>
-public sealed class MapSetupTests(Client.Tests.Silo silo)
+public sealed class MapSetupTests(OrleansSilo silo)
 {
     private RumSharedMapOptions Options =>
         new() { Endpoints = MapCluster.EndpointOf(silo.Processes.Cluster, 0), Timeout = Eventually.Patience };

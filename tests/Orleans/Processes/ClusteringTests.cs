@@ -1,6 +1,5 @@
 using System.Diagnostics;
 using Microsoft.Extensions.Hosting;
-using Rum.Cluster.Tests;
 using Rum.Core;
 using Rum.Core.Council;
 using Rum.Grains.Carrying;

@@ -4,8 +4,6 @@ using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
 using Orleans.Configuration;
-using Rum.Cluster.Tests;
-using Rum.Cluster.Tests.Programs;
 using Rum.Core;
 using Rum.Silo;
 using Rum.Silo.Configuration;

@@ -6,7 +6,6 @@ using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
 using Orleans.Configuration;
-using Rum.Cluster.Tests.Processes;
 using Rum.Core;
 using Rum.Core.Council;
 using Rum.Grains.Carrying;

@@ -1,6 +1,3 @@
-using Rum.Cluster.Tests;
-using Rum.Cluster.Tests.Programs;
-
 namespace Rum.Grains.Tests.Processes;
 
 [Collection("three silos")]

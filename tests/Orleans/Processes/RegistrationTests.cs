@@ -6,7 +6,7 @@ using Rum.Silo.Configuration;
 namespace Rum.Grains.Tests.Processes;
 
 /// <summary>The client as a service, with Orleans as its control plane.</summary>
-public sealed class RegistrationTests(Rum.Client.Tests.Silo silo)
+public sealed class RegistrationTests(OrleansSilo silo)
 {
     [Fact]
     public async Task A_host_that_says_UseOrleans_carries_commands_through_its_own_Orleans_client_or_a_new_one()

@@ -1,7 +1,6 @@
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
 using Orleans.Connections.Security;
-using Rum.Cluster.Tests;
 using Rum.Grains.Tests.Processes;
 
 namespace Rum.Grains.Tests.Tls;

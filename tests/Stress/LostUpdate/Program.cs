@@ -10,6 +10,7 @@ internal static class Program
 {
     private static int Main(string[] arguments)
     {
+        PlantedDefects.Enabled = true;
         StressOptions options = new() { Verbose = true };
         for (int i = 0; i < arguments.Length; i += 2)
         {

@@ -93,7 +93,10 @@ public sealed unsafe class AgentIsolationTests : IDisposable
         _bed.Port.PathPayload = 700;
         _bed.Port.Arrive(Encrypted(FrameType.HelloAnswer, program.Fit(1)));
         _bed.Run();
-        Assert.Equal((700, MaxPayload), (program.MaxPayloadTo(Silo), program.MaxPayloadTo(new PeerAddress(0, 6, 0))));
+        Assert.Equal(
+            (700, MaxPayload),
+            (program.MaxPayloadTo(ScriptedPort.Silo), program.MaxPayloadTo(new PeerAddress(0, 6, 0)))
+        );
     }
 
     [Fact]

@@ -1,7 +1,6 @@
 using System.Net.Sockets;
 using Rum.Cli;
 using Rum.FastPath.Drivers.Dpdk;
-using Rum.Tests;
 using Rum.Transport.Tests.SharedMemory;
 
 namespace Rum.Transport.Tests.Dpdk;

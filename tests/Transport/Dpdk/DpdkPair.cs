@@ -1,6 +1,5 @@
 using Rum.FastPath.Drivers;
 using Rum.FastPath.Drivers.Dpdk;
-using Rum.Tests;
 using Rum.Transport.Tests.Conformance;
 
 namespace Rum.Transport.Tests.Dpdk;

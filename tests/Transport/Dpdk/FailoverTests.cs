@@ -2,7 +2,6 @@ using System.Runtime.InteropServices;
 using Rum.FastPath.Drivers;
 using Rum.FastPath.Drivers.Dpdk;
 using Rum.FastPath.Frames;
-using Rum.Tests;
 
 namespace Rum.Transport.Tests.Dpdk;
 

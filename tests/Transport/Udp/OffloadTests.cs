@@ -5,7 +5,6 @@ using Rum.FastPath.Drivers;
 using Rum.FastPath.Drivers.Udp;
 using Rum.FastPath.Frames;
 using Rum.FastPath.Linux;
-using Rum.Tests;
 using Rum.Transport.Tests.Conformance;
 
 namespace Rum.Transport.Tests.Udp;

@@ -1,7 +1,6 @@
 using System.Reflection;
 using System.Reflection.Emit;
 using System.Text.RegularExpressions;
-using Rum.Cluster.Tests;
 using Rum.Core;
 using Rum.FastPath.Frames;
 using Rum.Pager;

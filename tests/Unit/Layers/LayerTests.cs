@@ -1,5 +1,3 @@
-using Rum.Cluster.Tests;
-
 namespace Rum.Unit.Tests.Layers;
 
 /// <summary>

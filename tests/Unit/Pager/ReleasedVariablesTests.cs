@@ -1,5 +1,3 @@
-using Rum.Cluster.Tests;
-
 namespace Rum.Unit.Pager;
 
 /// <summary>The library reads all variables that it read in a release, whose folder names them.</summary>

@@ -1,10 +1,9 @@
 using System.Diagnostics;
 
-namespace Rum.Cluster.Tests.Programs;
+namespace Rum.Tests;
 
 /// <summary>
-/// A C program of this folder, compiled as a user would and run beside the test, which writes lines to it and reads its
-/// lines.
+/// A C program, compiled as a user would and run beside the test, which writes lines to it and reads its lines.
 /// </summary>
 internal sealed class NativeProgram : TestProcess
 {
@@ -45,7 +44,7 @@ internal sealed class NativeProgram : TestProcess
         return program;
     }
 
-    /// <summary>Compiles a source of this folder.</summary>
+    /// <summary>Compiles a source of tests/Cluster/Programs.</summary>
     public static string CompileOwn(string name, TemporaryDirectory directory) =>
         Compile(Path.Combine(Repository.Root, "tests", "Cluster", "Programs", name + ".c"), directory);
 

@@ -1,4 +1,4 @@
-namespace Rum.Cluster.Tests;
+namespace Rum.Tests;
 
 /// <summary>Where the sources are.</summary>
 internal static class Repository

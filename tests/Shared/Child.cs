@@ -1,3 +1,5 @@
+using Rum.Tests;
+
 namespace Rum.Client.Tests;
 
 /// <summary>The .NET program of tests/ClientChild, one of whose scenarios its argument names.</summary>

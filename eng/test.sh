@@ -122,7 +122,8 @@ export CONFIGURATION=${CONFIGURATION:-Release}
 # Those that take longest begin, so that none runs alone in the end. What nobody has put here comes last.
 modules=$({ printf '%s\n' Cluster Orleans Kvs Native Client S3 Dpdk Simulation; ls tests/*/Rum.*.Tests.csproj | sed 's|.*/Rum\.\(.*\)\.Tests\.csproj|\1|'; } | awk '!seen[$0]++')
 # Three at a time on two processors: most tests wait for processes.
-rm -f artifacts/test/*.code
+export RUM_TEST_CORES=$PWD/artifacts/test/cores
+rm -rf artifacts/test/*.code "$RUM_TEST_CORES"
 step "Tests" xargs -P 3 -I{} bash -c 'run_module {}' <<< "$modules"
 log=artifacts/test/dotnet.log
 : > "$log"
@@ -149,6 +150,15 @@ awk '/^   \.\.\. / || /^  from / { next }
     n > 0 && lines >= 0 && /^  / { if (n <= 10 && ++lines <= 6) print substr($0, 1, 200); next }
     { lines = -1; last = $0 }
     END { if (n > 10) print "and " n - 10 " more: " FILENAME }' "$log" >> "$failures"
+# Tests that passed may have crashed a program on purpose. A fixture's process belongs to no single test.
+for folder in "$RUM_TEST_CORES"/*; do
+    if compgen -G "$folder/core*" > /dev/null && [ "$failed" -gt 0 ] &&
+        { [ "${folder##*/}" = fixtures ] || grep -qF "failed ${folder##*/}" "$log"; }; then
+        echo "A core dump is in ${folder#"$PWD/"}" >> "$failures"
+    else
+        rm -rf "$folder"
+    fi
+done
 echo
 echo "The slowest tests:"
 # "passed NAME (1m 02s 345ms)"; each part may be absent.

@@ -44,7 +44,7 @@ internal abstract partial class TestProcess : IDisposable
         foreach ((string name, string value) in environment)
             start.Environment[name] = value;
         _name = $"{Path.GetFileName(program)} {string.Join(' ', arguments.Select(Path.GetFileName))}";
-        _process = Process.Start(start)!;
+        _process = CrashDumps.Start(start);
         _process.OutputDataReceived += (_, e) => Keep(_output, e.Data);
         _process.ErrorDataReceived += (_, e) => Keep(_errors, e.Data);
         _process.BeginOutputReadLine();

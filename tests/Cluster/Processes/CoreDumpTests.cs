@@ -30,7 +30,7 @@ public sealed class CoreDumpTests : IDisposable
         string[] look = ["sh", "-c", "ulimit -c; cat /proc/self/coredump_filter"];
         using var run = new Dumping(
             _directory.Path,
-            new() { ["RUM_MACHINES"] = cluster.Machines },
+            new() { ["RUM_MACHINES"] = cluster.Machines, ["RUM_CORE_DUMPS"] = "off" },
             ["run", "--", .. look]
         );
         Assert.True(await run.ExitAsync() == 0, run.Said);

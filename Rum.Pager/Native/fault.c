@@ -22,6 +22,7 @@
 #include <sys/ioctl.h>
 #include <sys/mman.h>
 #include <sys/syscall.h>
+#include <sys/uio.h>
 #include <time.h>
 #include <ucontext.h>
 #include <unistd.h>
@@ -86,6 +87,13 @@ static void pause_ns(long ns)
 {
     struct timespec t = {0, ns};
     nanosleep(&t, NULL);
+}
+
+static void say_why(char *reason)
+{
+    static char before[] = "rum: ", after[] = "; raising SIGBUS\n";
+    struct iovec parts[] = {{before, sizeof before - 1}, {reason, strlen(reason)}, {after, sizeof after - 1}};
+    if (writev(STDERR_FILENO, parts, 3) < 0) {}
 }
 
 static void kick_pager(void)
@@ -260,26 +268,30 @@ static int give_zeros(uintptr_t page)
     int done;
     do done = ioctl(faults.userfaultfd, UFFDIO_COPY, &copy);
     while (done != 0 && errno == EAGAIN);
-    if (done != 0 && errno == EEXIST) return ioctl(faults.userfaultfd, UFFDIO_WRITEPROTECT, &stores) == 0;
-    /* A region that is only read has no stores to hold off. */
-    if (done != 0 && errno == EINVAL) {
+    if (done != 0 && errno == EEXIST) {
+        do done = ioctl(faults.userfaultfd, UFFDIO_WRITEPROTECT, &stores);
+        while (done != 0 && errno == EAGAIN);
+    } else if (done != 0 && errno == EINVAL) {
+        /* A region that is only read has no stores to hold off. */
         do done = ioctl(faults.userfaultfd, UFFDIO_ZEROPAGE, &zero);
         while (done != 0 && errno == EAGAIN);
     }
-    return done == 0 || errno == EEXIST;
+    if (done == 0 || errno == EEXIST) return 1;
+    say_why("the kernel refused to map a page that the pager itself accessed");
+    return 0;
 }
 
 /* A page that is there and faults all the same would go on for ever. */
 static int repeats_itself(uintptr_t page)
 {
-    static const char words[] = "rum: an access keeps faulting although its page is resident; raising SIGBUS\n";
     if (page != repeated_page) {
         repeated_page = page;
         repeats = 0;
     }
     if (++repeats < REPEATS_MAX) return 0;
     repeats = 0;
-    return write(STDERR_FILENO, words, sizeof words - 1) >= 0 || errno != 0;
+    say_why("an access keeps faulting although its page is resident");
+    return 1;
 }
 
 static void refuse(void)
@@ -291,6 +303,17 @@ static void refuse(void)
         __atomic_store_n(&f->state, FAULT_AGAIN, __ATOMIC_SEQ_CST);
         wake(f);
     }
+}
+
+/* The pager thread says why an access fails before the signal, passed on, ends the process. It may get no CPU. */
+static void await_reason(void)
+{
+    for (int i = 0; i < TELL_LOOKS; i++) {
+        if (__atomic_load_n(&faults.untold, __ATOMIC_ACQUIRE) == 0) return;
+        kick_pager();
+        pause_ns(TELL_NS);
+    }
+    say_why("a remote page was not available (see rum status)");
 }
 
 /* 0: the access must fail. */
@@ -333,11 +356,7 @@ static int resolve(uintptr_t page, const ucontext_t *context)
         pause_ns(NO_ROOM_NS);
         return 1;
     case FAULT_FAILED:
-        /* The pager thread says why before the signal, passed on, ends the process. */
-        for (int i = 0; i < TELL_LOOKS && __atomic_load_n(&faults.untold, __ATOMIC_ACQUIRE) > 0; i++) {
-            kick_pager();
-            pause_ns(TELL_NS);
-        }
+        await_reason();
         return 0;
     default:
         return !repeats_itself(page);

@@ -6,6 +6,8 @@
  */
 #undef _FORTIFY_SOURCE /* its longjmp refuses to change stacks */
 #include <signal.h>
+#include <stdio.h>
+#include <stdlib.h>
 #include <sys/mman.h>
 #include <ucontext.h>
 
@@ -71,7 +73,8 @@ enum script_event fiber_enter(struct vm *vm)
     first.uc_link = NULL;
     makecontext(&first, serve, 0);
     setcontext(&first);
-    __builtin_trap();
+    perror("rum: cannot switch to the stack of scripts; aborting the process");
+    abort();
 }
 
 void fiber_abandon(enum script_event why)

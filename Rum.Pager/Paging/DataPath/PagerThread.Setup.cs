@@ -246,7 +246,7 @@ internal sealed partial class PagerThread : IDisposable
         if (ResourceLimits.Explain(failure) is not { } limit)
             Environment.FailFast($"rum: internal error in the pager; aborting the process: {failure}", failure);
         else
-            pager?._context.Log(
+            (pager?._context.Log ?? Console.Error.WriteLine)(
                 $"rum: exiting because remote pages can no longer be fetched: {limit} ({failure.Message})"
             );
         ResourceLimits.ExitNow(1);

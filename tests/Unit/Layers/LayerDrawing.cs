@@ -1,43 +1,44 @@
+using System.Text.RegularExpressions;
+
 namespace Rum.Unit.Tests.Layers;
 
-/// <summary>
-/// The drawing in docs/ARCHITECTURE.md: for each library its namespaces, those on top that use the ones below them, and
-/// types that stand elsewhere than their namespace. What stands on one line stands side by side.
-/// </summary>
+/// <summary>One project's part of the drawing in docs/LAYERS.md, which explains the notation.</summary>
 internal sealed class LayerDrawing
 {
-    private readonly Dictionary<string, (string Library, int Line)> _places = [];
+    private const string Outside = "*";
 
-    /// <summary>
-    /// Reads the block that begins with ```layers. A line that begins with a name begins that library; "." is what lies
-    /// in the library's own namespace.
-    /// </summary>
-    public LayerDrawing(string document)
+    private readonly Dictionary<string, (int Line, string Group)> _places = [];
+    private readonly string _root;
+
+    public LayerDrawing(string text)
     {
-        string block = document.Split("```layers\n")[1].Split("```")[0];
-        string library = "";
-        int line = 0;
-        foreach (string text in block.Split('\n'))
-        {
-            string[] words = text.Split(' ', StringSplitOptions.RemoveEmptyEntries);
-            if (text.Length > 0 && text[0] != ' ')
-                (library, words) = (words[0], words[1..]);
-            line++;
-            foreach (string word in words)
-                _places.Add(word == "." ? library : $"{library}.{word}", (library, line));
-        }
+        string[][] lines = Words(text);
+        (Folder, _root) = (lines[0][0], lines[0][^1]);
+        for (int line = 1; line < lines.Length; line++)
+            foreach (string group in lines[line])
+            foreach (string word in group.Split('+'))
+                _places.Add(word == Outside ? word : $"{_root}.{word}".TrimEnd('.'), (line, group));
     }
 
-    /// <summary>The libraries.</summary>
-    public IEnumerable<string> Libraries => _places.Values.Select(static place => place.Library).Distinct();
+    public string Folder { get; }
 
-    /// <summary>The rooms.</summary>
+    /// <summary>The namespaces and types that are drawn.</summary>
     public IReadOnlyCollection<string> Names => _places.Keys;
 
-    /// <summary>Whether one may use the other. Between libraries the compiler sees to it.</summary>
-    public bool Allows(string from, string to) =>
-        !_places.TryGetValue(from, out (string Library, int Line) user)
-        || !_places.TryGetValue(to, out (string Library, int Line) used)
-        || user.Library != used.Library
-        || user.Line < used.Line;
+    public static LayerDrawing[] All() =>
+        [.. Regex.Split(Block("LAYERS.md", "layers"), @"\n(?=\S)").Select(static text => new LayerDrawing(text))];
+
+    public static string Block(string page, string language) =>
+        File.ReadAllText(Path.Combine(Repository.Root, "docs", page)).Split($"```{language}\n")[1].Split("```")[0];
+
+    public static string[][] Words(string text) =>
+        [.. text.Split('\n').Select(static line => line.Split(' ', StringSplitOptions.RemoveEmptyEntries))];
+
+    /// <summary>The name under which a type is drawn: its own, or that of its namespace.</summary>
+    public string PlaceOf(string space, string type) =>
+        _places.ContainsKey($"{space}.{type}") ? $"{space}.{type}"
+        : $"{space}.".StartsWith($"{_root}.", StringComparison.Ordinal) ? space
+        : Outside;
+
+    public bool Allows(string from, string to) => _places[from] == _places[to] || _places[from].Line < _places[to].Line;
 }

@@ -1,26 +1,47 @@
+using System.Xml.Linq;
+
 namespace Rum.Unit.Tests.Layers;
 
-/// <summary>
-/// Each library is built of layers, and every arrow between them goes down, as docs/ARCHITECTURE.md draws it.
-/// </summary>
+/// <summary>Every dependency between projects or namespaces goes down, as the manual draws it.</summary>
 public sealed class LayerTests
 {
-    [Fact]
-    public void Every_arrow_goes_down()
+    private static readonly string[] s_projects =
+    [
+        .. from file in SourceRuleTests.Files("*.csproj") select Path.GetRelativePath(Repository.Root, file),
+    ];
+
+    public static TheoryData<string> Products => [.. s_projects.Where(static path => !path.StartsWith("tests/"))];
+
+    [Theory]
+    [MemberData(nameof(Products))]
+    public void A_project_references_only_lower_ones(string project)
     {
-        LayerDrawing drawing = Read();
-        string up = string.Join(
-            '\n',
-            FindUp(Sources(drawing), drawing).Select(static arrow => $"{arrow.Key}: {arrow.Value}")
-        );
-        Assert.True(up.Length == 0, $"These use what stands above or beside them (docs/ARCHITECTURE.md):\n{up}");
+        string[][] lines = LayerDrawing.Words(LayerDrawing.Block("ARCHITECTURE.md", "projects"));
+        int LineOf(string path) => Array.FindIndex(lines, line => line.Any(folder => path.StartsWith($"{folder}/")));
+        Assert.True(LineOf(project) >= 0, $"docs/ARCHITECTURE.md does not draw {project}");
+        Assert.DoesNotContain(Included(project, "ProjectReference"), used => LineOf(used) <= LineOf(project));
     }
 
     [Fact]
-    public void The_drawing_has_every_namespace()
+    public void A_project_compiles_only_its_own_files() =>
+        Assert.All([.. s_projects, "tests/Directory.Build.props"], static it => Assert.Empty(Included(it, "Compile")));
+
+    [Theory]
+    [MemberData(nameof(Products))]
+    public void Every_namespace_is_drawn_and_uses_only_lower_ones(string project)
     {
-        LayerDrawing drawing = Read();
-        Assert.Equal(Sources(drawing).Names.Order(StringComparer.Ordinal), drawing.Names.Order(StringComparer.Ordinal));
+        string folder = Path.GetDirectoryName(project)!;
+        LayerDrawing? drawing = Array.Find(LayerDrawing.All(), one => one.Folder == folder);
+        var rooms = new SourceRooms(drawing ?? new("Rum"));
+        rooms.AddFolder(Path.Combine(Repository.Root, folder));
+        if (drawing is null)
+        {
+            Assert.True(rooms.Names.Count() <= 1, $"docs/LAYERS.md does not draw {folder}");
+            return;
+        }
+        Assert.Equal(rooms.Names.Order(StringComparer.Ordinal), drawing.Names.Order(StringComparer.Ordinal));
+        string up = string.Join('\n', FindUp(rooms, drawing).Select(static arrow => $"{arrow.Key}: {arrow.Value}"));
+        Assert.True(up.Length == 0, $"These use what stands above or beside them (docs/LAYERS.md):\n{up}");
     }
 
     [Theory]
@@ -31,9 +52,7 @@ public sealed class LayerTests
     [InlineData("namespace Rum.House;\nclass Key { Door _door; }")]
     public void An_arrow_that_goes_up_or_aside_is_found(string wrong)
     {
-        var drawing = new LayerDrawing(
-            "```layers\nRum.House   .\n            Roof\n            Cellar Garden\n            Key\n```"
-        );
+        var drawing = new LayerDrawing("Rum.House\n .\n Roof\n Cellar Garden\n Key");
         var rooms = new SourceRooms(drawing);
         rooms.Add("Door.cs", "using Rum.House.Roof;\nnamespace Rum.House;\npublic sealed class Door { Tile _above; }");
         rooms.Add(
@@ -51,16 +70,10 @@ public sealed class LayerTests
         Assert.Single(FindUp(rooms, drawing));
     }
 
-    private static LayerDrawing Read() =>
-        new(File.ReadAllText(Path.Combine(Repository.Root, "docs", "ARCHITECTURE.md")));
-
-    private static SourceRooms Sources(LayerDrawing drawing)
-    {
-        var rooms = new SourceRooms(drawing);
-        foreach (string library in drawing.Libraries)
-            rooms.AddFolder(Path.Combine(Repository.Root, library));
-        return rooms;
-    }
+    private static IEnumerable<string> Included(string project, string item) =>
+        from element in XDocument.Load(Path.Combine(Repository.Root, project)).Descendants(item)
+        from path in element.Attribute("Include")?.Value.Split(';') ?? []
+        select Path.GetRelativePath(Repository.Root, Path.Combine(Repository.Root, project, "..", path));
 
     private static Dictionary<string, string> FindUp(SourceRooms rooms, LayerDrawing drawing) =>
         rooms

@@ -32,7 +32,7 @@ internal sealed partial class SourceRooms(LayerDrawing drawing)
             _types[name] = types = [];
         string[] declared = [.. Declared().Matches(text).Select(static type => type.Groups[1].Value)];
         types.UnionWith(declared);
-        string room = declared.Length > 0 ? RoomOf(name, declared[0]) : name;
+        string room = drawing.PlaceOf(name, declared.FirstOrDefault(""));
         _sources.Add(
             new Source(
                 file,
@@ -60,9 +60,6 @@ internal sealed partial class SourceRooms(LayerDrawing drawing)
         return arrows;
     }
 
-    private string RoomOf(string space, string type) =>
-        drawing.Names.Contains($"{space}.{type}") ? $"{space}.{type}" : space;
-
     // Where a type is that somebody calls by this name, with the end of its namespace before it or without.
     private string? Find(string word, string[] seen)
     {
@@ -73,7 +70,7 @@ internal sealed partial class SourceRooms(LayerDrawing drawing)
             foreach (string part in parts)
             {
                 if (_types.TryGetValue(name, out HashSet<string>? types) && types.Contains(part))
-                    return RoomOf(name, part);
+                    return drawing.PlaceOf(name, part);
                 name = $"{name}.{part}";
             }
         }

@@ -36,6 +36,15 @@ public sealed partial class SourceRuleTests
         Assert.Empty(MoreOftenThan(FilesMax, PartialTypes(Sources)));
     }
 
+    [Fact]
+    public void No_class_spreads_over_folders()
+    {
+        IEnumerable<string> oncePerFolder = Files("*.cs")
+            .GroupBy(Path.GetDirectoryName, File.ReadAllText)
+            .SelectMany(static folder => PartialTypes([.. folder]).Distinct());
+        Assert.Empty(MoreOftenThan(1, oncePerFolder));
+    }
+
     [Theory]
     [InlineData("public sealed unsafe partial class Big")]
     [InlineData("    partial struct Big")]
@@ -72,7 +81,7 @@ public sealed partial class SourceRuleTests
         Assert.Equal([2, 7], LongLines([full, over, RawQuotes, over, RawQuotes, RawQuotes + over + RawQuotes, over]));
     }
 
-    private static IEnumerable<string> Files(string pattern) =>
+    internal static IEnumerable<string> Files(string pattern) =>
         ((string[])["Rum.*", "apps", "bench", "include", "tests"])
             .SelectMany(static folder => Directory.GetDirectories(Repository.Root, folder))
             .SelectMany(folder => Directory.GetFiles(folder, pattern, SearchOption.AllDirectories))

@@ -72,7 +72,10 @@ static int handle_write(sqlite3_file *base, const void *from, int bytes, sqlite3
     bool counts = (handle->flags & SQLITE_OPEN_MAIN_JOURNAL) && bytes == RECORDS_END;
     int code = counts ? stored_sync(handle->file) : prepare_change(handle);
     if (code == SQLITE_OK) code = stored_write(handle->file, from, bytes, offset);
-    return code == SQLITE_OK && syncs ? stored_sync(handle->file) : code;
+    if (code == SQLITE_OK && syncs) code = stored_sync(handle->file);
+    /* The log's only writer now fails its whole transaction, whose frames would hold up a smaller one. */
+    if (code != SQLITE_OK && (handle->flags & SQLITE_OPEN_WAL)) stored_discard(handle->file);
+    return code;
 }
 
 static int handle_truncate(sqlite3_file *base, sqlite3_int64 length)

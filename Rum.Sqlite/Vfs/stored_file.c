@@ -8,7 +8,6 @@ static int attach(struct stored_file *file, void *host, const char *name, int fl
     void *opened = NULL;
     int code = file->storage->open(host, name, flags, &opened);
     if (code != SQLITE_OK || opened == NULL) return code;
-    file->is_log = flags & SQLITE_OPEN_WAL;
     file->file = opened;
     return file->storage->length(opened, &file->flushed);
 }
@@ -39,14 +38,11 @@ static int send(struct stored_file *file, const struct piece *pieces, int count,
     return code;
 }
 
-/*
- * Writes that the silos refuse are kept, because SQLite counts on them: it may roll back only a statement, from the
- * journal. A write-ahead log's are dropped. Their whole transaction fails, and they would hold up a smaller one.
- */
+/* Refused writes are kept, because SQLite counts on them: it may roll back only a statement, from the journal. */
 static int send_gathered(struct stored_file *file)
 {
     int code = send(file, file->gathered.pieces, file->gathered.count, file->gathered.buffer);
-    if (code == SQLITE_OK || file->is_log) gathered_truncate(&file->gathered, 0);
+    if (code == SQLITE_OK) gathered_truncate(&file->gathered, 0);
     return code;
 }
 
@@ -151,4 +147,11 @@ int stored_sync(struct stored_file *file)
     int code = file->unsynced ? sync_locked(file) : SQLITE_OK;
     pthread_mutex_unlock(&file->gate);
     return code;
+}
+
+void stored_discard(struct stored_file *file)
+{
+    pthread_mutex_lock(&file->gate);
+    gathered_truncate(&file->gathered, 0);
+    pthread_mutex_unlock(&file->gate);
 }

@@ -21,7 +21,7 @@ struct stored_file {
     void *_Atomic file; /* NULL while another process has the directory */
     int64_t flushed;
     struct gathered gathered;
-    bool unsynced, is_log;
+    bool unsynced;
     atomic_bool deleted;
     atomic_bool in_order; /* after a crash, a prefix of the writes is there */
     struct locks locks;
@@ -40,5 +40,8 @@ int stored_truncate(struct stored_file *file, int64_t length);
 
 /* All that was written outlives a crash when it returns. */
 int stored_sync(struct stored_file *file);
+
+/* Drops the writes that have not been sent. */
+void stored_discard(struct stored_file *file);
 
 #endif

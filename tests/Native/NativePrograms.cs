@@ -72,10 +72,7 @@ public sealed class NativePrograms : IAsyncLifetime
     /// <summary>Compiles SQLite's extension once and returns its path; skips the test where that can't be.</summary>
     public string CompileSqlite()
     {
-        Needs.Installed(
-            File.Exists("/usr/bin/sqlite3") && File.Exists("/usr/include/sqlite3ext.h"),
-            "sqlite3 or libsqlite3-dev"
-        );
+        Needs.Program("sqlite3");
         string library = Path.Combine(_folder, "librum_sqlite.so");
         string[] sources = Directory.GetFiles(Path.Combine(Root, "Rum.Sqlite"), "*.c", SearchOption.AllDirectories);
         if (!File.Exists(library))

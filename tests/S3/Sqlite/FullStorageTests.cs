@@ -54,6 +54,24 @@ public sealed class FullStorageTests
             $"UPDATE t SET n = n + 1, v = zeroblob({random.Next(2500, 6000)}) WHERE k % 3 = {random.Next(3)}";
     }
 
+    [Fact]
+    public void A_refused_checkpoint_keeps_the_frames_of_an_open_transaction()
+    {
+        var files = new RecordedFiles();
+        using var vfs = new RumSqlite(files, "full-checkpoint");
+        using SqliteConnection writer = Open("app.db;Vfs=full-checkpoint"),
+            other = new(writer.ConnectionString);
+        other.Open();
+        Run(writer, "PRAGMA journal_mode=wal; PRAGMA cache_size=10; UPDATE t SET n = 2 WHERE k = 500");
+        Run(writer, "BEGIN; UPDATE t SET n = 1 WHERE k <= 100");
+        Assert.Equal(2L, Run(other, "SELECT sum(n) FROM t"));
+        files.IsFull = static () => true;
+        Assert.Throws<SqliteException>(() => Run(other, "PRAGMA wal_checkpoint"));
+        files.IsFull = static () => false;
+        Run(writer, "COMMIT");
+        Assert.Equal(102L, Run(other, "SELECT sum(n) FROM t"));
+    }
+
     private static bool IsInTransaction(SqliteConnection connection) =>
         SQLitePCL.raw.sqlite3_get_autocommit(connection.Handle) == 0;
 

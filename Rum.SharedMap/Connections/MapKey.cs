@@ -37,16 +37,15 @@ internal sealed record MapKey(byte[] Card, byte[] Secret)
     private static MapKey Parse(Span<byte> text)
     {
         var key = new MapKey(new byte[KeyCard.Bytes], new byte[KeyFileReader.SecretBytes]);
-        for (var reader = new KeyFileReader(text); reader.Read(key.Card, key.Secret); )
-        {
-            // Of several root keys, the first is the one that every silo has.
-            if (reader.Roots == 0)
-                continue;
-            ulong id = BinaryPrimitives.ReadUInt64LittleEndian(Derive(key.Secret, KeyCard.RootIdInfo));
-            KeyCard.Write(key.Card, id, KeyCard.OfSilos, default);
-            return key with { Secret = Derive(key.Secret, KeyCard.InfoOf(KeyCard.OfSilos)) };
-        }
-        return key.Secret.ContainsAnyExcept((byte)0) ? key : throw new FormatException("it holds no key");
+        // The first key counts. Of several root keys, that is the one that every silo has.
+        var reader = new KeyFileReader(text);
+        if (!reader.Read(key.Card, key.Secret))
+            throw new FormatException("it holds no key");
+        if (reader.Roots == 0)
+            return key;
+        ulong id = BinaryPrimitives.ReadUInt64LittleEndian(Derive(key.Secret, KeyCard.RootIdInfo));
+        KeyCard.Write(key.Card, id, KeyCard.OfSilos, default);
+        return key with { Secret = Derive(key.Secret, KeyCard.InfoOf(KeyCard.OfSilos)) };
     }
 
     private static byte[] Derive(byte[] root, ReadOnlySpan<byte> info) =>

@@ -77,14 +77,14 @@ public sealed class SnapshotFile : IDisposable
         // The step doubles while the disk fails, so that a dead one soon comes to an end.
         for (long step = 0; Position + SnapshotFormat.Block <= Length; Skip(step))
         {
-            bool isReadable = TryRead(SnapshotFormat.Block);
+            bool isReadable = TryRead(Position, SnapshotFormat.Block);
             step = Math.Max(isReadable ? 0 : 2 * step, SnapshotFormat.Block);
             if (isReadable && SnapshotFormat.IsFooter(_block.Bytes))
                 break;
             if (!isReadable || !_block.TryParse() || _block.About.Snapshot != Header.Snapshot)
                 continue;
             int bytes = PageBlock.LengthFor(_block.Wanted);
-            if (TryRead(bytes) && _block.HasIntactImages())
+            if (TryRead(Position, bytes) && _block.HasIntactImages())
             {
                 (Current, Position) = (_block.About, Position + bytes);
                 return true;
@@ -94,18 +94,23 @@ public sealed class SnapshotFile : IDisposable
         }
         bool reachedFooter = Position < Length;
         Position = Math.Min(Position, Length - SnapshotFormat.Block);
-        if (Extents is null && TryRead(SnapshotFormat.Block))
-            Extents = OrDefault(UnindexedFile.FindFooterAsync(_file, Header.Snapshot, _start, new(), default)).Extents;
+        if (Extents is null && TryRead(Position, SnapshotFormat.Block))
+            Extents = OrDefault(
+                UnindexedFile.FindFooterAsync(_file, Header.Snapshot, _start, Position, default)
+            ).Extents;
         if (Extents is null && reachedFooter)
             Skip(Length);
         Position = Length;
         return false;
     }
 
-    /// <summary>Where the extents are, without reading all of the file. Null: its footer is damaged.</summary>
+    /// <summary>Where the extents are, up to the first whose last block is damaged. Null: it has no footer.</summary>
     public Dictionary<(ulong Segment, uint Extent), SnapshotPlace>? FindPlaces() =>
         OrDefault(UnindexedFile.LocateAsync(_file, Header.Snapshot, _start, default))
-            ?.SelectMany(static extent => extent.Value.Pieces.Select(piece => (extent.Key, PlaceOf(piece))))
+            ?.SelectMany(static extent => extent.Value.Pieces.Select(piece => (extent.Key, Place: PlaceOf(piece))))
+            .TakeWhile(it =>
+                TryRead(it.Place.PositionOf(it.Place.Blocks - 1), SnapshotFormat.Block) && _block.TryParse()
+            )
             .ToDictionary();
 
     /// <inheritdoc/>
@@ -120,11 +125,11 @@ public sealed class SnapshotFile : IDisposable
         (Damaged, Position) = (Damaged + bytes, Position + bytes);
     }
 
-    private bool TryRead(int bytes)
+    private bool TryRead(long at, int bytes)
     {
         return OrDefault(ReadAsync()) == bytes;
 
-        async Task<int> ReadAsync() => await _file.ReadAsync(_block.Bytes.AsMemory(0, bytes), Position, default);
+        async Task<int> ReadAsync() => await _file.ReadAsync(_block.Bytes.AsMemory(0, bytes), at, default);
     }
 
     private T? OrDefault<T>(Task<T> read)

@@ -9,7 +9,7 @@ namespace Rum.FastPath.Client;
 
 /// <summary>
 /// Writes pages of segments that the caller has open for writing, over UDP. It collects one batch while
-/// <see cref="PageTransfers"/> sends the one before. One thread, which it blocks.
+/// <see cref="PageTransfers"/> sends the one before. One thread, which it blocks; it also uses the thread pool.
 /// </summary>
 public sealed class PageFiller : IDisposable
 {
@@ -23,7 +23,6 @@ public sealed class PageFiller : IDisposable
     private volatile bool _stale;
     private Batch _collected = new(),
         _sent = new();
-    private SegmentHandle _segment;
     private Task<PageStatus> _sending = Task.FromResult(PageStatus.Ok);
 
     /// <summary>A filler for a session.</summary>
@@ -45,17 +44,17 @@ public sealed class PageFiller : IDisposable
     /// <summary>Writes a page; it is sent by the next flush at the latest. The image is copied.</summary>
     public void Write(in SegmentHandle segment, long page, ReadOnlySpan<byte> image)
     {
-        MakeRoom(segment);
+        MakeRoom();
         Memory<byte> copy = _collected.Images.AsMemory(_collected.Count * Layout.PageSize, Layout.PageSize);
         image.CopyTo(copy.Span);
-        _collected.Add(new(page, copy[..image.Length], Writes: true));
+        _collected.Add(new(page, copy[..image.Length], Writes: true) { Segment = segment });
     }
 
     /// <summary>Says that an extent is lost.</summary>
     public void Lose(in SegmentHandle segment, long extent)
     {
-        MakeRoom(segment);
-        _collected.Add(new(extent * Layout.PagesPerExtent, default, Writes: true) { Loses = true });
+        MakeRoom();
+        _collected.Add(new(extent * Layout.PagesPerExtent, default, Writes: true) { Segment = segment, Loses = true });
     }
 
     /// <summary>Returns when everything is acknowledged by all replicas, or has failed; false: not in time.</summary>
@@ -68,11 +67,10 @@ public sealed class PageFiller : IDisposable
     /// <inheritdoc/>
     public void Dispose() => _pages.Dispose();
 
-    private void MakeRoom(in SegmentHandle segment)
+    private void MakeRoom()
     {
-        if (_collected.Count == BatchPages || segment != _segment)
+        if (_collected.Count == BatchPages)
             TrySend(long.MaxValue);
-        _segment = segment;
     }
 
     // One batch at a time, so that a later write of a page cannot overtake an earlier one.
@@ -84,7 +82,7 @@ public sealed class PageFiller : IDisposable
             return false;
         (_sent, _collected) = (_collected, _sent);
         _collected.Clear();
-        _sending = _pages.RunAsync(_segment, _sent);
+        _sending = _pages.RunAsync(default, _sent);
         return true;
     }
 

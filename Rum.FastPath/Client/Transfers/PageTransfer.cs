@@ -8,4 +8,7 @@ internal readonly record struct PageTransfer(long Page, Memory<byte> Data, bool 
 
     /// <summary>Whether it instead marks the page's extent as lost.</summary>
     public bool Loses { get; init; }
+
+    /// <summary>Null for the segment of its job.</summary>
+    public SegmentHandle? Segment { get; init; }
 }

@@ -281,16 +281,17 @@ internal sealed unsafe class PageTransfers : IDisposable, IThreadPoolWorkItem
     {
         if (job.Transfers?[job.Issued] is not { } transfer)
             return _client.TryTakeOver(job.Segment, job.Pages, (ulong)slot);
+        SegmentHandle segment = transfer.Segment ?? job.Segment;
         if (transfer.Loses)
-            return _client.TryLose(job.Segment, transfer.Page / Layout.PagesPerExtent, (ulong)slot);
+            return _client.TryLose(segment, transfer.Page / Layout.PagesPerExtent, (ulong)slot);
         if (transfer.Trims > 0)
-            return _client.TryTrim(job.Segment, transfer.Page, transfer.Trims, (ulong)slot);
+            return _client.TryTrim(segment, transfer.Page, transfer.Trims, (ulong)slot);
         if (!transfer.Writes)
-            return _client.TryRead(job.Segment, transfer.Page, 1, (ulong)slot, ImageOf(slot));
+            return _client.TryRead(segment, transfer.Page, 1, (ulong)slot, ImageOf(slot));
         var image = new Span<byte>(ImageOf(slot), Layout.PageSize);
         transfer.Data.Span.CopyTo(image);
         image[transfer.Data.Length..].Clear();
-        return _client.TryWrite(job.Segment, transfer.Page, ImageOf(slot), (ulong)slot);
+        return _client.TryWrite(segment, transfer.Page, ImageOf(slot), (ulong)slot);
     }
 
     private void Complete(in PageCompletion completion, long now)

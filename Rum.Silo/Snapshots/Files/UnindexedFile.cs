@@ -17,7 +17,13 @@ internal static class UnindexedFile
     )
     {
         var block = new PageBlock();
-        (long footerAt, SnapshotExtent[] listed) = await FindFooterAsync(file, snapshot, start, block, stop);
+        (long footerAt, SnapshotExtent[] listed) = await FindFooterAsync(
+            file,
+            snapshot,
+            start,
+            file.Length - SnapshotFormat.Block,
+            stop
+        );
         var extents = new Dictionary<(ulong, uint), SavedExtent>();
         long at = start;
         for (int i = 0; i < listed.Length; i++)
@@ -44,16 +50,18 @@ internal static class UnindexedFile
         return extents;
     }
 
+    /// <summary>Searches backwards from the page at <paramref name="last"/>.</summary>
     public static async Task<(long At, SnapshotExtent[] Extents)> FindFooterAsync(
         IFileReader file,
         ulong snapshot,
         long start,
-        PageBlock block,
+        long last,
         CancellationToken stop
     )
     {
+        var block = new PageBlock();
         long first = Math.Max(start, file.Length - SnapshotFormat.BodyBytesMax);
-        for (long at = file.Length - SnapshotFormat.Block; at >= first; at -= SnapshotFormat.Block)
+        for (long at = last; at >= first; at -= SnapshotFormat.Block)
         {
             if (await TryReadAsync(file, at, block, stop))
                 break;

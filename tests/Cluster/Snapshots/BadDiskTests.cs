@@ -58,6 +58,18 @@ public sealed class BadDiskTests
         Assert.Equal("is missing", wrong);
     }
 
+    [Fact]
+    public void Places_end_at_damage_and_a_stray_byte_does_not_hide_the_footer()
+    {
+        using var directory = new TemporaryDirectory();
+        string path = Make(directory, out int start);
+        using (var damaged = new SnapshotFile(new BadReader(path, start + (7 * BlockBytes), 1)))
+            Assert.Equal(7, damaged.FindPlaces()!.Count);
+        File.AppendAllText(path, "\n");
+        using SnapshotFile longer = SnapshotFile.Open(path, out _)!;
+        Assert.Equal((Extents, Extents), (Read(longer).Count, longer.Extents?.Count));
+    }
+
     private static List<int> Read(SnapshotFile file)
     {
         var found = new List<int>();

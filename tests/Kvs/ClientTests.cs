@@ -7,6 +7,7 @@ namespace Rum.Tests;
 public sealed class ClientTests(SharedServer server, SharedSilo silo) : IClassFixture<SharedServer>
 {
     [Fact]
+    [Trait("dumps", "own")]
     public async Task StackExchange_Redis_works()
     {
         using KvsProcess secured = await silo.ServeAsync("secured", "--password", "secret");

@@ -30,6 +30,7 @@ public sealed class RightsTests
     }
 
     [Fact]
+    [Trait("dumps", "own")]
     public async Task Keys_may_do_what_their_file_says()
     {
         using var cluster = new TestCluster(1);

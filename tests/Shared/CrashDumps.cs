@@ -5,7 +5,8 @@ namespace Rum.Tests;
 
 /// <summary>
 /// With RUM_TEST_CORES, a test's processes may dump core, and work in a directory below it that is named after the
-/// test. The kernel writes a dump there unless kernel.core_pattern says otherwise.
+/// test. The kernel writes a dump there unless kernel.core_pattern says otherwise. A test with
+/// <c>[Trait("dumps", "own")]</c> is left alone, because it checks what programs do by default.
 /// </summary>
 internal static partial class CrashDumps
 {
@@ -16,13 +17,13 @@ internal static partial class CrashDumps
 
     public static Process Start(ProcessStartInfo start)
     {
-        // A test that sets the variable looks after its own dumps.
-        if (string.IsNullOrEmpty(s_root) || !start.Environment.TryAdd("RUM_CORE_DUMPS", "on"))
+        if (string.IsNullOrEmpty(s_root) || TestContext.Current.Test?.Traits.ContainsKey("dumps") == true)
             return Process.Start(start)!;
         string test = TestContext.Current.TestMethod is { } method
             ? $"{method.TestClass.TestClassName}.{method.MethodName}"
             : "fixtures";
         start.WorkingDirectory = Directory.CreateDirectory(Path.Combine(s_root, test)).FullName;
+        start.Environment["RUM_CORE_DUMPS"] = "on";
         Process process = Process.Start(start)!;
         // Only for this child, because others work in the checkout.
         ulong[] softAndHard = new ulong[2];

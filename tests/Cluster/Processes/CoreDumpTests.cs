@@ -4,6 +4,7 @@ using System.Text;
 namespace Rum.Cluster.Tests.Processes;
 
 /// <summary>What a process that crashes leaves on the disk, where its user has allowed dumps of any size.</summary>
+[Trait("dumps", "own")]
 public sealed class CoreDumpTests : IDisposable
 {
     // Longer than what a thread's registers hold, which a dump without memory still has.
@@ -30,7 +31,7 @@ public sealed class CoreDumpTests : IDisposable
         string[] look = ["sh", "-c", "ulimit -c; cat /proc/self/coredump_filter"];
         using var run = new Dumping(
             _directory.Path,
-            new() { ["RUM_MACHINES"] = cluster.Machines, ["RUM_CORE_DUMPS"] = "off" },
+            new() { ["RUM_MACHINES"] = cluster.Machines },
             ["run", "--", .. look]
         );
         Assert.True(await run.ExitAsync() == 0, run.Said);

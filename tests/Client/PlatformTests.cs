@@ -22,22 +22,24 @@ public sealed class PlatformTests
         );
     }
 
-    [Fact]
-    public async Task The_package_has_an_assembly_for_every_platform()
+    [Theory]
+    [InlineData("Rum.Client")]
+    [InlineData("Rum.Core")]
+    public async Task The_package_has_an_assembly_for_every_platform(string name)
     {
         using var directory = new TemporaryDirectory();
         string folder = directory.File("packages/"),
             configuration = Path.GetFileName(Path.TrimEndingDirectorySeparator(AppContext.BaseDirectory));
         using var pack = new Dotnet(
             "msbuild",
-            Path.Combine(Repository.Root, "Rum.Client", "Rum.Client.csproj"),
+            Path.Combine(Repository.Root, name, $"{name}.csproj"),
             "-t:Pack",
             "-nodeReuse:false",
             $"-p:Configuration={configuration};NoBuild=true;PackageOutputPath={folder};NuspecOutputPath={folder}"
         );
         Assert.True(await pack.ExitAsync() == 0, pack.Said);
         await ZipFile.ExtractToDirectoryAsync(Directory.GetFiles(folder, "*.nupkg").Single(), folder);
-        using var assembly = new PEReader(File.OpenRead(Path.Combine(folder, "lib/net10.0/Rum.Client.dll")));
+        using var assembly = new PEReader(File.OpenRead(Path.Combine(folder, $"lib/net10.0/{name}.dll")));
         Assert.Equal(
             (Machine.I386, CorFlags.ILOnly),
             (assembly.PEHeaders.CoffHeader.Machine, assembly.PEHeaders.CorHeader!.Flags)

@@ -139,10 +139,14 @@ public sealed class SharedMapTests(MapCluster cluster)
     {
         type.Module.GetPEKind(out PortableExecutableKinds kind, out ImageFileMachine machine);
         Assert.Equal((PortableExecutableKinds.ILOnly, ImageFileMachine.I386), (kind, machine));
-        Assert.DoesNotContain(type.Assembly.GetReferencedAssemblies(), static other =>
-            other.Name!.StartsWith("Rum.", StringComparison.Ordinal) && other.Name != "Rum.SharedMap"
+        // Rum.Core is precompiled here. PlatformTests checks its package.
+        Assembly[] used = [type.Assembly, typeof(Core.RumError).Assembly];
+        Assert.DoesNotContain(used.SelectMany(static one => one.GetReferencedAssemblies()), static other =>
+            other.Name!.StartsWith("Rum.", StringComparison.Ordinal)
+            && other.Name is not ("Rum.SharedMap" or "Rum.Core")
         );
-        Assert.DoesNotContain(type.Assembly.DefinedTypes.SelectMany(static one => one.DeclaredMethods), static method =>
+        IEnumerable<TypeInfo> types = used.SelectMany(static one => one.DefinedTypes);
+        Assert.DoesNotContain(types.SelectMany(static one => one.DeclaredMethods), static method =>
             method.Attributes.HasFlag(MethodAttributes.PinvokeImpl)
         );
     }

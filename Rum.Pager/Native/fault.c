@@ -22,7 +22,6 @@
 #include <sys/ioctl.h>
 #include <sys/mman.h>
 #include <sys/syscall.h>
-#include <sys/uio.h>
 #include <time.h>
 #include <ucontext.h>
 #include <unistd.h>
@@ -89,11 +88,9 @@ static void pause_ns(long ns)
     nanosleep(&t, NULL);
 }
 
-static void say_why(char *reason)
+static void say(const char *line)
 {
-    static char before[] = "rum: ", after[] = "; raising SIGBUS\n";
-    struct iovec parts[] = {{before, sizeof before - 1}, {reason, strlen(reason)}, {after, sizeof after - 1}};
-    if (writev(STDERR_FILENO, parts, 3) < 0) {}
+    if (write(STDERR_FILENO, line, strlen(line)) < 0) {}
 }
 
 static void kick_pager(void)
@@ -277,7 +274,7 @@ static int give_zeros(uintptr_t page)
         while (done != 0 && errno == EAGAIN);
     }
     if (done == 0 || errno == EEXIST) return 1;
-    say_why("the kernel refused to map a page that the pager itself accessed");
+    say("rum: the kernel refused to map a page that the pager itself accessed; raising SIGBUS\n");
     return 0;
 }
 
@@ -290,7 +287,7 @@ static int repeats_itself(uintptr_t page)
     }
     if (++repeats < REPEATS_MAX) return 0;
     repeats = 0;
-    say_why("an access keeps faulting although its page is resident");
+    say("rum: an access keeps faulting although its page is resident; raising SIGBUS\n");
     return 1;
 }
 
@@ -313,7 +310,7 @@ static void await_reason(void)
         kick_pager();
         pause_ns(TELL_NS);
     }
-    say_why("a remote page was not available (see rum status)");
+    say("rum: a remote page was not available (see rum status); raising SIGBUS\n");
 }
 
 /* 0: the access must fail. */

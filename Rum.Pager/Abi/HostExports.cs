@@ -10,7 +10,14 @@ namespace Rum.Pager.Abi;
 internal static unsafe class HostExports
 {
     [UnmanagedCallersOnly(EntryPoint = "rum_managed_host")]
-    private static void UseHost(HostFunctions* host) => Host.Use(host);
+    private static void UseHost(HostFunctions* host)
+    {
+        Host.Use(host);
+        // The runtime reads these two when any lock is first contended. If that is its lock for static constructors,
+        // while Encoding.UTF8 is being constructed, it dereferences null. No other thread runs before the first call.
+        _ = AppContext.GetData(nameof(Rum));
+        _ = Environment.GetEnvironmentVariable(nameof(Rum));
+    }
 
     [UnmanagedCallersOnly(EntryPoint = "rum_managed_serve")]
     private static void Serve(int apart) => Workers.Of(apart != 0).Serve();

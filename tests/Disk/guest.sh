@@ -99,7 +99,8 @@ scenario_swap() {
     ! chrt --all-tasks --pid "$server" | grep SCHED_OTHER || fail "a thread of the server has no real-time priority"
     echo "ok: all threads of the server are I/O flushers; $(grep VmRSS "/proc/$server/status" | xargs)"
 
-    "$shared/pressure" 32 96 &
+    # The kernel can free more than MemAvailable says, so the data is well above the spare memory.
+    "$shared/pressure" 32 128 &
     program=$!
     await "the first pass" is_stopped $program
     [ "$(swapped_mib)" -ge 48 ] || fail "only $(swapped_mib) MiB were swapped out"

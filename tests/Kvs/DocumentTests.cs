@@ -7,7 +7,7 @@ public sealed class DocumentTests(SharedSilo silo)
     [Fact]
     public async Task The_documents_program_has_its_key_again()
     {
-        string root = FindRoot();
+        string root = Repository.Root;
         string[] parts = File.ReadAllText(Path.Combine(root, "tests", "Kvs", "DocumentTests.cs"))
             .Split("        // ---\n");
         Assert.Equal(3, parts.Length);
@@ -25,17 +25,8 @@ public sealed class DocumentTests(SharedSilo silo)
     [Fact]
     public void The_document_names_every_refusal()
     {
-        string page = File.ReadAllText(Path.Combine(FindRoot(), "docs", "KVS.md"));
+        string page = File.ReadAllText(Path.Combine(Repository.Root, "docs", "KVS.md"));
         Assert.Equal([], ListedRefusals.Entries.Where(entry => !page.Contains($"`{entry}`")));
-    }
-
-    private static string FindRoot()
-    {
-        string root = AppContext.BaseDirectory;
-        while (!File.Exists(Path.Combine(root, "Rum.slnx")))
-            root = Path.GetDirectoryName(root)
-                ?? throw new DirectoryNotFoundException("Rum.slnx is in no folder above the tests");
-        return root;
     }
 
     private static async Task<byte[]?> RunAsync(RumClient client)

@@ -18,9 +18,7 @@ public sealed partial class InternalsTests
     [Fact]
     public void The_version_is_pinned_and_no_other_file_names_a_member()
     {
-        string root = AppContext.BaseDirectory;
-        while (!File.Exists(Path.Combine(root, "Rum.slnx")))
-            root = Path.GetDirectoryName(root)!;
+        string root = Repository.Root;
         Assert.Contains(
             $"\"Microsoft.Garnet\" Version=\"[{Internals.Version}]\"",
             File.ReadAllText(Path.Combine(root, "Directory.Packages.props"))

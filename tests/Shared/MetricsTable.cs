@@ -34,17 +34,7 @@ internal static partial class MetricsTable
         Assert.Equal(documented, told);
     }
 
-    private static string Document()
-    {
-        string? directory = AppContext.BaseDirectory;
-        while (directory is not null && !File.Exists(Path.Combine(directory, "Rum.slnx")))
-            directory = Path.GetDirectoryName(directory);
-        return Path.Combine(
-            directory ?? throw new DirectoryNotFoundException("Rum.slnx is in no folder above the tests"),
-            "docs",
-            "METRICS.md"
-        );
-    }
+    private static string Document() => Path.Combine(Repository.Root, "docs", "METRICS.md");
 
     [GeneratedRegex(
         """^(# (HELP [a-z][a-z0-9_]* [^\\]+|TYPE [a-z][a-z0-9_]* (counter|gauge))|[a-z][a-z0-9_]*(\{(,?[a-z]+="([^"\\]|\\["\\n])+")+\})? [0-9.E-]+)$"""

@@ -5,7 +5,7 @@ namespace Rum.Tests.Web;
 /// <summary>The page /rum of real silos, in a real browser.</summary>
 public sealed class PageTests
 {
-    internal static readonly string Screenshots = Path.Combine(Root(), "artifacts", "screenshots");
+    internal static readonly string Screenshots = Path.Combine(Repository.Root, "artifacts", "screenshots");
 
     [Fact]
     public async Task ShowsTheClusterLiveAndAKilledSiloAsDead()
@@ -129,12 +129,4 @@ public sealed class PageTests
 
     private static Task Shoot(IPage page, string name) =>
         page.ScreenshotAsync(new PageScreenshotOptions { Path = Path.Combine(Screenshots, name), FullPage = true });
-
-    private static string Root()
-    {
-        string? directory = AppContext.BaseDirectory;
-        while (directory is not null && !File.Exists(Path.Combine(directory, "Rum.slnx")))
-            directory = Path.GetDirectoryName(directory);
-        return directory ?? throw new DirectoryNotFoundException("Rum.slnx is in no folder above the tests");
-    }
 }

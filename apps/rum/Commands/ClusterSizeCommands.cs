@@ -41,6 +41,7 @@ internal static class ClusterSizeCommands
             {
                 TimeSpan timeout = WaitLimit.Read(parsed, limit);
                 var waited = Stopwatch.StartNew();
+                UpgradeWatch? upgrade = parsed.GetValue(upgraded) ? new UpgradeWatch() : null;
                 for (string said = ""; ; await Task.Delay(Pause, cancellation))
                 {
                     string missing;
@@ -51,8 +52,8 @@ internal static class ClusterSizeCommands
                         ClusterStatus status = (await council.AskAsync<StatusAnswer>(new Describe())).Status;
                         ClusterReport cluster = ReportMapper.Report(status);
                         missing = Missing(cluster, parsed.GetValue(silos));
-                        if (missing.Length == 0 && parsed.GetValue(upgraded))
-                            missing = NotUpgraded(cluster.Silos);
+                        if (missing.Length == 0 && upgrade is not null)
+                            missing = upgrade.Missing(cluster);
                     }
                     catch (CommandFailedException e) when (e.ExitCode == ExitCode.NoSilo)
                     {
@@ -106,17 +107,6 @@ internal static class ClusterSizeCommands
             }
         );
         return command;
-    }
-
-    /// <summary>Says how many silos are older than this program; empty if none is.</summary>
-    internal static string NotUpgraded(IEnumerable<SiloReport> silos)
-    {
-        var own = Version.Parse(FeatureLevel.ProductVersion);
-        // A leader of version 0.1 reports no versions.
-        int older = silos.Count(silo =>
-            silo.State != "left" && !(Version.TryParse(silo.Version, out Version? its) && its >= own)
-        );
-        return older == 0 ? "" : $"{older} of the silos must still be upgraded to {own}";
     }
 
     // As an allocation counts them: a silo that is away is no reason to refuse it.

@@ -34,17 +34,27 @@ public sealed class SiloWaitTests
     }
 
     [Fact]
-    public async Task OnlyOlderSilosThatHaveNotLeftAreStillToBeUpgraded()
+    public async Task AnUpgradeLastsWhileOlderSilosRunOrRestart()
     {
         using var cluster = new TestCluster(1);
         await cluster.StartAllAsync();
-        SiloReport current = (await cluster.StatusAsync()).Silos.Single(),
-            old = current with { Version = "0.1.0" };
-        Assert.Equal("", ClusterSizeCommands.NotUpgraded([current, current with { Version = "10.0.0" }]));
-        Assert.Equal("", ClusterSizeCommands.NotUpgraded([current, old with { State = "left" }]));
-        Assert.StartsWith(
-            "2 of the silos must still be upgraded",
-            ClusterSizeCommands.NotUpgraded([current, old, current with { Version = null }])
-        );
+        ClusterReport status = await cluster.StatusAsync();
+        SiloReport voter = status.Silos.Single(),
+            current = voter with { Id = voter.Id + 1 },
+            old = voter with { Version = "0.1.0" },
+            unheard = voter with { Version = null };
+        var watch = new UpgradeWatch();
+        string Missing(params SiloReport[] silos) => watch.Missing(status with { Silos = silos });
+
+        Assert.Equal("", Missing(current, voter with { Version = "10.0.0" }));
+        Assert.Equal("", Missing(current, old with { State = "left" }));
+        // A node has failed, and no upgrade is under way.
+        Assert.StartsWith("1 of", Missing(current, unheard));
+        Assert.Equal("", Missing(current, unheard with { State = "left" }));
+
+        Assert.StartsWith("2 of the silos must still be upgraded", Missing(old, current with { Version = null }));
+        Assert.StartsWith("1 of", Missing(current, unheard with { State = "left" }));
+        // A silo without a vote may have been scaled away.
+        Assert.Equal("", Missing(voter, current with { Version = "0.1.0", State = "left" }));
     }
 }

@@ -232,6 +232,13 @@ public sealed partial class ControlPlane : IControlSink, ISeatHolder, IDisposabl
         {
             Carry(carrier, request, decoded);
         }
+        else if (decoded is CommandRequest { Carried: false, Command: CaughtUp } report)
+        {
+            // Only release fe1bac8 sends this form, and its own leader drops it on the Orleans plane. The sender then
+            // tries every silo, so one upgraded silo lets the others complete their copies.
+            if (_forwarded.Wait(0))
+                _ = ForwardAsync(request, report with { Carried = true });
+        }
         else if (
             _plane.Carrier is not null
             && _seat is null

@@ -1,5 +1,8 @@
 using System.Diagnostics;
 using System.Text.Json;
+using Rum.Core;
+using Rum.Core.Council;
+using Rum.Silo.Council;
 using Rum.Silo.Reporting;
 
 namespace Rum.Cluster.Tests.Released;
@@ -7,7 +10,7 @@ namespace Rum.Cluster.Tests.Released;
 /// <summary>
 /// A cluster of each release is upgraded silo by silo, under a program of that release which writes all the while. The
 /// first release had no keys and gets them on the way; later ones require them throughout. Building a release into
-/// artifacts/released takes minutes, so only make soak runs this.
+/// artifacts/released takes minutes, so only make soak runs the upgrades.
 /// </summary>
 public sealed class UpgradeTests
 {
@@ -54,6 +57,9 @@ public sealed class UpgradeTests
             for (int silo = 0; silo < Silos; silo++)
                 Start(silo, Path.Combine(old, "rum.dll"), directory, silo == 0 ? [.. before, "--init"] : before);
             await HealedAsync(asking);
+            // Until then the first two releases open no session.
+            if (plane == "orleans")
+                await Task.WhenAll(_silos.Select(static silo => silo!.SaysAsync("Orleans has joined")));
             // The program finds the library of its time first.
             using NativeProgram writer = NativeProgram.Start(writes, new(environment) { ["LD_LIBRARY_PATH"] = old });
             await writer.WaitForAsync("filled");
@@ -102,6 +108,22 @@ public sealed class UpgradeTests
             foreach (TestProcess? silo in _silos)
                 silo?.Dispose();
         }
+    }
+
+    [Fact]
+    public async Task A_silo_forwards_the_first_releases_report_of_a_copied_shard_instead_of_naming_the_leader()
+    {
+        using var cluster = new TestCluster(2);
+        await cluster.StartAllAsync();
+        using var follower = new RemoteCouncil(cluster.Address(1), Eventually.Patience);
+        var report = new CaughtUp(new SiloId(1), new Incarnation(1), default, 1);
+        CouncilAnswer answer = await follower.AskAsync(new CommandRequest(default, report), default);
+        // Only the leader can tell that there is no such incarnation.
+        Assert.Equal(RumError.StaleView, Assert.IsType<CommandAnswer>(answer).Result.Error);
+        Assert.Equal(cluster.Address(1), follower.Address);
+
+        await follower.AskAsync(new CommandRequest(default, report) { Carried = true }, default);
+        Assert.Equal(cluster.Address(0), follower.Address);
     }
 
     private static async Task<int> RunAsync(string program, Dictionary<string, string> environment, string key)
@@ -158,7 +180,7 @@ public sealed class UpgradeTests
                     ) == Silos;
             },
             "all silos are up, with all copies and a whole council",
-            () => last
+            () => string.Join("\n", [last, .. _silos.Select(static (silo, i) => $"Silo {i}:\n{silo!.Said}")])
         );
     }
 

@@ -56,7 +56,8 @@ public sealed class BadInputTests(SharedServer server) : IClassFixture<SharedSer
         var idle = new List<RespConnection>();
         try
         {
-            for (int i = 0; i < Soak.Or(1000, 10_000); i++)
+            // The server accepts 10,000 clients, as Redis does.
+            for (int i = 0; i < Soak.Or(1000, 9900); i++)
                 idle.Add(new RespConnection(server.Port));
             using var client = new RespConnection(server.Port);
             Assert.Equal("+OK\n", client.Ask("SET", "a", "1"));

@@ -16,8 +16,10 @@ public sealed class CheckpointTests
         try
         {
             int[] written = new int[writers];
-            for (int start = 0; start < Soak.Or(2, 20); start++)
+            for (int startsLeft = Soak.Or(2, 20); startsLeft > 0; startsLeft--)
             {
+                // No key is written twice, so the last start finds any older one that was lost on the way.
+                int[] checkFrom = startsLeft == 1 ? new int[writers] : [.. written];
                 using (var saver = new RespConnection(server.Port))
                 {
                     bool ends = false;
@@ -54,7 +56,7 @@ public sealed class CheckpointTests
                 using var reader = new RespConnection(server.Port);
                 for (int writer = 0; writer < writers; writer++)
                 {
-                    for (int i = 0; i < written[writer]; i++)
+                    for (int i = checkFrom[writer]; i < written[writer]; i++)
                         Check(reader, writer, i);
                 }
             }

@@ -40,7 +40,7 @@ public sealed class MapFailureTests(MapCluster cluster, ITestOutputHelper output
             Dictionary<string, byte[]> ballast = Enumerable
                 .Range(0, 2400)
                 .ToDictionary(static i => $"ballast {i}", static i => new byte[i % 4 == 0 ? 16_000 : 1500]);
-            await _clients[0].SetManyAsync(ballast);
+            await RepeatIfInterruptedAsync(() => _clients[0].SetManyAsync(ballast));
             for (int i = 0; i < 100; i++)
                 written[$"kept {round} {i}"] = await _clients[0].SetAsync($"kept {round} {i}", new byte[i * 100]);
             var recorder = new Recorder(_clients);
@@ -77,7 +77,7 @@ public sealed class MapFailureTests(MapCluster cluster, ITestOutputHelper output
         await cluster.WholeAsync();
 
         Task RemoveAsync(IEnumerable<string> keys) =>
-            Task.WhenAll(keys.Select(key => _clients[0].RemoveAsync(key).AsTask()));
+            RepeatIfInterruptedAsync(() => Task.WhenAll(keys.Select(key => _clients[0].RemoveAsync(key).AsTask())));
 
         Task ShrinksAsync(long bytes) =>
             Eventually.Async(
@@ -88,4 +88,22 @@ public sealed class MapFailureTests(MapCluster cluster, ITestOutputHelper output
         async Task CheckAsync(string key, long version) =>
             Assert.Equal(version, (await _clients[0].GetAsync(key))?.Version);
     }
+
+    // Soon after a silo has returned, a batch that takes a second is reported as interrupted.
+    private static Task RepeatIfInterruptedAsync(Func<Task> write) =>
+        Eventually.Async(
+            async () =>
+            {
+                try
+                {
+                    await write();
+                    return true;
+                }
+                catch (RumSharedMapException e) when (e.Error == RumSharedMapError.OutcomeUnknown)
+                {
+                    return false;
+                }
+            },
+            "a batch is written without interruption"
+        );
 }

@@ -30,7 +30,7 @@ public sealed class MapSampleTests(MapCluster cluster, ITestOutputHelper output)
     {
         string times = Soak.Runs ? "10" : "0.1";
         using Sample sample = Start("GrainState", "grain_state", "--times", times, "--port", $"{Ports.Free()}");
-        Assert.True(await sample.ExitAsync() == 0, sample.Said);
+        Assert.True(await sample.ExitAsync(Soak.Or(180, 1800)) == 0, sample.Said);
         output.WriteLine(sample.Said);
         Assert.InRange(
             double.Parse(

@@ -182,13 +182,13 @@ demo-power-cut: all ## Kill three silos and their servers, start them again, and
 demo-lua: all ## Compare rum-lua with lua5.4 on a script eight times larger than its cache; DEMO_LUA_CACHE=8M
 	$(if $(ONLY_LIST),@:,@eng/install.sh lua && { test -x $(OUT)/bin/rum-lua || $(MAKE) --no-print-directory $(OUT)/bin/rum-lua; } && eng/demo-lua.sh)
 
-test: ## Build, lint and run the tests, without the long scenarios
+test: ## Build, lint and run the tests, without the long scenarios; MODULES="Unit Kvs"
 	@eng/test.sh
 
 test-long: ## Run the long scenarios, such as rolling restarts and kills under load
 	@LONG=only eng/test.sh
 
-soak: ## Run all tests in their long forms, and the upgrade tests (an hour or more)
+soak: ## Run all tests in their long forms, and the upgrade tests (several hours); MODULES="Unit Kvs"
 	@RUM_SOAK=1 eng/test.sh
 
 test-orleans: dotnet ## Run only the tests of the Orleans plane

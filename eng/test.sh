@@ -1,10 +1,19 @@
 #!/bin/bash
 # Builds and runs the tests that this machine can run: without those of the kind "long", with LONG=only just those, and
 # with RUM_SOAK=1 all. The last line is "RESULT: N passed, N failed, N skipped"; the exit code is 0 only when something
-# ran and nothing failed.
+# ran and nothing failed. MODULES="Kvs S3" selects folders of tests/.
 set -uo pipefail
 cd "$(dirname "$0")/.."
 . eng/steps.sh
+
+# Those that take longest begin, so that none runs alone in the end. What nobody has put here comes last.
+modules=$({ printf '%s\n' Cluster Orleans Kvs Native Client S3 Dpdk Simulation; ls tests/*/Rum.*.Tests.csproj | sed 's|.*/Rum\.\(.*\)\.Tests\.csproj|\1|'; } | awk '!seen[$0]++')
+for module in ${MODULES:-}; do
+    grep -qxF -e "$module" <<< "$modules" && continue
+    echo "MODULES: there is no module $module. Choose from: ${modules//$'\n'/ }" >&2
+    exit 2
+done
+[ -z "${MODULES:-}" ] || modules=$(grep -xF -e "${MODULES// /$'\n'}" <<< "$modules")
 
 passed=0 failed=0 skipped=0
 skips=artifacts/test/skipped.txt failures=artifacts/test/failed.txt
@@ -98,7 +107,7 @@ if [ "${LONG:-}" != only ]; then
     fi
 fi
 
-if [ -n "${RUM_SOAK:-}" ]; then
+if [ -n "${RUM_SOAK:-}" ] && [ -z "${MODULES:-}" ]; then
     if step "Packages in an empty project" eng/packages.sh; then passed=$((passed + 1)); else fail "packages in an empty project"; fi
 fi
 
@@ -119,12 +128,14 @@ run_module() {
 export -f run_module
 export CONFIGURATION=${CONFIGURATION:-Release}
 
-# Those that take longest begin, so that none runs alone in the end. What nobody has put here comes last.
-modules=$({ printf '%s\n' Cluster Orleans Kvs Native Client S3 Dpdk Simulation; ls tests/*/Rum.*.Tests.csproj | sed 's|.*/Rum\.\(.*\)\.Tests\.csproj|\1|'; } | awk '!seen[$0]++')
-# Three at a time on two processors: most tests wait for processes.
+
+# Three at a time on two processors: most tests wait for processes. The long forms of one module keep all processors
+# busy, and beside two others a request that passes several threads takes tens of milliseconds.
+together=3
+[ -z "${RUM_SOAK:-}" ] || together=1
 export RUM_TEST_CORES=$PWD/artifacts/test/cores
 rm -rf artifacts/test/*.code "$RUM_TEST_CORES"
-step "Tests" xargs -P 3 -I{} bash -c 'run_module {}' <<< "$modules"
+step "Tests" xargs -P $together -I{} bash -c 'run_module {}' <<< "$modules"
 log=artifacts/test/dotnet.log
 : > "$log"
 for module in $modules; do
@@ -166,4 +177,5 @@ sed -nE 's/^(passed|failed) (.*) \(([0-9hms ]+)\)$/\3\t\2/p' "$log" \
     | awk -F'\t' '{ s = 0; n = split($1, parts, " "); for (i = 1; i <= n; i++) s += parts[i] * (parts[i] ~ /ms$/ ? 0.001 : parts[i] ~ /h$/ ? 3600 : parts[i] ~ /m$/ ? 60 : 1); printf "%8.1f s  %s\n", s, $2 }' \
     | sort -rn | head -20
 [ -n "${LONG:-}${RUM_SOAK:-}" ] || printf '\nThe long scenarios were not run: make test-long\n'
+[ -z "${MODULES:-}" ] || printf '\nOnly these modules were run: %s\n' "$MODULES"
 finish

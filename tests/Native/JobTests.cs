@@ -37,6 +37,10 @@ public sealed partial class JobTests(NativePrograms programs) : IClassFixture<Na
     }
 
     [Fact]
+    public void A_mutex_with_priority_inheritance_works_while_its_page_is_remote() =>
+        Passes("waits_for_a_mutex_with_priority_inheritance", [TinyCache]);
+
+    [Fact]
     public void The_cache_follows_the_cgroup_and_a_reservation_needs_no_capacity()
     {
         using var group = new LimitedGroup(LimitBytes);

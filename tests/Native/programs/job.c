@@ -3,6 +3,7 @@
 
 #include <dirent.h>
 #include <dlfcn.h>
+#include <errno.h>
 #include <pthread.h>
 #include <sys/mman.h>
 #include <sys/prctl.h>
@@ -308,7 +309,39 @@ static void claims_room_before_it_is_paged(void)
     CHECK(status_mib("RssAnon:") > 64, "the cache has %ld MiB", status_mib("RssAnon:"));
 }
 
+static void *lock_and_unlock(void *mutex)
+{
+    CHECK(pthread_mutex_lock(mutex) == 0 && pthread_mutex_unlock(mutex) == 0, "the waiter's turn");
+    return NULL;
+}
+
+static void do_nothing(int number) { (void)number; }
+
+/* After each signal the kernel reads the mutex again, whose page has left by then. */
+static void waits_for_a_mutex_with_priority_inheritance(void)
+{
+    char *other = filled(LARGE / 8, 0);
+    pthread_mutex_t *mutex = (pthread_mutex_t *)filled(MIB, 0);
+    pthread_mutexattr_t options;
+    pthread_t waiter;
+    pthread_mutexattr_init(&options);
+    pthread_mutexattr_settype(&options, PTHREAD_MUTEX_ERRORCHECK);
+    pthread_mutexattr_setprotocol(&options, PTHREAD_PRIO_INHERIT);
+    CHECK(pthread_mutex_init(mutex, &options) == 0 && pthread_mutex_lock(mutex) == 0, "the first lock");
+    CHECK(pthread_mutex_lock(mutex) == EDEADLK, "the mutex keeps its type");
+    CHECK(signal(SIGUSR1, do_nothing) != SIG_ERR, "signal");
+    CHECK(pthread_create(&waiter, NULL, lock_and_unlock, mutex) == 0, "pthread_create");
+    for (int round = 0, signals = 0; signals < 2; round++) {
+        unsigned char resident;
+        fill(other, LARGE / 8, (uint64_t)round);
+        CHECK(mincore(mutex, PAGE, &resident) == 0 && round < 500, "the mutex is not evicted");
+        if (!(resident & 1) && pthread_kill(waiter, SIGUSR1) == 0) signals++;
+    }
+    CHECK(pthread_mutex_unlock(mutex) == 0 && pthread_join(waiter, NULL) == 0, "the hand-over");
+}
+
 static const struct test tests[] = {
+    {"waits_for_a_mutex_with_priority_inheritance", waits_for_a_mutex_with_priority_inheritance},
     {"goes_on_beside_a_stopped_process", goes_on_beside_a_stopped_process},
     {"grows_slowly", grows_slowly},
     {"claims_room_before_it_is_paged", claims_room_before_it_is_paged},

@@ -541,6 +541,8 @@ static void do_grow(void) {
     }
     REQUIRE(result == start_of(range));
     extend(grown, range.count);
+    // It may now touch a part of its old piece, with which the kernel need not merge it.
+    split_pieces(grown);
     note(grown);
     use_new(added);
 }

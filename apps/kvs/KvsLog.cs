@@ -20,6 +20,12 @@ internal static partial class KvsLog
     )]
     public static partial void Stops(ILogger logger);
 
+    [LoggerMessage(Level = LogLevel.Information, Message = "warmed up for a quick takeover")]
+    public static partial void Warm(ILogger logger);
+
+    [LoggerMessage(Level = LogLevel.Information, Message = "still warming up; a takeover is slower until that ends")]
+    public static partial void StillWarmingUp(ILogger logger);
+
     [LoggerMessage(
         Level = LogLevel.Information,
         Message = "the takeover will be slower, as the warm-up failed: {Cause}"

@@ -18,14 +18,35 @@ internal static class WarmUp
     // Full silos make the engine wait for capacity.
     private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(10);
 
-    /// <summary>Never fails: a standby that is not warm only takes over more slowly.</summary>
+    /// <summary>
+    /// Never fails: a standby that is not warm only takes over more slowly. After <see cref="Timeout"/>, the warm-up
+    /// continues in the background.
+    /// </summary>
     public static async Task RunAsync(RumClient client, ServerSettings settings, ILogger logger, CancellationToken stop)
     {
         try
         {
-            await Task.Run(() => WriteAndLoadAsync(client, settings), stop).WaitAsync(Timeout, stop);
+            await Task.Run(() => RunAndLogAsync(client, settings, logger, stop), stop).WaitAsync(Timeout, stop);
         }
-        catch (Exception e) when (e is not OperationCanceledException)
+        catch (TimeoutException)
+        {
+            KvsLog.StillWarmingUp(logger);
+        }
+    }
+
+    private static async Task RunAndLogAsync(
+        RumClient client,
+        ServerSettings settings,
+        ILogger logger,
+        CancellationToken stop
+    )
+    {
+        try
+        {
+            await WriteAndLoadAsync(client, settings);
+            KvsLog.Warm(logger);
+        }
+        catch (Exception e) when (!stop.IsCancellationRequested)
         {
             KvsLog.NotWarm(logger, e.Message);
         }

@@ -137,7 +137,7 @@ public sealed class DurabilityTests(SharedSilo silo)
         }
         using KvsProcess standby = silo.Start("contested", "--standby");
         await standby.SaysAsync("standing by");
-        Assert.DoesNotContain("warm-up failed", standby.Errors);
+        await standby.SaysAsync("warmed up");
         using (var client = new RespConnection(first.Port))
             Assert.Equal("+OK\n", client.Ask("SET", "a", "1"));
         Assert.Equal(0, await first.StopAsync());

@@ -9,8 +9,8 @@ namespace Rum.Native.Tests;
 /// </summary>
 public sealed class NativePrograms : IAsyncLifetime
 {
-    /// <summary>Ends what hangs; a loaded machine needs a part of it. Long forms do eight times the work.</summary>
-    private static readonly TimeSpan Patience = TimeSpan.FromMinutes(Soak.Or(3, 24));
+    /// <summary>Ends what hangs; a loaded machine needs a part of it. </summary>
+    private static readonly TimeSpan Patience = TimeSpan.FromMinutes(3);
 
     internal static readonly string Root = typeof(NativePrograms)
         .Assembly.GetCustomAttributes<AssemblyMetadataAttribute>()

@@ -19,8 +19,11 @@ public sealed class SqliteTests(NativePrograms programs) : IClassFixture<NativeP
 
     [Fact]
     [Trait("kind", "long")]
-    public void A_kill_at_a_random_moment_leaves_what_it_would_on_a_local_file() =>
-        Assert.Equal("12 settings keep their commits\n", Try("kills", $"{Soak.Or(1, 8)}"));
+    public void A_kill_at_a_random_moment_leaves_what_it_would_on_a_local_file()
+    {
+        for (int seed = 0; seed < Soak.Or(1, 8); seed++)
+            Assert.Equal("12 settings keep their commits\n", Try("kills", $"{seed}"));
+    }
 
     [Theory]
     [InlineData("wal")]

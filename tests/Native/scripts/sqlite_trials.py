@@ -88,13 +88,12 @@ def kill_once(uri, journal, synchronous, seed):
     assert found in (f"ok {acknowledged}\n", f"ok {acknowledged + 1}\n"), f"{uri}, {acknowledged} commits: {found}"
 
 
-def kills(rounds):
+def kills(seed):
     with tempfile.TemporaryDirectory() as folder, ThreadPoolExecutor(12) as pool:
         def trial(setting):
             name = "-".join(setting)
-            for seed in range(int(rounds)):
-                for uri in (f"file:{folder}/{name}", f"file:{name}/app.db?vfs=rum"):
-                    kill_once(uri, *setting, f"{name}{seed}")
+            for uri in (f"file:{folder}/{name}", f"file:{name}/app.db?vfs=rum"):
+                kill_once(uri, *setting, f"{name}{seed}")
 
         settings = [(journal, synchronous) for journal in ("delete", "truncate", "persist", "wal")
                     for synchronous in ("off", "normal", "full")]

@@ -648,11 +648,14 @@ static void *exit_with_mutexes(void *argument) {
 }
 
 static void do_abandon_mutexes(void) {
-    struct holder holder = {.worker = self, .mutexes = mmap(NULL, PAGE, READ_WRITE, ANONYMOUS, -1, 0)};
+    // Only process-shared mutexes keep their priority inheritance.
+    int shared = below(4) == 0, flags = shared ? MAP_SHARED | MAP_ANONYMOUS : ANONYMOUS;
+    struct holder holder = {.worker = self, .mutexes = mmap(NULL, PAGE, READ_WRITE, flags, -1, 0)};
     pthread_mutexattr_t options;
     pthread_t thread;
     REQUIRE(holder.mutexes != MAP_FAILED && pthread_barrier_init(&holder.locked, NULL, 2) == 0);
     REQUIRE(pthread_mutexattr_init(&options) == 0 && pthread_mutexattr_setrobust(&options, PTHREAD_MUTEX_ROBUST) == 0);
+    if (shared) REQUIRE(pthread_mutexattr_setpshared(&options, PTHREAD_PROCESS_SHARED) == 0);
     for (size_t i = 0; i < MUTEXES; i++) {
         REQUIRE(pthread_mutexattr_setprotocol(&options, below(2) == 0 ? PTHREAD_PRIO_NONE : PTHREAD_PRIO_INHERIT) == 0);
         REQUIRE(pthread_mutex_init(&holder.mutexes[i], &options) == 0);

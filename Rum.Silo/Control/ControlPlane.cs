@@ -236,8 +236,7 @@ public sealed partial class ControlPlane : IControlSink, ISeatHolder, IDisposabl
         {
             // Only release fe1bac8 sends this form, and its own leader drops it on the Orleans plane. The sender then
             // tries every silo, so one upgraded silo lets the others complete their copies.
-            if (_forwarded.Wait(0))
-                _ = ForwardAsync(request, report with { Carried = true });
+            _ = ForwardAsync(request, report with { Carried = true });
         }
         else if (
             _plane.Carrier is not null
@@ -253,8 +252,7 @@ public sealed partial class ControlPlane : IControlSink, ISeatHolder, IDisposabl
                     or NoteProgram
         )
         {
-            if (_forwarded.Wait(0))
-                _ = ForwardAsync(request, decoded);
+            _ = ForwardAsync(request, decoded);
         }
         else
         {
@@ -309,6 +307,8 @@ public sealed partial class ControlPlane : IControlSink, ISeatHolder, IDisposabl
 
     private async Task ForwardAsync(ControlRequest request, CouncilRequest decoded)
     {
+        if (!_forwarded.Wait(0))
+            return;
         try
         {
             Answer(request, await _council!.AskAsync(decoded, _stop.Token));

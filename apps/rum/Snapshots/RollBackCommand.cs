@@ -147,11 +147,23 @@ internal sealed class RollBackCommand(CommandCouncil council, string? name, Canc
             if (chosen.Count == segments.Length)
                 return chosen;
         }
+        SegmentId missing = segments.Except(chosen.Keys).First();
         throw new IOException(
-            $"no snapshot on the silos' disks holds {(why.Length > 0 ? "an intact copy" : "all")} of "
-                + $"{await TitleAsync(segments.Except(chosen.Keys).First())}. Nothing was changed. "
-                + "Import a backup with rum snapshot import --free-first, or delete the segment"
+            $"no snapshot {(name is null ? "" : $"'{name}' ")}on the silos' disks "
+                + $"holds {(why.Length > 0 ? "an intact copy" : "all")} of "
+                + $"{await TitleAsync(missing)}. Nothing was changed. {await NextStepAsync(missing)}"
         );
+    }
+
+    private async Task<string> NextStepAsync(SegmentId segment)
+    {
+        RecoveryStatus status = await StatusAsync();
+        bool listsAll = status.Lost.Count == status.Counts.Sum();
+        if (listsAll && status.Lost.All(it => it.Id != segment))
+            return "The segment has lost no pages. To replace it with a saved copy, use rum snapshot import --replace";
+        return name is null
+            ? "Import a backup with rum snapshot import --free-first, or delete the segment"
+            : "Leave out --name to try the other snapshots";
     }
 
     private async Task<string> TitleAsync(SegmentId id)

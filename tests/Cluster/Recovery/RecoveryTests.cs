@@ -78,7 +78,9 @@ public sealed class RecoveryTests : IDisposable
     {
         using var cluster = new TestCluster(2, "--lease", "3s") { Seats = true };
         Moments moments = await StartAsync(cluster);
+        await moments.RumAsync(0, "snapshot", "create", "empty");
         string name = await CreateOnBothAsync(cluster, moments);
+        Assert.Contains("has lost no pages", await moments.RumAsync(1, "snapshot", "recover", name));
         await moments.RumAsync(0, "snapshot", "create", "kept");
         await moments.WriteAsync(name, 10);
         using NativeProgram writer = moments.Start("write", name);
@@ -90,6 +92,7 @@ public sealed class RecoveryTests : IDisposable
         using (RumProcess status = moments.StartRum("status"))
             await status.SaysAsync("rum snapshot recover");
         Assert.Contains("--force", await moments.RumAsync(1, "snapshot", "delete", "kept"));
+        Assert.Contains("Leave out --name", await moments.RumAsync(1, "snapshot", "recover", name, "--name", "empty"));
         Assert.Contains("went back to snapshot kept", await moments.RumAsync(0, "snapshot", "recover"));
         Assert.NotEqual(0, await writer.ExitAsync());
         Assert.Equal(Moments.First, await moments.VerifyAsync(name));

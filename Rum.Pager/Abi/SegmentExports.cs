@@ -159,7 +159,7 @@ internal static unsafe class SegmentExports
     {
         try
         {
-            ProcessRuntime.Current.Segments.Close(address);
+            ProcessRuntime.Current.CloseSegment(address);
             return 0;
         }
         catch (Exception failure)

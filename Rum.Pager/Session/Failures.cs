@@ -45,7 +45,7 @@ internal static class Failures
     public static string Explain(RumError error) =>
         error switch
         {
-            RumError.PinBudgetExceeded => "more pages would be pinned than the cache (RUM_CACHE) can hold.",
+            RumError.PinBudgetExceeded => "pinned pages must take less than seven eighths of the cache (RUM_CACHE).",
             RumError.SessionExpired =>
                 "the session ended: its lease expired, or the silos now belong to another cluster; "
                     + "its memory is gone.",

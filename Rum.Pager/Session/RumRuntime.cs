@@ -75,6 +75,14 @@ internal sealed partial class RumRuntime
         Segments.Free(address);
     }
 
+    /// <summary>Writes a segment back and unmaps it.</summary>
+    internal void CloseSegment(nint address)
+    {
+        if (Heap.Owns(address))
+            throw new CallException(RumError.BadPointer, $"0x{address:x} is in the heap, not a segment; use rum_free.");
+        Segments.Close(address);
+    }
+
     /// <summary>Allocates zeros.</summary>
     public nint AllocateZeros(nuint count, nuint size)
     {
@@ -140,7 +148,8 @@ internal sealed partial class RumRuntime
     }
 
     /// <summary>Ends one pin.</summary>
-    public void Unpin(nint address, nuint length) => OnRange(address, length, "unpinned", _pager.Unpin);
+    public void Unpin(nint address, nuint length) =>
+        OnRange(address, length, "unpinned", _pager.Unpin, "not all of their pages are pinned");
 
     /// <summary>Makes a range zeros; whole pages are dropped here and at the silos.</summary>
     public void Discard(nint address, nuint length)
@@ -173,7 +182,13 @@ internal sealed partial class RumRuntime
     /// <summary>Flushes all and empties the cache.</summary>
     public void FlushCache() => Failures.Check(_pager.FlushAndDrop(0, 0), "the cache could not be flushed");
 
-    private void OnRange(nint address, nuint length, string what, Func<nint, long, RumError> act)
+    private void OnRange(
+        nint address,
+        nuint length,
+        string what,
+        Func<nint, long, RumError> act,
+        string? whyInvalid = null
+    )
     {
         bool known =
             length <= long.MaxValue
@@ -186,6 +201,9 @@ internal sealed partial class RumRuntime
                 RumError.BadPointer,
                 $"{length} bytes at 0x{address:x} cannot be {what}: they are not remote memory of this process."
             );
-        Failures.Check(act(address, (long)length), $"{length} bytes at 0x{address:x} cannot be {what}");
+        RumError error = act(address, (long)length);
+        if (error == RumError.InvalidArgument && whyInvalid is not null)
+            throw new CallException(error, $"{length} bytes at 0x{address:x} cannot be {what}: {whyInvalid}.");
+        Failures.Check(error, $"{length} bytes at 0x{address:x} cannot be {what}");
     }
 }

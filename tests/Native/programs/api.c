@@ -116,6 +116,10 @@ static void refuses_wrong_pointers(void)
     CHECK_ERROR(rum_free(big + PAGE), "BadPointer");
     CHECK(rum_realloc(&here, 10) == NULL && rum_realloc(p + 16, 10) == NULL, "realloc of a wrong pointer");
     CHECK(rum_usable_size(&here) == 0 && rum_usable_size(p + 1) == 0, "size of a wrong pointer");
+    CHECK_ERROR(rum_close(p), "BadPointer");
+    CHECK(strstr(rum_last_error(), "use rum_free") != NULL, "message: %s", rum_last_error());
+    CHECK_ERROR(rum_unpin(big, PAGE), "InvalidArgument");
+    CHECK(strstr(rum_last_error(), "pages are pinned") != NULL, "message: %s", rum_last_error());
     CHECK(rum_free(p) == 0 && rum_free(big) == 0, "rum_free");
     CHECK_ERROR(rum_free(p), "BadPointer");
     CHECK(strstr(rum_last_error(), "already freed") != NULL, "words: %s", rum_last_error());

@@ -97,7 +97,7 @@ test-jobs: all ## Test rum run under Slurm and systemd in a QEMU guest (as root)
 test-systems: dist deb ## Test the archive and the package on glibc 2.34 and Debian 13 (as root); SCENARIOS="..."
 	$(if $(ONLY_LIST),@:,@eng/install.sh pci systems && tests/Systems/run.sh)
 
-test-network: all ## Test programs on full links beside TCP, and on overloaded silos (as root); SCENARIOS="..."
+test-network: all ## Test programs on saturated links beside TCP, and on overloaded silos (as root); SCENARIOS="..."
 	$(if $(ONLY_LIST),@:,@eng/install.sh network && tests/Network/run.sh)
 
 .PHONY: test-network test-systems test-pci test-disk test-jobs test-s3-peer test-queues
@@ -206,7 +206,7 @@ chaos: all ## Inject faults, power cuts and disk faults into real clusters for S
 fuzz: dotnet ## Fuzz the decoders of packets, handshakes, commands, RESP and S3; SECONDS_MAX=600 SEED=n
 	$(if $(ONLY_LIST),@:,@eng/fuzz.sh)
 
-bench: all ## Measure the figures of docs/BENCHMARKS.md and rewrite its tables; REPEATS=3
+bench: all ## Measure the figures of docs/BENCHMARKS.md, except the comparison with swap, and rewrite its tables; REPEATS=3
 	@eng/install.sh bench
 	$(if $(ONLY_LIST),@:,@$(OUT)/bin/rum bench --page docs/BENCHMARKS.md --repeats $(or $(REPEATS),3))
 

@@ -40,8 +40,7 @@
  * fixed buffers, RDMA) is only safe while the memory is pinned (rum_pin): the kernel then can't tell that a device
  * still writes to a page. rum_init says so on stderr.
  *
- * C11 and C++17. In C++ rum_alloc, rum_free and rum_get are overloaded as below; in C the names with a suffix do the
- * same.
+ * C11 and C++17. In C++ rum_alloc and rum_free are overloaded as below; in C the names with a suffix do the same.
  */
 #ifndef RUM_INCLUDE_RUM_H
 #define RUM_INCLUDE_RUM_H

@@ -38,6 +38,9 @@ internal sealed class CongestionWindow
     private const int CrowdedTimeouts = 8,
         CrowdedPages = 6;
 
+    // The smallest window multiplies the round trip by 200, so one late reply would stall a fast link for seconds.
+    private const int RecentRoundTripsMax = 8;
+
     // Pacing lets this much go at once: timers are not more precise.
     private const int BurstPages = 4;
     private const long BurstNs = 200_000;
@@ -45,6 +48,7 @@ internal sealed class CongestionWindow
     private double _size = InitialPages,
         _slowStartEnd = PagesMax;
     private int _crowdedPages;
+    private RecentRoundTrip _recent;
     private long _pacedUntilNs,
         _lastRoundTripNs,
         _reducedNs = -1;
@@ -67,7 +71,10 @@ internal sealed class CongestionWindow
     public bool IsCrowded => _size < 1 && _crowdedPages > 0;
 
     /// <summary>The time between two pages at this window's rate.</summary>
-    public long GapNs => (long)Math.Min(_lastRoundTripNs / _size, PauseNsMax);
+    public long GapNs => (long)Math.Min(RoundTripNs / _size, PauseNsMax);
+
+    private long RoundTripNs =>
+        _recent.Ns == 0 ? _lastRoundTripNs : Math.Min(_lastRoundTripNs, RecentRoundTripsMax * _recent.Ns);
 
     public int InFlight { get; private set; }
 
@@ -127,6 +134,9 @@ internal sealed class CongestionWindow
     /// <summary>These pages are lost, or no longer waited for.</summary>
     public void Release(int pages) => InFlight -= pages;
 
+    /// <summary>The round trip of any request, including a repeated one.</summary>
+    public void AddSample(long roundTripNs) => _recent.Add(Math.Max(roundTripNs, 1));
+
     /// <summary>A request that was sent only once got its first reply.</summary>
     public void Measured(long sentNs, long baseRoundTripNs, bool wasOverdue, long nowNs)
     {
@@ -158,7 +168,7 @@ internal sealed class CongestionWindow
     /// <summary>A packet was lost. False: the window has shrunk since it was sent, for the same congestion.</summary>
     public bool Lost(long sentNs, long roundTripNs, long nowNs)
     {
-        // Repeated requests give the window no samples.
+        // Measured is not called for repeated requests.
         _lastRoundTripNs = Math.Max(_lastRoundTripNs, roundTripNs);
         if (sentNs <= _reducedNs)
             return false;

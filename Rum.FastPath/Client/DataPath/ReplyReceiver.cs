@@ -151,8 +151,11 @@ internal sealed unsafe class ReplyReceiver(
             window.Measured(slot->AskedNs, peer.RoundTrip.BaseNs, slot->TimedOut || slot->IsProbed, cameNs);
         }
         // A read that has been round the replicas may get the reply to an earlier visit.
-        if (isOriginal || slot->Moves < 2)
-            retransmitter.AddSample(peer, Math.Max(nowNs - slot->AskedNs, 0));
+        if (!isOriginal && slot->Moves >= 2)
+            return;
+        long sampleNs = Math.Max(nowNs - slot->AskedNs, 0);
+        retransmitter.AddSample(peer, sampleNs);
+        peer.Port.WindowFor(slot)?.AddSample(sampleNs);
     }
 
     /// <summary>The replica that a read has left was only slow. Without this sample, all would leave it.</summary>

@@ -15,6 +15,22 @@ public sealed class CongestionWindowTests
     public void A_standing_queue_shrinks_the_window() =>
         Assert.InRange(SizeAfterLateReplies(pagesLeftInFlight: 2), 16, 40);
 
+    [Theory]
+    [InlineData(1, 48_000_000)]
+    [InlineData(2, 48_000_000)]
+    [InlineData(3, 4_000_000_000)]
+    public void Only_a_lasting_delay_makes_the_smallest_window_pause_for_seconds(int lateReplies, long gapNs)
+    {
+        const long LateNs = 50_000_000;
+        var window = new CongestionWindow();
+        for (int reply = 0; reply < 10 + lateReplies; reply++)
+            window.AddSample(reply < 10 ? BaseNs : LateNs);
+        for (long nowNs = RoundNs; nowNs < 100 * RoundNs; nowNs += RoundNs)
+            window.Lost(nowNs, LateNs, nowNs);
+
+        Assert.Equal(gapNs, window.GapNs);
+    }
+
     private static int SizeAfterLateReplies(int pagesLeftInFlight)
     {
         var window = new CongestionWindow();

@@ -1,3 +1,5 @@
+using System.Numerics;
+
 namespace Rum.Pager.Paging;
 
 /// <summary>Ranges that the program asked for (rum_prefetch), fetched a block at a time, the newest first.</summary>
@@ -23,8 +25,11 @@ internal sealed class PrefetchRanges(PagerCore core, int cachePages)
             ref (Region Region, long Page, long End) range = ref _ranges[Count - 1];
             for (; !range.Region.Closed && range.Page < range.End; range.Page = PageBlock.EndOf(range.Page))
             {
-                if (core.Faults.TryAnnounce(range.Region.Space, PageSet.From(range.Page, range.End)))
+                PageSet left = core.Faults.Announce(range.Region.Space, PageSet.From(range.Page, range.End));
+                if (left.Bits == 0)
                     continue;
+                // A page whose fetch fails becomes remote again, and must not be requested over and over.
+                range.Page = left.First + BitOperations.TrailingZeroCount(left.Bits);
                 if (core.Channel!.Outstanding > 0 || core.Reader.Count > 0 || core.Evictor.ExpectsRoom)
                     return;
                 break;

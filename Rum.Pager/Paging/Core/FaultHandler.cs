@@ -95,17 +95,17 @@ internal sealed unsafe class FaultHandler(
         return blocks > 0;
     }
 
-    /// <summary>Fetches the remote pages of a set that the program will use soon. False: not all of them yet.</summary>
-    internal bool TryAnnounce(AddressSpace space, PageSet pages)
+    /// <summary>Fetches the remote pages of a set that the program will use soon. Returns those left over.</summary>
+    internal PageSet Announce(AddressSpace space, PageSet pages)
     {
         PageSet remote = space.Find(pages, PagePlace.Remote),
             taken = TakeFront(remote, Math.Min(reader.AheadPagesMax, room.Free - 1));
         if (taken.Bits == 0)
-            return remote.Bits == 0;
+            return remote;
         policy.Announced(space.Table, taken);
         reader.Begin(space, taken);
         counts.Prefetched += taken.Count;
-        return taken == remote;
+        return remote with { Bits = remote.Bits & ~taken.Bits };
     }
 
     /// <summary>Brings the pages of a set that a pin waits for. False: not all of them are on their way yet.</summary>

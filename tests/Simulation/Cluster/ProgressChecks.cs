@@ -17,6 +17,9 @@ internal sealed class ProgressChecks(
     // More can't be done in a millisecond: it is less than 100 frames.
     public const long SpinRounds = 4_000;
 
+    // A run needs a few thousand.
+    private const long PagesMax = 200_000;
+
     private long _lookedNs = long.MinValue;
 
     /// <summary>Nothing grows without a limit.</summary>
@@ -50,6 +53,8 @@ internal sealed class ProgressChecks(
                 $"spins: {SpinRounds} rounds within a millisecond, and still there is something to do for {busy}"
             );
         }
+        if (ledger.Completed > PagesMax)
+            throw World.Wrong($"spins: more than {PagesMax} pages were requested");
         _lookedNs = world.NowNs;
     }
 

@@ -9,7 +9,7 @@ namespace Rum.Native.Tests;
 /// </summary>
 public sealed class NativePrograms : IAsyncLifetime
 {
-    /// <summary>Ends what hangs; a loaded machine needs a part of it. </summary>
+    /// <summary>Ends what hangs; a loaded machine needs a part of it.</summary>
     private static readonly TimeSpan Patience = TimeSpan.FromMinutes(3);
 
     internal static readonly string Root = typeof(NativePrograms)

@@ -160,7 +160,11 @@ internal sealed partial class Workload
         bool store = !at.ReadOnly && Random.Next(3) == 0;
         if (scenario.Scans && Random.Next(2) == 0)
             (first, count, store) = (step > 0 ? 0 : at.Model.Count - 1, at.Model.Count, store && Random.Next(3) == 0);
-        for (int i = first; count > 0 && i >= 0 && i < at.Model.Count; i += step, count--)
+        // In a cache full of lost pages, each of thousands of accesses waits until it is given up.
+        long endNs = scenario is { Scans: true, FaultTimeoutNs: > 0 }
+            ? world.NowNs + 4 * scenario.FaultTimeoutNs
+            : long.MaxValue;
+        for (int i = first; count > 0 && i >= 0 && i < at.Model.Count && world.NowNs < endNs; i += step, count--)
         {
             int page = i;
             foreach (long w in Until(t, at, page, () => t.Look(at, page)))

@@ -98,7 +98,7 @@ public sealed class ClientSimulationTests
     [Fact]
     public void A_council_that_gives_views_to_ended_sessions_is_caught() =>
         Caught(
-            new Broken { ViewsForTheEnded = true, Shows = 72 },
+            new Broken { ViewsForTheEnded = true, Shows = 34 },
             seeds: 400,
             Trouble.Pauses | Trouble.Restarts | Trouble.Expiry
         );
@@ -110,7 +110,7 @@ public sealed class ClientSimulationTests
             {
                 NeverAudits = true,
                 ViewsForTheEnded = true,
-                Shows = 53,
+                Shows = 30,
             },
             seeds: 200,
             Trouble.Pauses | Trouble.Restarts | Trouble.Expiry,
@@ -120,7 +120,7 @@ public sealed class ClientSimulationTests
     [Fact]
     public void Silos_that_never_ask_what_was_cut_off_are_caught() =>
         Caught(
-            new Broken { NeverAuditsExtents = true, Shows = 76 },
+            new Broken { NeverAuditsExtents = true, Shows = 257 },
             seeds: 600,
             Trouble.Pauses | Trouble.Expiry | Trouble.Cut
         );

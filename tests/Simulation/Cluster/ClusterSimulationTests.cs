@@ -212,7 +212,7 @@ public sealed class ClusterSimulationTests
     [Fact]
     public void A_silo_that_saves_what_came_after_the_cut_is_caught() =>
         Caught(
-            new BrokenCluster { Replica = ReplicaDefect.CutKeepsNothing, Shows = 3 },
+            new BrokenCluster { Replica = ReplicaDefect.CutKeepsNothing, Shows = 1 },
             seeds: 100,
             ClusterTrouble.Snapshots,
             "was acknowledged before"

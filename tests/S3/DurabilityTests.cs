@@ -46,11 +46,7 @@ public sealed class DurabilityTests
                 Assert.Equal(hash, Convert.ToHexString(await SHA256.HashDataAsync(there.ResponseStream)));
             }
             // What was not acknowledged may be there, too, but then wholly.
-            foreach (
-                S3Object one in (
-                    await client.ListObjectsV2Async(new ListObjectsV2Request { BucketName = "all" })
-                ).S3Objects
-            )
+            foreach (S3Object one in await ListAsync(client))
             {
                 using GetObjectResponse there = await client.GetObjectAsync("all", one.Key);
                 Assert.Equal(
@@ -64,19 +60,20 @@ public sealed class DurabilityTests
         using (S3Process server = await S3Process.ServeAsync(cluster))
         {
             using AmazonS3Client client = server.Client();
-            List<S3Object> all = (
-                await client.ListObjectsV2Async(new ListObjectsV2Request { BucketName = "all" })
-            ).S3Objects;
-            await client.DeleteObjectsAsync(
-                new DeleteObjectsRequest
-                {
-                    BucketName = "all",
-                    Objects = [.. all.Select(one => new KeyVersion { Key = one.Key })],
-                }
-            );
+            foreach (S3Object[] batch in (await ListAsync(client)).Chunk(1000))
+                await client.DeleteObjectsAsync(
+                    new DeleteObjectsRequest
+                    {
+                        BucketName = "all",
+                        Objects = [.. batch.Select(one => new KeyVersion { Key = one.Key })],
+                    }
+                );
             Assert.Equal(0, await server.StopAsync());
         }
         Assert.Equal(0, await StoreCheck.TakenAsync(cluster));
+
+        static ValueTask<List<S3Object>> ListAsync(AmazonS3Client client) =>
+            client.Paginators.ListObjectsV2(new ListObjectsV2Request { BucketName = "all" }).S3Objects.ToListAsync();
     }
 
     [Fact]

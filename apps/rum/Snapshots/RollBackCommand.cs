@@ -148,23 +148,21 @@ internal sealed class RollBackCommand(CommandCouncil council, string? name, Canc
                 return chosen;
         }
         SegmentId missing = segments.Except(chosen.Keys).First();
+        await RefuseIfHealthyAsync(missing);
+        string nextStep = name is null
+            ? "Import a backup with rum snapshot import --free-first, or delete the segment"
+            : "Leave out --name to try the other snapshots";
         throw new IOException(
             $"no snapshot {(name is null ? "" : $"'{name}' ")}on the silos' disks "
                 + $"holds {(why.Length > 0 ? "an intact copy" : "all")} of "
-                + $"{await TitleAsync(missing)}. Nothing was changed. {await NextStepAsync(missing)}"
+                + $"{await TitleAsync(missing)}. Nothing was changed. {nextStep}"
         );
     }
 
-    private async Task<string> NextStepAsync(SegmentId segment)
-    {
-        RecoveryStatus status = await StatusAsync();
-        bool listsAll = status.Lost.Count == status.Counts.Sum();
-        if (listsAll && status.Lost.All(it => it.Id != segment))
-            return "The segment has lost no pages. To replace it with a saved copy, use rum snapshot import --replace";
-        return name is null
-            ? "Import a backup with rum snapshot import --free-first, or delete the segment"
-            : "Leave out --name to try the other snapshots";
-    }
+    // The status lists only some lost segments. The council checks for lost pages before it looks up the snapshot, and
+    // no snapshot has the number 0, so this request changes nothing.
+    private async Task RefuseIfHealthyAsync(SegmentId segment) =>
+        await council.DecideAsync(new RollBack(segment, Snapshot: 0), accepted: RumError.NotFound);
 
     private async Task<string> TitleAsync(SegmentId id)
     {

@@ -76,13 +76,13 @@ helm: ## Build a Helm chart from k8s/ into out/packages
 try-manifests: ## Validate k8s/ and compare it with the Helm chart (needs npm)
 	@eng/install.sh helm && eng/try-manifests.sh
 
-test-kubernetes: image ## Test the manual's steps on a local three-node Kubernetes (as root); SCENARIOS="..." INSTALLS=5
+test-kubernetes: image ## Test the manual's steps on a local three-node Kubernetes (as root); SCENARIOS="install upgrade" INSTALLS=5
 	$(if $(ONLY_LIST),@:,@eng/install.sh kubernetes && tests/Kubernetes/run.sh)
 
-test-pci: all ## Test DPDK on emulated PCI NICs in QEMU guests (as root); SCENARIOS="nics guide engines bond" NICS="..."
+test-pci: all ## Test DPDK on emulated PCI NICs in QEMU guests (as root); SCENARIOS="nics guide engines bond" NICS="igb"
 	$(if $(ONLY_LIST),@:,@eng/install.sh pci && tests/Pci/run.sh)
 
-test-disk: all ## Test rum disk with the kernel's client, and rum swap, in a QEMU guest (as root); SCENARIOS="..."
+test-disk: all ## Test rum disk with the kernel's client, and rum swap, in a QEMU guest (as root); SCENARIOS="filesystem swap"
 	$(if $(ONLY_LIST),@:,@eng/install.sh disk && tests/Disk/run.sh)
 
 test-s3-peer: dotnet ## Compare the statuses and error codes of rum-s3 with those of Ceph's radosgw
@@ -91,13 +91,13 @@ test-s3-peer: dotnet ## Compare the statuses and error codes of rum-s3 with thos
 test-queues: dotnet ## Run RQ, Bull, Celery and Sidekiq on rum-kvs, and kill their workers; QUEUES="rq bull"
 	$(if $(ONLY_LIST),@:,@eng/install.sh queues && tests/Queues/run.sh $(QUEUES))
 
-test-jobs: all ## Test rum run under Slurm and systemd in a QEMU guest (as root); SCENARIOS="..."
+test-jobs: all ## Test rum run under Slurm and systemd in a QEMU guest (as root); SCENARIOS="mappings slurm systemd"
 	$(if $(ONLY_LIST),@:,@eng/install.sh pci jobs && tests/Jobs/run.sh)
 
-test-systems: dist deb ## Test the archive and the package on glibc 2.34 and Debian 13 (as root); SCENARIOS="..."
+test-systems: dist deb ## Test the archive and the package on glibc 2.34 and Debian 13 (as root); SCENARIOS="archive deb"
 	$(if $(ONLY_LIST),@:,@eng/install.sh pci systems && tests/Systems/run.sh)
 
-test-network: all ## Test programs on saturated links beside TCP, and on overloaded silos (as root); SCENARIOS="..."
+test-network: all ## Test programs on saturated links beside TCP, and on overloaded silos (as root); SCENARIOS="overload links"
 	$(if $(ONLY_LIST),@:,@eng/install.sh network && tests/Network/run.sh)
 
 .PHONY: test-network test-systems test-pci test-disk test-jobs test-s3-peer test-queues

@@ -1,3 +1,4 @@
+using System.Diagnostics;
 using System.Net;
 using Rum.Core;
 using Rum.Core.Council;
@@ -13,6 +14,7 @@ internal sealed class CommandCouncil : IDisposable
 {
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(3);
     private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(200);
+    private static readonly TimeSpan OutageMax = TimeSpan.FromSeconds(30);
 
     private readonly CancellationToken _cancellation;
     private readonly SiloAddresses _addresses;
@@ -40,6 +42,27 @@ internal sealed class CommandCouncil : IDisposable
     {
         CouncilAnswer answer = await AskAnyAsync(request);
         return answer.Error == RumError.NotFound ? null : Checked<T>(answer);
+    }
+
+    /// <summary>Asks about work that has begun, which an election or a busy leader does not end.</summary>
+    public async Task<T> AskProgressAsync<T>(CouncilRequest request)
+        where T : CouncilAnswer
+    {
+        long begun = Stopwatch.GetTimestamp();
+        for (bool first = true; ; first = false)
+        {
+            try
+            {
+                return await AskAsync<T>(request);
+            }
+            catch (CommandFailedException e)
+                when (e.ExitCode == ExitCode.NoSilo && Stopwatch.GetElapsedTime(begun) < OutageMax)
+            {
+                if (first)
+                    Console.Error.WriteLine($"the council does not answer; waiting up to {OutageMax.TotalSeconds:0} s");
+            }
+            await Task.Delay(Pause, _cancellation);
+        }
     }
 
     private static T Checked<T>(CouncilAnswer answer)

@@ -140,7 +140,8 @@ internal static partial class SiloMemberCommands
         int stuck = 0;
         while (true)
         {
-            ClusterReport cluster = ReportMapper.Report((await council.AskAsync<StatusAnswer>(new Describe())).Status);
+            StatusAnswer answer = await council.AskProgressAsync<StatusAnswer>(new Describe());
+            ClusterReport cluster = ReportMapper.Report(answer.Status);
             SiloReport? now = cluster.Silos.FirstOrDefault(one => one.Id == silo.Id.Value);
             if (now is null || now.State == "left")
                 return;

@@ -130,10 +130,10 @@ internal static partial class TenantCommands
     // Each silo enforces its own copy of the directory, so a change holds only once all of them have fetched it.
     private static async Task AwaitSilosAsync(CommandCouncil council, CancellationToken cancellation)
     {
-        ulong changedIn = (await council.AskAsync<TenantsAnswer>(new ListTenants())).ChangedIn;
+        ulong changedIn = (await council.AskProgressAsync<TenantsAnswer>(new ListTenants())).ChangedIn;
         for (var waited = Stopwatch.StartNew(); ; await Task.Delay(Pause, cancellation))
         {
-            ClusterStatus status = (await council.AskAsync<StatusAnswer>(new Describe())).Status;
+            ClusterStatus status = (await council.AskProgressAsync<StatusAnswer>(new Describe())).Status;
             string[] behind =
             [
                 .. from silo in status.Members

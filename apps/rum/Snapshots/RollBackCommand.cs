@@ -93,7 +93,7 @@ internal sealed class RollBackCommand(CommandCouncil council, string? name, Canc
         _progress.Add(_progress.Total);
         for (; ; await Task.Delay(LookEvery, stop))
         {
-            RecoveryStatus status = await StatusAsync();
+            RecoveryStatus status = RecoveryOf(await council.AskProgressAsync<StatusAnswer>(new Describe()));
             foreach (RecoveredSegment back in status.Recovered.Where(it => it.Number > before && chosen.Remove(it.Id)))
             {
                 _lines.Add(
@@ -171,7 +171,10 @@ internal sealed class RollBackCommand(CommandCouncil council, string? name, Canc
     }
 
     private async Task<RecoveryStatus> StatusAsync() =>
-        (await council.AskAsync<StatusAnswer>(new Describe())).Status.Details?.Recovery
+        RecoveryOf(await council.AskAsync<StatusAnswer>(new Describe()));
+
+    private static RecoveryStatus RecoveryOf(StatusAnswer answer) =>
+        answer.Status.Details?.Recovery
         ?? throw new CommandFailedException(
             ExitCode.Failed,
             "recovery needs RUM 0.2 on every silo, and an operator key"

@@ -1,5 +1,4 @@
 using System.CommandLine;
-using System.Diagnostics;
 using Rum.Cli.Commands;
 using Rum.Cli.Output;
 using Rum.Core.Configuration;
@@ -13,7 +12,6 @@ namespace Rum.Cli.Snapshots;
 internal static class SnapshotCommands
 {
     private static readonly TimeSpan LookEvery = TimeSpan.FromMilliseconds(200);
-    private static readonly TimeSpan SilenceMax = TimeSpan.FromSeconds(30);
 
     public static Command Build() =>
         new("snapshot", "Save named segments to the silos' disks, back them up and restore them")
@@ -97,7 +95,8 @@ internal static class SnapshotCommands
         string said = "";
         while (true)
         {
-            SnapshotInfo? snapshot = (await LookAsync(council)).Snapshots.FirstOrDefault(s => s.TimeMs == time);
+            SnapshotsAnswer listed = await council.AskProgressAsync<SnapshotsAnswer>(new ListSnapshots());
+            SnapshotInfo? snapshot = listed.Snapshots.FirstOrDefault(s => s.TimeMs == time);
             if (snapshot is null)
                 throw new CommandFailedException(ExitCode.Failed, "the snapshot was deleted before it was complete");
             if (snapshot.State is SnapshotState.Complete or SnapshotState.Failed)
@@ -110,23 +109,6 @@ internal static class SnapshotCommands
             if (now != said)
                 Console.Error.WriteLine(said = now);
             await Task.Delay(LookEvery, cancellation);
-        }
-    }
-
-    // What a million segments take of the council's time, or an election, doesn't end a snapshot that was begun.
-    private static async Task<SnapshotsAnswer> LookAsync(CommandCouncil council)
-    {
-        for (long begun = Stopwatch.GetTimestamp(); ; )
-        {
-            try
-            {
-                return await council.AskAsync<SnapshotsAnswer>(new ListSnapshots());
-            }
-            catch (CommandFailedException silent)
-                when (silent.ExitCode == ExitCode.NoSilo && Stopwatch.GetElapsedTime(begun) < SilenceMax)
-            {
-                // Each question waits by itself.
-            }
         }
     }
 

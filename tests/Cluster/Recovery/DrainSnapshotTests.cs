@@ -29,6 +29,9 @@ public sealed class DrainSnapshotTests
         await File.WriteAllTextAsync(snapshots, "", TestContext.Current.CancellationToken);
         using RumProcess drain = moments.StartRum("silo", "drain", silo);
         await drain.SaysAsync("its disk is needed");
+        // It also waits through an outage of the council.
+        using (TestProcess.StallAll([cluster.Silo(0).Id, cluster.Silo(1).Id]))
+            await drain.SaysAsync("the council does not answer");
         File.Delete(snapshots);
         Directory.Move(snapshots + ".aside", snapshots);
         Assert.True(await drain.ExitAsync() == 0, drain.Said);

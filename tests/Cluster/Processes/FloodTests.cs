@@ -10,6 +10,8 @@ using Rum.Silo.Reporting;
 namespace Rum.Cluster.Tests.Processes;
 
 /// <summary>A silo with many sessions under a flood of <see cref="Strangers"/>, in a network of its own.</summary>
+[Collection(nameof(FloodTests))]
+[CollectionDefinition(nameof(FloodTests), DisableParallelization = true)]
 public sealed class FloodTests : IDisposable
 {
     private const double RateMin = 0.8;

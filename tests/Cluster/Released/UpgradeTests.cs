@@ -63,16 +63,19 @@ public sealed class UpgradeTests
             // The program finds the library of its time first.
             using NativeProgram writer = NativeProgram.Start(writes, new(environment) { ["LD_LIBRARY_PATH"] = old });
             await writer.WaitForAsync("filled");
+            // These releases open sessions only through grains, and wait up to 20 s for one on a killed silo.
+            if (plane == "orleans" && release is "fe1bac8" or "5ae6d45e")
+                environment["RUM_START_TIMEOUT"] = "60";
             for (int silo = 0; silo < Silos; silo++)
             {
                 // These releases have no clones.
                 if (release is "fe1bac8" or "5ae6d45e")
                 {
                     using NativeProgram cloner = NativeProgram.Start(clones, environment, "too_old");
-                    Assert.True(await cloner.ExitAsync() == 0, cloner.Output);
+                    Assert.True(await cloner.ExitAsync() == 0, WithLogs(cloner.Output));
                 }
                 using (NativeProgram namer = NativeProgram.Start(names, environment, "reopen"))
-                    Assert.True(await namer.ExitAsync() == 0, namer.Output);
+                    Assert.True(await namer.ExitAsync() == 0, WithLogs(namer.Output));
                 await _silos[silo]!.KillAsync();
                 Start(silo, Path.Combine(AppContext.BaseDirectory, "rum.dll"), directory, after);
                 // Until then the cluster looks whole: nobody has missed the silo yet.
@@ -180,9 +183,12 @@ public sealed class UpgradeTests
                     ) == Silos;
             },
             "all silos are up, with all copies and a whole council",
-            () => string.Join("\n", [last, .. _silos.Select(static (silo, i) => $"Silo {i}:\n{silo!.Said}")])
+            () => WithLogs(last)
         );
     }
+
+    private string WithLogs(string output) =>
+        string.Join("\n", [output, .. _silos.Select(static (silo, i) => $"Silo {i}:\n{silo!.Said}")]);
 
     // The folder with the release's rum.dll and librum.so.
     internal static async Task<string> BuildAsync(string release, TemporaryDirectory directory)

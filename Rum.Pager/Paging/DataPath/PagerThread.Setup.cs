@@ -243,6 +243,8 @@ internal sealed partial class PagerThread : IDisposable
 
     private static void Abort(PagerThread? pager, Exception failure)
     {
+        // If the program has closed our descriptors, this call ends the process and names that as the cause.
+        pager?._faults?.Watch();
         if (ResourceLimits.Explain(failure) is not { } limit)
             Environment.FailFast($"rum: internal error in the pager; aborting the process: {failure}", failure);
         else

@@ -237,10 +237,23 @@ static void close_all_and_read(void)
     for (size_t i = 0; i < SIZE; i += PAGE) CHECK(p[i] == 7, "%d", p[i]);
 }
 
+/* The pager thread is the first to use a closed descriptor. */
+static void close_all_during_prefetch(void)
+{
+    setenv("RUM_FAULT", "inline", 1);
+    begin();
+    char *p = rum_alloc(SIZE);
+    fill(p, SIZE, 1);
+    CHECK(rum_prefetch(p, SIZE / 8) == 0, "rum_prefetch");
+    for (int i = STDERR_FILENO + 1; i < DESCRIPTORS; i++) close(i);
+    for (;;) pause();
+}
+
 /* Where threads of the program bring pages themselves they need the descriptors. */
 static void ends_with_words_where_it_needs_descriptors(void)
 {
     in_child(close_all_and_read, SIGABRT, "RUM_FAULT=handler");
+    in_child(close_all_during_prefetch, SIGABRT, "RUM_FAULT=handler");
 }
 
 /* What is remote isn't in a core, which would be as large as all of it. */

@@ -137,7 +137,7 @@ internal sealed partial class RumRuntime
     /// <summary>Makes a range stay local.</summary>
     public void Pin(nint address, nuint length)
     {
-        OnRange(address, length, "pinned", _pager.Pin);
+        OnRange(address, length, "pinned", _pager.Pin, "a page has reached the limit of 255 nested pins");
         if (Resident.PinsLeaveRoom)
             return;
         _pager.Unpin(address, (long)length);

@@ -120,6 +120,10 @@ static void refuses_wrong_pointers(void)
     CHECK(strstr(rum_last_error(), "use rum_free") != NULL, "message: %s", rum_last_error());
     CHECK_ERROR(rum_unpin(big, PAGE), "InvalidArgument");
     CHECK(strstr(rum_last_error(), "pages are pinned") != NULL, "message: %s", rum_last_error());
+    int pins = 0;
+    while (pins < 1000 && rum_pin(big, 1) == 0) pins++;
+    CHECK(pins == 255 && strstr(rum_last_error(), "255 nested pins") != NULL, "%d pins: %s", pins, rum_last_error());
+    while (pins-- > 0) CHECK(rum_unpin(big, 1) == 0, "rum_unpin");
     CHECK(rum_free(p) == 0 && rum_free(big) == 0, "rum_free");
     CHECK_ERROR(rum_free(p), "BadPointer");
     CHECK(strstr(rum_last_error(), "already freed") != NULL, "words: %s", rum_last_error());

@@ -55,9 +55,16 @@ internal sealed class CommandCouncil : IDisposable
             {
                 return await AskAsync<T>(request);
             }
-            catch (CommandFailedException e)
-                when (e.ExitCode == ExitCode.NoSilo && Stopwatch.GetElapsedTime(begun) < OutageMax)
+            catch (CommandFailedException e) when (e.ExitCode == ExitCode.NoSilo)
             {
+                if (Stopwatch.GetElapsedTime(begun) >= OutageMax)
+                {
+                    throw new CommandFailedException(
+                        ExitCode.NoSilo,
+                        $"{e.Message.Split('\n')[0]}\nThe request was accepted, and the silos may still complete it. "
+                            + "Check with: rum status"
+                    );
+                }
                 if (first)
                     Console.Error.WriteLine($"the council does not answer; waiting up to {OutageMax.TotalSeconds:0} s");
             }

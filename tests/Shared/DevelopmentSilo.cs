@@ -40,11 +40,16 @@ internal sealed class DevelopmentSilo : IDisposable
         {
             ClusterKeys.Create(key);
             arguments = [.. arguments, "--key-file", key];
+            Assert.True(NearbyKeys.TryOffer(Address, key));
         }
         _process = RumProcess.Start(arguments);
-        await (_plane is null ? _process.StartsPlaneAsync() : _process.ReadyAsync(Address.Port));
         if (newKey)
+        {
+            // The silo withdraws any key at its address when it binds. Programs that reconnect need it right away.
+            await Eventually.Async(() => NearbyKeys.Find([Address]) is null, "the silo withdraws the key");
             Assert.True(NearbyKeys.TryOffer(Address, key));
+        }
+        await (_plane is null ? _process.StartsPlaneAsync() : _process.ReadyAsync(Address.Port));
     }
 
     public async Task KillAsync()

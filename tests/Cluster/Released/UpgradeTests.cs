@@ -63,13 +63,14 @@ public sealed class UpgradeTests
             // The program finds the library of its time first.
             using NativeProgram writer = NativeProgram.Start(writes, new(environment) { ["LD_LIBRARY_PATH"] = old });
             await writer.WaitForAsync("filled");
+            bool isBefore020 = release is "fe1bac8" or "5ae6d45e";
             // These releases open sessions only through grains, and wait up to 20 s for one on a killed silo.
-            if (plane == "orleans" && release is "fe1bac8" or "5ae6d45e")
+            if (plane == "orleans" && isBefore020)
                 environment["RUM_START_TIMEOUT"] = "60";
             for (int silo = 0; silo < Silos; silo++)
             {
                 // These releases have no clones.
-                if (release is "fe1bac8" or "5ae6d45e")
+                if (isBefore020)
                 {
                     using NativeProgram cloner = NativeProgram.Start(clones, environment, "too_old");
                     Assert.True(await cloner.ExitAsync() == 0, WithLogs(cloner.Output));

@@ -128,6 +128,14 @@ public sealed class LeaseTable
         return next;
     }
 
+    internal long ShortestNs()
+    {
+        long shortest = long.MaxValue;
+        foreach (Lease lease in _leases.Values)
+            shortest = Math.Min(shortest, lease.LengthNs);
+        return shortest;
+    }
+
     // A clock that stepped back must not shorten a lease that was granted already.
     private static Lease Renewed(Lease lease, long nowNs)
     {

@@ -70,7 +70,8 @@ internal sealed partial class Leadership(SeatState seat, SiloSigns signs, SeatPo
             // disk's. Waited for by the clock it would be one turn after the other.
             if (!seat.Core.CanPropose)
                 return _silos.DueNs;
-            long due = Math.Min(Math.Min(_sessions.DueNs, _silos.DueNs), Math.Min(Permits.DueNs, Recovery.DueNs));
+            long due = Math.Min(_sessions.ScheduleTurn(), _silos.DueNs);
+            due = Math.Min(due, Math.Min(Permits.DueNs, Recovery.DueNs));
             due = Math.Min(due, Math.Min(Pause.DueNs, _names.DueNs));
             return !post.HasOthers || seat.Machine.CouncilSeats().Count < 2 ? due : Math.Min(due, _plan.DueNs);
         }
@@ -80,7 +81,7 @@ internal sealed partial class Leadership(SeatState seat, SiloSigns signs, SeatPo
     public void Begin()
     {
         _sinceNs = seat.NowNs;
-        _sessions.GrantAll(_sinceNs);
+        _sessions.GrantAll();
         _silos.ExpectAll();
         _plan.Begin(_sinceNs);
         Recovery.Begin();
@@ -244,7 +245,7 @@ internal sealed partial class Leadership(SeatState seat, SiloSigns signs, SeatPo
     {
         _proposals.Clear();
         long now = seat.NowNs;
-        _sessions.KeepSilent(now);
+        _sessions.KeepSilent();
         _names.Expire(now);
         HoldBack(now);
         RefuseObjected();
@@ -262,8 +263,8 @@ internal sealed partial class Leadership(SeatState seat, SiloSigns signs, SeatPo
             };
             _proposals.Add(new Proposal(request.Id, command));
         }
-        ProposeJudged(now);
-        _sessions.ProposeExpiry(now, _proposals);
+        ProposeJudged();
+        _sessions.ProposeExpiry(_proposals);
         _silos.ProposeDoubts(_proposals);
         _plan.ProposeMoved(_silos, _proposals);
         IEnumerable<Command> coming = _held
@@ -289,11 +290,11 @@ internal sealed partial class Leadership(SeatState seat, SiloSigns signs, SeatPo
     }
 
     // Answered when none of its sessions is due any more.
-    private void ProposeJudged(long now)
+    private void ProposeJudged()
     {
         for (int i = 0; i < _judges.Count; i++)
         {
-            if (_sessions.ProposeJudged((JudgeLeases)_judges[i].Request, now, _proposals))
+            if (_sessions.ProposeJudged((JudgeLeases)_judges[i].Request, _proposals))
                 continue;
             Answer(_judges[i]);
             _judges.RemoveAt(i--);
@@ -332,7 +333,7 @@ internal sealed partial class Leadership(SeatState seat, SiloSigns signs, SeatPo
         {
             (Asked asked, long since) = _held[i];
             Command command = ((CommandRequest)asked.Request).Command;
-            string? why = WaitsFor(command, now);
+            string? why = WaitsFor(command);
             if (why is null)
                 _commands.Add(asked);
             else if (command is Drain && now - since >= DrainAnswerNs)
@@ -343,7 +344,7 @@ internal sealed partial class Leadership(SeatState seat, SiloSigns signs, SeatPo
         }
         for (int i = 0; i < _commands.Count; i++)
         {
-            if (WaitsFor(((CommandRequest)_commands[i].Request).Command, now) is null)
+            if (WaitsFor(((CommandRequest)_commands[i].Request).Command) is null)
                 continue;
             _held.Add((_commands[i], now));
             _commands.RemoveAt(i--);
@@ -351,13 +352,13 @@ internal sealed partial class Leadership(SeatState seat, SiloSigns signs, SeatPo
         }
     }
 
-    private string? WaitsFor(Command command, long now) =>
+    private string? WaitsFor(Command command) =>
         command switch
         {
             Drain { On: true } drain when _plan.MustGiveUpSeat(drain.Silo) =>
                 $"silo {seat.NameOf(drain.Silo)} is a council member: waiting for another silo with a "
                     + $"data directory to replace it.",
-            Open or Free or BeginRestore when _sessions.MustEndFor(command, now) =>
+            Open or Free or BeginRestore when _sessions.MustEndFor(command) =>
                 "an unresponsive program has it open; its session is being closed.",
             _ when _names.Delays(command) => "a snapshot point is being taken.",
             _ => null,

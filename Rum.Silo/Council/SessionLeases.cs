@@ -23,10 +23,14 @@ internal sealed class SessionLeases(SeatState seat, SessionEnds ends)
     private const long CopiesNs = 500_000_000;
 
     private readonly LeaseTable _leases = new();
+    private readonly LeaseClock _clock = new();
     private readonly List<(SessionId Session, ulong Counter)> _due = [];
     private readonly List<(SessionId Session, long SilentNs)> _stopped = [];
     private long _tookNs = long.MinValue / 2,
         _copiesAtNs;
+
+    // A round of proposals has one time. Otherwise a lease that ends during the round would miss its grace period.
+    private long _roundNs;
 
     // A command waits for a session to end. The next round then does not leave expiry to the grains, which are late.
     private bool _isAwaited;
@@ -34,15 +38,23 @@ internal sealed class SessionLeases(SeatState seat, SessionEnds ends)
     /// <summary>Sessions with a lease.</summary>
     public int Count => _leases.Count;
 
-    /// <summary>When a lease ends that nobody has judged.</summary>
-    public long DueNs => _leases.NextDueNs() is var lease && lease == long.MaxValue ? lease : lease + ExpiryGraceNs;
-
     private long ExpiryGraceNs =>
         !_isAwaited && seat.SessionsAreWatched() ? (long)seat.ExpiryGrace.TotalNanoseconds : 0;
 
-    /// <summary>Nobody could renew while there was no leader: everyone gets a full lease.</summary>
-    public void GrantAll(long now)
+    /// <summary>Returns the monotonic time at which a lease ends, or the lease clock must be read.</summary>
+    public long ScheduleTurn()
     {
+        long dueNs = _leases.NextDueNs();
+        if (dueNs == long.MaxValue)
+            return dueNs;
+        long leftNs = dueNs + ExpiryGraceNs - ReadClock();
+        return seat.NowNs + Math.Min(leftNs, _clock.Schedule(_leases.ShortestNs()));
+    }
+
+    /// <summary>Nobody could renew while there was no leader: everyone gets a full lease.</summary>
+    public void GrantAll()
+    {
+        long now = ReadClock();
         foreach (SessionId session in seat.Machine.Sessions)
         {
             if (seat.Machine.TryGetLease(session, out int its))
@@ -53,7 +65,7 @@ internal sealed class SessionLeases(SeatState seat, SessionEnds ends)
     /// <summary>Whatever a session asks renews its lease.</summary>
     public void Renew(IEnumerable<Asked> round)
     {
-        long now = seat.NowNs;
+        long now = ReadClock();
         foreach (Asked asked in round)
         {
             if (seat.IsForeign(asked))
@@ -79,7 +91,7 @@ internal sealed class SessionLeases(SeatState seat, SessionEnds ends)
         switch (command)
         {
             case OpenSession when result is SessionResult { Error: RumError.None } opened:
-                _leases.Grant(opened.Session, opened.LeaseMs * 1_000_000L, seat.NowNs);
+                _leases.Grant(opened.Session, opened.LeaseMs * 1_000_000L, ReadClock());
                 if (cameOrWent)
                     seat.Log.LogSessionOpened(opened.Session.Value, ((OpenSession)command).ClientName, opened.LeaseMs);
                 break;
@@ -104,9 +116,9 @@ internal sealed class SessionLeases(SeatState seat, SessionEnds ends)
     }
 
     /// <summary>What nobody else proposed in its time, the leader does.</summary>
-    public void ProposeExpiry(long now, List<Proposal> proposals)
+    public void ProposeExpiry(List<Proposal> proposals)
     {
-        _leases.Due(now - ExpiryGraceNs, _due);
+        _leases.Due(_roundNs - ExpiryGraceNs, _due);
         _isAwaited = false;
         foreach ((SessionId session, ulong counter) in _due)
             proposals.Add(new Proposal(default, new Expire(session, counter)));
@@ -116,12 +128,12 @@ internal sealed class SessionLeases(SeatState seat, SessionEnds ends)
     /// Proposes the end of those of these sessions that are due. False: none is any more, ended by then, or renewed.
     /// Two may judge the same session in one decree: the second expiry finds it ended, which changes nothing.
     /// </summary>
-    public bool ProposeJudged(JudgeLeases judge, long now, List<Proposal> proposals)
+    public bool ProposeJudged(JudgeLeases judge, List<Proposal> proposals)
     {
         int before = proposals.Count;
         foreach (LeaseMark mark in judge.Marks)
         {
-            if (_leases.IsDue(mark.Session, mark.Counter, now))
+            if (_leases.IsDue(mark.Session, mark.Counter, _roundNs))
                 proposals.Add(new Proposal(default, new Expire(mark.Session, mark.Counter)));
         }
         return proposals.Count > before;
@@ -131,9 +143,10 @@ internal sealed class SessionLeases(SeatState seat, SessionEnds ends)
     public LeasesAnswer CountersOf(IEnumerable<SessionId> sessions) =>
         new(RumError.None, "", seat.Machine.Decree, seat.Machine.ViewDecree, [.. sessions.Select(_leases.CounterOf)]);
 
-    /// <summary>Those whose lease has just ended are kept, once.</summary>
-    public void KeepSilent(long now)
+    /// <summary>Those whose lease has just ended are kept, once. Comes first in each round of proposals.</summary>
+    public void KeepSilent()
     {
+        long now = _roundNs = ReadClock();
         if (seat.LeaseGrace <= TimeSpan.Zero)
             return;
         _leases.Due(now, _due);
@@ -161,7 +174,7 @@ internal sealed class SessionLeases(SeatState seat, SessionEnds ends)
     /// <summary>
     /// Whether a command waits for silent sessions to end: those that have what it asks for are ended now.
     /// </summary>
-    public bool MustEndFor(Command command, long now)
+    public bool MustEndFor(Command command)
     {
         if (command is not (Open or Free or BeginRestore))
             return false;
@@ -175,7 +188,7 @@ internal sealed class SessionLeases(SeatState seat, SessionEnds ends)
                 _leases.Grant(holder, 1, 0);
             return true;
         }
-        _leases.Silent(now, _stopped);
+        _leases.Silent(_roundNs, _stopped);
         if (!holders.All(holder => _stopped.Exists(silent => silent.Session == holder)))
             return false;
         string why =
@@ -203,7 +216,7 @@ internal sealed class SessionLeases(SeatState seat, SessionEnds ends)
     /// <summary>Sessions that are silent and kept.</summary>
     public SilentAnswer ListSilent()
     {
-        _leases.Silent(seat.NowNs, _stopped);
+        _leases.Silent(ReadClock(), _stopped);
         return new SilentAnswer(
             RumError.None,
             "",
@@ -229,7 +242,7 @@ internal sealed class SessionLeases(SeatState seat, SessionEnds ends)
         if (seat.LeaseGrace <= TimeSpan.Zero)
             return result;
         long now = seat.NowNs;
-        _leases.Silent(now, _stopped);
+        _leases.Silent(ReadClock(), _stopped);
         // Where a tenant has all that it may have, the ends of others' sessions don't help.
         if (seat.Machine.IsOverQuota(command))
             _stopped.RemoveAll(one => KeyOwner.Of(one.Session.Value) != CouncilMachine.PayerOf(command));
@@ -254,7 +267,7 @@ internal sealed class SessionLeases(SeatState seat, SessionEnds ends)
     // Programs that crashed together with a silo must not keep a restore from using its shards.
     private Result ReleaseLostShards(Result result)
     {
-        _leases.Silent(seat.NowNs, _stopped);
+        _leases.Silent(ReadClock(), _stopped);
         foreach ((SessionId, long) silent in _stopped.Where(one => seat.Machine.HoldsLostShard(one.Session)))
             End(silent, "it had lost pages in shards that a restore needed");
         return seat.Machine.Sessions.Any(seat.Machine.HoldsLostShard)
@@ -276,6 +289,8 @@ internal sealed class SessionLeases(SeatState seat, SessionEnds ends)
             $"its program sent no heartbeat for {time}, and {why}. Its anonymous memory was freed."
         );
     }
+
+    private long ReadClock() => _clock.Read(seat.NowNs);
 
     private static string Name(SessionId session) => session.Value == 0 ? "an operator" : session.ToString();
 

@@ -27,9 +27,6 @@ internal sealed record BrokenCluster
     /// <summary>From when on leaders take silos for dead; null: as they do.</summary>
     public SilenceOptions? Silence { get; init; }
 
-    /// <summary>Seats of the council go by the wall clock.</summary>
-    public bool SeatsByWallClock { get; init; }
-
     /// <summary>Around the drivers of page servers.</summary>
     public Func<IDriver, IDriver>? Server { get; init; }
 

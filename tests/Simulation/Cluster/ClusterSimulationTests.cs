@@ -192,15 +192,6 @@ public sealed class ClusterSimulationTests
         );
 
     [Fact]
-    public void A_council_that_measures_leases_by_the_wall_clock_is_caught() =>
-        Caught(
-            new BrokenCluster { SeatsByWallClock = true, Shows = 4 },
-            seeds: 100,
-            ClusterTrouble.Clocks,
-            "within the lease"
-        );
-
-    [Fact]
     public void Silos_that_mark_a_cut_without_holding_are_caught() =>
         Caught(
             new BrokenCluster { Replica = ReplicaDefect.CutWithoutHold, Shows = 2 },

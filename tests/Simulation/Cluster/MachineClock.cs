@@ -25,9 +25,6 @@ internal sealed class MachineClock(World world, long startNs, int perMille) : Ti
     /// <summary>By how much the wall clock is wrong.</summary>
     public TimeSpan WallError { get; set; }
 
-    /// <summary>The wall clock in nanoseconds.</summary>
-    public long WallNs => NowNs + (WallError.Ticks * TimeSpan.NanosecondsPerTick);
-
     public override long TimestampFrequency => 1_000_000_000;
 
     private long PassedNs => startNs + world.NowNs + (world.NowNs / 1000 * perMille);

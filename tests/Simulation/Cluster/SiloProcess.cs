@@ -180,7 +180,7 @@ internal sealed class SiloProcess
             if (_syncedNs != long.MaxValue)
                 next = Math.Min(next, _syncedNs);
             else if (Seat != null)
-                next = Math.Min(next, clock.ToWorld(Seat.DriveNs + clock.NowNs - SeatNowNs));
+                next = Math.Min(next, clock.ToWorld(Seat.DriveNs));
             foreach (SimulatedLine line in _machine.RecoveryLines)
                 next = Math.Min(next, line.NextNs);
             return Math.Min(Math.Min(next, _machine.Line.NextNs), _keeper?.NextNs ?? long.MaxValue);
@@ -203,8 +203,6 @@ internal sealed class SiloProcess
                     $"{whose} of {_machine.Name} has {queue.Length} {queue.Queue}, of at most {queue.Max}"
                 );
     }
-
-    private long SeatNowNs => _cluster.Broken.SeatsByWallClock ? _machine.Clock.WallNs : _machine.Clock.NowNs;
 
     public override string ToString() =>
         $"{_machine.Name}: polled again in {_pollNs - World.NowNs} ns, "
@@ -296,7 +294,7 @@ internal sealed class SiloProcess
             _syncedNs = long.MaxValue;
             _store!.Sync();
         }
-        else if (seat.DriveNs > SeatNowNs)
+        else if (seat.DriveNs > _machine.Clock.NowNs)
         {
             return;
         }
@@ -312,7 +310,7 @@ internal sealed class SiloProcess
         return new CouncilLeader(
             Open(disk),
             _cluster.LeaseMs,
-            () => SeatNowNs,
+            () => _machine.Clock.NowNs,
             _log,
             Fail,
             new SimulatedLink(World, _machine.Endpoint, _machine.Letters),

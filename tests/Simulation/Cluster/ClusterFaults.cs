@@ -283,8 +283,16 @@ internal sealed class ClusterFaults(
         story.Count("drains");
         world.Headline(machine.Name, "is drained");
         SiloId silo = process.Id;
-        cluster.Ask(new Drain(silo, On: true));
-        world.After(world.Random.NextInt64(100_000_000, 3_000_000_000), () => cluster.Ask(new Drain(silo, On: false)));
+        // The cancellation also waits for the answer: during an election it could overtake the drain.
+        int awaited = 2;
+        cluster.Ask(new CommandRequest(default, new Drain(silo, On: true)), _ => CancelAfterBoth());
+        world.After(world.Random.NextInt64(100_000_000, 3_000_000_000), CancelAfterBoth);
+
+        void CancelAfterBoth()
+        {
+            if (--awaited == 0)
+                cluster.Ask(new Drain(silo, On: false));
+        }
     }
 
     /// <summary>One direction between a silo and a client is cut for a while.</summary>

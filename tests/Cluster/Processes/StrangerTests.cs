@@ -107,17 +107,22 @@ public sealed class StrangerTests
             Assert.IsType<CouncilAnswer>(answer);
         }
         // Nor does its heartbeat renew the lease of the session here that has its number.
-        Volatile.Write(ref now, 6_000_000_000);
-        await AskAsync(leader, new Heartbeat(session), foreign);
+        await SendForeignHeartbeatsAsync(untilNs: 6_000_000_000);
         Assert.Equal(RumError.None, (await AskAsync(leader, new Heartbeat(session), 0)).Error);
-        Volatile.Write(ref now, 17_000_000_000);
-        await AskAsync(leader, new Heartbeat(session), foreign);
+        await SendForeignHeartbeatsAsync(untilNs: 17_000_000_000);
         var status = (StatusAnswer)await AskAsync(leader, new Describe(), own);
         await Eventually.Async(
             async () => ((StatusAnswer)await AskAsync(leader, new Describe(), own)).Status.Sessions == 0,
             "the session ends by its lease",
             () => $"{status.Status.Sessions}"
         );
+
+        // In small steps, because a jump of the clock does not count against leases.
+        async Task SendForeignHeartbeatsAsync(long untilNs)
+        {
+            while (Interlocked.Add(ref now, 100_000_000) < untilNs)
+                await AskAsync(leader, new Heartbeat(session), foreign);
+        }
     }
 
     private static Task<CouncilAnswer> AskAsync(CouncilLeader leader, CouncilRequest request, uint generation)

@@ -21,6 +21,7 @@ internal sealed class HandshakeResponder(IDriver driver, SealPolicy policy, KeyT
         HalfOpenMax = 256;
 
     private readonly InitiationHistory _history = new();
+    private readonly InitiationVerifier _verifier = new();
     private readonly Dictionary<KeyOwner, int> _queuedByOwner = [];
 
     // Handshakes from the oldest whose key hasn't been used yet; the same by id.
@@ -55,7 +56,7 @@ internal sealed class HandshakeResponder(IDriver driver, SealPolicy policy, KeyT
         if (name is not null && tenants == TenantDirectory.Unknown)
             return SealFault.None;
         TenantEntry? tenant = name is null ? null : tenants.Find(name);
-        if (Authenticate(card, tenant?.Generation ?? 0, message, out uint theirs) is not { } noise)
+        if (_verifier.Verify(policy.Keys, card, tenant?.Generation ?? 0, message, out uint theirs) is not { } noise)
             return SealFault.WrongKey;
         if (name is not null && tenant is null)
         {
@@ -109,20 +110,10 @@ internal sealed class HandshakeResponder(IDriver driver, SealPolicy policy, KeyT
         }
     }
 
-    public void Dispose() => worker.Dispose();
-
-    private Noise? Authenticate(ReadOnlySpan<byte> card, uint generation, ReadOnlySpan<byte> message, out uint theirs)
+    public void Dispose()
     {
-        theirs = 0;
-        Span<byte> secret = stackalloc byte[Noise.KeySize];
-        if (!policy.Keys.TryFind(card, secret, generation))
-            return null;
-        Noise noise = HandshakeFrames.Start(secret, card);
-        secret.Clear();
-        if (noise.ReadFirst(message, MemoryMarshal.AsBytes(new Span<uint>(ref theirs))))
-            return noise;
-        noise.Dispose();
-        return null;
+        worker.Dispose();
+        _verifier.Dispose();
     }
 
     private bool TryRespond(IncomingHandshake handshake, PeerAddress to, long nowNs)

@@ -30,12 +30,18 @@ internal sealed unsafe class Noise : IDisposable
         "Noise_NNpsk0_25519_AESGCM_SHA256"u8.CopyTo(Hash);
         Hash.CopyTo(Chain);
         MixHash(prologue);
-        // The token psk, with which the first message begins.
-        Span<byte> mixed = stackalloc byte[KeySize],
-            key = stackalloc byte[KeySize];
-        Expand(secret, mixed, key);
+        // The token psk, with which the first message begins. Its cipher key is not computed, because the token e
+        // replaces it before any use.
+        Span<byte> mixed = stackalloc byte[KeySize];
+        Expand(secret, mixed);
         MixHash(mixed);
-        SetKey(key);
+    }
+
+    /// <summary>Copies a handshake that has neither written nor read a message.</summary>
+    public Noise(Noise start)
+    {
+        start.Chain.CopyTo(Chain);
+        start.Hash.CopyTo(Hash);
     }
 
     /// <summary>Whether the frames to come use AEGIS-256 instead of AES-256-GCM.</summary>
@@ -81,7 +87,7 @@ internal sealed unsafe class Noise : IDisposable
     {
         Span<byte> one = stackalloc byte[KeySize],
             two = stackalloc byte[KeySize];
-        Expand(Chain, default, one, two, default);
+        Expand(Chain, default, one, two);
         fixed (byte* secret = one)
             SealLibrary.rum_seal_prepare(first, secret);
         fixed (byte* secret = two)
@@ -166,13 +172,13 @@ internal sealed unsafe class Noise : IDisposable
     {
         MixHash(sent);
         Span<byte> key = stackalloc byte[KeySize];
-        Expand(sent, default, key);
+        Expand(sent, key);
         if (second)
         {
             byte* shared = stackalloc byte[KeySize];
             if (SealLibrary.rum_seal_agree(shared, _memory + (2 * KeySize), _memory + (4 * KeySize)) == 0)
                 return false;
-            Expand(new ReadOnlySpan<byte>(shared, KeySize), default, key);
+            Expand(new ReadOnlySpan<byte>(shared, KeySize), key);
             new Span<byte>(shared, KeySize).Clear();
         }
         SetKey(key);
@@ -186,33 +192,16 @@ internal sealed unsafe class Noise : IDisposable
         sum.CopyTo(Hash);
     }
 
-    /// <summary>A new chaining key, perhaps something to mix into the hash, and a key.</summary>
-    private void Expand(ReadOnlySpan<byte> secret, Span<byte> mixed, Span<byte> key)
-    {
-        Span<byte> chain = stackalloc byte[KeySize];
-        if (mixed.Length > 0)
-            Expand(Chain, secret, chain, mixed, key);
-        else
-            Expand(Chain, secret, chain, key, default);
-        chain.CopyTo(Chain);
-        chain.Clear();
-    }
+    /// <summary>Derives a new chaining key and one more output.</summary>
+    private void Expand(ReadOnlySpan<byte> secret, Span<byte> output) => Expand(Chain, secret, Chain, output);
 
-    /// <summary>The framework's HKDF with two or three outputs.</summary>
-    private static void Expand(
-        ReadOnlySpan<byte> chain,
-        ReadOnlySpan<byte> secret,
-        Span<byte> first,
-        Span<byte> second,
-        Span<byte> third
-    )
+    /// <summary>The framework's HKDF with two outputs, which may overlap the inputs.</summary>
+    private static void Expand(ReadOnlySpan<byte> chain, ReadOnlySpan<byte> secret, Span<byte> first, Span<byte> second)
     {
         Span<byte> extracted = stackalloc byte[KeySize];
         Sha256.Hmac(chain, secret, default, extracted);
         Sha256.Hmac(extracted, [1], default, first);
         Sha256.Hmac(extracted, first, [2], second);
-        if (third.Length > 0)
-            Sha256.Hmac(extracted, second, [3], third);
         extracted.Clear();
     }
 

@@ -120,20 +120,17 @@ public sealed class LeaseTable
     }
 
     /// <summary>When the next lease is due; <see cref="long.MaxValue"/> for none.</summary>
-    public long NextDueNs()
-    {
-        long next = long.MaxValue;
-        foreach (Lease lease in _leases.Values)
-            next = Math.Min(next, lease.DueNs);
-        return next;
-    }
+    public long NextDueNs() => NextDueNs(out _);
 
-    internal long ShortestNs()
+    internal long NextDueNs(out long shortestLeaseNs)
     {
-        long shortest = long.MaxValue;
+        long next = shortestLeaseNs = long.MaxValue;
         foreach (Lease lease in _leases.Values)
-            shortest = Math.Min(shortest, lease.LengthNs);
-        return shortest;
+        {
+            next = Math.Min(next, lease.DueNs);
+            shortestLeaseNs = Math.Min(shortestLeaseNs, lease.LengthNs);
+        }
+        return next;
     }
 
     // A clock that stepped back must not shorten a lease that was granted already.

@@ -44,11 +44,11 @@ internal sealed class SessionLeases(SeatState seat, SessionEnds ends)
     /// <summary>Returns the monotonic time at which a lease ends, or the lease clock must be read.</summary>
     public long ScheduleTurn()
     {
-        long dueNs = _leases.NextDueNs();
+        long dueNs = _leases.NextDueNs(out long shortestLeaseNs);
         if (dueNs == long.MaxValue)
             return dueNs;
         long leftNs = dueNs + ExpiryGraceNs - ReadClock();
-        return seat.NowNs + Math.Min(leftNs, _clock.Schedule(_leases.ShortestNs()));
+        return seat.NowNs + Math.Min(leftNs, _clock.Schedule(shortestLeaseNs));
     }
 
     /// <summary>Nobody could renew while there was no leader: everyone gets a full lease.</summary>

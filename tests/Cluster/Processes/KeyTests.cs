@@ -159,7 +159,9 @@ public sealed partial class KeyTests
         {
             Assert.True(await filler.ExitAsync() == 0, filler.Output);
             Assert.Contains("tenant web has a quota of 160 MiB, uses ", filler.Output, StringComparison.Ordinal);
-            Assert.InRange(int.Parse(filler.Output.Split(' ')[0], CultureInfo.InvariantCulture), 32, 96);
+            // The library reports long waits in lines of its own.
+            string written = Assert.Single(filler.Lines, static line => line.Contains(" written: "));
+            Assert.InRange(int.Parse(written.Split(' ')[0], CultureInfo.InvariantCulture), 32, 96);
         }
         Assert.Matches("web has 1[0-9]{2} MiB of 160 MiB", (await RumAsync(cluster, root, "status")).Said);
     }

@@ -1,4 +1,3 @@
-using System.Diagnostics;
 using System.Text.Json;
 using Rum.Core;
 using Rum.Core.Council;
@@ -29,7 +28,7 @@ public sealed class UpgradeTests
     public async Task A_cluster_of_a_release_gets_this_version_and_keys(string release, string plane, bool hadKeys)
     {
         using var directory = new TemporaryDirectory();
-        string old = await BuildAsync(release, directory),
+        string old = await ReleaseBuilds.GetAsync(release),
             machines = directory.File("machines.csv"),
             root = directory.File("cluster.key"),
             own = directory.File("web.key");
@@ -190,43 +189,6 @@ public sealed class UpgradeTests
 
     private string WithLogs(string output) =>
         string.Join("\n", [output, .. _silos.Select(static (silo, i) => $"Silo {i}:\n{silo!.Said}")]);
-
-    // The folder with the release's rum.dll and librum.so.
-    internal static async Task<string> BuildAsync(string release, TemporaryDirectory directory)
-    {
-        Assert.SkipUnless(Soak.Runs, $"it builds release {release}: make soak");
-        string built = Path.Combine(Repository.Root, "artifacts", "released", release),
-            source = directory.File(release);
-        if (Directory.Exists(built))
-            return built;
-        Needs.Installed(
-            await RunAsync("git", "-C", Repository.Root, "cat-file", "-e", release) is (0, _),
-            $"commit {release} (git fetch --unshallow)"
-        );
-        string[][] commands =
-        [
-            ["git", "clone", "--quiet", "--shared", Repository.Root, source],
-            ["git", "-C", source, "checkout", "--quiet", release],
-            ["dotnet", "publish", Path.Combine(source, "Rum.Cli"), "-p:RunAnalyzers=false", "-o", built + ".new"],
-        ];
-        foreach (string[] command in commands)
-        {
-            (int exit, string output) = await RunAsync(command);
-            Assert.True(exit == 0, output);
-        }
-        Directory.Move(built + ".new", built);
-        return built;
-    }
-
-    private static async Task<(int Exit, string Output)> RunAsync(params string[] command)
-    {
-        using Process step = Process.Start(
-            new ProcessStartInfo(command[0], command[1..]) { RedirectStandardOutput = true }
-        )!;
-        string output = await step.StandardOutput.ReadToEndAsync();
-        await step.WaitForExitAsync();
-        return (step.ExitCode, output);
-    }
 
     // Without a variable that tests set and the release doesn't know.
     private sealed class Rum(string program, params string[] arguments)

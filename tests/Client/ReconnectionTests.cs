@@ -88,6 +88,7 @@ public sealed class ReconnectionTests
     }
 
     [Fact]
+    [Trait("kind", "long")]
     public async Task A_call_that_reveals_the_restart_succeeds_once_no_other_client_keeps_the_old_session()
     {
         Needs.Userfaultfd();

@@ -18,6 +18,7 @@ public sealed class WireTests
 
     [Theory]
     [MemberData(nameof(Ways))]
+    [Trait("kind", "long")]
     public async Task No_update_is_lost(string way)
     {
         if (way == "vhost-busy" && Soak is null)

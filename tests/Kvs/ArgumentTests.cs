@@ -72,6 +72,7 @@ public sealed class ArgumentTests(SharedServer server) : IClassFixture<SharedSer
         "MULTI; PFADD raced #; EXEC",
         "DEL raced; PFADD raced a; EXPIRE raced 900; EXISTS raced; PERSIST raced"
     )]
+    [Trait("kind", "long")]
     public async Task A_write_keeps_what_another_client_has_just_done(string write, string other)
     {
         // Sends the commands 100 times in one pipeline, and returns the replies to the last of them.

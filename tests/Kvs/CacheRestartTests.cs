@@ -9,6 +9,7 @@ namespace Rum.Tests;
 public sealed class CacheRestartTests
 {
     [Fact]
+    [Trait("kind", "long")]
     public async Task It_reopens_on_a_new_cluster()
     {
         using var silo = new DevelopmentSilo();

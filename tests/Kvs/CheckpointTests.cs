@@ -69,6 +69,7 @@ public sealed class CheckpointTests
 
     // They get their elements from a thread of the engine, which no checkpoint holds up.
     [Fact]
+    [Trait("kind", "long")]
     public async Task Checkpoints_begin_while_clients_wait_for_elements()
     {
         const int queues = 3;

@@ -46,6 +46,7 @@ public sealed class DataTests
     }
 
     [Fact]
+    [Trait("kind", "long")]
     public async Task A_cold_value_is_read_with_little_beside_it()
     {
         using var cluster = new TestCluster(1) { CouncilMemory = "1G" };
@@ -71,6 +72,7 @@ public sealed class DataTests
     }
 
     [Fact]
+    [Trait("kind", "long")]
     public async Task Keys_expire_whether_they_are_in_memory_or_not()
     {
         using var cluster = new TestCluster(1) { CouncilMemory = $"{Soak.Or(1, 3)}G" };
@@ -123,6 +125,7 @@ public sealed class DataTests
     // What is overwritten makes the server read its oldest pages and copy what still counts, the collections in them,
     // too; and what was read from the silos is forgotten with the rest.
     [Fact]
+    [Trait("kind", "long")]
     public async Task Collections_outlive_the_values_around_them()
     {
         const int keys = 2000,

@@ -88,6 +88,7 @@ public sealed class DurabilityTests(SharedSilo silo)
     }
 
     [Fact]
+    [Trait("kind", "long")]
     public async Task Deleted_databases_stay_empty_and_others_keep_theirs()
     {
         using (KvsProcess server = await silo.ServeAsync("deleted", "--commit", "each"))
@@ -147,6 +148,7 @@ public sealed class DurabilityTests(SharedSilo silo)
     }
 
     [Fact]
+    [Trait("kind", "long")]
     public async Task A_server_that_was_away_too_long_answers_nobody_and_ends()
     {
         using KvsProcess first = await silo.ServeAsync("away");

@@ -16,6 +16,7 @@ public sealed class KillTests(ITestOutputHelper output)
 
     [Theory]
     [InlineData("each"), InlineData("100ms")]
+    [Trait("kind", "long")]
     public async Task A_killed_server_has_what_it_promised(string commit)
     {
         using var cluster = new TestCluster(2)
@@ -105,6 +106,7 @@ public sealed class KillTests(ITestOutputHelper output)
     }
 
     [Fact]
+    [Trait("kind", "long")]
     public async Task Server_and_silo_killed_at_once_lose_nothing_that_was_promised()
     {
         using var cluster = new TestCluster(3) { Seats = true };

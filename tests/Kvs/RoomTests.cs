@@ -84,6 +84,7 @@ public sealed class RoomTests(ITestOutputHelper output)
     [Theory]
     [InlineData("32M")]
     [InlineData("512M")]
+    [Trait("kind", "long")]
     public async Task Neither_a_small_silo_nor_much_local_memory_stops_a_store_that_fits(string memory)
     {
         const int Keys = (160 << 20) / ValueBytes;

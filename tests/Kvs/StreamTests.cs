@@ -6,6 +6,7 @@ namespace Rum.Tests;
 public sealed class StreamTests(SharedServer server, SharedSilo silo) : IClassFixture<SharedServer>
 {
     [Fact]
+    [Trait("kind", "long")]
     public async Task Entries_keep_their_IDs_through_checkpoints_and_kills()
     {
         List<string> ids = [];

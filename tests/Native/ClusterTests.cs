@@ -8,6 +8,7 @@ public sealed class ClusterTests(NativePrograms programs, SharedSilos shared)
         IClassFixture<SharedSilos>
 {
     [Fact]
+    [Trait("kind", "long")]
     public async Task A_stalled_silo_holds_up_nobody_who_uses_the_others()
     {
         await using SiloGroup silos = await SiloGroup.StartAsync();
@@ -61,6 +62,7 @@ public sealed class ClusterTests(NativePrograms programs, SharedSilos shared)
     [Theory]
     [InlineData("handler")]
     [InlineData("inline")]
+    [Trait("kind", "long")]
     public async Task Pages_of_a_silo_that_restarted_are_lost_by_name_and_never_zeros(string fault)
     {
         await using SiloGroup silos = await SiloGroup.StartAsync();
@@ -80,6 +82,7 @@ public sealed class ClusterTests(NativePrograms programs, SharedSilos shared)
     [Theory]
     [InlineData("shm")]
     [InlineData("auto")]
+    [Trait("kind", "long")]
     public async Task A_silo_that_hung_up_is_connected_anew_without_waiting_for_a_heartbeat(string transport)
     {
         await using SiloGroup silos = await SiloGroup.StartAsync();
@@ -96,6 +99,7 @@ public sealed class ClusterTests(NativePrograms programs, SharedSilos shared)
 
     // One after the other: the copy of the first is made again, where it was, before the second goes.
     [Fact]
+    [Trait("kind", "long")]
     public async Task Copies_on_named_silos_stay_there_and_outlive_each_of_them()
     {
         await using SiloGroup silos = await SiloGroup.StartAsync();
@@ -120,6 +124,7 @@ public sealed class ClusterTests(NativePrograms programs, SharedSilos shared)
     [Theory]
     [InlineData("shrinks_while_the_council_is_silent")]
     [InlineData("closes_what_shrank_while_the_council_was_silent")]
+    [Trait("kind", "long")]
     public async Task Memory_shrinks_while_the_council_is_silent(string test)
     {
         await using SiloGroup silos = await SiloGroup.StartAsync();

@@ -79,6 +79,7 @@ public sealed class JobCapacityTests(NativePrograms programs) : IClassFixture<Na
     [InlineData("exec \"$@\"", "exec \"$@\"", 0)]
     [InlineData("exec \"$@\"", "\"$@\"; exit 7", 7)]
     [InlineData("\"$@\"; exit 8", "exec \"$@\"", 8)]
+    [Trait("kind", "long")]
     public async Task The_exit_of_a_container_returns_its_capacity(string init, string first, int exit)
     {
         using var group = new LimitedGroup(64 * Mib);

@@ -30,6 +30,7 @@ public sealed partial class JobTests(NativePrograms programs) : IClassFixture<Na
     }
 
     [Theory, InlineData("auto"), InlineData("copy")]
+    [Trait("kind", "long")]
     public void Scans_read_the_right_values_while_the_mappings_ahead_of_them_change(string pager)
     {
         (int code, string output) = Run([("RUM_CACHE", "40M"), Statistics, ("RUM_PAGER", pager)], null, "scans");

@@ -17,6 +17,7 @@ public sealed class PagerTests(NativePrograms programs) : IClassFixture<NativePr
     [InlineData("a_clone_has_the_stores_of_all_engines", "shm", "auto")]
     [InlineData("a_child_gets_no_remote_memory_and_the_parent_goes_on", "udp", "copy")]
     [InlineData("system_calls_and_advice_cross_from_one_engine_to_the_next", "shm", "auto")]
+    [Trait("kind", "long")]
     public void With_four_engines(string test, string transport, string pager) =>
         Run(test, ("RUM_CACHE", "16M"), ("RUM_PAGERS", "4"), ("RUM_TRANSPORT", transport), ("RUM_PAGER", pager));
 

@@ -6,6 +6,7 @@ public sealed class ModelTests(ServerFixture fixture) : IClassFixture<ServerFixt
     private const string Model = "../../../botocore/botocore/data/s3/2006-03-01/service-2.json";
 
     [Fact]
+    [Trait("kind", "long")]
     public Task Each_operation_parameter_header_and_element_has_an_effect_or_is_refused()
     {
         string model = Path.GetFullPath(Model, AppContext.BaseDirectory);

@@ -93,6 +93,7 @@ public sealed class PageTests
     [InlineData(390, 844, ColorScheme.Light)]
     [InlineData(390, 844, ColorScheme.Dark)]
     [InlineData(1440, 900, ColorScheme.Dark)]
+    [Trait("kind", "long")]
     public async Task FitsTheScreenInBothSchemesAndWorksByKeyboard(int width, int height, ColorScheme scheme)
     {
         Browser.Require();

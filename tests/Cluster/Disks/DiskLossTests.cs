@@ -6,6 +6,7 @@ namespace Rum.Cluster.Tests.Disks;
 public sealed class DiskLossTests
 {
     [Fact]
+    [Trait("kind", "long")]
     public async Task A_disk_that_went_back_to_a_snapshot_fails_until_that_is_accepted()
     {
         Needs.Userfaultfd();

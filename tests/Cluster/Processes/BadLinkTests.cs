@@ -8,6 +8,7 @@ namespace Rum.Cluster.Tests.Processes;
 public sealed class BadLinkTests
 {
     [Fact]
+    [Trait("kind", "long")]
     public async Task Writes_go_on_through_other_silos()
     {
         if (!await OwnNetwork.EnterAsync($"{typeof(BadLinkTests).FullName}.{nameof(Writes_go_on_through_other_silos)}"))

@@ -45,6 +45,7 @@ public sealed class CouncilTests
     }
 
     [Fact]
+    [Trait("kind", "long")]
     public async Task WithoutAMajorityNothingIsDecidedAndACopiedDirectoryDoesNotVote()
     {
         using var cluster = new TestCluster(3) { Seats = true };

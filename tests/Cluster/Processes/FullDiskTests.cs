@@ -65,6 +65,7 @@ public sealed class FullDiskTests
     }
 
     [Fact]
+    [Trait("kind", "long")]
     public async Task TheOthersDecideWhileOneSeatsDiskIsFull()
     {
         using var cluster = new TestCluster(3) { Seats = true, Disk = "1m" };
@@ -88,6 +89,7 @@ public sealed class FullDiskTests
     }
 
     [Fact]
+    [Trait("kind", "long")]
     public async Task ASnapshotThatTheDiskHasNoRoomForIsReportedAndTheSiloGoesOn()
     {
         using var directory = new TemporaryDirectory();

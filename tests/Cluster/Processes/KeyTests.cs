@@ -8,6 +8,7 @@ public sealed partial class KeyTests
     private const int NoSilo = 3;
 
     [Fact]
+    [Trait("kind", "long")]
     public async Task Whoever_has_a_key_is_served_and_nobody_else()
     {
         using var directory = new TemporaryDirectory();

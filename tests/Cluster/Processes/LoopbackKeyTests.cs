@@ -11,6 +11,7 @@ public sealed class LoopbackKeyTests
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
+    [Trait("kind", "long")]
     public async Task It_uses_the_key_in_a_new_installation_and_otherwise_warns(bool isNew)
     {
         using var cluster = new TestCluster(1);

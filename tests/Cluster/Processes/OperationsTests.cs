@@ -11,6 +11,7 @@ namespace Rum.Cluster.Tests.Processes;
 public sealed class OperationsTests
 {
     [Fact]
+    [Trait("kind", "long")]
     public async Task ASiloThatEndsWithoutAWordIsSeen()
     {
         using var cluster = new TestCluster(2);
@@ -56,6 +57,7 @@ public sealed class OperationsTests
     }
 
     [Fact]
+    [Trait("kind", "long")]
     public async Task ProgramsOutliveARestartOfTheCouncil()
     {
         using var directory = new TemporaryDirectory();
@@ -114,6 +116,7 @@ public sealed class OperationsTests
     }
 
     [Fact]
+    [Trait("kind", "long")]
     public async Task OfTwoSilosWithOneNameTheEarlierEnds()
     {
         using var cluster = new TestCluster(3);

@@ -32,6 +32,7 @@ public sealed class ResourceLimitTests
     }
 
     [Fact]
+    [Trait("kind", "long")]
     public async Task The_command_line_names_the_limit()
     {
         Assert.SkipUnless(Environment.IsPrivilegedProcess, "running as another user needs root");

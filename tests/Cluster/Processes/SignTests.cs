@@ -54,6 +54,7 @@ public sealed class SignTests
     }
 
     [Fact]
+    [Trait("kind", "long")]
     public async Task ABusyMachineMissesNobody()
     {
         using var cluster = new TestCluster(3) { Seats = true };

@@ -12,6 +12,7 @@ public sealed class StandardStreamTests
     [InlineData(
         """mkfifo PIPE; exec 7<>PIPE; dd if=/dev/zero of=PIPE oflag=nonblock 2>/dev/null; exec "$@" >PIPE 2>PIPE"""
     )]
+    [Trait("kind", "long")]
     public async Task A_silo_serves_and_stops_whatever_becomes_of_its_log(string script)
     {
         using var directory = new TemporaryDirectory();

@@ -64,6 +64,7 @@ public sealed class SuccessorTests
     /// and says for whom it waited.
     /// </summary>
     [Fact]
+    [Trait("kind", "long")]
     public async Task An_open_waits_for_the_silo_of_an_only_copy_and_names_it()
     {
         using var directory = new TemporaryDirectory();

@@ -47,6 +47,7 @@ public sealed class OrderlyStopTests : IDisposable
     }
 
     [Fact]
+    [Trait("kind", "long")]
     public async Task A_rolling_restart_pauses_no_writer()
     {
         await StartAsync(copies: 2);

@@ -74,6 +74,7 @@ public sealed class RecoveryTests : IDisposable
     }
 
     [Fact]
+    [Trait("kind", "long")]
     public async Task Newer_pages_that_survived_are_discarded_only_by_the_operator_and_their_writer_gets_an_error()
     {
         using var cluster = new TestCluster(2, "--lease", "3s") { Seats = true };

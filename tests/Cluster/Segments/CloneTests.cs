@@ -16,6 +16,7 @@ public sealed class CloneTests
     }
 
     [Fact]
+    [Trait("kind", "long")]
     public async Task A_clone_whose_program_is_killed_never_appears()
     {
         using var directory = new TemporaryDirectory();

@@ -12,6 +12,7 @@ public sealed class ShortLivesTests(SharedSilo silo)
     public static TheoryData<int> Seeds => [.. Enumerable.Range(1, Soak.Or(1, 30))];
 
     [Theory, MemberData(nameof(Seeds))]
+    [Trait("kind", "long")]
     public async Task Replies_are_those_of_Redis_whatever_happens_between_few_commands(int seed)
     {
         using var directory = new TemporaryDirectory();

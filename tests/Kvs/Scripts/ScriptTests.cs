@@ -112,6 +112,7 @@ public sealed class ScriptTests(SharedServer server, SharedSilo silo) : IClassFi
     }
 
     [Fact]
+    [Trait("kind", "long")]
     public async Task What_a_script_flushed_stays_away_after_a_kill()
     {
         using (KvsProcess first = await silo.ServeAsync("flushed by script", "--commit", "each"))

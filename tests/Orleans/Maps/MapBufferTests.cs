@@ -20,6 +20,7 @@ public sealed class MapBufferTests
     [Theory]
     [InlineData(1)]
     [InlineData(2)]
+    [Trait("kind", "long")]
     public async Task Many_clients_of_large_values_stay_within_the_documented_memory(int silos)
     {
         using var cluster = new TestCluster(silos, "--plane", "orleans");
@@ -55,6 +56,7 @@ public sealed class MapBufferTests
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
+    [Trait("kind", "long")]
     public async Task Stalled_clients_are_disconnected_when_others_wait(bool whileWriting)
     {
         using var cluster = new TestCluster(1, "--plane", "orleans");

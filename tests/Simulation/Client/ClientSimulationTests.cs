@@ -13,6 +13,7 @@ public sealed class ClientSimulationTests
     public void Every_load_sees_what_was_stored() => RunAll(Trouble.Pauses, Seeds);
 
     [Fact]
+    [Trait("kind", "long")]
     public void What_a_silo_forgot_is_lost_and_never_zeros() => RunAll(Trouble.Pauses | Trouble.Restarts, Seeds / 8);
 
     [Fact]
@@ -28,6 +29,7 @@ public sealed class ClientSimulationTests
         RunAll(Trouble.Pauses | Trouble.Expiry | Trouble.Cut, Seeds / 8);
 
     [Fact]
+    [Trait("kind", "long")]
     public void Readers_beside_their_writer_see_no_page_of_two_versions()
     {
         long mixed = 0;

@@ -23,6 +23,7 @@ public sealed class ClusterSimulationTests
     private const int Flushes = 1600;
 
     [Fact]
+    [Trait("kind", "long")]
     public void A_cluster_that_loses_silos_loses_nothing() =>
         RunAll(
             ClusterTrouble.None,
@@ -41,10 +42,12 @@ public sealed class ClusterSimulationTests
         RunAll(ClusterTrouble.Clients, Seeds / 2, nameof(Expire));
 
     [Fact]
+    [Trait("kind", "long")]
     public void What_a_power_cut_took_is_lost_and_never_zeros() =>
         RunAll(ClusterTrouble.PowerCuts, Seeds / 4, "power cuts");
 
     [Fact]
+    [Trait("kind", "long")]
     public void Silos_that_stop_with_a_permit_lose_nothing_and_keep_within_their_reservations() =>
         RunAll(
             ClusterTrouble.Operators,
@@ -69,6 +72,7 @@ public sealed class ClusterSimulationTests
         RunAll(ClusterTrouble.BadLink, SeedCount.Or(2, 10), "bad links between silos", "bad links to clients");
 
     [Fact]
+    [Trait("kind", "long")]
     public void A_snapshot_is_one_moment_of_all_that_was_flushed() =>
         RunAll(ClusterTrouble.Snapshots, SeedCount.Or(2, 6), "snapshots", "deaths");
 
@@ -192,6 +196,7 @@ public sealed class ClusterSimulationTests
         );
 
     [Fact]
+    [Trait("kind", "long")]
     public void Silos_that_mark_a_cut_without_holding_are_caught() =>
         Caught(
             new BrokenCluster { Replica = ReplicaDefect.CutWithoutHold, Shows = 2 },

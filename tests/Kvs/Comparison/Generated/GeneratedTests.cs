@@ -13,6 +13,7 @@ public sealed class GeneratedTests(SharedSilo silo)
     public static TheoryData<int> Seeds => [.. Enumerable.Range(1, Soak.Or(1, 3))];
 
     [Theory, MemberData(nameof(Seeds))]
+    [Trait("kind", "long")]
     public async Task Replies_and_data_are_those_of_Redis(int seed)
     {
         using var directory = new TemporaryDirectory();
@@ -24,6 +25,7 @@ public sealed class GeneratedTests(SharedSilo silo)
     }
 
     [Theory, MemberData(nameof(Seeds))]
+    [Trait("kind", "long")]
     public async Task Keyspace_events_are_those_of_Redis(int seed)
     {
         using var directory = new TemporaryDirectory();

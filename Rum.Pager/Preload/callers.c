@@ -41,3 +41,11 @@ enum caller callers_find(const void *code)
         if ((uintptr_t)code - known[i].start < known[i].bytes) return known[i].caller;
     return CALLER_OTHER;
 }
+
+const Elf64_Phdr *callers_part_at(const struct dl_phdr_info *library, const void *address)
+{
+    for (const Elf64_Phdr *part = library->dlpi_phdr; part < library->dlpi_phdr + library->dlpi_phnum; part++)
+        if (part->p_type == PT_LOAD && (uintptr_t)address - library->dlpi_addr - part->p_vaddr < part->p_memsz)
+            return part;
+    return NULL;
+}

@@ -14,4 +14,7 @@ int callers_add(struct dl_phdr_info *library, size_t size, void *unused);
 
 enum caller callers_find(const void *code);
 
+/* The loaded segment of a library that holds an address, or NULL. */
+const Elf64_Phdr *callers_part_at(const struct dl_phdr_info *library, const void *address);
+
 #endif

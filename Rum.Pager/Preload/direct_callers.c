@@ -4,6 +4,7 @@
 #include <link.h>
 #include <string.h>
 
+#include "callers.h"
 #include "kernel.h"
 #include "mover.h"
 #include "settings.h"
@@ -30,13 +31,6 @@ static int needs_libraries(const Elf64_Dyn *tags)
     return tags->d_tag == DT_NEEDED;
 }
 
-static int is_loaded(const struct dl_phdr_info *object, uintptr_t address)
-{
-    for (const Elf64_Phdr *part = object->dlpi_phdr; part < object->dlpi_phdr + object->dlpi_phnum; part++)
-        if (part->p_type == PT_LOAD && address - object->dlpi_addr - part->p_vaddr < part->p_memsz) return 1;
-    return 0;
-}
-
 /* The program comes first. If it has a C library, Go maps its memory through that, and is paged in any case. */
 static int redirect_program(struct dl_phdr_info *program, size_t size, void *why)
 {
@@ -45,7 +39,7 @@ static int redirect_program(struct dl_phdr_info *program, size_t size, void *why
     for (const Elf64_Phdr *part = program->dlpi_phdr; part < program->dlpi_phdr + program->dlpi_phnum; part++) {
         void *start = (void *)(program->dlpi_addr + part->p_vaddr);
         if (part->p_type == PT_DYNAMIC) settings.has_library = needs_libraries(start);
-        if (part->p_type == PT_NOTE && is_loaded(program, (uintptr_t)start))
+        if (part->p_type == PT_NOTE && callers_part_at(program, start) != NULL)
             is_go |= has_note_of_go(start, part->p_memsz);
     }
     struct image image = image_of(program, "/proc/self/exe");
@@ -58,7 +52,7 @@ static int redirect_musl(struct dl_phdr_info *library, size_t size, void *why)
 {
     (void)size;
     /* It is the caller of this function. */
-    if (!is_loaded(library, (uintptr_t)__builtin_return_address(0))) return 0;
+    if (callers_part_at(library, __builtin_return_address(0)) == NULL) return 0;
     uintptr_t cleared_at_exit = 0;
     if (KERNEL(prctl, PR_GET_TID_ADDRESS, &cleared_at_exit) == 0) mover_keep_local(cleared_at_exit);
     struct image image = image_of(library, library->dlpi_name);

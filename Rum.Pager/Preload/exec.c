@@ -16,9 +16,15 @@
 
 enum { EXIT_NOT_PAGED = 1 };
 
-static const char *const untraceable =
-    "it is linked statically, and ptrace is not permitted at its start; check kernel.yama.ptrace_scope, the seccomp "
-    "filter and debuggers, or use rum swap";
+static void go_on_untraced(const char *path)
+{
+    long process = KERNEL(getpid, 0);
+    int exits = settings.requires && settings.first == process;
+    report_about(path, process, exits ? "exiting because the program cannot be paged: " : STARTS_LOCALLY,
+                 "it is linked statically, and ptrace is not permitted at its start; check kernel.yama.ptrace_scope, "
+                 "the seccomp filter and debuggers, or use rum swap");
+    if (exits) KERNEL(exit_group, EXIT_NOT_PAGED);
+}
 
 static const char *why_not_paged(enum program_kind kind, char *const environment[])
 {
@@ -37,23 +43,26 @@ long exec_prepare(const char *path, char *const environment[])
     if (kind == PROGRAM_NONE) return 0;
     const char *why = why_not_paged(kind, environment);
     if (why == NULL && kind == PROGRAM_DYNAMIC) return 0;
-    long attachment = why != NULL || sandbox_has_filter() ? 0 : attach_begin(path), process = KERNEL(getpid, 0);
-    if (attachment != 0) return attachment;
-    int exits = why == NULL && settings.requires && settings.first == process;
-    report_about(path, process, exits ? "exiting because the program cannot be paged: " : STARTS_LOCALLY,
-                 why != NULL ? why : untraceable);
-    if (exits) KERNEL(exit_group, EXIT_NOT_PAGED);
-    return 0;
+    long attachment = why != NULL || sandbox_has_filter() ? 0 : attach_begin(path);
+    if (why != NULL) report_about(path, KERNEL(getpid, 0), STARTS_LOCALLY, why);
+    else if (attachment == 0) go_on_untraced(path);
+    return attachment;
 }
 
-/* A security module may refuse a traced exec, so one that fails is tried again. */
+/* A security module may refuse an exec only because it is traced. Returns whether to try again. */
+static int retries_untraced(long attachment, const char *path, long error)
+{
+    if (attachment == 0) return 0;
+    attach_cancel(attachment);
+    if ((error != -EPERM && error != -EACCES) || KERNEL(access, path, X_OK) != 0) return 0;
+    go_on_untraced(path);
+    return 1;
+}
+
 long exec_finish(long prepared, const char *path, char *const words[], char *const environment[])
 {
-    if (prepared != 0) {
-        KERNEL(execve, path, words, environment);
-        attach_cancel(prepared);
-    }
-    return KERNEL(execve, path, words, environment);
+    long error = KERNEL(execve, path, words, environment);
+    return retries_untraced(prepared, path, error) ? KERNEL(execve, path, words, environment) : error;
 }
 
 static int exec_at(int folder, const char *path, char *const words[], char *const environment[], int flags)
@@ -63,11 +72,9 @@ static int exec_at(int folder, const char *path, char *const words[], char *cons
         end = stpcpy(text_put_number(stpcpy(whole, "/proc/self/fd/"), (unsigned)folder), *path == 0 ? "" : "/");
     text_copy(end, sizeof whole - (size_t)(end - whole), path);
     long prepared = exec_prepare(whole, environment);
-    if (prepared != 0) {
-        KERNEL(execveat, folder, path, words, environment, flags);
-        attach_cancel(prepared);
-    }
-    return (int)with_errno(KERNEL(execveat, folder, path, words, environment, flags));
+    long error = KERNEL(execveat, folder, path, words, environment, flags);
+    if (retries_untraced(prepared, whole, error)) error = KERNEL(execveat, folder, path, words, environment, flags);
+    return (int)with_errno(error);
 }
 
 EXPORT __typeof__(execveat) execveat __attribute__((alias("exec_at")));

@@ -11,9 +11,11 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "callers.h"
 #include "faults.h"
 #include "kernel.h"
 #include "limit.h"
+#include "report.h"
 
 /* musl lacks it. */
 #pragma weak dladdr1
@@ -72,17 +74,16 @@ void runtimes_begin(void)
     enabled = value == NULL || *value == 0 || strcasecmp(value, "on") == 0;
     if (enabled) runtimes_size_node();
     else if (strcasecmp(value, "off") != 0) {
-        fprintf(stderr, "rum: the environment variable RUM_RUN_HEAP_SIZING is '%s'; expected on or off\n", value);
+        report_invalid("RUM_RUN_HEAP_SIZING", value, "on or off");
         _exit(EXIT_USAGE);
     }
 }
 
 static int protection_at(const struct dl_phdr_info *library, const void *address)
 {
-    for (const ElfW(Phdr) *part = library->dlpi_phdr; part < library->dlpi_phdr + library->dlpi_phnum; part++)
-        if (part->p_type == PT_LOAD && (uintptr_t)address - library->dlpi_addr - part->p_vaddr < part->p_memsz)
-            return PROT_READ | (part->p_flags & PF_W ? PROT_WRITE : 0) | (part->p_flags & PF_X ? PROT_EXEC : 0);
-    return PROT_READ;
+    const Elf64_Phdr *part = callers_part_at(library, address);
+    Elf64_Word flags = part == NULL ? 0 : part->p_flags;
+    return PROT_READ | (flags & PF_W ? PROT_WRITE : 0) | (flags & PF_X ? PROT_EXEC : 0);
 }
 
 /* A launcher looks the function up in the library itself, past any preloaded one. So that symbol table is changed. */

@@ -161,6 +161,7 @@ public sealed partial class SnapshotKeeper
         using var writer = new SnapshotWriter(disk, path, header);
         var reader = new CutReader(server, snapshot.Cut);
         await reader.RestrictAsync((segment, shard) => wanted.Contains(segment) && shards[shard.Value]);
+        await chain.ReuseAsync(reader.SkipUnchangedAsync, writer.Encoder);
         while (await reader.NextAsync())
         {
             chain.Save(reader.Extent, writer.Encoder, stop);

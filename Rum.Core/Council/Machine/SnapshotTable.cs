@@ -285,6 +285,8 @@ internal sealed class SnapshotTable(
         [
             .. snapshot.Segments.Skip(after < 0 ? ~after : after + 1).Take(DutySegmentsMax + 1),
         ];
+        // Silos of every release take the shards from the last answer.
+        SortedDictionary<ushort, SiloSet> listed = behind.Length > DutySegmentsMax ? [] : snapshot.Shards;
         return new SnapshotDutyAnswer(
             RumError.None,
             "",
@@ -292,16 +294,8 @@ internal sealed class SnapshotTable(
             decrees.ViewDecree,
             behind.Length > DutySegmentsMax ? behind[..DutySegmentsMax] : behind,
             behind.Length > DutySegmentsMax,
-            [
-                .. snapshot
-                    .Shards.Where(shard => shard.Value.Contains(duty.Silo))
-                    .Select(static shard => new ShardId(shard.Key)),
-            ],
-            [
-                .. snapshot
-                    .Shards.Where(static shard => shard.Value.Count == 0)
-                    .Select(static shard => new ShardId(shard.Key)),
-            ]
+            [.. listed.Where(shard => shard.Value.Contains(duty.Silo)).Select(static shard => new ShardId(shard.Key))],
+            [.. listed.Where(static shard => shard.Value.Count == 0).Select(static shard => new ShardId(shard.Key))]
         );
     }
 

@@ -33,6 +33,10 @@ public sealed unsafe partial class PagePool
         while (_cut.Restrict(ref cursor, wanted)) { }
     }
 
+    /// <inheritdoc cref="PoolCut.SkipUnchanged"/>
+    internal bool SkipUnchanged(ref int cursor, Func<ulong, uint, uint, bool> tryReuse) =>
+        _cut.SkipUnchanged(ref cursor, tryReuse);
+
     /// <inheritdoc cref="PoolCut.Next"/>
     public bool NextOfCut(ref int cursor, CutExtent into) => _cut.Next(ref cursor, into);
 

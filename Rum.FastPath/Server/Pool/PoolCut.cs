@@ -11,6 +11,9 @@ namespace Rum.FastPath.Server.Pool;
 /// </summary>
 internal sealed unsafe class PoolCut(SlotStore slots, PageIndex extents, PageTables tables, bool keepsNothing)
 {
+    // So that one call holds up the data for tens of microseconds.
+    private const int ReusedMax = 512;
+
     // A table that is kept though the record of its extent is gone.
     private readonly record struct Orphan(uint Table, ulong Segment, uint Extent, ushort Shard);
 
@@ -81,6 +84,7 @@ internal sealed unsafe class PoolCut(SlotStore slots, PageIndex extents, PageTab
     /// </summary>
     public bool Next(ref int cursor, CutExtent into)
     {
+        into.CutNumber = Number;
         int end = Math.Min(extents.End, cursor + PageIndex.ScannedMax);
         for (cursor = Math.Max(cursor, 1); cursor < end; cursor++)
         {
@@ -104,6 +108,23 @@ internal sealed unsafe class PoolCut(SlotStore slots, PageIndex extents, PageTab
         Orphan last = _orphans[^1];
         into.Take(0, _orphans.Count - 1, last.Segment, last.Extent, last.Shard, last.Table, lost: false, tables, slots);
         return true;
+    }
+
+    /// <summary>
+    /// Lets go of the extents that an earlier snapshot has as they are, without a look at their pages. The callback
+    /// gets a segment, an extent, and the number of the first cut that had it as it is. Else as <see cref="Restrict"/>.
+    /// </summary>
+    public bool SkipUnchanged(ref int cursor, Func<ulong, uint, uint, bool> tryReuse)
+    {
+        for (int end = Math.Min(extents.End, cursor + ReusedMax); cursor < end; cursor++)
+        {
+            ExtentRecord* extent = extents.At(cursor);
+            if (extent->Segment == 0 || extent->Lost || extent->Frozen != 0 || !InCut(extent))
+                continue;
+            if (tryReuse(extent->Segment, extent->Extent, Math.Max(extent->BornCut, extent->ChangedCut) + 1))
+                extent->SavedCut = Number;
+        }
+        return cursor < extents.End;
     }
 
     /// <summary>An extent was saved: it needn't be kept any more.</summary>
@@ -146,6 +167,7 @@ internal sealed unsafe class PoolCut(SlotStore slots, PageIndex extents, PageTab
     /// <summary>Before an entry of an extent changes.</summary>
     public void Keep(ExtentRecord* extent)
     {
+        extent->ChangedCut = Number;
         if (Name == 0 || extent->Frozen != 0 || !InCut(extent) || keepsNothing)
             return;
         uint copy = tables.Copy(extent->Table);
@@ -162,6 +184,7 @@ internal sealed unsafe class PoolCut(SlotStore slots, PageIndex extents, PageTab
     /// </summary>
     public bool KeepTable(ExtentRecord* extent)
     {
+        extent->ChangedCut = Number;
         if (extent->Frozen != 0)
         {
             int page = 0;

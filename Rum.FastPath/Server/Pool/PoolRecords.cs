@@ -70,6 +70,9 @@ internal struct ExtentRecord
     /// <summary>The latest cut of which nothing of this extent needs to be kept.</summary>
     public uint SavedCut;
 
+    /// <summary>The cut that was the latest when a page of it last changed.</summary>
+    public uint ChangedCut;
+
     public readonly PageVersion Floor => new(FloorToken, FloorSequence);
 
     /// <summary>The newest version stored in it.</summary>

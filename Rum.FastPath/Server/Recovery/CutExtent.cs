@@ -29,6 +29,9 @@ public sealed unsafe class CutExtent
     /// <summary>Its shard.</summary>
     public ushort Shard { get; private set; }
 
+    /// <summary>How many cuts its pool has marked, this one included.</summary>
+    internal uint CutNumber { get; set; }
+
     internal int Record { get; private set; }
 
     internal int Orphan { get; private set; } = -1;

@@ -32,6 +32,16 @@ public sealed class CutReader(PageServer server, ulong cut)
         }
     }
 
+    /// <inheritdoc cref="Pool.PoolCut.SkipUnchanged"/>
+    internal async Task SkipUnchangedAsync(Func<ulong, uint, uint, bool> tryReuse)
+    {
+        foreach (PageEngine engine in server.Engines)
+        {
+            int cursor = 1;
+            while (await engine.RunAsync(pool => pool.Cut == cut && pool.SkipUnchanged(ref cursor, tryReuse))) { }
+        }
+    }
+
     /// <summary>
     /// Lets the extent before go and finds the next; false: there is none, or the cut isn't kept any more.
     /// </summary>

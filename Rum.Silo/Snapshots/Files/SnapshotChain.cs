@@ -20,7 +20,7 @@ internal sealed class SnapshotChain
 
     private readonly record struct Page(PageVersion Version, ushort Number, ushort Place, byte Piece);
 
-    private sealed record Extent(SavedExtent Saved, Page[] Pages);
+    private sealed record Extent(SavedExtent Saved, Page[] Pages, uint CutNumber);
 
     private sealed record Link(string Path, (long Length, long Modified)? Stat, long Pages, long WrittenMs);
 
@@ -55,6 +55,26 @@ internal sealed class SnapshotChain
         return next;
     }
 
+    /// <summary>Indexes the extents that were not written since they were saved. Call it before any other.</summary>
+    /// <param name="skipUnchanged">Offers each extent, as <see cref="CutReader.SkipUnchangedAsync"/> does.</param>
+    /// <param name="encoder">The new file.</param>
+    public async Task ReuseAsync(Func<Func<ulong, uint, uint, bool>, Task> skipUnchanged, SnapshotEncoder encoder)
+    {
+        if (_before?._extents is not { Count: > 0 } saved)
+            return;
+        // The callback runs on page threads, which must not allocate.
+        _extents.EnsureCapacity(saved.Count);
+        await skipUnchanged(
+            (segment, number, sameSince) =>
+                saved.TryGetValue((segment, number), out Extent? old)
+                && old.CutNumber >= sameSince
+                && IsInUsableFiles(old)
+                && _extents.TryAdd((segment, number), old)
+        );
+        foreach (((ulong segment, uint number), Extent extent) in _extents)
+            encoder.AddExtent(new SegmentId(segment), number, extent.Saved);
+    }
+
     /// <summary>Writes the pages of an extent that no usable file holds at their present version.</summary>
     public void Save(CutExtent cut, SnapshotEncoder encoder, CancellationToken stop)
     {
@@ -65,7 +85,7 @@ internal sealed class SnapshotChain
         else if (old is not null && IsUnchanged(old, cut))
         {
             encoder.AddExtent(segment, cut.Extent, old.Saved);
-            _extents[(cut.Segment, cut.Extent)] = old;
+            _extents[(cut.Segment, cut.Extent)] = old with { CutNumber = cut.CutNumber };
         }
         else if (cut.Count > 0)
         {
@@ -81,9 +101,19 @@ internal sealed class SnapshotChain
         _before = null;
     }
 
+    private bool IsInUsableFiles(Extent extent)
+    {
+        foreach (SavedPiece piece in extent.Saved.Pieces)
+        {
+            if (!_files.ContainsKey(piece.File))
+                return false;
+        }
+        return true;
+    }
+
     private bool IsUnchanged(Extent old, CutExtent cut)
     {
-        if (old.Pages.Length != cut.Count || !Array.TrueForAll(old.Saved.Pieces, it => _files.ContainsKey(it.File)))
+        if (old.Pages.Length != cut.Count || !IsInUsableFiles(old))
             return false;
         ReadOnlySpan<ushort> numbers = cut.Pages;
         ReadOnlySpan<PageVersion> versions = cut.Versions;
@@ -131,7 +161,7 @@ internal sealed class SnapshotChain
         for (int i = 0; i < pages.Length; i++)
             pages[i] = pages[i] with { Piece = renumbered[pages[i].Piece] };
         SavedExtent saved = encoder.EndExtent(digest, kept.Select(it => pieces[it] with { Runs = [.. runs[it]] }))!;
-        return new Extent(saved, pages);
+        return new Extent(saved, pages, cut.CutNumber);
     }
 
     private static void Extend(List<(ushort First, ushort Count)> runs, ushort place)

@@ -28,6 +28,7 @@ public sealed class SnapshotChainTests : IDisposable
     private readonly SortedDictionary<long, ulong> _model = [];
     private readonly SnapshotShelf _shelf;
     private SnapshotChain _chain = new();
+    private int _extentsRead;
     private ulong _stamp,
         _snapshot;
 
@@ -71,10 +72,24 @@ public sealed class SnapshotChainTests : IDisposable
     public void A_snapshot_writes_only_the_pages_that_changed()
     {
         Assert.Equal(Pages, Save());
-        Assert.Equal(0, Save());
+        Assert.Equal((0, 0), (Save(), _extentsRead));
         Write(3);
         Write(900);
-        Assert.Equal(2, Save());
+        Assert.Equal((2, 2), (Save(), _extentsRead));
+    }
+
+    [Fact]
+    public async Task Changes_during_a_snapshot_or_before_a_failed_one_are_in_the_next()
+    {
+        Save();
+        Assert.Equal(0, Save(afterPoint: () => Write(3)));
+        Write(500, trim: true);
+        _pool.DropPages(Segment, 2 * Layout.PagesPerExtent, Layout.PagesPerExtent);
+        _model.Keys.Where(static page => page >= 2 * Layout.PagesPerExtent).ToList().ForEach(it => _model.Remove(it));
+        _pool.MarkCut(99);
+        _pool.EndCut();
+        Assert.Equal(1, Save());
+        Assert.Equal(_model, await ReadAsync(3));
     }
 
     [Fact]
@@ -132,21 +147,30 @@ public sealed class SnapshotChainTests : IDisposable
     }
 
     // Returns the pages written.
-    private long Save()
+    private long Save(Action? afterPoint = null)
     {
         string path = SnapshotFiles.PathOf(_directory.Path, View, ++_snapshot);
         var header = new SnapshotHeader(View.ClusterId, _snapshot, "name", 1, _snapshot, "silo", 64, [], [], []);
         _chain = _chain.Continue(LocalDisk.Instance, new HashSet<SegmentId> { Segment }, 0, _shelf.Suspects);
         using var writer = new SnapshotWriter(LocalDisk.Instance, path, header);
         _pool.MarkCut(_snapshot);
+        afterPoint?.Invoke();
+        Assert.True(_chain.ReuseAsync(SkipUnchanged, writer.Encoder).IsCompletedSuccessfully);
         var extent = new CutExtent();
-        for (int cursor = 1; _pool.NextOfCut(ref cursor, extent); )
+        _extentsRead = 0;
+        for (int cursor = 1; _pool.NextOfCut(ref cursor, extent); _extentsRead++)
             if (extent.Segment != 0)
                 _chain.Save(extent, writer.Encoder, default);
         _pool.EndCut();
         writer.Finish();
         _chain.Finish(LocalDisk.Instance, _snapshot, path, writer.Encoder.Pages, 0);
         return writer.Encoder.Pages;
+    }
+
+    private Task SkipUnchanged(Func<ulong, uint, uint, bool> tryReuse)
+    {
+        for (int cursor = 1; _pool.SkipUnchanged(ref cursor, tryReuse); ) { }
+        return Task.CompletedTask;
     }
 
     private SavedPart Open(ulong snapshot) => _shelf.Open(SnapshotFiles.PathOf(_directory.Path, View, snapshot));

@@ -126,7 +126,7 @@ public sealed partial class SiloNode : IAsyncDisposable
                 OldPages = _oldPages,
                 Forwarder = _sharedPort?.Agent,
                 Security = settings.Security,
-                ShardLearned = () => _membership?.News(),
+                ShardLearned = () => _membership?.NewsSoon(),
                 ViewIsBehind = () => _membership?.News(),
             }
         );

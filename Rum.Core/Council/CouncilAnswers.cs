@@ -120,7 +120,7 @@ public readonly record struct Drop(
     /// </summary>
     public bool IsShard => Segment.Value == 0;
 
-    /// <summary>That shard.</summary>
+    /// <summary>That shard. From feature level 3, also the first shard of a freed segment.</summary>
     public ShardId Shard => new((ushort)FirstPage);
 
     /// <summary>A whole shard.</summary>

@@ -77,6 +77,9 @@ public sealed partial class CouncilMachine
     /// <inheritdoc cref="SnapshotTable.ChangedIn"/>
     public ulong SnapshotsDecree => _snapshots.ChangedIn;
 
+    /// <summary>The snapshot whose point is still to be taken; 0 for none.</summary>
+    internal ulong SnapshotWithoutPoint => _snapshots.UnderWay is { State: SnapshotState.Cutting } it ? it.Id : 0;
+
     /// <summary>Open sessions, by id.</summary>
     public IEnumerable<SessionId> Sessions => _sessions.Ids;
 

@@ -165,6 +165,9 @@ public sealed partial class CouncilMachine
             return false;
         _shards.RecomputeTargets();
         _quotas.Recount();
-        return _ledger.Recount(_segments.Values);
+        if (!_ledger.Recount(_segments.Values))
+            return false;
+        _shards.RebuildIndexes();
+        return true;
     }
 }

@@ -86,7 +86,7 @@ public sealed partial class CouncilMachine
         _seats = new SeatTable(_decrees, _silos);
         _drops = new DropQueues(_decrees, _silos);
         _shards = new ShardTable(_decrees, _policy, _silos, _segments, _drops, ringShards);
-        _ledger = new Ledger(_silos, _drops, _shards);
+        _ledger = new Ledger(_policy, _silos, _drops, _shards);
         var moves = new AllocationMoves(_policy, _silos, _shards, _ledger);
         _relief = new SiloRelief(_decrees, _silos, _shards);
         _placement = new SegmentPlacement(_policy, _silos, _segments, _shards, _ledger, moves);
@@ -97,6 +97,7 @@ public sealed partial class CouncilMachine
         _repairs = new RepairPlanner(_decrees, _silos, _shards, _snapshots, _copies, _upkeep);
         _restores = new RestoreState(_decrees, _policy, _tenants, _segments, _sessions);
         _siloLifecycle = new SiloLifecycle(_decrees, _policy, _silos, _seats, _drops, _shards, _snapshots, _repairs);
+        _recoveries = new RecoveryTable(_silos, _segments, _shards, _snapshots);
         _segmentLifecycle = new SegmentLifecycle(
             _decrees,
             _segments,
@@ -107,6 +108,7 @@ public sealed partial class CouncilMachine
             _placement,
             _quotas,
             _restores,
+            _recoveries,
             _siloLifecycle
         );
         _cloneLifecycle = new CloneLifecycle(
@@ -152,7 +154,6 @@ public sealed partial class CouncilMachine
             _sessionLifecycle
         );
         _stops = new StopPermits(_decrees, _silos, _seats, _shards);
-        _recoveries = new RecoveryTable(_silos, _segments, _shards, _snapshots);
         var assessor = new LossAssessor(_silos, _segments, _shards, _snapshots);
         Pause = new WritePause(_decrees, _silos, _seats, _segments, _shards, _snapshots, _copies, assessor);
         var planner = new RecoveryPlanner(_silos, _drops, _shards, _ledger, assessor);
@@ -387,6 +388,7 @@ public sealed partial class CouncilMachine
             Resume it => _siloLifecycle.Execute(it),
             Drain it => _siloLifecycle.Execute(it),
             CaughtUp it => _siloLifecycle.Execute(it),
+            CaughtUpTogether it => _siloLifecycle.Execute(it),
             ReserveSparse it => _siloLifecycle.Execute(it),
             RelieveSilo it => _relief.Execute(it),
             Dropped it => _siloLifecycle.Execute(it),

@@ -17,8 +17,11 @@ internal static class FeatureLevel
     /// <summary>What version 0.3 added.</summary>
     public const int V03 = 2;
 
+    /// <summary>What version 0.4 added.</summary>
+    public const int V04 = 3;
+
     /// <summary>The highest level that this build supports.</summary>
-    public const int Supported = V03;
+    public const int Supported = V04;
 
     /// <summary>The version of every silo that does not report one.</summary>
     public const string ReleasedVersion = "0.1.0";
@@ -36,7 +39,8 @@ internal static class FeatureLevel
         {
             Released => "0.1",
             V02 => "0.2",
-            _ => "0.3",
+            V03 => "0.3",
+            _ => "0.4",
         };
 }
 

@@ -64,6 +64,7 @@ public static class Rights
                     or SuspectTogether
                     or Resume
                     or CaughtUp
+                    or CaughtUpTogether
                     or OfferSeat
                     or AdmitTenant
                     or ReserveSparse

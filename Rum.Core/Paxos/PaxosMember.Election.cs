@@ -57,7 +57,9 @@ public sealed partial class PaxosMember
     private void OnCanvass(ulong from, Canvass canvass)
     {
         bool led = Role == PaxosRole.Leading || _timer.IsLed(_nowNs);
-        Send(from, new CanvassAnswer(canvass.Attempt, !led && canvass.Chosen >= Chosen, Chosen), afterSync: false);
+        // Attempt 0 is a non-voter's. While there is a leader, it chooses which of those get the log.
+        if (canvass.Attempt != 0 || !led)
+            Send(from, new CanvassAnswer(canvass.Attempt, !led && canvass.Chosen >= Chosen, Chosen), afterSync: false);
         if (canvass.Chosen > Chosen)
             _transfer.FetchFrom(from, _nowNs);
     }

@@ -29,19 +29,28 @@ public sealed class SilenceTable(SilenceOptions? options = null)
 
     private readonly Dictionary<SiloId, Record> _silos = [];
 
+    // The silos that are not noticed as silent, by when they would be.
+    private readonly SortedSet<(long DueNs, ushort Silo)> _due = [];
+
+    /// <summary>Whether any silo is noticed as silent.</summary>
+    internal bool AnySilent => _silos.Count > _due.Count;
+
     /// <summary>An incarnation of a silo begins, or this observer does: it is expected to speak from now on.</summary>
     public void Expect(SiloId silo, Incarnation life, long nowNs)
     {
         _silos.TryGetValue(silo, out Record record);
-        _silos[silo] = new Record
-        {
-            Incarnation = life,
-            SinceNs = nowNs,
-            HeardNs = nowNs,
-            ProgressNs = nowNs,
-            SilentSinceNs = record.SilentSinceNs,
-            Lapses = record.Lapses,
-        };
+        Set(
+            silo,
+            new Record
+            {
+                Incarnation = life,
+                SinceNs = nowNs,
+                HeardNs = nowNs,
+                ProgressNs = nowNs,
+                SilentSinceNs = record.SilentSinceNs,
+                Lapses = record.Lapses,
+            }
+        );
     }
 
     /// <summary>It counts as silent until its page thread speaks: others go on without it already.</summary>
@@ -51,7 +60,7 @@ public sealed class SilenceTable(SilenceOptions? options = null)
             return;
         Expect(silo, life, nowNs);
         long before = nowNs - Math.Max(_options.JoiningNs, _options.SuspectNs);
-        _silos[silo] = Lapsed(_silos[silo] with { SinceNs = before, HeardNs = before }, nowNs);
+        Set(silo, Lapsed(_silos[silo] with { SinceNs = before, HeardNs = before }, nowNs));
     }
 
     /// <summary>Its control plane spoke. True: it had been noticed as silent before, and isn't any more.</summary>
@@ -109,12 +118,16 @@ public sealed class SilenceTable(SilenceOptions? options = null)
             || record.ProbedNs != 0
         )
             return false;
-        _silos[silo] = record with { ProbedNs = nowNs };
+        Set(silo, record with { ProbedNs = nowNs });
         return true;
     }
 
     /// <summary>It left: it may be silent.</summary>
-    public void Forget(SiloId silo) => _silos.Remove(silo);
+    public void Forget(SiloId silo)
+    {
+        if (_silos.Remove(silo, out Record record))
+            _due.Remove((DueNs(record), silo.Value));
+    }
 
     /// <summary>Whether a silo is expected to speak and not noticed as silent.</summary>
     public bool IsHeard(SiloId silo) => _silos.TryGetValue(silo, out Record record) && !record.Noticed;
@@ -143,28 +156,33 @@ public sealed class SilenceTable(SilenceOptions? options = null)
         _silos.TryGetValue(silo, out Record record) && record.Noticed ? Math.Max(1, nowNs - record.SilentSinceNs) : 0;
 
     /// <summary>When the next silo will have become silent; <see cref="long.MaxValue"/> when none can.</summary>
-    public long NextDueNs()
-    {
-        long next = long.MaxValue;
-        foreach (Record record in _silos.Values)
-        {
-            if (!record.Noticed)
-                next = Math.Min(next, DueNs(record));
-        }
-        return next;
-    }
+    public long NextDueNs() => _due.Count == 0 ? long.MaxValue : _due.Min.DueNs;
 
     /// <summary>Collects the silos that have become silent since the last call.</summary>
     public void Notice(long nowNs, List<SiloId> silent)
     {
         silent.Clear();
+        if (nowNs < NextDueNs())
+            return;
         foreach ((SiloId silo, Record record) in _silos)
         {
             if (!record.Noticed && nowNs >= DueNs(record))
                 silent.Add(silo);
         }
         foreach (SiloId silo in silent)
-            _silos[silo] = Lapsed(_silos[silo], nowNs);
+            Set(silo, Lapsed(_silos[silo], nowNs));
+    }
+
+    private void Set(SiloId silo, in Record record)
+    {
+        bool wasDue = _silos.TryGetValue(silo, out Record before) && !before.Noticed;
+        _silos[silo] = record;
+        if (wasDue && !record.Noticed && DueNs(before) == DueNs(record))
+            return;
+        if (wasDue)
+            _due.Remove((DueNs(before), silo.Value));
+        if (!record.Noticed)
+            _due.Add((DueNs(record), silo.Value));
     }
 
     private long DueNs(in Record record)
@@ -195,7 +213,7 @@ public sealed class SilenceTable(SilenceOptions? options = null)
             record.Noticed
             && nowNs < DueNs(record)
             && nowNs - record.SpeaksSinceNs >= _options.ProbationNs(record.Lapses);
-        _silos[silo] = again ? record with { Noticed = false } : record;
+        Set(silo, again ? record with { Noticed = false } : record);
         return again;
     }
 }

@@ -273,7 +273,7 @@ public sealed partial class ControlPlane : IControlSink, ISeatHolder, IDisposabl
     {
         if (IsForGrains(decoded))
             _plane.NoteDirect();
-        if (_seat is not { } seat)
+        if (_seat is not { } seat || (seat.IsStandby && View?.Invoke()?.Members.Count > SpareVoters.Max))
             Answer(request, new CouncilAnswer(RumError.NotLeader, _leaderAddress(), 0, 0));
         else if (decoded is CommandRequest { Command: Expire })
             Answer(request, new CouncilAnswer(RumError.InvalidArgument, "only the council can expire a session", 0, 0));

@@ -8,9 +8,8 @@ namespace Rum.Silo.Control;
 
 /// <summary>
 /// Finds what late writes left here of memory that is freed, by asking the council about all that is here once a
-/// minute. Drops are told to the silos that are members when a segment is freed. Who joins later hears of none, and a
-/// client that doesn't know yet that its session is over may write to it then. Goes on in steps of bounded time,
-/// between which the silo's other errands are done. One task.
+/// minute. Only the replicas of a segment's shards are told that it is freed. Other silos may still have its fence,
+/// or get a late write. Goes on in steps of bounded time, between which the silo's other errands are done. One task.
 /// </summary>
 internal sealed partial class LeftoverAudit(ICouncil council, PageServer server, ILogger log, TimeProvider time)
 {
@@ -130,7 +129,7 @@ internal sealed partial class LeftoverAudit(ICouncil council, PageServer server,
         return dropped;
     }
 
-    [LoggerMessage(218, LogLevel.Information, "discarded late writes to {Count} freed segments")]
+    [LoggerMessage(218, LogLevel.Information, "discarded the fences and any late writes of {Count} freed segments")]
     private partial void LogOrphans(int count);
 
     [LoggerMessage(

@@ -32,6 +32,9 @@ public sealed partial class Membership
     // So many operations the page server takes at once beside what others ask of it.
     private const int DropsTogether = 64;
 
+    // Up to this size, any log entry makes a silo poll faster, because the next one is likely to concern it.
+    private const int SmallClusterSilos = 16;
+
     private readonly Member _self;
     private readonly ICouncil _council;
     private readonly PageServer _server;
@@ -39,7 +42,7 @@ public sealed partial class Membership
     private readonly TimeProvider _time;
     private readonly ILogger _log;
     private readonly TaskCompletionSource _serving = new(TaskCreationOptions.RunContinuationsAsynchronously);
-    private readonly HashSet<(ShardId Shard, uint Epoch)> _caughtUp = [];
+    private readonly CatchUpReports _catchUps;
     private readonly LeftoverAudit _audit;
     private readonly SparseBudget _sparse;
     private readonly OverflowWatch _overflow;
@@ -56,6 +59,7 @@ public sealed partial class Membership
         _gathering;
     private bool _joinSaid;
     private long _lastNewsMs;
+    private long _charged;
     private string _trouble = "";
 
     /// <summary>Who joins, by whom, for which page server; null: by the system's time.</summary>
@@ -72,6 +76,7 @@ public sealed partial class Membership
         _overflow = new OverflowWatch(self, council, server, log, _time);
         _overflow.Start(News);
         _audit = new LeftoverAudit(council, server, log, _time);
+        _catchUps = new CatchUpReports(council, server, _time);
     }
 
     /// <summary>Told at each turn of its loop, at least every few seconds where another silo leads.</summary>
@@ -168,6 +173,8 @@ public sealed partial class Membership
                 if (_id.Value == 0 && !await JoinAsync(stop))
                     return;
                 await BeatAsync(stop);
+                if (_catchUps.IsWaiting)
+                    pause = Busy;
                 Recovered();
                 SayJoin();
             }
@@ -325,8 +332,9 @@ public sealed partial class Membership
         // The next heartbeat confirms the change to an operator who waits for it.
         if (Keys is not null && await Keys.FollowAsync(_council, beat.News, stop))
             NewsSoon();
-        if (beat.Decree > _chargesAsOf || beat.LastDrop > _dropped)
+        if (IsNews(beat))
             _lastNewsMs = NowMs;
+        _charged = beat.Charged;
         _chargesAsOf = Math.Max(_chargesAsOf, beat.Decree);
         // Before the first view, with which pages begin to arrive.
         if (await _sparse.FollowAsync(_id, beat, stop))
@@ -344,20 +352,20 @@ public sealed partial class Membership
             await OfferAsync(seat, stop);
         if (beat.LastDrop > _dropped)
             await DropAsync(stop);
-        foreach ((ShardId shard, uint epoch) in _server.Learned)
-        {
-            if (_caughtUp.Contains((shard, epoch)))
-                continue;
-            await DecideAsync(new CaughtUp(_id, _self.Incarnation, shard, epoch), stop);
-            _caughtUp.Add((shard, epoch));
-            // Thousands of shards take longer than the leader waits for progress. It would mark this silo dead, and all
-            // of them would be copied again.
-            Turned?.Invoke();
-        }
+        if (await _catchUps.StepAsync(_id, stop))
+            News();
         if (Map is { } map)
             await _overflow.FollowAsync(_id, beat.Charged, map.View, stop);
         await _audit.StepAsync(stop);
     }
+
+    private bool IsNews(SiloHeartbeatAnswer beat) =>
+        beat.LastDrop > _dropped
+        || (
+            Map is { View.Members.Count: > SmallClusterSilos }
+                ? beat.Charged != _charged || beat.ViewDecree > _viewDecree || beat.SnapshotsDecree > _snapshotsDecree
+                : beat.Decree > _chargesAsOf
+        );
 
     private async Task FetchViewAsync(CancellationToken stop)
     {
@@ -380,8 +388,6 @@ public sealed partial class Membership
         await GiveSignsAsync(view);
         Volatile.Write(ref _map, new ShardMap(view));
         _viewDecree = view.Decree;
-        // What was said of shards that are learned no more needn't be remembered.
-        _caughtUp.IntersectWith(_server.Learned);
         LogView(view.Decree);
         _serving.TrySetResult();
     }
@@ -409,6 +415,13 @@ public sealed partial class Membership
         {
             // Nobody has these segments any more, and their numbers never come again: in whatever order.
             await _server.DropSegmentsAsync(drops);
+            _carriedOut = drops[^1].Sequence;
+            return;
+        }
+        if (Array.TrueForAll(drops, static drop => drop.IsShard))
+        {
+            foreach (Task dropped in Array.ConvertAll(drops, drop => _server.DropShardAsync(drop.Shard)))
+                await dropped;
             _carriedOut = drops[^1].Sequence;
             return;
         }
@@ -444,6 +457,9 @@ public sealed partial class Membership
             // A shard that is dropped must not be answered for any more.
             if (answer.ViewDecree > _viewDecree)
                 await FetchViewAsync(stop);
+            // A deposed leader may have answered with an older view.
+            if (answer.ViewDecree > _viewDecree)
+                return;
             long sparse = _server.SparseUse.Pages;
             // Once only: that the council doesn't know of it yet, or that an old leader answers, doesn't mean that
             // nothing has been stored there since.
@@ -464,7 +480,7 @@ public sealed partial class Membership
 
     private async Task<Result> DecideAsync(Command command, CancellationToken stop)
     {
-        // As carried: an older leader on the Orleans plane would hand CaughtUp to the grains, which never answer it.
+        // As carried, so that no leader hands it to the grains.
         CouncilAnswer answer = await _council.AskAsync(new CommandRequest(default, command) { Carried = true }, stop);
         if (answer is not CommandAnswer decided)
             throw new CouncilRefusedException(answer.Error, answer.Message);

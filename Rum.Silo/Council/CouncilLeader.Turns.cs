@@ -18,6 +18,10 @@ public sealed partial class CouncilLeader
     // Of the last checkpoint.
     private int _stateBytes;
     private long _writingSinceNs = long.MaxValue;
+    private volatile bool _isStandby;
+
+    /// <summary>Whether it neither votes nor gets the log, and so cannot name the leader. Any thread.</summary>
+    internal bool IsStandby => _isStandby;
 
     /// <summary>For the silo's heartbeats. Any thread.</summary>
     internal SeatRole Role =>
@@ -246,6 +250,7 @@ public sealed partial class CouncilLeader
 
     private void GiveTurn(bool well)
     {
+        _isStandby = _seat.Core is { Leader: 0, IsMember: false };
         long due = Math.Min(_seat.Core.NextDueNs, _leadership?.DueNs ?? long.MaxValue);
         _turns.Give(Trouble.Length > 0 ? _seat.Disk.RetryAtNs : due, well);
     }

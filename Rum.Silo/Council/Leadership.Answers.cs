@@ -89,7 +89,7 @@ internal sealed partial class Leadership
                 [
                     .. answer.Status.Members.Select(member => member with { SilentMs = SilentMs(member.Member) }),
                 ],
-                Council = [.. seat.Machine.CouncilSeats().Select(one => Describe(one, now))],
+                Council = [.. _plan.Followers().Select(one => Describe(one, now))],
                 Details = request.WithDetails
                     ? new ClusterDetails(seat.Machine.Level)
                     {
@@ -116,10 +116,7 @@ internal sealed partial class Leadership
         return new Absences(
             members.Where(it => _silos.SilentNs(it, observed) > 0).Select(static it => it.Id).ToHashSet(),
             members.Where(it => _versions.IsStopping(it.Incarnation)).Select(static it => it.Id).ToHashSet(),
-            seat.Machine.CouncilSeats()
-                .Where(it => !Describe(it, now).IsVoting)
-                .Select(static it => it.Seat)
-                .ToHashSet()
+            _plan.Followers().Where(it => !Describe(it, now).IsVoting).Select(static it => it.Seat).ToHashSet()
         );
     }
 

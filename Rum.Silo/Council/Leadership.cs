@@ -29,6 +29,7 @@ internal sealed partial class Leadership(SeatState seat, SiloSigns signs, SeatPo
     private WritePauseWatch? _pause;
     private UsageWatch? _usage;
     private readonly NamedSegmentHold _names = new(seat);
+    private readonly ShardMoveHold _moves = new(seat);
     private readonly List<Asked> _commands = [];
     private readonly List<(Asked Asked, ulong Confirm)> _reads = [];
     private readonly List<Asked> _judges = [];
@@ -313,6 +314,7 @@ internal sealed partial class Leadership(SeatState seat, SiloSigns signs, SeatPo
             Result? refused = _versions.Objection(command)
                 ?? seat.Machine.Objection(command)
                 ?? Recovery.Objection(command)
+                ?? _moves.Objection(command)
                 ?? Pause.Objection(command);
             if (refused is null && command is Join join)
                 refused = Claims.Objection(join.Silo, JoiningBefore(i));

@@ -21,6 +21,7 @@ internal sealed partial class RecoveryWatch(SeatState seat, SiloSigns signs, Sil
 
     private readonly Dictionary<SiloId, Incarnation> _heard = [];
     private HashSet<SiloId>? _unseen;
+    private (ClusterView? View, Member[] Members) _unseenIn = (null, []);
     private long _sinceNs,
         _planNs,
         _plannedNs;
@@ -149,12 +150,16 @@ internal sealed partial class RecoveryWatch(SeatState seat, SiloSigns signs, Sil
     {
         if (_unseen is { Count: 0 })
             return _unseen;
-        return _unseen = [
-            .. from member in seat.Machine.View.Members
+        ClusterView view = seat.Machine.View;
+        Member[] unseen =
+        [
+            .. from member in ReferenceEquals(view, _unseenIn.View) ? _unseenIn.Members : view.Members
             where member.State != MemberState.Left && member.Id != seat.OwnSilo
             where _heard.GetValueOrDefault(member.Id) != member.Incarnation && !signs.HasHeard(member)
-            select member.Id,
+            select member,
         ];
+        _unseenIn = (view, unseen);
+        return _unseen = [.. unseen.Select(static it => it.Id)];
     }
 
     private Result Wait(string why) => new(RumError.Pending, RecoveryStatus.WaitPrefix + why, seat.Machine.Decree);

@@ -18,6 +18,7 @@ internal sealed class SeatPlan(SeatState seat, SeatPost post)
 
     // Incarnations of silos whose disks others have now.
     private readonly List<SiloLife> _moved = [];
+    private readonly SpareVoters _spares = new();
     private long _learnersSinceNs,
         _leadsSinceNs;
 
@@ -40,11 +41,6 @@ internal sealed class SeatPlan(SeatState seat, SeatPost post)
             return null;
         DueNs = now + PlanNs;
         IReadOnlyList<CouncilSeat> seats = seat.Machine.CouncilSeats();
-        ulong[] learners = [.. seats.Where(static one => !one.Seated).Select(static one => one.Seat)];
-        if (!learners.SequenceEqual(seat.Core.Learners))
-            (seat.Core.Learners, _learnersSinceNs) = (learners, now);
-        if (seats.Count < 2)
-            return null;
         HashSet<SiloId> drained =
         [
             .. seat
@@ -53,11 +49,16 @@ internal sealed class SeatPlan(SeatState seat, SeatPost post)
             // Also those whose drain is decided together with the change.
             .. coming.OfType<Drain>().Where(static drain => drain.On).Select(static drain => drain.Silo),
         ];
+        ulong[] learners = _spares.Choose(seats, drained, one => HasStoppedFollowing(one, now), now);
+        if (!learners.SequenceEqual(seat.Core.Learners))
+            (seat.Core.Learners, _learnersSinceNs) = (learners, now);
+        if (seats.Count < 2)
+            return null;
         var answering = new List<ulong> { seat.Core.Seat };
         var away = new List<ulong>();
         var leaving = new List<ulong>();
         int expected = 0;
-        foreach (CouncilSeat one in seats)
+        foreach (CouncilSeat one in Followers())
         {
             if (drained.Contains(one.Silo))
                 leaving.Add(one.Seat);
@@ -129,6 +130,20 @@ internal sealed class SeatPlan(SeatState seat, SeatPost post)
         post.HasOthers
         && seat.Machine.CouncilSeats() is { Count: > 1 } seats
         && seats.Any(one => one.Seated && one.Silo == silo);
+
+    /// <summary>The voters, and the candidates that get the log.</summary>
+    public IEnumerable<CouncilSeat> Followers()
+    {
+        IReadOnlyList<CouncilSeat> seats = seat.Machine.CouncilSeats();
+        return seats.Count - seat.Machine.Council.Count <= SpareVoters.Max
+            ? seats
+            : seats.Where(one => one.Seated || seat.Core.Learners.Contains(one.Seat));
+    }
+
+    private bool HasStoppedFollowing(ulong candidate, long now) =>
+        seat.Core.Learners.Contains(candidate)
+        && now - Math.Max(_learnersSinceNs, _leadsSinceNs) >= AwayNs
+        && (!seat.Core.TryGetPeer(candidate, out long heard, out _) || now - heard >= AwayNs);
 
     private string NameOf(ulong number) =>
         seat.Machine.CouncilSeats().FirstOrDefault(one => one.Seat == number) is { Silo.Value: > 0 } known

@@ -86,7 +86,7 @@ internal sealed class SiloWatch(SeatState seat, SiloSigns signs)
         }
         if (_silent.Count > 0)
             (_missedNs, _missedConfirm) = (signs.ObservedNs, seat.Core.Confirm(seat.NowNs));
-        signs.Miss(seat.Machine.View.Members.Any(member => _silence.IsSilent(member.Id)));
+        signs.Miss(_silence.AnySilent);
     }
 
     /// <summary>A silo asked the council for news.</summary>

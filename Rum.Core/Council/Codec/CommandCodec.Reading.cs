@@ -59,6 +59,7 @@ public static partial class CommandCodec
                 from.I64(),
                 from.I64()
             ),
+            Kind.CaughtUpTogether => CatchUpCodec.Read(ref from),
             Kind.RelieveSilo => ReliefCodec.Read(ref from),
             Kind.SetQuota => new SetQuota(from.String(), QuotaCodec.Read(ref from)),
             Kind.OpenSession => new OpenSession(from.U128(), from.String(), from.String(), (int)from.U32()),

@@ -51,6 +51,7 @@ public static partial class CommandCodec
         ChangeCouncil = 41,
         LimitCouncil = 42,
         RelieveSilo = 46,
+        CaughtUpTogether = 47,
         BeginSnapshot = 60,
         CutSnapshot = 61,
         SavedSnapshot = 62,
@@ -176,6 +177,10 @@ public static partial class CommandCodec
                 break;
             case TenantCommand or StopCommand or ReserveSparse or SetPlane or MembershipCommand or CloneCommand:
                 WriteLevelOneCommand(ref to, command);
+                break;
+            case CaughtUpTogether it:
+                to.U8((byte)Kind.CaughtUpTogether);
+                CatchUpCodec.Write(ref to, it);
                 break;
             case RelieveSilo it:
                 to.U8((byte)Kind.RelieveSilo);

@@ -10,19 +10,23 @@ internal sealed class DropQueues(DecreeCounter decrees, SiloTable silos)
 
     // Shards that a silo is still to drop; follows from its drops.
     private readonly HashSet<(ushort Silo, int Shard)> _shardDrops = [];
+
+    // The queued page ranges of segments that are not freed, by sequence; follows from the drops too.
+    private readonly Dictionary<SegmentId, Dictionary<ulong, Drop>> _rangeDrops = [];
     private ulong _nextDrop = 1;
 
     public void DropPages(SiloRecord silo, SegmentId segment, long firstPage, long pageCount, bool freed, long bytes)
     {
         silo.ToDrop += bytes;
         silo.Drops.Add(new Drop(_nextDrop++, segment, firstPage, pageCount, freed, bytes));
+        Index(silo, silo.Drops[^1]);
     }
 
     public void DropShard(SiloRecord silo, int index, long bytes)
     {
         silo.ToDrop += bytes;
-        _shardDrops.Add((silo.Member.Id.Value, index));
         silo.Drops.Add(Drop.OfShard(_nextDrop++, new ShardId((ushort)index), bytes));
+        Index(silo, silo.Drops[^1]);
     }
 
     /// <summary>A silo has carried out its drops up to a sequence number; false: that is no news.</summary>
@@ -34,8 +38,7 @@ internal sealed class DropQueues(DecreeCounter decrees, SiloTable silos)
             Drop drop = silo.Drops[count];
             silo.ToDrop -= drop.Bytes;
             silo.Charged -= drop.Bytes;
-            if (drop.IsShard)
-                _shardDrops.Remove((silo.Member.Id.Value, drop.Shard.Value));
+            Unindex(silo, drop);
         }
         silo.Drops.RemoveRange(0, count);
         Invariant.Check(silo.ToDrop >= 0 && silo.Charged >= silo.ToDrop);
@@ -45,26 +48,18 @@ internal sealed class DropQueues(DecreeCounter decrees, SiloTable silos)
     public void Forget(SiloRecord silo)
     {
         silo.ToDrop = 0;
+        foreach (Drop drop in silo.Drops)
+            Unindex(silo, drop);
         silo.Drops.Clear();
-        _shardDrops.RemoveWhere(drop => drop.Silo == silo.Member.Id.Value);
     }
 
     /// <summary>
     /// Whether a drop of these pages still waits somewhere: charged again too early, it would meet pages younger than
     /// itself.
     /// </summary>
-    public bool IsDropping(SegmentId segment, long firstPage, long endPage)
-    {
-        foreach (SiloRecord silo in silos.Values)
-        {
-            foreach (Drop drop in silo.Drops)
-            {
-                if (drop.Segment == segment && drop.FirstPage < endPage && firstPage < drop.FirstPage + drop.PageCount)
-                    return true;
-            }
-        }
-        return false;
-    }
+    public bool IsDropping(SegmentId segment, long firstPage, long endPage) =>
+        _rangeDrops.TryGetValue(segment, out Dictionary<ulong, Drop>? ranges)
+        && ranges.Values.Any(drop => drop.FirstPage < endPage && firstPage < drop.FirstPage + drop.PageCount);
 
     public bool IsDroppingShard(SiloId silo, int shard) => _shardDrops.Contains((silo.Value, shard));
 
@@ -105,9 +100,15 @@ internal sealed class DropQueues(DecreeCounter decrees, SiloTable silos)
     public void SkipNumbers(ulong count)
     {
         _nextDrop += count;
+        _rangeDrops.Clear();
         foreach (SiloRecord silo in silos.Values)
+        {
             for (int i = 0; i < silo.Drops.Count; i++)
+            {
                 silo.Drops[i] = silo.Drops[i] with { Sequence = _nextDrop++ };
+                Index(silo, silo.Drops[i]);
+            }
+        }
     }
 
     /// <summary>Computes the sums of queues that were just read.</summary>
@@ -118,13 +119,14 @@ internal sealed class DropQueues(DecreeCounter decrees, SiloTable silos)
             silo.ToDrop = silo.Drops.Sum(static drop => drop.Bytes);
             silo.Charged += silo.ToDrop;
             foreach (Drop drop in silo.Drops)
-                if (drop.IsShard)
-                    _shardDrops.Add((silo.Member.Id.Value, drop.Shard.Value));
+                Index(silo, drop);
         }
     }
 
     public void Verify()
     {
+        int ranges = silos.Values.Sum(static silo => silo.Drops.Count(static drop => !drop.IsShard && !drop.Freed));
+        Invariant.Check(ranges == _rangeDrops.Values.Sum(static it => it.Count));
         foreach (SiloRecord silo in silos.Values)
         {
             ulong previous = 0;
@@ -140,4 +142,27 @@ internal sealed class DropQueues(DecreeCounter decrees, SiloTable silos)
     public void WriteCounter(ref SpanWriter to) => to.U64(_nextDrop);
 
     public void ReadCounter(ref SpanReader from) => _nextDrop = from.U64();
+
+    private void Index(SiloRecord silo, Drop drop)
+    {
+        if (drop.IsShard)
+            _shardDrops.Add((silo.Member.Id.Value, drop.Shard.Value));
+        else if (!drop.Freed)
+        {
+            _rangeDrops.TryAdd(drop.Segment, []);
+            _rangeDrops[drop.Segment][drop.Sequence] = drop;
+        }
+    }
+
+    private void Unindex(SiloRecord silo, Drop drop)
+    {
+        if (drop.IsShard)
+            _shardDrops.Remove((silo.Member.Id.Value, drop.Shard.Value));
+        else if (
+            _rangeDrops.GetValueOrDefault(drop.Segment) is { } ranges
+            && ranges.Remove(drop.Sequence)
+            && ranges.Count == 0
+        )
+            _rangeDrops.Remove(drop.Segment);
+    }
 }

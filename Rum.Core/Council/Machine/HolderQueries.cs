@@ -83,7 +83,7 @@ internal sealed class HolderQueries(
     public SessionId EndForCopies(IReadOnlyList<SessionId> candidates)
     {
         var full = new HashSet<ushort>();
-        for (int i = 0; i < shards.Count; i++)
+        foreach (int i in shards.Waiting)
         {
             ShardRecord shard = shards[i];
             if (shard.State != ShardState.Served || shard.Held == 0)

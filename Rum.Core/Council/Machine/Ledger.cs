@@ -3,7 +3,7 @@ using System.Text;
 namespace Rum.Core.Council.Machine;
 
 /// <summary>What is charged where. An allocation that was accepted can't fail later for want of room.</summary>
-internal sealed class Ledger(SiloTable silos, DropQueues drops, ShardTable shards)
+internal sealed class Ledger(ClusterPolicy policy, SiloTable silos, DropQueues drops, ShardTable shards)
 {
     // What the last plan takes from each silo.
     private readonly Dictionary<ushort, long> _need = [];
@@ -12,13 +12,14 @@ internal sealed class Ledger(SiloTable silos, DropQueues drops, ShardTable shard
     /// Whether the extents in <paramref name="ranges"/> can be charged at <paramref name="size"/>, and what that takes
     /// from each silo. An extent
     /// that is held already (the last one of a growing segment) costs only the difference. What is
-    /// <paramref name="spare"/> on silos could be free soon.
+    /// <paramref name="spare"/> on silos could be free soon. Explaining a lack of capacity visits all silos.
     /// </summary>
     public Refusal? Plan(
         SegmentRecord segment,
         List<(long First, long End)> ranges,
         long size,
-        Dictionary<ushort, long>? spare = null
+        Dictionary<ushort, long>? spare = null,
+        bool explains = true
     )
     {
         _need.Clear();
@@ -59,7 +60,7 @@ internal sealed class Ledger(SiloTable silos, DropQueues drops, ShardTable shard
         foreach ((ushort silo, long bytes) in _need)
             silos[silo].ReservationIsContended |=
                 fitsWithoutSparse && silos[silo].Reserved > 0 && bytes > silos[silo].Free;
-        string why = NoRoom(total);
+        string why = explains ? NoRoom(total) : "";
         return fitsLater
             ? new Refusal(RumError.Pending, why + " The silos are still releasing freed memory; try again.")
             : new Refusal(RumError.OutOfMemory, why);
@@ -119,17 +120,31 @@ internal sealed class Ledger(SiloTable silos, DropQueues drops, ShardTable shard
         }
     }
 
-    /// <summary>Has every silo drop a segment that is freed.</summary>
-    public void UnchargeAll(SegmentRecord segment)
+    /// <summary>
+    /// Has the replicas of a freed segment's shards drop it. A former holder needs no notice: it keeps a shard's pages
+    /// until it refuses the epochs in which it held them. Below feature level 3, all silos are always notified.
+    /// </summary>
+    public void UnchargeAll(SegmentRecord segment, bool everywhere = false)
     {
         SortedDictionary<ushort, long> bytes = ChargedOf(segment);
-        // The others hear of it too: those of extents that were given back keep the fence, and where the shards go now,
-        // a session that doesn't know yet that it ended would store pages that nobody drops any more.
-        foreach (SiloRecord silo in silos.Values)
-            if (silo.Up)
+        bool isTargeted = policy.Level >= FeatureLevel.V04;
+        if (isTargeted && !everywhere)
+        {
+            // The replicas of extents that were given back still have the fence.
+            for (long extent = Math.Min(Layout.ExtentsFor(segment.Size), shards.RingShards) - 1; extent >= 0; extent--)
+            {
+                foreach (Replica replica in Serving(shards.ShardOf(segment, extent)))
+                    bytes.TryAdd(replica.Silo.Value, 0);
+            }
+        }
+        else
+        {
+            foreach (SiloRecord silo in silos.Values.Where(static it => it.Up))
                 bytes.TryAdd(silo.Member.Id.Value, 0);
+        }
+        long firstShard = isTargeted ? segment.FirstShard.Value : 0;
         foreach ((ushort silo, long amount) in bytes)
-            drops.DropPages(silos[silo], segment.Id, 0, Layout.PagesFor(segment.Size), freed: true, amount);
+            drops.DropPages(silos[silo], segment.Id, firstShard, Layout.PagesFor(segment.Size), freed: true, amount);
         ForEachExtent(segment, (shard, charge) => shards.AddHeld(shard, -1, -charge));
     }
 

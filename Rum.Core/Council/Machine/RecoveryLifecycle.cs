@@ -105,7 +105,7 @@ internal sealed class RecoveryLifecycle(
         foreach ((ulong number, JobEntry entry) in job.Entries)
             if (segments.TryGetValue(number, out SegmentRecord? segment))
                 Settle(segment, entry, timeMs);
-        shards.SettleAll();
+        shards.SettleWaiting();
         // A snapshot point that was taken during the job must not count as one of the recovered segments.
         decrees.ViewChanged();
         snapshots.Announce();

@@ -10,6 +10,9 @@ internal sealed class SeatTable(DecreeCounter decrees, SiloTable silos)
 
     private ulong[] _council = [];
 
+    // The leader asks for the list in every turn.
+    private (long ViewChanges, ulong[]? Council, CouncilSeat[] Seats) _listed = (0, null, []);
+
     /// <summary>The seats in force, ascending; empty before <see cref="Found"/>.</summary>
     public IReadOnlyList<ulong> Council => _council;
 
@@ -30,6 +33,8 @@ internal sealed class SeatTable(DecreeCounter decrees, SiloTable silos)
     /// <summary>The council's seats and the candidates, by seat.</summary>
     public IReadOnlyList<CouncilSeat> CouncilSeats()
     {
+        if (_listed.ViewChanges == decrees.ViewChanges && _listed.Council == _council)
+            return _listed.Seats;
         var seats = new SortedDictionary<ulong, CouncilSeat>();
         foreach (ulong seat in _council)
             seats[seat] = new CouncilSeat(seat, default, "", true);
@@ -44,7 +49,8 @@ internal sealed class SeatTable(DecreeCounter decrees, SiloTable silos)
                 _council.Contains(silo.Seat)
             );
         }
-        return [.. seats.Values];
+        _listed = (decrees.ViewChanges, _council, [.. seats.Values]);
+        return _listed.Seats;
     }
 
     public bool IsSeated(SiloRecord silo) => silo.Seat != 0 && _council.Contains(silo.Seat);

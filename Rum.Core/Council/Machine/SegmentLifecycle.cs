@@ -11,6 +11,7 @@ internal sealed class SegmentLifecycle(
     SegmentPlacement placement,
     TenantQuotas quotas,
     RestoreState restores,
+    RecoveryTable recoveries,
     SiloLifecycle siloLifecycle
 )
 {
@@ -210,7 +211,9 @@ internal sealed class SegmentLifecycle(
     /// </summary>
     public void Destroy(SegmentRecord segment)
     {
-        ledger.UnchargeAll(segment);
+        // A reader's session goes on to get new views, and a recovery loads pages into silos that are no replicas yet.
+        bool everywhere = segment.Readers.Count > 0 || recoveries.Job?.Entries.ContainsKey(segment.Id.Value) == true;
+        ledger.UnchargeAll(segment, everywhere);
         segments.Remove(segment);
         quotas.Book(segment, freed: true);
         siloLifecycle.LeaveWhenDrained();

@@ -43,7 +43,7 @@ internal sealed class SegmentPlacement(
             if ((allocate.Flags & SegmentFlags.Pinned) != 0)
                 return new Refusal(RumError.InvalidArgument, "a pinned allocation must name its silos.");
             int copies = allocate.Copies == 0 ? policy.DefaultCopies : allocate.Copies;
-            int offering = silos.Values.Count(static silo => silo.Member.Capacity > 0);
+            int offering = silos.Census.Offering;
             if (copies > 1 && offering < copies)
             {
                 return new Refusal(
@@ -53,14 +53,7 @@ internal sealed class SegmentPlacement(
                 );
             }
             // Of all that were ever there: that a rack is away now is no reason to refuse.
-            int racks =
-                copies > 1 && policy.AcrossRacks(allocate)
-                    ? silos
-                        .Values.Where(static silo => silo.Member.Capacity > 0)
-                        .Select(static silo => silo.Member.Label)
-                        .Distinct()
-                        .Count()
-                    : copies;
+            int racks = copies > 1 && policy.AcrossRacks(allocate) ? silos.Census.Racks : copies;
             if (racks < copies)
             {
                 return new Refusal(
@@ -202,7 +195,7 @@ internal sealed class SegmentPlacement(
         for (long probe = 0; probe < probes; probe++)
         {
             segment.FirstShard = new ShardId((ushort)((uint)first + ((hash + (ulong)probe) % (uint)shards.RingShards)));
-            if (ledger.Plan(segment, ranges, size, spare) is not { } refusal)
+            if (ledger.Plan(segment, ranges, size, spare, explains: false) is not { } refusal)
                 return null;
             if (best is null || Rank(refusal.Error) > Rank(best.Value.Error))
                 (best, bestShard) = (refusal, segment.FirstShard);

@@ -51,12 +51,19 @@ internal sealed partial class ShardTable
     }
 
     /// <summary>Whether a silo is a replica of a shard with extents.</summary>
-    public bool HasExtentsOn(SiloId silo) =>
-        _shards.Exists(shard =>
-            shard.State == ShardState.Served
-            && shard.Held > 0
-            && Array.Exists(shard.Replicas, replica => replica.Silo == silo)
-        );
+    public bool HasExtentsOn(SiloId silo)
+    {
+        SiloRecord record = silos[silo.Value];
+        for (int left = _shards.Count; left > 0; left--, record.ShardHint = (record.ShardHint + 1) % _shards.Count)
+        {
+            if (
+                _shards[record.ShardHint] is { State: ShardState.Served, Held: > 0 } shard
+                && Array.Exists(shard.Replicas, replica => replica.Silo == silo)
+            )
+                return true;
+        }
+        return false;
+    }
 
     /// <summary>
     /// One step of a shard towards where it belongs: who isn't needed any more is let go when all that are needed are
@@ -92,6 +99,8 @@ internal sealed partial class ShardTable
             // Who begins now hears nothing of what those before are still to drop, and would learn it from them.
             if (IsDropping(index))
                 return;
+            if (policy.Level >= FeatureLevel.V04)
+                PassOnFrees(index, silo);
             silo.Charged += shard.Bytes;
             Replace(
                 index,
@@ -117,6 +126,7 @@ internal sealed partial class ShardTable
     private void Replace(int index, Replica[] replicas)
     {
         _shards[index] = _shards[index] with { Replicas = replicas, Epoch = _shards[index].Epoch + 1 };
+        _waiting.Add(index);
         decrees.ViewChanged();
     }
 
@@ -169,6 +179,36 @@ internal sealed partial class ShardTable
         shard.Epoch++;
         _shards[index] = shard;
         decrees.ViewChanged();
+    }
+
+    /// <summary>
+    /// A new replica must drop the freed segments that the others still hold, or it would copy pages that are charged
+    /// nowhere. Waiting for the others instead could last as long as programs keep freeing.
+    /// </summary>
+    private void PassOnFrees(int index, SiloRecord learner)
+    {
+        Drop[] frees =
+        [
+            .. from replica in _shards[index].Replicas
+            from drop in silos[replica.Silo.Value].Drops
+            where drop.Freed && HadExtentIn(drop, index)
+            select drop,
+        ];
+        if (frees.Length == 0)
+            return;
+        HashSet<SegmentId> queued = [.. from drop in learner.Drops where drop.Freed select drop.Segment];
+        foreach (Drop drop in frees)
+        {
+            if (queued.Add(drop.Segment))
+                drops.DropPages(learner, drop.Segment, drop.FirstPage, drop.PageCount, freed: true, 0);
+        }
+    }
+
+    private bool HadExtentIn(Drop freed, int index)
+    {
+        int first = freed.Shard.Value;
+        long lastExtent = _blocks[index / RingShards].Pinned ? 0 : Layout.ExtentOfPage(freed.PageCount - 1);
+        return first / RingShards == index / RingShards && (index - first + RingShards) % RingShards <= lastExtent;
     }
 
     /// <summary>Whether a replica of a shard is still to drop pages of it.</summary>

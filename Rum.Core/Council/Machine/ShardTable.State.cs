@@ -86,6 +86,18 @@ internal sealed partial class ShardTable
         return !from.Failed;
     }
 
+    /// <summary>Indexes shards that were just read, once their targets and extents are known.</summary>
+    public void RebuildIndexes()
+    {
+        for (int i = 0; i < _shards.Count; i++)
+        {
+            if (IsWaiting(i))
+                _waiting.Add(i);
+            if (_shards[i].PinnedTo.Count > 0)
+                IndexPinned(i);
+        }
+    }
+
     public bool HasShards(SegmentRecord segment)
     {
         if (segment.FirstShard.Value >= _shards.Count || segment.Copies is 0 or > SiloSet.Max)
@@ -118,10 +130,33 @@ internal sealed partial class ShardTable
         for (int i = 0; i < _shards.Count; i++)
         {
             VerifyReplicas(_shards[i]);
+            Invariant.Check(_waiting.Contains(i) || !IsWaiting(i));
             // An empty shard is where it belongs.
             Invariant.Check(_shards[i].Held > 0 || _shards[i].DivertedTo.Count == 0);
             Invariant.Check(_shards[i].Held > 0 || IsAt(_shards[i], drops.FreeOf(TargetOf(i), i)));
         }
+    }
+
+    private bool IsWaiting(int index)
+    {
+        ShardRecord shard = _shards[index];
+        SiloSet target = TargetOf(index);
+        if (shard.Held == 0)
+            return !IsAt(shard, target);
+        if (shard.State != ShardState.Served || shard.Learner is not null)
+            return false;
+        foreach (Replica replica in shard.Replicas)
+        {
+            if (!target.Contains(replica.Silo))
+                return true;
+        }
+        return shard.Replicas.Length != target.Count;
+    }
+
+    private void IndexPinned(int index)
+    {
+        _pinned.TryAdd(_shards[index].PinnedTo, []);
+        _pinned[_shards[index].PinnedTo].Add(index);
     }
 
     private void VerifyReplicas(in ShardRecord shard)

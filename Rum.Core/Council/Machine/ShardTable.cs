@@ -21,6 +21,10 @@ internal sealed partial class ShardTable(
     private readonly List<SiloSet[]> _targets = [];
     private readonly Dictionary<int, FailureDomains> _domains = [];
 
+    // Invariant: settling any other shard changes nothing. It follows from the state, as does the index below.
+    private readonly SortedSet<int> _waiting = [];
+    private readonly Dictionary<SiloSet, SortedSet<int>> _pinned = [];
+
     // Of the members that take shards: what the next one is made from.
     private HashRing? _ring;
 
@@ -31,6 +35,9 @@ internal sealed partial class ShardTable(
     public int RingShards { get; } = ringShards;
 
     public int Count => _shards.Count;
+
+    /// <summary>Includes every shard that is not where it belongs and is not being copied.</summary>
+    public IEnumerable<int> Waiting => _waiting;
 
     public bool AnyLost
     {
@@ -57,19 +64,21 @@ internal sealed partial class ShardTable(
     public void MembersChanged()
     {
         RecomputeTargets();
-        SettleAll();
+        for (int i = 0; i < _shards.Count; i++)
+            Settle(i);
         decrees.ViewChanged();
     }
 
     /// <summary>Room fell free, or a drop was carried out: shards that waited for that go on.</summary>
-    public void SettleAll()
+    public void SettleWaiting()
     {
-        for (int i = 0; i < _shards.Count; i++)
-            Settle(i);
+        foreach (int index in _waiting.ToArray())
+            Settle(index);
     }
 
     public void RecomputeTargets()
     {
+        silos.MembersChanged();
         List<SiloRecord> takers = [.. silos.Values.Where(static silo => silo.Takes)];
         var ring = new HashRing(
             _ring,
@@ -162,10 +171,10 @@ internal sealed partial class ShardTable(
     public bool FindPinned(SiloSet silos, out ShardId id)
     {
         id = default;
-        for (int i = RingShards; i < _shards.Count; i++)
+        foreach (int i in _pinned.GetValueOrDefault(silos) ?? [])
         {
             id = new ShardId((ushort)i);
-            if (_shards[i].PinnedTo == silos && _shards[i].State == ShardState.Served)
+            if (_shards[i].State == ShardState.Served)
                 return true;
         }
         return false;
@@ -183,12 +192,19 @@ internal sealed partial class ShardTable(
     /// <summary>Has a shard where it belongs: an empty one at once, another by steps.</summary>
     private void Settle(int index)
     {
-        ShardRecord shard = _shards[index];
-        if (shard.Held > 0)
-        {
+        if (_shards[index].Held > 0)
             Balance(index);
-            return;
-        }
+        else
+            MoveEmpty(index);
+        if (IsWaiting(index))
+            _waiting.Add(index);
+        else
+            _waiting.Remove(index);
+    }
+
+    private void MoveEmpty(int index)
+    {
+        ShardRecord shard = _shards[index];
         SiloSet target = drops.FreeOf(TargetOf(index), index);
         ShardState state = target.Count == 0 ? ShardState.Unassigned : ShardState.Served;
         if (shard.State == state && IsAt(shard, target))
@@ -244,6 +260,7 @@ internal sealed partial class ShardTable(
     {
         id = new ShardId((ushort)index);
         _shards[index] = _shards[index] with { PinnedTo = silos };
+        IndexPinned(index);
         Settle(index);
         return true;
     }

@@ -161,11 +161,18 @@ internal sealed class SiloLifecycle(
         return decrees.Done();
     }
 
-    public Result Execute(CaughtUp caughtUp)
+    public Result Execute(CaughtUp one) =>
+        Execute(new CaughtUpTogether(new SiloLife(one.Silo, one.Incarnation), [(one.Shard, one.Epoch)]));
+
+    public Result Execute(CaughtUpTogether report)
     {
-        if (silos.FindIncarnation(caughtUp.Silo, caughtUp.Incarnation) is null)
-            return decrees.Refuse(RumError.StaleView, SiloTable.Replaced(caughtUp.Silo));
-        if (shards.Promote(caughtUp))
+        (SiloId silo, Incarnation incarnation) = report.Silo;
+        if (silos.FindIncarnation(silo, incarnation) is null)
+            return decrees.Refuse(RumError.StaleView, SiloTable.Replaced(silo));
+        bool promoted = false;
+        foreach ((ShardId shard, uint epoch) in report.Shards)
+            promoted |= shards.Promote(new CaughtUp(silo, incarnation, shard, epoch));
+        if (promoted)
             LeaveWhenDrained();
         return decrees.Done();
     }
@@ -178,7 +185,7 @@ internal sealed class SiloLifecycle(
             return decrees.Refuse(RumError.StaleView, $"that incarnation of silo {silo.Member.Name} was replaced.");
         if (drops.Confirm(silo, dropped.UpTo))
         {
-            shards.SettleAll();
+            shards.SettleWaiting();
             LeaveWhenDrained();
         }
         return decrees.Done();
@@ -195,7 +202,7 @@ internal sealed class SiloLifecycle(
         (silo.Reserved, silo.ReservedBy) = (Math.Clamp(bytes, 0, silo.Member.Capacity), reserve.Sequence);
         silo.ReservationIsContended = false;
         if (silo.Reserved < before)
-            shards.SettleAll();
+            shards.SettleWaiting();
         return decrees.Done();
     }
 
@@ -205,9 +212,9 @@ internal sealed class SiloLifecycle(
     public void LeaveWhenDrained()
     {
         bool left = false;
-        foreach (SiloRecord silo in silos.Values)
+        foreach (SiloRecord silo in silos.Census.Draining)
         {
-            if (silo.Member.State != MemberState.Draining || shards.HasExtentsOn(silo.Member.Id))
+            if (shards.HasExtentsOn(silo.Member.Id))
                 continue;
             if (policy.Level >= FeatureLevel.V03 && repairs.NeedsDiskOf(silo.Member.Id))
             {

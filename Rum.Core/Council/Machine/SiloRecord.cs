@@ -54,6 +54,9 @@ internal sealed class SiloRecord(Member member)
     /// <summary>Whether it has sent <see cref="BeginStop"/>. No pages may come to depend on it then either.</summary>
     public bool IsStopping;
 
+    /// <summary>Where the search for a shard with extents on it begins. Only a hint, not part of the state.</summary>
+    public int ShardHint;
+
     /// <summary>In the order of their sequences.</summary>
     public List<Drop> Drops = [];
 

@@ -8,22 +8,30 @@ namespace Rum.Core.Council.Machine;
 internal sealed class SiloTable
 {
     private readonly SortedDictionary<ushort, SiloRecord> _silos = [];
+
+    // The same records, for lookups in constant time.
+    private readonly Dictionary<ushort, SiloRecord> _byNumber = [];
+    private SiloCensus? _census;
     private ushort _nextSilo = 1;
+
+    public SiloCensus Census => _census ??= SiloCensus.Of(Values);
     public IReadOnlyCollection<SiloRecord> Values => _silos.Values;
 
     /// <summary>Whether all numbers are used up.</summary>
     public bool IsFull => _nextSilo == ushort.MaxValue;
 
-    public SiloRecord this[ushort number] => _silos[number];
+    public SiloRecord this[ushort number] => _byNumber[number];
+
+    public void MembersChanged() => _census = null;
 
     public bool TryGetValue(ushort number, [NotNullWhen(true)] out SiloRecord? silo) =>
-        _silos.TryGetValue(number, out silo);
+        _byNumber.TryGetValue(number, out silo);
 
     /// <summary>Enters a silo under the next number.</summary>
     public SiloRecord Add(Member member)
     {
         var silo = new SiloRecord(member with { Id = new SiloId(_nextSilo++) });
-        _silos.Add(silo.Member.Id.Value, silo);
+        Enter(silo);
         return silo;
     }
 
@@ -38,21 +46,21 @@ internal sealed class SiloTable
     }
 
     public SiloRecord? FindIncarnation(SiloId id, Incarnation incarnation) =>
-        _silos.TryGetValue(id.Value, out SiloRecord? silo) && silo.Up && silo.Member.Incarnation == incarnation
+        _byNumber.TryGetValue(id.Value, out SiloRecord? silo) && silo.Up && silo.Member.Incarnation == incarnation
             ? silo
             : null;
 
     public SiloId UpOrNone(SiloId silo) =>
-        _silos.TryGetValue(silo.Value, out SiloRecord? record) && record.Up ? silo : default;
+        _byNumber.TryGetValue(silo.Value, out SiloRecord? record) && record.Up ? silo : default;
 
-    public bool IsResponsive(in Replica replica) => _silos[replica.Silo.Value].Member.State != MemberState.Silent;
+    public bool IsResponsive(in Replica replica) => _byNumber[replica.Silo.Value].Member.State != MemberState.Silent;
 
     /// <summary>Whether pages with these replicas would be lost by stops that are permitted or have begun.</summary>
     public bool AllMayStop(Replica[] replicas)
     {
         foreach (Replica replica in replicas)
         {
-            SiloRecord silo = _silos[replica.Silo.Value];
+            SiloRecord silo = _byNumber[replica.Silo.Value];
             if (replica.State == ReplicaState.InSync && !silo.MayStop && !silo.IsStopping)
                 return false;
         }
@@ -65,9 +73,9 @@ internal sealed class SiloTable
     /// <summary>Takes a member as a later view has it.</summary>
     public void Adopt(Member member)
     {
-        if (!_silos.TryGetValue(member.Id.Value, out SiloRecord? silo))
+        if (!_byNumber.TryGetValue(member.Id.Value, out SiloRecord? silo))
         {
-            _silos.Add(member.Id.Value, new SiloRecord(member));
+            Enter(new SiloRecord(member));
             _nextSilo = Math.Max(_nextSilo, (ushort)(member.Id.Value + 1));
             return;
         }
@@ -107,8 +115,9 @@ internal sealed class SiloTable
             int drops = from.Count(AnswerCodec.DropBytes);
             for (int drop = 0; drop < drops; drop++)
                 silo.Drops.Add(AnswerCodec.ReadDrop(ref from));
-            if (!_silos.TryAdd(member.Id.Value, silo))
+            if (_byNumber.ContainsKey(member.Id.Value))
                 return false;
+            Enter(silo);
         }
         return !from.Failed;
     }
@@ -127,6 +136,12 @@ internal sealed class SiloTable
         foreach (SiloRecord silo in _silos.Values)
             (silo.Reserved, silo.ReservedBy) = ((long)from.Var(), from.Var());
         return !from.Failed && _silos.Values.All(static it => it.Reserved >= 0 && it.Reserved <= it.Member.Capacity);
+    }
+
+    private void Enter(SiloRecord silo)
+    {
+        _silos.Add(silo.Member.Id.Value, silo);
+        _byNumber.Add(silo.Member.Id.Value, silo);
     }
 
     private static void WriteSilo(ref SpanWriter to, SiloRecord silo)

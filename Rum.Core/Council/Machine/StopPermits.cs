@@ -36,7 +36,7 @@ internal sealed class StopPermits(DecreeCounter decrees, SiloTable silos, SeatTa
             return decrees.Done();
         _permits.Remove(expire.Silo.Value);
         silos[expire.Silo.Value].MayStop = false;
-        shards.SettleAll();
+        shards.SettleWaiting();
         return decrees.Done();
     }
 

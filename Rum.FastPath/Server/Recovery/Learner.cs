@@ -83,6 +83,7 @@ internal sealed unsafe partial class Learner : IDisposable
         _mixed;
     private ServerView? _view;
     private Course[] _courses = [];
+    private Dictionary<ushort, Course> _byShard = [];
     private (ShardId, uint)[] _learned = [];
     private Course? _course; // whose pages are being copied
     private int _extentCount,
@@ -126,13 +127,14 @@ internal sealed unsafe partial class Learner : IDisposable
         for (int i = 0; i < courses.Length; i++)
         {
             Lesson lesson = lessons[i];
-            Course? before = Array.Find(_courses, course => course.Lesson.Shard == lesson.Shard);
+            Course? before = _byShard.GetValueOrDefault(lesson.Shard.Value);
             courses[i] =
                 before?.Lesson == lesson
                     ? before
                     : new Course(lesson, view.Decree, before?.FirstDrop ?? _dropped.Count);
         }
         _courses = courses;
+        _byShard = courses.ToDictionary(static course => course.Lesson.Shard.Value);
         if (_course is not null && !courses.Contains(_course))
             Abandon();
         if (courses.Length == 0)
@@ -141,13 +143,7 @@ internal sealed unsafe partial class Learner : IDisposable
     }
 
     /// <summary>Whether the tokens of a shard's lead are known here.</summary>
-    public bool HasTokens(ushort shard)
-    {
-        foreach (Course course in _courses)
-            if (course.Lesson.Shard.Value == shard)
-                return course.HasTokens;
-        return false;
-    }
+    public bool HasTokens(ushort shard) => _byShard.TryGetValue(shard, out Course? course) && course.HasTokens;
 
     /// <summary>
     /// Pages that the council had dropped: what a lead that hasn't yet may still send of them isn't taken.

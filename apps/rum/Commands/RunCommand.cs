@@ -187,7 +187,8 @@ internal static class RunCommand
         try
         {
             using CommandCouncil council = cluster.OpenCouncil(parsed, cancellation);
-            await council.AskAsync<StatusAnswer>(new Describe());
+            // No view is that new, so the answer costs the same in a cluster of any size.
+            await council.AskAsync<ViewAnswer>(new GetView(ulong.MaxValue));
             return null;
         }
         catch (CommandFailedException failure)

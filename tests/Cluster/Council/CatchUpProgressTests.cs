@@ -7,22 +7,25 @@ using Rum.Silo.Council;
 
 namespace Rum.Cluster.Tests.Council;
 
-/// <summary>The leader marks a silo dead whose control loop shows no progress for ten seconds.</summary>
+/// <summary>
+/// Writes to reported shards wait for the silo's next view, and the leader marks a silo dead whose control loop shows
+/// no progress for ten seconds. So the loop must go round between reports.
+/// </summary>
 public sealed class CatchUpProgressTests
 {
-    private const int Shards = 100;
+    private const int Shards = 1200;
 
-    [Fact]
-    public async Task A_silo_shows_progress_while_it_reports_many_copied_shards()
+    [Theory, InlineData(false, Shards), InlineData(true, 3)]
+    public async Task A_silo_shows_progress_while_it_reports_many_copied_shards(bool upgraded, int entries)
     {
-        var council = new CountingCouncil();
+        var council = new CountingCouncil(upgraded);
         await MembershipBench.RunAsync(
             council,
-            (_, _) => MembershipBench.UntilAsync(() => council.TurnsAtReports.Count == Shards, "all are reported"),
+            (_, _) => MembershipBench.UntilAsync(() => council.TurnsAtReports.Count == entries, "all are reported"),
             PretendCopiedAsync,
             () => council.Turns++
         );
-        Assert.Distinct(council.TurnsAtReports);
+        Assert.InRange(council.TurnsAtReports.Distinct().Count(), 3, entries);
     }
 
     // Real copies finish one by one, so the silo would not reliably find them all in one turn.
@@ -35,7 +38,7 @@ public sealed class CatchUpProgressTests
         return Task.CompletedTask;
     }
 
-    private sealed class CountingCouncil : ICouncil
+    private sealed class CountingCouncil(bool upgraded) : ICouncil
     {
         public int Turns { get; set; }
 
@@ -43,7 +46,9 @@ public sealed class CatchUpProgressTests
 
         public Task<CouncilAnswer> AskAsync(CouncilRequest request, CancellationToken cancellation)
         {
-            if (request is CommandRequest { Command: CaughtUp })
+            if (!upgraded && request is CommandRequest { Command: CaughtUpTogether })
+                return Task.FromResult(new CouncilAnswer(RumError.InvalidArgument, "unreadable", 0, 0));
+            if (request is CommandRequest { Command: CaughtUp or CaughtUpTogether })
                 TurnsAtReports.Enqueue(Turns);
             return Task.FromResult(
                 request is CommandRequest ? MembershipBench.Joined : new SiloHeartbeatAnswer(RumError.None, "", 0, 0, 0)

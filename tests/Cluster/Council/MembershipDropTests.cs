@@ -39,6 +39,21 @@ public sealed class MembershipDropTests
         );
     }
 
+    [Fact]
+    public async Task Nothing_is_dropped_while_the_view_of_the_drop_cannot_be_fetched()
+    {
+        var council = new DeafCouncil(viewDecree: 7);
+        await MembershipBench.RunAsync(council, (membership, _) => MembershipBench.UntilAsync(
+                () =>
+                {
+                    membership.News();
+                    return council.ViewRequests >= 2;
+                },
+                "it asks for the view again"
+            ));
+        Assert.Equal(0, council.Confirmations);
+    }
+
     private static unsafe Task<PageStatus> StoreAsync(PageServer server, ulong sequence) =>
         server.RunAsync(pool =>
         {
@@ -51,9 +66,12 @@ public sealed class MembershipDropTests
         server.RunAsync(pool => pool.Read(Segment, 3, out byte* image, out _) == PageStatus.Ok && image != null);
 
     /// <summary>Names one drop for ever, because it hears no confirmation.</summary>
-    private sealed class DeafCouncil : ICouncil
+    private sealed class DeafCouncil(ulong viewDecree = 0) : ICouncil
     {
-        private int _confirmations;
+        private int _confirmations,
+            _viewRequests;
+
+        public int ViewRequests => Volatile.Read(ref _viewRequests);
 
         public int Confirmations => Volatile.Read(ref _confirmations);
 
@@ -61,6 +79,8 @@ public sealed class MembershipDropTests
 
         public Task<CouncilAnswer> AskAsync(CouncilRequest request, CancellationToken cancellation)
         {
+            if (request is GetView)
+                Interlocked.Increment(ref _viewRequests);
             if (request is CommandRequest { Command: Dropped })
             {
                 Interlocked.Increment(ref _confirmations);
@@ -75,7 +95,7 @@ public sealed class MembershipDropTests
                         RumError.None,
                         "",
                         0,
-                        0,
+                        viewDecree,
                         [new Drop(1, Segment, 0, 8, Freed: false, 0)],
                         More: false
                     ),

@@ -13,7 +13,7 @@ internal sealed class SimulatedCouncil(World world, int ringShards)
     private readonly List<(SessionId Session, ulong Counter)> _due = [];
     private ulong _decree;
 
-    public CouncilMachine Machine { get; } = new(Guid.Empty, 1, ringShards);
+    public CouncilMachine Machine { get; } = Create(world.Seed, ringShards);
 
     /// <summary>Called after each decree.</summary>
     public Action? Decided { get; set; }
@@ -63,5 +63,14 @@ internal sealed class SimulatedCouncil(World world, int ringShards)
             Expired?.Invoke(session);
             Decided?.Invoke();
         }
+    }
+
+    // At the newest feature level only a segment's holders hear of its end; at the first one, all silos do.
+    private static CouncilMachine Create(int seed, int ringShards)
+    {
+        var machine = new CouncilMachine(Guid.Empty, 1, ringShards);
+        if (seed % 2 == 1)
+            machine.Apply(0, default, new RaiseLevel(FeatureLevel.Supported));
+        return machine;
     }
 }

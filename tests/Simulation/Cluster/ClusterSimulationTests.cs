@@ -29,7 +29,7 @@ public sealed class ClusterSimulationTests
             ClusterTrouble.None,
             Seeds,
             nameof(Suspect),
-            nameof(CaughtUp),
+            nameof(CaughtUpTogether),
             "deaths",
             "splits",
             "drains",

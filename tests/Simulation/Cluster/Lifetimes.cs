@@ -5,7 +5,7 @@ using Rum.Simulation.Pages;
 namespace Rum.Simulation.Cluster;
 
 /// <summary>
-/// The lives of sessions and segments: a number is given once, and ends once, by what ends it. Each silo that was there
+/// The lives of sessions and segments: a number is given once, and ends once, by what ends it. Each silo that held it
 /// then is told so once, and of nobody who lives.
 /// </summary>
 internal sealed class Lifetimes(CouncilMachine machine)
@@ -13,6 +13,7 @@ internal sealed class Lifetimes(CouncilMachine machine)
     private readonly Dictionary<SegmentId, HashSet<Incarnation>> _ended = [];
     private readonly Dictionary<(Incarnation Life, SegmentId Segment), ulong> _told = [];
     private HashSet<SessionId> _sessions = [];
+    private ClusterView _view = machine.View;
     private Dictionary<SegmentId, SegmentInfo> _segments = [];
     private ulong _lastSession,
         _lastSegment;
@@ -56,20 +57,17 @@ internal sealed class Lifetimes(CouncilMachine machine)
                 && (free.Segment == segment.Id || (free.Segment == default && free.Key == segment.Key));
             if (!freed && (over == default || segment.Owner != over))
                 throw new SimulationException($"{segment.Id} is freed by {command}");
+            ShardView shard = _view.Shards[segment.FirstShard.Value];
             _ended.Add(
                 segment.Id,
-                [
-                    .. machine
-                        .View.Members.Where(static member => member.State != MemberState.Left)
-                        .Select(static member => member.Incarnation),
-                ]
+                [.. from it in shard.Replicas where shard.State == ShardState.Served select it.Incarnation]
             );
             Ended = (Ended.Sessions, Ended.Segments + 1);
         }
         foreach (SegmentInfo segment in segments.Values)
             if (segment.Owner != default && !sessions.Contains(segment.Owner))
                 throw new SimulationException($"{segment.Id} has outlived {segment.Owner}, whose it is");
-        (_sessions, _segments) = (sessions, segments);
+        (_sessions, _segments, _view) = (sessions, segments, machine.View);
     }
 
     /// <summary>A life of a silo is told what to drop.</summary>
@@ -81,11 +79,13 @@ internal sealed class Lifetimes(CouncilMachine machine)
                 continue;
             if (!_ended.ContainsKey(drop.Segment))
                 throw new SimulationException($"{life} is told to drop {drop.Segment}, which lives");
-            // The same drop is told until it is confirmed; what an audit finds has no number.
+            // The same drop is told until it is confirmed; what an audit finds has no number. A new replica may be
+            // told again, but gets no capacity back for it.
             if (
                 drop.Sequence != 0
                 && !_told.TryAdd((life, drop.Segment), drop.Sequence)
                 && _told[(life, drop.Segment)] != drop.Sequence
+                && drop.Bytes > 0
             )
                 throw new SimulationException(
                     $"{life} is told twice to drop {drop.Segment}: "
@@ -94,7 +94,7 @@ internal sealed class Lifetimes(CouncilMachine machine)
         }
     }
 
-    /// <summary>What some life that was there when a segment was freed hasn't been told yet; null: nothing.</summary>
+    /// <summary>What some life that held a segment when it was freed hasn't been told yet; null: nothing.</summary>
     public string? Untold(IReadOnlyCollection<Incarnation> living)
     {
         foreach ((SegmentId segment, HashSet<Incarnation> lives) in _ended)

@@ -85,7 +85,7 @@ internal sealed class SiloProcess
                 Links = engines.Links,
                 DriversOf = engines.Others(Wrap),
                 PeerOf = PeerOf,
-                ShardLearned = () => _membership?.News(),
+                ShardLearned = () => _membership?.NewsSoon(),
                 ViewIsBehind = () => _membership?.News(),
                 Defect = cluster.Broken.Replica,
             }

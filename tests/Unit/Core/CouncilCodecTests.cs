@@ -30,7 +30,10 @@ public sealed class CouncilCodecTests
             else if (request is CommandRequest { Command: ImportTenants import })
                 Assert.Equal(import.State, Assert.IsType<ImportTenants>(((CommandRequest)back).Command).State);
             else if (
-                request is CommandRequest { Command: PutMembershipRow or RemoveMembershipRows or RelieveSilo } change
+                request is CommandRequest
+                {
+                    Command: PutMembershipRow or RemoveMembershipRows or RelieveSilo or CaughtUpTogether
+                } change
             )
                 Assert.Equivalent(change.Command, Assert.IsType<CommandRequest>(back).Command, strict: true);
             else if (request is SiloHeartbeat { Facts: { } facts } beat)
@@ -45,8 +48,8 @@ public sealed class CouncilCodecTests
             Assert.False(RequestCodec.TryDecode(buffer.AsSpan(0, length + 1), out _));
             Assert.Equal(-1, RequestCodec.Encode(buffer.AsSpan(0, length - 1), request));
         }
-        // 43 commands that travel, 17 queries.
-        Assert.Equal(60, seen.Count);
+        // 44 commands that travel, 17 queries.
+        Assert.Equal(61, seen.Count);
     }
 
     [Fact]

@@ -21,7 +21,7 @@ public sealed class CouncilPartsTests
         _segments = new SegmentTable(_decrees);
         _drops = new DropQueues(_decrees, _silos);
         _shards = new ShardTable(_decrees, new ClusterPolicy(_decrees), _silos, _segments, _drops, ringShards: 4);
-        _ledger = new Ledger(_silos, _drops, _shards);
+        _ledger = new Ledger(new ClusterPolicy(_decrees), _silos, _drops, _shards);
         _silo = _silos.Add(CouncilBench.Silo("a", incarnation: 7, 2 * Extent));
         _shards.MembersChanged();
     }

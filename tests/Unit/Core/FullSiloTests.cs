@@ -150,7 +150,7 @@ public sealed class FullSiloTests
     }
 
     // Returns how much the silos can hold with that many copies.
-    private long Start(string sizes, byte copies, int shards, int level = FeatureLevel.V03)
+    private long Start(string sizes, byte copies, int shards, int level = FeatureLevel.Supported)
     {
         _council = new CouncilBench(shards);
         long[] bytes = [.. sizes.Split(' ').Select(static it => long.Parse(it, null) * Mib)];

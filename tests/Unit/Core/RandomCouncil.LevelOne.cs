@@ -8,7 +8,7 @@ namespace Rum.Tests.Unit.Core;
 internal sealed partial class RandomCouncil
 {
     private Command LevelOneCommand() =>
-        _random.Next(12) switch
+        _random.Next(13) switch
         {
             0 => new AdmitTenant(Text()),
             1 => new BindTenant(Text(), Tenant()),
@@ -25,6 +25,10 @@ internal sealed partial class RandomCouncil
                 Bool(),
                 Many(4, () => (new ShardId((ushort)U64()), (long)(uint)U64())),
                 Many(4, () => (Silo(), (long)(uint)U64()))
+            ),
+            11 => new CaughtUpTogether(
+                new SiloLife(Silo(), Life()),
+                Many(4, () => (new ShardId((ushort)U64()), (uint)U64()))
             ),
             _ => new ReserveSparse(Silo(), Life(), U64(), (long)U64(), (long)U64()),
         };

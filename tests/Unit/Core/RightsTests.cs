@@ -144,6 +144,7 @@ public sealed class RightsTests
             new CommandRequest(default, new Join(CouncilBench.Silo("b", 9, 0))),
             new CommandRequest(default, new Leave(silo, life)),
             new CommandRequest(default, new Dropped(silo, life, 1)),
+            new CommandRequest(default, new CaughtUpTogether(new SiloLife(silo, life), [])),
             new CommandRequest(default, new CloseSession(own)) { Carried = true },
             new SiloHeartbeat(silo, life, 1),
             new CommandRequest(default, new AdmitTenant("web")),

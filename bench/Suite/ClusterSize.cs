@@ -46,6 +46,7 @@ internal static class ClusterSize
         Console.WriteLine($"|{string.Concat(Titles.Select(static _ => "---:|"))}");
         foreach (int silos in sizes)
             Console.WriteLine($"| {string.Join(" | ", await RowAsync(silos, shards, copies))} |");
+        CouncilCost.Print(sizes, shards, copies);
         return ExitCode.Ok;
     }
 
@@ -114,7 +115,7 @@ internal static class ClusterSize
         new(session, SegmentKey.FromName($"segment {number}").Value, 1L << 30, 0, SegmentFlags.None, default);
 
     // What silos say of themselves in a data centre, as long as it is there.
-    private static Member Silo(int number)
+    internal static Member Silo(int number)
     {
         string ip = $"10.{number >> 16}.{(number >> 8) & 255}.{number & 255}";
         return new Member(
@@ -150,7 +151,7 @@ internal static class ClusterSize
         return to.Length;
     }
 
-    private static Result Say(CouncilMachine machine, ulong decree, RequestId id, Command command)
+    internal static Result Say(CouncilMachine machine, ulong decree, RequestId id, Command command)
     {
         Result result = machine.Apply(decree, id, command);
         return result.Error == RumError.None

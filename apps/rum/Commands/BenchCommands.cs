@@ -157,7 +157,7 @@ internal static partial class BenchCommands
     {
         var command = new ExampleCommand(
             "size",
-            "Simulate the cost of large clusters: state size, log entries, client views and balance",
+            "Simulate the cost of large clusters: CPU time, state size, views and balance",
             "rum bench size",
             "rum bench size 10 100 --copies 3 --shards 16384"
         );

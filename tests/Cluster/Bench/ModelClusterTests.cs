@@ -1,0 +1,25 @@
+using Rum.Bench;
+
+namespace Rum.Cluster.Tests.Bench;
+
+/// <summary>The cluster of <c>rum bench size</c>, by what can be counted rather than timed.</summary>
+public sealed class ModelClusterTests
+{
+    [Theory, InlineData(5), InlineData(60)]
+    public void A_program_costs_five_log_entries_and_a_move_less_than_one(int silos)
+    {
+        using var cluster = new ModelCluster(silos, 2000, shards: 4096, copies: 2);
+        Assert.Equal(5, EntriesOf(cluster.RunProgram));
+        Assert.Equal(0, EntriesOf(cluster.Idle));
+        int copied = 0;
+        long entries = EntriesOf(() => copied = cluster.Join() + cluster.Drain());
+        Assert.InRange(entries, 2, copied);
+
+        long EntriesOf(Action work)
+        {
+            long before = cluster.Council.Leader.Counters.Decrees;
+            work();
+            return cluster.Council.Leader.Counters.Decrees - before;
+        }
+    }
+}

@@ -19,7 +19,7 @@ public interface ISessionGrain : IGrainWithStringKey
     [Alias("Watch")]
     Task WatchAsync(int leaseMs);
 
-    /// <summary>Renews the lease. Silos renew many at once by <see cref="IClusterGrain.RenewAsync"/>.</summary>
+    /// <summary>Renews the lease, for a caller that has no native thread to send heartbeats.</summary>
     [Alias("Heartbeat")]
     Task<GrainReply> HeartbeatAsync();
 

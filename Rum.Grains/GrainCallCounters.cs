@@ -55,4 +55,6 @@ internal enum GrainCall
     SessionClose,
     SessionExpire,
     ClusterRenew,
+    SessionHeartbeat,
+    SessionSuspect,
 }

@@ -44,9 +44,9 @@ internal sealed class GrainCouncil(CouncilRouter council)
     }
 
     /// <summary>Asks; Unavailable when the council doesn't answer.</summary>
-    public async Task<CouncilAnswer> AskAsync(CouncilRequest request)
+    public async Task<CouncilAnswer> AskAsync(CouncilRequest request, TimeSpan? timeout = null)
     {
-        using var patience = new CancellationTokenSource(Patience);
+        using var patience = new CancellationTokenSource(timeout ?? Patience);
         try
         {
             CouncilAnswer answer = await council.AskForGrainAsync(request, patience.Token).ConfigureAwait(false);

@@ -13,6 +13,8 @@ namespace Rum.Silo;
 /// </content>
 public sealed partial class SiloNode
 {
+    private static readonly TimeSpan GrainDelayMax = TimeSpan.FromSeconds(5);
+
     private CouncilLeader TakeSeat(ICouncilStore store)
     {
         try
@@ -32,10 +34,9 @@ public sealed partial class SiloNode
                 new SilenceOptions { SuspectNs = (long)_settings.Suspect.TotalNanoseconds }
             )
             {
-                // Where requests are carried, session grains end sessions; the council itself ends those that none
-                // watches.
-                ExpiryGrace = _settings.Lease,
-                SessionsAreWatched = () => Plane.Carrier is not null,
+                ExpiryGrace = _settings.Lease < GrainDelayMax ? _settings.Lease : GrainDelayMax,
+                SessionsAreWatched = () => Plane.Carrier is not null && Plane.SessionGrains is not null,
+                SessionGrains = () => Plane.SessionGrains,
                 LeaseGrace = _settings.LeaseGrace,
                 RecoversAutomatically = _settings.SnapshotRecovery,
             };

@@ -205,7 +205,7 @@ public sealed partial class CouncilMachine
             _placement,
             _quotas
         );
-        _segmentQueries = new SegmentQueries(_decrees, _tenants, _segments, _shards, _restores);
+        _segmentQueries = new SegmentQueries(_decrees, _tenants, _segments, _sessions, _shards, _restores);
         Holdings = new HoldingsQuery(_tenants, _silos, _segments, _sessions, _shards, _quotas);
         _status = new StatusQuery(
             _decrees,

@@ -132,7 +132,11 @@ public sealed record ListSegments(SegmentId After, int Max) : CouncilRequest
     /// <summary>Asks for <see cref="SegmentInfo.Tag"/> and <see cref="SegmentInfo.Tenant"/> too.</summary>
     internal bool WithTags { get; init; }
 
-    internal override CouncilRequest? ReleasedForm => WithTags ? this with { WithTags = false } : null;
+    /// <summary>Only those that this session owns or has open, if it is set. A leader before 0.4 lists all.</summary>
+    internal SessionId Session { get; init; }
+
+    internal override CouncilRequest? ReleasedForm =>
+        WithTags || Session != default ? new ListSegments(After, Max) : null;
 }
 
 /// <summary>

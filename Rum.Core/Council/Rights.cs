@@ -86,6 +86,8 @@ public static class Rights
             or AuditExtents
             or RenewLeases
             or JudgeLeases
+            or CountHeartbeats
+            or ReviewSessions
             or SiloHeartbeat
             or DoubtSilo
             or NoteSparse

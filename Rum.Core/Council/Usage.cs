@@ -1,7 +1,7 @@
 namespace Rum.Core.Council;
 
-// What programs and silos tell the leader about their use of memory. It stays in the leader's memory, and never enters
-// the log: a new leader has it again after the next heartbeats.
+// What programs and silos report about their use of memory. It never enters the log. A program's status goes to its
+// session's grain, or to the leader where there is none.
 
 /// <summary>Who runs a session, as the program states it. It has no command line, which may hold secrets.</summary>
 internal sealed record ProgramIdentity(string Host, string User, string Label)
@@ -43,7 +43,7 @@ internal sealed record ProgramStatus(
     long FaultP99Ns
 );
 
-/// <summary>Delivers a program's status without renewing its lease. Answered by a plain answer.</summary>
+/// <summary>Delivers a program's status before its first heartbeat. Answered by a plain answer.</summary>
 internal sealed record NoteProgram(SessionId Session, ProgramStatus Status) : CouncilRequest;
 
 /// <summary>The bytes that a silo stores of its largest sparse segments. Answered by a plain answer.</summary>

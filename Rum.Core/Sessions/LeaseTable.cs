@@ -1,3 +1,5 @@
+using Rum.Core.Council;
+
 namespace Rum.Core.Sessions;
 
 /// <summary>
@@ -10,17 +12,12 @@ namespace Rum.Core.Sessions;
 /// </summary>
 public sealed class LeaseTable
 {
-    private struct Lease
-    {
-        public long LengthNs;
-        public long OverNs;
-        public long DueNs;
-        public ulong Counter;
+    private readonly Dictionary<SessionId, SessionLife> _leases = [];
 
-        public bool WasKept;
-    }
-
-    private readonly Dictionary<SessionId, Lease> _leases = [];
+    // Indexes, so that a turn of the leader visits only the sessions that are due or unresponsive.
+    private readonly SortedSet<(long Ns, ulong Session)> _byDue = [],
+        _byLength = [];
+    private readonly HashSet<SessionId> _unresponsive = [];
 
     /// <summary>Leases held.</summary>
     public int Count => _leases.Count;
@@ -29,8 +26,13 @@ public sealed class LeaseTable
     public void Grant(SessionId session, long leaseNs, long nowNs)
     {
         ArgumentOutOfRangeException.ThrowIfLessThan(leaseNs, 1);
-        _leases.TryGetValue(session, out Lease lease);
-        _leases[session] = Renewed(lease with { LengthNs = leaseNs }, nowNs);
+        // A shorter length must not end a lease that was granted already.
+        long seenNs = _leases.TryGetValue(session, out SessionLife old)
+            ? Math.Max(nowNs, old.LeaseEndsNs - leaseNs)
+            : nowNs;
+        Remove(session);
+        _byLength.Add((leaseNs, session.Value));
+        Store(session, new SessionLife(SessionPhase.Active, old.Counter + 1, leaseNs, GraceNs: 0, seenNs));
     }
 
     /// <summary>Renews every lease, as for a leader that knows of no renewal.</summary>
@@ -44,18 +46,26 @@ public sealed class LeaseTable
     /// <summary>Renews a lease and returns its counter; 0 when the session has none.</summary>
     public ulong Renew(SessionId session, long nowNs)
     {
-        if (!_leases.TryGetValue(session, out Lease lease))
+        if (!_leases.TryGetValue(session, out SessionLife lease))
             return 0;
-        lease = Renewed(lease, nowNs);
-        _leases[session] = lease;
+        lease = lease.Renewed(nowNs);
+        Store(session, lease);
         return lease.Counter;
     }
 
     /// <summary>The renewal counter of a lease, 0 when the session has none.</summary>
-    public ulong CounterOf(SessionId session) => _leases.TryGetValue(session, out Lease lease) ? lease.Counter : 0;
+    public ulong CounterOf(SessionId session) => LifeOf(session).Counter;
 
     /// <summary>Ends a lease, when its session has ended.</summary>
-    public bool Remove(SessionId session) => _leases.Remove(session);
+    public bool Remove(SessionId session)
+    {
+        if (!_leases.Remove(session, out SessionLife lease))
+            return false;
+        _byDue.Remove((lease.DueNs, session.Value));
+        _byLength.Remove((lease.LeaseNs, session.Value));
+        _unresponsive.Remove(session);
+        return true;
+    }
 
     /// <summary>
     /// Collects the sessions that are due, with the counters to propose their expiry with; the soonest due first.
@@ -63,40 +73,36 @@ public sealed class LeaseTable
     public void Due(long nowNs, List<(SessionId Session, ulong Counter)> due)
     {
         due.Clear();
-        foreach ((SessionId session, Lease lease) in _leases)
+        if (NextDueNs() > nowNs)
+            return;
+        foreach ((long dueNs, ulong session) in _byDue)
         {
-            if (lease.DueNs <= nowNs)
-                due.Add((session, lease.Counter));
+            if (dueNs > nowNs)
+                break;
+            due.Add((new SessionId(session), CounterOf(new SessionId(session))));
         }
-        due.Sort(
-            (left, right) =>
-            {
-                int byTime = _leases[left.Session].DueNs.CompareTo(_leases[right.Session].DueNs);
-                return byTime != 0 ? byTime : left.Session.Value.CompareTo(right.Session.Value);
-            }
-        );
     }
 
     /// <summary>Whether a session is due and was not renewed since <paramref name="counter"/> was seen.</summary>
     public bool IsDue(SessionId session, ulong counter, long nowNs) =>
-        _leases.TryGetValue(session, out Lease lease) && lease.Counter == counter && lease.DueNs <= nowNs;
+        _leases.TryGetValue(session, out SessionLife lease) && lease.Counter == counter && lease.DueNs <= nowNs;
 
     /// <summary>
     /// Keeps a session that is due for so much longer than its lease, or until it is heard. False: it was kept already.
     /// </summary>
     public bool TryKeep(SessionId session, long keptNs)
     {
-        if (keptNs <= 0 || !_leases.TryGetValue(session, out Lease lease) || lease.WasKept)
+        if (keptNs <= 0 || LifeOf(session) is not { Phase: SessionPhase.Active } lease)
             return false;
-        _leases[session] = lease with { DueNs = lease.OverNs + keptNs, WasKept = true };
+        Store(session, lease.Suspected(keptNs));
         return true;
     }
 
     /// <summary>Keeps it no longer.</summary>
     public void Release(SessionId session)
     {
-        if (_leases.TryGetValue(session, out Lease lease))
-            _leases[session] = lease with { DueNs = lease.OverNs };
+        if (_leases.TryGetValue(session, out SessionLife lease))
+            Store(session, lease with { GraceNs = 0 });
     }
 
     /// <summary>
@@ -106,10 +112,11 @@ public sealed class LeaseTable
     public void Silent(long nowNs, List<(SessionId Session, long SilentNs)> silent)
     {
         silent.Clear();
-        foreach ((SessionId session, Lease lease) in _leases)
+        foreach (SessionId session in _unresponsive)
         {
-            if (lease.WasKept && lease.OverNs <= nowNs)
-                silent.Add((session, nowNs - lease.OverNs + lease.LengthNs));
+            SessionLife lease = _leases[session];
+            if (lease.LeaseEndsNs <= nowNs)
+                silent.Add((session, nowNs - lease.SeenNs));
         }
         silent.Sort(
             static (left, right) =>
@@ -120,24 +127,23 @@ public sealed class LeaseTable
     }
 
     /// <summary>When the next lease is due; <see cref="long.MaxValue"/> for none.</summary>
-    public long NextDueNs() => NextDueNs(out _);
+    public long NextDueNs() => Count == 0 ? long.MaxValue : _byDue.Min.Ns;
 
-    internal long NextDueNs(out long shortestLeaseNs)
-    {
-        long next = shortestLeaseNs = long.MaxValue;
-        foreach (Lease lease in _leases.Values)
-        {
-            next = Math.Min(next, lease.DueNs);
-            shortestLeaseNs = Math.Min(shortestLeaseNs, lease.LengthNs);
-        }
-        return next;
-    }
+    /// <summary>0 if there is none.</summary>
+    internal long ShortestLeaseNs => _byLength.Min.Ns;
 
-    // A clock that stepped back must not shorten a lease that was granted already.
-    private static Lease Renewed(Lease lease, long nowNs)
+    /// <summary>Expired if the session has no lease.</summary>
+    internal SessionLife LifeOf(SessionId session) => _leases.GetValueOrDefault(session);
+
+    private void Store(SessionId session, SessionLife lease)
     {
-        long due = nowNs > long.MaxValue - lease.LengthNs ? long.MaxValue : nowNs + lease.LengthNs;
-        long over = Math.Max(lease.OverNs, due);
-        return lease with { OverNs = over, DueNs = over, Counter = lease.Counter + 1, WasKept = false };
+        if (_leases.TryGetValue(session, out SessionLife old))
+            _byDue.Remove((old.DueNs, session.Value));
+        _leases[session] = lease;
+        _byDue.Add((lease.DueNs, session.Value));
+        if (lease.Phase == SessionPhase.Unresponsive)
+            _unresponsive.Add(session);
+        else
+            _unresponsive.Remove(session);
     }
 }

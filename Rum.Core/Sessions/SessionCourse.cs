@@ -7,6 +7,12 @@ namespace Rum.Core.Sessions;
 /// </summary>
 public sealed class SessionCourse
 {
+    /// <summary>
+    /// Programs with a shorter lease are not redirected to their grain's silo. If that dies they need time to find
+    /// another, and get no new lease as they do when the leader dies.
+    /// </summary>
+    internal const int RedirectLeaseMsMin = 5000;
+
     // Who was asked may not have heard of the newer view either.
     private const long AgainNs = 1_000_000;
 

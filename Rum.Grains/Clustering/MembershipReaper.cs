@@ -24,11 +24,13 @@ internal sealed partial class MembershipReaper(
     // In larger clusters only the voters look at every change.
     private const int EveryoneLooksMax = 16;
     private const long TroubleIntervalMs = 2000;
+    private const long MigrationMsMax = 5000;
     private static readonly TimeSpan Interval = TimeSpan.FromMilliseconds(250);
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(3);
 
     private readonly CancellationTokenSource _stop = new();
     private readonly HashSet<SiloAddress> _logged = [];
+    private readonly Dictionary<SiloAddress, long> _leftAtMs = [];
     private Task _running = Task.CompletedTask;
     private IReadOnlyList<Member> _members = [];
     private long _missed,
@@ -130,6 +132,11 @@ internal sealed partial class MembershipReaper(
                 || !byName.TryGetValue(name, out MemberStatus? silo)
             )
                 continue;
+            if (status.Sessions > 0 && MayBeMigrating(entry, silo))
+            {
+                outcome = outcome == Outcome.Settled ? Outcome.Pending : outcome;
+                continue;
+            }
             if (DeathVerdict.ReasonFor(entry, silo, status.Details?.Silos.GetValueOrDefault(silo.Member.Id)) is { } why)
             {
                 if (_logged.Add(entry.SiloAddress))
@@ -140,8 +147,20 @@ internal sealed partial class MembershipReaper(
             }
         }
         if (outcome == Outcome.Settled)
+        {
             _logged.Clear();
+            _leftAtMs.Clear();
+        }
         return outcome;
+    }
+
+    // A drained silo learns only afterwards that it has left. Its session grains cannot migrate once it is marked dead.
+    private bool MayBeMigrating(MembershipEntry entry, MemberStatus silo)
+    {
+        if (entry.Status != SiloStatus.Active || silo.Member.State != MemberState.Left)
+            return false;
+        _leftAtMs.TryAdd(entry.SiloAddress, Environment.TickCount64);
+        return Environment.TickCount64 - _leftAtMs[entry.SiloAddress] < MigrationMsMax;
     }
 
     [LoggerMessage(362, LogLevel.Information, "marking silo {Name} dead in Orleans' membership table: {Reason}")]

@@ -37,7 +37,7 @@ internal sealed class GrainStates(SiloNode node, GrainCouncil council)
     }
 
     /// <summary>A session by its number; 0 is none.</summary>
-    public async Task<Dictionary<string, object>> OfSessionAsync(ulong session)
+    public async Task<Dictionary<string, object>> OfSessionAsync(ulong session, SessionStanding? standing)
     {
         (SessionInfo? info, string why) = await FindAsync(new SessionId(session));
         if (info is null)
@@ -54,6 +54,9 @@ internal sealed class GrainStates(SiloNode node, GrainCouncil council)
             ["User"] = program?.User ?? "",
             ["Session"] = session,
             ["Tenant"] = info.Tenant.Length > 0 ? info.Tenant : "none",
+            ["State"] = standing?.Phase.ToString().ToLowerInvariant() ?? "unknown",
+            ["LastSeen"] = standing is { } seen ? $"{seen.SilentMs / 1000} s ago" : "unknown",
+            ["Expires"] = standing is { } it ? $"in {it.ExpiresInMs / 1000} s without a heartbeat" : "unknown",
             ["LeaseMs"] = info.LeaseMs,
             ["AnonymousMemory"] = ByteSize.Format(info.Anonymous),
             ["Segments"] = info.Segments,

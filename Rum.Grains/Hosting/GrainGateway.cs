@@ -1,4 +1,3 @@
-using System.Threading.Channels;
 using Microsoft.Extensions.Logging;
 using Rum.Core;
 using Rum.Core.Council;
@@ -9,33 +8,22 @@ using Rum.Silo.Council;
 namespace Rum.Grains.Hosting;
 
 /// <summary>
-/// From a silo's sockets to the grains: each command is a grain call, the heartbeats of an interval are one call
-/// together. What no grain answers in time is handed back to the silo, which takes it to the council. Any thread.
+/// From a silo's sockets to the grains: each command and each heartbeat is a grain call. What is not answered in time
+/// is handed back to the silo, which takes it to the council. Any thread.
 /// </summary>
 public sealed partial class GrainGateway : IRequestCarrier, IAsyncDisposable
 {
     private const int OutstandingMax = 4096;
-    private static readonly TimeSpan Interval = TimeSpan.FromMilliseconds(20);
     private static readonly TimeSpan DefaultPatience = TimeSpan.FromMilliseconds(500);
-
-    private readonly Channel<(Heartbeat Beat, Action<CouncilAnswer?> Answer)> _beats = Channel.CreateBounded<(
-        Heartbeat,
-        Action<CouncilAnswer?>
-    )>(new BoundedChannelOptions(65_536) { SingleReader = true });
 
     private readonly CancellationTokenSource _stop = new();
     private readonly ILogger _log;
-    private readonly Task _pump;
     private GrainLink? _link;
     private volatile string _whyClosed = "Orleans is starting";
     private int _outstanding;
 
     /// <summary>Carries nothing before <see cref="Open(IGrainFactory)"/>.</summary>
-    public GrainGateway(ILogger log)
-    {
-        _log = log;
-        _pump = Task.Run(PumpAsync);
-    }
+    public GrainGateway(ILogger log) => _log = log;
 
     /// <inheritdoc/>
     public string Trouble => Volatile.Read(ref _link)?.Trouble ?? _whyClosed;
@@ -73,11 +61,14 @@ public sealed partial class GrainGateway : IRequestCarrier, IAsyncDisposable
     {
         if (request is Heartbeat beat)
         {
-            if (!_beats.Writer.TryWrite((beat, answer)))
-                answer(null);
-            return;
+            // Silos and tools send no status, and use the same connection for requests to the leader.
+            _ = RelayAsync(beat.Session, beat.Status, mayRedirect: beat.Status is not null, answer);
         }
-        if (request is not CommandRequest command || Volatile.Read(ref _link) is not { } link)
+        else if (request is NoteProgram note)
+        {
+            _ = RelayAsync(note.Session, note.Status, mayRedirect: false, answer);
+        }
+        else if (request is not CommandRequest command || Volatile.Read(ref _link) is not { } link)
         {
             answer(null);
         }
@@ -96,9 +87,7 @@ public sealed partial class GrainGateway : IRequestCarrier, IAsyncDisposable
     public async ValueTask DisposeAsync()
     {
         Close();
-        _beats.Writer.TryComplete();
         await _stop.CancelAsync();
-        await _pump;
     }
 
     private async Task CarryAsync(GrainLink link, CommandRequest request, Action<CouncilAnswer?> answer)
@@ -123,58 +112,26 @@ public sealed partial class GrainGateway : IRequestCarrier, IAsyncDisposable
         }
     }
 
-    private async Task PumpAsync()
+    private async Task RelayAsync(
+        SessionId session,
+        ProgramStatus? status,
+        bool mayRedirect,
+        Action<CouncilAnswer?> answer
+    )
     {
-        var batch = new Dictionary<ulong, List<Action<CouncilAnswer?>>>();
+        if (Volatile.Read(ref _link) is not { Heartbeats: { } relay } link)
+        {
+            answer(null);
+            return;
+        }
         try
         {
-            while (await _beats.Reader.WaitToReadAsync(_stop.Token).ConfigureAwait(false))
-            {
-                await Task.Delay(Interval, _stop.Token).ConfigureAwait(false);
-                batch.Clear();
-                while (_beats.Reader.TryRead(out var one))
-                {
-                    if (!batch.TryGetValue(one.Beat.Session.Value, out List<Action<CouncilAnswer?>>? answers))
-                        batch.Add(one.Beat.Session.Value, answers = []);
-                    answers.Add(one.Answer);
-                }
-                await RenewAsync(batch).ConfigureAwait(false);
-            }
-        }
-        catch (OperationCanceledException)
-        {
-            // The silo stops; the senders ask elsewhere.
-        }
-    }
-
-    private async Task RenewAsync(Dictionary<ulong, List<Action<CouncilAnswer?>>> batch)
-    {
-        ulong[] sessions = [.. batch.Keys];
-        RenewReply? reply = await TryRenewAsync(sessions).ConfigureAwait(false);
-        for (int i = 0; i < sessions.Length; i++)
-        {
-            // For a session that has ended, the council's own answer says why.
-            CouncilAnswer? answer =
-                i < reply?.Counters.Length && reply.Counters[i] != 0
-                    ? new CouncilAnswer(RumError.None, "", reply.Reply.Decree, reply.Reply.ViewDecree)
-                    : null;
-            foreach (Action<CouncilAnswer?> sender in batch[sessions[i]])
-                sender(answer);
-        }
-    }
-
-    private async Task<RenewReply?> TryRenewAsync(ulong[] sessions)
-    {
-        if (Volatile.Read(ref _link) is not { Trouble.Length: 0 } link)
-            return null;
-        try
-        {
-            return await link.Calls.RenewAsync(sessions, _stop.Token).ConfigureAwait(false);
+            await relay.RelayAsync(session, status, mayRedirect, answer).ConfigureAwait(false);
         }
         catch (Exception e)
         {
-            Trip(link, nameof(Heartbeat), e);
-            return null;
+            LogNotCarried(nameof(Heartbeat), e.Message);
+            await link.CheckAsync().ConfigureAwait(false);
         }
     }
 

@@ -1,6 +1,7 @@
 using Microsoft.Extensions.Logging;
 using Orleans.Runtime.Placement;
 using Rum.Grains.Carrying;
+using Rum.Grains.Sessions;
 
 namespace Rum.Grains.Hosting;
 
@@ -22,8 +23,12 @@ internal sealed partial class GrainLink(
 
     private readonly CancellationTokenSource _closed = new();
     private string _trouble = "";
+    private int _checking;
 
     public GrainCalls Calls { get; } = new(grains, patience);
+
+    /// <summary>Null: heartbeats go directly to the council.</summary>
+    public HeartbeatRelay? Heartbeats { get; init; }
 
     /// <summary>Why the link is not used; empty while it is.</summary>
     public string Trouble => Volatile.Read(ref _trouble);
@@ -34,6 +39,16 @@ internal sealed partial class GrainLink(
         string why = $"a grain did not answer within {patience.TotalSeconds:0.##} s";
         if (Interlocked.CompareExchange(ref _trouble, why, "").Length == 0)
             _ = Task.Run(RecoverAsync);
+    }
+
+    /// <summary>A call has failed, perhaps long ago. Trips if a silo does not answer now.</summary>
+    public async Task CheckAsync()
+    {
+        if (_closed.IsCancellationRequested || Interlocked.Exchange(ref _checking, 1) == 1)
+            return;
+        if (await FindUnreachableAsync() is not null)
+            Trip();
+        Volatile.Write(ref _checking, 0);
     }
 
     /// <inheritdoc/>

@@ -1,4 +1,6 @@
 using Microsoft.Extensions.Logging;
+using Rum.Grains.Placement;
+using Rum.Grains.Sessions;
 using Rum.Silo;
 
 namespace Rum.Grains.Hosting;
@@ -9,6 +11,8 @@ internal sealed class GatewayOpener(
     IGrainFactory grains,
     IClusterMembershipService membership,
     SiloNode node,
+    GrainCouncil council,
+    SessionHomes homes,
     ILogger<GatewayOpener> log
 ) : ILifecycleParticipant<ISiloLifecycle>
 {
@@ -25,7 +29,11 @@ internal sealed class GatewayOpener(
             {
                 // A command may meet two silos that wait for a grain, and should not outlast the failure timeout.
                 TimeSpan patience = node.Settings.Suspect / 2;
-                _opened = new GrainLink(grains, ActiveSilos, patience < PatienceMax ? patience : PatienceMax, log);
+                patience = patience < PatienceMax ? patience : PatienceMax;
+                _opened = new GrainLink(grains, ActiveSilos, patience, log)
+                {
+                    Heartbeats = new HeartbeatRelay(council, grains, homes, patience),
+                };
                 gateway.Open(_opened);
                 return Task.CompletedTask;
             },

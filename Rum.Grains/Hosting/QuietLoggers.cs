@@ -20,7 +20,10 @@ internal sealed class QuietLoggers(ILoggerFactory inner) : ILoggerFactory
     public ILogger CreateLogger(string categoryName)
     {
         ILogger logger = inner.CreateLogger(categoryName);
-        return categoryName.StartsWith("Rum.", StringComparison.Ordinal)
+        // Orleans logs under the name of a grain service.
+        return
+            categoryName.StartsWith("Rum.", StringComparison.Ordinal)
+            && categoryName != typeof(Sessions.SessionCensus).FullName
             ? logger
             : new Quiet(logger, Repeating.Contains(categoryName) ? LogLevel.None : LogLevel.Error);
     }

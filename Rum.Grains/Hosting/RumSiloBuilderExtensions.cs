@@ -74,7 +74,7 @@ public static class RumSiloBuilderExtensions
         builder.Services.AddSingleton(services => new GrainCouncil(services.GetRequiredService<SiloNode>().Router));
         builder.Services.AddSingleton<GrainRing>();
         builder.Services.AddSingleton<LocalGrains>();
-        builder.Services.AddSingleton<LeaseJudge>();
+        SessionHosting.AddTo(builder.Services);
         builder.Services.AddSingleton<FreedSegments>();
         builder.Services.AddSingleton<ILifecycleParticipant<ISiloLifecycle>, MembershipReaper>();
         builder.Services.AddSingleton<IHostedService, GrainRebalancer>();

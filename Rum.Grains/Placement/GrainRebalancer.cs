@@ -14,6 +14,7 @@ namespace Rum.Grains.Placement;
 /// </summary>
 internal sealed partial class GrainRebalancer(
     GrainRing ring,
+    SessionHomes sessions,
     LocalGrains local,
     GrainCouncil council,
     IGrainFactory grains,
@@ -84,9 +85,7 @@ internal sealed partial class GrainRebalancer(
         int moved = 0;
         foreach ((IGrainContext context, IRingGrain grain) in local.All)
         {
-            string key = context.GrainId.Key.ToString()!;
-            ShardId? shard = GrainKeys.TryParseSession(key, out ulong session) ? ring.OfSession(session) : grain.Shard;
-            if (shard is null || ring.Elsewhere(shard.Value) is not { } home)
+            if (grain.Shard is not { } shard || ring.Elsewhere(shard) is not { } home)
                 continue;
             context.Migrate(GrainRing.Hint(home));
             moved++;
@@ -132,7 +131,7 @@ internal sealed partial class GrainRebalancer(
             foreach (SessionInfo info in page.Sessions)
             {
                 string key = GrainKeys.OfSession(info.Id.Value);
-                if (here.Contains(key) || !ring.IsHere(ring.OfSession(info.Id.Value)))
+                if (here.Contains(key) || sessions.Find(info.Id.Value) is not { IsHere: true })
                     continue;
                 woken++;
                 await AddAsync(calls, grains.GetGrain<ISessionGrain>(key).WatchAsync(info.LeaseMs), stop);

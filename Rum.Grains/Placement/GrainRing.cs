@@ -46,9 +46,6 @@ internal sealed class GrainRing(
         return Hash(named.IsAnonymous ? StableHash.Mix(segment.Value) : StableHash.Mix(named.Value));
     }
 
-    /// <summary>The shard of a session's grain.</summary>
-    public ShardId OfSession(ulong session) => Hash(StableHash.Mix(session));
-
     /// <summary>The silo that holds a shard, 0 for none.</summary>
     public SiloId HomeOf(ShardId shard) => node.Membership.Map?.Place(shard).Silo ?? default;
 

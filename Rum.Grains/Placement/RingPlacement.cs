@@ -38,7 +38,7 @@ internal sealed class RingPlacementResolver : IPlacementStrategyResolver
 /// <summary>A grain that <see cref="GrainRebalancer"/> moves when the ring has changed.</summary>
 internal interface IRingGrain
 {
-    /// <summary>The shard that it follows; null: that of its key's hash.</summary>
+    /// <summary>The shard that it follows; null if the rebalancer does not move it.</summary>
     Rum.Core.ShardId? Shard { get; }
 
     /// <summary>The segment that it stays active for; 0 for none.</summary>

@@ -8,7 +8,7 @@ namespace Rum.Grains.Placement;
 /// Picks, among the silos that Orleans finds compatible, the one that the ring names. Where that one isn't among them
 /// (it has just left, or runs another version), any silo does for a while, but the same one for all who ask.
 /// </summary>
-internal sealed class RingPlacementDirector(GrainRing ring) : IPlacementDirector
+internal sealed class RingPlacementDirector(GrainRing ring, SessionHomes sessions) : IPlacementDirector
 {
     /// <inheritdoc/>
     public async Task<SiloAddress> OnAddActivation(
@@ -21,6 +21,13 @@ internal sealed class RingPlacementDirector(GrainRing ring) : IPlacementDirector
         if (IPlacementDirector.GetPlacementHint(target.RequestContextData, compatible) is { } hint)
             return hint;
         string key = target.GrainIdentity.Key.ToString()!;
+        if (
+            !GrainKeys.TryParseSegment(key, out _, out _)
+            && GrainKeys.TryParseSession(key, out ulong session)
+            && sessions.Find(session) is { Address: var host }
+            && compatible.Contains(host)
+        )
+            return host;
         bool isNew = target.RequestContextData?.ContainsKey(GrainCalls.CreatesKey) == true;
         ShardId shard = await ring.FindAsync(key, isNew).ConfigureAwait(false);
         if (ring.SiloOf(shard) is { } home && compatible.Contains(home))

@@ -1,4 +1,5 @@
 using System.Collections.Concurrent;
+using System.Collections.Immutable;
 using Orleans.Metadata;
 using Rum.Grains.Segments;
 using Rum.Silo;
@@ -13,10 +14,12 @@ namespace Rum.Grains.Placement;
 internal sealed class SiloMatcher(IClusterManifestProvider manifests, IClusterMembershipService membership)
 {
     private const string NameProperty = "rum.silo";
+    private const string LifecycleProperty = "rum.lifecycle";
 
     // Orleans drops the manifest of a silo that is no longer active, but its row must still be matched.
     private readonly ConcurrentDictionary<SiloAddress, string?> _names = new();
     private ClusterManifest? _read;
+    private volatile Tuple<ClusterManifest, bool>? _allHost;
 
     /// <summary>Changes whenever an answer may: with Orleans' membership, and when a silo's manifest arrives.</summary>
     public long Version
@@ -25,6 +28,21 @@ internal sealed class SiloMatcher(IClusterManifestProvider manifests, IClusterMe
         {
             MajorMinorVersion version = Refresh().Version;
             return (version.Major << 20) + version.Minor;
+        }
+    }
+
+    /// <summary>The version of Orleans' membership, which the manifests follow with a delay.</summary>
+    public long MembershipVersion => membership.CurrentSnapshot.Version.Value;
+
+    /// <summary>Whether the session grains of every RUM silo take heartbeats.</summary>
+    public bool AllHostLifecycles
+    {
+        get
+        {
+            ClusterManifest current = manifests.Current;
+            if (_allHost is not { } known || !ReferenceEquals(known.Item1, current))
+                _allHost = known = new(current, current.Silos.Values.All(HostsLifecycles));
+            return known.Item2;
         }
     }
 
@@ -49,6 +67,19 @@ internal sealed class SiloMatcher(IClusterManifestProvider manifests, IClusterMe
             .MaxBy(static silo => silo.SiloAddress.Generation)
             ?.SiloAddress;
 
+    /// <summary><see cref="ActiveSiloOf"/> for all names.</summary>
+    public Dictionary<string, SiloAddress> ActiveSilos()
+    {
+        Dictionary<string, SiloAddress> active = [];
+        var members = membership.CurrentSnapshot.Members.Values;
+        foreach (ClusterMember silo in members.OrderBy(static it => it.SiloAddress.Generation))
+        {
+            if (silo.Status == SiloStatus.Active && NameOf(silo) is { } name)
+                active[name] = silo.SiloAddress;
+        }
+        return active;
+    }
+
     private ClusterManifest Refresh()
     {
         ClusterManifest current = manifests.Current;
@@ -67,12 +98,17 @@ internal sealed class SiloMatcher(IClusterManifestProvider manifests, IClusterMe
     }
 
     private static string? NameIn(GrainManifest manifest, ClusterMember silo) =>
+        PropertiesIn(manifest)?.GetValueOrDefault(NameProperty, silo.Name);
+
+    private static bool HostsLifecycles(GrainManifest manifest) =>
+        PropertiesIn(manifest)?.ContainsKey(LifecycleProperty) ?? true;
+
+    private static ImmutableDictionary<string, string>? PropertiesIn(GrainManifest manifest) =>
         manifest
             .Grains.Values.Select(static grain => grain.Properties)
             .FirstOrDefault(static grain =>
                 IsSegmentGrain(grain.GetValueOrDefault(WellKnownGrainTypeProperties.FullTypeName))
-            )
-            ?.GetValueOrDefault(NameProperty, silo.Name);
+            );
 
     private static bool IsSegmentGrain(string? grainClass) => grainClass == typeof(SegmentGrain).FullName;
 
@@ -83,7 +119,7 @@ internal sealed class SiloMatcher(IClusterManifestProvider manifests, IClusterMe
         public void Populate(Type grainClass, GrainType grainType, Dictionary<string, string> properties)
         {
             if (IsSegmentGrain(grainClass.FullName))
-                properties[NameProperty] = node.Settings.Name;
+                (properties[NameProperty], properties[LifecycleProperty]) = (node.Settings.Name, "1");
         }
     }
 }

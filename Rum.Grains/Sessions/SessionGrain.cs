@@ -1,36 +1,55 @@
 using Orleans.Placement;
 using Rum.Core;
 using Rum.Core.Council;
-using Rum.Core.Ring;
+using Rum.Core.Sessions;
+using Rum.FastPath.Linux;
 using Rum.Grains.Dashboard;
 using Rum.Grains.Inspection;
 using Rum.Grains.Placement;
+using Rum.Silo.Usage;
 
 namespace Rum.Grains.Sessions;
 
 /// <summary>
-/// A session, or a door where one is opened. The grain timer asks more often than once a lease, and every 8 s, whether
-/// the lease is over; only a renewal counter that didn't move, and the council's own clock, end it.
+/// A session, or a door where one is opened. It receives the heartbeats, holds the lifecycle and the statistics, and
+/// migrates with both. Each heartbeat postpones its timer, so it asks the leader nothing while its program lives.
 /// </summary>
 [HashBasedPlacement]
 [Immovable]
 [Orleans.Concurrency.Reentrant]
 internal sealed class SessionGrain(
     GrainCouncil council,
-    LeaseJudge judge,
+    SessionReviewer reviewer,
+    SessionHomes homes,
+    SessionMover mover,
     LocalGrains local,
     GrainCallCounters counters,
     IGrainFactory grains,
     GrainStates states
-) : Grain, ISessionGrain, ISessionInspection, IRingGrain
+) : Grain, ISessionGrain, ISessionLifecycle, ISessionInspection, IRingGrain, IGrainMigrationParticipant
 {
-    // So that the grain comes before the council's own clock, which waits for another lease, also where leases are
-    // long. Not more often: with many sessions these questions are most of what an idle silo does.
-    private const int JudgeMsMax = 8000;
+    private const string StandingKey = "rum.standing",
+        TrackKey = "rum.track";
+
+    // Short programs are gone by then, and others have sent a heartbeat.
+    private const int FirstQuestionMsMax = 2000;
+
+    // Silos may briefly disagree about its home.
+    private const long StayNsMin = 3_000_000_000;
 
     private ulong _session;
-    private ulong _seen;
+    private SessionWatch? _watch;
+    private SessionStanding? _migrated;
+    private volatile ProgramTrack? _track;
     private IGrainTimer? _timer;
+    private long _staysUntilNs;
+    private bool _hasLeft;
+
+    /// <summary>Any thread.</summary>
+    public ulong Session => _session;
+
+    /// <summary>Any thread.</summary>
+    public ProgramTrack? Track => _track;
 
     /// <inheritdoc/>
     public ShardId? Shard => null;
@@ -40,6 +59,8 @@ internal sealed class SessionGrain(
     {
         if (GrainKeys.TryParseSession(this.GetPrimaryKeyString(), out _session))
             local.Add(GrainContext, this);
+        if (_migrated is { } standing)
+            Hear(standing);
         return Task.CompletedTask;
     }
 
@@ -47,7 +68,29 @@ internal sealed class SessionGrain(
     public override Task OnDeactivateAsync(DeactivationReason reason, CancellationToken cancellationToken)
     {
         local.Remove(GrainContext);
+        if (!_hasLeft && _track is { } track)
+            mover.HandOver(_session, track, after: GrainContext.Deactivated);
         return Task.CompletedTask;
+    }
+
+    /// <inheritdoc/>
+    public void OnDehydrate(IDehydrationContext dehydrationContext)
+    {
+        long nowNs = MonotonicClock.NowNs;
+        if (_watch?.Life is { } life)
+            dehydrationContext.TryAddValue(StandingKey, SessionPayloads.Encode(life.StandingAt(nowNs), status: null));
+        dehydrationContext.TryAddValue(TrackKey, SessionPayloads.Encode(_track, withHistory: true, nowNs));
+    }
+
+    /// <inheritdoc/>
+    public void OnRehydrate(IRehydrationContext rehydrationContext)
+    {
+        long nowNs = MonotonicClock.NowNs;
+        _staysUntilNs = nowNs + StayNsMin;
+        if (rehydrationContext.TryGetValue(StandingKey, out byte[]? standing) && standing is not null)
+            _migrated = SessionPayloads.DecodeStanding(standing).Standing;
+        if (rehydrationContext.TryGetValue(TrackKey, out byte[]? track) && track is not null)
+            _track = SessionPayloads.DecodeTrack(track, nowNs);
     }
 
     /// <inheritdoc/>
@@ -80,24 +123,51 @@ internal sealed class SessionGrain(
     /// <inheritdoc/>
     public Task WatchAsync(int leaseMs)
     {
-        if (_session == 0 || _timer is not null)
+        if (_session == 0 || _watch is not null)
             return Task.CompletedTask;
-        TimeSpan interval = TimeSpan.FromMilliseconds(
-            Math.Clamp(leaseMs * 4L / 5, CouncilMachine.LeaseMsMin / 2, JudgeMsMax)
-        );
-        _timer = this.RegisterGrainTimer(
-            JudgeAsync,
-            new GrainTimerCreationOptions(interval, interval) { KeepAlive = true, Interleave = true }
-        );
+        long delayNs = Math.Clamp(leaseMs / 2, 0, FirstQuestionMsMax) * 1_000_000L;
+        Continue(_watch = new SessionWatch(new SessionId(_session), MonotonicClock.NowNs + delayNs));
         return Task.CompletedTask;
+    }
+
+    /// <inheritdoc/>
+    public Task HeartbeatAsync(byte[] heartbeat)
+    {
+        counters.Count(GrainCall.SessionHeartbeat);
+        (SessionStanding standing, ProgramStatus? status) = SessionPayloads.DecodeStanding(heartbeat);
+        if (status is not null)
+            _track = _track?.With(status, MonotonicClock.NowNs) ?? new ProgramTrack(status, MonotonicClock.NowNs);
+        Hear(standing);
+        return Task.CompletedTask;
+    }
+
+    /// <inheritdoc/>
+    public Task InheritAsync(byte[] track)
+    {
+        if (SessionPayloads.DecodeTrack(track, MonotonicClock.NowNs) is { } earlier)
+            _track = _track?.Merge(earlier) ?? earlier;
+        return WatchAsync(leaseMs: 0);
+    }
+
+    /// <inheritdoc/>
+    public async Task<byte[]> HistoryAsync()
+    {
+        // If this call has activated it, the session may have ended.
+        await WatchAsync(leaseMs: 0);
+        return SessionPayloads.Encode(_track, withHistory: true, MonotonicClock.NowNs);
     }
 
     /// <inheritdoc/>
     public async Task<GrainReply> HeartbeatAsync()
     {
-        CouncilAnswer answer = await council.AskAsync(new RenewLeases([new SessionId(_session)]));
+        counters.Count(GrainCall.SessionHeartbeat);
+        CouncilAnswer answer = await council.AskAsync(new CountHeartbeats([new SessionId(_session)]));
+        if (answer is StandingsAnswer { Standings: [var standing] })
+            Hear(standing);
+        else if (answer.Error == RumError.InvalidArgument) // The leader is older than 0.4.
+            answer = await council.AskAsync(new RenewLeases([new SessionId(_session)]));
         GrainReply reply = GrainCouncil.ReplyOf(answer);
-        return answer is LeasesAnswer { Counters: [0] }
+        return _watch is { HasEnded: true } || answer is LeasesAnswer { Counters: [0] }
             ? reply with
             {
                 Error = (ushort)RumError.SessionExpired,
@@ -125,7 +195,9 @@ internal sealed class SessionGrain(
         var owned = new List<ulong>();
         for (var after = default(SegmentId); ; )
         {
-            CouncilAnswer answer = await council.AskAsync(new ListSegments(after, CouncilMachine.ListMax));
+            CouncilAnswer answer = await council.AskAsync(
+                new ListSegments(after, CouncilMachine.ListMax) { Session = new SessionId(_session) }
+            );
             if (answer is not SegmentsAnswer page)
                 return new OwnedSegments(GrainCouncil.ReplyOf(answer), []);
             owned.AddRange(
@@ -151,27 +223,62 @@ internal sealed class SessionGrain(
     /// <inheritdoc/>
     public async Task<Dictionary<string, object>> GetState()
     {
-        Dictionary<string, object> state = await states.OfSessionAsync(_session);
+        Dictionary<string, object> state = await states.OfSessionAsync(
+            _session,
+            _watch?.Life?.StandingAt(MonotonicClock.NowNs)
+        );
         // A question about a session that does not exist must not leave an activation behind.
         if (_timer is null && !state.ContainsKey("Session"))
             DeactivateOnIdle();
         return state;
     }
 
-    private async Task JudgeAsync(CancellationToken cancellation)
+    private void Hear(SessionStanding standing)
     {
-        if (await judge.JudgeAsync(new LeaseMark(new SessionId(_session), _seen)) is not { } counter)
-            return;
-        if (counter == 0)
+        _watch ??= new SessionWatch(new SessionId(_session), firstQuestionNs: 0);
+        _watch.Hear(standing, MonotonicClock.NowNs);
+        Continue(_watch);
+    }
+
+    private async Task ProposeAsync(SessionWatch watch)
+    {
+        // A timer may fire early, or be overtaken by a heartbeat.
+        if (MonotonicClock.NowNs >= watch.DueNs)
         {
-            counters.Count(GrainCall.SessionExpire);
-            Leave();
+            SessionClaim claim = watch.Propose(MonotonicClock.NowNs);
+            SessionStanding? answer = await reviewer.ReviewAsync(claim);
+            watch.Conclude(answer, MonotonicClock.NowNs);
+            if ((claim.Step, answer?.Phase) is (SessionStep.Suspect, SessionPhase.Unresponsive))
+                counters.Count(GrainCall.SessionSuspect);
+            if (watch.HasEnded && !_hasLeft)
+                counters.Count(GrainCall.SessionExpire);
         }
-        _seen = counter;
+        Continue(watch);
+    }
+
+    private void Continue(SessionWatch watch)
+    {
+        if (watch.HasEnded)
+            Leave();
+        if (_hasLeft)
+            return;
+        long nowNs = MonotonicClock.NowNs;
+        TimeSpan wait = TimeSpan.FromMilliseconds((Math.Max(0, watch.DueNs - nowNs) / 1_000_000) + 1);
+        _timer?.Change(wait, Timeout.InfiniteTimeSpan);
+        _timer ??= this.RegisterGrainTimer(
+            ProposeAsync,
+            watch,
+            new GrainTimerCreationOptions(wait, Timeout.InfiniteTimeSpan) { KeepAlive = true, Interleave = true }
+        );
+        if (watch.Life is null || nowNs < _staysUntilNs || homes.Find(_session) is not { IsHere: false } home)
+            return;
+        _staysUntilNs = nowNs + StayNsMin;
+        mover.MoveAsync(this, home.Address).Ignore();
     }
 
     private void Leave()
     {
+        _hasLeft = true;
         _timer?.Dispose();
         _timer = null;
         DeactivateOnIdle();

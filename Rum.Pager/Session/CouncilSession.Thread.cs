@@ -1,5 +1,6 @@
 using Rum.Core;
 using Rum.Core.Council;
+using Rum.Core.Sessions;
 using Rum.FastPath.Client;
 using Rum.FastPath.Linux;
 using Rum.Pager.Common;
@@ -17,6 +18,7 @@ internal sealed partial class CouncilSession
     private bool _wholeView;
     private long _renewedNs;
     private int _probeWanted;
+    private bool _wasAnswered;
 
     /// <summary>Whether the council renewed the lease less than a lease ago. Any thread.</summary>
     public bool IsFresh => MonotonicClock.NowNs - Volatile.Read(ref _renewedNs) < _leaseMs * 1_000_000L;
@@ -63,6 +65,11 @@ internal sealed partial class CouncilSession
         {
             long asked = MonotonicClock.NowNs;
             CouncilAnswer? answer = SendHeartbeat(asked);
+            // The grain's silo may have failed with its rack, and trying its neighbors could outlast the lease. So the
+            // search starts again with the voters, once.
+            if (answer is null && _wasAnswered && _leaseMs >= SessionCourse.RedirectLeaseMsMin && _silos.Length > 0)
+                _client.TurnTo(_silos[0]);
+            _wasAnswered = answer is not null;
             if (answer is { Error: RumError.None })
             {
                 Volatile.Write(ref _renewedNs, asked);

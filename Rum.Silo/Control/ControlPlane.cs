@@ -79,7 +79,7 @@ public sealed partial class ControlPlane : IControlSink, ISeatHolder, IDisposabl
     /// <summary>Answers requests for this silo's snapshot files. It blocks on the disk.</summary>
     internal Func<ReadSnapshotFile, CouncilAnswer>? ReadFile { get; init; }
 
-    /// <summary>Takes the status out of heartbeats that go through grains, which only renew leases.</summary>
+    /// <summary>Takes a program's first status to the leader if no grain takes it.</summary>
     internal UsageFeed? Usage { get; init; }
 
     /// <summary>Requests that were none.</summary>
@@ -232,6 +232,16 @@ public sealed partial class ControlPlane : IControlSink, ISeatHolder, IDisposabl
         {
             Carry(carrier, request, decoded);
         }
+        else if (decoded is NoteProgram && _plane.Carrier is { } grains)
+        {
+            // The program fetches no view while it waits, and ignores the answer.
+            Answer(request, new CouncilAnswer(RumError.None, "", 0, 0));
+            grains.Carry(decoded, answer =>
+            {
+                if (answer is null)
+                    PassToLeader(decoded);
+            });
+        }
         else if (decoded is CommandRequest { Carried: false, Command: CaughtUp } report)
         {
             // Only release fe1bac8 sends this form, and its own leader drops it on the Orleans plane. The sender then
@@ -249,7 +259,6 @@ public sealed partial class ControlPlane : IControlSink, ISeatHolder, IDisposabl
                     or ListSessions
                     or ListSnapshots
                     or GetUsage
-                    or NoteProgram
         )
         {
             _ = ForwardAsync(request, decoded);
@@ -258,6 +267,14 @@ public sealed partial class ControlPlane : IControlSink, ISeatHolder, IDisposabl
         {
             TakeDirectly(request, decoded);
         }
+    }
+
+    private void PassToLeader(CouncilRequest note)
+    {
+        if (_seat is { LeadsHere: true } leader)
+            leader.TryAsk(note, static _ => { });
+        else
+            Usage?.Post(note);
     }
 
     private static bool IsForGrains(CouncilRequest request) =>
@@ -291,8 +308,6 @@ public sealed partial class ControlPlane : IControlSink, ISeatHolder, IDisposabl
                 Answer(request, known);
             return;
         }
-        if (decoded is Heartbeat { Status: { } status } beat)
-            Usage?.Post(new NoteProgram(beat.Session, status));
         _plane.BeginCarrying();
         carrier.Carry(decoded, answer =>
         {

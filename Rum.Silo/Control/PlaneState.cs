@@ -1,6 +1,7 @@
 using Microsoft.Extensions.Logging;
 using Rum.Core.Council;
 using Rum.Silo.Configuration;
+using Rum.Silo.Usage;
 
 namespace Rum.Silo.Control;
 
@@ -24,6 +25,7 @@ internal sealed partial class PlaneState
     private volatile PlaneChoice? _record;
     private volatile Running _running;
     private volatile bool _delaysReadiness;
+    private ISessionGrains? _sessionGrains;
     private int _bypassing;
     private long _bypassed;
     private int _carrying;
@@ -59,6 +61,10 @@ internal sealed partial class PlaneState
     /// <summary>What forwards commands to the grains now; null: they go directly to the council.</summary>
     public IRequestCarrier? Carrier =>
         _running is var running && TroubleOf(running).Length == 0 ? running.Carrier : null;
+
+    /// <summary>Null unless this silo's Orleans host runs, and grains can host every session.</summary>
+    public ISessionGrains? SessionGrains =>
+        Volatile.Read(ref _sessionGrains) is { HostLifecycles: true } grains ? grains : null;
 
     /// <summary>Commands that went directly to the council although the silo runs Orleans.</summary>
     public long Bypassed => Interlocked.Read(ref _bypassed);
@@ -113,6 +119,11 @@ internal sealed partial class PlaneState
 
     /// <summary>The silo should run Orleans and cannot.</summary>
     public void Fail(PlaneChoice choice, string why) => _running = new Running(choice, null, why);
+
+    public void Offer(ISessionGrains grains) => Volatile.Write(ref _sessionGrains, grains);
+
+    /// <summary>A host that stops late does not withdraw its successor's grains.</summary>
+    public void Withdraw(ISessionGrains grains) => Interlocked.CompareExchange(ref _sessionGrains, null, grains);
 
     /// <summary>A request is given to the carrier. One thread.</summary>
     public void BeginCarrying()

@@ -125,8 +125,8 @@ public sealed partial class CouncilLeader : ICouncil, IDisposable
     }
 
     /// <summary>
-    /// How long after a lease's end the council ends the session by itself. Above zero where others propose it first
-    /// (session grains do); it then is what ends the sessions that nobody watches any more.
+    /// How long the leader waits for a session's grain to propose a suspicion or an expiry that is due, before it does
+    /// so itself.
     /// </summary>
     public TimeSpan ExpiryGrace
     {
@@ -150,6 +150,12 @@ public sealed partial class CouncilLeader : ICouncil, IDisposable
     internal Func<bool> SessionsAreWatched
     {
         init => _seat.SessionsAreWatched = value;
+    }
+
+    /// <inheritdoc cref="SeatState.SessionGrains"/>
+    internal Func<Usage.ISessionGrains?> SessionGrains
+    {
+        init => _seat.SessionGrains = value;
     }
 
     /// <inheritdoc cref="SeatState.RecoversAutomatically"/>

@@ -24,16 +24,16 @@ internal static partial class CouncilLog
     [LoggerMessage(102, LogLevel.Information, "session {Session} closed")]
     public static partial void LogSessionClosed(this ILogger log, ulong session);
 
-    [LoggerMessage(103, LogLevel.Warning, "session {Session} expired: {Why}")]
-    public static partial void LogSessionExpired(this ILogger log, ulong session, string why);
+    [LoggerMessage(103, LogLevel.Warning, "session {Session} expired: {Why} (proposed by {Proposer})")]
+    public static partial void LogSessionExpired(this ILogger log, ulong session, string why, string proposer);
 
     [LoggerMessage(
         121,
         LogLevel.Warning,
         "session {Session} sent no heartbeat for its whole lease; its anonymous memory is kept for "
-            + "{Grace} (--lease-grace), or until the capacity is needed"
+            + "{Grace} (--lease-grace), or until the capacity is needed (proposed by {Proposer})"
     )]
-    public static partial void LogSessionSilent(this ILogger log, ulong session, string grace);
+    public static partial void LogSessionSilent(this ILogger log, ulong session, string grace, string proposer);
 
     [LoggerMessage(104, LogLevel.Information, "silo {Name} joined as silo {Id}, incarnation {Incarnation}")]
     public static partial void LogJoined(this ILogger log, string name, ushort id, string incarnation);

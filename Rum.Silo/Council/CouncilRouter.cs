@@ -58,7 +58,8 @@ public sealed class CouncilRouter : ICouncil, IDisposable
 
     /// <inheritdoc/>
     public Task<CouncilAnswer> AskAsync(CouncilRequest request, CancellationToken cancellation) =>
-        AskAsync(request, pooled: false, cancellation);
+        // A report may wait for grains. Silos without a seat forward reports, and could pass one back and forth.
+        AskAsync(request, pooled: request is GetUsage && Here is not null, cancellation);
 
     /// <summary>The same for grains, whose many requests must not queue in front of the silo's heartbeats.</summary>
     internal Task<CouncilAnswer> AskForGrainAsync(CouncilRequest request, CancellationToken cancellation) =>

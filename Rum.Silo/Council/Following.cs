@@ -61,7 +61,8 @@ internal sealed class Following(SeatState seat, SeatPost post)
     private void AnswerInSilence(Asked asked)
     {
         long now = seat.NowNs;
-        bool reads = asked.Request is not (CommandRequest or RenewLeases or JudgeLeases);
+        bool reads =
+            asked.Request is not (CommandRequest or RenewLeases or JudgeLeases or CountHeartbeats or ReviewSessions);
         bool nobodyElseCan = asked.Request is Describe || (asked.Request is CommandRequest && seat.IsOnlySeat);
         if (LastLed is { } led && (reads || seat.IsForeign(asked)))
             led.Leadership.Answer(asked);

@@ -36,6 +36,12 @@ internal sealed partial class Leadership
                 // It was foreign to what this leader knew before it was confirmed.
                 _commands.Add(asked);
                 return;
+            case CountHeartbeats count:
+                asked.Answer(_sessions.StandingsOf(count.Sessions));
+                return;
+            case ReviewSessions review:
+                asked.Answer(_sessions.StandingsOf(review.Claims.Select(static claim => claim.Session)));
+                return;
             case RenewLeases renew:
                 asked.Answer(_sessions.CountersOf(renew.Sessions));
                 return;

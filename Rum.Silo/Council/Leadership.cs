@@ -161,9 +161,9 @@ internal sealed partial class Leadership(SeatState seat, SiloSigns signs, SeatPo
                 _reads[i] = (_reads[i].Asked, seat.Core.Confirm(seat.NowNs));
             if (_reads[i].Confirm > seat.Core.Confirmed)
                 continue;
-            if (_expiring && _reads[i].Asked.Request is Heartbeat or RenewLeases)
+            if (_expiring && _reads[i].Asked.Request is Heartbeat or RenewLeases or CountHeartbeats)
                 continue;
-            if (_reads[i].Asked.Request is JudgeLeases && !seat.IsForeign(_reads[i].Asked))
+            if (_reads[i].Asked.Request is JudgeLeases or ReviewSessions && !seat.IsForeign(_reads[i].Asked))
                 _judges.Add(_reads[i].Asked);
             else
                 Answer(_reads[i].Asked);
@@ -249,7 +249,7 @@ internal sealed partial class Leadership(SeatState seat, SiloSigns signs, SeatPo
     {
         _proposals.Clear();
         long now = seat.NowNs;
-        _sessions.KeepSilent();
+        _sessions.BeginRound();
         _names.Expire(now);
         HoldBack(now);
         RefuseObjected();
@@ -298,7 +298,10 @@ internal sealed partial class Leadership(SeatState seat, SiloSigns signs, SeatPo
     {
         for (int i = 0; i < _judges.Count; i++)
         {
-            if (_sessions.ProposeJudged((JudgeLeases)_judges[i].Request, _proposals))
+            IEnumerable<SessionClaim> claims = _judges[i].Request is JudgeLeases released
+                ? released.Marks.Select(static it => new SessionClaim(it.Session, SessionStep.Expire, it.Counter))
+                : ((ReviewSessions)_judges[i].Request).Claims;
+            if (_sessions.Review(claims, _proposals))
                 continue;
             Answer(_judges[i]);
             _judges.RemoveAt(i--);

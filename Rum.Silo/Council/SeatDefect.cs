@@ -14,4 +14,7 @@ public enum SeatDefect
 
     /// <summary>It ends sessions that have what others ask for, though they aren't silent.</summary>
     TakesFromTheLiving,
+
+    /// <summary>It does not check the expiries that session grains propose.</summary>
+    TrustsGrains,
 }

@@ -3,6 +3,7 @@ using Rum.Core;
 using Rum.Core.Council;
 using Rum.Core.Paxos;
 using Rum.Core.Sessions;
+using Rum.Silo.Usage;
 
 namespace Rum.Silo.Council;
 
@@ -58,6 +59,9 @@ internal sealed class SeatState(Guid clusterId, uint generation, ILogger log, Fu
 
     /// <summary>Whether session grains run now. While they do not, <see cref="ExpiryGrace"/> does not apply.</summary>
     public Func<bool> SessionsAreWatched { get; set; } = static () => true;
+
+    /// <summary>Where reports get the statistics that grains hold; null if they hold none.</summary>
+    public Func<ISessionGrains?> SessionGrains { get; set; } = static () => null;
 
     /// <summary>As <see cref="CouncilLeader.LeaseGrace"/>.</summary>
     public TimeSpan LeaseGrace { get; set; }

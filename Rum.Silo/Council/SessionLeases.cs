@@ -6,12 +6,11 @@ using Rum.Core.Sessions;
 namespace Rum.Silo.Council;
 
 /// <summary>
-/// The leases that a leader keeps in its own memory. Sessions whose lease is over are kept for a while: a program that
-/// was stopped, or a machine that sleeps. They end as soon as somebody needs what they have: a segment that they write,
-/// or their room, the longest silence first. All of that is the leader's own judgement; what is decided is an expiry as
-/// ever, so a cluster of two versions decides the same.
+/// The leader's record of each session's lifecycle. It checks the steps that grains propose, and takes those itself
+/// that no grain has proposed in time. An unresponsive session ends early when its capacity or a segment that it writes
+/// is needed, the longest silence first. Only the expiry is a log entry, so mixed clusters decide the same.
 /// </summary>
-internal sealed class SessionLeases(SeatState seat, SessionEnds ends)
+internal sealed partial class SessionLeases(SeatState seat, SessionEnds ends)
 {
     // More than these don't wait: each is some state in every seat.
     private const int SilentMax = 1024;
@@ -26,6 +25,7 @@ internal sealed class SessionLeases(SeatState seat, SessionEnds ends)
     private readonly LeaseClock _clock = new();
     private readonly List<(SessionId Session, ulong Counter)> _due = [];
     private readonly List<(SessionId Session, long SilentNs)> _stopped = [];
+    private readonly HashSet<SessionId> _endedByGrains = [];
     private long _tookNs = long.MinValue / 2,
         _copiesAtNs;
 
@@ -38,17 +38,19 @@ internal sealed class SessionLeases(SeatState seat, SessionEnds ends)
     /// <summary>Sessions with a lease.</summary>
     public int Count => _leases.Count;
 
+    private bool TrustsGrains => seat.Drive?.Defect == SeatDefect.TrustsGrains;
+
     private long ExpiryGraceNs =>
         !_isAwaited && seat.SessionsAreWatched() ? (long)seat.ExpiryGrace.TotalNanoseconds : 0;
 
     /// <summary>Returns the monotonic time at which a lease ends, or the lease clock must be read.</summary>
     public long ScheduleTurn()
     {
-        long dueNs = _leases.NextDueNs(out long shortestLeaseNs);
+        long dueNs = _leases.NextDueNs();
         if (dueNs == long.MaxValue)
             return dueNs;
         long leftNs = dueNs + ExpiryGraceNs - ReadClock();
-        return seat.NowNs + Math.Min(leftNs, _clock.Schedule(shortestLeaseNs));
+        return seat.NowNs + Math.Min(leftNs, _clock.Schedule(_leases.ShortestLeaseNs));
     }
 
     /// <summary>Nobody could renew while there was no leader: everyone gets a full lease.</summary>
@@ -78,9 +80,8 @@ internal sealed class SessionLeases(SeatState seat, SessionEnds ends)
             };
             if (session.Value != 0)
                 _leases.Renew(session, now);
-            if (asked.Request is not RenewLeases batch)
-                continue;
-            foreach (SessionId one in batch.Sessions)
+            var batch = (asked.Request as CountHeartbeats)?.Sessions ?? (asked.Request as RenewLeases)?.Sessions;
+            foreach (SessionId one in batch ?? [])
                 _leases.Renew(one, now);
         }
     }
@@ -109,7 +110,8 @@ internal sealed class SessionLeases(SeatState seat, SessionEnds ends)
                 seat.Counters.SessionsExpired++;
                 seat.Log.LogSessionExpired(
                     expire.Session.Value,
-                    ends.WhyEnded(expire.Session, "no heartbeat for its whole lease; its anonymous memory is freed")
+                    ends.WhyEnded(expire.Session, "no heartbeat for its whole lease; its anonymous memory is freed"),
+                    Proposer(_endedByGrains.Contains(expire.Session))
                 );
                 break;
         }
@@ -120,44 +122,45 @@ internal sealed class SessionLeases(SeatState seat, SessionEnds ends)
     {
         _leases.Due(_roundNs - ExpiryGraceNs, _due);
         _isAwaited = false;
-        foreach ((SessionId session, ulong counter) in _due)
-            proposals.Add(new Proposal(default, new Expire(session, counter)));
+        foreach ((SessionId session, _) in _due)
+            TakeStep(session, byGrain: false, proposals);
     }
 
     /// <summary>
-    /// Proposes the end of those of these sessions that are due. False: none is any more, ended by then, or renewed.
-    /// Two may judge the same session in one decree: the second expiry finds it ended, which changes nothing.
+    /// Takes the steps that grains propose, if this leader's clock and counters agree. True: an expiry must be
+    /// committed first. If two activations propose one, the second finds the session ended, which changes nothing.
     /// </summary>
-    public bool ProposeJudged(JudgeLeases judge, List<Proposal> proposals)
+    public bool Review(IEnumerable<SessionClaim> claims, List<Proposal> proposals)
     {
         int before = proposals.Count;
-        foreach (LeaseMark mark in judge.Marks)
+        foreach ((SessionId session, SessionStep step, ulong counter) in claims)
         {
-            if (_leases.IsDue(mark.Session, mark.Counter, _roundNs))
-                proposals.Add(new Proposal(default, new Expire(mark.Session, mark.Counter)));
+            if (step != SessionStep.None && _leases.IsDue(session, counter, _roundNs))
+                TakeStep(session, byGrain: true, proposals);
+            else if (step == SessionStep.Expire && TrustsGrains && seat.Machine.IsOpen(session))
+                proposals.Add(new Proposal(default, new Expire(session, counter)));
         }
         return proposals.Count > before;
     }
+
+    public SessionStanding StandingOf(SessionId session) =>
+        LifeOf(session) is { Phase: not SessionPhase.Expired } life ? life.StandingAt(ReadClock()) : default;
+
+    public StandingsAnswer StandingsOf(IEnumerable<SessionId> sessions) =>
+        new(seat.Machine.Decree, seat.Machine.ViewDecree, seat.SessionsAreWatched(), [.. sessions.Select(StandingOf)]);
 
     /// <summary>The renewal counters of sessions.</summary>
     public LeasesAnswer CountersOf(IEnumerable<SessionId> sessions) =>
         new(RumError.None, "", seat.Machine.Decree, seat.Machine.ViewDecree, [.. sessions.Select(_leases.CounterOf)]);
 
-    /// <summary>Those whose lease has just ended are kept, once. Comes first in each round of proposals.</summary>
-    public void KeepSilent()
+    /// <summary>Comes first in each round of proposals.</summary>
+    public void BeginRound()
     {
         long now = _roundNs = ReadClock();
+        _endedByGrains.Clear();
         if (seat.LeaseGrace <= TimeSpan.Zero)
             return;
-        _leases.Due(now, _due);
-        foreach ((SessionId session, _) in _due)
-        {
-            if (!seat.Machine.MayBeSilent(session) || !_leases.TryKeep(session, (long)seat.LeaseGrace.TotalNanoseconds))
-                continue;
-            seat.Log.LogSessionSilent(session.Value, Text(seat.LeaseGrace));
-            seat.Journal.Silent(session);
-            seat.Journal.Named.Add("session", seat.Machine.Holdings.Find(session), "is unresponsive");
-        }
+        SuspectDue(now - ExpiryGraceNs);
         if (_due.Count == 0 && now < _copiesAtNs)
             return;
         _copiesAtNs = now + CopiesNs;
@@ -170,48 +173,6 @@ internal sealed class SessionLeases(SeatState seat, SessionEnds ends)
         if (inTheWay.Value != 0)
             End(_stopped.Find(one => one.Session == inTheWay), "its capacity was needed for re-replication");
     }
-
-    /// <summary>
-    /// Whether a command waits for silent sessions to end: those that have what it asks for are ended now.
-    /// </summary>
-    public bool MustEndFor(Command command)
-    {
-        if (command is not (Open or Free or BeginRestore))
-            return false;
-        IReadOnlyList<SessionId> holders = seat.Machine.HoldersAgainst(command);
-        _isAwaited |= holders.Count > 0;
-        if (holders.Count == 0 || seat.LeaseGrace <= TimeSpan.Zero)
-            return false;
-        if (seat.Drive?.Defect == SeatDefect.TakesFromTheLiving)
-        {
-            foreach (SessionId holder in holders.Where(_leases.Remove))
-                _leases.Grant(holder, 1, 0);
-            return true;
-        }
-        _leases.Silent(_roundNs, _stopped);
-        if (!holders.All(holder => _stopped.Exists(silent => silent.Session == holder)))
-            return false;
-        string why =
-            command is BeginRestore
-                ? "a snapshot was restored"
-                : $"a segment that it had open for writing was requested by {Name(command.Speaker)}";
-        foreach ((SessionId Session, long) silent in _stopped)
-        {
-            if (holders.Contains(silent.Session))
-                End(silent, why);
-        }
-        return true;
-    }
-
-    /// <summary>What is said of a result beyond what was decided.</summary>
-    public Result Explain(Command command, Result result) =>
-        result.Error switch
-        {
-            RumError.OutOfMemory => MakeRoom(command, result),
-            RumError.ShardLost when command is RestoreSegment => ReleaseLostShards(result),
-            RumError.SessionExpired => result with { Message = ends.WhyEnded(command.Speaker, result.Message) },
-            _ => result,
-        };
 
     /// <summary>Sessions that are silent and kept.</summary>
     public SilentAnswer ListSilent()
@@ -233,66 +194,44 @@ internal sealed class SessionLeases(SeatState seat, SessionEnds ends)
         );
     }
 
-    /// <summary>
-    /// The answer to a command: where there was no room for it, but is when silent sessions end, they do, and who asks
-    /// again finds it.
-    /// </summary>
-    private Result MakeRoom(Command command, Result result)
+    // Whether an active session would get a grace period depends on what it is doing.
+    private SessionLife LifeOf(SessionId session)
     {
-        if (seat.LeaseGrace <= TimeSpan.Zero)
-            return result;
-        long now = seat.NowNs;
-        _leases.Silent(ReadClock(), _stopped);
-        // Where a tenant has all that it may have, the ends of others' sessions don't help.
-        if (seat.Machine.IsOverQuota(command))
-            _stopped.RemoveAll(one => KeyOwner.Of(one.Session.Value) != CouncilMachine.PayerOf(command));
-        else
-            _stopped.RemoveAll(one => seat.Machine.AnonymousOf(one.Session) == 0);
-        SessionId[] silent = [.. _stopped.Select(static one => one.Session)];
-        string who = command is OpenSession open ? $"another program of tenant {open.Tenant}" : Name(command.Speaker);
-        int count = silent.Length == 0 ? 0 : seat.Machine.EndsForRoom(command, silent);
-        for (int i = 0; i < count; i++)
-            End(_stopped[i], $"its capacity was needed by {who}");
-        if (count > 0)
-            _tookNs = now;
-        return now - _tookNs < TookNs
-            ? new Result(
-                RumError.Pending,
-                $"{result.Message} Memory of unresponsive programs is being freed; try again.",
-                result.Decree
-            )
-            : result;
+        SessionLife life = _leases.LifeOf(session);
+        long graceNs = seat.Machine.MayBeSilent(session) ? (long)seat.LeaseGrace.TotalNanoseconds : 0;
+        return life.Phase == SessionPhase.Active ? life with { GraceNs = graceNs } : life;
     }
 
-    // Programs that crashed together with a silo must not keep a restore from using its shards.
-    private Result ReleaseLostShards(Result result)
+    private void TakeStep(SessionId session, bool byGrain, List<Proposal> proposals)
     {
-        _leases.Silent(ReadClock(), _stopped);
-        foreach ((SessionId, long) silent in _stopped.Where(one => seat.Machine.HoldsLostShard(one.Session)))
-            End(silent, "it had lost pages in shards that a restore needed");
-        return seat.Machine.Sessions.Any(seat.Machine.HoldsLostShard)
-            ? result with
-            {
-                Error = RumError.Pending,
-                Message = $"{result.Message} Stop the programs whose memory lost pages (rum session list).",
-            }
-            : result;
+        if (TrySuspect(session, _roundNs, byGrain) || LifeOf(session).StepAt(_roundNs) != SessionStep.Expire)
+            return;
+        proposals.Add(new Proposal(default, new Expire(session, _leases.CounterOf(session))));
+        if (byGrain)
+            _endedByGrains.Add(session);
     }
 
-    private void End((SessionId Session, long SilentNs) silent, string why)
+    private bool TrySuspect(SessionId session, long nowNs, bool byGrain)
     {
-        _leases.Release(silent.Session);
-        _isAwaited = true;
-        string time = Text(TimeSpan.FromMicroseconds(silent.SilentNs / 1000));
-        ends.Note(
-            silent.Session,
-            $"its program sent no heartbeat for {time}, and {why}. Its anonymous memory was freed."
-        );
+        SessionLife life = LifeOf(session);
+        if (life.StepAt(nowNs) != SessionStep.Suspect || !_leases.TryKeep(session, life.GraceNs))
+            return false;
+        seat.Log.LogSessionSilent(session.Value, Text(seat.LeaseGrace), Proposer(byGrain));
+        seat.Journal.Silent(session);
+        seat.Journal.Named.Add("session", seat.Machine.Holdings.Find(session), "is unresponsive");
+        return true;
     }
+
+    private void SuspectDue(long nowNs)
+    {
+        _leases.Due(nowNs, _due);
+        foreach ((SessionId session, _) in _due)
+            TrySuspect(session, nowNs, byGrain: false);
+    }
+
+    private static string Proposer(bool byGrain) => byGrain ? "its grain" : "the leader";
 
     private long ReadClock() => _clock.Read(seat.NowNs);
-
-    private static string Name(SessionId session) => session.Value == 0 ? "an operator" : session.ToString();
 
     private static string Text(TimeSpan time) =>
         time.TotalMinutes < 2

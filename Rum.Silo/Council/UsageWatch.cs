@@ -6,8 +6,8 @@ using Rum.Silo.Usage;
 namespace Rum.Silo.Council;
 
 /// <summary>
-/// Keeps what programs and silos report about their use of memory, and answers <see cref="GetUsage"/>. The council's
-/// turn only copies the state; reports are made on the thread pool, one at a time. Whoever has the turn.
+/// Answers <see cref="GetUsage"/>, and keeps what silos and programs without a grain report for it. The council's turn
+/// only copies the state. The thread pool reads the grains and makes the reports, one at a time. Whoever has the turn.
 /// </summary>
 internal sealed class UsageWatch(SeatState seat, SessionLeases leases, SiloVersions versions)
 {
@@ -24,6 +24,7 @@ internal sealed class UsageWatch(SeatState seat, SessionLeases leases, SiloVersi
     private readonly Dictionary<GetUsage, Task<byte[]>> _reports = [];
     private Task _last = Task.CompletedTask;
     private UsageSurvey? _survey;
+    private Task<IReadOnlyDictionary<SessionId, WatchedProgram>>? _reading;
     private long _surveyEndsNs;
 
     public void Take(SessionId session, ProgramStatus status)
@@ -47,16 +48,23 @@ internal sealed class UsageWatch(SeatState seat, SessionLeases leases, SiloVersi
     {
         (ulong decree, ulong view) = (seat.Machine.Decree, seat.Machine.ViewDecree);
         long nowNs = seat.NowNs;
+        ISessionGrains? grains = seat.SessionGrains();
         if (_survey is null || nowNs >= _surveyEndsNs)
         {
             _survey = TakeSurvey(nowNs);
             _surveyEndsNs = nowNs + Math.Max(SurveyLifeNsMin, (seat.NowNs - nowNs) * SurveyLifeFactor);
+            if (_reading is not { IsCompleted: false })
+                _reading = grains is null ? null : Task.Run(grains.ReadAsync);
             ForgetReports();
         }
         if (_reports.Count == WaitingMax)
             ForgetReports();
         if (!_reports.TryGetValue(request, out Task<byte[]>? report) && _reports.Count < WaitingMax)
-            _last = _reports[request] = report = ReportAsync(_last, _survey, request);
+        {
+            Task<UsageReport> made = ReportAsync(_last, _survey, _reading, request);
+            _last = made;
+            _reports[request] = report = CompleteAsync(made, grains);
+        }
         if (report is null)
             answer(new CouncilAnswer(RumError.Unavailable, "too many reports are being made; try again", decree, view));
         else
@@ -68,10 +76,26 @@ internal sealed class UsageWatch(SeatState seat, SessionLeases leases, SiloVersi
             ? new CouncilAnswer(RumError.Internal, $"the report failed: {failure.Message}", decree, view)
             : new UsageAnswer(decree, view, done.Result);
 
-    private static async Task<byte[]> ReportAsync(Task before, UsageSurvey survey, GetUsage request)
+    private static async Task<UsageReport> ReportAsync(
+        Task before,
+        UsageSurvey survey,
+        Task<IReadOnlyDictionary<SessionId, WatchedProgram>>? reading,
+        GetUsage request
+    )
     {
         await before.ConfigureAwait(ConfigureAwaitOptions.ForceYielding | ConfigureAwaitOptions.SuppressThrowing);
-        return JsonSerializer.SerializeToUtf8Bytes(survey.Report(request), UsageJson.Default.UsageReport);
+        return survey.Report(request, reading is null ? null : await reading.ConfigureAwait(false));
+    }
+
+    private static async Task<byte[]> CompleteAsync(Task<UsageReport> made, ISessionGrains? grains)
+    {
+        UsageReport report = await made.ConfigureAwait(ConfigureAwaitOptions.ForceYielding);
+        if (grains is not null && report.Detail is { Program.GrainSilo.Length: > 0 } detail)
+        {
+            PagingPoint[] history = await grains.ReadHistoryAsync(new(detail.Program.Session)).ConfigureAwait(false);
+            report = report with { Detail = detail with { History = ProgramTrack.Join(history, detail.History) } };
+        }
+        return JsonSerializer.SerializeToUtf8Bytes(report, UsageJson.Default.UsageReport);
     }
 
     private static void RemoveAll<TKey, TValue>(Dictionary<TKey, TValue> from, Func<TKey, bool> matches)
@@ -99,7 +123,10 @@ internal sealed class UsageWatch(SeatState seat, SessionLeases leases, SiloVersi
         return new UsageSurvey(seat.Machine.Holdings.All(), nowNs)
         {
             Tracks = new(_tracks),
-            SilentMs = leases.ListSilent().Sessions.ToDictionary(static it => it.Session, static it => it.SilentMs),
+            Unresponsive = leases
+                .ListSilent()
+                .Sessions.ToDictionary(static it => it.Session, it => leases.StandingOf(it.Session)),
+            GrainsHost = seat.SessionsAreWatched(),
             Sparse = _sparse
                 .Values.SelectMany(static it => it.Segments)
                 .AggregateBy(static it => it.Segment, 0L, static (sum, it) => sum + it.Bytes)

@@ -21,6 +21,7 @@ interface TenantUsage {
 interface ProgramUsage {
   name: string; label: string; host: string; user: string; tenant: string; session: string;
   bytes: number; open_bytes: number; silent_seconds: number; paging: PagingUsage | null;
+  state: string; freed_in_seconds: number | null; watched_by: string; grain_silo: string;
 }
 
 interface PagingUsage {

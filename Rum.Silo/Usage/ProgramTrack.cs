@@ -1,15 +1,21 @@
 using System.Globalization;
 using Rum.Core.Configuration;
 using Rum.Core.Council;
+using Rum.Core.Council.Codec;
+using Rum.Core.Wire;
 
 namespace Rum.Silo.Usage;
 
 /// <summary>
-/// What the leader remembers of a program's heartbeats. Rates are by the program's own clock, so delays on the way do
-/// not distort them. Immutable.
+/// The statistics of a program's heartbeats, kept by its grain or by the leader. Rates are by the program's own clock,
+/// so delays on the way do not distort them. Immutable.
 /// </summary>
 internal sealed class ProgramTrack
 {
+    public const int BytesMax =
+        UsageCodec.StatusBytesMax + 9 + 1 + (RecentMax * UsageCodec.TotalsBytesMax) + 1 + (PointsMax * 3 * 5);
+
+    private const int PointsMax = (HistorySeconds * 1000 / StepMs) + 1;
     private const int StepMs = 3000;
     private const int RecentMax = 4;
     private const int HistorySeconds = 300;
@@ -36,6 +42,57 @@ internal sealed class ProgramTrack
     /// <summary>The last five minutes, oldest first.</summary>
     public PagingPoint[] History { get; }
 
+    /// <summary>Null if the bytes are not a track.</summary>
+    public static ProgramTrack? Read(ref SpanReader from, long nowNs)
+    {
+        ProgramStatus status = UsageCodec.ReadStatus(ref from);
+        long heardNs = nowNs - UsageCodec.ReadCount(ref from);
+        var recent = new ProgramTotals[from.UpTo(RecentMax)];
+        for (int i = 0; i < recent.Length; i++)
+            recent[i] = UsageCodec.ReadTotals(ref from);
+        var history = new PagingPoint[from.UpTo(PointsMax)];
+        for (int i = 0; i < history.Length; i++)
+            history[i] = new PagingPoint((int)from.Var(), (int)from.Var(), (int)from.Var());
+        return from.Failed || recent.Length == 0 ? null : new ProgramTrack(status, heardNs, recent, history);
+    }
+
+    /// <summary>Extends a history with the points that another has before or after it.</summary>
+    public static PagingPoint[] Join(PagingPoint[] history, IReadOnlyList<PagingPoint> other)
+    {
+        if (history.Length == 0)
+            return [.. other];
+        PagingPoint[] all =
+        [
+            .. other.Where(it => it.Second < history[0].Second),
+            .. history,
+            .. other.Where(it => it.Second > history[^1].Second),
+        ];
+        return Array.FindAll(all, it => it.Second >= all[^1].Second - HistorySeconds);
+    }
+
+    public void Write(ref SpanWriter to, bool withHistory, long nowNs)
+    {
+        UsageCodec.Write(ref to, _status);
+        UsageCodec.Write(ref to, nowNs - _heardNs);
+        to.U8((byte)_recent.Length);
+        foreach (ProgramTotals totals in _recent)
+            UsageCodec.Write(ref to, totals);
+        PagingPoint[] history = withHistory ? History : [];
+        to.U8((byte)history.Length);
+        foreach (PagingPoint point in history)
+            UsageCodec.Write(ref to, point.Second, point.FaultsPerSecond, point.WaitPercent);
+    }
+
+    /// <summary>The newer of two tracks of one program, with the history of both.</summary>
+    public ProgramTrack Merge(ProgramTrack other)
+    {
+        ProgramTrack newer = OrNewer(other);
+        return new(newer._status, newer._heardNs, newer._recent, Join(History, other.History));
+    }
+
+    public ProgramTrack OrNewer(ProgramTrack? other) =>
+        other?._status.Totals.UptimeMs > _status.Totals.UptimeMs ? other : this;
+
     /// <summary>The track after one more heartbeat. A duplicate or overtaken one changes nothing.</summary>
     public ProgramTrack With(ProgramStatus status, long nowNs)
     {
@@ -51,7 +108,7 @@ internal sealed class ProgramTrack
             step.WaitPercent
         );
         IEnumerable<PagingPoint> kept = History
-            .TakeLast(HistorySeconds * 1000 / StepMs)
+            .TakeLast(PointsMax - 1)
             .Where(it => it.Second >= point.Second - HistorySeconds);
         return new(status, nowNs, [.. _recent.TakeLast(RecentMax - 1), status.Totals], [.. kept, point]);
     }
@@ -61,7 +118,7 @@ internal sealed class ProgramTrack
     {
         if (nowNs - _heardNs > StaleNs)
             return null;
-        // After the first heartbeat that a new leader gets, only the average since the program's start is known.
+        // After the first heartbeat that a new host gets, only the average since the program's start is known.
         PagingUsage paging = Between(_recent[0] == _status.Totals ? default : _recent[0], _status);
         if (paging.WaitPercent < NoticeableWaitPercent)
             return paging with { Advice = "It hardly waits for page faults." };

@@ -71,7 +71,20 @@ internal sealed record ProgramUsage(
     long OpenBytes,
     long SilentSeconds,
     PagingUsage? Paging
-);
+)
+{
+    /// <summary>"active" or "unresponsive".</summary>
+    public string State { get; init; } = "active";
+
+    /// <summary>When its anonymous memory is freed at the latest; null while it is active.</summary>
+    public long? FreedInSeconds { get; init; }
+
+    /// <summary>What hosts its lifecycle: "grain" or "leader".</summary>
+    public string WatchedBy { get; init; } = "leader";
+
+    /// <summary>The name of its grain's silo; empty if it has none.</summary>
+    public string GrainSilo { get; init; } = "";
+}
 
 /// <summary>A program's paging over about the last ten seconds.</summary>
 /// <param name="WaitPercent">The time in faults, summed over its threads, as a share of that time; at most 100.</param>

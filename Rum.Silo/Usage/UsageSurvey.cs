@@ -8,9 +8,13 @@ internal sealed class UsageSurvey(Holdings held, long nowNs)
 {
     private const int DetailSegmentsMax = 8;
 
+    /// <summary>The statistics of heartbeats that bypassed the grains.</summary>
     public Dictionary<SessionId, ProgramTrack> Tracks { get; init; } = [];
 
-    public Dictionary<SessionId, long> SilentMs { get; init; } = [];
+    public Dictionary<SessionId, SessionStanding> Unresponsive { get; init; } = [];
+
+    /// <summary>Whether the leader leaves the lifecycle to the grains.</summary>
+    public bool GrainsHost { get; init; }
 
     /// <summary>The bytes that silos store of sparse segments, as far as they have listed them.</summary>
     public Dictionary<SegmentId, long> Sparse { get; init; } = [];
@@ -20,11 +24,11 @@ internal sealed class UsageSurvey(Holdings held, long nowNs)
 
     public IReadOnlyList<UsageEvent> Events { get; init; } = [];
 
-    public UsageReport Report(GetUsage asked)
+    public UsageReport Report(GetUsage asked, IReadOnlyDictionary<SessionId, WatchedProgram>? grains = null)
     {
         int rows = Math.Clamp(asked.Rows, 1, GetUsage.RowsMax);
         var search = new UsageSearch(asked.Search, asked.WithNames);
-        ProgramUsage[] programs = [.. Programs(asked.WithNames)];
+        ProgramUsage[] programs = [.. Programs(asked.WithNames, grains)];
         ProgramUsage[] listed = Choose([.. programs.Where(search.Matches)], rows, asked.After);
         var named = held.Segments.Where(static it => it.Key != UInt128.Zero).ToLookup(RowOf);
         var sessions = held.Sessions.ToDictionary(static it => it.Id.Value);
@@ -105,7 +109,7 @@ internal sealed class UsageSurvey(Holdings held, long nowNs)
             );
     }
 
-    private IEnumerable<ProgramUsage> Programs(bool withNames)
+    private IEnumerable<ProgramUsage> Programs(bool withNames, IReadOnlyDictionary<SessionId, WatchedProgram>? grains)
     {
         var owned = held.Segments.AggregateBy(static it => it.Owner, 0L, (sum, it) => sum + BytesOf(it)).ToDictionary();
         var open = held
@@ -113,7 +117,10 @@ internal sealed class UsageSurvey(Holdings held, long nowNs)
             .ToLookup(static it => it.User, static it => it.Bytes);
         return from session in held.Sessions
             where !session.ServesMaps || owned.ContainsKey(session.Id)
-            let track = Tracks.GetValueOrDefault(session.Id)
+            let grain = grains?.GetValueOrDefault(session.Id)
+            let own = Tracks.GetValueOrDefault(session.Id)
+            let track = grain?.Track?.OrNewer(own) ?? own
+            let isActive = !Unresponsive.ContainsKey(session.Id)
             let identity = withNames ? track?.Identity : null
             select new ProgramUsage(
                 UserText.Printable(session.ClientName),
@@ -124,9 +131,15 @@ internal sealed class UsageSurvey(Holdings held, long nowNs)
                 session.Id.Value,
                 owned.GetValueOrDefault(session.Id),
                 open[session.Id.Value].Sum(),
-                SilentMs.GetValueOrDefault(session.Id) / 1000,
-                SilentMs.ContainsKey(session.Id) ? null : track?.PagingAt(nowNs)
-            );
+                Unresponsive.GetValueOrDefault(session.Id).SilentMs / 1000,
+                isActive ? track?.PagingAt(nowNs) : null
+            )
+            {
+                State = isActive ? "active" : "unresponsive",
+                FreedInSeconds = isActive ? null : (Unresponsive[session.Id].ExpiresInMs + 999) / 1000,
+                WatchedBy = GrainsHost && grain is not null ? "grain" : "leader",
+                GrainSilo = grain?.Silo ?? "",
+            };
     }
 
     private DataUsage Describe(HeldSegment[] parts, Dictionary<ulong, HeldSession> sessions, bool withNames)

@@ -33,6 +33,7 @@ public static partial class AnswerCodec
         SiloFacts = 25,
         Membership = 26,
         Gateways = 27,
+        Standings = 70,
     }
 
     /// <summary>Writes an answer and returns its length; -1 when it doesn't fit.</summary>
@@ -133,6 +134,9 @@ public static partial class AnswerCodec
                 if (TagCodec.HasTags(it.Segments))
                     TagCodec.Write(ref to, it.Segments);
                 break;
+            case StandingsAnswer it:
+                SessionCodec.Write(ref to, it);
+                break;
             case LeasesAnswer it:
                 to.U32((uint)it.Counters.Count);
                 foreach (ulong counter in it.Counters)
@@ -171,6 +175,7 @@ public static partial class AnswerCodec
             SegmentsAnswer => Kind.Segments,
             SegmentAnswer => Kind.Segment,
             SessionsAnswer => Kind.Sessions,
+            StandingsAnswer => Kind.Standings,
             LeasesAnswer => Kind.Leases,
             SilentAnswer => Kind.Silent,
             SnapshotsAnswer => Kind.Snapshots,
@@ -270,6 +275,8 @@ public static partial class AnswerCodec
                     SnapshotCodec.ReadShards(ref from)
                 );
                 return from.Remaining > 0 ? duty with { Segments = TagCodec.Read(ref from, duty.Segments) } : duty;
+            case Kind.Standings:
+                return SessionCodec.ReadAnswer(decree, view, ref from);
             case Kind.Leases:
                 ulong[] counters = new ulong[from.Count(8)];
                 for (int i = 0; i < counters.Length; i++)

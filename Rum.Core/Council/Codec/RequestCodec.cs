@@ -87,7 +87,7 @@ public static class RequestCodec
             case Describe it:
                 to.U8((byte)(it.WithDetails ? Kind.DescribeWithDetails : Kind.Describe));
                 break;
-            case ListSegments it:
+            case ListSegments { Session.Value: 0 } it:
                 to.U8((byte)(it.WithTags ? Kind.ListSegmentsWithTags : Kind.ListSegments));
                 to.U64(it.After.Value);
                 to.U32((uint)it.Max);
@@ -160,7 +160,11 @@ public static class RequestCodec
                 }
                 break;
             default:
-                if (UsageCodec.TryWrite(ref to, request) || RecoveryCodec.TryWrite(ref to, request))
+                if (
+                    SessionCodec.TryWrite(ref to, request)
+                    || UsageCodec.TryWrite(ref to, request)
+                    || RecoveryCodec.TryWrite(ref to, request)
+                )
                     break;
                 throw new ArgumentException($"{request.GetType().Name} has no encoding.", nameof(request));
         }
@@ -285,7 +289,9 @@ public static class RequestCodec
                 request = new JudgeLeases(marks);
                 break;
             default:
-                request = UsageCodec.Read((byte)kind, ref from) ?? RecoveryCodec.ReadRequest((byte)kind, ref from);
+                request = SessionCodec.Read((byte)kind, ref from)
+                    ?? UsageCodec.Read((byte)kind, ref from)
+                    ?? RecoveryCodec.ReadRequest((byte)kind, ref from);
                 break;
         }
         if (from.Failed || from.Remaining != 0)
@@ -293,7 +299,7 @@ public static class RequestCodec
         return request is not null;
     }
 
-    private static int LeaseCount(ref SpanReader from, int bytesEach)
+    internal static int LeaseCount(ref SpanReader from, int bytesEach)
     {
         int count = from.Count(bytesEach);
         if (count <= LeaseMark.BatchMax)

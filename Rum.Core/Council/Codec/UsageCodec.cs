@@ -5,6 +5,9 @@ namespace Rum.Core.Council.Codec;
 /// <summary>The requests about the use of memory.</summary>
 internal static class UsageCodec
 {
+    public const int TotalsBytesMax = 7 * 9;
+    public const int StatusBytesMax = (4 * (2 + (3 * ProgramIdentity.LengthMax))) + TotalsBytesMax + (5 * 9);
+
     private enum Kind : byte
     {
         Heartbeat = 60,
@@ -80,40 +83,52 @@ internal static class UsageCodec
     {
         to.U8((byte)kind);
         to.U64(session.Value);
+        Write(ref to, it);
+    }
+
+    public static void Write(ref SpanWriter to, ProgramStatus it)
+    {
         to.String(it.Identity.Host);
         to.String(it.Identity.User);
         to.String(it.Identity.Label);
         to.String(it.Transport);
-        ProgramTotals all = it.Totals;
-        Write(ref to, all.UptimeMs, all.Faults, all.WaitedNs, all.FaultsWithHalfMore, all.FaultsWithTwice);
-        Write(ref to, all.BytesRead, all.BytesWritten);
+        Write(ref to, it.Totals);
         Write(ref to, it.LocalBytes, it.LocalLimitBytes, it.FaultsWaiting, it.FaultP50Ns, it.FaultP99Ns);
     }
 
-    private static void Write(ref SpanWriter to, params ReadOnlySpan<long> counts)
+    public static void Write(ref SpanWriter to, ProgramTotals all)
+    {
+        Write(ref to, all.UptimeMs, all.Faults, all.WaitedNs, all.FaultsWithHalfMore, all.FaultsWithTwice);
+        Write(ref to, all.BytesRead, all.BytesWritten);
+    }
+
+    public static void Write(ref SpanWriter to, params ReadOnlySpan<long> counts)
     {
         foreach (long count in counts)
             to.Var((ulong)Math.Max(count, 0));
     }
 
-    private static ProgramStatus ReadStatus(ref SpanReader from) =>
+    public static ProgramStatus ReadStatus(ref SpanReader from) =>
         new(
             new ProgramIdentity(Host: ReadText(ref from), User: ReadText(ref from), Label: ReadText(ref from)),
             Transport: ReadText(ref from),
-            new ProgramTotals(
-                UptimeMs: ReadCount(ref from),
-                Faults: ReadCount(ref from),
-                WaitedNs: ReadCount(ref from),
-                FaultsWithHalfMore: ReadCount(ref from),
-                FaultsWithTwice: ReadCount(ref from),
-                BytesRead: ReadCount(ref from),
-                BytesWritten: ReadCount(ref from)
-            ),
+            ReadTotals(ref from),
             LocalBytes: ReadCount(ref from),
             LocalLimitBytes: ReadCount(ref from),
             FaultsWaiting: ReadCount(ref from),
             FaultP50Ns: ReadCount(ref from),
             FaultP99Ns: ReadCount(ref from)
+        );
+
+    public static ProgramTotals ReadTotals(ref SpanReader from) =>
+        new(
+            UptimeMs: ReadCount(ref from),
+            Faults: ReadCount(ref from),
+            WaitedNs: ReadCount(ref from),
+            FaultsWithHalfMore: ReadCount(ref from),
+            FaultsWithTwice: ReadCount(ref from),
+            BytesRead: ReadCount(ref from),
+            BytesWritten: ReadCount(ref from)
         );
 
     private static string ReadText(ref SpanReader from)
@@ -124,7 +139,7 @@ internal static class UsageCodec
         return text;
     }
 
-    private static long ReadCount(ref SpanReader from)
+    public static long ReadCount(ref SpanReader from)
     {
         long count = (long)from.Var();
         if (count < 0)

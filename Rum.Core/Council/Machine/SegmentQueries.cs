@@ -5,6 +5,7 @@ internal sealed class SegmentQueries(
     DecreeCounter decrees,
     TenantTable tenants,
     SegmentTable segments,
+    SessionTable sessions,
     ShardTable shards,
     RestoreState restores
 )
@@ -14,13 +15,30 @@ internal sealed class SegmentQueries(
         int max = Math.Clamp(list.Max, 1, CouncilLimits.ListMax);
         var found = new List<SegmentInfo>();
         bool more = false;
-        foreach ((_, SegmentRecord segment) in segments.After(list.After.Value))
+        foreach (SegmentRecord segment in Candidates(list))
         {
             if (more = found.Count == max)
                 break;
             found.Add(Info(segment, list.WithTags));
         }
         return new SegmentsAnswer(RumError.None, "", decrees.Current, decrees.ViewDecree, found, more);
+    }
+
+    private IEnumerable<SegmentRecord> Candidates(ListSegments list)
+    {
+        if (list.Session == default)
+        {
+            foreach ((_, SegmentRecord segment) in segments.After(list.After.Value))
+                yield return segment;
+        }
+        else if (sessions.TryGetValue(list.Session.Value, out SessionRecord? session))
+        {
+            foreach (ulong id in session.Segments.GetViewBetween(list.After.Value, ulong.MaxValue))
+            {
+                if (id != list.After.Value && segments.TryGetValue(id, out SegmentRecord? segment))
+                    yield return segment;
+            }
+        }
     }
 
     public CouncilAnswer LastWriterOf(SegmentId id) =>

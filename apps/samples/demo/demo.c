@@ -4,16 +4,19 @@
  * loads and stores.
  *
  *   demo [MIB]        (default 512; RUM_MACHINES names the silos, RUM_CACHE the local cache)
+ *   demo hold         fills anonymous and named memory, prints "holding", and waits for the end of its input
+ *   demo check        prints "intact" if that named memory has every byte, and deletes it
  *
  * Lines on stdout: "progress PHASE DONE TOTAL" (pages), "phase PHASE PAGES SECONDS", "access LOWER_NS COUNT" (how long
- * the first load of a page took, by bucket), "stats JSON", "result VERIFIED WRONG" (bytes). Exit code: 0, 1 for a wrong
- * byte, 2 when RUM could not be had.
+ * the first load of a page took, by bucket), "modes hold check", "stats JSON", "result VERIFIED WRONG" (bytes). Exit
+ * code: 0, 1 for a wrong byte, 2 when RUM could not be had.
  */
 #include <rum.h>
 
 #include <stdint.h>
 #include <stdio.h>
 #include <stdlib.h>
+#include <string.h>
 #include <time.h>
 
 enum { PAGE_BYTES = 4096, PAGE_WORDS = PAGE_BYTES / 8, SUB_BUCKETS = 16, BUCKETS = 64 * SUB_BUCKETS };
@@ -132,8 +135,47 @@ static void print_stats(void)
     free(text);
 }
 
+enum { HELD_PAGES = 2048, HELD_BYTES = HELD_PAGES * PAGE_BYTES };
+
+static int failure(void)
+{
+    fprintf(stderr, "%s\n", rum_last_error());
+    return 2;
+}
+
+static int hold(void)
+{
+    if (rum_init(NULL) != 0) return failure();
+    uint64_t *anonymous = rum_alloc(HELD_BYTES);
+    if (anonymous == NULL) return failure();
+    uint64_t *named = rum_alloc_hash(HELD_BYTES, rum_key("demo"));
+    if (named == NULL) return failure();
+    for (uint64_t word = 0; word < HELD_BYTES / 8; word++) anonymous[word] = named[word] = expected(0, word);
+    if (rum_flush(anonymous, HELD_BYTES) != 0 || rum_flush(named, HELD_BYTES) != 0) return failure();
+    puts("holding");
+    fflush(stdout);
+    while (getchar() != EOF) continue;
+    return rum_end() == 0 ? 0 : failure();
+}
+
+static int check(void)
+{
+    size_t size = 0;
+    uint64_t *named = rum_init(NULL) == 0 ? rum_open("demo", RUM_WRITE, &size) : NULL;
+    if (named == NULL) return failure();
+    uint64_t wrong = size == HELD_BYTES ? 0 : HELD_BYTES;
+    for (uint64_t page = 0; page < size / PAGE_BYTES; page++) wrong += wrong_bytes(named + page * PAGE_WORDS, page);
+    if (rum_free_hash(named, rum_key("demo")) != 0) return failure();
+    rum_end();
+    if (wrong == 0) puts("intact");
+    else fprintf(stderr, "the named memory has %llu wrong bytes\n", (unsigned long long)wrong);
+    return wrong == 0 ? 0 : 1;
+}
+
 int main(int argc, char **argv)
 {
+    if (argc > 1 && strcmp(argv[1], "hold") == 0) return hold();
+    if (argc > 1 && strcmp(argv[1], "check") == 0) return check();
     char *end = NULL;
     uint64_t mib = argc > 1 ? strtoull(argv[1], &end, 10) : 512;
     if (mib == 0 || mib > (1u << 24) || (end != NULL && *end != 0))
@@ -161,6 +203,7 @@ int main(int argc, char **argv)
         if (buckets[i] != 0)
             printf("access %llu %llu\n", (unsigned long long)bucket_lower(i), (unsigned long long)buckets[i]);
     }
+    puts("modes hold check");
     print_stats();
     printf("result %llu %llu\n", (unsigned long long)(pages * PAGE_BYTES), (unsigned long long)wrong);
     fflush(stdout);

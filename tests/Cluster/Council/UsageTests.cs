@@ -2,6 +2,7 @@ using Rum.Cli.Top;
 using Rum.Core;
 using Rum.Core.Council;
 using Rum.Core.Council.Codec;
+using Rum.Core.Wire;
 using Rum.Silo.Usage;
 
 namespace Rum.Cluster.Tests.Council;
@@ -111,6 +112,25 @@ public sealed class UsageTests
         Assert.True(track.PagingAt(0) is { WaitPercent: 0, NeedsMemory: false });
         track = track.With(idle with { Totals = idle.Totals with { UptimeMs = 1_021_000 }, FaultsWaiting = 1 }, 0);
         Assert.True(track.PagingAt(0) is { WaitPercent: 100, NeedsMemory: false });
+    }
+
+    [Fact]
+    public void TheLongestTrackMigratesWholeToAnotherClock()
+    {
+        string text = new('€', ProgramIdentity.LengthMax);
+        var track = new ProgramTrack(Status(0), 0);
+        for (int second = 1; second <= 1000; second++)
+            track = track.With(Status(second) with { Identity = new(text, text, text), Transport = text }, 0);
+        byte[] bytes = new byte[ProgramTrack.BytesMax];
+        var to = new SpanWriter(bytes);
+        track.Write(ref to, withHistory: true, nowNs: 20_000_000_000);
+        var from = new SpanReader(bytes.AsSpan(0, to.Length));
+        ProgramTrack moved = ProgramTrack.Read(ref from, nowNs: 0)!;
+        Assert.Equal(track.History, moved.History);
+        Assert.Equal((track.Identity, track.PagingAt(0)), (moved.Identity, moved.PagingAt(0)));
+        Assert.Null(moved.PagingAt(10_000_000_000));
+        Assert.Equal(track.History, ProgramTrack.Join(track.History[..60], track.History[50..]));
+        Assert.Equal(track.History, ProgramTrack.Join(track.History[50..], track.History[..60]));
     }
 
     [Fact]

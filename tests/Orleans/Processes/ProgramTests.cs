@@ -78,7 +78,7 @@ public sealed class ProgramTests(ThreeSilos shared)
         return string.Join(
             ' ',
             after
-                .Where(c => c.Key != "cluster.renew" && c.Value != before[c.Key])
+                .Where(c => c.Key is not ("session.heartbeat" or "session.expire") && c.Value != before[c.Key])
                 .Select(c => $"{c.Key}={c.Value - before[c.Key]}")
         );
     }

@@ -88,7 +88,7 @@ public sealed class RegistrationTests(OrleansSilo silo)
         string calls = string.Join(
             ' ',
             after
-                .Where(c => c.Key is not ("cluster.renew" or "session.expire") && c.Value != before[c.Key])
+                .Where(c => c.Key is not ("session.heartbeat" or "session.expire") && c.Value != before[c.Key])
                 .Select(c => $"{c.Key}={c.Value - before[c.Key]}")
         );
         Assert.Equal(

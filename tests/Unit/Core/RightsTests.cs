@@ -154,6 +154,8 @@ public sealed class RightsTests
             new CommandRequest(default, new TouchMembershipRow("a", 0)),
             new CommandRequest(default, new RemoveMembershipRows([1])),
             new JudgeLeases([]),
+            new CountHeartbeats([]),
+            new ReviewSessions([]),
             new RenewLeases([]),
             new GetDrops(silo, life, 0),
         ];

@@ -25,14 +25,23 @@ internal sealed class DemoProgram(DemoOptions options, string machines)
     /// <summary>The library's own count of faults, -1 when it doesn't say.</summary>
     public long LibraryFaults { get; private set; } = -1;
 
-    public async Task<int> RunAsync(CancellationToken stop)
+    /// <summary>Whether it has the modes that <see cref="CrashDemo"/> needs.</summary>
+    public bool CanHold { get; private set; }
+
+    public static ProcessStartInfo Prepare(DemoOptions options, string machines, string argument)
     {
         var start = new ProcessStartInfo(options.Program) { UseShellExecute = false, RedirectStandardOutput = true };
-        start.ArgumentList.Add(options.Mib.ToString(CultureInfo.InvariantCulture));
+        start.ArgumentList.Add(argument);
         start.Environment["RUM_MACHINES"] = machines;
         start.Environment["RUM_CACHE"] = $"{options.CacheMib}M";
         start.Environment["RUM_TRANSPORT"] = options.Transport;
         start.Environment["RUM_COPIES"] = options.Copies.ToString(CultureInfo.InvariantCulture);
+        return start;
+    }
+
+    public async Task<int> RunAsync(CancellationToken stop)
+    {
+        ProcessStartInfo start = Prepare(options, machines, options.Mib.ToString(CultureInfo.InvariantCulture));
         using Process process = Process.Start(start)!;
         using OrphanReaper reaper = OrphanReaper.Of(process);
         using CancellationTokenRegistration kill = stop.Register(() =>
@@ -65,6 +74,9 @@ internal sealed class DemoProgram(DemoOptions options, string machines)
             case ["result", string verified, string wrong]:
                 VerifiedBytes = Number(verified);
                 WrongBytes = Number(wrong);
+                break;
+            case ["modes", "hold", "check"]:
+                CanHold = true;
                 break;
             case ["stats", ..]:
                 LibraryFaults = FindFaults(line["stats ".Length..]);

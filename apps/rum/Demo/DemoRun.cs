@@ -46,6 +46,8 @@ internal sealed class DemoRun(DemoOptions options)
                 );
             IReadOnlyList<StatsReport> stats = await FetchStatsAsync(silos, stop);
             var summary = DemoSummary.From(options, program, stats);
+            if (exit == 0 && program.CanHold)
+                await new CrashDemo(options, machines, silos[0].Http).RunAsync(stop);
             await StopAsync(silos);
             Publish(summary, program);
             return summary.WrongBytes == 0 && exit == 0 ? ExitCode.Ok : ExitCode.Failed;
@@ -93,6 +95,8 @@ internal sealed class DemoRun(DemoOptions options)
                 "warn",
                 "--plane",
                 options.Plane,
+                "--lease-grace",
+                CrashDemo.Grace,
                 .. security,
             ];
             if (i == 0)

@@ -69,6 +69,23 @@ public sealed class DemoTests
     }
 
     [Fact]
+    [Trait("kind", "long")]
+    public async Task AKilledProgramLosesItsAnonymousMemoryAndKeepsItsNamedMemory()
+    {
+        Needs.Userfaultfd();
+        using var directory = new TemporaryDirectory();
+        (int exit, string output, string errors) = await RumProcess.RunAsync([
+            .. "demo --mib 16 --cache-mib 8 --plane static --out".Split(' '),
+            directory.Path,
+            "--program",
+            NativeProgram.Compile(Path.Combine(Repository.Root, "apps", "samples", "demo", "demo.c"), directory),
+        ]);
+        Assert.True(exit == 0, output + errors);
+        Assert.Matches("The silos hold 0( B)? of anonymous and 8 MiB of named memory", output);
+        Assert.Contains("a new process verified its named memory", output);
+    }
+
+    [Fact]
     public async Task AWrongByteIsAFailure()
     {
         (int exit, string output, TemporaryDirectory directory) = await RunAsync(3);

@@ -147,6 +147,27 @@ public sealed class RumClient : IAsyncDisposable
         NamingAsync(name, DeleteAsync(SegmentKey.FromName(name), cancellationToken));
 
     /// <summary>
+    /// Waits until a name is in another state than the known one: its segment was created, replaced, resized or
+    /// deleted, or has lost or recovered pages. Writes to it are no change. A process can have 256 waits at a time.
+    /// </summary>
+    /// <param name="name">The segment need not exist or be open.</param>
+    /// <param name="known">The last result. With the default, it returns as soon as the segment exists.</param>
+    /// <param name="cancellationToken">Ends the wait.</param>
+    /// <exception cref="RumUnavailableException">No silo has answered for 10 seconds.</exception>
+    /// <exception cref="RumConfigurationException">A silo is older than RUM 0.4.</exception>
+    /// <exception cref="SessionExpiredException">The session was lost. Begin again with the default state.</exception>
+    public async ValueTask<RumSegmentState> WaitForChangeAsync(
+        string name,
+        RumSegmentState known = default,
+        CancellationToken cancellationToken = default
+    )
+    {
+        SegmentKey key = SegmentKey.FromName(name);
+        ClientSession session = await SessionAsync(cancellationToken).ConfigureAwait(false);
+        return await NamingAsync(name, NameWait.RunAsync(session, key, known, cancellationToken)).ConfigureAwait(false);
+    }
+
+    /// <summary>
     /// Opens a directory of files, and creates it where it is to be written and there is none. See
     /// <see cref="RumDirectory"/>.
     /// </summary>

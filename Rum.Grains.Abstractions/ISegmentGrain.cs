@@ -4,7 +4,7 @@ namespace Rum.Grains;
 
 /// <summary>
 /// A segment. Its key is the segment's: 32 hex digits for a named one, '#' and its number for anonymous memory
-/// (<see cref="GrainKeys"/>). Keeps nothing that isn't in the council: each call is one conditional command or
+/// (<see cref="GrainKeys"/>). Its durable state is in the council: each call is one conditional command or
 /// question, each answer carries its decree, and the same call at another activation is the same request.
 /// </summary>
 [Alias("rum.ISegmentGrain")]

@@ -63,6 +63,14 @@ public sealed class SiloMetrics : IDisposable
     /// <summary>The metrics of the shared maps that this silo serves now. Their labels are users' names.</summary>
     internal Func<IEnumerable<(Metric Metric, long Value)>> ReadMaps { get; set; } = static () => [];
 
+    internal void AddWatchers(NameWatchers watchers)
+    {
+        Gauge("rum.silo.watches", "{watch}", "Subscriptions of programs to names", () => watchers.Count);
+        Counter("rum.silo.watch.queries", "{request}", "Queries to the council about watched names", () =>
+            watchers.Feed.Questions
+        );
+    }
+
     /// <summary>All of them as of now.</summary>
     public IReadOnlyList<(Metric Metric, long Value)> Read()
     {

@@ -48,6 +48,12 @@ public sealed partial class SiloNode
         }
     }
 
+    private void TakeCensus()
+    {
+        _census.Check();
+        Maps.Check();
+    }
+
     private void NotifyMembership(CouncilNews news)
     {
         if (news == CouncilNews.View)
@@ -117,7 +123,7 @@ public sealed partial class SiloNode
         CouncilStore.Enroll(directory, view.ClusterId, view.Generation);
         CouncilLeader seat = TakeSeat(CouncilStore.Open(directory, message => LogStore(message)));
         seat.OwnSilo = _self;
-        (seat.News, seat.OwnFacts, seat.Surveyed) = (NotifyMembership, () => _membership.Facts, _census.Check);
+        (seat.News, seat.OwnFacts, seat.Surveyed) = (NotifyMembership, () => _membership.Facts, TakeCensus);
         _council.Here = seat;
         _control.Seat(seat);
         LogSeat(directory, seat.Seat.ToString("x16"));

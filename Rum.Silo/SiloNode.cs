@@ -101,11 +101,14 @@ public sealed partial class SiloNode : IAsyncDisposable
         _council = new CouncilRouter(Whom(settings, seat is not null), TimeSpan.FromSeconds(2)) { Here = seat };
         _usage = new UsageFeed(_council);
         Names = new NameAccess(settings);
+        Maps = new MapCensus(_incarnation, _council);
+        Watchers = new NameWatchers(new NameFeed(_council.AskForGrainAsync, () => HeardDecree));
         _control = new ControlPlane(Plane, () => _council.KnownLeader, _log)
         {
             Usage = _usage,
             Generation = () => _membership?.Map?.FrameGeneration ?? 0,
             View = () => _membership?.Map?.View,
+            Watchers = Watchers,
             ReadFile = request => _snapshots?.ReadFile(request) ?? SnapshotKeeper.NotReady,
         };
         if (seat is not null)
@@ -147,7 +150,7 @@ public sealed partial class SiloNode : IAsyncDisposable
             {
                 _control.CountProgress();
                 _devKey?.Check();
-                _census.Check();
+                TakeCensus();
                 RenewKeys();
             },
             DpdkLinksDown = () => _dpdk.LinksDown,
@@ -171,7 +174,7 @@ public sealed partial class SiloNode : IAsyncDisposable
             Beside = () => _council.Here?.Stall ?? Plane.ReadinessTrouble,
         };
         if (seat is not null)
-            (seat.News, seat.OwnFacts, seat.Surveyed) = (NotifyMembership, () => _membership.Facts, _census.Check);
+            (seat.News, seat.OwnFacts, seat.Surveyed) = (NotifyMembership, () => _membership.Facts, TakeCensus);
         _snapshots = new SnapshotKeeper(
             new SnapshotOptions(settings.SnapshotDirectory, settings.SnapshotEvery, settings.SnapshotKeep),
             _council,
@@ -207,6 +210,7 @@ public sealed partial class SiloNode : IAsyncDisposable
         _metrics = new SiloMetrics(settings.Name, _server, [.. _drivers, .. _engines.OtherDrivers], _control, _council);
         _metrics.AddSnapshotInterval(settings.SnapshotEvery);
         _metrics.AddPlane(Plane);
+        _metrics.AddWatchers(Watchers);
         if (settings.Dpdk is not null)
             _metrics.AddDpdk(() => _dpdk.LinksDown, _server);
     }
@@ -231,6 +235,16 @@ public sealed partial class SiloNode : IAsyncDisposable
 
     /// <summary>Who sees names on its HTTP endpoints.</summary>
     internal NameAccess Names { get; }
+
+    /// <summary>Reports the figures of the maps that it serves.</summary>
+    internal MapCensus Maps { get; }
+
+    /// <summary>The programs that watch names here.</summary>
+    internal NameWatchers Watchers { get; }
+
+    // Null while it is out of touch with the council. Waiting for Orleans does not count.
+    private ulong? HeardDecree =>
+        _membership is { Map: not null } it && (it.Ready || it.Trouble == Plane.ReadinessTrouble) ? it.Decree : null;
 
     /// <summary>Its control plane.</summary>
     internal PlaneState Plane { get; }
@@ -333,6 +347,7 @@ public sealed partial class SiloNode : IAsyncDisposable
         Task keeper = Task.WhenAll(
             _snapshots.RunAsync(end.Token),
             _recovery.RunAsync(end.Token),
+            Watchers.Feed.RunAsync(end.Token),
             _upkeep.RunAsync(end.Token),
             _usage.RunAsync(end.Token)
         );

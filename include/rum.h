@@ -191,6 +191,21 @@ void *rum_open(const char *name, int mode, size_t *size);
  */
 int rum_refresh(const void *pointer, size_t *size);
 
+/* What a name refers to. All zeros: it has no segment. */
+typedef struct rum_segment_state {
+    uint64_t version; /* differs for each segment that the name has referred to */
+    uint64_t size;    /* in bytes */
+    int lost;         /* 1 while some of its pages are lost */
+} rum_segment_state;
+
+/*
+ * Waits until a name (as in rum_open) is in another state than *state, stores that there and returns 0: its segment was
+ * created, replaced, resized or deleted, or has lost or recovered pages. Stores to it are no change. Begin with a state
+ * of zeros. Returns Timeout after wait_seconds (0: it only checks; negative: no limit), Unavailable when no silo has
+ * answered for 10 s, and Incompatible if a silo is older than RUM 0.4. At most 256 threads can wait at a time.
+ */
+int rum_watch(const char *name, rum_segment_state *state, double wait_seconds);
+
 /* Writes a mapped segment back and unmaps it; one that was opened more than once, at its last close. A named segment
  * stays in the silos. After Timeout (with RUM_FAULT_TIMEOUT) it is mapped still. */
 int rum_close(void *pointer);

@@ -78,6 +78,17 @@ internal static unsafe partial class LibRum
     [LibraryImport(Library)]
     internal static partial int rum_client_delete(ulong keyHigh, ulong keyLow);
 
+    /// <summary>Blocks until a name's state differs, or ends with Timeout once the last argument is not 0.</summary>
+    [LibraryImport(Library)]
+    internal static partial int rum_client_watch(
+        ulong keyHigh,
+        ulong keyLow,
+        ref ulong version,
+        ref long length,
+        ref int lost,
+        ref int cancelled
+    );
+
     /// <summary>Named: flushes, unmaps and closes. Anonymous: frees. Blocks.</summary>
     [LibraryImport(Library)]
     internal static partial int rum_close(nint address);

@@ -216,7 +216,7 @@ internal sealed class ClientSession
     internal Exception Unusable() =>
         _expired ? Expired("The call") : new ObjectDisposedException(typeof(RumClient).FullName);
 
-    private static Task<T> OnOwnThread<T>(Func<T> blocks) =>
+    internal static Task<T> OnOwnThread<T>(Func<T> blocks) =>
         Task.Factory.StartNew(blocks, CancellationToken.None, TaskCreationOptions.LongRunning, TaskScheduler.Default);
 
     private void Enter()

@@ -136,7 +136,7 @@ public sealed partial class CouncilMachine
                         News = beat.Facts is null ? null : NewsFor(sender),
                     }
                     : _decrees.Answer(RumError.StaleView, SiloTable.Replaced(beat.Silo));
-            case NoteProgram or NoteSparse:
+            case NoteProgram or NoteSparse or NoteMaps:
                 return _decrees.Answer(RumError.None, "");
             case DoubtSilo doubt:
                 return _silos.FindIncarnation(doubt.Silo, doubt.Incarnation) is null
@@ -148,6 +148,8 @@ public sealed partial class CouncilMachine
                 return _segmentQueries.List(list);
             case ShowSegment show:
                 return _segmentQueries.Show(show);
+            case GetNames get:
+                return _segmentQueries.StatesOf(get);
             case GetLastWriter get:
                 return _segmentQueries.LastWriterOf(get.Segment);
             case ListSessions list:

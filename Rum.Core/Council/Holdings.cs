@@ -23,7 +23,10 @@ internal readonly record struct HeldSegment(
     SessionId Owner,
     ulong[] Users,
     long Bytes
-);
+)
+{
+    public DataHealth Health { get; init; }
+}
 
 internal readonly record struct HeldSession(SessionId Id, string Tenant, string ClientName)
 {

@@ -31,6 +31,7 @@ public static class Rights
             // By number only: a name may belong to another tenant's segment.
             ShowSegment show when show.Key == UInt128.Zero && asker.MayUse(show.Segment) => null,
             GetLastWriter get when asker.MayUse(get.Segment) => null,
+            WatchName watch => OfSession(asker, watch.Session),
             _ => $"{WhatOf(request)} is only for operators, and this is a tenant key. "
                 + "Generate an operator key with: rum key operator",
         };
@@ -91,8 +92,10 @@ public static class Rights
             or SiloHeartbeat
             or DoubtSilo
             or NoteSparse
+            or NoteMaps
             or GetWritePause
             or GetUpkeep
+            or GetNames
             or GetRecoveryDuty
             or GetSnapshotExtras
             or GetSnapshotDuty => true,

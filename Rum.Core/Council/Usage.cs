@@ -53,6 +53,16 @@ internal sealed record NoteSparse(Incarnation Silo, IReadOnlyList<(SegmentId Seg
     public const int SegmentsMax = 200;
 }
 
+/// <summary>A map's partition. The gets are those of all the map's partitions on the silo.</summary>
+internal readonly record struct PartitionCounts(SegmentId Segment, long Entries, long Hits, long Misses);
+
+/// <summary>The figures of map partitions that are open on a silo. Answered by a plain answer.</summary>
+internal sealed record NoteMaps(Incarnation Silo, IReadOnlyList<PartitionCounts> Partitions) : CouncilRequest
+{
+    public const int PartitionsMax = 100;
+    public const long RepeatMs = 15_000;
+}
+
 /// <summary>Asks who holds the memory, largest first. Answered by <see cref="UsageAnswer"/>.</summary>
 /// <param name="Rows">The length of each list, at most <see cref="RowsMax"/>.</param>
 /// <param name="WithNames">False: names of data, hosts, users and labels are neither shown nor searched.</param>

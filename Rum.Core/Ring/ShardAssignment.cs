@@ -56,7 +56,7 @@ public static class ShardAssignment
             first = -1;
         for (int shard = 0; shard < shards; shard++)
         {
-            int start = ring.Find(StableHash.Mix(ShardSalt, (ulong)shard));
+            int start = ring.Find(HashOf(shard));
             int after = shard == shards - 1 ? first : -1;
             int chosen = Choose(ring, start, previous, after, shard, shards, share, limit, load, skips);
             load[chosen]++;
@@ -148,6 +148,9 @@ public static class ShardAssignment
     private const int AheadPercent = 8;
 
     // Any fixed number: it keeps the shards' hashes apart from the virtual nodes'.
+    /// <summary>A shard's place on the ring.</summary>
+    internal static ulong HashOf(int shard) => StableHash.Mix(ShardSalt, (ulong)shard);
+
     private const ulong ShardSalt = 0x5AAD;
 
     private static int Choose(

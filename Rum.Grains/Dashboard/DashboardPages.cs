@@ -59,6 +59,11 @@ internal sealed class DashboardPages : IDisposable
                 "log in as user rum with the dashboard-password, or with the generated one that the silo's log names\n"
             );
         }
+        else if (context.Request.Path == "/dashboard")
+        {
+            // Orleans' own redirect is absolute, and would drop a proxy's prefix.
+            response.Redirect($"dashboard/{context.Request.QueryString}");
+        }
         else if (context.Request.Path == $"/dashboard/{Script}")
         {
             response.ContentType = "text/javascript; charset=utf-8";
@@ -102,7 +107,8 @@ internal sealed class DashboardPages : IDisposable
             response.Body = body;
         }
         string script =
-            "<link rel=\"stylesheet\" href=\"../rum/usage.css\"><script src=\"../rum/usage.js\"></script>"
+            "<link rel=\"stylesheet\" href=\"../rum/usage.css\">"
+            + string.Concat(RumPage.SharedScripts.Select(static it => $"<script src=\"../rum/{it}\"></script>"))
             + $"<script src=\"./{Script}\" data-log-stream=\"{(routes.StreamsLog ? "on" : "off")}\"></script>";
         response.ContentLength = null;
         response.Headers.ETag = default;

@@ -72,6 +72,7 @@ internal sealed class MemoryCounters(SiloNode node, GrainCouncil council, LocalG
             Interlocked.Increment(ref _collections);
             return node.Settings.Memory;
         });
+        Gauge("rum.silo.id", "{silo}", "The silo's number in rum status", _ => node.Membership.Id.Value);
         Gauge("rum.bytes.granted", "By", "Memory allocated to segments", _ => Volatile.Read(ref _granted));
         Gauge("rum.bytes.stored", "By", "Pages stored", static now => now.Pages * Layout.PageSize);
         Gauge("rum.segments", "{segment}", "Segment grains on this silo", _ => local.Segments);

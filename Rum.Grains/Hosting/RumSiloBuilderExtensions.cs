@@ -15,6 +15,7 @@ using Rum.Grains.Hosting;
 using Rum.Grains.Maps;
 using Rum.Grains.Maps.Endpoint;
 using Rum.Grains.Placement;
+using Rum.Grains.Segments;
 using Rum.Grains.Sessions;
 using Rum.Silo;
 using Rum.Silo.Configuration;
@@ -79,6 +80,8 @@ public static class RumSiloBuilderExtensions
         builder.Services.AddSingleton<ILifecycleParticipant<ISiloLifecycle>, MembershipReaper>();
         builder.Services.AddSingleton<IHostedService, GrainRebalancer>();
         builder.Services.AddSingleton<ILifecycleParticipant<ISiloLifecycle>, GatewayOpener>();
+        builder.Services.AddSingleton(static services => services.GetRequiredService<SiloNode>().Watchers.Feed);
+        builder.Services.AddSingleton<ILifecycleParticipant<ISiloLifecycle>, SiloObserver>();
         builder.Services.AddSingleton<MapStorage>();
         builder.Services.AddSingleton<LocalPartitions>();
         builder.Services.AddSingleton<MapBuffers>();

@@ -1,7 +1,9 @@
 using System.Collections.Concurrent;
+using Rum.Core.Council;
 using Rum.Grains.Maps.Store;
 using Rum.SharedMap.Wire;
 using Rum.Silo;
+using Rum.Silo.Control;
 using Rum.Silo.Reporting;
 
 namespace Rum.Grains.Maps;
@@ -24,10 +26,11 @@ internal sealed class LocalPartitions : IDisposable
 
     private readonly ConcurrentDictionary<PartitionId, MapPartition> _partitions = new();
     private readonly MapStorage _storage;
+    private readonly MapCensus _census;
 
     public LocalPartitions(SiloNode node, MapStorage storage)
     {
-        _storage = storage;
+        (_storage, _census) = (storage, node.Maps);
         node.Metrics.ReadMaps = ReadMetrics;
     }
 
@@ -38,6 +41,7 @@ internal sealed class LocalPartitions : IDisposable
     {
         lock (_partitions)
         {
+            _census.Count = Count;
             MapCounters? counters = null;
             for (int index = 0; index < MapLimits.Partitions; index++)
                 counters ??= Find(id with { Index = index })?.Counters;
@@ -54,6 +58,14 @@ internal sealed class LocalPartitions : IDisposable
             _ = partition.CloseAsync();
         _partitions.Clear();
     }
+
+    private PartitionCounts[] Count() =>
+        [
+            .. from it in _partitions.Values
+            let entries = it.Size?.Entries
+            where entries is not null
+            select new PartitionCounts(it.Segment, entries ?? 0, it.Counters.Hits, it.Counters.Misses),
+        ];
 
     private IEnumerable<(Metric, long)> ReadMetrics() =>
         from partition in _partitions.Values

@@ -42,6 +42,9 @@ internal sealed class MapPartition
     /// <summary>Null unless its table is open.</summary>
     public PartitionSize? Size => _table?.Size;
 
+    /// <inheritdoc cref="PartitionSegment.Number"/>
+    public Core.SegmentId Segment => _segment.Number;
+
     /// <summary>Whether it has work ahead that no request will trigger, such as entries that expire.</summary>
     public bool HasUpkeep => _upkeep.IsSet;
 

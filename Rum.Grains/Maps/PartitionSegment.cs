@@ -27,6 +27,9 @@ internal sealed class PartitionSegment(MapStorage storage, PartitionId id) : IMa
 
     public int Pages { get; private set; }
 
+    /// <summary>The number of the segment that was opened last. Any thread.</summary>
+    public SegmentId Number { get; private set; }
+
     public bool IsLeased => _session.IsLeased;
 
     public bool AllowsFormat2 => storage.Features.IsUpgraded;
@@ -59,6 +62,7 @@ internal sealed class PartitionSegment(MapStorage storage, PartitionId id) : IMa
                 MapStatus.Forbidden,
                 $"segment {id.SegmentName} has another owner. An operator can remove it with: rum segment delete"
             );
+        Number = opened.Segment;
         Pages = (int)Math.Min(opened.Size / Layout.PageSize, int.MaxValue);
         _pages = storage.Pages;
         Check(await _pages.TakeOverAsync(_handle.Value, Pages).ConfigureAwait(false));

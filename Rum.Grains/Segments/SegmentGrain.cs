@@ -4,24 +4,26 @@ using Rum.Core.Council;
 using Rum.Grains.Dashboard;
 using Rum.Grains.Inspection;
 using Rum.Grains.Placement;
+using Rum.Silo.Control;
 
 namespace Rum.Grains.Segments;
 
 /// <summary>
-/// A thin shell over the council: it only knows where it belongs. Reentrant, because the council puts calls into an
-/// order. Stays active while its segment exists, so that the activations of a silo are the segments that it holds
-/// first.
+/// Takes a segment's commands to the council, and tells its watchers what has changed. Reentrant, because the council
+/// puts calls into an order. Stays active while its segment exists, so that the activations of a silo are the segments
+/// that it holds first.
 /// </summary>
 [HashBasedPlacement]
 [Immovable]
 [KeepAlive]
 [Orleans.Concurrency.Reentrant]
-internal sealed class SegmentGrain(
+internal sealed partial class SegmentGrain(
     GrainCouncil council,
     GrainRing ring,
     LocalGrains local,
     GrainCallCounters counters,
-    GrainStates states
+    GrainStates states,
+    NameFeed feed
 ) : Grain, ISegmentGrain, ISegmentInspection, IRingGrain
 {
     // A key that is made and freed again and again keeps its activation.
@@ -38,8 +40,10 @@ internal sealed class SegmentGrain(
     /// <inheritdoc/>
     public ShardId? Shard { get; private set; }
 
-    /// <inheritdoc/>
-    public SegmentId Segment { get; private set; }
+    // A watched grain outlives its segment.
+    SegmentId IRingGrain.Segment => _watchers is null ? Segment : default;
+
+    private SegmentId Segment { get; set; }
 
     /// <inheritdoc/>
     public override Task OnActivateAsync(CancellationToken cancellationToken)
@@ -48,6 +52,7 @@ internal sealed class SegmentGrain(
         if (_isLookup)
             return Task.CompletedTask;
         local.Add(GrainContext, this);
+        ResumeWatching();
         // Calls that only ask, about a segment that isn't there, must not leave an activation behind.
         LeaveSoon();
         return Task.CompletedTask;
@@ -57,6 +62,7 @@ internal sealed class SegmentGrain(
     public override Task OnDeactivateAsync(DeactivationReason reason, CancellationToken cancellationToken)
     {
         local.Remove(GrainContext);
+        _watchers?.Dispose();
         return Task.CompletedTask;
     }
 
@@ -174,11 +180,14 @@ internal sealed class SegmentGrain(
     }
 
     /// <inheritdoc/>
-    public Task<Dictionary<string, object>> GetState()
+    public async Task<Dictionary<string, object>> GetState()
     {
         if (_isLookup)
             DeactivateOnIdle();
-        return states.OfSegmentAsync(this.GetPrimaryKeyString());
+        Dictionary<string, object> state = await states.OfSegmentAsync(this.GetPrimaryKeyString());
+        if (_watchers is { } watchers)
+            state["WatchingSilos"] = watchers.Count;
+        return state;
     }
 
     private void RefuseLookup()
@@ -208,6 +217,8 @@ internal sealed class SegmentGrain(
         RefuseLookup();
         counters.Count(call);
         (GrainReply reply, Result? result) = await council.DecideAsync(mark, command);
+        if (result?.Error == RumError.None && command is Allocate or Resize or Free)
+            _watchers?.Refresh();
         if (result is SegmentResult { Error: RumError.None } opened)
             Stay(opened.Segment, opened.FirstShard);
         return GrainCouncil.ReplyOf(reply, result);
@@ -236,7 +247,7 @@ internal sealed class SegmentGrain(
     {
         if (_wasFreed)
         {
-            DeactivateOnIdle();
+            DeactivateUnlessWatched();
             return;
         }
         CouncilAnswer answer = await council.AskAsync(new ShowSegment(_key.Value, _segment));
@@ -244,7 +255,7 @@ internal sealed class SegmentGrain(
             Stay(details.Info.Id, details.FirstShard);
         // InvalidArgument: several tenants use the key, so it has no single home.
         else if (answer.Error is RumError.NotFound or RumError.InvalidArgument)
-            DeactivateOnIdle();
+            DeactivateUnlessWatched();
         else
             LeaveSoon();
     }

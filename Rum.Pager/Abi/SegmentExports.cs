@@ -87,7 +87,7 @@ internal static unsafe class SegmentExports
     }
 
     // 32 hex digits are a key.
-    private static (UInt128 Key, SegmentTag? Tag) Resolve(ReadOnlySpan<byte> name) =>
+    internal static (UInt128 Key, SegmentTag? Tag) Resolve(ReadOnlySpan<byte> name) =>
         SegmentKey.TryParse(Encoding.Latin1.GetString(name), out SegmentKey key) && !key.IsAnonymous
             ? (key.Value, null)
             : (SegmentKey.FromName(name).Value, SegmentTag.Of(name, SegmentKind.Segment));

@@ -342,6 +342,20 @@ EXPORT int rum_refresh(const void *pointer, size_t *size)
     return error;
 }
 
+EXPORT int rum_watch(const char *name, rum_segment_state *state, double wait_seconds)
+{
+    if (state == NULL) return rum_fail(RUM_ERROR_INVALID_ARGUMENT, "the state is NULL; begin with one of zeros.");
+    int error = rum_refused();
+    if (error) return error;
+    rum_segment_state local = *state;
+    char *copy = rum_local_copy(name);
+    if (copy == NULL) return rum_last_error_code();
+    error = MANAGED(rum_managed_watch(copy, &local.version, &local.size, &local.lost, wait_seconds));
+    free(copy);
+    if (!error) *state = local;
+    return error;
+}
+
 #define FORWARD(name, parameters, arguments)              \
     EXPORT int rum_##name parameters                      \
     {                                                     \

@@ -67,6 +67,7 @@ void rum_managed_key(const char *name, void *key);
 void *rum_managed_get(const void *key);
 void *rum_managed_open(const char *name, int mode, size_t *size);
 int rum_managed_refresh(const void *pointer, size_t *size);
+int rum_managed_watch(const char *name, uint64_t *version, uint64_t *size, int *lost, double seconds);
 int rum_managed_close(void *pointer);
 int rum_managed_prefetch(const void *pointer, size_t length);
 int rum_managed_pin(const void *pointer, size_t length);

@@ -157,6 +157,8 @@ internal sealed partial class CouncilSession
     /// <summary>What any answer says besides what was asked.</summary>
     private void Receive(CouncilAnswer answer)
     {
+        if (answer is CommandAnswer)
+            Names.NoteCommand(answer.Decree);
         if (_course.HearOf(answer.ViewDecree))
             _wake.Set();
         if (answer.Error == RumError.SessionExpired)

@@ -81,6 +81,7 @@ internal sealed partial class CouncilSession : ICouncilSession, IDisposable
         );
         _line = new CommandLines.Line(_client);
         _lines = new CommandLines(gateway ?? council);
+        Names = new NameWaits(this, council, ThrowIfEnded);
         _view = new ClusterView(default, 0, 0, [], [], 0);
     }
 
@@ -94,6 +95,9 @@ internal sealed partial class CouncilSession : ICouncilSession, IDisposable
 
     /// <summary>How long a command waits for a recovery from snapshots; zero for as long as that takes.</summary>
     public TimeSpan RecoveryTimeout { get; set; }
+
+    /// <summary>Waits for changes of names.</summary>
+    public NameWaits Names { get; }
 
     /// <summary>Whether the silos ended it.</summary>
     public bool IsEnded => _ended;
@@ -179,6 +183,7 @@ internal sealed partial class CouncilSession : ICouncilSession, IDisposable
     {
         Stop();
         _lines.Dispose();
+        Names.Dispose();
         _client.Dispose();
         _wake.Dispose();
     }
@@ -241,6 +246,12 @@ internal sealed partial class CouncilSession : ICouncilSession, IDisposable
             RumError.Internal,
             $"the council replied with {said.GetType().Name} instead of a session; please report this."
         );
+
+    private void ThrowIfEnded()
+    {
+        if (_ended || _stopping)
+            throw Ended();
+    }
 
     private CallException Ended() =>
         _ended

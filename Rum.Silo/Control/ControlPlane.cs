@@ -82,6 +82,9 @@ public sealed partial class ControlPlane : IControlSink, ISeatHolder, IDisposabl
     /// <summary>Takes a program's first status to the leader if no grain takes it.</summary>
     internal UsageFeed? Usage { get; init; }
 
+    /// <summary>Takes the subscriptions to names.</summary>
+    internal NameWatchers? Watchers { get; init; }
+
     /// <summary>Requests that were none.</summary>
     public long Malformed => Interlocked.Read(ref _malformed);
 
@@ -241,6 +244,10 @@ public sealed partial class ControlPlane : IControlSink, ISeatHolder, IDisposabl
                 if (answer is null)
                     PassToLeader(decoded);
             });
+        }
+        else if (decoded is WatchName watch && Watchers is not null)
+        {
+            Watchers.Take(request.Origin, watch, answer => Answer(request, answer));
         }
         else if (decoded is CommandRequest { Carried: false, Command: CaughtUp } report)
         {

@@ -57,6 +57,9 @@ internal sealed partial class Leadership
             case NoteProgram note:
                 Usage.Take(note.Session, note.Status);
                 break;
+            case NoteMaps note:
+                Usage.Take(note);
+                break;
             case NoteSparse note:
                 Usage.Take(note);
                 break;

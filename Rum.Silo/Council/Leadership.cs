@@ -59,7 +59,7 @@ internal sealed partial class Leadership(SeatState seat, SiloSigns signs, SeatPo
 
     private RecoveryWatch Recovery => _recovery ??= new RecoveryWatch(seat, signs, _silos, _versions);
 
-    private UsageWatch Usage => _usage ??= new UsageWatch(seat, _sessions, _versions);
+    private UsageWatch Usage => _usage ??= new UsageWatch(seat, _sessions, _versions, FindAbsences);
 
     private WritePauseWatch Pause => _pause ??= new WritePauseWatch(seat, FindMissing);
 
@@ -241,7 +241,7 @@ internal sealed partial class Leadership(SeatState seat, SiloSigns signs, SeatPo
         request switch
         {
             GetView get => get.Session.Value == 0 || seat.Machine.IsOpen(get.Session),
-            GetDrops or SiloHeartbeat or DoubtSilo or GetWritePause or NoteProgram or NoteSparse => true,
+            GetDrops or SiloHeartbeat or DoubtSilo or GetWritePause or NoteProgram or NoteSparse or NoteMaps => true,
             _ => false,
         };
 

@@ -9,7 +9,7 @@ namespace Rum.Silo.Council;
 /// Answers <see cref="GetUsage"/>, and keeps what silos and programs without a grain report for it. The council's turn
 /// only copies the state. The thread pool reads the grains and makes the reports, one at a time. Whoever has the turn.
 /// </summary>
-internal sealed class UsageWatch(SeatState seat, SessionLeases leases, SiloVersions versions)
+internal sealed class UsageWatch(SeatState seat, SessionLeases leases, SiloVersions versions, Func<Absences> absences)
 {
     private const int WaitingMax = 16;
     private const long SurveyLifeNsMin = 200_000_000;
@@ -19,6 +19,7 @@ internal sealed class UsageWatch(SeatState seat, SessionLeases leases, SiloVersi
 
     private readonly Dictionary<SessionId, ProgramTrack> _tracks = [];
     private readonly Dictionary<Incarnation, NoteSparse> _sparse = [];
+    private readonly Dictionary<ulong, (PartitionCounts, Incarnation)> _partitions = [];
 
     // Retransmissions and other viewers get the report that is being made, or was made from the current survey.
     private readonly Dictionary<GetUsage, Task<byte[]>> _reports = [];
@@ -35,6 +36,14 @@ internal sealed class UsageWatch(SeatState seat, SessionLeases leases, SiloVersi
         // Sessions end in many ways, so their tracks are swept once they are the majority.
         if (_tracks.Count > 2 * seat.Machine.Counts.Sessions)
             RemoveAll(_tracks, it => !seat.Machine.IsOpen(it));
+    }
+
+    public void Take(NoteMaps note)
+    {
+        foreach (PartitionCounts counts in note.Partitions)
+            _partitions[counts.Segment.Value] = (counts, note.Silo);
+        if (_partitions.Count > 2 * seat.Machine.Counts.Segments)
+            RemoveAll(_partitions, it => seat.Machine.TagOf(new SegmentId(it)) is null);
     }
 
     public void Take(NoteSparse note)
@@ -120,7 +129,7 @@ internal sealed class UsageWatch(SeatState seat, SessionLeases leases, SiloVersi
         ForgetFormerSilos();
         seat.Surveyed?.Invoke();
         Dictionary<SiloId, SiloFacts> facts = versions.OfMembers();
-        return new UsageSurvey(seat.Machine.Holdings.All(), nowNs)
+        return new UsageSurvey(seat.Machine.Holdings.All(absences().Unresponsive), nowNs)
         {
             Tracks = new(_tracks),
             Unresponsive = leases
@@ -132,6 +141,7 @@ internal sealed class UsageWatch(SeatState seat, SessionLeases leases, SiloVersi
                 .AggregateBy(static it => it.Segment, 0L, static (sum, it) => sum + it.Bytes)
                 .ToDictionary(),
             SparseBytes = Members.Sum(it => facts.GetValueOrDefault(it.Id)?.SparseBytes ?? 0),
+            Partitions = new(_partitions),
             Events = seat.Journal.Named.ToArray(),
         };
     }

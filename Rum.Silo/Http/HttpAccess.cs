@@ -71,7 +71,8 @@ internal sealed class HttpAccess(IPEndPoint address, string token)
                     Path = "/",
                 }
             );
-            context.Response.Redirect(request.Path);
+            // Relative, because a proxy may have removed a prefix.
+            context.Response.Redirect("./" + request.Path.ToUriComponent().Split('/')[^1]);
         }
         else if (
             IsRight(Bearer(request))

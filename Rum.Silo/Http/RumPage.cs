@@ -24,14 +24,17 @@ internal sealed class RumPage(ClusterWatch watch, LocalView here, NameAccess? ac
         "default-src 'none'; script-src 'self'; style-src 'self'; connect-src 'self'; "
         + "img-src 'self' data:; base-uri 'none'; form-action 'none'; frame-ancestors 'none'";
 
+    /// <summary>The scripts below /rum that Orleans' dashboard loads too, in their order.</summary>
+    public static IReadOnlyList<string> SharedScripts { get; } = ["parts.js", "health.js", "ring.js", "usage.js"];
+
     /// <summary>Adds its addresses.</summary>
     public void Map(WebApplication app)
     {
         MapFile(app, "/rum", "rum.html", "text/html; charset=utf-8");
-        MapFile(app, "/rum/rum.css", "rum.css", "text/css; charset=utf-8");
-        MapFile(app, "/rum/rum.js", "rum.js", "text/javascript; charset=utf-8");
-        MapFile(app, "/rum/usage.css", "usage.css", "text/css; charset=utf-8");
-        MapFile(app, "/rum/usage.js", "usage.js", "text/javascript; charset=utf-8");
+        foreach (string style in (string[])["rum.css", "usage.css"])
+            MapFile(app, $"/rum/{style}", style, "text/css; charset=utf-8");
+        foreach (string script in SharedScripts.Append("rum.js"))
+            MapFile(app, $"/rum/{script}", script, "text/javascript; charset=utf-8");
         app.MapGet("/rum/api/local", () => Json(here.Report(), ReportJson.Default.LocalReport));
         app.MapGet("/rum/api/overview", (bool? names, HttpContext context, CancellationToken aborted) =>
             AnswerAsync(
@@ -43,9 +46,9 @@ internal sealed class RumPage(ClusterWatch watch, LocalView here, NameAccess? ac
         app.MapGet("/rum/api/ring", (CancellationToken aborted) =>
             AnswerAsync(RingAsync, ReportJson.Default.RingReport, aborted)
         );
-        app.MapGet("/rum/api/segments", (string? search, CancellationToken aborted) =>
+        app.MapGet("/rum/api/segments", (string? search, HttpContext context, CancellationToken aborted) =>
             AnswerAsync(
-                cancellation => SegmentsAsync(search?.Trim() ?? "", cancellation),
+                cancellation => SegmentsAsync(search?.Trim() ?? "", access?.Admits(context) == true, cancellation),
                 ReportJson.Default.SegmentPageReport,
                 aborted
             )
@@ -61,9 +64,9 @@ internal sealed class RumPage(ClusterWatch watch, LocalView here, NameAccess? ac
 
     /// <summary>
     /// Whether a segment fits: its number, a part of its key, the name that the key was made of, its owner's or
-    /// writer's number after "session".
+    /// writer's number after "session". A match confirms a name, so that is only for those who may see names.
     /// </summary>
-    internal static bool Fits(SegmentReport segment, string search)
+    internal static bool Fits(SegmentReport segment, string search, bool withNames)
     {
         if (search.Length == 0)
             return true;
@@ -77,7 +80,7 @@ internal sealed class RumPage(ClusterWatch watch, LocalView here, NameAccess? ac
                 segment.Key.Length > 0
                 && (
                     segment.Key.Contains(search, StringComparison.OrdinalIgnoreCase)
-                    || segment.Key == SegmentKey.FromName(search).ToString()
+                    || (withNames && segment.Key == SegmentKey.FromName(search).ToString())
                 )
             );
     }
@@ -98,7 +101,7 @@ internal sealed class RumPage(ClusterWatch watch, LocalView here, NameAccess? ac
             : ReportMapper.Ring(view.View, status.Status.RingShards);
     }
 
-    private async Task<SegmentPageReport> SegmentsAsync(string search, CancellationToken cancellation)
+    private async Task<SegmentPageReport> SegmentsAsync(string search, bool withNames, CancellationToken cancellation)
     {
         ClusterView view = (await watch.AskAsync<ViewAnswer>(new GetView(0), cancellation)).View!;
         var found = new List<SegmentReport>();
@@ -111,7 +114,9 @@ internal sealed class RumPage(ClusterWatch watch, LocalView here, NameAccess? ac
                 cancellation
             );
             found.AddRange(
-                answer.Segments.Select(info => ReportMapper.Report(info, view)).Where(segment => Fits(segment, search))
+                answer
+                    .Segments.Select(info => ReportMapper.Report(info, view))
+                    .Where(segment => Fits(segment, search, withNames))
             );
             if (answer.Segments.Count > 0)
                 after = answer.Segments[^1].Id;
@@ -161,6 +166,9 @@ internal sealed class RumPage(ClusterWatch watch, LocalView here, NameAccess? ac
         byte[] bytes = Resource(name);
         app.MapGet(path, (HttpContext context) =>
         {
+            // The page's links are relative, so that they work behind a proxy's prefix.
+            if (context.Request.Path == "/rum/")
+                return Results.Redirect($"../rum{context.Request.QueryString}");
             context.Response.Headers.ContentSecurityPolicy = Policy;
             context.Response.Headers.XContentTypeOptions = "nosniff";
             context.Response.Headers.CacheControl = "no-cache";
@@ -177,7 +185,7 @@ internal sealed class RumPage(ClusterWatch watch, LocalView here, NameAccess? ac
         return copy.ToArray();
     }
 
-    private static async Task<IResult> AnswerAsync<T>(
+    internal static async Task<IResult> AnswerAsync<T>(
         Func<CancellationToken, Task<T>> ask,
         JsonTypeInfo<T> type,
         CancellationToken aborted

@@ -45,6 +45,7 @@ public sealed class SiloHttp : IAsyncDisposable
         {
             new RumPage(_watch, here, Names).Map(app);
             new UsageRoutes(_watch, Names).Map(app);
+            new HealthRoutes(_watch, membership, Names).Map(app);
             app.MapGet("/health/live", () => Results.Text("live\n"));
             app.MapGet("/health/ready", () =>
                 membership.Ready

@@ -15,7 +15,7 @@ internal sealed class UsageRoutes(ClusterWatch watch, NameAccess? names)
     {
         app.MapGet("/rum/api/usage", UsageAsync);
         app.MapGet("/rum/login", (HttpContext context) =>
-            Admits(context) ? Results.Redirect("/rum") : Challenge(context)
+            Admits(context) ? Results.Redirect("../rum") : Challenge(context)
         );
     }
 

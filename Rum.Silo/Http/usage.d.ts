@@ -3,8 +3,12 @@
 interface UsageReport {
   names: boolean; memory: MemoryParts; tenants: TenantUsage[]; other_tenants: Remainder;
   programs: ProgramUsage[]; other_programs: Remainder; data: DataUsage[]; other_data: Remainder;
-  largest_unused: DataUsage | null; detail: ProgramDetail | null; events: UsageEvent[];
+  largest_unused: DataUsage | null; detail: ProgramDetail | null; events: UsageEvent[]; affected: Impact[] | null;
 }
+
+interface Impact { health: string; programs: number; data: number; text: string }
+
+interface MapUsage { entries: number; complete: boolean; hits: number; misses: number }
 
 interface MemoryParts {
   capacity_bytes: number; allocated_bytes: number; sparse_bytes: number;
@@ -21,7 +25,7 @@ interface TenantUsage {
 interface ProgramUsage {
   name: string; label: string; host: string; user: string; tenant: string; session: string;
   bytes: number; open_bytes: number; silent_seconds: number; paging: PagingUsage | null;
-  state: string; freed_in_seconds: number | null; watched_by: string; grain_silo: string;
+  state: string; freed_in_seconds: number | null; watched_by: string; grain_silo: string; health: string;
 }
 
 interface PagingUsage {
@@ -33,6 +37,7 @@ interface PagingUsage {
 interface DataUsage {
   name: string; kind: string; tenant: string; segment: string; key: string; bytes: number; size_bytes: number;
   copies: number; created_time_ms: number; open_in: string; sessions: number;
+  health: string; segments: string[]; map: MapUsage | null;
 }
 
 interface ProgramDetail { program: ProgramUsage; history: PagingPoint[]; segments: AnonymousUsage[] }

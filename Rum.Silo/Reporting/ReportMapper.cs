@@ -242,6 +242,7 @@ public static class ReportMapper
         )
         {
             Version = facts?.Version,
+            IsMarkedDead = silo.State == MemberState.Silent,
             DpdkLinksDown = facts?.DpdkLinksDown ?? 0,
             DpdkFallbacks = facts?.DpdkFallbacks ?? 0,
             Plane = silo.State == MemberState.Left ? null : PlaneReports.Of(facts?.Plane),

@@ -127,6 +127,9 @@ public sealed record SiloReport(
 
     /// <summary>Its control plane; null while that is not known.</summary>
     public SiloPlaneReport? Plane { get; init; }
+
+    /// <summary>Whether the council has given its shards to other silos, and does not only miss it.</summary>
+    internal bool IsMarkedDead { get; init; }
 }
 
 /// <summary>What /health says: this silo, and which others the council doesn't hear.</summary>

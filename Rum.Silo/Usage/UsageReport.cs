@@ -25,6 +25,9 @@ internal sealed record UsageReport(
     IReadOnlyList<UsageEvent> Events
 )
 {
+    /// <summary>What failures affect, the worst first; null from a leader before 0.4.</summary>
+    public IReadOnlyList<Impact>? Affected { get; init; }
+
     /// <summary>Null if the leader refused, as one before 0.3 does.</summary>
     public static UsageReport? Of(CouncilAnswer? answer) =>
         answer is UsageAnswer it ? JsonSerializer.Deserialize(it.Json, UsageJson.Default.UsageReport) : null;
@@ -84,6 +87,9 @@ internal sealed record ProgramUsage(
 
     /// <summary>The name of its grain's silo; empty if it has none.</summary>
     public string GrainSilo { get; init; } = "";
+
+    /// <summary>As <see cref="DataUsage.Health"/>, of all that it owns or has open.</summary>
+    public string Health { get; init; } = "";
 }
 
 /// <summary>A program's paging over about the last ten seconds.</summary>
@@ -125,7 +131,17 @@ internal sealed record DataUsage(
     long CreatedTimeMs,
     string OpenIn,
     int Sessions
-);
+)
+{
+    /// <summary>lost, unreachable or degraded; empty if it is whole.</summary>
+    public string Health { get; init; } = "";
+
+    /// <summary>The numbers of all its segments.</summary>
+    public IReadOnlyList<string> Segments { get; init; } = [];
+
+    /// <summary>Null unless it is a map that has been open under this leader.</summary>
+    public MapUsage? Map { get; init; }
+}
 
 /// <param name="Segments">Its largest anonymous segments.</param>
 internal sealed record ProgramDetail(

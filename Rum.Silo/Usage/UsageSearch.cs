@@ -9,8 +9,8 @@ internal sealed class UsageSearch(string text, bool withNames)
     // Shorter ones would match keys by chance.
     private const int KeyDigitsMin = 6;
 
-    // This finds a segment of an earlier release, whose name is not stored yet.
-    private readonly UInt128 _key = text.Length == 0 ? 0 : SegmentKey.FromName(text).Value;
+    // This finds a segment of an earlier release, whose name is not stored yet. A match confirms the name.
+    private readonly UInt128 _key = text.Length == 0 || !withNames ? 0 : SegmentKey.FromName(text).Value;
 
     public bool Matches(ProgramUsage it) =>
         IsIn(it.Name) || IsIn(it.Label) || IsIn(it.Host) || IsIn(it.User) || IsIn(it.Tenant) || text == $"{it.Session}";

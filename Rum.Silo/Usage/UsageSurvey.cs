@@ -22,13 +22,16 @@ internal sealed class UsageSurvey(Holdings held, long nowNs)
     /// <summary>The bytes of all sparse segments.</summary>
     public long SparseBytes { get; init; }
 
+    /// <summary>What silos last reported of map partitions, and which silo, by segment.</summary>
+    public Dictionary<ulong, (PartitionCounts, Incarnation)> Partitions { get; init; } = [];
+
     public IReadOnlyList<UsageEvent> Events { get; init; } = [];
 
     public UsageReport Report(GetUsage asked, IReadOnlyDictionary<SessionId, WatchedProgram>? grains = null)
     {
         int rows = Math.Clamp(asked.Rows, 1, GetUsage.RowsMax);
         var search = new UsageSearch(asked.Search, asked.WithNames);
-        ProgramUsage[] programs = [.. Programs(asked.WithNames, grains)];
+        ProgramUsage[] programs = [.. WithHealth(Programs(asked.WithNames, grains))];
         ProgramUsage[] listed = Choose([.. programs.Where(search.Matches)], rows, asked.After);
         var named = held.Segments.Where(static it => it.Key != UInt128.Zero).ToLookup(RowOf);
         var sessions = held.Sessions.ToDictionary(static it => it.Id.Value);
@@ -43,6 +46,7 @@ internal sealed class UsageSurvey(Holdings held, long nowNs)
         var unused = named
             .Where(static parts => parts.All(static it => it.Users.Length == 0))
             .MaxBy(parts => parts.Sum(BytesOf));
+        var byHealth = named.ToLookup(static parts => parts.Max(static it => it.Health));
         TenantUsage[] tenants = [.. Tenants().OrderByDescending(static it => it.Bytes)];
         MemoryParts memory = Sum(tenants);
         return new UsageReport(
@@ -57,7 +61,10 @@ internal sealed class UsageSurvey(Holdings held, long nowNs)
             unused is null ? null : Describe([.. unused], sessions, asked.WithNames),
             Detail(Array.Find(programs, it => it.Session == asked.Program.Value) ?? listed.MaxBy(WaitOf)),
             asked.WithNames ? Events : []
-        );
+        )
+        {
+            Affected = [.. Impact.Of(programs, byHealth, parts => Describe([.. parts], sessions, asked.WithNames))],
+        };
     }
 
     private static int WaitOf(ProgramUsage program) => program.Paging?.WaitPercent ?? 0;
@@ -78,6 +85,17 @@ internal sealed class UsageSurvey(Holdings held, long nowNs)
             : ("", "", segment.Id);
 
     private long BytesOf(HeldSegment segment) => segment.Bytes + Sparse.GetValueOrDefault(segment.Id);
+
+    private IEnumerable<ProgramUsage> WithHealth(IEnumerable<ProgramUsage> programs)
+    {
+        var health = held
+            .Segments.Where(static it => it.Health != DataHealth.Whole)
+            .SelectMany(static it => it.Users.Append(it.Owner.Value), static (it, user) => (User: user, it.Health))
+            .ToLookup(static it => it.User, static it => it.Health);
+        return programs.Select(it =>
+            health.Contains(it.Session) ? it with { Health = Impact.NameOf(health[it.Session].Max()) } : it
+        );
+    }
 
     private MemoryParts Sum(TenantUsage[] tenants)
     {
@@ -158,7 +176,12 @@ internal sealed class UsageSurvey(Holdings held, long nowNs)
             first.Tag?.CreatedMs ?? 0,
             users is [var user, ..] ? UserText.Printable(sessions[user].ClientName) : "",
             users.Length
-        );
+        )
+        {
+            Health = Impact.NameOf(parts.Max(static it => it.Health)),
+            Segments = [.. parts.Select(static it => $"{it.Id.Value}")],
+            Map = MapUsage.Of(parts, Partitions),
+        };
     }
 
     private ProgramDetail? Detail(ProgramUsage? program)

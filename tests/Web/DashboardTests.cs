@@ -28,7 +28,7 @@ public sealed class DashboardTests
         await browser.UntilAsync(
             "#rum-silos",
             text =>
-                Regex.Count(text, @"silo-[ab]\t256 MiB\t[^\n]*\tudp") == 2
+                Regex.Count(text, @"silo-[ab]\tup\t256 MiB\t[^\n]*\tudp") == 2
                 && Regex.IsMatch(text, @"256 MiB\t[^\t]*\t16 MiB"),
             "both silos show their memory and transport"
         );
@@ -83,7 +83,7 @@ public sealed class DashboardTests
         await page.ClickAsync("#rum-silos a:has-text('silo-b')");
         await browser.UntilAsync(
             "#content",
-            text => text.Contains("Silo Counters") && text.Contains("silo-b\t256 MiB") && !text.Contains("silo-a"),
+            text => text.Contains("Silo Counters") && text.Contains("silo-b\tup\t256 MiB") && !text.Contains("silo-a"),
             "the page of the other silo shows its memory"
         );
         await Shoot(page, "dashboard-silo.png");

@@ -78,7 +78,7 @@ public sealed class PageTests
             text => text.Contains("silo silo-b is unresponsive"),
             "its silence is among the events"
         );
-        Assert.Equal("up", await page.Locator("#silo-list li[data-dead=false] .badge").InnerTextAsync());
+        Assert.Equal("up", await page.Locator("#silo-list li[data-dead=false] .health-badge").InnerTextAsync());
         await browser.UntilAsync(
             "#problems",
             text => text.Contains("unreachable") && text.Contains("silo-b"),
@@ -120,7 +120,7 @@ public sealed class PageTests
         // The first stop of the tabulator leads past the links, a later one to the search.
         await page.Keyboard.PressAsync("Tab");
         Assert.Equal("Skip to the silos", await page.EvaluateAsync<string>("document.activeElement.textContent"));
-        for (int i = 0; i < 20 && await page.EvaluateAsync<string>("document.activeElement.id") != "usage-search"; i++)
+        for (int i = 0; i < 25 && await page.EvaluateAsync<string>("document.activeElement.id") != "usage-search"; i++)
             await page.Keyboard.PressAsync("Tab");
         await page.Keyboard.TypeAsync("no such segment");
         await browser.UntilAsync("#segments .usage", text => text == "No match.", "what is typed filters");

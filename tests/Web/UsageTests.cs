@@ -147,6 +147,11 @@ public sealed class UsageTests : IDisposable
         string[] reports = ["usage", "usage?search=order", "overview", "local", "segments", "sessions"];
         foreach (string path in reports.Select(static it => $"/rum/api/{it}").Concat(["/metrics", "/status", "/stats"]))
             Assert.DoesNotMatch("orders|carts|nightly|rand", await http.GetStringAsync(Address(0, path)));
+        foreach (string route in (string[])["usage", "segments"])
+        {
+            Uri search = Address(0, $"/rum/api/{route}?search={Uri.EscapeDataString(Forgotten)}");
+            Assert.Contains(route == "usage" ? "\"data\":[]" : "\"segments\": []", await http.GetStringAsync(search));
+        }
         Assert.Equal(HttpStatusCode.Unauthorized, (await _silos.GetAsync(0, "/rum/login")).Status);
         Assert.Equal(HttpStatusCode.BadRequest, (await _silos.GetAsync(0, "/rum/api/usage?rows=1001")).Status);
 

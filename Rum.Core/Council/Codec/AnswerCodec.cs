@@ -34,6 +34,7 @@ public static partial class AnswerCodec
         Membership = 26,
         Gateways = 27,
         Standings = 70,
+        Names = 80,
     }
 
     /// <summary>Writes an answer and returns its length; -1 when it doesn't fit.</summary>
@@ -82,6 +83,9 @@ public static partial class AnswerCodec
                 break;
             case GatewaysAnswer it:
                 to.Strings(it.Gateways);
+                break;
+            case NamesAnswer it:
+                NameWatchCodec.Write(ref to, it);
                 break;
             case TenantsAnswer it:
                 to.U64(it.ChangedIn);
@@ -166,6 +170,7 @@ public static partial class AnswerCodec
             ViewAnswer => Kind.View,
             DropsAnswer => Kind.Drops,
             SiloHeartbeatAnswer it => it.News is null ? Kind.SiloHeartbeat : Kind.SiloHeartbeatWithNews,
+            NamesAnswer => Kind.Names,
             TenantsAnswer => Kind.Tenants,
             MembershipAnswer => Kind.Membership,
             GatewaysAnswer => Kind.Gateways,
@@ -227,6 +232,8 @@ public static partial class AnswerCodec
                 return new UsageAnswer(decree, view, from.Raw(from.Count(1)).ToArray());
             case Kind.Gateways:
                 return new GatewaysAnswer(decree, view, PlaneCodec.ReadGateways(ref from));
+            case Kind.Names:
+                return NameWatchCodec.ReadAnswer(decree, view, ref from);
             case Kind.Tenants:
                 return new TenantsAnswer(error, message, decree, view, from.U64(), TenantCodec.Read(ref from));
             case Kind.SiloHeartbeat:

@@ -164,6 +164,7 @@ public static class RequestCodec
                     SessionCodec.TryWrite(ref to, request)
                     || UsageCodec.TryWrite(ref to, request)
                     || RecoveryCodec.TryWrite(ref to, request)
+                    || NameWatchCodec.TryWrite(ref to, request)
                 )
                     break;
                 throw new ArgumentException($"{request.GetType().Name} has no encoding.", nameof(request));
@@ -291,7 +292,8 @@ public static class RequestCodec
             default:
                 request = SessionCodec.Read((byte)kind, ref from)
                     ?? UsageCodec.Read((byte)kind, ref from)
-                    ?? RecoveryCodec.ReadRequest((byte)kind, ref from);
+                    ?? RecoveryCodec.ReadRequest((byte)kind, ref from)
+                    ?? NameWatchCodec.Read((byte)kind, ref from);
                 break;
         }
         if (from.Failed || from.Remaining != 0)

@@ -14,6 +14,7 @@ internal static class UsageCodec
         NoteProgram = 61,
         NoteSparse = 62,
         GetUsage = 63,
+        NoteMaps = 82,
     }
 
     /// <summary>False: it is another request, and nothing was written.</summary>
@@ -36,6 +37,16 @@ internal static class UsageCodec
                     to.U64(segment.Value);
                     Write(ref to, bytes);
                 }
+                return true;
+            case NoteMaps it:
+                to.U8((byte)Kind.NoteMaps);
+                to.U32((uint)it.Partitions.Count);
+                foreach (PartitionCounts partition in it.Partitions)
+                {
+                    to.U64(partition.Segment.Value);
+                    Write(ref to, partition.Entries, partition.Hits, partition.Misses);
+                }
+                to.U64(it.Silo.Value);
                 return true;
             case GetUsage it:
                 to.U8((byte)Kind.GetUsage);
@@ -67,6 +78,11 @@ internal static class UsageCodec
                 for (int i = 0; i < segments.Length; i++)
                     segments[i] = (new SegmentId(from.U64()), ReadCount(ref from));
                 return new NoteSparse(silo, segments);
+            case Kind.NoteMaps:
+                var counts = new PartitionCounts[from.Count(sizeof(ulong) + 3)];
+                for (int i = 0; i < counts.Length; i++)
+                    counts[i] = new(new(from.U64()), ReadCount(ref from), ReadCount(ref from), ReadCount(ref from));
+                return new NoteMaps(new Incarnation(from.U64()), counts);
             case Kind.GetUsage:
                 return new GetUsage(from.U16(), from.Bool())
                 {

@@ -10,11 +10,12 @@ internal sealed class HoldingsQuery(
     TenantQuotas quotas
 )
 {
-    public Holdings All() =>
+    /// <param name="unresponsive">The silos that the leader misses.</param>
+    public Holdings All(IReadOnlySet<SiloId>? unresponsive = null) =>
         new(
             silos.Values.Where(static it => it.Up).Sum(static it => it.Member.Capacity),
             silos.Values.Sum(static it => it.Charged),
-            [.. segments.Values.Select(Copy)],
+            CopySegments(new HealthQuery(silos, segments, shards, unresponsive)),
             [.. sessions.Values.Select(Copy)],
             quotas.Tenants()
         );
@@ -30,6 +31,9 @@ internal sealed class HoldingsQuery(
     }
 
     private HeldSession Copy(SessionRecord session) => new(session.Id, TenantOf(session.Id.Value), session.ClientName);
+
+    private HeldSegment[] CopySegments(HealthQuery health) =>
+        [.. segments.Values.Select(it => Copy(it) with { Health = health.Of(it) })];
 
     private HeldSegment Copy(SegmentRecord segment) =>
         new(

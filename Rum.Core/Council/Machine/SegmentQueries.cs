@@ -46,6 +46,14 @@ internal sealed class SegmentQueries(
             ? new LastWriterAnswer(decrees.Current, decrees.ViewDecree, segments.LastWriters.Of(segment))
             : decrees.Answer(RumError.NotFound, $"{id} does not exist.");
 
+    public NamesAnswer StatesOf(GetNames get) =>
+        new(
+            decrees.Current,
+            decrees.ViewDecree,
+            Math.Max(segments.NamedDecree, decrees.ViewDecree),
+            [.. get.Names.Select(StateOf)]
+        );
+
     public SegmentAnswer Show(ShowSegment show)
     {
         KeyOwner asker = KeyOwner.Of(show.Segment.Value);
@@ -139,6 +147,16 @@ internal sealed class SegmentQueries(
         }
         return new DropsAnswer(RumError.None, "", decrees.Current, decrees.ViewDecree, cut, More: false);
     }
+
+    // With the rights of an open.
+    private NameState StateOf(WatchedName name) =>
+        segments.Names.Find(name.Key, name.Asker) switch
+        {
+            null when segments.Names.IsAmbiguous(name.Key, name.Asker) => new() { Refusal = RumError.InvalidArgument },
+            null => default,
+            var it when !name.Asker.MayUse(it.Id) => new() { Refusal = RumError.Forbidden },
+            var it => new(it.Id.Value, it.Size, HealthQuery.HasLostPages(it, segments, shards)),
+        };
 
     private SegmentInfo Info(SegmentRecord segment, bool withTag) =>
         withTag

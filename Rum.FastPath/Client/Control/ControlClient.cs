@@ -175,6 +175,13 @@ public sealed unsafe partial class ControlClient : IDisposable
     /// <summary>When <see cref="TryEnd"/> has something to do though nothing has come.</summary>
     public long NextDeadlineNs => Math.Min(_asked.SentNs + _asked.ResendAfterNs, _asked.EndNs);
 
+    /// <summary>Takes another answer to the request that has ended, as a subscription gets them.</summary>
+    internal bool TryTakeFurther(out ControlReply reply)
+    {
+        _assembly.Reset();
+        return Receive(_asked.Type, _asked.Session, out reply);
+    }
+
     private ControlReply Exchange(
         FrameType type,
         SessionId session,
@@ -313,7 +320,8 @@ public sealed unsafe partial class ControlClient : IDisposable
         && header->Type == FrameType.ControlAnswer
         && ((ControlFrame*)header)->Error == RumError.None;
 
-    private void Wait(long waitNs)
+    /// <summary>Blocks until something may have come, for at most this time and at most 50 ms.</summary>
+    internal void Wait(long waitNs)
     {
         if (waitNs <= 0)
             return;

@@ -1,22 +1,25 @@
 // The page /rum: asks this silo once a second while it is in view, and draws what it says. Texts go in as text, never as markup.
 'use strict';
 
-const PERIOD_MS = 1000, HISTORY = 60, CARDS_MAX = 60;
-const colours = ['#2563eb', '#c2410c', '#15803d', '#7c3aed', '#a16207', '#be185d', '#0e7490', '#4d7c0f'];
+const RING_PERIOD_MS = 3000, HISTORY = 60, CARDS_MAX = 60;
 
 /** @typedef {{ read: number, written: number }} Rates */
 /** @type {Map<number, { at_ms: number, read: number, written: number, rates: Rates | null }>} A silo's counters when they were asked last, by its number. */
 const before = new Map();
 /** @type {Map<number, number[]>} Pages a second of a silo, the latest last. */
 const past = new Map();
-let asking = false;
-const { svg, bytes, time } = RumUsage;
+const { Freshness, svg, bar, bytes, time, plural, update, get, repeat, color: colour } = RumParts;
+const ask = (/** @type {string} */ path) => get(`rum/api/${path}`);
+const health = new RumHealth(() => ask('health'));
+const ring = new RumRing(query => ask(`placement?${query}`), () => health.report?.silos ?? []);
+const sections = ['.figures', '#silos', '#shards', '#times', '#events']
+  .map(selector => new Freshness(/** @type {HTMLElement} */ (document.querySelector(selector))));
+/** Null unless this viewer may see names. @type {UsageEvent[] | null} */
+let namedEvents = null;
 const view = new RumUsage.View(query => ask(`usage?${query}`));
 
 const $ = (/** @type {string} */ id) => /** @type {HTMLElement} */ (document.getElementById(id));
 const part = (/** @type {Element} */ of, /** @type {string} */ selector) => /** @type {HTMLElement} */ (of.querySelector(selector));
-const colour = (/** @type {number} */ silo) => colours[(silo - 1) % colours.length];
-const plural = (/** @type {number} */ n, /** @type {string} */ what) => `${n} ${what}${n === 1 ? '' : 's'}`;
 const count = (/** @type {number} */ n) =>
   n >= 1e6 ? (n / 1e6).toFixed(2) + 'M' : n >= 1e4 ? (n / 1e3).toFixed(0) + 'k' : n >= 1e3 ? (n / 1e3).toFixed(1) + 'k' : Math.round(n).toString();
 
@@ -30,12 +33,6 @@ function make(tag, text, css) {
 
 function put(/** @type {Element} */ element, /** @type {string} */ text) {
   if (element.textContent !== text) element.textContent = text;
-}
-
-async function ask(/** @type {string} */ path) {
-  const response = await fetch(location.origin + '/rum/api/' + path, { cache: 'no-store' });
-  if (!response.ok) throw new Error((await response.text()).trim() || 'HTTP ' + response.status);
-  return response.json();
 }
 
 // Rates since the last answer of that silo; a counter that fell belongs to a new incarnation.
@@ -64,23 +61,14 @@ function showCluster(/** @type {OverviewReport} */ overview) {
   put($('lost'), String(cluster.shards.lost));
   put($('survivable'), 'Survives: ' + cluster.survivable + '.');
   put($('snapshot-notes'), overview.snapshot_notes.join('\n'));
-  const problems = $('problems');
-  problems.hidden = overview.problems.length === 0;
-  // Seconds change all the time: who reads it aloud is told once.
-  if (problems.dataset.said === String(overview.problems)) return;
-  problems.dataset.said = String(overview.problems);
-  problems.replaceChildren(...overview.problems.map(problem => make('li', problem)));
 }
 
 function siloCard(/** @type {SiloReport} */ silo) {
   const card = make('li');
   card.id = 'silo-' + silo.id;
   card.style.setProperty('--silo', colour(silo.id));
-  const title = make('h3');
-  title.append(make('span', silo.name), make('span', '', 'badge'));
-  const meter = /** @type {HTMLMeterElement} */ (make('meter'));
-  meter.min = 0;
-  meter.setAttribute('aria-label', 'Memory allocated');
+  const title = make('h3', silo.name);
+  const condition = make('div', ' ', 'usage condition'), meter = make('div', ' ', 'usage meter');
   const figures = make('div', undefined, 'rates');
   for (const name of ['read', 'written']) {
     const cell = make('p', name + ' '), value = make('strong', '-');
@@ -90,34 +78,29 @@ function siloCard(/** @type {SiloReport} */ silo) {
   }
   const spark = svg('svg', { class: 'spark', viewBox: '0 0 60 10', preserveAspectRatio: 'none', 'aria-hidden': 'true' });
   spark.append(svg('path', { d: '' }));
-  card.append(title, make('p', '', 'quiet where'), meter, make('p', '', 'quiet room'), figures, spark, make('p', '', 'quiet missing'));
+  card.append(title, condition, make('p', '', 'quiet where'), meter, make('p', '', 'quiet room'), figures, spark, make('p', '', 'quiet missing'));
   return card;
 }
 
 /** @param {HTMLElement} card @param {SiloReport} silo @param {LiveReport} live @param {Rates | null} now @param {string} trouble */
 function showSilo(card, silo, live, now, trouble) {
-  // The council can't tell a dead silo from one that is cut off; its web page is asked too before this says dead.
-  const state = silo.state === 'silent' && live.missing === 'it does not answer' ? 'dead' : silo.state, badge = part(card, '.badge');
-  badge.dataset.state = state;
-  card.dataset.dead = String(state === 'dead');
-  put(badge, state === 'dead' ? `dead: silent for ${silo.silent_seconds.toFixed(0)} s` : state === 'silent' ? `silent for ${silo.silent_seconds.toFixed(0)} s` : state);
+  const state = health.report?.silos.find(it => it.id === silo.id);
+  card.dataset.dead = String(state?.condition === 'dead');
+  if (state) update(part(card, '.condition').childNodes[0], health.condition(state));
   put(part(card, '.where'), [`silo ${silo.id}${silo.name === silo.endpoint ? '' : ' at ' + silo.endpoint}`, silo.council && 'council', silo.label, trouble && `doesn't vote: ${trouble}`].filter(Boolean).join(', '));
-  const meter = /** @type {HTMLMeterElement} */ (part(card, 'meter'));
-  meter.max = Math.max(1, silo.capacity_bytes);
-  meter.value = silo.charged_bytes;
-  put(part(card, '.room'), `${bytes(silo.charged_bytes)} of ${bytes(silo.capacity_bytes)} allocated` + (live.missing ? '' : `, ${count(live.pages)} pages stored`)
-    + (silo.shards_learning ? `, copies ${plural(silo.shards_learning, 'shard')}` : ''));
+  update(part(card, '.meter').childNodes[0], bar(silo.capacity_bytes, { other: silo.charged_bytes }));
+  put(part(card, '.room'), `${bytes(silo.charged_bytes)} of ${bytes(silo.capacity_bytes)} allocated` + (live.missing ? '' : `, ${count(live.pages)} pages stored`));
   put(part(card, '[data-rate=read]'), now ? count(now.read) : '-');
   put(part(card, '[data-rate=written]'), now ? count(now.written) : '-');
-  put(part(card, '.missing'), live.missing);
-  const line = past.get(silo.id) ?? [], top = Math.max(1, ...line);
+  put(part(card, '.missing'), live.missing && `No current figures: ${live.missing}.`);
+  const line = live.missing ? [] : past.get(silo.id) ?? [], top = Math.max(1, ...line);
   part(card, '.spark path').setAttribute('d', line.map((value, i) => `${i ? 'L' : 'M'}${60 - line.length + i} ${(9.5 - 9 * value / top).toFixed(2)}`).join(''));
 }
 
 function showSilos(/** @type {OverviewReport} */ overview) {
   const total = { read: 0, written: 0, known: false };
-  const concern = (/** @type {SiloReport} */ silo) => silo.state === 'silent' ? 0 : silo.state === 'draining' ? 1 : 2;
-  const there = overview.cluster.silos.filter(silo => silo.state !== 'left').sort((a, b) => concern(a) - concern(b) || a.id - b.id);
+  const order = new Map(health.report?.silos.map((silo, i) => [silo.id, i]));
+  const there = overview.cluster.silos.toSorted((a, b) => (order.get(a.id) ?? 0) - (order.get(b.id) ?? 0));
   const cards = [];
   for (const silo of there) {
     const live = /** @type {LiveReport} */ (overview.live.find(one => one.silo === silo.id)), now = rates(live);
@@ -127,12 +110,13 @@ function showSilos(/** @type {OverviewReport} */ overview) {
     showSilo(card, silo, live, now, overview.cluster.council.find(seat => seat.silo === silo.id)?.trouble ?? '');
     cards.push(card);
   }
-  const list = $('silo-list'), left = overview.cluster.silos.length - there.length;
+  const list = $('silo-list');
   if (cards.length !== list.children.length || cards.some((card, i) => card !== list.children[i])) list.replaceChildren(...cards);
-  put($('silo-words'), [there.length > cards.length && `${there.length - cards.length} more; rum status --lines 0 lists all`, left > 0 && `${plural(left, 'silo')} left the cluster`].filter(Boolean).join('. '));
+  const more = there.length - cards.length;
+  put($('silo-words'), more ? `${more} more; rum status --lines 0 lists all` : '');
   put($('reads'), total.known ? count(total.read) + '/s' : '-');
   put($('writes'), total.known ? count(total.written) + '/s' : '-');
-  showShards(overview.cluster, there);
+  showShards(overview.cluster, there.filter(silo => silo.state !== 'left'));
 }
 
 // How evenly they are spread is what there is to see: a bar for each silo, the part of it in use in full colour.
@@ -212,33 +196,40 @@ function showEvents(/** @type {UsageEvent[]} */ events, /** @type {string} */ mi
   }));
 }
 
-async function tick() {
-  if (document.hidden || asking) return;
-  asking = true;
+async function refreshCluster() {
   try {
+    await health.refresh();
+    if (health.failure) throw new Error(health.failure);
     /** @type {OverviewReport} */
     const overview = await ask('overview?names=true');
     showCluster(overview);
     showSilos(overview);
     showTimes(overview.live);
-    view.dashboard = await ask('dashboard') ? '/dashboard/' : null;
+    showEvents(namedEvents ?? overview.events, namedEvents ? '' : overview.events_missing);
+    view.dashboard = await ask('dashboard') ? 'dashboard/' : null;
     $('dashboard').hidden = view.dashboard === null;
-    const usage = await view.refresh();
-    if (usage?.names) showEvents(usage.events, '');
-    else showEvents(overview.events, overview.events_missing);
+    for (const section of sections) section.renew();
     $('link').dataset.state = 'live';
     put($('link'), 'live');
   } catch (error) {
+    for (const section of sections) section.fail(/** @type {Error} */ (error).message);
     $('link').dataset.state = 'lost';
-    put($('link'), 'no answer: ' + /** @type {Error} */ (error).message);
-  } finally {
-    asking = false;
+    put($('link'), 'no answer');
   }
 }
 
+async function refreshUsage() {
+  const usage = await view.refresh();
+  health.affected = usage?.affected ?? [];
+  namedEvents = usage?.names ? usage.events : null;
+}
+
+view.locate = (title, segments) => ring.choose(title, segments);
+$('problems').append(health.element);
 $('memory').append(view.memory);
 $('sessions').append(view.programs);
 $('segments').append(view.data);
-document.addEventListener('visibilitychange', tick);
-setInterval(tick, PERIOD_MS);
-tick();
+$('ring').append(ring.element);
+repeat(refreshCluster);
+repeat(refreshUsage);
+repeat(() => ring.refresh(), RING_PERIOD_MS);

@@ -4,44 +4,9 @@
 // eslint-disable-next-line no-unused-vars -- the scripts of both pages use it
 const RumUsage = (() => {
   const ROWS = 8, ROWS_ALL = 200, CHART_SECONDS = 300;
+  const { Panel, make, svg, bytes, time, count, badge, button, bar, table } = RumParts;
 
   /** @typedef {Node | string} Content */
-
-  /** @param {string} tag @param {string} css @param {Content[]} children */
-  function make(tag, css, ...children) {
-    const element = document.createElement(tag);
-    if (css) element.className = css;
-    element.append(...children);
-    return element;
-  }
-
-  /** @param {string} tag @param {Record<string, string | number>} attributes @param {Content[]} children */
-  function svg(tag, attributes, ...children) {
-    const element = document.createElementNS('http://www.w3.org/2000/svg', tag);
-    for (const [name, value] of Object.entries(attributes)) element.setAttribute(name, String(value));
-    element.append(...children);
-    return element;
-  }
-
-  /** Changes only what differs, so that a link keeps the focus. @param {Node} shown @param {Node} wanted */
-  function update(shown, wanted) {
-    if (shown.isEqualNode(wanted)) return;
-    const alike = shown.hasChildNodes() && shown.childNodes.length === wanted.childNodes.length
-      && shown.cloneNode().isEqualNode(wanted.cloneNode());
-    if (alike) [...wanted.childNodes].forEach((child, i) => update(shown.childNodes[i], child));
-    else shown.parentNode?.replaceChild(wanted, shown);
-  }
-
-  function bytes(/** @type {number} */ n) {
-    const units = ['B', 'KiB', 'MiB', 'GiB', 'TiB', 'PiB'];
-    const unit = Math.min(units.length - 1, Math.floor(Math.log2(Math.max(1, n)) / 10));
-    return `${Number((n / 1024 ** unit).toFixed(unit > 2 ? 2 : 1))} ${units[unit]}`;
-  }
-
-  function time(/** @type {number} */ ns) {
-    const unit = ns >= 1e9 ? 3 : ns >= 1e6 ? 2 : ns >= 1e3 ? 1 : 0;
-    return `${Number((ns / 1000 ** unit).toPrecision(3))} ${['ns', 'µs', 'ms', 's'][unit]}`;
-  }
 
   function age(/** @type {number} */ timeMs) {
     const minutes = Math.max(0, Date.now() - timeMs) / 60_000;
@@ -50,39 +15,12 @@ const RumUsage = (() => {
     return minutes >= 1 ? `${Math.floor(minutes)} min ago` : 'just now';
   }
 
-  const count = (/** @type {number} */ n) => n.toLocaleString('en');
   const alert = (/** @type {string} */ text) => make('strong', 'usage-alert', text);
   const noted = (/** @type {Content} */ main, /** @type {string} */ note) =>
     make('span', '', main, make('small', '', note));
-  const button = (/** @type {string} */ name, /** @type {string} */ value, /** @type {string} */ text) =>
-    Object.assign(make('button', '', text), { name, value });
   const programName = (/** @type {ProgramUsage} */ it) =>
     (it.name || `session ${it.session}`) + (it.label && ` (${it.label})`);
   const dataName = (/** @type {DataUsage} */ it) => it.name || `key ${it.key}`;
-
-  /** Segments of a bar, as shares of its length. @param {number} whole @param {Record<string, number>} parts */
-  function bar(whole, parts) {
-    let x = 0;
-    const rects = Object.entries(parts).map(([css, size]) => {
-      const width = 100 * size / Math.max(1, whole);
-      return svg('rect', { class: `usage-${css}`, x: (x += width) - width, width, height: 1 });
-    });
-    const box = { class: 'usage-bar', viewBox: '0 0 100 1', preserveAspectRatio: 'none', 'aria-hidden': 'true' };
-    return svg('svg', box, ...rects);
-  }
-
-  /**
-   * The second column holds the memory, and a last row what the list leaves out. A head with '>' is of figures.
-   * @param {string[]} heads @param {Content[][]} rows @param {Remainder} [rest]
-   */
-  function table(heads, rows, rest) {
-    const row = (/** @type {string} */ tag, /** @type {Content[]} */ cells) =>
-      make('tr', '', ...heads.map((head, i) => make(tag, head[0] === '>' ? 'usage-figure' : '', cells[i] ?? '')));
-    const more = rest?.count ? [[button('more', '', `${count(rest.count)} more`), bytes(rest.bytes)]] : [];
-    return make('div', 'usage-scroll', make('table', '',
-      make('thead', '', row('th', heads.map(head => head.replace('>', '')))),
-      make('tbody', '', ...[...rows, ...more].map(cells => row('td', cells)))));
-  }
 
   /** @param {string} title @param {PagingPoint[]} points @param {'faults_per_second' | 'wait_percent'} field */
   function chart(title, points, field) {
@@ -122,6 +60,28 @@ const RumUsage = (() => {
     ];
   }
 
+  const HEALTH = new Map([['lost', 'pages lost'], ['unreachable', 'unreachable'], ['degraded', 'copy missing']]);
+  const flagged = (/** @type {Content} */ name, /** @type {string} */ health) =>
+    health ? make('span', '', name, ' ', badge(health, HEALTH.get(health))) : name;
+  const duration = (/** @type {number} */ seconds) => seconds < 120 ? `${seconds} s`
+    : seconds < 7200 ? `${Math.ceil(seconds / 60)} min` : `${Math.ceil(seconds / 3600)} h`;
+  const locate = (/** @type {string} */ title, /** @type {string[]} */ segments) =>
+    Object.assign(button('locate', segments.join(), 'locate'), { title });
+
+  // A leader before 0.4 reports only the silence.
+  function lifecycle(/** @type {ProgramUsage} */ it) {
+    if (it.state !== 'unresponsive' && !it.silent_seconds) return noted('active', 'freed at its exit');
+    const freed = typeof it.freed_in_seconds === 'number' ? `; freed within ${duration(it.freed_in_seconds)}` : '';
+    return noted(badge('unresponsive'), `for ${duration(it.silent_seconds)}${freed}`);
+  }
+
+  function mapFacts(/** @type {DataUsage} */ { kind, map }) {
+    if (!map) return kind === 'map' ? 'entries are counted when it is next used' : '';
+    const gets = map.hits + map.misses;
+    return `${map.complete ? '' : 'at least '}${count(map.entries)} ${map.entries === 1 ? 'entry' : 'entries'}, `
+      + (gets ? `hit rate ${Number((100 * map.hits / gets).toFixed(1))}%` : 'no gets since it was opened');
+  }
+
   /** Three panels that a page puts into its own frames, with the search and the choice of a program. */
   class View {
     /** The address of Orleans' dashboard; null if there is none. @type {string | null} */
@@ -130,9 +90,12 @@ const RumUsage = (() => {
       id: 'usage-search', type: 'search', maxLength: 255, ariaLabel: 'Search programs and named data',
       placeholder: 'Search by name, tenant, host, user or label',
     });
-    memory = make('div', 'usage', make('div', ''), this.#search);
-    programs = make('div', 'usage', make('div', ''));
-    data = make('div', 'usage', make('div', ''));
+    /** Shows segments on the ring. @type {(title: string, segments: string[]) => void} */
+    locate = () => {};
+    #panels = [new Panel(this.#search), new Panel(), new Panel()];
+    memory = this.#panels[0].element;
+    programs = this.#panels[1].element;
+    data = this.#panels[2].element;
     #chosen = new URLSearchParams(location.search).get('session')?.match(/^\d+$/)?.[0] ?? '0';
     #rows = ROWS;
     #turn = 0;
@@ -146,19 +109,21 @@ const RumUsage = (() => {
         panel.addEventListener('click', ({ target }) => target instanceof HTMLButtonElement && this.#press(target));
     }
 
-    /** Shows the latest report and returns it, or shows why there is none. */
+    /** Shows the latest report and returns it, or marks the last one as old. */
     async refresh() {
       const turn = ++this.#turn;
       const query = new URLSearchParams({ search: this.#search.value, rows: `${this.#rows}`, program: this.#chosen });
-      const usage = await this.#ask(query).catch((/** @type {Error} */ error) => `No answer: ${error.message}`);
-      const contents = typeof usage === 'string' ? [[usage], [], []]
-        : [this.#memory(usage), this.#programs(usage), this.#data(usage)];
-      for (const [i, panel] of turn === this.#turn ? [this.memory, this.programs, this.data].entries() : [])
-        update(panel.childNodes[0], make('div', '', ...contents[i]));
+      const usage = await this.#ask(query).catch((/** @type {Error} */ error) => error.message);
+      const contents = [this.#memory, this.#programs, this.#data];
+      for (const [i, panel] of turn === this.#turn ? this.#panels.entries() : []) {
+        if (typeof usage === 'string') panel.fail(usage);
+        else panel.show(...contents[i].call(this, usage));
+      }
       return typeof usage === 'string' ? null : usage;
     }
 
     async #press(/** @type {HTMLButtonElement} */ pressed) {
+      if (pressed.name === 'locate') return this.locate(pressed.title, pressed.value.split(','));
       if (pressed.name === 'program') this.#chosen = pressed.value;
       else if (this.#rows < ROWS_ALL) this.#rows = ROWS_ALL;
       else this.#search.focus();
@@ -184,7 +149,7 @@ const RumUsage = (() => {
           make('strong', '', `${bytes(programs + data + other)} of ${bytes(all.capacity_bytes)}`),
           part('programs', `programs ${bytes(programs)}`),
           part('data', `named data ${bytes(data)}`),
-          other ? part('other', `being freed or not attributed ${bytes(other)}`) : '',
+          other ? part('other', `being freed, offline or not attributed ${bytes(other)}`) : '',
           make('small', '', 'Every copy counts.')),
         bar(all.capacity_bytes, { programs, data, other }),
         make('div', 'usage-findings', ...this.#findings(usage)),
@@ -194,7 +159,7 @@ const RumUsage = (() => {
 
     * #findings(/** @type {UsageReport} */ usage) {
       if (!usage.names)
-        yield make('p', '', Object.assign(make('a', '', 'Log in'), { href: '/rum/login' }), ' to see names and hosts.');
+        yield make('p', '', Object.assign(make('a', '', 'Log in'), { href: 'rum/login' }), ' to see names and hosts.');
       const unused = usage.largest_unused;
       if (unused)
         yield make('p', '', alert('Largest data that no program has open: '),
@@ -212,16 +177,18 @@ const RumUsage = (() => {
         const facts = [
           it.host && `${it.user}@${it.host}`,
           it.tenant && `tenant ${it.tenant}`,
-          it.silent_seconds ? `unresponsive for ${it.silent_seconds} s` : !it.paging && 'no statistics',
+          !it.silent_seconds && !it.paging && 'no statistics',
         ];
         return [
-          noted(this.#grain('session', it.session, programName(it)), facts.filter(Boolean).join(', ')),
+          noted(flagged(this.#grain('session', it.session, programName(it)), it.health),
+            facts.filter(Boolean).join(', ')),
           noted(bytes(it.bytes), it.open_bytes ? `+ ${bytes(it.open_bytes)} named` : ''),
+          lifecycle(it),
           ...it.paging ? pagingCells(it.paging) : Array(5).fill(''),
           button('program', it.session, 'details'),
         ];
       });
-      const heads = ['Program', '>Remote', '>Local', '>Waits', '>Faults/s', '>Latency', '>Traffic', '>'];
+      const heads = ['Program', '>Remote', 'State', '>Local', '>Waits', '>Faults/s', '>Latency', '>Traffic', '>'];
       return [table(heads, rows, usage.other_programs), usage.detail ? this.#detail(usage.detail) : ''];
     }
 
@@ -236,7 +203,8 @@ const RumUsage = (() => {
         make('p', '', make('strong', '', `${programName(program)}. `),
           program.paging?.advice ?? 'It has sent no statistics lately. Programs send them from version 0.3 on.'),
         make('div', 'usage-charts', ...charts),
-        make('small', '', ...links));
+        make('small', '', ...links, ...segments.length
+          ? [' (', locate(programName(program), segments.map(it => it.segment)), ')'] : []));
     }
 
     #data(/** @type {UsageReport} */ usage) {
@@ -244,13 +212,16 @@ const RumUsage = (() => {
       const users = (/** @type {DataUsage} */ it) => it.sessions === 0 ? alert('no program')
         : it.kind === 'map' ? 'the silos' : it.open_in + (it.sessions > 1 ? ` and ${it.sessions - 1} more` : '');
       const rows = usage.data.map(it => [
-        this.#grain('segment', it.segment, dataName(it)), bytes(it.bytes), it.kind, it.tenant, users(it),
+        make('span', '', flagged(this.#grain('segment', it.segment, dataName(it)), it.health),
+          mapFacts(it) && make('small', '', mapFacts(it))),
+        bytes(it.bytes), it.kind, it.tenant, users(it),
         bytes(it.size_bytes), `${it.copies}`, it.created_time_ms ? age(it.created_time_ms) : 'unknown',
+        locate(dataName(it), it.segments ?? [it.segment]),
       ]);
-      const heads = ['Name', '>Memory', 'Kind', 'Tenant', 'Open in', '>Size', '>Copies', '>Created'];
+      const heads = ['Name', '>Memory', 'Kind', 'Tenant', 'Open in', '>Size', '>Copies', '>Created', '>'];
       return [table(heads, rows, usage.other_data)];
     }
   }
 
-  return { View, make, svg, table, update, bytes, time };
+  return { View };
 })();

@@ -3,6 +3,7 @@ using Rum.Cli.Output;
 using Rum.Core.Council;
 using Rum.Silo.Http;
 using Rum.Silo.Reporting;
+using Rum.Silo.Usage;
 using Command = System.CommandLine.Command;
 
 namespace Rum.Cli.Commands;
@@ -34,7 +35,10 @@ internal static class StatusCommands
                 else
                 {
                     int max = lines.Max(parsed, json: false);
-                    Report.Write(StatusText.Lines(report, (await council.SilentAsync()).Values, Report.Width, max));
+                    var silent = (await council.SilentAsync()).Values;
+                    Report.Write(
+                        StatusText.Lines(report, silent, Report.Width, max, await AffectedAsync(council, report))
+                    );
                     Lines.SayRest(max, report.Silos.Count, "silos");
                 }
             }
@@ -82,6 +86,22 @@ internal static class StatusCommands
             }
         );
         return command;
+    }
+
+    // Null for a tenant, whom the council does not tell.
+    private static async Task<IEnumerable<string>?> AffectedAsync(CommandCouncil council, ClusterReport cluster)
+    {
+        if (ClusterHealth.Of(cluster).Level is "healthy" or "warning")
+            return null;
+        try
+        {
+            CouncilAnswer answer = await council.AskAnyAsync(new GetUsage(Rows: 1, WithNames: true));
+            return UsageReport.Of(answer)?.Affected?.Select(static it => it.Text);
+        }
+        catch (CommandFailedException)
+        {
+            return ["unknown: the council has stopped answering"];
+        }
     }
 
     /// <summary>

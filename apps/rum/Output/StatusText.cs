@@ -17,13 +17,15 @@ internal static class StatusText
         ClusterReport cluster,
         IReadOnlyCollection<SilentSession> silent,
         int width,
-        int silosMax
+        int silosMax,
+        IEnumerable<string>? affected = null
     ) =>
         [
-            .. Facts.Lines(Of(cluster, silent), width),
+            .. Facts.Lines(Of(cluster, ClusterHealth.Of(cluster), silent), width),
             .. Facts
                 .Lines(Problems.Of(cluster).Select(static problem => ("problem", problem)), width)
                 .Select(Report.Red),
+            .. Facts.Lines((affected ?? []).Select(static text => ("affects", text)), width),
             "",
             .. Table(FirstSilos(cluster.Silos, silosMax)).Lines(width),
         ];
@@ -49,9 +51,14 @@ internal static class StatusText
             };
     }
 
-    private static IEnumerable<(string, string)> Of(ClusterReport cluster, IReadOnlyCollection<SilentSession> silent) =>
+    private static IEnumerable<(string, string)> Of(
+        ClusterReport cluster,
+        ClusterHealth health,
+        IReadOnlyCollection<SilentSession> silent
+    ) =>
         [
             ("cluster", $"{cluster.ClusterId}, generation {cluster.Generation}, log index {cluster.Decree}"),
+            ("health", $"{health.Level}: {health.Summary}"),
             ("silos", Silos(cluster)),
             (
                 "room",
@@ -77,7 +84,7 @@ internal static class StatusText
             ("council", Council(cluster)),
             .. Plane(cluster),
             ("survives", cluster.Survivable),
-            .. cluster.Warnings.Select(static warning => ("warning", warning)),
+            .. health.Failures.Concat(health.Warnings).Select(static warning => ("warning", warning)),
             .. Security(cluster),
             .. Problems.OpenToLocalUsers(cluster).Select(static warning => ("warning", warning)),
             .. Keys(cluster),

@@ -57,18 +57,22 @@ public sealed class JsonNamesTests
         Assert.Equal(Known.Split('\n', StringSplitOptions.TrimEntries), lines);
     }
 
-    [Fact]
-    public void TheUsageReportHasTheNamesOfItsTypeDeclarations()
+    [Theory]
+    [InlineData("usage.d.ts", "Usage")]
+    [InlineData("health.d.ts", "Reporting")]
+    public void AReportHasTheNamesOfItsTypeDeclarations(string file, string folder)
     {
-        string types = File.ReadAllText(Path.Combine(Repository.Root, "Rum.Silo", "Http", "usage.d.ts"));
+        string types = File.ReadAllText(Path.Combine(Repository.Root, "Rum.Silo", "Http", file));
         MatchCollection interfaces = Regex.Matches(types, @"interface (\w+) \{(.*?)\}", RegexOptions.Singleline);
         Assert.NotEmpty(interfaces);
         foreach (Match one in interfaces)
         {
-            Type type = typeof(UsageJson).Assembly.GetType($"Rum.Silo.Usage.{one.Groups[1]}", throwOnError: true)!;
+            Type type = typeof(UsageJson).Assembly.GetType($"Rum.Silo.{folder}.{one.Groups[1]}", throwOnError: true)!;
             Assert.Equal(
                 Regex.Matches(one.Groups[2].Value, @"(\w+):").Select(static it => it.Groups[1].Value),
-                UsageJson.Default.GetTypeInfo(type)!.Properties.Select(static it => it.Name)
+                (UsageJson.Default.GetTypeInfo(type) ?? HealthJson.Default.GetTypeInfo(type))!.Properties.Select(
+                    static it => it.Name
+                )
             );
         }
     }

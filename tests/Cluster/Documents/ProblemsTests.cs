@@ -102,6 +102,45 @@ public sealed class ProblemsTests
         Assert.DoesNotContain(not, start);
     }
 
+    [Fact]
+    public void EachSiloHasItsConditionAndTheWorstFailureDecidesTheHealth()
+    {
+        SiloReport late = Silo(2) with { State = "silent", SilentSeconds = 2 };
+        ClusterReport cluster = Cluster(
+            Silo(1) with
+            {
+                State = "left",
+            },
+            late,
+            late with
+            {
+                Name = "silo3",
+                IsMarkedDead = true,
+            },
+            Silo(4) with
+            {
+                ShardsLearning = 5,
+            },
+            Silo(5) with
+            {
+                State = "draining",
+                ShardsInUse = 2,
+                ChargedBytes = Mib,
+            }
+        );
+        ClusterHealth health = ClusterHealth.Of(cluster with { Shards = cluster.Shards with { Incomplete = 3 } });
+        Assert.Equal(
+            [("dead", 0), ("slow", 0), ("draining", 2), ("repairing", 5), ("left", 0)],
+            health.Silos.Select(static it => (it.Condition, it.ShardsLeft))
+        );
+        Assert.Equal("2 shards (1 MiB) to move", health.Silos[2].Detail);
+        Assert.Equal("degraded", health.Level);
+        Assert.Equal("healthy", ClusterHealth.Of(Cluster(Silo(1), Silo(2) with { State = "left" })).Level);
+        Assert.Equal("warning", ClusterHealth.Of(Cluster(Silo(1) with { DpdkLinksDown = 1 })).Level);
+        Assert.Equal("unavailable", ClusterHealth.Of(Cluster(late with { ShardsAlone = 1 })).Level);
+        Assert.Equal("damaged", ClusterHealth.Of(cluster with { Shards = cluster.Shards with { Lost = 1 } }).Level);
+    }
+
     private static ClusterReport Cluster(params SiloReport[] silos) =>
         new(
             "",

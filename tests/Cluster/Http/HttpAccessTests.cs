@@ -56,7 +56,7 @@ public sealed class HttpAccessTests
     public async Task TheTokenOfABrowserBecomesACookie()
     {
         (int status, HttpContext context) = await AskAsync("10.0.0.1:7480", "secret", "/rum?token=secret");
-        Assert.Equal((302, "/rum"), (status, context.Response.Headers.Location.ToString()));
+        Assert.Equal((302, "./rum"), (status, context.Response.Headers.Location.ToString()));
         string cookie = context.Response.Headers.SetCookie.ToString();
         Assert.Contains("rum_token=secret", cookie);
         Assert.Contains("httponly", cookie, StringComparison.OrdinalIgnoreCase);

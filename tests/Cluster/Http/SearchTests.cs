@@ -30,10 +30,13 @@ public sealed class SearchTests
     [InlineData("session 7", true, false)]
     [InlineData("session 9", false, true)]
     public void Segments(string search, bool named, bool anonymous) =>
-        Assert.Equal((named, anonymous), (RumPage.Fits(Named, search), RumPage.Fits(Anonymous, search)));
+        Assert.Equal((named, anonymous), (RumPage.Fits(Named, search, true), RumPage.Fits(Anonymous, search, true)));
 
     [Fact]
-    public void APartOfTheKeyFits() => Assert.True(RumPage.Fits(Named, Named.Key[4..20].ToUpperInvariant()));
+    public void APartOfTheKeyFits() => Assert.True(RumPage.Fits(Named, Named.Key[4..20].ToUpperInvariant(), false));
+
+    [Fact]
+    public void ANameIsNotConfirmedWithoutCredentials() => Assert.False(RumPage.Fits(Named, "orders", false));
 
     [Theory]
     [InlineData("", true)]

@@ -69,6 +69,9 @@ public sealed class UpgradeTests
             // These releases open sessions only through grains, and wait up to 20 s for one on a killed silo.
             if (plane == "orleans" && isBefore020)
                 environment["RUM_START_TIMEOUT"] = "60";
+            string watch = NativeProgram.CompileOwn("watch", directory);
+            using (NativeProgram watcher = NativeProgram.Start(watch, environment, "too_old"))
+                Assert.True(await watcher.ExitAsync() == 0, WithLogs(watcher.Output));
             for (int silo = 0; silo < Silos; silo++)
             {
                 // These releases have no clones.

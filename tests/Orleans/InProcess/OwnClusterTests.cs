@@ -193,7 +193,7 @@ public sealed class OwnClusterTests
                     == $"rum.bytes.granted={(await StatusAsync(host)).Members[0].Charged} "
                         + "rum.bytes.offered=268435456 rum.bytes.stored=4096 "
                         + "rum.pages.read.per.second=0 rum.pages.written.per.second=0 rum.segments=2 "
-                        + "rum.segments.stored=1 rum.sessions=1 rum.transport.udp=1";
+                        + "rum.segments.stored=1 rum.sessions=1 rum.silo.id=1 rum.transport.udp=1";
             },
             "the silo's counters show the segment",
             () => counters

@@ -1,0 +1,54 @@
+namespace Rum.Core.Council.Machine;
+
+/// <summary>Finds what failures mean for segments. Valid until the next log entry.</summary>
+/// <param name="unresponsive">The silos that the leader misses, whether or not they are marked dead.</param>
+internal sealed class HealthQuery(
+    SiloTable silos,
+    SegmentTable segments,
+    ShardTable shards,
+    IReadOnlySet<SiloId>? unresponsive
+)
+{
+    private readonly DataHealth?[] _shards = new DataHealth?[shards.Count];
+
+    public static bool HasLostPages(SegmentRecord segment, SegmentTable segments, ShardTable shards) =>
+        IsDamaged(segment, segments) || ShardsOf(segment, shards).Any(it => shards[it].State == ShardState.Lost);
+
+    public DataHealth Of(SegmentRecord segment)
+    {
+        DataHealth worst = IsDamaged(segment, segments) ? DataHealth.Lost : DataHealth.Whole;
+        foreach (int shard in ShardsOf(segment, shards))
+        {
+            DataHealth health = _shards[shard] ??= OfShard(shard);
+            worst = health > worst ? health : worst;
+        }
+        return worst;
+    }
+
+    private static bool IsDamaged(SegmentRecord segment, SegmentTable segments) =>
+        segments.Losses.GetValueOrDefault(segment.Id.Value) is { IsDamaged: true };
+
+    // A run of extents meets no new shard after one turn around the ring.
+    private static IEnumerable<int> ShardsOf(SegmentRecord segment, ShardTable shards)
+    {
+        for (int run = 0; run < segment.Held.Runs.Count; run++)
+        {
+            (long first, long end) = segment.Held.Runs[run];
+            for (long extent = first; extent < Math.Min(end, first + shards.RingShards); extent++)
+                yield return shards.ShardOf(segment, extent).Value;
+        }
+    }
+
+    private DataHealth OfShard(int index)
+    {
+        ShardRecord shard = shards[index];
+        if (shard.State != ShardState.Served)
+            return shard.State == ShardState.Lost ? DataHealth.Lost : DataHealth.Whole;
+        int copies = shard.Replicas.Count(it =>
+            it.State == ReplicaState.InSync && silos.IsResponsive(it) && unresponsive?.Contains(it.Silo) != true
+        );
+        return copies == 0 ? DataHealth.Unreachable
+            : copies < shards.CopiesOf(index) ? DataHealth.Degraded
+            : DataHealth.Whole;
+    }
+}

@@ -1,0 +1,78 @@
+using Rum.Core;
+using Rum.Core.Council;
+using Rum.Grains.Watching;
+
+namespace Rum.Grains.Segments;
+
+/// <content>Its watchers. It stays active while it has any, and takes them along when it migrates.</content>
+internal sealed partial class SegmentGrain : IWatchedSegment, IGrainMigrationParticipant, IDisposable
+{
+    private const string WatchersKey = "rum.watchers";
+
+    // Null while nobody watches, as is the case for most segments.
+    private volatile SegmentWatchers? _watchers;
+    private IGrainTimer? _expiry;
+    private SegmentAudience[]? _migrated;
+
+    /// <inheritdoc/>
+    public async Task<SegmentNotice?> SubscribeAsync(ISegmentObserver observer, uint asker, ulong atLeast)
+    {
+        RefuseLookup();
+        // A name without a segment follows the ring too, so that its grain leaves a silo that is drained.
+        Shard ??= await ring.FindAsync(this.GetPrimaryKeyString(), isNew: false);
+        return await Watchers().SubscribeAsync(observer, new WatchedName(_key.Value, new KeyOwner(asker)), atLeast);
+    }
+
+    /// <inheritdoc/>
+    public void OnDehydrate(IDehydrationContext dehydrationContext)
+    {
+        if (_watchers is { } watchers)
+            dehydrationContext.TryAddValue(WatchersKey, watchers.Save());
+    }
+
+    /// <inheritdoc/>
+    public void OnRehydrate(IRehydrationContext rehydrationContext) =>
+        rehydrationContext.TryGetValue(WatchersKey, out _migrated);
+
+    /// <inheritdoc/>
+    public void Dispose() => _watchers?.Dispose();
+
+    private void ResumeWatching()
+    {
+        if (_migrated is not null)
+            Watchers().Load(_migrated);
+        _migrated = null;
+    }
+
+    private SegmentWatchers Watchers()
+    {
+        _expiry ??= this.RegisterGrainTimer(ExpireAsync, SegmentWatchers.Lifetime, SegmentWatchers.Lifetime);
+        return _watchers ??= new SegmentWatchers(GrainContext, feed, OnNotified);
+    }
+
+    // A new version may begin on another silo.
+    private void OnNotified()
+    {
+        counters.Count(GrainCall.SegmentNotify);
+        _wasFreed = false;
+        LeaveSoon();
+    }
+
+    private Task ExpireAsync()
+    {
+        _watchers?.RemoveExpired();
+        if (_watchers is { Count: 0 })
+        {
+            _expiry?.Dispose();
+            (_watchers, _expiry) = (null, null);
+            LeaveSoon();
+        }
+        return Task.CompletedTask;
+    }
+
+    private void DeactivateUnlessWatched()
+    {
+        if (_watchers is null)
+            DeactivateOnIdle();
+    }
+}

@@ -242,9 +242,11 @@ public sealed partial class SiloNode : IAsyncDisposable
     /// <summary>The programs that watch names here.</summary>
     internal NameWatchers Watchers { get; }
 
-    // Null while it is out of touch with the council. Waiting for Orleans does not count.
+    // Null while it is out of touch with the council, or has left. Waiting for Orleans does not count.
     private ulong? HeardDecree =>
-        _membership is { Map: not null } it && (it.Ready || it.Trouble == Plane.ReadinessTrouble) ? it.Decree : null;
+        _membership is { Map: not null, Id.Value: not 0 } it && (it.Ready || it.Trouble == Plane.ReadinessTrouble)
+            ? it.Decree
+            : null;
 
     /// <summary>Its control plane.</summary>
     internal PlaneState Plane { get; }

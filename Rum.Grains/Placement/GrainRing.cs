@@ -61,6 +61,22 @@ internal sealed class GrainRing(
     public SiloAddress? Elsewhere(ShardId shard) =>
         SiloOf(shard) is { } home && !home.Equals(self.SiloAddress) ? home : null;
 
+    /// <summary>
+    /// As <see cref="Elsewhere"/>, for a grain with state. That leaves when a drain begins, because a drained silo
+    /// never gets the view in which its last shards have moved.
+    /// </summary>
+    public SiloAddress? ElsewhereAheadOfDrain(ShardId shard)
+    {
+        if (node.Membership.Map is not { View.Members: var members } map)
+            return null;
+        if (Self.Value != 0 && map.Place(shard) is { Member: >= 0 } at && members[at.Member].State == MemberState.Up)
+            return at.Silo == Self ? null : Elsewhere(shard);
+        Member[] up = [.. members.Where(static it => it.State == MemberState.Up)];
+        Member[] others = Array.FindAll(up, it => it.Name != node.Settings.Name);
+        bool stays = others.Length == 0 || Array.Exists(up, it => it.Id == Self);
+        return stays ? null : silos.ActiveSiloOf(others[shard.Value % others.Length].Name);
+    }
+
     /// <summary>Whether this silo holds a shard.</summary>
     public bool IsHere(ShardId shard) => SiloOf(shard) is { } home && home.Equals(self.SiloAddress);
 

@@ -1,5 +1,6 @@
 using Rum.Core;
 using Rum.Core.Council;
+using Rum.Grains.Placement;
 using Rum.Grains.Watching;
 
 namespace Rum.Grains.Segments;
@@ -8,19 +9,18 @@ namespace Rum.Grains.Segments;
 internal sealed partial class SegmentGrain : IWatchedSegment, IGrainMigrationParticipant, IDisposable
 {
     private const string WatchersKey = "rum.watchers";
+    private static readonly TimeSpan UpkeepEvery = TimeSpan.FromSeconds(1);
 
     // Null while nobody watches, as is the case for most segments.
     private volatile SegmentWatchers? _watchers;
-    private IGrainTimer? _expiry;
+    private IGrainTimer? _upkeep;
     private SegmentAudience[]? _migrated;
 
     /// <inheritdoc/>
-    public async Task<SegmentNotice?> SubscribeAsync(ISegmentObserver observer, uint asker, ulong atLeast)
+    public Task<SegmentNotice?> SubscribeAsync(ISegmentObserver observer, uint asker, ulong atLeast)
     {
         RefuseLookup();
-        // A name without a segment follows the ring too, so that its grain leaves a silo that is drained.
-        Shard ??= await ring.FindAsync(this.GetPrimaryKeyString(), isNew: false);
-        return await Watchers().SubscribeAsync(observer, new WatchedName(_key.Value, new KeyOwner(asker)), atLeast);
+        return Watchers().SubscribeAsync(observer, new WatchedName(_key.Value, new KeyOwner(asker)), atLeast);
     }
 
     /// <inheritdoc/>
@@ -46,7 +46,7 @@ internal sealed partial class SegmentGrain : IWatchedSegment, IGrainMigrationPar
 
     private SegmentWatchers Watchers()
     {
-        _expiry ??= this.RegisterGrainTimer(ExpireAsync, SegmentWatchers.Lifetime, SegmentWatchers.Lifetime);
+        _upkeep ??= this.RegisterGrainTimer(UpkeepAsync, UpkeepEvery, UpkeepEvery);
         return _watchers ??= new SegmentWatchers(GrainContext, feed, OnNotified);
     }
 
@@ -58,16 +58,20 @@ internal sealed partial class SegmentGrain : IWatchedSegment, IGrainMigrationPar
         LeaveSoon();
     }
 
-    private Task ExpireAsync()
+    private async Task UpkeepAsync()
     {
         _watchers?.RemoveExpired();
         if (_watchers is { Count: 0 })
         {
-            _expiry?.Dispose();
-            (_watchers, _expiry) = (null, null);
+            _upkeep?.Dispose();
+            (_watchers, _upkeep) = (null, null);
             LeaveSoon();
+            return;
         }
-        return Task.CompletedTask;
+        // A name without a segment follows the ring too, so that its grain leaves a silo that is drained.
+        Shard ??= await ring.FindAsync(this.GetPrimaryKeyString(), isNew: false);
+        if (ring.ElsewhereAheadOfDrain(Shard.Value) is { } home)
+            GrainContext.Migrate(GrainRing.Hint(home));
     }
 
     private void DeactivateUnlessWatched()

@@ -37,8 +37,10 @@ internal sealed partial class SegmentGrain(
     // Its key is not a segment id, but a name or number that was typed into the dashboard. It serves GetState only.
     private bool _isLookup;
 
-    /// <inheritdoc/>
-    public ShardId? Shard { get; private set; }
+    // A watched grain moves by itself.
+    ShardId? IRingGrain.Shard => _watchers is null ? Shard : null;
+
+    private ShardId? Shard { get; set; }
 
     // A watched grain outlives its segment.
     SegmentId IRingGrain.Segment => _watchers is null ? Segment : default;
@@ -233,7 +235,7 @@ internal sealed partial class SegmentGrain(
         if (Shard == first)
             return;
         Shard = first;
-        if (ring.Elsewhere(first) is { } home)
+        if (_watchers is null && ring.Elsewhere(first) is { } home)
             GrainContext.Migrate(GrainRing.Hint(home));
     }
 

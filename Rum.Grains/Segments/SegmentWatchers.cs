@@ -15,7 +15,7 @@ namespace Rum.Grains.Segments;
 internal sealed class SegmentWatchers(IGrainContext grain, NameFeed feed, Action changed) : IDisposable
 {
     /// <summary>How long an observer stays without a renewal.</summary>
-    public static readonly TimeSpan Lifetime = TimeSpan.FromMinutes(1);
+    private static readonly TimeSpan Lifetime = TimeSpan.FromMinutes(1);
 
     private readonly Dictionary<KeyOwner, Audience> _audiences = [];
     private bool _isDisposed;

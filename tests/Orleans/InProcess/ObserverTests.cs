@@ -14,6 +14,7 @@ public sealed class ObserverTests
         await using Grid grid = await Grid.StartAsync(2);
         SessionId session = await grid.OpenSessionAsync(600_000);
         SiloId drained = grid.Nodes.Single(static it => !it.Council.LeadsHere).Membership.Id;
+        SiloId staying = grid.Nodes.Single(static it => it.Council.LeadsHere).Membership.Id;
         uint counter = 0;
         SegmentResult made;
         ISegmentGrain grain;
@@ -33,7 +34,7 @@ public sealed class ObserverTests
 
         await grid.Council.AskAsync(new CommandRequest(default, new Drain(drained, On: true)), default);
         await Eventually.Async(
-            async () => (await grain.DescribeAsync()).Activation != drained.Value,
+            async () => (await grain.DescribeAsync()).Activation == staying.Value,
             "the grain moves"
         );
         await grid.Calls.DecideAsync(new(session, 0, ++counter), new Resize(session, made.Segment, 8192), default);

@@ -1,5 +1,7 @@
 using System.Globalization;
+using System.Runtime;
 using Rum.Core.Council;
+using Rum.Silo.Council;
 
 namespace Rum.Bench;
 
@@ -10,12 +12,14 @@ internal static class CouncilCost
     private const int ProgramsPerSilo = 20;
     private const int SilosMax = 1000;
     private const int Rounds = 3;
+    private const int SlicePrograms = 500;
     private static readonly string[] Titles =
     [
         "silos",
         "programs",
         "segments",
         "program us",
+        "baseline us",
         "ratio",
         "log entries",
         "idle ms/s",
@@ -34,21 +38,23 @@ internal static class CouncilCost
         );
         Console.WriteLine($"| {string.Join(" | ", Titles)} |");
         Console.WriteLine($"|{string.Concat(Titles.Select(static _ => "---:|"))}");
-        // Code that is not optimized yet would make the baseline slow, and the ratio too good.
-        for (int i = 0; i < Rounds; i++)
-            Measure(BaselineSilos, ProgramsPerSilo, shards, copies, null);
-        (double baseline, string row) = Measure(BaselineSilos, ProgramsPerSilo, shards, copies, null);
-        Console.WriteLine(row);
+        // Without background collections, the cluster that causes a collection also pays for it.
+        GCSettings.LatencyMode = GCLatencyMode.Batch;
+        using var baseline = new ModelCluster(BaselineSilos, ProgramsPerSilo, shards, copies);
+        // Until the code is optimized.
+        for (int i = 0; i < 2 * Rounds; i++)
+            RunUntilCheckpoint(baseline, baseline);
+        Console.WriteLine(Row(BaselineSilos, ProgramsPerSilo, shards, copies, baseline));
         foreach (int silos in sizes.Where(static it => it <= SilosMax))
-            Console.WriteLine(Measure(silos, silos * ProgramsPerSilo, shards, copies, baseline).Row);
+            Console.WriteLine(Row(silos, silos * ProgramsPerSilo, shards, copies, baseline));
     }
 
-    private static (double Us, string Row) Measure(int silos, int programs, int shards, byte copies, double? baseline)
+    private static string Row(int silos, int programs, int shards, byte copies, ModelCluster baseline)
     {
         using var cluster = new ModelCluster(silos, programs, shards, copies);
         GC.Collect();
-        RunUntilCheckpoint(cluster);
-        (double us, double entries) = Median(() => RunUntilCheckpoint(cluster));
+        RunUntilCheckpoint(cluster, baseline);
+        (double ratio, double us, double entries) = Median(() => RunUntilCheckpoint(cluster, baseline));
         double idle = Median(() => CpuMs(cluster.Idle));
         ClusterStatus status = cluster.Council.Ask<StatusAnswer>(new Describe()).Status;
         double balance = status.Members.Max(static it => it.Charged) / status.Members.Average(static it => it.Charged);
@@ -56,25 +62,37 @@ internal static class CouncilCost
             drained = 0;
         double join = CpuMs(() => joined = cluster.Join()),
             drain = CpuMs(() => drained = cluster.Drain());
-        string row = string.Create(
+        return string.Create(
             CultureInfo.InvariantCulture,
-            $"| {silos:N0} | {status.Sessions:N0} | {status.Segments:N0} | {us:F1} | {us / (baseline ?? us):F2} "
+            $"| {silos:N0} | {status.Sessions:N0} | {status.Segments:N0} | {us:F1} | {us / ratio:F1} | {ratio:F2} "
                 + $"| {entries:F1} | {idle:F1} | {balance:F2} | {joined:N0} | {join:F0} | {drained:N0} | {drain:F0} |"
         );
-        return (us, row);
     }
 
-    // From one checkpoint to the next, so that each program bears its share of one.
-    private static (double Us, double Entries) RunUntilCheckpoint(ModelCluster cluster)
+    // From one checkpoint to the next, so that each program bears its share of one. The two clusters take turns,
+    // so that changes in the machine's speed affect both alike.
+    private static (double Ratio, double Us, double Entries) RunUntilCheckpoint(
+        ModelCluster cluster,
+        ModelCluster baseline
+    )
     {
-        Silo.Council.CouncilCounters before = cluster.Council.Leader.Counters;
-        double programs = 0;
-        double ms = CpuMs(() =>
+        CouncilCounters before = cluster.Council.Leader.Counters;
+        double programs = 0,
+            ms = 0,
+            baselineMs = 0;
+        for (; cluster.Council.Leader.Counters.Checkpoints == before.Checkpoints; programs += SlicePrograms)
         {
-            for (; cluster.Council.Leader.Counters.Checkpoints == before.Checkpoints; programs++)
-                cluster.RunProgram();
-        });
-        return (ms * 1000 / programs, (cluster.Council.Leader.Counters.Decrees - before.Decrees) / programs);
+            baselineMs += CpuMs(() => RunSlice(baseline));
+            ms += CpuMs(() => RunSlice(cluster));
+        }
+        long entries = cluster.Council.Leader.Counters.Decrees - before.Decrees;
+        return (ms / baselineMs, ms * 1000 / programs, entries / programs);
+    }
+
+    private static void RunSlice(ModelCluster cluster)
+    {
+        for (int i = 0; i < SlicePrograms; i++)
+            cluster.RunProgram();
     }
 
     private static T Median<T>(Func<T> measure) =>

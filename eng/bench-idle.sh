@@ -36,13 +36,17 @@ metric() {
 elections() { cat "$directory"/*/*.log | grep -c "became the council's leader"; }
 
 for build in other this; do start_cluster $build; done
+mkfifo "$directory/ready"
+exec 4<> "$directory/ready"
 say "Starting $programs programs on each of two clusters of $count silos."
 for ((i = 0; i < programs; i++)); do
     for build in other this; do
-        RUM_MACHINES=$directory/$build/machines.csv RUM_CACHE=4M "$directory/$build/idle" &
+        RUM_MACHINES=$directory/$build/machines.csv RUM_CACHE=4M "$directory/$build/idle" >&4 &
         pids+=($!)
     done
-    sleep 0.07 # Spreads their heartbeats.
+    # At most eight start at a time.
+    ((i < 3)) || { read -rt 60 -u 4 && read -rt 60 -u 4; } || { say "A program did not start." >&2; exit 1; }
+    sleep 0.03 # Spreads their heartbeats.
 done
 say "Warming up for $warm s, then measuring for $measured s."
 sleep "$warm"

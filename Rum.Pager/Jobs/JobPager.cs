@@ -113,11 +113,12 @@ internal sealed class JobPager : IDisposable
         {
             advanced |= process.Installs.Finish(_engine.Core.Reader);
             if (process.AsksForPins)
-                AnswerPins(process, nowNs);
+                process.AnswerPins(nowNs);
             if (process.Messages.IsReadable || process.IsChanging)
                 advanced |= ReadMessages(process, nowNs);
             if (process.Copies.TakeLoss())
                 Reports.KillForLostStores(process);
+            Reports.Hazards(process);
             process.Space.IsDraining = process.IsChanging;
         }
 
@@ -152,15 +153,6 @@ internal sealed class JobPager : IDisposable
             return !messages.IsEmpty;
         process.FollowChanges();
         return !messages.IsEmpty || !process.IsChanging;
-    }
-
-    private void AnswerPins(JobProcess process, long nowNs)
-    {
-        string? cause = process.Pins.FindCause(process.Control.Io, nowNs);
-        // Where pages can be moved, only read-only and executable ones are affected.
-        if (cause is not null && !process.Control.CanMove)
-            Reports.Pinned(process, cause);
-        process.Control.AnswerPins(mayBePinned: cause is not null);
     }
 
     private void Check(long nowNs)

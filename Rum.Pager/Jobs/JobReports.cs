@@ -17,14 +17,19 @@ internal sealed class JobReports(
     // The first check after a job is watched comes before its pages are counted.
     private const int UnpagedChecksMin = 3;
 
-    private const string Stopped = "the pages of a stopped process cannot leave. Continue that process, or end it";
+    private const string Stopped = "the pages of a stopped process cannot leave. Continue that process, or end it",
+        UnknownOrder =
+            "the program moves and frees the same addresses by direct system calls, whose order the kernel does not "
+            + "report. If two threads did so at the same moment, data may be lost. Use rum swap",
+        StuckMover =
+            "the kernel has not finished evicting a page for 10 s. Some kernels hang on a huge page that is in use "
+            + "for I/O; see rum doctor, and set RUM_PAGER=copy or turn transparent huge pages off";
 
+    private readonly HashSet<string> _said = [];
     private JobProcess[] _processes = [];
     private string[] _postponed = [];
     private bool _saidFull,
-        _saidStopped,
-        _saidPinned,
-        _saidCore;
+        _saidStopped;
     private int _unpagedChecks;
 
     internal UnpagedReports Unpaged { get; } = new(free, budget);
@@ -66,12 +71,15 @@ internal sealed class JobReports(
 
     internal void WriteStatistics(JobProcess process) => process.Stderr.TryWriteLine(statistics().TrimEnd('\n'));
 
-    /// <summary>No page can leave a process, for a cause that <see cref="PinCheck"/> has found.</summary>
-    internal void Pinned(JobProcess process, string cause)
+    /// <summary>Says what keeps a process from being paged safely, each kind once for the job.</summary>
+    internal void Hazards(JobProcess process)
     {
-        if (!_saidPinned)
-            Say($"rum: {ExplainPins(cause)} (process {process.Id})");
-        _saidPinned = true;
+        SayOnce(process, process.Pins.Cause);
+        SayOnce(process, process.Pins.Doubt);
+        if (process.Moves.TakeDoubt() && !_said.Contains(UnknownOrder) && process.HasThreads)
+            SayOnce(process, UnknownOrder);
+        if (process.IsMoverStuck)
+            SayOnce(process, StuckMover);
     }
 
     internal void KillForLostStores(JobProcess process)
@@ -106,10 +114,8 @@ internal sealed class JobReports(
         {
             if (!process.Flags.HasFlag(JoinFlags.KeepStderr))
                 process.Stderr.Follow();
-            if (_saidCore || !process.DumpsIncompleteCore)
-                continue;
-            _saidCore = true;
-            Say($"rum: the core dump will have zeros in place of remote pages (process {process.Id})");
+            if (process.DumpsIncompleteCore)
+                SayOnce(process, "the core dump will have zeros in place of remote pages");
         }
         if (watched && Unpaged.Check(_processes) is { } warning)
             Say(warning);
@@ -131,15 +137,17 @@ internal sealed class JobReports(
         );
     }
 
-    private static string ExplainPins(string cause) =>
-        $"the program's memory stays local while {cause}: eviction by copying cannot tell which pages are pinned for "
-        + "I/O. Use Linux 6.8 or later without RUM_PAGER=copy, or rum swap";
+    private void SayOnce(JobProcess process, string? text)
+    {
+        if (text is not null && _said.Add(text))
+            Say($"rum: {text} (process {process.Id})");
+    }
 
     private string WhyShort(JobProcess process) =>
         capacity.IsFull ? $"{capacity.Explain()}. Add silos, or free memory on them"
         : Outage is { } outage ? $"{outage}. See rum status"
         : budget.IsHeldByStopped ? Stopped
-        : process is { Control.CanMove: false, Pins.Cause: { } cause } ? ExplainPins(cause)
+        : process.Pins.Cause is { } cause ? cause
         : $"{ByteSize.Format(process.Table.Local << Layout.PageShift)} of its local memory could be paged. "
             + $"{Unpaged.Explain()}; raise the limit, or use rum swap";
 }

@@ -70,10 +70,11 @@ static int has_arrived(const struct batch_tools *tools, uint32_t page)
     return byte & 1;
 }
 
+/* After an answer from the pager, this thread may have taken the CPU that the pager needs to leave the gate. */
 static long move_through_gate(const struct batch_tools *tools, uint32_t page, uint32_t count)
 {
     long result = -EAGAIN;
-    if (gate_enter(tools->control)) {
+    if (tools->control->batch == BATCH_ASKED ? gate_enter(tools->control) : gate_await(tools->control)) {
         count = movable_pages(tools, tools->control->addresses[page], count);
         result = count == 0 ? -EPERM : move(tools, page, count);
         if (result == -EBUSY && !has_arrived(tools, page)) result = move_unshared(tools, page, count);
@@ -93,7 +94,7 @@ static int move_run(const struct batch_tools *tools, uint32_t page, uint32_t cou
             memcpy(tools->control->pages[page], place_of(tools, page), (size_t)result);
             for (; result > 0; result -= PAGE) outcomes[page++] = PAGE_MOVED;
         } else if (result == -EINVAL && tried > 1) most = 1; /* the run may span two mappings */
-        else if (result == -EINVAL) outcomes[page++] = PAGE_TO_COPY;
+        else if (result == -EINVAL) page++;
         else if (result == -ENOENT) outcomes[page++] = PAGE_MISSING;
         else if (result == -EAGAIN) return 0;
         else outcomes[page++] = PAGE_KEPT;
@@ -104,19 +105,16 @@ static int move_run(const struct batch_tools *tools, uint32_t page, uint32_t cou
 int batch_move(const struct batch_tools *tools)
 {
     struct control *control = tools->control;
-    memset(control->outcomes, tools->moves ? PAGE_BUSY : PAGE_TO_COPY, BATCH_PAGES);
-    for (uint32_t page = 0; page < control->batch_pages; page++)
-        if (control->addresses[page] == tools->kept) control->outcomes[page] = PAGE_KEPT;
-    if (!tools->moves) return 1;
+    int goes_on = 1;
     clear_staging(tools);
     if (faults_register(tools->faults, (uintptr_t)tools->staging, STAGING_BYTES, 0) != 0) return 0;
-    for (uint32_t page = 0, count; page < control->batch_pages; page += count) {
+    for (uint32_t page = 0, count; goes_on && page < control->batch_pages; page += count) {
         count = batch_run_at(control, page);
-        if (control->outcomes[page] == PAGE_BUSY && !move_run(tools, page, count)) break;
+        if (control->outcomes[page] == PAGE_PENDING) goes_on = move_run(tools, page, count);
     }
     faults_unregister(tools->faults, (uintptr_t)tools->staging, STAGING_BYTES);
     clear_staging(tools);
-    return memchr(control->outcomes, PAGE_TO_COPY, control->batch_pages) != NULL;
+    return goes_on;
 }
 
 void batch_install(const struct batch_tools *tools)

@@ -7,8 +7,8 @@
 
 #include "protocol.h"
 
-/* An outcome that the pager never sees: the page is left to copying.h. */
-enum { PAGE_TO_COPY = PAGE_COPIED + 1 };
+/* An outcome that the pager never sees: the page has not been dealt with yet. */
+enum { PAGE_PENDING = PAGE_COPIED + 1 };
 
 struct batch_tools {
     struct control *control;
@@ -20,7 +20,7 @@ struct batch_tools {
     int moves, filtered;
 };
 
-/* Moves what can be moved. Returns whether other pages have to be copied. */
+/* Moves the pending pages, except those that have to be copied. Returns 0 if it had to stop early. */
 int batch_move(const struct batch_tools *tools);
 
 /* How many pages from the first on are neighbours with the same outcome. */

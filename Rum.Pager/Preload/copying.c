@@ -7,6 +7,7 @@
 #include "faults.h"
 #include "gate.h"
 #include "kernel.h"
+#include "movable.h"
 
 /* Does something to a run of pages. Returns 0 or an error. */
 typedef long step(const struct batch_tools *tools, uint32_t page, uint32_t count);
@@ -99,23 +100,23 @@ static void for_each_run(step *act, const struct batch_tools *tools)
     long result = 0;
     for (uint32_t page = 0, count; page < control->batch_pages; page += count) {
         count = batch_run_at(control, page);
-        if (control->outcomes[page] != PAGE_TO_COPY) continue;
+        if (control->outcomes[page] != PAGE_PENDING) continue;
         /* A run that fails may span two mappings. */
         while (result != -EAGAIN && (result = through_gate(act, tools, page, count)) != 0 && count > 1) count /= 2;
         if (result != 0) memset(&control->outcomes[page], result == -EAGAIN ? PAGE_BUSY : PAGE_KEPT, count);
     }
 }
 
-void copying_protect(const struct batch_tools *tools) { for_each_run(protect, tools); }
+/* Protecting a part of a huge page would hide it from movable.h. */
+static long protect_movable(const struct batch_tools *tools, uint32_t page, uint32_t count)
+{
+    return movable_pages(tools, tools->control->addresses[page], count) < count ? -EPERM : protect(tools, page, count);
+}
+
+void copying_protect(const struct batch_tools *tools) { for_each_run(tools->moves ? protect_movable : protect, tools); }
 
 void copying_take(const struct batch_tools *tools)
 {
     for_each_run(take, tools);
     if (through_gate(protect, tools, 0, 0) != -EAGAIN) tools->control->doubtful_end = 0;
-}
-
-void copying_end(struct control *control, uint8_t outcome)
-{
-    for (uint32_t page = 0; page < BATCH_PAGES; page++)
-        if (control->outcomes[page] == PAGE_TO_COPY) control->outcomes[page] = outcome;
 }

@@ -11,13 +11,10 @@
 
 #include "batch.h"
 
-/* Write-protects the pages, so that the kernel cannot pin them for a device to write to. */
+/* Write-protects the pending pages, so that the kernel cannot start to read into them. This needs no lock. */
 void copying_protect(const struct batch_tools *tools);
 
 /* Takes them away, until the program changes its mappings. */
 void copying_take(const struct batch_tools *tools);
-
-/* Gives an outcome to those that were not taken. */
-void copying_end(struct control *control, uint8_t outcome);
 
 #endif

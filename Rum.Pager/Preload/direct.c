@@ -63,6 +63,7 @@ static long read_part(int file, char *buffer, struct iovec part, off_t offset, i
 
 static ssize_t read_buffered(int file, const struct iovec *parts, int count, off_t offset, int flags)
 {
+    mover_note_io(IO_BUFFERED);
     /* Shared memory is never paged. */
     long buffer = KERNEL(mmap, NULL, BUFFER_BYTES, PROT_READ | PROT_WRITE, MAP_SHARED | MAP_ANONYMOUS, -1, 0);
     if (kernel_failed(buffer)) return with_errno(buffer);

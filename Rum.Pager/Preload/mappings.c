@@ -88,6 +88,8 @@ static long change(long number, long a, long b, long c, long d, long e)
     if (!growth_is_watched()) return kernel_call(number, a, b, c, d, e, 0);
     uint64_t signals = lock_take();
     long result = kernel_call(number, a, b, c, d, e, 0);
+    /* Shows the pager that later changes of the new range did not overlap with this call (RecentMoves.cs). */
+    if (number == SYS_mremap && result != a && !kernel_failed(result)) mover_request(REQUEST_REMAPPED);
     lock_release(signals);
     return result;
 }

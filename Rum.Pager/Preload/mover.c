@@ -2,7 +2,6 @@
 #include "mover.h"
 
 #include <fcntl.h>
-#include <poll.h>
 #include <sched.h>
 #include <signal.h>
 #include <sys/mman.h>
@@ -12,12 +11,12 @@
 #include "batch.h"
 #include "confine.h"
 #include "connection.h"
-#include "copying.h"
+#include "eviction.h"
 #include "faults.h"
 #include "kernel.h"
-#include "lock.h"
 #include "report.h"
 #include "settings.h"
+#include "turns.h"
 #include "witness.h"
 
 enum { STACK_BYTES = 64 << 10, OWN_BYTES = STACK_BYTES + (BATCH_PAGES + INSTALL_PAGES) * PAGE };
@@ -122,55 +121,12 @@ static const char *join(void)
             return "/proc/self is not readable (as after a change of user), or the limit on open files is too low "
                    "(ulimit -n)";
     tools.control->moves = (uint32_t)tools.moves;
+    tools.control->io = io | (settings.redirects ? IO_UNSEEN : 0);
     if (inherits_remote) tools.control->bytes = copy_smaps(files[FILE_SMAPS]);
     int count = has_stderr ? FILES : FILE_STDERR;
     const char *why = introduce(files, count, flags);
     for (int i = FILE_CONTROL; i < count; i++) KERNEL(close, files[i]);
     return why;
-}
-
-static void notify_pager(void)
-{
-    static const struct message look = {PROTOCOL_VERSION, MESSAGE_LOOK, 0};
-    KERNEL(write, pager, &look, sizeof look);
-}
-
-/* Sleeps while a word has a value. Returns 0 if the pager is gone. */
-static int await(_Atomic uint32_t *word, uint32_t value)
-{
-    struct pollfd hangup = {.fd = pager};
-    return futex_wait(word, value) != -ETIMEDOUT || KERNEL(poll, &hangup, 1, 0) != 1;
-}
-
-static void report_work(struct control *control)
-{
-    if (atomic_exchange(&control->pager_sleeps, 0)) notify_pager();
-}
-
-static int copy(struct control *control)
-{
-    copying_protect(&tools);
-    control->io = io | (settings.redirects ? IO_UNSEEN : 0);
-    control->batch = BATCH_PROTECTED;
-    report_work(control);
-    while (control->batch == BATCH_PROTECTED)
-        if (!await(&control->batch, BATCH_PROTECTED)) return 0;
-    if (control->batch == BATCH_UNPINNED) copying_take(&tools);
-    copying_end(control, PAGE_KEPT);
-    return 1;
-}
-
-static int evict(struct control *control)
-{
-    witness_arm();
-    if (batch_move(&tools) && tools.memory >= 0 && lock_try()) {
-        if (!copy(control)) return 0;
-        lock_end_try();
-    }
-    copying_end(control, tools.memory >= 0 ? PAGE_BUSY : PAGE_KEPT);
-    control->batch = BATCH_MOVED;
-    report_work(control);
-    return 1;
 }
 
 static void say(const char *what, const char *why)
@@ -190,18 +146,19 @@ static int serve(struct control *control)
             if (request == REQUEST_WATCH) faults_register(tools.faults, control->start, control->bytes, 1);
             control->request = REQUEST_NONE;
             futex_wake(&control->request);
-        } else if (request != REQUEST_NONE) notify_pager();
+        } else if (request != REQUEST_NONE) turns_notify(pager);
         if (control->batch == BATCH_ASKED) {
-            if (!evict(control)) return 0;
+            witness_arm();
+            if (!eviction_run(&tools, pager)) return 0;
             continue;
         }
         if (control->installs_done != control->installs_begun) {
             batch_install(&tools);
-            report_work(control);
+            turns_report(pager, control);
             continue;
         }
         control->mover_sleeps = 1;
-        if (control->bell == bell && !await(&control->bell, bell)) return 0;
+        if (control->bell == bell && !turns_await(pager, &control->bell, bell)) return 0;
         control->mover_sleeps = 0;
         int checks = control->bell == bell || ++wakes % WAKES_PER_CHECK == 0;
         if (checks && witness_saw_fork()) say(WITNESS_WHAT, WITNESS_WHY);
@@ -233,6 +190,7 @@ static int run(void *unused)
     state = joined ? RUNNING : STOPPED;
     futex_wake(&state);
     if (!joined) return 0;
+    tools.control->io |= io;
     if (!serve(tools.control)) lose_pager(tools.control);
     state = STOPPED;
     tools.control->request = REQUEST_NONE;
@@ -292,6 +250,11 @@ void mover_keep_local(uintptr_t address)
     KERNEL(madvise, tools.kept, PAGE, MADV_POPULATE_WRITE);
 }
 
-void mover_note_io(uint32_t kinds) { io |= kinds; }
+void mover_note_io(uint32_t kinds)
+{
+    if ((io & kinds) == kinds) return;
+    io |= kinds;
+    if (state == RUNNING) tools.control->io |= kinds;
+}
 
 void mover_forget(void) { state = STOPPED; }

@@ -6,7 +6,7 @@
 #include <stddef.h>
 #include <stdint.h>
 
-enum { PROTOCOL_VERSION = 3, BATCH_PAGES = 128, INSTALLS = 4, INSTALL_PAGES = 64, REASON_BYTES = 1000 };
+enum { PROTOCOL_VERSION = 4, BATCH_PAGES = 128, INSTALLS = 4, INSTALL_PAGES = 64, REASON_BYTES = 1000 };
 
 /* Messages on the socket. JOIN carries the descriptors below; the pager replies to all but LOOK. */
 enum { MESSAGE_JOIN = 1, MESSAGE_FORK, MESSAGE_LOOK, MESSAGE_ROOM, MESSAGE_UNPAGED, MESSAGE_END };
@@ -32,7 +32,7 @@ struct reply {
 };
 
 /* The mover carries out WATCH and STOP itself, and sends MESSAGE_LOOK for the others. */
-enum { REQUEST_NONE, REQUEST_WATCH, REQUEST_GROW, REQUEST_FORKED, REQUEST_STATISTICS, REQUEST_STOP };
+enum { REQUEST_NONE, REQUEST_WATCH, REQUEST_GROW, REQUEST_FORKED, REQUEST_STATISTICS, REQUEST_REMAPPED, REQUEST_STOP };
 
 /*
  * The mover must not touch a mapping that has changed since the pager chose its pages. The kernel refuses that only
@@ -41,14 +41,18 @@ enum { REQUEST_NONE, REQUEST_WATCH, REQUEST_GROW, REQUEST_FORKED, REQUEST_STATIS
  */
 enum { GATE_MOVER = 1, GATE_PAGER = 2, GATE_CLOSED = 4, GATE_AWAITED = 8 };
 
-/* Pages that have to be copied are PROTECTED first. The pager answers whether the kernel may have PINNED any. */
+/*
+ * Pages that have to be copied are PROTECTED first, and others if the pager asks for that. It then answers whether the
+ * kernel may have PINNED any.
+ */
 enum { BATCH_IDLE, BATCH_ASKED, BATCH_MOVED, BATCH_PROTECTED, BATCH_UNPINNED, BATCH_PINNED };
 
 /*
  * What the library knows of the process's I/O. UNSEEN: its reads bypass the C library. RING_SEEN: it has set up an
- * io_uring through the C library. RING_REGISTERS: it has registered buffers or files with one.
+ * io_uring through the C library. RING_REGISTERS: it has registered buffers or files with one. BUFFERED: direct.c
+ * has carried out a read.
  */
-enum { IO_UNSEEN = 1, IO_RING_SEEN = 2, IO_RING_REGISTERS = 4 };
+enum { IO_UNSEEN = 1, IO_RING_SEEN = 2, IO_RING_REGISTERS = 4, IO_BUFFERED = 8 };
 
 /* What became of a page of a batch. The contents of MOVED and COPIED pages are in the control area. */
 enum { PAGE_BUSY, PAGE_KEPT, PAGE_MISSING, PAGE_MOVED, PAGE_COPIED };
@@ -73,6 +77,7 @@ struct control {
     uint32_t runs;            /* how many were copied so far */
     uint32_t doubtful_first, doubtful_end; /* a batch's last one, if the mappings may have changed just before it */
     _Atomic uint32_t io;
+    _Atomic uint32_t checks_moves; /* the batch needs that answer before its moves; reset when it has come */
     _Atomic uint32_t installs_begun, installs_done;
     uint32_t install_pages[INSTALLS]; /* those to install, and then those that were */
     uint64_t install_addresses[INSTALLS];

@@ -55,13 +55,40 @@ public sealed class JobKindTests(NativePrograms programs) : IClassFixture<Native
     [Theory, InlineData("auto"), InlineData("copy")]
     public void Eviction_changes_no_transfer_of_the_kernel(string pager)
     {
-        const int unsupported = 77;
         foreach (string test in (string[])["splices", "sends_without_a_copy", "registers_a_buffer"])
         {
             (int code, string output) = Run([("RUM_CACHE", "4M"), ("RUM_PAGER", pager)], [], "references.static", test);
-            Assert.SkipWhen(code == unsupported, output);
+            KernelReferenceTests.SkipIfUnsupported(programs, test, code);
             Assert.True(code == 0 && output.Contains($"ok {test}"), output);
         }
+    }
+
+    [Theory]
+    [InlineData("copy", "dynamic", "reads_uncached", "without a page cache")]
+    [InlineData("auto", "dynamic", "reads_uncached", "without a page cache")]
+    [InlineData("auto", "static", "reads_directly", "does not pin pages")]
+    [InlineData("copy", "dynamic", "opens_directly", "if it reads by inline assembly")]
+    [InlineData("copy", "dynamic", "reads_cached", null), InlineData("auto", "static", "reads_cached", null)]
+    [Trait("kind", "long")]
+    public void Slow_reads_from_FUSE_survive_eviction(string pager, string build, string test, string? message)
+    {
+        Needs.FaultsInSystemCalls();
+        string[] alone = ["/usr/bin/unshare", "--mount"];
+        (int code, string output) = programs.Run([], alone, $"fuse.{build}", "mounts");
+        Assert.SkipUnless(code == 0, $"this user cannot mount FUSE: {output}");
+        // With the old version number, RUM does not rely on FUSE to pin pages.
+        (code, output) = programs.Run(
+            [
+                ("RUM_MACHINES", programs.Machines),
+                ("RUM_START_TIMEOUT", "60s"),
+                ("RUM_CACHE", "4M"),
+                ("RUM_PAGER", pager),
+            ],
+            [.. alone, "setarch", "--uname-2.6", "env", "LD_PRELOAD=librum-preload.so", "env"],
+            $"fuse.{build}",
+            test
+        );
+        Assert.True(code == 0 && (message is null ? output == $"ok {test}\n" : output.Contains(message)), output);
     }
 
     private void PassesAll(string program)

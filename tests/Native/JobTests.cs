@@ -6,7 +6,8 @@ namespace Rum.Native.Tests;
 /// <summary>Jobs under <c>rum run</c>, of an ordinary user who has only /dev/userfaultfd.</summary>
 public sealed partial class JobTests(NativePrograms programs) : IClassFixture<NativePrograms>
 {
-    private const string EveryKind = "uses_memory_of_every_kind";
+    private const string EveryKind = "uses_memory_of_every_kind",
+        UnknownOrder = "whose order the kernel does not report";
     private const long LimitBytes = 48 << 20;
 
     private static readonly (string, string) TinyCache = ("RUM_CACHE", "4M"),
@@ -31,6 +32,8 @@ public sealed partial class JobTests(NativePrograms programs) : IClassFixture<Na
             (code, string output) = Run([TinyCache, Statistics, ("RUM_PAGER", pager)], null, program, words);
             Assert.True(code == 0 && output.StartsWith(expected, StringComparison.Ordinal), $"seed {seed}: {output}");
             Assert.True(Figure(output, "evictions") > 1000, output[expected.Length..]);
+            if (program == "mappings")
+                Assert.DoesNotContain(UnknownOrder, output);
         }
     }
 
@@ -50,6 +53,7 @@ public sealed partial class JobTests(NativePrograms programs) : IClassFixture<Na
         {
             (int code, string output) = Run([TinyCache, Statistics, ("RUM_PAGER", pager)], null, "races", test);
             Assert.True(code == 0 && Figure(output, "evictions") > 1000, $"{test}: {output}");
+            Assert.Equal(test is "moves_onto_others" or "resizes", output.Contains(UnknownOrder));
         }
     }
 

@@ -17,7 +17,15 @@ public sealed class KernelReferenceTests(NativePrograms programs) : IClassFixtur
     public void Eviction_changes_no_transfer(string test, string pager)
     {
         (int code, string output) = programs.RunTest("references", test, ("RUM_PAGER", pager));
-        Assert.SkipWhen(code == Unsupported, output);
+        SkipIfUnsupported(programs, test, code);
         Assert.True(code == 0 && output.Contains($"ok {test}"), output);
+    }
+
+    /// <summary>Skips only if the probe fails without RUM too.</summary>
+    internal static void SkipIfUnsupported(NativePrograms programs, string test, int code)
+    {
+        string probe = test == "gets_no_huge_pages" ? "registers_a_buffer" : test;
+        if (code == Unsupported && programs.Run([], "references.dynamic", probe) is (Unsupported, var output))
+            Assert.Skip(output);
     }
 }

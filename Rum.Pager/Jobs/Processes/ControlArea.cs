@@ -46,6 +46,11 @@ internal sealed unsafe partial class ControlArea : IDisposable
 
     internal BatchState Batch => _header->Batch;
 
+    /// <summary>With <see cref="BatchState.Protected"/>: whether the pages will be moved, not copied.</summary>
+    internal bool ChecksMoves => _header->ChecksMoves != 0;
+
+    internal bool IsMoverInGate => (Volatile.Read(ref _header->Gate) & ControlHeader.GateMover) != 0;
+
     internal IoKinds Io => _header->Io;
 
     /// <summary>The page to which the mover is remapping a run, or 0.</summary>
@@ -84,8 +89,9 @@ internal sealed unsafe partial class ControlArea : IDisposable
     }
 
     /// <summary>Has the mover take pages away, at the latest after <see cref="Submit"/>.</summary>
-    internal void BeginBatch(ReadOnlySpan<long> pages)
+    internal void BeginBatch(ReadOnlySpan<long> pages, bool checksMoves)
     {
+        _header->ChecksMoves = checksMoves ? 1u : 0;
         for (int i = 0; i < pages.Length; i++)
             _header->Addresses[i] = pages[i] << Layout.PageShift;
         _header->BatchPages = (uint)pages.Length;
@@ -127,7 +133,7 @@ internal sealed unsafe partial class ControlArea : IDisposable
     {
         Interlocked.Or(ref _header->Gate, ControlHeader.GatePager);
         for (int tries = 0; tries < GateTries && Landing == 0; tries++, Thread.SpinWait(1))
-            if ((Volatile.Read(ref _header->Gate) & ControlHeader.GateMover) == 0)
+            if (!IsMoverInGate)
                 return true;
         return false;
     }

@@ -2,6 +2,7 @@ using System.Runtime.InteropServices;
 using Rum.Core;
 using Rum.Pager.Linux;
 using Rum.Pager.Paging;
+using static Rum.Pager.Linux.PageMapBits;
 
 namespace Rum.Pager.Jobs;
 
@@ -12,10 +13,6 @@ namespace Rum.Pager.Jobs;
 /// </summary>
 internal sealed unsafe class CopiedRuns(ControlArea control, Userfaultfd faults, int pageMap)
 {
-    // Of an entry of the page map (Documentation/admin-guide/mm/pagemap.rst).
-    private const ulong Shared = 1UL << 61,
-        WriteProtected = 1UL << 57;
-
     // The pages of a last run, whose images stay in the control area until the next batch.
     private readonly List<(int Index, long Page, bool WasMovedHere)> _doubtful = [];
     private uint _confirmed;

@@ -129,8 +129,7 @@ internal sealed unsafe class JobMembers
             _watched = _looks = true;
         foreach (JobProcess process in _processes)
         {
-            process.Installs.Check();
-            process.CheckStopped();
+            process.Check();
             if (!process.IsWatched || process.Space.IsForking)
                 continue;
             long unpaged = process.AnonymousPages - process.Table.Local;
@@ -153,6 +152,8 @@ internal sealed unsafe class JobMembers
         }
         else if (request == RequestKind.Forked && process.Space.IsForking)
             (process.Space.IsForking, process.UnprotectedFrom) = (false, 0);
+        else if (request == RequestKind.Remapped)
+            process.SettleMoves();
         else if (request == RequestKind.Statistics)
         {
             _budget.Measure(nowNs);
@@ -169,7 +170,7 @@ internal sealed unsafe class JobMembers
         }
         if (process.NeedsSearch && !process.Space.IsForking && process.TryDrain())
             _adopter.Search(process);
-        if (request is RequestKind.Grow or RequestKind.Forked or RequestKind.Statistics)
+        if (request is RequestKind.Grow or RequestKind.Forked or RequestKind.Statistics or RequestKind.Remapped)
             control.Answer();
         return !_looks && !process.NeedsSearch;
     }

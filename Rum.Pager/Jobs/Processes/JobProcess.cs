@@ -1,4 +1,5 @@
 using Rum.Core;
+using Rum.FastPath.Linux;
 using Rum.Pager.Linux;
 using Rum.Pager.Paging;
 
@@ -19,6 +20,7 @@ internal sealed unsafe class JobProcess : IProcessMemory, IDisposable
     private readonly int _statm;
     private readonly int _status;
     private readonly int _groups;
+    private int _checksInGate;
 
     /// <summary>Takes over the descriptors, in the order of <see cref="JoinFile"/>.</summary>
     internal JobProcess(
@@ -46,13 +48,14 @@ internal sealed unsafe class JobProcess : IProcessMemory, IDisposable
             PagerNative.Close(PageMap);
             PageMap = ProcFile.Open($"/proc/{Id}/pagemap");
         }
-        (Copies, Installs, Pins) = (new(control, Faults, PageMap), new(control, engine.Room), new(Id, _status));
+        (Copies, Installs) = (new(control, Faults, PageMap), new(control, engine.Room));
+        Pins = new(Id, _status, control.CanMove);
         Changes = new(space.Table, change =>
         {
             engine.Follow(space, change);
             Copies.Follow(change);
         });
-        Messages = new(Faults, control, Copies, Changes);
+        Messages = new(Faults, control, Copies, Changes, Moves);
     }
 
     internal string Id { get; }
@@ -98,6 +101,8 @@ internal sealed unsafe class JobProcess : IProcessMemory, IDisposable
 
     internal ChangeQueue Changes { get; }
 
+    internal RecentMoves Moves { get; } = new();
+
     internal CopiedRuns Copies { get; }
 
     internal PinCheck Pins { get; }
@@ -122,14 +127,29 @@ internal sealed unsafe class JobProcess : IProcessMemory, IDisposable
     internal bool DumpsIncompleteCore =>
         Table.Used > Table.Local && ProcFile.Read(_status, stackalloc byte[2048]).IndexOf("\nCoreDumping:\t1"u8) >= 0;
 
-    /// <summary>Called now and then.</summary>
-    internal void CheckStopped()
+    /// <summary>Whether the mover has spent about ten seconds in the kernel for one batch.</summary>
+    internal bool IsMoverStuck => _checksInGate > 100;
+
+    /// <summary>Whether it has several threads besides the mover.</summary>
+    internal bool HasThreads =>
+        ProcFile.NumberAfter(ProcFile.Read(_status, stackalloc byte[8192]), "\nThreads:\t"u8) > 2;
+
+    /// <summary>Called ten times a second.</summary>
+    internal void Check()
     {
-        if (IsStopped || !Space.IsSlow || !Space.IsMoving || HasMoved)
-            return;
-        IsStopped = ProcFile.Read(_status, stackalloc byte[256]).IndexOf("\nState:\tT"u8) >= 0;
-        if (IsStopped)
-            Table.SetEvictable(false);
+        Installs.Check();
+        CheckStopped();
+        SettleMoves();
+        _checksInGate = Space.IsMoving && Control.IsMoverInGate && !IsStopped ? _checksInGate + 1 : 0;
+    }
+
+    internal void AnswerPins(long nowNs) =>
+        Control.AnswerPins(Pins.MayBePinned(Control.Io, Control.ChecksMoves, nowNs));
+
+    internal void SettleMoves()
+    {
+        if (Moves.Any && !Faults.HasUnreadChange())
+            Moves.Settle();
     }
 
     /// <summary>A hash of the names of its cgroups.</summary>
@@ -193,7 +213,8 @@ internal sealed unsafe class JobProcess : IProcessMemory, IDisposable
     public void BeginBatch(ReadOnlySpan<long> pages)
     {
         Control.MarkEvicted();
-        Control.BeginBatch(pages);
+        Control.BeginBatch(pages, Pins.BeginBatch(Control.Io, MonotonicClock.NowNs));
+        _checksInGate = 0;
     }
 
     public PageOutcome OutcomeOf(int index) => Control.OutcomeOf(index);
@@ -231,6 +252,15 @@ internal sealed unsafe class JobProcess : IProcessMemory, IDisposable
         PagerNative.Close(_statm);
         PagerNative.Close(_status);
         PagerNative.Close(_groups);
+    }
+
+    private void CheckStopped()
+    {
+        if (IsStopped || !Space.IsSlow || !Space.IsMoving || HasMoved)
+            return;
+        IsStopped = ProcFile.Read(_status, stackalloc byte[256]).IndexOf("\nState:\tT"u8) >= 0;
+        if (IsStopped)
+            Table.SetEvictable(false);
     }
 
     private static nint AddressOf(long page) => (nint)(page << Layout.PageShift);

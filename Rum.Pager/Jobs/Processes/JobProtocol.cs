@@ -41,6 +41,7 @@ internal enum RequestKind : uint
     Grow,
     Forked,
     Statistics,
+    Remapped,
 }
 
 internal enum BatchState : uint
@@ -59,13 +60,14 @@ internal enum IoKinds : uint
     Unseen = 1,
     RingSeen = 2,
     RingRegisters = 4,
+    Buffered = 8,
 }
 
 /// <summary>struct message.</summary>
 [StructLayout(LayoutKind.Sequential)]
 internal struct JobMessage
 {
-    internal const uint CurrentVersion = 3;
+    internal const uint CurrentVersion = 4;
 
     internal uint Version;
     internal MessageKind Kind;
@@ -103,6 +105,7 @@ internal unsafe struct ControlHeader
     internal uint DoubtfulFirst;
     internal uint DoubtfulEnd;
     internal volatile IoKinds Io;
+    internal volatile uint ChecksMoves;
     internal volatile uint InstallsBegun;
     internal volatile uint InstallsDone;
     internal fixed uint InstallPages[InstallsMax];

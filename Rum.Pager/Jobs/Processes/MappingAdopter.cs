@@ -3,6 +3,7 @@ using Rum.Core;
 using Rum.FastPath.Linux;
 using Rum.Pager.Linux;
 using Rum.Pager.Paging;
+using static Rum.Pager.Linux.PageMapBits;
 
 namespace Rum.Pager.Jobs;
 
@@ -17,10 +18,6 @@ internal sealed class MappingAdopter(Action<JobProcess> readEvents)
     private const long SmallPages = 1L << (30 - Layout.PageShift);
     private const int ProtectTriesMax = 10_000,
         ProtectedLeavesAtOnce = 256;
-
-    // Of an entry of the page map (Documentation/admin-guide/mm/pagemap.rst).
-    private const ulong PresentOrSwapped = 3UL << 62,
-        WriteProtected = 1UL << 57;
 
     private readonly MappingList _list = new();
     private readonly ulong[] _pageMap = new ulong[8192];

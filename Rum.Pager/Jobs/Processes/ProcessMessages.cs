@@ -11,7 +11,8 @@ internal sealed unsafe class ProcessMessages(
     Userfaultfd faults,
     ControlArea control,
     CopiedRuns copies,
-    ChangeQueue changes
+    ChangeQueue changes,
+    RecentMoves moves
 )
 {
     private readonly UserfaultfdAbi.Message[] _messages = new UserfaultfdAbi.Message[16];
@@ -49,16 +50,22 @@ internal sealed unsafe class ProcessMessages(
                     landing = 0;
                     break;
                 case UserfaultfdAbi.EventRemap:
-                    changes.Add(new(ChangeKind.Remap, first, (long)(message.Length >> Layout.PageShift), second));
+                    Add(new(ChangeKind.Remap, first, (long)(message.Length >> Layout.PageShift), second));
                     break;
                 case UserfaultfdAbi.EventRemove:
-                    changes.Add(new(ChangeKind.Discard, first, second - first));
+                    Add(new(ChangeKind.Discard, first, second - first));
                     break;
                 case UserfaultfdAbi.EventUnmap:
-                    changes.Add(new(ChangeKind.Unmap, first, second - first));
+                    Add(new(ChangeKind.Unmap, first, second - first));
                     break;
             }
         }
         return _messages.AsSpan(0, count);
+    }
+
+    private void Add(MappingChange change)
+    {
+        changes.Add(change);
+        moves.Add(change);
     }
 }

@@ -1,0 +1,85 @@
+using System.Runtime.InteropServices;
+using Rum.FastPath.Linux;
+using Rum.Pager.Linux;
+
+namespace Rum.Pager.Jobs;
+
+/// <summary>The open files from which the kernel reads straight into a program's pages.</summary>
+[Flags]
+internal enum FileKinds
+{
+    /// <summary>With O_DIRECT.</summary>
+    Direct = 1,
+
+    /// <summary>The same, on a file system that may not pin the pages.</summary>
+    Unpinned = 2,
+
+    /// <summary>Without O_DIRECT, on a mount that has no page cache and does not pin either.</summary>
+    Uncached = 4,
+
+    /// <summary>Files of an io_uring, whose flags the kernel does not show.</summary>
+    Registered = 8,
+}
+
+/// <summary>Looks through a process's descriptors (proc_pid_fdinfo(5)).</summary>
+internal sealed unsafe partial class DirectFiles(string processId) : IDisposable
+{
+    private const int WriteOnly = 1,
+        Direct = 0x4000,
+        Folder = 0x10000,
+        PathOnly = 0x200000;
+
+    // Offsets in struct linux_dirent64.
+    private const int LengthAt = 16,
+        NameAt = 19;
+
+    private int _folder = -1;
+
+    internal FileKinds Find(MountTable mounts)
+    {
+        const int capacity = 4096;
+        if (_folder < 0)
+            _folder = ProcFile.Open($"/proc/{processId}/fdinfo");
+        _ = Descriptors.lseek(_folder, 0, 0);
+        byte* entries = stackalloc byte[capacity];
+        FileKinds found = 0;
+        while (getdents64(_folder, entries, capacity) is > 0 and var bytes)
+            for (byte* entry = entries; entry < entries + bytes; entry += *(ushort*)(entry + LengthAt))
+                if (entry[NameAt] != '.')
+                    found |= KindOf(entry + NameAt, mounts);
+        return found;
+    }
+
+    public void Dispose() => PagerNative.Close(_folder);
+
+    private FileKinds KindOf(byte* name, MountTable mounts)
+    {
+        int file = openat(_folder, name, PagerNative.OpenCloseOnExec),
+            flags = 0;
+        // pos:\tDECIMAL\nflags:\tOCTAL\nmnt_id:\tDECIMAL\n
+        ReadOnlySpan<byte> text = ProcFile.Read(file, stackalloc byte[2048]);
+        PagerNative.Close(file);
+        ProcFile.TakeWord(ref text, '\n');
+        ProcFile.TakeWord(ref text, '\t');
+        foreach (byte digit in ProcFile.TakeWord(ref text, '\n'))
+            flags = flags * 8 + digit - '0';
+        if ((flags & (WriteOnly | Folder | PathOnly)) != 0)
+            return 0;
+        if (ProcFile.NumberAfter(text, "\nUserFiles:\t"u8) > 0)
+            return FileKinds.Registered;
+        long mount = ProcFile.NumberAfter(text, "mnt_id:\t"u8);
+        if ((flags & Direct) != 0)
+            return mounts[mount] == MountKind.Pins ? FileKinds.Direct : FileKinds.Direct | FileKinds.Unpinned;
+        if (mounts[mount] == MountKind.Fuse && FuseProbe.HasPageCache(PathOf(name)) is { } hasCache)
+            mounts.Learn(mount, hasCache);
+        return mounts[mount] == MountKind.Uncached ? FileKinds.Uncached : 0;
+    }
+
+    private string PathOf(byte* name) => $"/proc/{processId}/fd/{Marshal.PtrToStringUTF8((nint)name)}";
+
+    [LibraryImport("libc")]
+    private static partial nint getdents64(int folder, byte* entries, nuint bytes);
+
+    [LibraryImport("libc")]
+    private static partial int openat(int folder, byte* name, int flags);
+}

@@ -1,0 +1,155 @@
+using Rum.FastPath.Linux;
+using Rum.Pager.Linux;
+
+namespace Rum.Pager.Jobs;
+
+/// <summary>
+/// Finds whether the kernel may be writing to a process's pages for I/O. Evicting those would leave the device with
+/// pages that the program no longer has. A move fails by itself on a pinned page, but some file systems only take
+/// references. Eviction by copying notices neither.
+/// </summary>
+internal sealed class PinCheck(string processId, int statusFile, bool canMove) : IDisposable
+{
+    // The mappings are read again after this time, even if their total size is the same.
+    private const long MappingsNs = 1_000_000_000;
+
+    // The search for a doubt takes at most 1% of the time.
+    private const int SearchPause = 100;
+
+    private const string StaysLocal = "the program's memory stays local while ",
+        WhenCopying =
+            ": eviction by copying cannot tell which pages are pinned for I/O. Use Linux 6.8 or later without "
+            + "RUM_PAGER=copy, or rum swap",
+        Unpinned =
+            StaysLocal
+            + "it has a file open with O_DIRECT on a file system that does not pin pages for I/O, such as NFS. Turn "
+            + "direct I/O off, or use rum swap",
+        Uncached =
+            StaysLocal
+            + "it has a file open on a FUSE or 9p mount without a page cache, whose reads eviction could lose. Mount "
+            + "it with a cache (no direct_io), or use rum swap",
+        UnseenReads =
+            "the program has a file open with O_DIRECT. Here only reads through the C library are safe from eviction; "
+            + "if it reads by inline assembly, data may be lost. Use rum swap in that case",
+        UnseenFiles =
+            "the program has registered files with io_uring. If it reads one with O_DIRECT from a network file "
+            + "system, data may be lost. Use rum swap in that case";
+
+    private static readonly string[] Devices =
+    [
+        " /dev/infiniband/",
+        " /dev/nvidia",
+        " /dev/kfd",
+        " /dev/dri/",
+        " /dev/vfio/",
+        " anon_inode:[vfio",
+    ];
+
+    private readonly DirectFiles _files = new(processId);
+    private readonly ProcessMounts _mounts = new(processId, canMove);
+    private byte[]? _text;
+    private (long Size, long UntilNs) _mappings;
+    private long _searchNs;
+    private bool _hasPins,
+        _hasRing,
+        _hasAio,
+        _hasDevice;
+
+    /// <summary>Why no page of the last batch could leave, as a message; otherwise null.</summary>
+    internal string? Cause { get; private set; }
+
+    /// <summary>A warning about reads that cannot be ruled out, although pages leave; otherwise null.</summary>
+    internal string? Doubt { get; private set; }
+
+    /// <summary>Returns whether <see cref="MayBePinned"/> must be asked even for pages that will be moved.</summary>
+    internal bool BeginBatch(IoKinds io, long nowNs)
+    {
+        _mounts.Refresh(nowNs);
+        if (canMove && !_mounts.Table.HasUnpinned)
+            return false;
+        if (canMove)
+            ReadStatus(nowNs);
+        if (Doubt is null && nowNs >= _searchNs)
+        {
+            Doubt = FindDoubt(io, nowNs);
+            _searchNs = nowNs + SearchPause * (MonotonicClock.NowNs - nowNs);
+        }
+        return canMove && (_mounts.Table.HasUncached || ReadsUnseen(io));
+    }
+
+    /// <summary>For pages that are write-protected, so that no new read can begin in them.</summary>
+    internal bool MayBePinned(IoKinds io, bool moves, long nowNs)
+    {
+        string? cause = (moves ? null : FindPins(io, nowNs)) ?? FindReads(io, moves);
+        // Where pages can be moved, copying concerns only read-only and executable ones.
+        if (moves == canMove)
+            Cause = cause;
+        return cause is not null;
+    }
+
+    public void Dispose()
+    {
+        _files.Dispose();
+        _mounts.Dispose();
+    }
+
+    private bool ReadsUnseen(IoKinds io) => _hasRing || _hasAio || (io & IoKinds.Unseen) != 0;
+
+    private string? FindPins(IoKinds io, long nowNs)
+    {
+        ReadStatus(nowNs);
+        // The kernel counts a ring's pins late, and root's not at all. Only a ring whose calls are seen is harmless.
+        bool mayRegister = (io & IoKinds.RingRegisters) != 0 || _hasRing && (io & IoKinds.RingSeen) == 0;
+        return _hasPins ? $"{StaysLocal}it has registered buffers, as for io_uring or RDMA{WhenCopying}"
+            : mayRegister ? $"{StaysLocal}it uses io_uring{WhenCopying}"
+            : _hasDevice ? $"{StaysLocal}it uses a GPU, RDMA or VFIO{WhenCopying}"
+            : null;
+    }
+
+    private string? FindReads(IoKinds io, bool moves)
+    {
+        FileKinds open = ReadsUnseen(io) || _mounts.Table.HasUncached ? _files.Find(_mounts.Table) : 0;
+        return (open & FileKinds.Uncached) != 0 ? Uncached
+            : !ReadsUnseen(io) ? null
+            : (open & FileKinds.Unpinned) != 0 ? Unpinned
+            : (open & FileKinds.Direct) != 0 && !moves ? $"{StaysLocal}it has a file open with O_DIRECT{WhenCopying}"
+            : null;
+    }
+
+    private string? FindDoubt(IoKinds io, long nowNs)
+    {
+        ReadStatus(nowNs);
+        FileKinds open = _files.Find(_mounts.Table);
+        if (canMove && (open & FileKinds.Registered) != 0)
+            return UnseenFiles;
+        bool isCovered = ReadsUnseen(io) || (io & IoKinds.Buffered) != 0;
+        return !isCovered && (open & (canMove ? FileKinds.Unpinned : FileKinds.Direct)) != 0 ? UnseenReads : null;
+    }
+
+    private void ReadStatus(long nowNs)
+    {
+        Span<byte> status = ProcFile.Read(statusFile, _text ??= new byte[8192]);
+        status.Replace((byte)'\t', (byte)' ');
+        _hasPins = ProcFile.NumberAfter(status, "\nVmPin:"u8) > 0;
+        // Rings and devices are shared mappings, which do not count as data.
+        long size = ProcFile.NumberAfter(status, "\nVmSize:"u8) - ProcFile.NumberAfter(status, "\nVmData:"u8);
+        if (size == _mappings.Size && nowNs < _mappings.UntilNs)
+            return;
+        _mappings = (size, nowNs + MappingsNs);
+        ReadMappings();
+    }
+
+    private void ReadMappings()
+    {
+        try
+        {
+            string maps = File.ReadAllText($"/proc/{processId}/maps");
+            (_hasRing, _hasAio) = (maps.Contains(" anon_inode:[io_uring]"), maps.Contains(" /[aio]"));
+            _hasDevice = Array.Exists(Devices, maps.Contains);
+        }
+        catch (Exception failure) when (failure is IOException or UnauthorizedAccessException)
+        {
+            // The process has exited or has made itself non-dumpable. What was read last still holds.
+        }
+    }
+}

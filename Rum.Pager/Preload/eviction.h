@@ -1,0 +1,10 @@
+/* The steps in which the mover evicts a batch: checking for I/O, moving, and copying what cannot be moved. */
+#ifndef RUM_PRELOAD_EVICTION_H
+#define RUM_PRELOAD_EVICTION_H
+
+#include "batch.h"
+
+/* Gives each page its outcome. Returns 0 if the pager is gone. */
+int eviction_run(const struct batch_tools *tools, int pager);
+
+#endif

@@ -100,6 +100,7 @@ internal sealed class JobPager : IDisposable
     public void Dispose()
     {
         _options.PageTrace?.Flush();
+        Reports.Stderr.Dispose();
         _waiter.Dispose();
         _engine.Dispose();
         _free.Dispose();

@@ -32,6 +32,8 @@ internal sealed class JobReports(
         _saidStopped;
     private int _unpagedChecks;
 
+    internal StderrThread Stderr { get; } = new();
+
     internal UnpagedReports Unpaged { get; } = new(free, budget);
 
     /// <summary>Why pages cannot be written now; null if they can.</summary>

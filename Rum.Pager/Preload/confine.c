@@ -37,6 +37,8 @@ void confine_mover(void)
         ALLOW_CALL(close),
         ALLOW_CALL(pidfd_getfd),
         ALLOW_CALL(pidfd_send_signal),
+        ALLOW_CALL(timer_create),
+        ALLOW_CALL(timer_settime),
         ALLOW_CALL(restart_syscall),
         ALLOW_CALL(exit),
         ALLOW_CALL(exit_group),

@@ -165,13 +165,23 @@ static int serve(struct control *control)
     }
 }
 
+/* A message could wait for ever, if a thread that needs a page holds the lock of stderr. */
+static void kill_soon(void)
+{
+    int timer = -1;
+    KERNEL(timer_create, CLOCK_MONOTONIC, &(struct sigevent){.sigev_signo = SIGKILL}, &timer);
+    KERNEL(timer_settime, timer, 0, &(struct itimerspec){.it_value.tv_sec = 5}, NULL);
+}
+
 /* Closing the userfaultfd would turn evicted pages into zeros. */
 static void lose_pager(struct control *control)
 {
     if (!control->evicted) {
+        KERNEL(close, tools.faults);
         say("the program falls back to local memory: ", "its pager (rum-pager) was killed");
         return;
     }
+    kill_soon();
     say("killing the program: ", "its pager (rum-pager) was killed, so its remote memory is lost");
     KERNEL(pidfd_send_signal, process, SIGKILL, NULL, 0);
     KERNEL(exit_group, 128 + SIGKILL);

@@ -64,6 +64,12 @@ public sealed class JobKindTests(NativePrograms programs) : IClassFixture<Native
     }
 
     [Theory]
+    [InlineData("auto", "locks.dynamic", "reads_the_stderr_of_a_child")]
+    [InlineData("copy", "locks.static", "polls_into_remote_pages")]
+    public void The_pager_needs_no_lock_that_a_faulting_system_call_holds(string pager, string program, string test) =>
+        Passes([SmallCache, ("RUM_PAGER", pager)], [], program, test);
+
+    [Theory]
     [InlineData("copy", "dynamic", "reads_uncached", "without a page cache")]
     [InlineData("auto", "dynamic", "reads_uncached", "without a page cache")]
     [InlineData("auto", "static", "reads_directly", "does not pin pages")]

@@ -33,24 +33,38 @@ internal sealed unsafe partial class DirectFiles(string processId) : IDisposable
     private const int LengthAt = 16,
         NameAt = 19;
 
-    private int _folder = -1;
+    private int _folder = -1,
+        _links = -1;
 
     internal FileKinds Find(MountTable mounts)
     {
         const int capacity = 4096;
         if (_folder < 0)
-            _folder = ProcFile.Open($"/proc/{processId}/fdinfo");
+            (_folder, _links) = (ProcFile.Open($"/proc/{processId}/fdinfo"), ProcFile.Open($"/proc/{processId}/fd"));
         _ = Descriptors.lseek(_folder, 0, 0);
         byte* entries = stackalloc byte[capacity];
         FileKinds found = 0;
         while (getdents64(_folder, entries, capacity) is > 0 and var bytes)
             for (byte* entry = entries; entry < entries + bytes; entry += *(ushort*)(entry + LengthAt))
-                if (entry[NameAt] != '.')
+                if (IsFileOrRing(entry + NameAt))
                     found |= KindOf(entry + NameAt, mounts);
         return found;
     }
 
-    public void Dispose() => PagerNative.Close(_folder);
+    public void Dispose()
+    {
+        PagerNative.Close(_folder);
+        PagerNative.Close(_links);
+    }
+
+    // The fdinfo of an epoll must not be read: it takes a lock that epoll_wait holds while it waits for a page.
+    private bool IsFileOrRing(byte* name)
+    {
+        ReadOnlySpan<byte> ring = "anon_inode:[io_uring]"u8;
+        byte* target = stackalloc byte[ring.Length];
+        int bytes = (int)readlinkat(_links, name, target, (nuint)ring.Length);
+        return bytes > 0 && (*target == '/' || ring.SequenceEqual(new(target, bytes)));
+    }
 
     private FileKinds KindOf(byte* name, MountTable mounts)
     {
@@ -76,6 +90,9 @@ internal sealed unsafe partial class DirectFiles(string processId) : IDisposable
     }
 
     private string PathOf(byte* name) => $"/proc/{processId}/fd/{Marshal.PtrToStringUTF8((nint)name)}";
+
+    [LibraryImport("libc")]
+    private static partial nint readlinkat(int folder, byte* name, byte* target, nuint bytes);
 
     [LibraryImport("libc")]
     private static partial nint getdents64(int folder, byte* entries, nuint bytes);

@@ -271,7 +271,8 @@ internal sealed unsafe class JobMembers
         if (count < (int)JoinFile.Stderr || ControlArea.Map(files[(int)JoinFile.Control]) is not { } control)
             return "the pager has too many open files (ulimit -n), or no address space left (ulimit -v)";
         (JobProcess? parent, Inheritance? inherited) = (link.Parent, link.Inheritance);
-        var process = new JobProcess(files[..count], control, flags, inherited?.Space ?? _engine.Add(), _engine)
+        AddressSpace space = inherited?.Space ?? _engine.Add();
+        var process = new JobProcess(files[..count], control, flags, space, _engine, _reports.Stderr)
         {
             Allowance = parent?.Allowance ?? 0,
         };

@@ -28,7 +28,8 @@ internal sealed unsafe class JobProcess : IProcessMemory, IDisposable
         ControlArea control,
         JoinFlags flags,
         AddressSpace space,
-        JobEngine engine
+        JobEngine engine,
+        StderrThread stderr
     )
     {
         Faults = Userfaultfd.Adopt(files[(int)JoinFile.Faults]);
@@ -42,7 +43,7 @@ internal sealed unsafe class JobProcess : IProcessMemory, IDisposable
         Id = path is ["", "proc", var id, ..] ? id : "?";
         _groups = ProcFile.Open($"/proc/{Id}/cgroup");
         _status = ProcFile.Open($"/proc/{Id}/status");
-        Stderr = new(files.Length > (int)JoinFile.Stderr ? files[(int)JoinFile.Stderr] : -1, Id);
+        Stderr = new(files.Length > (int)JoinFile.Stderr ? files[(int)JoinFile.Stderr] : -1, Id, stderr);
         if (flags.HasFlag(JoinFlags.NoPageMap))
         {
             PagerNative.Close(PageMap);

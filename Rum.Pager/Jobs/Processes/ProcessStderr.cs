@@ -1,18 +1,11 @@
-using System.Text;
-using Rum.FastPath.Linux;
-using Rum.Pager.Linux;
-
 namespace Rum.Pager.Jobs;
 
 /// <summary>
 /// The pager's copy of a process's stderr. It is given up when the process has done so, because a reader of a pipe
 /// waits for every copy to be closed. Any thread.
 /// </summary>
-internal sealed unsafe class ProcessStderr(int file, string processId) : IDisposable
+internal sealed class ProcessStderr(int file, string processId, StderrThread thread) : IDisposable
 {
-    private const int PipeBytes = 4096,
-        WaitMs = 200;
-
     private readonly Lock _lock = new();
     private readonly string? _target = TargetOf("self", file);
     private int _file = file;
@@ -21,19 +14,10 @@ internal sealed unsafe class ProcessStderr(int file, string processId) : IDispos
     /// <summary>Writes a line, unless its reader has stalled. False: there is no stderr.</summary>
     internal bool TryWriteLine(string line)
     {
-        byte[] text = Encoding.UTF8.GetBytes(line + "\n");
         lock (_lock)
         {
-            pollfd room = new() { fd = _file, events = Polling.POLLOUT };
-            fixed (byte* bytes = text)
-            {
-                nint written = 1;
-                for (int at = 0; _file >= 0 && at < text.Length && written > 0; at += (int)written)
-                    written =
-                        Polling.poll(&room, 1, WaitMs) > 0
-                            ? Descriptors.write(_file, bytes + at, (nuint)Math.Min(text.Length - at, PipeBytes))
-                            : 0;
-            }
+            if (_file >= 0)
+                thread.WriteLine(_file, line);
             return _file >= 0;
         }
     }
@@ -54,7 +38,7 @@ internal sealed unsafe class ProcessStderr(int file, string processId) : IDispos
         lock (_lock)
         {
             if (_file >= 0)
-                PagerNative.Close(_file);
+                thread.Close(_file);
             _file = -1;
         }
     }

@@ -10,6 +10,8 @@
 #include <sys/socket.h>
 #include <sys/syscall.h>
 
+#include "pager.h"
+
 enum { MIB = 1 << 20, LARGE = 96 * MIB, RW = PROT_READ | PROT_WRITE, ANONYMOUS = MAP_PRIVATE | MAP_ANONYMOUS };
 
 /* As tcmalloc does. It runs before the constructor of any library. */
@@ -213,28 +215,10 @@ static void forks_after_changing_its_user(void)
     has_forked_readers();
 }
 
-static int is_own_pager(const char *process)
-{
-    static char text[1 << 16];
-    char path[300], job[100];
-    (void)snprintf(path, sizeof path, "/proc/%s/environ", process);
-    (void)snprintf(job, sizeof job, "RUM_RUN_JOB=%s", getenv("RUM_RUN_JOB"));
-    FILE *file = fopen(path, "r");
-    if (file == NULL) return 0;
-    size_t bytes = fread(text, 1, sizeof text, file);
-    return fclose(file) == 0 && memmem(text, bytes, job, strlen(job) + 1) != NULL
-        && memmem(text, bytes, "LD_PRELOAD=", strlen("LD_PRELOAD=")) == NULL;
-}
-
 static void loses_its_pager(void)
 {
     char *memory = filled(LARGE / 4, 1);
-    DIR *processes = opendir("/proc");
-    for (struct dirent *entry; (entry = readdir(processes)) != NULL;) {
-        pid_t process = (pid_t)strtol(entry->d_name, NULL, 10);
-        if (process > 0 && is_own_pager(entry->d_name)) kill(process, SIGKILL);
-    }
-    closedir(processes);
+    kill(own_pager(), SIGKILL);
     for (;;) verify(memory, LARGE / 4, 1);
 }
 

@@ -13,6 +13,8 @@ internal sealed class SharedCache(RumSharedMapOptions settings) : IBufferDistrib
     // Synchronous callers may occupy the thread pool, so they have a connection that does not need it.
     private readonly RumSharedMap _blocking = new(settings, blocks: true);
 
+    internal RumSharedMap Map => _map;
+
     public byte[]? Get(string key) => GetAsync(_blocking, key, default).GetAwaiter().GetResult();
 
     public Task<byte[]?> GetAsync(string key, CancellationToken token = default) => GetAsync(_map, key, token);

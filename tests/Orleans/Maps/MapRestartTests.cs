@@ -1,5 +1,7 @@
 using System.Net;
 using System.Net.Sockets;
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Diagnostics.HealthChecks;
 
 namespace Rum.Grains.Tests.Maps;
 
@@ -40,10 +42,23 @@ public sealed class MapRestartTests
                 );
         await map.SetAsync("key", new byte[1]);
         await cache.SetAsync("key", new byte[1]);
+        Assert.Equal(HealthStatus.Healthy, (await CheckAsync(endpoint)).Status);
         await cluster.RestartAsync(0);
         Assert.Null(await cache.GetAsync("key"));
         Assert.Contains("Restore a snapshot", await MapSetupTests.FailureAsync(options, RumSharedMapError.DataLost));
+        HealthReportEntry health = await CheckAsync(endpoint);
+        Assert.Equal(HealthStatus.Unhealthy, health.Status);
+        Assert.Contains("Restore a snapshot", health.Description);
         await map.DeleteAsync();
         Assert.NotNull(await map.CompareAndSwapAsync("key", 0, new byte[1]));
+    }
+
+    private static async Task<HealthReportEntry> CheckAsync(string endpoint)
+    {
+        IServiceCollection services = new ServiceCollection().AddLogging();
+        services.AddRumSharedMap(it => it.Endpoints = endpoint);
+        services.AddHealthChecks().AddRumSharedMap(timeout: Eventually.Patience);
+        await using ServiceProvider provider = services.BuildServiceProvider();
+        return (await provider.GetRequiredService<HealthCheckService>().CheckHealthAsync()).Entries["rum-map"];
     }
 }

@@ -248,7 +248,7 @@ public sealed class RumClient : IAsyncDisposable
     }
 
     /// <inheritdoc cref="ClientSession.ProbeAsync"/>
-    internal Task<(int Serving, int Dead)> ProbeAsync()
+    internal Task<ClientHealth> ProbeAsync()
     {
         ObjectDisposedException.ThrowIf(_disposal.HasBegun, this);
         return Session.ProbeAsync();

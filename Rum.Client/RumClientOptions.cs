@@ -90,7 +90,7 @@ public sealed record RumClientOptions
 
     /// <summary>
     /// Threads that wait for absent pages on behalf of asynchronous calls, started when needed; default 64. So many
-    /// calls can wait at once, the others queue behind them.
+    /// calls can wait at once, the others queue behind them. The calls to one silo take at most three quarters.
     /// </summary>
     public int WaitThreads { get; set; } = 64;
 

@@ -70,6 +70,17 @@ public sealed partial class RumSegment
         int Open(out NativeSegment mapped) => Calls.Open(key, tag, access, out mapped);
     }
 
+    /// <summary>Whether a part of it lies in a shard that the client knows to be lost.</summary>
+    internal bool IsLost()
+    {
+        UseGate gate = _gate;
+        if (!gate.TryEnter())
+            return false;
+        bool isLost = LibRum.rum_client_is_lost(_address) != 0;
+        gate.Exit();
+        return isLost;
+    }
+
     internal void CheckOpen()
     {
         if (_closed)
@@ -84,8 +95,9 @@ public sealed partial class RumSegment
     {
         UseGate gate = Enter();
         nint address = _address;
+        int silo = LibRum.rum_client_silo_of(address + (nint)pages.FirstOrDefault() * Layout.PageSize);
         await _session
-            .Waiters.RunAsync(new ControlCall(Fetch, null, gate.Exit), cancellationToken)
+            .Waiters.RunAsync(new ControlCall(Fetch, null, gate.Exit) { Silo = silo }, cancellationToken)
             .ConfigureAwait(false);
 
         int Fetch()

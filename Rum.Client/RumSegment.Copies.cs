@@ -78,18 +78,15 @@ public sealed partial class RumSegment
         }
     }
 
-    /// <summary>Reads one value; as <see cref="Read(long, Span{byte})"/>.</summary>
-    public T Read<T>(long offset)
-        where T : unmanaged
+    /// <summary>
+    /// A seekable stream with a position of its own. It has no buffer, grows only by <see cref="Stream.SetLength"/>,
+    /// and leaves the segment open when it is disposed.
+    /// </summary>
+    public Stream AsStream()
     {
-        T value = default;
-        Read(offset, MemoryMarshal.AsBytes(new Span<T>(ref value)));
-        return value;
+        CheckOpen();
+        return new SegmentStream(this);
     }
-
-    /// <summary>Writes one value; as <see cref="Write(long, ReadOnlySpan{byte})"/>.</summary>
-    public void Write<T>(long offset, T value)
-        where T : unmanaged => Write(offset, MemoryMarshal.AsBytes(new ReadOnlySpan<T>(in value)));
 
     /// <summary>
     /// The bytes themselves. An access to a page that isn't resident is a page fault in managed code: it holds up every

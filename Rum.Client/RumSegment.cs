@@ -104,6 +104,7 @@ public sealed partial class RumSegment : IAsyncDisposable, ISessionHandle
                 UseGate old = Interlocked.Exchange(ref _gate, new UseGate());
                 old.Close();
                 await old.Drained.ConfigureAwait(false);
+                EndView();
             }
             // Not cancelled half way: the length must be known.
             await _session
@@ -204,6 +205,8 @@ public sealed partial class RumSegment : IAsyncDisposable, ISessionHandle
         try
         {
             await _gate.Drained.ConfigureAwait(false);
+            if (mapped && Access == RumAccess.Write)
+                EndView();
             if (mapped)
                 await _session
                     .Waiters.RunAsync(new ControlCall(() => LibRum.rum_close(_address)), CancellationToken.None)

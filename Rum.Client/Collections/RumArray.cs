@@ -67,16 +67,12 @@ public sealed partial class RumArray<T>
         return (bytes - offset) / Unsafe.SizeOf<T>();
     }
 
-    private long OffsetOf(long index, long count)
-    {
-        if ((ulong)index > (ulong)Length || (ulong)count > (ulong)(Length - index))
-        {
-            throw new ArgumentOutOfRangeException(
-                nameof(index),
-                $"{count} values from index {index} exceed the array's length of {Length}."
-            );
-        }
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
+    private long OffsetOf(long index, long count) =>
+        (ulong)index > (ulong)Length || (ulong)count > (ulong)(Length - index)
+            ? throw OutOfRange(index, count)
+            : _offset + index * Unsafe.SizeOf<T>();
 
-        return _offset + index * Unsafe.SizeOf<T>();
-    }
+    private ArgumentOutOfRangeException OutOfRange(long index, long count) =>
+        new(nameof(index), $"{count} values from index {index} exceed the array's length of {Length}.");
 }

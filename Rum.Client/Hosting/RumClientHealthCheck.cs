@@ -2,7 +2,7 @@ using Microsoft.Extensions.Diagnostics.HealthChecks;
 
 namespace Rum.Hosting;
 
-/// <summary>Whether a client has a session, and the silos answer it now.</summary>
+/// <summary>Whether a client has a session, the silos answer it now, and its open segments are whole.</summary>
 internal sealed class RumClientHealthCheck(RumClientConnection connection) : IHealthCheck
 {
     /// <inheritdoc/>
@@ -16,7 +16,10 @@ internal sealed class RumClientHealthCheck(RumClientConnection connection) : IHe
             return new(failure, "RUM is not connected.");
         try
         {
-            (int serving, int dead) = await client.ProbeAsync().WaitAsync(cancellationToken).ConfigureAwait(false);
+            (int serving, int dead, string[] lost) = await client
+                .ProbeAsync()
+                .WaitAsync(cancellationToken)
+                .ConfigureAwait(false);
             RumStatistics statistics = client.GetStatistics();
             var data = new Dictionary<string, object>
             {
@@ -25,7 +28,13 @@ internal sealed class RumClientHealthCheck(RumClientConnection connection) : IHe
                 ["faultsWaiting"] = statistics.FaultsWaiting,
                 ["silos"] = serving,
                 ["deadSilos"] = dead,
+                ["lostSegments"] = lost.Length,
             };
+            if (lost.Length > 0)
+            {
+                string others = lost.Length > 1 ? $" and {lost.Length - 1} more" : "";
+                return new(failure, $"Data of {lost[0]}{others} is lost; see 'rum status'.", data: data);
+            }
             return dead == 0
                 ? HealthCheckResult.Healthy("RUM is connected.", data)
                 : HealthCheckResult.Degraded(

@@ -71,7 +71,7 @@ public static class RumClientServiceCollectionExtensions
 
     /// <summary>
     /// Adds a health check of the client (of a key). It fails unless the silos answer a heartbeat within two seconds,
-    /// and is degraded while a silo is unresponsive.
+    /// and while an open segment has lost data. It is degraded while a silo is unresponsive.
     /// </summary>
     public static IHealthChecksBuilder AddRumClient(
         this IHealthChecksBuilder builder,

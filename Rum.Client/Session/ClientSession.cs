@@ -21,7 +21,7 @@ internal sealed class ClientSession
 
     // Calls of the control plane.
     private readonly UseGate _underWay = new();
-    private Task<(int, int)>? _probe;
+    private Task<ClientHealth>? _probe;
     private volatile bool _expired;
 
     private ClientSession(NativeSession native, RumClientOptions options, ILogger logger)
@@ -194,7 +194,7 @@ internal sealed class ClientSession
     /// <summary>
     /// Throws unless the silos answer. Not on the wait threads, all of which may be waiting for those silos.
     /// </summary>
-    internal Task<(int Serving, int Dead)> ProbeAsync()
+    internal Task<ClientHealth> ProbeAsync()
     {
         lock (_handles)
             return _probe is { IsCompleted: false } ? _probe : _probe = OnOwnThread(Probe);
@@ -225,13 +225,20 @@ internal sealed class ClientSession
             throw Unusable();
     }
 
-    private (int, int) Probe()
+    private ClientHealth Probe()
     {
         Enter();
         try
         {
             RumErrors.ThrowOnFailure(LibRum.rum_client_probe(ProbeMs, out int serving, out int dead));
-            return (serving, dead);
+            RumSegment[] open;
+            lock (_handles)
+                open = [.. _handles.OfType<RumSegment>()];
+            return new(
+                serving,
+                dead,
+                [.. open.Where(static it => it.IsLost()).Select(static it => it.Title).Distinct()]
+            );
         }
         finally
         {

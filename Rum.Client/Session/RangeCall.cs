@@ -7,7 +7,8 @@ namespace Rum.Session;
 /// A blocking call on a range of a segment; it holds the segment's gate, which it was given entered, until it has
 /// really ended.
 /// </summary>
-internal sealed class RangeCall(UseGate gate, SegmentOperation operation, nint address, long length) : WaitCall
+internal sealed class RangeCall(UseGate gate, SegmentOperation operation, nint address, long length)
+    : WaitCall(operation == SegmentOperation.Prefetch ? 0 : LibRum.rum_client_silo_of(address))
 {
     // The pager watches it while the call waits for pages.
     private int _cancelled;

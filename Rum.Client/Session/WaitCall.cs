@@ -7,8 +7,11 @@ namespace Rum.Session;
 /// </summary>
 internal abstract class WaitCall : TaskCompletionSource
 {
-    protected WaitCall()
-        : base(TaskCreationOptions.RunContinuationsAsynchronously) { }
+    protected WaitCall(int silo = 0)
+        : base(TaskCreationOptions.RunContinuationsAsynchronously) => Silo = silo;
+
+    /// <summary>The id of the silo that it is expected to wait for, or 0.</summary>
+    internal int Silo { get; init; }
 
     /// <summary>The call; returns its <c>RumError</c> number.</summary>
     protected abstract int Invoke();

@@ -11,6 +11,7 @@ internal sealed class WaitThreads(int threadsMax)
     private const int StackBytes = 256 * 1024;
 
     private readonly Queue<WaitCall> _queue = new();
+    private readonly SiloShares _shares = new(threadsMax - threadsMax / 4);
     private int _threads;
     private int _idle;
 
@@ -46,6 +47,8 @@ internal sealed class WaitThreads(int threadsMax)
 
         lock (_queue)
         {
+            if (!_shares.TryAdmit(call))
+                return call.Task;
             _queue.Enqueue(call);
             if (_idle >= _queue.Count || _threads == threadsMax)
             {
@@ -64,7 +67,7 @@ internal sealed class WaitThreads(int threadsMax)
         {
             // The operating system refused the thread. Another one takes the call, or else the caller's does.
             while (TakeUnserved() is { } left)
-                left.Run();
+                Run(left);
         }
 
         return call.Task;
@@ -85,7 +88,17 @@ internal sealed class WaitThreads(int threadsMax)
     private void Work()
     {
         while (Take() is { } call)
-            call.Run();
+            Run(call);
+    }
+
+    private void Run(WaitCall call)
+    {
+        call.Run();
+        lock (_queue)
+        {
+            if (_shares.End(call) is { } next)
+                _queue.Enqueue(next);
+        }
     }
 
     private WaitCall? Take()

@@ -214,7 +214,8 @@ public sealed partial class Pager
 
     private Region? RegionAt(nint address) => _engines.First.Engine.Regions.StartingAt(address);
 
-    private Region? RegionOf(nint address, long length) =>
+    /// <summary>The region that holds a range; null for none. It may be going.</summary>
+    internal Region? RegionOf(nint address, long length) =>
         _engines.First.Engine.Regions.FindFromOutside(address) is { } region
         && length > 0
         && length <= BytesOf(region) - (address - region.Address)

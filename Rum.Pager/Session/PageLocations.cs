@@ -45,6 +45,10 @@ internal static class PageLocations
         return silo.ToString();
     }
 
+    /// <summary>Null if the view does not know the page's shard yet.</summary>
+    public static ShardView? Find(ClusterView view, SegmentHandle segment, long page) =>
+        view.Shards.ElementAtOrDefault(ShardOf(view, segment, page).Value);
+
     private static ShardId ShardOf(ClusterView view, SegmentHandle segment, long page) =>
         SegmentLayout.ShardOf(
             segment.FirstShard,

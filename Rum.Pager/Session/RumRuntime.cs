@@ -199,6 +199,9 @@ internal sealed partial class RumRuntime
     /// <summary>Whether a range is remote memory of which a page is not pinned.</summary>
     internal bool MayFault(nint address, long length) => _pager.MayFault(address, length);
 
+    /// <summary>The region that holds an address; null for none. It may be going.</summary>
+    internal Paging.Region? RegionOf(nint address) => _pager.RegionOf(address, 1);
+
     /// <summary>Flushes all and empties the cache.</summary>
     public void FlushCache() => Failures.Check(_pager.FlushAndDrop(0, 0), "the cache could not be flushed");
 

@@ -61,7 +61,8 @@ public sealed class ReconnectionTests
     }
 
     [Fact]
-    public async Task The_health_is_degraded_while_a_silo_is_unresponsive()
+    [Trait("kind", "long")]
+    public async Task A_stalled_silo_delays_only_its_own_calls_and_the_health_shows_it_and_a_loss()
     {
         Needs.Userfaultfd();
         using var cluster = new TestCluster(2, "--lease-grace", "1h");
@@ -73,12 +74,44 @@ public sealed class ReconnectionTests
         HealthCheckService health = host.Services.GetRequiredService<HealthCheckService>();
         HealthReportEntry entry = default;
         await BecomesAsync(HealthStatus.Healthy);
+        RumClient client = host.Services.GetRequiredService<RumClient>();
+        RumSegment near = await StoredAsync(0),
+            far = await StoredAsync(1);
+        Task stalled;
         using (cluster.Silo(1).Stall())
+        {
+            stalled = Task.WhenAll(Enumerable.Range(0, 500).Select(page => ReadAsync(far, page)));
             await BecomesAsync(HealthStatus.Degraded);
+            await Task.WhenAll(Enumerable.Range(0, 500).Select(page => ReadAsync(near, page)))
+                .WaitAsync(Eventually.Patience);
+            Assert.False(stalled.IsCompleted);
+        }
+        await stalled;
         Assert.StartsWith("1 of 2 silos are unresponsive", entry.Description);
         Assert.Equal((1, 1), ((int)entry.Data["silos"], (int)entry.Data["deadSilos"]));
         await BecomesAsync(HealthStatus.Healthy);
+        await cluster.RestartAsync(1);
+        await Eventually.Async(
+            async () =>
+                (entry = (await health.CheckHealthAsync()).Entries["rum"]).Description
+                == $"Data of {far.Id} is lost; see 'rum status'.",
+            "the health names the lost segment"
+        );
+        Assert.Equal(HealthStatus.Unhealthy, entry.Status);
+        await far.DisposeAsync();
+        await BecomesAsync(HealthStatus.Healthy);
         await host.StopAsync();
+
+        static Task ReadAsync(RumSegment segment, int page) => segment.ReadAsync(page * 4096, new byte[1]).AsTask();
+
+        async Task<RumSegment> StoredAsync(int silo)
+        {
+            int id = (await cluster.StatusAsync()).Silos.Single(it => it.Endpoint == $"{cluster.Address(silo)}").Id;
+            RumSegment segment = await client.AllocateAsync(2 << 20, new RumAllocation { Silo = (ushort)id });
+            new RumArray<long>(segment).Fill(7);
+            await segment.RefreshAsync();
+            return segment;
+        }
 
         Task BecomesAsync(HealthStatus status) =>
             Eventually.Async(

@@ -38,6 +38,7 @@ internal sealed unsafe class SharedRegion
     private int _covered;
     private int _users;
     private int _closing;
+    private bool _hasViews;
     private int _pinnedHere;
 
     // The engines that have the region open, and those that still use its tables.
@@ -131,9 +132,24 @@ internal sealed unsafe class SharedRegion
     internal void EndUsers(long boundNs)
     {
         Interlocked.Exchange(ref _closing, 1);
-        long start = Environment.TickCount64;
-        while (Volatile.Read(ref _users) != 0 && Environment.TickCount64 - start <= boundNs / 1_000_000)
+        long untilMs = Environment.TickCount64 + boundNs / 1_000_000;
+        while (Volatile.Read(ref _users) != 0 && Environment.TickCount64 <= untilMs)
             Thread.Yield();
+        EndViews(untilMs);
+    }
+
+    /// <summary>Application, as a user. See <see cref="ValueCopies"/>.</summary>
+    internal ValueView OpenView()
+    {
+        Interlocked.Exchange(ref _hasViews, true);
+        return ValueCopies.ViewOf(_address, _chunks->Words, sizeof(Chunk));
+    }
+
+    /// <summary>Ends its views, and waits for the copies that are under way.</summary>
+    internal void EndViews(long untilMs = long.MaxValue)
+    {
+        if (Volatile.Read(ref _hasViews))
+            ValueCopies.EndViews(_address, (long)_covered << PageTable.LeafShift << Layout.PageShift, untilMs);
     }
 
     /// <summary>Holds a range if all of it is present, and none of it is being drained.</summary>
@@ -199,7 +215,13 @@ internal sealed unsafe class SharedRegion
     internal bool TryClaim(long page)
     {
         long unused = Present | WordOf(page) & Draining;
-        return Interlocked.CompareExchange(ref WordOf(page), 0, unused) == unused;
+        if (Interlocked.CompareExchange(ref WordOf(page), 0, unused) != unused)
+            return false;
+        nint address = _address + (nint)(page << Layout.PageShift);
+        if (!Volatile.Read(ref _hasViews) || !ValueCopies.AreWithin(address, Layout.PageSize))
+            return true;
+        Interlocked.Or(ref WordOf(page), unused);
+        return false;
     }
 
     private static void* TryAllocate(long bytes)

@@ -25,6 +25,7 @@ internal static class BenchCatalog
         .. FittingSteps.All(),
         .. BesideSwapSteps.All(),
         ArraySteps.Step(),
+        ArraySteps.LocalStep(),
         ArraySteps.LargeStep(),
         ColdMemorySteps.Step(),
         .. DpdkSteps.All(),

@@ -225,12 +225,15 @@ internal static partial class BenchCommands
         Option<string> peers = PeersOption();
         var dictionary = new Option<bool>("--dictionary") { Description = "Measure RumDictionary, with fixed sizes" };
         var array = new Option<bool>("--array") { Description = "Measure filling and scanning an array" };
-        foreach (Option option in new Option[] { machines, mib, cache, dictionary, array, peers })
+        var chunks = new Option<bool>("--chunks") { Description = "Measure summing a RumArray" };
+        foreach (Option option in new Option[] { machines, mib, cache, dictionary, array, chunks, peers })
             command.Options.Add(option);
         command.SetAction(
             (parsed, _) =>
                 parsed.GetValue(dictionary)
                     ? DictionaryCalls.RunAsync(parsed.GetValue(machines)!, parsed.GetValue(peers)!)
+                : parsed.GetValue(chunks)
+                    ? RumArrayLoops.RunAsync(parsed.GetValue(machines)!, parsed.GetValue(mib), parsed.GetValue(cache))
                 : parsed.GetValue(array)
                     ? Task.FromResult(
                         ArrayLoops.Run(parsed.GetValue(machines)!, parsed.GetValue(mib), parsed.GetValue(cache))

@@ -9,6 +9,7 @@ internal static class ArraySteps
 {
     private const int Mib = 1200,
         CacheMib = Mib / 4,
+        LocalMib = 240,
         LargeMib = 12_000;
 
     // The silo's 13 GiB, the local quarter, and the runtimes.
@@ -19,13 +20,26 @@ internal static class ArraySteps
         SmallPager = "large-array.pager.1200",
         LargePager = "large-array.pager.12000";
 
-    private static readonly string[] VariantNames = ["blocks", "run", "alloc", "dotnet"];
+    private static readonly string[] VariantNames = ["blocks", "run", "alloc", "dotnet", "chunks"];
+    private static readonly string[] LocalNames =
+    [
+        "local-array.floats",
+        "local-array.scan",
+        "local-array.copies",
+        "local-array.indexer",
+    ];
     private static readonly ConditionalWeakTable<BenchServer, object> WarmSilos = [];
 
     public static BenchStep Step() =>
         new([.. VariantNames.SelectMany(FiguresOf)], StepTools.FreeOnly, 1, Measure)
         {
-            Of = static name => name.Split('.') is [_, var phase, not "blocks"] ? $"array.{phase}.blocks" : null,
+            Of = static name =>
+                name.Split('.') switch
+                {
+                    [_, var phase, "chunks"] => $"array.{phase}.alloc",
+                    [_, var phase, not "blocks"] => $"array.{phase}.blocks",
+                    _ => null,
+                },
             RatioOfRates = true,
         };
 
@@ -41,6 +55,30 @@ internal static class ArraySteps
                     : MemoryCgroup.WhyNot(),
         };
 
+    public static BenchStep LocalStep() =>
+        new(LocalNames, StepTools.FreeOnly, 1, MeasureLocal)
+        {
+            // Each second figure is compared with the one before it.
+            Of = static name => Array.IndexOf(LocalNames, name) is var at && at % 2 == 1 ? LocalNames[at - 1] : null,
+            RatioOfRates = true,
+        };
+
+    private static Dictionary<string, Sample> MeasureLocal(BenchContext context, BenchLayout layout)
+    {
+        BenchServer silo = context.Server(VariantRunner.SiloKind, layout);
+        JsonElement rates = context.Run(new BenchProgram(Client(context, silo, "--chunks", LocalMib)))[^1];
+        return LocalNames.ToDictionary(
+            static name => name,
+            name => Sample.OfLaps([new Sample(0, 0, rates.GetProperty(name.Split('.')[1]).GetDouble(), 0, 0)])
+        );
+    }
+
+    private static string[] Client(BenchContext context, BenchServer silo, string loops, int mib) =>
+        [
+            .. On(silo, [context.Server("rum"), "bench", "client", loops, "--machines", silo.MachinesFile]),
+            .. (string[])["--mib", $"{mib}", "--cache-mib", $"{CacheMib}"],
+        ];
+
     private static string[] FiguresOf(string variant) => [$"array.fill.{variant}", $"array.scan.{variant}"];
 
     private static Dictionary<string, Sample> Measure(BenchContext context, BenchLayout layout)
@@ -49,11 +87,6 @@ internal static class ArraySteps
         context.StopServersOfOtherKinds(VariantRunner.SiloKind);
         BenchServer silo = VariantRunner.WarmSilo(context, Variants.Rum);
         string[] alloc = [$"RUM_CACHE={CacheMib}M", context.Program("array"), $"{Mib}", "rum_alloc"];
-        string[] dotnet =
-        [
-            .. (string[])[context.Server("rum"), "bench", "client", "--array", "--machines", silo.MachinesFile],
-            .. (string[])["--mib", $"{Mib}", "--cache-mib", $"{CacheMib}"],
-        ];
         string? noBlocks = Environment.IsPrivilegedProcess ? BlockPager.WhyNot() : "it needs root";
         // It runs to the end: a hypervisor that reclaims its memory would disturb the next variant.
         using BlockPager? blocks = noBlocks is null ? new BlockPager(context) : null;
@@ -79,7 +112,8 @@ internal static class ArraySteps
                 "blocks" => OnBlocks(context, blocks!),
                 "run" => UnderRumRun(context, silo, Mib),
                 "alloc" => Run(context, On(silo, alloc), countsForeign: true),
-                _ => Run(context, On(silo, dotnet), countsForeign: true),
+                "chunks" => Run(context, Client(context, silo, "--chunks", Mib), countsForeign: true),
+                _ => Run(context, Client(context, silo, "--array", Mib), countsForeign: true),
             };
             string[] names = FiguresOf(variant);
             (samples[names[0]], samples[names[1]]) = (result.Fill, result.Scan);

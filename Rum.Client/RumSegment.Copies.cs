@@ -16,6 +16,9 @@ public sealed partial class RumSegment
     private const int BudgetRetryMs = 5;
     private const int BudgetRetries = 2_000;
 
+    // Single local values bypass the gate, so a shrink and a writer's disposal also end this view.
+    private volatile ValueView? _view;
+
     /// <summary>
     /// Copies out of the segment. Completes synchronously when the pages are resident; else it waits without holding up
     /// the garbage collector.
@@ -78,6 +81,26 @@ public sealed partial class RumSegment
         }
     }
 
+    /// <summary>Reads one value; as <see cref="Read(long, Span{byte})"/>.</summary>
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
+    public T Read<T>(long offset)
+        where T : unmanaged
+    {
+        T value = default;
+        if (!TryCopyLocal(offset, ref value, write: false))
+            Read(offset, MemoryMarshal.AsBytes(new Span<T>(ref value)));
+        return value;
+    }
+
+    /// <summary>Writes one value; as <see cref="Write(long, ReadOnlySpan{byte})"/>.</summary>
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
+    public void Write<T>(long offset, T value)
+        where T : unmanaged
+    {
+        if (Access == RumAccess.Read || !TryCopyLocal(offset, ref value, write: true))
+            Write(offset, MemoryMarshal.AsBytes(new ReadOnlySpan<T>(in value)));
+    }
+
     /// <summary>
     /// A seekable stream with a position of its own. It has no buffer, grows only by <see cref="Stream.SetLength"/>,
     /// and leaves the segment open when it is disposed.
@@ -101,6 +124,34 @@ public sealed partial class RumSegment
         nint address = _address + (nint)offset;
         gate.Exit();
         return NativeMemoryView.Bytes(PlainLoads.Checked(address, length), length);
+    }
+
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
+    private bool TryCopyLocal<T>(long offset, ref T value, bool write)
+        where T : unmanaged
+    {
+        // The view is read first: one that was opened after a shrink then comes with the new length.
+        ValueView? view = _view;
+        if (_closed || offset < 0 || offset > Length - Unsafe.SizeOf<T>())
+            return false;
+        ValueCopy result = view is null ? ValueCopy.Expired : view.Copy(offset, ref value, write);
+        if (result == ValueCopy.Expired)
+            OpenView();
+        return result == ValueCopy.Copied;
+    }
+
+    private void OpenView()
+    {
+        UseGate gate = Enter();
+        _view = ValueView.Open(_address);
+        gate.Exit();
+    }
+
+    // After the gate has drained.
+    private void EndView()
+    {
+        if (_view is not null)
+            LibRum.rum_client_end_views(_address);
     }
 
     private ValueTask BeginCopy<T>(long offset, Memory<T> buffer, bool write, CancellationToken cancellationToken)

@@ -36,10 +36,11 @@
  * with EFAULT, futexes (so mutexes) must not stand in remote memory, no thread may block SIGBUS, and a handler of
  * SIGBUS is to be installed before rum_init. docs/FAULTS.md has it all.
  *
- * The kernel may use memory after a system call has returned. Zero-copy sends, vmsplice and direct writes need no pin
- * if the buffer stays unchanged until they complete. The library cannot detect the following uses, so data is lost
- * unless rum_pin covers them from start to end:
- *  - O_DIRECT reads from network and FUSE file systems, and drivers that write to pages without pinning them;
+ * The kernel may use memory after a system call has returned. An evicted physical page is never reused, so zero-copy
+ * sends, vmsplice and direct writes need no pin if the buffer stays unchanged until they complete. The library cannot
+ * detect the following uses, so data is lost unless rum_pin covers them from start to end:
+ *  - O_DIRECT reads from network and FUSE file systems, every read from a FUSE mount with direct_io or from 9p
+ *    without a cache, and drivers that write to pages without pinning them;
  *  - where pages are copied, every O_DIRECT read and every buffer that is registered with io_uring or RDMA. Pages are
  *    copied with RUM_PAGER=copy and on kernels that cannot move them safely (rum_init then says so on stderr), and
  *    wherever mprotect has changed their protection.

@@ -210,9 +210,9 @@ chaos: all ## Inject faults, power cuts and disk faults into real clusters for S
 fuzz: dotnet ## Fuzz the decoders of packets, handshakes, commands, RESP and S3; SECONDS_MAX=600 SEED=n
 	$(if $(ONLY_LIST),@:,@eng/fuzz.sh)
 
-bench: all ## Measure the figures of docs/BENCHMARKS.md, except the comparison with swap, and rewrite its tables; REPEATS=3
+bench: all ## Measure the figures of docs/reference/benchmarks.md, except the comparison with swap, and rewrite its tables; REPEATS=3
 	@eng/install.sh bench
-	$(if $(ONLY_LIST),@:,@$(OUT)/bin/rum bench --page docs/BENCHMARKS.md --repeats $(or $(REPEATS),3))
+	$(if $(ONLY_LIST),@:,@$(OUT)/bin/rum bench --page docs/reference/benchmarks.md --repeats $(or $(REPEATS),3))
 
 bench-cache: all ## Compare the cache policy with LRU, S3-FIFO and the optimum on real programs' traces
 	$(if $(ONLY_LIST),@:,@eng/install.sh tests && eng/bench-cache.sh)

@@ -44,7 +44,7 @@ public sealed record RumClientOptions
 
     /// <summary>
     /// With <see cref="RumTransport.Dpdk"/>: EAL arguments and, behind "--", the driver's own (<c>RUM_DPDK</c>); see
-    /// docs/DPDK.md.
+    /// docs/operating/dpdk.md.
     /// </summary>
     public string? Dpdk { get; set; }
 

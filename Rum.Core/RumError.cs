@@ -2,8 +2,8 @@ namespace Rum.Core;
 
 /// <summary>
 /// Why a call failed: the one list of error codes for every room, for <c>rum_last_error</c>, for exceptions and for the
-/// command line. The numbers are part of the C ABI and of the protocol: never change one. docs/ERRORS.md gives cause
-/// and next step for each.
+/// command line. The numbers are part of the C ABI and of the protocol: never change one. docs/reference/errors.md
+/// gives cause and next step for each.
 /// </summary>
 public enum RumError : ushort
 {

@@ -226,7 +226,7 @@ public sealed partial class SiloNode
         LogLevel.Warning,
         "no keys: any host that reaches UDP {Address} can read, change and free all memory of the "
             + "cluster. Restrict access to that network, or give silos and programs keys: --key-file, "
-            + "docs/SECURITY.md"
+            + "docs/operating/security.md"
     )]
     private partial void LogNoKeys(IPEndPoint address);
 

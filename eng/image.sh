@@ -11,7 +11,7 @@ chmod 755 "$stage"
 mkdir -p "$stage/system" "$stage/rum" "$stage/image/blobs/sha256" out/packages
 
 # Debian's libraries: what .NET, the servers and the cards' drivers load. No package is configured: there is no shell, and no user but ours.
-# The only other program is cp, with which an init container gives the libraries to a job (docs/JOBS.md).
+# The only other program is cp, with which an init container gives the libraries to a job (docs/using/jobs.md).
 packages=base-files,netbase,libc6,libstdc++6,libssl3,zlib1g,coreutils
 [ ! -e out/lib/librum_dpdk.so ] || packages+=,$(eng/dpdk-packages.sh)
 mmdebstrap --quiet --variant=extract --hook-dir=/usr/share/mmdebstrap/hooks/merged-usr --include="$packages" "$(. /etc/os-release && echo "$VERSION_CODENAME")" "$stage/debian.tar" > "$stage/log" 2>&1 || { cat "$stage/log" >&2; exit 1; }

@@ -82,7 +82,7 @@ else
         {
             echo "This system has no apt. Install the following (RHEL's packages are in parentheses), and run make again:"
             printf '  %s\n' "${missing[@]}"
-            echo "Or run make dist on Debian 12, and unpack its archive here. See docs/SYSTEMS.md."
+            echo "Or run make dist on Debian 12, and unpack its archive here. See docs/operating/linux.md."
         } >&2
         [ "${INSTALL:-yes}" = no ] && exit 0
         exit 1

@@ -39,9 +39,9 @@ dotnet new console -o samples --no-restore > /dev/null
 {
     echo 'using System.Diagnostics; using Rum;'
     echo 'return await (args[0] switch { "packages" => Packages(args), "readme" => Readme(args), "guide" => Guide(args), "host" => Hosted.RunAsync(args[1]), _ => Table(args[1..]) });'
-    sample docs/PACKAGES.md | entry Packages; echo 'return 0; }'
+    sample docs/using/nuget.md | entry Packages; echo 'return 0; }'
     sample README.md | entry Readme; echo 'return 0; }'
-    sample docs/DOTNET.md | entry Guide; echo 'Console.WriteLine(table[42]); return 0; }'
+    sample docs/using/dotnet.md | entry Guide; echo 'Console.WriteLine(table[42]); return 0; }'
     sed 's|^/// <summary>A value|}\n&|' "$root/apps/samples/hash_table/Program.cs" | entry Table
 } > samples/Program.cs
 cp "$root/eng/Hosted.cs" samples

@@ -20,21 +20,21 @@
  * With RUM_TRANSPORT=dpdk, pages go over UDP while a DPDK path fails, unless RUM_DPDK_FALLBACK=off.
  *
  * Settings come from the environment: RUM_MACHINES (a machines.csv, instead of rum_init(NULL)'s local silo), RUM_CACHE
- * (local bytes, 64M), RUM_TRANSPORT (auto, shm, udp, dpdk), RUM_DPDK (EAL arguments, see docs/DPDK.md), RUM_UDP_PAYLOAD
- * (bytes per frame, 256 to 4096; by the path's MTU), RUM_PAGER (auto, move, copy), RUM_FAULT_TIMEOUT and RUM_LEASE
- * (seconds), RUM_START_TIMEOUT (how long rum_init looks for a silo, 8 s), RUM_LOG (error, warn, info, debug), RUM_FAULT
- * (handler, inline), RUM_RELAY (on, off: whether pages go through another silo while theirs can't be reached from here
- * but from there), RUM_COPIES (of each page, 1 to 5; as the cluster is configured), RUM_PAGE_TRACE (a file that notes
- * which pages are used, see docs/BENCHMARKS.md), RUM_KEY_FILE (the program's key, where the silos want one:
- * docs/SECURITY.md), RUM_METRICS (the port at which Prometheus finds the program's counters: docs/METRICS.md), RUM_OTLP
- * (a collector of OpenTelemetry for counters and traces, http://host:port: docs/METRICS.md), RUM_SHARE_CPU (auto, on,
- * off: whether the pager shares the CPU of a thread that faults, see docs/SETTINGS.md), RUM_PAGERS (threads that
- * resolve faults, 1 to 16; auto starts them on load).
+ * (local bytes, 64M), RUM_TRANSPORT (auto, shm, udp, dpdk), RUM_DPDK (EAL arguments, see docs/operating/dpdk.md),
+ * RUM_UDP_PAYLOAD (bytes per frame, 256 to 4096; by the path's MTU), RUM_PAGER (auto, move, copy), RUM_FAULT_TIMEOUT
+ * and RUM_LEASE (seconds), RUM_START_TIMEOUT (how long rum_init looks for a silo, 8 s), RUM_LOG (error, warn, info,
+ * debug), RUM_FAULT (handler, inline), RUM_RELAY (on, off: whether pages go through another silo while theirs can't be
+ * reached from here but from there), RUM_COPIES (of each page, 1 to 5; as the cluster is configured), RUM_PAGE_TRACE (a
+ * file that notes which pages are used, see docs/reference/benchmarks.md), RUM_KEY_FILE (the program's key, where the
+ * silos want one: docs/operating/security.md), RUM_METRICS (the port at which Prometheus finds the program's counters:
+ * docs/reference/metrics.md), RUM_OTLP (a collector of OpenTelemetry for counters and traces, http://host:port:
+ * docs/reference/metrics.md), RUM_SHARE_CPU (auto, on, off: whether the pager shares the CPU of a thread that faults,
+ * see docs/reference/settings.md), RUM_PAGERS (threads that resolve faults, 1 to 16; auto starts them on load).
  *
  * RUM_FAULT=inline: the faulting thread fetches its page itself, out of SIGBUS, instead of waiting for a thread of the
  * library. Faster, and no privilege is needed; in return system calls on remote memory that isn't pinned (rum_pin) fail
  * with EFAULT, futexes (so mutexes) must not stand in remote memory, no thread may block SIGBUS, and a handler of
- * SIGBUS is to be installed before rum_init. docs/FAULTS.md has it all.
+ * SIGBUS is to be installed before rum_init. docs/reference/page-faults.md has it all.
  *
  * The kernel may use memory after a system call has returned. An evicted physical page is never reused, so zero-copy
  * sends, vmsplice and direct writes need no pin if the buffer stays unchanged until they complete. The library cannot
@@ -235,8 +235,8 @@ int rum_flush_cache(void);
 
 /*
  * Files on remote memory, for programs that do their own caching: what is read and written goes straight between the
- * silos and a buffer of the program, without page faults and without the local cache. docs/FILES.md says when to use
- * which. A directory has up to 131,064 files; one session at a time may write it.
+ * silos and a buffer of the program, without page faults and without the local cache. docs/using/files.md says when to
+ * use which. A directory has up to 131,064 files; one session at a time may write it.
  */
 typedef struct rum_dir rum_dir;
 typedef struct rum_file rum_file;
@@ -314,7 +314,7 @@ size_t rum_stats_json(char *buffer, size_t length);
 const char *rum_last_error(void);
 int rum_last_error_code(void);
 
-/* The name of a code, such as "OutOfMemory"; docs/ERRORS.md lists them. Never NULL. */
+/* The name of a code, such as "OutOfMemory"; docs/reference/errors.md lists them. Never NULL. */
 const char *rum_error_name(int code);
 
 #ifdef __cplusplus

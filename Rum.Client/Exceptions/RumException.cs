@@ -3,7 +3,8 @@ using Rum.Core;
 namespace Rum;
 
 /// <summary>
-/// A call to RUM failed. The message names the cause and the next step; docs/ERRORS.md has both for every code.
+/// A call to RUM failed. The message names the cause and the next step; docs/reference/errors.md has both for every
+/// code.
 /// </summary>
 public class RumException : IOException
 {

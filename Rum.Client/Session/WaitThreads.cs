@@ -2,8 +2,8 @@ namespace Rum.Session;
 
 /// <summary>
 /// Threads that block in librum.so on behalf of asynchronous calls. Not the thread pool: it has a thread per processor
-/// and adds one or two a second, so a handful of faults on a stalled silo would stop a whole server (docs/LIBRARY.md).
-/// They are started when needed and end after <see cref="IdleMs"/> without work.
+/// and adds one or two a second, so a handful of faults on a stalled silo would stop a whole server
+/// (docs/internals/client-library.md). They are started when needed and end after <see cref="IdleMs"/> without work.
 /// </summary>
 internal sealed class WaitThreads(int threadsMax)
 {

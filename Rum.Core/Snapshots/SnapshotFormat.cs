@@ -5,9 +5,9 @@ using Rum.Core.Wire;
 namespace Rum.Core.Snapshots;
 
 /// <summary>
-/// One silo's file of a snapshot, as bytes; docs/SNAPSHOTS.md draws it. Everything begins at a multiple of 4,096 bytes
-/// and has a checksum of its own, so that behind damage the next block is found again and only what is damaged is lost.
-/// Readers believe nothing.
+/// One silo's file of a snapshot, as bytes; docs/operating/snapshots.md draws it. Everything begins at a multiple of
+/// 4,096 bytes and has a checksum of its own, so that behind damage the next block is found again and only what is
+/// damaged is lost. Readers believe nothing.
 /// </summary>
 /// <remarks>
 /// <code>

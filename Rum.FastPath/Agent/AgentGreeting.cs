@@ -3,7 +3,9 @@ using Rum.FastPath.Drivers;
 
 namespace Rum.FastPath.Agent;
 
-/// <summary>What a program finds in the memory that an agent shares with it. docs/PROTOCOL.md, section 5.</summary>
+/// <summary>
+/// What a program finds in the memory that an agent shares with it. docs/internals/protocol.md, section 5.
+/// </summary>
 [StructLayout(LayoutKind.Sequential)]
 internal unsafe struct AgentGreeting
 {

@@ -4,8 +4,8 @@ using Rum.Core;
 namespace Rum.FastPath.Frames;
 
 /// <summary>
-/// The header of every frame on the wire, 128 bytes, little-endian; docs/PROTOCOL.md draws it and a test compares the
-/// two.
+/// The header of every frame on the wire, 128 bytes, little-endian; docs/internals/protocol.md draws it and a test
+/// compares the two.
 /// A message (one page, one control request) is cut into <see cref="FragmentCount"/> frames where it exceeds the
 /// driver's payload; each fragment repeats the whole header, so that it can be checked on its own.
 /// </summary>

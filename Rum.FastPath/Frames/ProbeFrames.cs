@@ -3,7 +3,9 @@ using Rum.Core;
 
 namespace Rum.FastPath.Frames;
 
-/// <summary>A Hello with <see cref="FrameFlags.Probe"/>, and its answer. docs/PROTOCOL.md, section 5.</summary>
+/// <summary>
+/// A Hello with <see cref="FrameFlags.Probe"/>, and its answer. docs/internals/protocol.md, section 5.
+/// </summary>
 internal static unsafe class ProbeFrames
 {
     /// <summary>As the status of a probe: its sender cannot reach this silo over DPDK.</summary>

@@ -6,7 +6,7 @@ namespace Rum.FastPath.Keys;
 /// <summary>
 /// Lets the two ends of a stream vouch for their TLS certificates by a key of the cluster, so that they need no
 /// authority. Both draw a nonce, so a recorded exchange, or a certificate out of a core dump, opens no other
-/// connection; and strangers are gone before any public-key work. docs/PROTOCOL.md, section 6.
+/// connection; and strangers are gone before any public-key work. docs/internals/protocol.md, section 6.
 /// </summary>
 public static class CertificateExchange
 {

@@ -4,7 +4,7 @@ using Rum.FastPath.Frames;
 
 namespace Rum.FastPath.Keys;
 
-/// <summary>The frames of a handshake: an initiation and its response. docs/PROTOCOL.md, section 6.</summary>
+/// <summary>The frames of a handshake: an initiation and its response. docs/internals/protocol.md, section 6.</summary>
 internal static unsafe class HandshakeFrames
 {
     /// <summary>Whose key, then the Noise message with the initiator's number for the new key.</summary>

@@ -8,7 +8,7 @@ namespace Rum.FastPath.Keys;
 /// <summary>
 /// A driver whose frames are sealed on the wire by the keys of a cluster. It makes a key with each peer by a handshake,
 /// before the first frame and every two minutes again, and hands up only what a key holder has sent, each frame once.
-/// Its user sees an ordinary driver without checksums. docs/PROTOCOL.md, section 6.
+/// Its user sees an ordinary driver without checksums. docs/internals/protocol.md, section 6.
 /// </summary>
 public sealed unsafe class SealedDriver : IDriver
 {

@@ -139,6 +139,10 @@ internal sealed partial class LinkGuard(SiloNode node, ILogger<LinkGuard> log)
         LogRefused(connection.RemoteEndPoint, why);
     }
 
-    [LoggerMessage(343, LogLevel.Warning, "Orleans refused {Peer}: {Why} (docs/ORLEANS.md; logged once a minute)")]
+    [LoggerMessage(
+        343,
+        LogLevel.Warning,
+        "Orleans refused {Peer}: {Why} (docs/using/orleans.md; logged once a minute)"
+    )]
     private partial void LogRefused(System.Net.EndPoint? peer, string why);
 }

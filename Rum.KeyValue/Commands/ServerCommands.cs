@@ -107,7 +107,7 @@ internal static class ServerCommands
         {
             Reply answer = session.Engine.Ask(command);
             if (answer.Text.StartsWith("ERR unknown subcommand"u8))
-                reply.Error($"ERR CLIENT {what} is not supported; see docs/KVS.md");
+                reply.Error($"ERR CLIENT {what} is not supported; see docs/using/kvs.md");
             else if (what == "UNBLOCK" && !answer.IsError)
                 reply.Integer(BlockingCommands.Unblock(session, command) ? 1 : 0);
             else if (what is "LIST" or "INFO" && !answer.IsError)

@@ -130,7 +130,8 @@ internal static class Subcommands
 
     private static void Refuse(ClientSession session, CommandFrame command, ReplyWriter reply) =>
         reply.Error(
-            $"ERR {$"{command[0].Shown()} {command[1].Shown()}".ToUpperInvariant()} is not supported; see docs/KVS.md"
+            $"ERR {$"{command[0].Shown()} {command[1].Shown()}".ToUpperInvariant()} is not supported; "
+                + "see docs/using/kvs.md"
         );
 
     private static void Write(List<string> help, ReplyWriter reply)

@@ -6,7 +6,7 @@
  *
  * What runs here is safe in any signal handler: no lock of the C library is taken. Managed code is entered only by
  * threads that did so before, or from where that is safe; the faults of all others are left to the pager thread.
- * docs/LIBRARY.md.
+ * docs/internals/client-library.md.
  */
 #define _GNU_SOURCE
 #include <errno.h>

@@ -1,4 +1,4 @@
-/* The start of a program under rum run. docs/ARCHITECTURE.md describes the parts. */
+/* The start of a program under rum run. docs/internals/architecture.md describes the parts. */
 #define _GNU_SOURCE
 #include <dlfcn.h>
 #include <malloc.h>

@@ -39,7 +39,7 @@ public sealed record SiloSetting(string Key, string Argument, string Help)
         new(
             "dpdk",
             "arguments",
-            "With --transport dpdk: EAL arguments, then ' -- ' and driver options; see docs/DPDK.md "
+            "With --transport dpdk: EAL arguments, then ' -- ' and driver options; see docs/operating/dpdk.md "
                 + "and rum dpdk check"
         ),
         new(

@@ -5,7 +5,8 @@ namespace Rum.Silo.Council;
 
 /// <content>
 /// A seat whose disk fails is silent: it promises, accepts and leads nothing. When the disk can be written again it
-/// begins anew from what is there, as after a restart: what was only in memory has never been a vote (docs/DECREES.md).
+/// begins anew from what is there, as after a restart: what was only in memory has never been a vote
+/// (docs/internals/consensus.md).
 /// </content>
 public sealed partial class CouncilLeader
 {

@@ -43,7 +43,7 @@ public sealed partial class CouncilLeader
 
     /// <summary>
     /// Asks, and where nobody else asks and nobody has the turn does the council's work itself, the disk's part
-    /// included: the answer then comes without a change of threads (docs/DECREES.md).
+    /// included: the answer then comes without a change of threads (docs/internals/consensus.md).
     /// </summary>
     public async Task<CouncilAnswer> AskAsync(CouncilRequest request, CancellationToken cancellation)
     {

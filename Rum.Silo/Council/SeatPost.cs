@@ -77,7 +77,7 @@ internal sealed class SeatPost(ICouncilLink? link, SeatState seat) : IDisposable
     /// <summary>
     /// A seat is a disk, and may be at another address since the last decree. Unless it was heard lately, all silos
     /// of the machines file are told what is for it, now and then: a message names its cluster, generation and seat, so
-    /// only who holds that seat takes it (docs/DECREES.md).
+    /// only who holds that seat takes it (docs/internals/consensus.md).
     /// </summary>
     private bool MaySeek(ulong to)
     {

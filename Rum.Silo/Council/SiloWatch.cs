@@ -159,8 +159,8 @@ internal sealed class SiloWatch(SeatState seat, SiloSigns signs)
             }
         }
         // Who ended at the same time may not have been missed yet, and others would be told to rely on him: everybody
-        // else must have spoken since (docs/DECREES.md). And a leader that doesn't hear the council itself misses
-        // everybody; what it proposes then may be decided all the same, when it is gone.
+        // else must have spoken since (docs/internals/consensus.md). And a leader that doesn't hear the council itself
+        // misses everybody; what it proposes then may be decided all the same, when it is gone.
         if (missed.Count == 0 || !_silence.AllHeardAfter(_missedNs) || _missedConfirm > seat.Core.Confirmed)
             return;
         Command missing =

@@ -15,7 +15,7 @@ SQLITE_EXTENSION_INIT1
 /* Longer than the lease of a program that was killed. */
 enum { WAIT_SECONDS = 15 };
 
-/* docs/ERRORS.md */
+/* docs/reference/errors.md */
 enum { ALREADY_INITIALIZED = 3, OUT_OF_MEMORY = 6, NOT_FOUND = 7, SEGMENT_BUSY = 9 };
 
 struct file {

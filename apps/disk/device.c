@@ -20,7 +20,7 @@
 #include "protocol.h"
 #include "system.h"
 
-/* docs/ERRORS.md */
+/* docs/reference/errors.md */
 enum { OUT_OF_MEMORY = 6, NOT_FOUND = 7, SEGMENT_BUSY = 9, SESSION_EXPIRED = 10, SHARD_LOST = 11, FENCED = 19 };
 
 /* The wait outlasts the default lease of a server whose machine has crashed. */

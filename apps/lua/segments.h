@@ -1,4 +1,4 @@
-/* The module "rum": named segments, whose bytes outlive the script (docs/PROGRAMS.md). */
+/* The module "rum": named segments, whose bytes outlive the script (docs/using/programs.md). */
 #ifndef RUM_LUA_SEGMENTS_H
 #define RUM_LUA_SEGMENTS_H
 

@@ -3,7 +3,7 @@ using Rum.Cache.Bench;
 using Rum.Core.Cache;
 
 // How many page faults a program would have had with another cache, from traces that RUM_PAGE_TRACE recorded
-// (docs/BENCHMARKS.md). usage: [--kib SIZE,...] TRACE...
+// (docs/reference/benchmarks.md). usage: [--kib SIZE,...] TRACE...
 int[]? sizes = args is ["--kib", var list, ..] ? [.. list.Split(',').Select(int.Parse)] : null;
 string[] traces = sizes is null ? args : args[2..];
 if (traces.Length == 0)

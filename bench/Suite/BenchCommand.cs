@@ -54,7 +54,7 @@ internal sealed class BenchCommand
                         ", ",
                         BenchCatalog.Steps.SelectMany(step => step.Names).Select(name => name.Split('.')[0]).Distinct()
                     )
-                    + " (docs/MEASURING.md)"
+                    + " (docs/internals/measuring.md)"
             );
             return ExitCode.Usage;
         }

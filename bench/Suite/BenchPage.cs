@@ -5,8 +5,8 @@ namespace Rum.Bench;
 
 /// <summary>
 /// A Markdown page whose tables are generated. The page decides what is measured: the text between a marker and
-/// <c>&lt;!-- end --&gt;</c> is replaced (docs/MEASURING.md lists the markers). A figure that cannot be measured in its
-/// marker's layout uses its own first one.
+/// <c>&lt;!-- end --&gt;</c> is replaced (docs/internals/measuring.md lists the markers). A figure that cannot be
+/// measured in its marker's layout uses its own first one.
 /// </summary>
 internal sealed partial class BenchPage(string text, IReadOnlyList<BenchStep> steps)
 {

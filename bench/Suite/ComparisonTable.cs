@@ -3,7 +3,9 @@ using Rum.Bench.Charts;
 
 namespace Rum.Bench;
 
-/// <summary>A page's <c>rows</c> marker: figures in words, each beside its baseline (docs/MEASURING.md).</summary>
+/// <summary>
+/// A page's <c>rows</c> marker: figures in words, each beside its baseline (docs/internals/measuring.md).
+/// </summary>
 internal sealed partial class ComparisonTable
 {
     private static readonly string[] Series = ["RUM", "baseline"];

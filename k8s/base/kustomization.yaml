@@ -1,4 +1,5 @@
-# Create the secret rum-cluster-key first (docs/KUBERNETES.md). The Helm chart in k8s/chart reads these files too.
+# Create the secret rum-cluster-key first (docs/operating/kubernetes.md). The Helm chart in k8s/chart reads these files
+# too.
 apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
 resources:

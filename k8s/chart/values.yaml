@@ -16,7 +16,7 @@ copies: 2
 # How long a pod waits for its pages to be safe before it stops anyway.
 stopTimeoutSeconds: 840
 
-# Change these two only to add keys to a cluster that has none (docs/KUBERNETES.md).
+# Change these two only to add keys to a cluster that has none (docs/operating/kubernetes.md).
 security: require
 serverKey: /etc/rum-key/app.key
 
@@ -36,14 +36,14 @@ nodeSetup: false
 # A seccomp profile that the nodes already have, such as rum.json.
 seccompProfile: ""
 
-# Pages travel by DPDK over an SR-IOV virtual function. docs/KUBERNETES.md lists what the nodes need.
+# Pages travel by DPDK over an SR-IOV virtual function. docs/operating/kubernetes.md lists what the nodes need.
 dpdk: false
 # Runs an agent on each node with the label rum.io/agent=true, through which its programs use DPDK.
 agent: false
 # The SR-IOV device plugin's resource, and the NetworkAttachmentDefinition of Multus ("" for none).
 dpdkResource: rum.io/sriov
 dpdkNetwork: rum-sriov
-# What follows "-a ADDRESS" in the DPDK arguments of silos and agents (docs/DPDK.md).
+# What follows "-a ADDRESS" in the DPDK arguments of silos and agents (docs/operating/dpdk.md).
 dpdkArguments: "-- --wait busy"
 # The 2 MiB huge pages of a silo and of an agent.
 hugePages: 1Gi

@@ -1,4 +1,4 @@
-# Alert rules for Prometheus, and a dashboard that Grafana's sidecar finds by its label. docs/ALERTS.md.
+# Alert rules for Prometheus, and a dashboard that Grafana's sidecar finds by its label. docs/operating/alerts.md.
 apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
 generatorOptions:

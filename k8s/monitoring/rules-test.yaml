@@ -39,7 +39,7 @@ tests:
         alertname: RumSnapshotStale
         exp_alerts:
           - exp_labels: { severity: warning, instance: b }
-            exp_annotations: { summary: The last complete snapshot is older than three intervals; a power cut would lose the changes since, runbook: docs/ALERTS.md#rumsnapshotstale }
+            exp_annotations: { summary: The last complete snapshot is older than three intervals; a power cut would lose the changes since, runbook: docs/operating/alerts.md#rumsnapshotstale }
   # A snapshot disk fails and stays so.
   - interval: 30s
     input_series:
@@ -50,7 +50,7 @@ tests:
         alertname: RumSnapshotProblem
         exp_alerts:
           - exp_labels: { severity: warning, instance: a }
-            exp_annotations: { summary: Snapshots fail or are damaged; rum status says why, runbook: docs/ALERTS.md#rumsnapshotproblem }
+            exp_annotations: { summary: Snapshots fail or are damaged; rum status says why, runbook: docs/operating/alerts.md#rumsnapshotproblem }
   # A silo is gone for good, the others have no room for its copies.
   - interval: 30s
     input_series:
@@ -68,22 +68,22 @@ tests:
         alertname: RumSiloSilent
         exp_alerts:
           - exp_labels: { severity: warning, instance: a, state: silent }
-            exp_annotations: { summary: 1 silos send no heartbeats, runbook: docs/ALERTS.md#rumsilosilent }
+            exp_annotations: { summary: 1 silos send no heartbeats, runbook: docs/operating/alerts.md#rumsilosilent }
       - eval_time: 2m
         alertname: RumPagesUnreachable
         exp_alerts:
           - exp_labels: { severity: critical, instance: a }
-            exp_annotations: { summary: 7 shards have their only copies on unresponsive silos; programs wait for them, runbook: docs/ALERTS.md#rumpagesunreachable }
+            exp_annotations: { summary: 7 shards have their only copies on unresponsive silos; programs wait for them, runbook: docs/operating/alerts.md#rumpagesunreachable }
       - eval_time: 15m
         alertname: RumCopiesMissing
         exp_alerts:
           - exp_labels: { severity: warning, instance: a }
-            exp_annotations: { summary: "90 shards have fewer copies than requested, and re-replication is not running", runbook: docs/ALERTS.md#rumcopiesmissing }
+            exp_annotations: { summary: "90 shards have fewer copies than requested, and re-replication is not running", runbook: docs/operating/alerts.md#rumcopiesmissing }
       - eval_time: 15m
         alertname: RumRoomShort
         exp_alerts:
           - exp_labels: { severity: warning, instance: a }
-            exp_annotations: { summary: "60% of the memory is allocated: too little is free to re-replicate a failed silo", runbook: docs/ALERTS.md#rumroomshort }
+            exp_annotations: { summary: "60% of the memory is allocated: too little is free to re-replicate a failed silo", runbook: docs/operating/alerts.md#rumroomshort }
   # A drain makes progress on a, and is stuck on b.
   - interval: 30s
     input_series:
@@ -96,7 +96,7 @@ tests:
         alertname: RumDrainStuck
         exp_alerts:
           - exp_labels: { severity: critical, instance: b, state: draining }
-            exp_annotations: { summary: "2 silos are draining, but the others cannot take their pages", runbook: docs/ALERTS.md#rumdrainstuck }
+            exp_annotations: { summary: "2 silos are draining, but the others cannot take their pages", runbook: docs/operating/alerts.md#rumdrainstuck }
   # The council has lost its majority: nobody leads, so nobody tells of the cluster either.
   - interval: 30s
     input_series:
@@ -106,7 +106,7 @@ tests:
         alertname: RumNoCouncil
         exp_alerts:
           - exp_labels: { severity: critical }
-            exp_annotations: { summary: The council has no leader; allocations and opens wait, runbook: docs/ALERTS.md#rumnocouncil }
+            exp_annotations: { summary: The council has no leader; allocations and opens wait, runbook: docs/operating/alerts.md#rumnocouncil }
   - interval: 30s
     input_series:
       - { series: 'rum_silo_refused_total{instance="a", cause="out_of_memory"}', values: 0+10x20 }
@@ -117,5 +117,5 @@ tests:
         alertname: RumSiloFull
         exp_alerts:
           - exp_labels: { severity: critical, instance: a, cause: out_of_memory }
-            exp_annotations: { summary: The silo at a has no free memory for pages; writes wait, runbook: docs/ALERTS.md#rumsilofull }
+            exp_annotations: { summary: The silo at a has no free memory for pages; writes wait, runbook: docs/operating/alerts.md#rumsilofull }
       - { eval_time: 10m, alertname: RumS3Fails }

@@ -3,8 +3,8 @@ using System.Diagnostics;
 namespace Rum.Client.Child;
 
 /// <summary>
-/// What the calls on resident pages cost, and how absent ones are waited for: the figures of docs/DOTNET.md and of
-/// docs/LIBRARY.md.
+/// What the calls on resident pages cost, and how absent ones are waited for: the figures of docs/using/dotnet.md and
+/// of docs/internals/client-library.md.
 /// </summary>
 internal static class Figures
 {

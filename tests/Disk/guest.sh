@@ -49,7 +49,7 @@ scenario_filesystem() {
     mkfs.ext4 -q /dev/nbd1 256M
     mount /dev/nbd1 /run/files
     cp -r docs /run/files/
-    sync /run/files/docs/* && sync --file-system /run/files
+    sync /run/files/docs/* /run/files/docs/*/* && sync --file-system /run/files
     kill -9 "$server"
     wait "$server" 2> /dev/null || true
     umount /run/files

@@ -16,7 +16,7 @@ await() {
 }
 
 # recipe LANGUAGE: that block of the manual.
-recipe() { sed -n "/^\`\`\`$1$/,/^\`\`\`$/p" docs/JOBS.md | sed "1d;\$d;s/=2G/=$((limit >> 20))M/"; }
+recipe() { sed -n "/^\`\`\`$1$/,/^\`\`\`$/p" docs/using/jobs.md | sed "1d;\$d;s/=2G/=$((limit >> 20))M/"; }
 
 await_filled() {
     await "the start of the job" grep -qsE '^(filled|exit)' /run/job/job.log

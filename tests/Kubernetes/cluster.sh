@@ -16,14 +16,14 @@ within() {
     done
 }
 
-# Prints the lines of docs/KUBERNETES.md's code blocks in a language.
-manual_blocks() { sed -n "/^\`\`\`$1\$/,/^\`\`\`\$/{/^\`\`\`/!p}" "$root/docs/KUBERNETES.md"; }
+# Prints the lines of docs/operating/kubernetes.md's code blocks in a language.
+manual_blocks() { sed -n "/^\`\`\`$1\$/,/^\`\`\`\$/{/^\`\`\`/!p}" "$root/docs/operating/kubernetes.md"; }
 
 # manual PATTERN [SED-SCRIPT]: runs the manual's commands that match, with their placeholders replaced.
 manual() {
     local commands
     commands=$(manual_blocks sh | grep -E -- "$1" | sed -E "s/REGISTRY/localhost/; ${2:-}") ||
-        fail "docs/KUBERNETES.md has no command that matches: $1"
+        fail "docs/operating/kubernetes.md has no command that matches: $1"
     echo "[$(date +%T)] $commands" >&2
     timeout 300 bash -euo pipefail -c "$commands"
 }

@@ -1,5 +1,5 @@
 # shellcheck shell=bash disable=SC2154 # run.sh and the other files that it reads set the variables
-# The Job of docs/JOBS.md, with Debian's programs in an image that has neither RUM nor .NET.
+# The Job of docs/using/jobs.md, with Debian's programs in an image that has neither RUM nor .NET.
 
 JOB_LIMIT_MIB=128
 # Below the silos' lease, so that an expired session does not pass for a closed one.
@@ -18,7 +18,7 @@ build_job_image() {
 
 # job_manifest NAME COMMAND...: prints the manual's Job as JSON, with a smaller limit, no retries and no root.
 job_manifest() {
-    sed -n "/^\`\`\`yaml\$/,/^\`\`\`\$/{/^\`\`\`/!p}" "$root/docs/JOBS.md" |
+    sed -n "/^\`\`\`yaml\$/,/^\`\`\`\$/{/^\`\`\`/!p}" "$root/docs/using/jobs.md" |
         sed "s|REGISTRY/rum:VERSION|$image|; s|YOUR_IMAGE|localhost/debian:1|; s|2Gi|${JOB_LIMIT_MIB}Mi|" |
         kubectl patch --local -o json -f - -p "metadata: {name: $1}" |
         jq --argjson command "$(printf '%s\0' "${@:2}" | jq -Rs 'rtrimstr("\u0000") | split("\u0000")')" \

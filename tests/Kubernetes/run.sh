@@ -1,6 +1,6 @@
 #!/bin/bash
-# make test-kubernetes: runs the commands of docs/KUBERNETES.md and the Job of docs/JOBS.md on rig.sh, and prints a
-# line for each result.
+# make test-kubernetes: runs the commands of docs/operating/kubernetes.md and the Job of docs/using/jobs.md on rig.sh,
+# and prints a line for each result.
 #
 #   SCENARIOS   some of: install cached_dns volumes restart scale capacity upgrade power ipv6 job pod_security bare_metal
 #               (default: all)

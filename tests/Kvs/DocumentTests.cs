@@ -1,6 +1,6 @@
 namespace Rum.Tests;
 
-/// <summary>The program of docs/KVS.md, word for word but for the silos that it finds.</summary>
+/// <summary>The program of docs/using/kvs.md, word for word but for the silos that it finds.</summary>
 [Collection("session of the test process")]
 public sealed class DocumentTests(SharedSilo silo)
 {
@@ -13,7 +13,7 @@ public sealed class DocumentTests(SharedSilo silo)
         Assert.Equal(3, parts.Length);
         Assert.Contains(
             parts[1].Replace("\n        ", "\n").TrimStart(),
-            File.ReadAllText(Path.Combine(root, "docs", "KVS.md"))
+            File.ReadAllText(Path.Combine(root, "docs", "using/kvs.md"))
         );
 
         await using RumClient client = await RumClient.ConnectAsync(
@@ -25,7 +25,7 @@ public sealed class DocumentTests(SharedSilo silo)
     [Fact]
     public void The_document_names_every_refusal()
     {
-        string page = File.ReadAllText(Path.Combine(Repository.Root, "docs", "KVS.md"));
+        string page = File.ReadAllText(Path.Combine(Repository.Root, "docs", "using/kvs.md"));
         Assert.Equal([], ListedRefusals.Entries.Where(entry => !page.Contains($"`{entry}`")));
     }
 

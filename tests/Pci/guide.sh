@@ -1,5 +1,5 @@
 #!/bin/bash
-# Runs in a guest: guide.sh silo|client SHARED_FOLDER. Follows the blocks of docs/DPDK.md that are meant for that machine.
+# Runs in a guest: guide.sh silo|client SHARED_FOLDER. Follows the blocks of docs/operating/dpdk.md that are meant for that machine.
 set -euo pipefail
 role=$1 shared=$2 root=$PWD
 
@@ -13,7 +13,7 @@ scp() { install -m 600 "$shared/$(basename "$1")" "$2"; }
 # An emulated CPU is about twenty times slower.
 export DOTNET_EnableWriteXorExecute=0 DOTNET_TieredPGO=0 RUM_SILO_SUSPECT=60s RUM_SILO_LEASE=120s RUM_START_TIMEOUT=120s
 
-steps=$(awk -v role="$role" '/^```/ { taken = 0 } taken; /^# on / { taken = index($0, role) }' docs/DPDK.md)
+steps=$(awk -v role="$role" '/^```/ { taken = 0 } taken; /^# on / { taken = index($0, role) }' docs/operating/dpdk.md)
 set -x
 eval "$steps"
 set +x

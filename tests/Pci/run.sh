@@ -3,7 +3,7 @@
 # mandatory throughout. Needs root. Everything runs in a network namespace of its own.
 #
 #   SCENARIOS   nics: programs in a guest, on each NIC, with a silo outside (nics.sh)
-#               guide: the commands of docs/DPDK.md in two guests (guide.sh)
+#               guide: the commands of docs/operating/dpdk.md in two guests (guide.sh)
 #               engines: a silo with two engines in a guest with two NUMA nodes, on vmxnet3 with RSS (engines.sh)
 #               bond: an agent on a bond, active-backup and LACP, loses each cable under load (bond.sh)
 #   RUM_SILO_THREADS   for nics: the silo's engines and queues

@@ -2,7 +2,7 @@ using System.Text.RegularExpressions;
 
 namespace Rum.Tests;
 
-/// <summary>Compares what a program tells Prometheus with the table of docs/METRICS.md.</summary>
+/// <summary>Compares what a program tells Prometheus with the table of docs/reference/metrics.md.</summary>
 internal static partial class MetricsTable
 {
     /// <summary>
@@ -34,7 +34,7 @@ internal static partial class MetricsTable
         Assert.Equal(documented, told);
     }
 
-    private static string Document() => Path.Combine(Repository.Root, "docs", "METRICS.md");
+    private static string Document() => Path.Combine(Repository.Root, "docs", "reference/metrics.md");
 
     [GeneratedRegex(
         """^(# (HELP [a-z][a-z0-9_]* [^\\]+|TYPE [a-z][a-z0-9_]* (counter|gauge))|[a-z][a-z0-9_]*(\{(,?[a-z]+="([^"\\]|\\["\\n])+")+\})? [0-9.E-]+)$"""

@@ -23,7 +23,7 @@ install -d -o rum /run/data
 install -D -m 644 -t $units "$1/lib/systemd/system/rum.service"
 cat >> $units/rum.service << UNIT
 [Service]
-$(grep ^AmbientCapabilities= docs/SYSTEMS.md)
+$(grep ^AmbientCapabilities= docs/operating/linux.md)
 Environment=RUM_SILO_INIT=true RUM_SILO_DATA=/run/data RUM_SILO_MEMORY=128M RUM_SILO_PLANE=static RUM_SILO_TRANSPORT=dpdk
 Environment="RUM_SILO_DPDK=-a $nic --vdev=net_af_packet0,iface=eth0"
 StandardOutput=append:/run/silo.log

@@ -5,7 +5,7 @@ namespace Rum.FastPath.Drivers.Dpdk;
 /// <summary>
 /// The packets that a port exchanges for itself: MTU probes and, with <c>--ip</c>, ARP. A peer is probed from the first
 /// <see cref="MtuTo"/> on, and only while frames are sent to it. Neither kind is authenticated: they choose a packet's
-/// size and next hop, which a host on the path can disturb anyway. docs/PROTOCOL.md, section 5.
+/// size and next hop, which a host on the path can disturb anyway. docs/internals/protocol.md, section 5.
 /// </summary>
 /// <remarks>
 /// All engines of a port use one, each with its own send queue. They read without a lock: at worst a packet has the

@@ -19,7 +19,8 @@ internal sealed class AgentSettingsReader(IReadOnlyDictionary<string, SettingVal
                 new(
                     "dpdk",
                     "arguments",
-                    "EAL arguments that select one NIC or bond, then ' -- ' and driver options; see docs/DPDK.md "
+                    "EAL arguments that select one NIC or bond, then ' -- ' and driver options; "
+                        + "see docs/operating/dpdk.md "
                         + "(default: the only NIC that is bound to DPDK)",
                     Prefix
                 ),

@@ -48,7 +48,7 @@ internal static class ClusterCommands
         var key = new Option<string?>("--key-file")
         {
             Description =
-                "New file for the cluster's root key; see docs/SECURITY.md (default: cluster.key in "
+                "New file for the cluster's root key; see docs/operating/security.md (default: cluster.key in "
                 + "the data directory)",
             HelpName = "file",
         };

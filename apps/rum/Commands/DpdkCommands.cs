@@ -36,7 +36,9 @@ internal static class DpdkCommands
         if (arguments is not null)
             good &= Start(arguments);
         Console.WriteLine(
-            good ? "DPDK can be used here; see docs/DPDK.md." : "DPDK cannot be used here yet: run the commands above."
+            good
+                ? "DPDK can be used here; see docs/operating/dpdk.md."
+                : "DPDK cannot be used here yet: run the commands above."
         );
         return good ? ExitCode.Ok : ExitCode.Failed;
     }

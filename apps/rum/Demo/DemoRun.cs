@@ -273,6 +273,8 @@ internal sealed class DemoRun(DemoOptions options)
                 ]
         )
             Console.WriteLine($"  {OwnName.Rum} {command, -34} # {purpose}");
-        Console.WriteLine("README.md has examples in C and C#, and docs/GUIDE.md sets up a real cluster.");
+        Console.WriteLine(
+            "README.md has examples in C and C#, and docs/operating/first-cluster.md sets up a real cluster."
+        );
     }
 }

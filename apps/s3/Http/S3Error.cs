@@ -28,7 +28,7 @@ internal sealed class S3Error(int status, string code, string message) : Excepti
         new(404, "NoSuchUpload", "The multipart upload does not exist. It may have been completed or aborted.");
 
     public static S3Error NotImplemented(string what) =>
-        new(501, "NotImplemented", $"{what} is not implemented. docs/S3.md lists the supported features.");
+        new(501, "NotImplemented", $"{what} is not implemented. docs/using/s3.md lists the supported features.");
 
     public static S3Error PreconditionFailed(string condition) =>
         new(412, "PreconditionFailed", $"The precondition {condition} failed.");

@@ -124,7 +124,7 @@ internal static class ChartSet
         return CurveChart.Draw(
             $"Slow-down by local memory: {subtitle}",
             "crosses: published for other programs on servers with RDMA or kernel-bypass networks; "
-                + "see docs/BENCHMARKS.md",
+                + "see docs/reference/benchmarks.md",
             "local memory",
             "times slower than all local (logarithmic)",
             [.. CurveSteps.Shares.Select(share => share.Percent + "%")],

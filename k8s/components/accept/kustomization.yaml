@@ -1,4 +1,4 @@
-# Silos serve who has no key, too: for the time in which a cluster that runs gets keys (docs/KUBERNETES.md).
+# Silos serve who has no key, too: for the time in which a cluster that runs gets keys (docs/operating/kubernetes.md).
 apiVersion: kustomize.config.k8s.io/v1alpha1
 kind: Component
 patches:

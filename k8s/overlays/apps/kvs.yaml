@@ -42,7 +42,7 @@ spec:
         runAsGroup: 7400
         # Who may read the key.
         fsGroup: 7400
-        # RuntimeDefault forbids userfaultfd, without which there is no remote memory. Stricter than this: docs/KUBERNETES.md
+        # RuntimeDefault forbids userfaultfd, without which there is no remote memory. Stricter than this: docs/operating/kubernetes.md
         seccompProfile:
           type: Unconfined
       initContainers:

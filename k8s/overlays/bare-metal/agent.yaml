@@ -1,4 +1,5 @@
-# One virtual function for all programs of a node. A pod uses it by mounting the node's /run/rum-agent (docs/AGENT.md).
+# One virtual function for all programs of a node. A pod uses it by mounting the node's /run/rum-agent
+# (docs/operating/agent.md).
 apiVersion: apps/v1
 kind: DaemonSet
 metadata:

@@ -19,7 +19,7 @@ public sealed class BenchPageTests
     public void TheManualNamesOnlyFiguresThatAreMeasured()
     {
         var page = new BenchPage(
-            File.ReadAllText(Path.Combine(Repository.Root, "docs", "BENCHMARKS.md")),
+            File.ReadAllText(Path.Combine(Repository.Root, "docs", "reference/benchmarks.md")),
             BenchCatalog.Steps
         );
         Assert.Equal([], page.Unknown);

@@ -2,13 +2,13 @@ using System.Text.RegularExpressions;
 
 namespace Rum.Cluster.Tests.Documents;
 
-/// <summary>docs/C.md is complete, and its program works.</summary>
+/// <summary>docs/using/c.md is complete, and its program works.</summary>
 public sealed class CGuideTests
 {
     [Fact]
     public void ItNamesEveryFunction()
     {
-        string guide = File.ReadAllText(Path.Combine(Repository.Root, "docs", "C.md"));
+        string guide = File.ReadAllText(Path.Combine(Repository.Root, "docs", "using/c.md"));
         string[] functions =
         [
             .. from header in Directory.GetFiles(Path.Combine(Repository.Root, "include"), "*.h")
@@ -23,7 +23,7 @@ public sealed class CGuideTests
     public async Task ItsProgramCountsItsRuns()
     {
         using var directory = new TemporaryDirectory();
-        File.WriteAllText(directory.File("runs.c"), SampleSilo.Block("docs/C.md", "c"));
+        File.WriteAllText(directory.File("runs.c"), SampleSilo.Block("docs/using/c.md", "c"));
         string program = NativeProgram.Compile(directory.File("runs.c"), directory);
         using var silo = new SampleSilo(directory);
         await silo.SaysAsync("run 1", program);

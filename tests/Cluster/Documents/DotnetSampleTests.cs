@@ -3,7 +3,7 @@ using Rum.Cluster.Tests.Programs;
 namespace Rum.Cluster.Tests.Documents;
 
 /// <summary>
-/// The program in docs/DOTNET.md leaves memory with a name behind, which it must find when it is run again.
+/// The program in docs/using/dotnet.md leaves memory with a name behind, which it must find when it is run again.
 /// </summary>
 public sealed class DotnetSampleTests
 {
@@ -12,7 +12,7 @@ public sealed class DotnetSampleTests
     {
         using var directory = new TemporaryDirectory();
         string program = await CSharpProgram.CompileAsync(
-            SampleSilo.Block("docs/DOTNET.md", "csharp") + "Console.WriteLine(table[42]);",
+            SampleSilo.Block("docs/using/dotnet.md", "csharp") + "Console.WriteLine(table[42]);",
             directory
         );
         using var silo = new SampleSilo(directory);

@@ -10,8 +10,8 @@ using Rum.Silo.Council;
 namespace Rum.Cluster.Tests.Documents;
 
 /// <summary>
-/// docs/ERRORS.md against what real processes say: each code is provoked, and its message, name and line in the
-/// document agree.
+/// docs/reference/errors.md against what real processes say: each code is provoked, and its message, name and line in
+/// the document agree.
 /// </summary>
 public sealed partial class ErrorsTests
 {
@@ -343,7 +343,7 @@ public sealed partial class ErrorsTests
     }
 
     private static Dictionary<int, string[]> Lines() =>
-        File.ReadLines(Path.Combine(Repository.Root, "docs", "ERRORS.md"))
+        File.ReadLines(Path.Combine(Repository.Root, "docs", "reference/errors.md"))
             .Where(line => NumberedLine().IsMatch(line))
             .Select(line => line.Trim('|').Split('|', StringSplitOptions.TrimEntries))
             .ToDictionary(cells => int.Parse(cells[0]));

@@ -2,7 +2,7 @@ using Rum.Cluster.Tests.Programs;
 
 namespace Rum.Cluster.Tests.Documents;
 
-/// <summary>The programs in docs/FILES.md: the one in C# appends to a file, which that in C finds.</summary>
+/// <summary>The programs in docs/using/files.md: the one in C# appends to a file, which that in C finds.</summary>
 public sealed class FileSampleTests
 {
     [Fact]
@@ -35,5 +35,5 @@ public sealed class FileSampleTests
         Assert.True(exit == 1 && errors.Contains("no segment or directory 'apps'"), errors);
     }
 
-    private static string Block(string language) => SampleSilo.Block("docs/FILES.md", language);
+    private static string Block(string language) => SampleSilo.Block("docs/using/files.md", language);
 }

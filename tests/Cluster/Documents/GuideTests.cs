@@ -23,7 +23,7 @@ public sealed class GuideTests
                 .. apart,
                 "bash",
                 Path.Combine(Repository.Root, "tests", "Cluster", "Documents", "guide.sh"),
-                Path.Combine(Repository.Root, "docs", "GUIDE.md"),
+                Path.Combine(Repository.Root, "docs", "operating/first-cluster.md"),
                 programs,
             ]
         );

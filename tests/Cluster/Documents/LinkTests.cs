@@ -43,8 +43,8 @@ public sealed partial class LinkTests
         string[] named = [.. Link().Matches(manual).Select(static link => link.Groups[1].Value).Distinct()];
         Assert.Empty(
             Directory
-                .GetFiles(Path.Combine(Repository.Root, "docs"), "*.md")
-                .Select(Path.GetFileName)
+                .GetFiles(Path.Combine(Repository.Root, "docs"), "*.md", SearchOption.AllDirectories)
+                .Select(static page => Path.GetRelativePath(Path.Combine(Repository.Root, "docs"), page))
                 .Except([.. named, "README.md"])
         );
     }
@@ -53,7 +53,7 @@ public sealed partial class LinkTests
     public void TestsThatAreNamedAreThere()
     {
         IEnumerable<string> named = Directory
-            .GetFiles(Path.Combine(Repository.Root, "docs"), "*.md")
+            .GetFiles(Path.Combine(Repository.Root, "docs"), "*.md", SearchOption.AllDirectories)
             .SelectMany(static page =>
                 Test().Matches(File.ReadAllText(page)).Select(static name => $"{name.Value}.cs")
             );

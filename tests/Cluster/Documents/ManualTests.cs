@@ -8,14 +8,14 @@ public sealed class ManualTests
     private static readonly string s_folder = Path.Combine(Repository.Root, "docs");
 
     [Theory]
-    [InlineData("consensus", "COUNCIL.md")]
-    [InlineData("quorum", "COUNCIL.md")]
-    [InlineData("replication", "CONSISTENCY.md")]
-    [InlineData("failover", "OPERATIONS.md")]
-    [InlineData("NIC", "DPDK.md")]
-    [InlineData("backup", "SNAPSHOTS.md")]
-    [InlineData("encryption", "SECURITY.md")]
-    [InlineData("upgrade", "OPERATIONS.md")]
+    [InlineData("consensus", "operating/council.md")]
+    [InlineData("quorum", "operating/council.md")]
+    [InlineData("replication", "reference/guarantees.md")]
+    [InlineData("failover", "operating/cluster.md")]
+    [InlineData("NIC", "operating/dpdk.md")]
+    [InlineData("backup", "operating/snapshots.md")]
+    [InlineData("encryption", "operating/security.md")]
+    [InlineData("upgrade", "operating/cluster.md")]
     [InlineData("swap", "../README.md")]
     public void ATermLeadsFromTheContentsToItsPage(string term, string page)
     {
@@ -40,7 +40,7 @@ public sealed class ManualTests
         );
         string[] quoted =
         [
-            .. from row in File.ReadLines(Path.Combine(s_folder, "TROUBLESHOOTING.md"))
+            .. from row in File.ReadLines(Path.Combine(s_folder, "operating/troubleshooting.md"))
             where row.StartsWith("| ")
             from message in Regex.Matches(row.Split('|')[1], "`([^`]+)`")
             from part in message.Groups[1].Value.Split("...", StringSplitOptions.TrimEntries)

@@ -4,7 +4,7 @@ using Rum.Silo.Reporting;
 
 namespace Rum.Cluster.Tests.Documents;
 
-/// <summary>What a silo tells Prometheus is what docs/METRICS.md says.</summary>
+/// <summary>What a silo tells Prometheus is what docs/reference/metrics.md says.</summary>
 public sealed class MetricsTests
 {
     [Fact]

@@ -17,7 +17,7 @@ public sealed class MonitoringTests
         string[] known =
         [
             .. Regex
-                .Matches(Read("docs/METRICS.md"), @"^\| `(rum_\w+)`", RegexOptions.Multiline)
+                .Matches(Read("docs/reference/metrics.md"), @"^\| `(rum_\w+)`", RegexOptions.Multiline)
                 .Select(static row => row.Groups[1].Value),
         ];
         string[] used =
@@ -39,12 +39,14 @@ public sealed class MonitoringTests
         Assert.Equal(
             alerts,
             Regex
-                .Matches(Read("docs/ALERTS.md"), @"^### (\w+)$", RegexOptions.Multiline)
+                .Matches(Read("docs/operating/alerts.md"), @"^### (\w+)$", RegexOptions.Multiline)
                 .Select(static heading => heading.Groups[1].Value)
         );
         Assert.Equal(
             alerts.Select(static alert => alert.ToLowerInvariant()),
-            Regex.Matches(rules, @"runbook: docs/ALERTS\.md#(\w+)").Select(static link => link.Groups[1].Value)
+            Regex
+                .Matches(rules, @"runbook: docs/operating/alerts\.md#(\w+)")
+                .Select(static link => link.Groups[1].Value)
         );
     }
 

@@ -2,7 +2,7 @@ using System.Text.RegularExpressions;
 
 namespace Rum.Cluster.Tests.Documents;
 
-/// <summary>docs/SECURITY.md claims nothing without a test.</summary>
+/// <summary>docs/operating/security.md claims nothing without a test.</summary>
 public sealed class SecurityPageTests
 {
     [Fact]
@@ -15,7 +15,7 @@ public sealed class SecurityPageTests
         );
         string[] rows =
         [
-            .. File.ReadLines(Path.Combine(Repository.Root, "docs", "SECURITY.md"))
+            .. File.ReadLines(Path.Combine(Repository.Root, "docs", "operating/security.md"))
                 .SkipWhile(static line => !line.StartsWith("| Who |", StringComparison.Ordinal))
                 .TakeWhile(static line => line.StartsWith('|'))
                 .Skip(2),

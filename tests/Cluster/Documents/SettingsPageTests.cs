@@ -3,14 +3,14 @@ using Rum.Silo.Configuration;
 
 namespace Rum.Cluster.Tests.Documents;
 
-/// <summary>docs/SETTINGS.md has the settings of <c>rum silo run</c>, in the words of its help.</summary>
+/// <summary>docs/reference/settings.md has the settings of <c>rum silo run</c>, in the words of its help.</summary>
 public sealed class SettingsPageTests
 {
     [Fact]
     public void EachSettingOfASiloStandsThere()
     {
         static string Cell(string text) => text.Replace("|", "\\|", StringComparison.Ordinal);
-        IEnumerable<string> rows = File.ReadLines(Path.Combine(Repository.Root, "docs", "SETTINGS.md"))
+        IEnumerable<string> rows = File.ReadLines(Path.Combine(Repository.Root, "docs", "reference/settings.md"))
             .Where(static line =>
                 line.StartsWith("| `--", StringComparison.Ordinal)
                 && !line.StartsWith("| `--data DIR` |", StringComparison.Ordinal)
@@ -24,8 +24,8 @@ public sealed class SettingsPageTests
     }
 
     [Theory]
-    [InlineData("rum-kvs", "KVS.md")]
-    [InlineData("rum-s3", "S3.md")]
+    [InlineData("rum-kvs", "using/kvs.md")]
+    [InlineData("rum-s3", "using/s3.md")]
     public async Task AServersPageNamesEachOfItsOptions(string server, string page)
     {
         string program = Path.Combine(Repository.Root, "out", "bin", server);
@@ -49,7 +49,7 @@ public sealed class SettingsPageTests
             read.Order(),
             Regex
                 .Matches(
-                    File.ReadAllText(Path.Combine(Repository.Root, "docs", "SETTINGS.md")),
+                    File.ReadAllText(Path.Combine(Repository.Root, "docs", "reference/settings.md")),
                     @"^\| `(RUM_[A-Z_]+)` \|",
                     RegexOptions.Multiline
                 )

@@ -1,7 +1,7 @@
 #!/bin/bash
-# Runs the commands of docs/GUIDE.md on three machines, each with its own network, home directory and host name.
-# A block runs on the machines that its first line names. Start it in new network, mount and PID namespaces.
-# usage: guide.sh GUIDE.md DIRECTORY_OF_PROGRAMS
+# Runs the commands of docs/operating/first-cluster.md on three machines, each with its own network, home directory and
+# host name. A block runs on the machines that its first line names. Start it in new network, mount and PID namespaces.
+# usage: guide.sh PAGE DIRECTORY_OF_PROGRAMS
 set -euo pipefail
 guide=$1
 export PATH=$2:$PATH

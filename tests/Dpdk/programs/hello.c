@@ -7,7 +7,7 @@
 #include <stdio.h>
 #include <string.h>
 
-/* docs/PROTOCOL.md */
+/* docs/internals/protocol.md */
 enum { EtherType = 0x88b5, Hello = 5, Keys = 13, Answer = 0x80, TypeAt = 3, CrcAt = 12 };
 
 int main(int count, char **arguments)

@@ -6,8 +6,8 @@ namespace Rum.Tests;
 /// <summary>
 /// Commands of a table, sent to two servers; the replies must be equal. A line is a command as redis-cli takes it. In
 /// front of it: '~' for elements in any order, '~~' for pairs in any
-/// order, '?' where only the kind of the reply counts, '!' where docs/KVS.md says that they differ: they must, so that
-/// it stays true. '#' begins a group, which starts with empty servers and new connections.
+/// order, '?' where only the kind of the reply counts, '!' where docs/using/kvs.md says that they differ: they must, so
+/// that it stays true. '#' begins a group, which starts with empty servers and new connections.
 /// </summary>
 internal sealed class Comparison(int redis, int ours, Action? between = null)
 {

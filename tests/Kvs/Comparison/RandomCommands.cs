@@ -10,7 +10,7 @@ internal sealed class RandomCommands(int seed)
         LargeBytes = 750_000;
     private const string Later = "4000000000";
 
-    // Statuses are put into words, since they come back from scripts as strings (docs/KVS.md).
+    // Statuses are put into words, since they come back from scripts as strings (docs/using/kvs.md).
     private const string TwoCommands = """
         local function run(from, to)
             local reply = redis.pcall(unpack(ARGV, from, to))

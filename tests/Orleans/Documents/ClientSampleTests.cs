@@ -6,7 +6,8 @@ using Rum.Silo.Configuration;
 namespace Rum.Grains.Tests.Documents;
 
 /// <summary>
-/// The client of docs/ORLEANS.md, word for word, against a silo that was started with nothing but the plane's name.
+/// The client of docs/using/orleans.md, word for word, against a silo that was started with nothing but the plane's
+/// name.
 /// </summary>
 public sealed class ClientSampleTests(OrleansSilo silo)
 {
@@ -20,7 +21,7 @@ public sealed class ClientSampleTests(OrleansSilo silo)
         Assert.Equal(3, parts.Length);
         Assert.Contains(
             parts[1].Replace("\n        ", "\n").TrimStart(),
-            File.ReadAllText(Path.Combine(Repository.Root, "docs", "ORLEANS.md"))
+            File.ReadAllText(Path.Combine(Repository.Root, "docs", "using/orleans.md"))
         );
         Needs.Userfaultfd();
         IHost host = await RunAsync([OrleansSettings.GatewayOf(silo.Processes.Cluster.Address(0))])

@@ -2,7 +2,7 @@ namespace Rum.Tests.Guards;
 
 /// <summary>
 /// What each operation needs, from "Required permissions for Amazon S3 API operations" and "Mapping of ACL permissions
-/// and access policy permissions" in S3's user guide. The users' rights are those of docs/S3.md.
+/// and access policy permissions" in S3's user guide. The users' rights are those of docs/using/s3.md.
 /// </summary>
 internal static class AccessCases
 {

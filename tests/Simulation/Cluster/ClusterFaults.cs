@@ -158,7 +158,8 @@ internal sealed class ClusterFaults(
     /// <summary>The process ends, and its data directory is gone, or was put back from a copy.</summary>
     private void LoseDisk(SiloMachine machine)
     {
-        // What was the council alone leads by itself when it comes back: nobody can notice that (docs/COUNCIL.md).
+        // What was the council alone leads by itself when it comes back: nobody can notice that
+        // (docs/operating/council.md).
         bool copy = machine.Backup != null && world.Random.Next(2) == 0 && machine.Backup.Decree >= truth.GrownSince;
         story.Count(copy ? "disks put back from a copy" : "disks lost");
         world.Headline(machine.Name, copy ? "gets an old copy of its disk" : "loses its disk");

@@ -2,7 +2,7 @@ namespace Rum.Simulation.Congestion;
 
 /// <summary>
 /// Congestion control on many links. A few cells must reach the goal. RUM_SOAK=1 prints the whole grid, and marks the
-/// other cells that miss it (docs/PAGES.md, "Congestion control").
+/// other cells that miss it (docs/internals/data-path.md, "Congestion control").
 /// </summary>
 public sealed class GridTests(ITestOutputHelper output)
 {

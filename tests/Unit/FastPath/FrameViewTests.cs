@@ -7,7 +7,7 @@ using Rum.FastPath.Frames;
 
 namespace Rum.Unit.FastPath;
 
-/// <summary>Each typed view names the bytes that docs/PROTOCOL.md assigns to its message.</summary>
+/// <summary>Each typed view names the bytes that docs/internals/protocol.md assigns to its message.</summary>
 public sealed unsafe partial class FrameViewTests
 {
     // Offset and size in bytes. This is the wire format: released programs depend on these numbers.

@@ -7,7 +7,8 @@ using Rum.FastPath.Frames;
 namespace Rum.Unit.FastPath;
 
 /// <summary>
-/// No two frames of a process have the same number (docs/PROTOCOL.md): it is what a sealed frame's nonce is made of.
+/// No two frames of a process have the same number (docs/internals/protocol.md): it is what a sealed frame's nonce is
+/// made of.
 /// </summary>
 public sealed unsafe class PacketNumberTests
 {

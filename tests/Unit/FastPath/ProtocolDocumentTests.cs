@@ -6,12 +6,14 @@ using Rum.FastPath.Frames;
 
 namespace Rum.Unit.FastPath;
 
-/// <summary>docs/PROTOCOL.md says what the code does.</summary>
+/// <summary>docs/internals/protocol.md says what the code does.</summary>
 public sealed class ProtocolDocumentTests
 {
     private static IEnumerable<string[]> Rows(string heading, [CallerFilePath] string here = "")
     {
-        string document = File.ReadAllText(Path.Combine(Path.GetDirectoryName(here)!, "../../../docs/PROTOCOL.md"));
+        string document = File.ReadAllText(
+            Path.Combine(Path.GetDirectoryName(here)!, "../../../docs/internals/protocol.md")
+        );
         int start = document.IndexOf(heading, StringComparison.Ordinal);
         Assert.True(start >= 0, $"no section '{heading}'");
         int end = document.IndexOf("\n## ", start + heading.Length, StringComparison.Ordinal);

@@ -2,7 +2,7 @@ using System.Text.RegularExpressions;
 
 namespace Rum.Unit.Tests.Layers;
 
-/// <summary>One project's part of the drawing in docs/LAYERS.md, which explains the notation.</summary>
+/// <summary>One project's part of the drawing in docs/internals/layers.md, which explains the notation.</summary>
 internal sealed class LayerDrawing
 {
     private const string Outside = "*";
@@ -26,7 +26,11 @@ internal sealed class LayerDrawing
     public IReadOnlyCollection<string> Names => _places.Keys;
 
     public static LayerDrawing[] All() =>
-        [.. Regex.Split(Block("LAYERS.md", "layers"), @"\n(?=\S)").Select(static text => new LayerDrawing(text))];
+        [
+            .. Regex
+                .Split(Block("internals/layers.md", "layers"), @"\n(?=\S)")
+                .Select(static text => new LayerDrawing(text)),
+        ];
 
     public static string Block(string page, string language) =>
         File.ReadAllText(Path.Combine(Repository.Root, "docs", page)).Split($"```{language}\n")[1].Split("```")[0];

@@ -16,9 +16,9 @@ public sealed class LayerTests
     [MemberData(nameof(Products))]
     public void A_project_references_only_lower_ones(string project)
     {
-        string[][] lines = LayerDrawing.Words(LayerDrawing.Block("ARCHITECTURE.md", "projects"));
+        string[][] lines = LayerDrawing.Words(LayerDrawing.Block("internals/architecture.md", "projects"));
         int LineOf(string path) => Array.FindIndex(lines, line => line.Any(folder => path.StartsWith($"{folder}/")));
-        Assert.True(LineOf(project) >= 0, $"docs/ARCHITECTURE.md does not draw {project}");
+        Assert.True(LineOf(project) >= 0, $"docs/internals/architecture.md does not draw {project}");
         Assert.DoesNotContain(Included(project, "ProjectReference"), used => LineOf(used) <= LineOf(project));
     }
 
@@ -36,12 +36,12 @@ public sealed class LayerTests
         rooms.AddFolder(Path.Combine(Repository.Root, folder));
         if (drawing is null)
         {
-            Assert.True(rooms.Names.Count() <= 1, $"docs/LAYERS.md does not draw {folder}");
+            Assert.True(rooms.Names.Count() <= 1, $"docs/internals/layers.md does not draw {folder}");
             return;
         }
         Assert.Equal(rooms.Names.Order(StringComparer.Ordinal), drawing.Names.Order(StringComparer.Ordinal));
         string up = string.Join('\n', FindUp(rooms, drawing).Select(static arrow => $"{arrow.Key}: {arrow.Value}"));
-        Assert.True(up.Length == 0, $"These use what stands above or beside them (docs/LAYERS.md):\n{up}");
+        Assert.True(up.Length == 0, $"These use what stands above or beside them (docs/internals/layers.md):\n{up}");
     }
 
     [Theory]

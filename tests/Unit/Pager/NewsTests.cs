@@ -47,7 +47,9 @@ public sealed class NewsTests
     [Fact]
     public void Every_variable_stands_in_the_manual()
     {
-        string manual = File.ReadAllText(Path.Combine(Path.GetDirectoryName(Here())!, "../../../docs/SETTINGS.md"));
+        string manual = File.ReadAllText(
+            Path.Combine(Path.GetDirectoryName(Here())!, "../../../docs/reference/settings.md")
+        );
         Assert.Equal(
             Variables.Known.Order(),
             Regex

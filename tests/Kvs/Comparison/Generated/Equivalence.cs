@@ -84,7 +84,7 @@ internal static class Equivalence
     }
 
     /// <summary>
-    /// As docs/KVS.md says, a transaction may publish more, and omit the deletion of a key that it fills again.
+    /// As docs/using/kvs.md says, a transaction may publish more, and omit the deletion of a key that it fills again.
     /// </summary>
     public static bool SameEvents(Case test, string[] redis, string[] ours)
     {

@@ -2,7 +2,7 @@ namespace Rum.Tests;
 
 /// <summary>
 /// Sends commands that are generated from Redis's documentation to Redis and to rum-kvs, and compares the replies and
-/// the data. A case may differ only by a refusal that docs/KVS.md lists and that changes nothing.
+/// the data. A case may differ only by a refusal that docs/using/kvs.md lists and that changes nothing.
 /// </summary>
 internal sealed class GeneratedComparison(
     int redisPort,

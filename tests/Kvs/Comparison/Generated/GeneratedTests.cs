@@ -1,6 +1,6 @@
 namespace Rum.Tests;
 
-/// <summary>Every command of Redis 7 is carried out as there, or refused as docs/KVS.md says.</summary>
+/// <summary>Every command of Redis 7 is carried out as there, or refused as docs/using/kvs.md says.</summary>
 [Collection("session of the test process")]
 public sealed class GeneratedTests(SharedSilo silo)
 {

@@ -1,6 +1,6 @@
 namespace Rum.Tests;
 
-/// <summary>What rum-kvs may refuse although Redis accepts it. docs/KVS.md must name each of these.</summary>
+/// <summary>What rum-kvs may refuse although Redis accepts it. docs/using/kvs.md must name each of these.</summary>
 internal static class ListedRefusals
 {
     // With their subcommands, and with any error.

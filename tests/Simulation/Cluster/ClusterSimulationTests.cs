@@ -131,7 +131,7 @@ public sealed class ClusterSimulationTests
     [Fact]
     public void A_silo_that_drops_a_shard_before_it_has_the_view_is_caught() =>
         Caught(
-            new BrokenCluster { Council = council => new DropsBeforeTheView(council), Shows = 41 },
+            new BrokenCluster { Council = council => new DropsBeforeTheView(council), Shows = 8 },
             seeds: 100,
             ClusterTrouble.None,
             " sees ",
@@ -158,7 +158,7 @@ public sealed class ClusterSimulationTests
     [Trait("kind", "long")]
     public void A_silo_that_answers_only_once_is_caught() =>
         Caught(
-            new BrokenCluster { Server = driver => new AnswersOnce(driver), Shows = 2 },
+            new BrokenCluster { Server = driver => new AnswersOnce(driver), Shows = 13 },
             seeds: 40,
             ClusterTrouble.BadLink,
             "hangs"
@@ -199,7 +199,7 @@ public sealed class ClusterSimulationTests
     [Trait("kind", "long")]
     public void Silos_that_mark_a_cut_without_holding_are_caught() =>
         Caught(
-            new BrokenCluster { Replica = ReplicaDefect.CutWithoutHold, Shows = 2 },
+            new BrokenCluster { Replica = ReplicaDefect.CutWithoutHold, Shows = 1 },
             seeds: 100,
             ClusterTrouble.Snapshots,
             "was acknowledged before"

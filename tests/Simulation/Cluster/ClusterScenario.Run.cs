@@ -45,8 +45,16 @@ internal sealed partial class ClusterScenario
 
     private void RunProcesses()
     {
+        long provokeNs = 0;
         while (!_cluster.Processes.TrueForAll(p => SimulatedCluster.IsDead(p) || (p.Ended && !p.Engine.NeedsSteps)))
+        {
             Round();
+            if (Broken.Provocation is not { } command || World.NowNs < provokeNs)
+                continue;
+            provokeNs = World.NowNs + 100_000_000;
+            if (Truth.Machine.HoldersAgainst(command).Count > 0)
+                _cluster.Ask(command);
+        }
     }
 
     /// <summary>

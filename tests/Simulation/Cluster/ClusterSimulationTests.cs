@@ -122,8 +122,13 @@ public sealed class ClusterSimulationTests
     [Fact]
     public void A_leader_that_takes_segments_from_programs_that_live_is_caught() =>
         Caught(
-            new BrokenCluster { Seat = SeatDefect.TakesFromTheLiving, Shows = 30 },
-            seeds: 300,
+            new BrokenCluster
+            {
+                Seat = SeatDefect.TakesFromTheLiving,
+                Provocation = new Free(default, default, Client.Workload.Key),
+                Shows = 2,
+            },
+            seeds: 40,
             ClusterTrouble.Clients,
             "within the lease"
         );

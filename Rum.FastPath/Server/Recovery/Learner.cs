@@ -83,7 +83,7 @@ internal sealed unsafe partial class Learner : IDisposable
         _mixed;
     private ServerView? _view;
     private Course[] _courses = [];
-    private Dictionary<ushort, Course> _byShard = [];
+    private readonly Dictionary<ushort, Course> _byShard = [];
     private (ShardId, uint)[] _learned = [];
     private Course? _course; // whose pages are being copied
     private int _extentCount,
@@ -134,7 +134,9 @@ internal sealed unsafe partial class Learner : IDisposable
                     : new Course(lesson, view.Decree, before?.FirstDrop ?? _dropped.Count);
         }
         _courses = courses;
-        _byShard = courses.ToDictionary(static course => course.Lesson.Shard.Value);
+        _byShard.Clear();
+        foreach (Course course in courses)
+            _byShard[course.Lesson.Shard.Value] = course;
         if (_course is not null && !courses.Contains(_course))
             Abandon();
         if (courses.Length == 0)

@@ -20,7 +20,10 @@ internal sealed partial class SessionLeases
         if (seat.Drive?.Defect == SeatDefect.TakesFromTheLiving)
         {
             foreach (SessionId holder in holders.Where(_leases.Remove))
+            {
                 _leases.Grant(holder, 1, 0);
+                _leases.TryKeep(holder, 1);
+            }
             return true;
         }
         FindUnresponsive(_roundNs);

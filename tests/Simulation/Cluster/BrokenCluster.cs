@@ -15,7 +15,7 @@ internal sealed record BrokenCluster
     /// <summary>A seed that shows it.</summary>
     public int Shows { get; init; } = 1;
 
-    /// <summary>An operator's command that provokes it. It is repeated while a session is in its way.</summary>
+    /// <summary>An operator's command that provokes it. It is repeated while a live session is in its way.</summary>
     public Command? Provocation { get; init; }
 
     /// <summary>A rule that page servers don't keep.</summary>

@@ -52,7 +52,10 @@ internal sealed partial class ClusterScenario
             if (Broken.Provocation is not { } command || World.NowNs < provokeNs)
                 continue;
             provokeNs = World.NowNs + 100_000_000;
-            if (Truth.Machine.HoldersAgainst(command).Count > 0)
+            if (
+                LeaseGrace > TimeSpan.Zero
+                && Truth.Machine.HoldersAgainst(command).Any(it => _chronicle.HasLease(it.Value))
+            )
                 _cluster.Ask(command);
         }
     }

@@ -73,6 +73,8 @@ internal sealed class Chronicle(long leaseNs = Chronicle.LeaseNs)
         CheckLease(session);
     }
 
+    public bool HasLease(ulong session) => _renewed.TryGetValue(session, out long sent) && NowNs < sent + leaseNs;
+
     public bool HasExpired(ulong session) => _expired.ContainsKey(session);
 
     private void CheckLease(ulong session)

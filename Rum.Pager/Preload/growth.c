@@ -96,8 +96,12 @@ static void ask_to_grow(uint64_t mapped)
 static void look_locked(int joins)
 {
     uint64_t mapped = mapped_bytes();
-    if (!given_up && !growth_is_watched() && (joins || (mapped > allowance && !may_stay_small(mapped))))
+    if (!given_up && !growth_is_watched() && (joins || (mapped > allowance && !may_stay_small(mapped)))) {
+        int lacks_ticket = !joins && mapped <= settings.small && mover_control() == NULL;
         ask_to_grow(mapped);
+        /* Those that hold the tickets may not have touched their memory yet, and nothing holds them back. */
+        if (lacks_ticket) growth_add_local(ticket_bytes());
+    }
     if (given_up || growth_is_watched()) slack = INT64_MAX;
     else slack = allowance > mapped + SLACK_MIN ? (int64_t)(allowance - mapped) : SLACK_MIN;
 }

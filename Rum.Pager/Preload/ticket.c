@@ -20,6 +20,12 @@ static long try_lock(long file, uint64_t number, uint64_t units)
     return KERNEL(fcntl, file, F_OFD_SETLK, &lock);
 }
 
+uint64_t ticket_bytes(void)
+{
+    uint64_t bytes = limit_bytes() / LIMIT_PART;
+    return bytes > settings.small ? bytes : settings.small;
+}
+
 static long lock_any(long file, uint64_t units)
 {
     /* Every job has this one, so a single process need not find its limit. */

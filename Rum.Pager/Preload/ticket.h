@@ -16,4 +16,7 @@ long ticket_take(uint64_t units);
 void ticket_keep(long ticket);
 void ticket_return(long ticket);
 
+/* What all of a job's tickets allow together. */
+uint64_t ticket_bytes(void);
+
 #endif

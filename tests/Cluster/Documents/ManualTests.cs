@@ -19,7 +19,7 @@ public sealed class ManualTests
     [InlineData("swap", "../README.md")]
     public void ATermLeadsFromTheContentsToItsPage(string term, string page)
     {
-        var word = new Regex($@"\b{term}", RegexOptions.IgnoreCase);
+        var word = new Regex($@"(?<!/)\b{term}", RegexOptions.IgnoreCase);
         string entry = Assert.Single(File.ReadLines(Path.Combine(s_folder, "README.md")).Skip(4), word.IsMatch);
         Assert.Contains($"]({page})", entry);
         Assert.Matches(word, File.ReadAllText(Path.Combine(s_folder, page)));

@@ -3,6 +3,7 @@
 set -euo pipefail
 cd "$(dirname "$0")/.."
 root=$PWD
+dotnet build apps/aspire --no-dependencies -nologo -v:quiet -clp:NoSummary -c "${CONFIGURATION:-Release}"
 dotnet msbuild eng/packages.proj -nologo -v:quiet -p:Configuration="${CONFIGURATION:-Release}"
 
 place=$(mktemp -d)
@@ -83,4 +84,5 @@ for form in plain trimmed aot; do
     prints 'Healthy Ada' $form/samples host "Machines=machines.csv;CacheBytes=8M"
 done
 "$root/eng/try-map-packages.sh"
+"$root/eng/try-hosting-packages.sh"
 echo "Packed and tried: $(cd "$root/out/packages" && echo *.nupkg)"

@@ -147,7 +147,9 @@ internal sealed class NativeSession
                 false => "off",
             }
         );
-        Configure("RUM_KEY_FILE", options.KeyFile);
+        // The library does not see variables that were set from .NET, as a test silo's are.
+        Configure("RUM_MACHINES", Environment.GetEnvironmentVariable("RUM_MACHINES"));
+        Configure("RUM_KEY_FILE", options.KeyFile ?? Environment.GetEnvironmentVariable("RUM_KEY_FILE"));
         Configure("RUM_OTLP", options.Collector);
         Configure("RUM_LABEL", options.Label);
         Configure("program", Assembly.GetEntryAssembly()?.GetName().Name);

@@ -13,6 +13,7 @@ internal static class Scenario
         ["null-reference"] = Endings.NullReference,
         ["lost-update"] = LostUpdate.Run,
         ["facade"] = Facade.Run,
+        ["test-silos"] = TestSilos.Run,
         ["figures"] = Figures.Run,
         ["session-lost"] = Sessions.Lost,
         ["host"] = Sessions.Hosted,

@@ -330,12 +330,6 @@ public sealed partial class SiloNode : IAsyncDisposable
             transports,
             _incarnation.ToString()
         );
-        long machine = MemoryLimit.Read();
-        if (_settings.Memory > machine - Environment.WorkingSet)
-            LogTooMuch(
-                Core.Configuration.ByteSize.Format(_settings.Memory),
-                Core.Configuration.ByteSize.Format(machine)
-            );
     }
 
     /// <summary>
@@ -347,6 +341,7 @@ public sealed partial class SiloNode : IAsyncDisposable
         using var end = new CancellationTokenSource();
         using CancellationTokenRegistration stopped = stop.Register(() => _ = EndAsync(end));
         Task keeper = Task.WhenAll(
+            new MemoryWatch(_settings, _server, _membership, _log).RunAsync(end.Token),
             _snapshots.RunAsync(end.Token),
             _recovery.RunAsync(end.Token),
             Watchers.Feed.RunAsync(end.Token),
@@ -479,14 +474,6 @@ public sealed partial class SiloNode : IAsyncDisposable
         "silo {Name} at {Address} offers {Memory} over {Transports}, incarnation {Incarnation}"
     )]
     private partial void LogStarted(string name, string address, string memory, string transports, string incarnation);
-
-    [LoggerMessage(
-        15,
-        LogLevel.Warning,
-        "it offers {Memory}, but this machine allows it only {Machine}, including its own needs: once that is "
-            + "used up, the kernel ends the silo and its pages are lost. Lower --memory"
-    )]
-    private partial void LogTooMuch(string memory, string machine);
 
     [LoggerMessage(12, LogLevel.Information, "making a last snapshot before the end")]
     private partial void LogLastSnapshot();

@@ -3,6 +3,7 @@
 # Then power cuts for the same time, on loop devices; ONLY=power runs just those.
 # Then drains, replaced and dead machines, damaged and failing disks, and orderly stops; ONLY=disks runs just those.
 # Then jobs of rum run, which also meet outages and suspensions; ONLY=jobs runs just those.
+# Then silos in cgroups beside programs that need their memory, for about five minutes; ONLY=memory runs just those.
 # PLANE=static: without Orleans.
 # BUSY=yes: no faults, but every CPU computes beside them, and nobody may be missed.
 # In a network of its own where that is permitted, so that silos can be cut off; else on the loopback, without partitions.
@@ -39,15 +40,17 @@ power_cuts() {
 
 disk_faults() { run -method '*PowerCutTests.Snapshots_*' -explicit only; }
 job_faults() { "${tests[@]}" -method '*ChaosTests.Jobs_*' -explicit only > "$log.tests" 2>&1; }
+memory_pressure() { "${tests[@]}" -method '*ChaosTests.Silos_give_*' -explicit only > "$log.tests" 2>&1; }
 
 case ${ONLY:-} in
     jobs) job_faults ;;
+    memory) memory_pressure ;;
     power) power_cuts ;;
     disks) disk_faults ;;
-    *) run -class '*ChaosTests' && { [ -n "${BUSY:-}" ] || { power_cuts && disk_faults && job_faults; }; } ;;
+    *) run -class '*ChaosTests' && { [ -n "${BUSY:-}" ] || { power_cuts && disk_faults && job_faults && memory_pressure; }; } ;;
 esac
 code=$?
 kill "$follows" 2> /dev/null
 wait "$follows" 2> /dev/null
 [ "$code" -eq 0 ] || { cat "$log.tests"; exit "$code"; }
-grep -E '^(faults=|disk_faults=|busy_|power.cuts)' "$log"
+grep -E '^(faults=|disk_faults=|busy_|memory_pressure=|power.cuts)' "$log"

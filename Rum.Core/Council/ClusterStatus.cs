@@ -89,6 +89,11 @@ public sealed record MemberStatus(Member Member, long Charged, long ToDrop, int 
     /// lost with it.
     /// </summary>
     public int Alone { get; init; }
+
+    internal SiloOffer Offer { get; init; } = SiloOffer.Full;
+
+    /// <summary>The part of its capacity that it offers now.</summary>
+    internal long Offered => Offer.Of(Member.Capacity);
 }
 
 /// <summary>A segment in a list.</summary>

@@ -222,6 +222,8 @@ public sealed partial class CouncilMachine
     /// <summary>Why a silo must not stop now, given what the leader knows; null if it may.</summary>
     internal Result? Objection(PermitStop ask, Absences absent) => _stops.Objection(ask, absent);
 
+    internal (SiloId Silo, SiloOffer Offer)[] ReducedOffers => _offers.Reduced;
+
     /// <inheritdoc cref="LossQuery.Assess"/>
     internal LossRisks AssessLosses(Absences absent) => LossQuery.Assess(_silos, _shards, absent);
 
@@ -281,6 +283,9 @@ public sealed partial class CouncilMachine
             Level == FeatureLevel.Released
                 ? null
                 : new SparseReservation(silo.Reserved, silo.ReservedBy, silo.ReservationIsContended)
+                {
+                    Offer = Level < FeatureLevel.V04 ? null : silo.Offer,
+                }
         )
         {
             Plane = Plane,

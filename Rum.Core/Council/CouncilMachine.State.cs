@@ -70,6 +70,8 @@ public sealed partial class CouncilMachine
                 _shards.WriteDiversions(ref to);
             _stops.Write(ref to);
             _silos.WriteReservations(ref to);
+            if (Level >= FeatureLevel.V04)
+                _offers.Write(ref to);
             if (Level >= FeatureLevel.V03)
             {
                 Pause.Write(ref to);
@@ -155,6 +157,7 @@ public sealed partial class CouncilMachine
         && (Level < FeatureLevel.V03 || _shards.ReadDiversions(ref from))
         && _stops.Read(ref from)
         && _silos.ReadReservations(ref from)
+        && (Level < FeatureLevel.V04 || _offers.Read(ref from))
         && (Level < FeatureLevel.V03 || (Pause.Read(ref from) && _upkeep.Read(ref from)))
         && (Level < FeatureLevel.V03 || (_segments.ReadTags(ref from) && _snapshots.ReadTags(ref from)));
 

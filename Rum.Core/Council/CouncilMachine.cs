@@ -45,6 +45,7 @@ public sealed partial class CouncilMachine
     private readonly ShardTable _shards;
     private readonly Ledger _ledger;
     private readonly SiloRelief _relief;
+    private readonly SiloOffers _offers;
     private readonly SegmentPlacement _placement;
     private readonly TenantQuotas _quotas;
     private readonly SnapshotTable _snapshots;
@@ -88,6 +89,7 @@ public sealed partial class CouncilMachine
         _shards = new ShardTable(_decrees, _policy, _silos, _segments, _drops, ringShards);
         _ledger = new Ledger(_policy, _silos, _drops, _shards);
         var moves = new AllocationMoves(_policy, _silos, _shards, _ledger);
+        _offers = new SiloOffers(_decrees, _silos, _shards);
         _relief = new SiloRelief(_decrees, _silos, _shards);
         _placement = new SegmentPlacement(_policy, _silos, _segments, _shards, _ledger, moves);
         _quotas = new TenantQuotas(_decrees, _tenants, _segments, _sessions, _placement);
@@ -391,6 +393,8 @@ public sealed partial class CouncilMachine
             CaughtUpTogether it => _siloLifecycle.Execute(it),
             ReserveSparse it => _siloLifecycle.Execute(it),
             RelieveSilo it => _relief.Execute(it),
+            LimitSilo it => _offers.Execute(it),
+            OfferMemory it => _offers.Execute(it),
             Dropped it => _siloLifecycle.Execute(it),
             Configure it => _policy.Execute(it),
             Secure it => _policy.Execute(it),

@@ -123,6 +123,11 @@ public sealed record Describe : CouncilRequest
 
     internal bool WithProblems => WithDetails && !OmitsProblems;
 
+    /// <summary>Asks as 0.3 does, which cannot decode <see cref="ClusterDetails.Offers"/>.</summary>
+    internal bool OmitsFleet { get; init; }
+
+    internal bool WithFleet => WithProblems && !OmitsFleet;
+
     internal override CouncilRequest? ReleasedForm => WithDetails ? this with { WithDetails = false } : null;
 }
 

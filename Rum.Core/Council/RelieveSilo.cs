@@ -1,7 +1,7 @@
 namespace Rum.Core.Council;
 
 /// <summary>
-/// A silo that sparse pages have filled, or nearly, asks to have shards moved to other silos. The ledger does not know
+/// A silo that is nearly full of sparse pages, or above its offer, asks to have shards moved. The ledger does not know
 /// where sparse pages are, so the command carries the sizes. May be repeated. The result is success if moves have
 /// begun, Pending if earlier ones must finish first, and OutOfMemory if nothing can be moved.
 /// </summary>

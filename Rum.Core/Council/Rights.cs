@@ -70,6 +70,7 @@ public static class Rights
                     or AdmitTenant
                     or ReserveSparse
                     or RelieveSilo
+                    or OfferMemory
                     or MembershipCommand
                     or BeginStop
                     or HoldNamedSegments

@@ -67,7 +67,11 @@ internal sealed record SiloNews(ulong TenantsDecree, SparseReservation? Reservat
 /// <param name="Bytes">How much.</param>
 /// <param name="Sequence">Of the <see cref="ReserveSparse"/> that set it.</param>
 /// <param name="IsContended">Whether the silo should give back what it does not use.</param>
-internal sealed record SparseReservation(long Bytes, ulong Sequence, bool IsContended);
+internal sealed record SparseReservation(long Bytes, ulong Sequence, bool IsContended)
+{
+    /// <summary>The offer that it is a part of; null below feature level 3.</summary>
+    public SiloOffer? Offer { get; init; }
+}
 
 /// <summary>The part of the cluster's status that 0.1 clients cannot decode.</summary>
 /// <param name="Level">The cluster's <see cref="FeatureLevel"/>.</param>
@@ -86,6 +90,9 @@ internal sealed record ClusterDetails(int Level)
     /// What has been lost and recovered; null for a tenant, which must not see other tenants' segments.
     /// </summary>
     public RecoveryStatus? Recovery { get; init; }
+
+    /// <summary>The silos that offer less than all; null without <see cref="Describe.WithFleet"/>.</summary>
+    public IReadOnlyList<(SiloId Silo, SiloOffer Offer)>? Offers { get; init; }
 }
 
 /// <summary>Which losses would lose pages.</summary>

@@ -28,6 +28,9 @@ public static unsafe partial class Descriptors
     [LibraryImport("libc", SetLastError = true)]
     public static partial nint read(int fd, void* buf, nuint count);
 
+    [LibraryImport("libc")]
+    internal static partial nint pread(int fd, void* buf, nuint count, long offset);
+
     [LibraryImport("libc", SetLastError = true)]
     public static partial nint write(int fd, void* buf, nuint count);
 

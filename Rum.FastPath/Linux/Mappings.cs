@@ -21,6 +21,7 @@ public static unsafe partial class Mappings
     public const int MADV_HUGEPAGE = 14;
     public const int MADV_NOHUGEPAGE = 15;
     public const int MADV_DONTDUMP = 16;
+    internal const int MADV_COLD = 20;
     public const int MADV_POPULATE_WRITE = 23;
     public const int MADV_COLLAPSE = 25;
     public const uint MLOCK_ONFAULT = 1;

@@ -111,6 +111,19 @@ public sealed partial class PageServer : IDisposable
     /// <summary>What the pool holds. Any thread; the fields may be a moment apart.</summary>
     public PagePoolStatistics PoolStatistics => _pool.Statistics;
 
+    /// <summary>The resident memory of its slots for pages, used or not. Any thread.</summary>
+    internal long PageMemoryBytes => _pool.Memory.Pages.ResidentBytes;
+
+    internal bool SharesPageMemory => _pool.Window is not null;
+
+    /// <inheritdoc cref="Pool.SlotArena.Trim"/>
+    internal void TrimMemory(bool isShort)
+    {
+        _pool.Memory.Trim(isShort);
+        if (isShort)
+            _engines[0].WakeUp();
+    }
+
     /// <summary>Its queues. The owner's thread.</summary>
     public IReadOnlyList<QueueLength> Queues => [.. _engines.SelectMany(static one => one.Queues)];
 

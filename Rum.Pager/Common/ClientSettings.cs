@@ -6,7 +6,7 @@ using Rum.FastPath.Agent;
 using Rum.FastPath.Client;
 using Rum.FastPath.Drivers.Udp;
 using Rum.FastPath.Keys;
-using Rum.Pager.Linux;
+using Rum.FastPath.Linux;
 using Rum.Pager.Paging;
 using Rum.Pager.Telemetry;
 

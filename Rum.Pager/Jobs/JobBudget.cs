@@ -1,5 +1,5 @@
 using Rum.Core;
-using Rum.Pager.Linux;
+using Rum.FastPath.Linux;
 using Rum.Pager.Paging;
 
 namespace Rum.Pager.Jobs;

@@ -1,6 +1,6 @@
 using Rum.Core;
 using Rum.Core.Configuration;
-using Rum.Pager.Linux;
+using Rum.FastPath.Linux;
 
 namespace Rum.Pager.Jobs;
 

@@ -1,5 +1,6 @@
 using System.Text;
 using Rum.Core;
+using Rum.FastPath.Linux;
 
 namespace Rum.Pager.Linux;
 

@@ -26,6 +26,12 @@ public sealed record SiloSetting(string Key, string Argument, string Help)
         ),
         new("memory", "size", "Memory offered to the cluster: 4G, 512Mi (default 1G); 0 for a witness that only votes"),
         new(
+            "overcommit",
+            "auto|on|off",
+            "Offer all of --memory even when the machine is short of memory; auto does so with --dev, or if "
+                + "--memory exceeds the whole machine or cgroup (default auto)"
+        ),
+        new(
             "transport",
             "udp|shm|dpdk|auto",
             "Transport for pages; auto is UDP, plus shared memory for local clients (default auto)"

@@ -72,6 +72,12 @@ public sealed record SiloSettings
     /// <summary>Bytes offered, whole pages.</summary>
     public long Memory { get; init; } = 1L << 30;
 
+    /// <summary>
+    /// Whether it offers all of <see cref="Memory"/> however little its machine has free. Null: only if that exceeds
+    /// the whole machine or cgroup, or for a development silo.
+    /// </summary>
+    public bool? Overcommit { get; init; }
+
     /// <summary>Drivers offered.</summary>
     public SiloTransport Transport { get; init; }
 

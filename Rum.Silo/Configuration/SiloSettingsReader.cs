@@ -50,6 +50,9 @@ public sealed partial class SiloSettingsReader(IReadOnlyDictionary<string, Setti
             : machines is null ? null
             : FindSelf(machines);
         long memory = Memory();
+        // The default size is never too large on purpose.
+        bool? auto = dev || Values.ContainsKey("memory") ? null : false;
+        bool? overcommit = Choice("overcommit", auto, ("auto", auto), ("on", true), ("off", false));
         SiloTransport transport = Choice(
             "transport",
             SiloTransport.Auto,
@@ -128,6 +131,7 @@ public sealed partial class SiloSettingsReader(IReadOnlyDictionary<string, Setti
             Mac = machines?.Machines.FirstOrDefault(m => m.Endpoint.Equals(self))?.Mac ?? "",
             Label = Text("label") ?? "",
             Memory = memory,
+            Overcommit = overcommit,
             Transport = transport,
             DirectReads = direct,
             Dpdk = dpdk,

@@ -71,6 +71,7 @@ public sealed partial class Membership
         _council = council;
         _server = server;
         _log = log;
+        Offer = new OfferFeed(self, council, log);
         _sparse = new SparseBudget(self, council, server, _time);
         server.WhenSparseRunsLow(News);
         _overflow = new OverflowWatch(self, council, server, log, _time);
@@ -102,6 +103,8 @@ public sealed partial class Membership
 
     /// <summary>Told at each answer of the council what silos do with who has no key.</summary>
     public Action<SecurityRule>? Secured { get; init; }
+
+    internal OfferFeed Offer { get; }
 
     /// <summary>Null for a silo without keys.</summary>
     internal KeyFeed? Keys { get; init; }
@@ -173,7 +176,7 @@ public sealed partial class Membership
                 if (_id.Value == 0 && !await JoinAsync(stop))
                     return;
                 await BeatAsync(stop);
-                if (_catchUps.IsWaiting)
+                if (_catchUps.IsWaiting || _overflow.IsShedding)
                     pause = Busy;
                 Recovered();
                 SayJoin();
@@ -336,8 +339,10 @@ public sealed partial class Membership
             _lastNewsMs = NowMs;
         _charged = beat.Charged;
         _chargesAsOf = Math.Max(_chargesAsOf, beat.Decree);
+        await Offer.FollowAsync(_id, beat, _overflow.IsStuck, stop);
+        long offered = Offer.Bytes;
         // Before the first view, with which pages begin to arrive.
-        if (await _sparse.FollowAsync(_id, beat, stop))
+        if (await _sparse.FollowAsync(_id, offered, beat, stop))
             News();
         if (beat.ViewDecree > _viewDecree)
             await FetchViewAsync(stop);
@@ -355,7 +360,7 @@ public sealed partial class Membership
         if (await _catchUps.StepAsync(_id, stop))
             News();
         if (Map is { } map)
-            await _overflow.FollowAsync(_id, beat.Charged, map.View, stop);
+            await _overflow.FollowAsync(_id, offered, beat.Charged, map.View, stop);
         await _audit.StepAsync(stop);
     }
 

@@ -8,8 +8,9 @@ using Rum.Silo.Council;
 namespace Rum.Silo.Control;
 
 /// <summary>
-/// Asks the council to move shards away when sparse pages fill this silo. Writes that find it full wait for that, and
-/// fail only when the council finds no move. Runs within <see cref="Membership"/>'s loop.
+/// Asks the council to move shards away when sparse pages fill this silo, or it holds more than it offers. Writes that
+/// find it full wait for that, and fail only when the council finds no move.
+/// Runs within <see cref="Membership"/>'s loop.
 /// </summary>
 internal sealed partial class OverflowWatch(
     Member self,
@@ -23,6 +24,7 @@ internal sealed partial class OverflowWatch(
     private const int RefusalsMax = 2;
     private const long AskMs = 90,
         AskRarelyMs = 1000,
+        ShedMs = 250,
         SettleMs = 10_000,
         WaitMsMax = 60_000;
 
@@ -38,6 +40,14 @@ internal sealed partial class OverflowWatch(
     private bool _blocked;
     private int _refusals;
     private bool _mayWait = true;
+    private long _nextShedMs;
+    private int _shedRefusals;
+
+    /// <summary>Whether the silo holds more than it offers.</summary>
+    public bool IsShedding { get; private set; }
+
+    /// <summary>Whether the council finds no move for that excess.</summary>
+    public bool IsStuck => _shedRefusals > RefusalsMax;
 
     /// <summary>Whether <see cref="FollowAsync"/> should be called again soon.</summary>
     public bool IsActive => _overflowed || _blocked;
@@ -50,11 +60,11 @@ internal sealed partial class OverflowWatch(
             wake();
         });
 
-    public async Task FollowAsync(SiloId silo, long charged, ClusterView view, CancellationToken stop)
+    public async Task FollowAsync(SiloId silo, long offered, long charged, ClusterView view, CancellationToken stop)
     {
         long now = (long)time.GetElapsedTime(0).TotalMilliseconds,
             pages = server.SparseUse.Pages,
-            free = self.Capacity - charged - (pages << Layout.PageShift);
+            free = offered - charged - (pages << Layout.PageShift);
         if (_blocked && (free >= ReserveSparse.StepBytes || (!_overflowed && now - _blockedMs > QuietMs)))
             (_blocked, _refusals, _nextMs, _refusedAt) = (false, 0, 0, null);
         if (_overflowed && (!_blocked || now >= _nextMs))
@@ -69,14 +79,32 @@ internal sealed partial class OverflowWatch(
                 Judge(await AskAsync(silo, shard, view, stop), now);
             }
         }
-        else if (!IsActive && now >= _nextMs && pages > _askedAtPages && free < self.Capacity / RelieveSilo.LowDivisor)
+        else if (!IsActive && now >= _nextMs && pages > _askedAtPages && free < offered / RelieveSilo.LowDivisor)
         {
             (_askedAtPages, _nextMs) = (pages, now + AskRarelyMs);
             await AskAsync(silo, null, view, stop);
         }
+        IsShedding = offered < self.Capacity && free < 0;
+        if (!IsShedding)
+            _shedRefusals = 0;
+        else if (now >= _nextShedMs)
+            await ShedAsync(silo, view, now, stop);
         _askedAtPages = Math.Min(_askedAtPages, pages);
         if (_mayWait != _refusals < RefusalsMax)
             await server.SetOverflowWaitsAsync(_mayWait = !_mayWait);
+    }
+
+    private async Task ShedAsync(SiloId silo, ClusterView view, long now, CancellationToken stop)
+    {
+        // The refusals of a blocked write are counted apart.
+        long? refusedAt = _refusedAt;
+        RumError result = await AskAsync(silo, null, view, stop);
+        _refusedAt = refusedAt;
+        if (result == RumError.None)
+            _shedRefusals = 0;
+        else if (result == RumError.OutOfMemory && !IsStuck)
+            _shedRefusals++;
+        _nextShedMs = now + (IsStuck ? AskRarelyMs : ShedMs);
     }
 
     private void Judge(RumError result, long now)
@@ -101,7 +129,7 @@ internal sealed partial class OverflowWatch(
             where it is { Member.State: MemberState.Up, SilentMs: 0 } && it.Member.Id != silo
             // A new leader has no report of a silo for a moment. If that silo is full, it cancels the move.
             let sparse = details.Silos.GetValueOrDefault(it.Member.Id)?.SparseBytes ?? 0
-            orderby it.Member.Capacity - it.Charged - sparse descending
+            orderby it.Offered - it.Charged - sparse descending
             select (it.Member.Id, sparse);
         long[] sizes = await server.MeasureShardsAsync(view.Shards.Count);
         IEnumerable<(ShardId, long)> shards =

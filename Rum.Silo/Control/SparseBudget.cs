@@ -23,13 +23,13 @@ internal sealed class SparseBudget(Member self, ICouncil council, PageServer ser
     private long? _contendedAt;
 
     /// <summary>Acts on the answer to a heartbeat. True if another heartbeat should follow at once.</summary>
-    public async Task<bool> FollowAsync(SiloId silo, SiloHeartbeatAnswer beat, CancellationToken stop)
+    public async Task<bool> FollowAsync(SiloId silo, long offered, SiloHeartbeatAnswer beat, CancellationToken stop)
     {
         // A deposed leader may answer with an older state.
         if (beat.Decree < _asOf)
             return false;
         _asOf = beat.Decree;
-        long unallocated = Math.Max(0, self.Capacity - beat.Charged) >> Layout.PageShift;
+        long unallocated = Math.Max(0, offered - beat.Charged) >> Layout.PageShift;
         if (unallocated != _unallocatedPages)
             await server.SetSparsePagesMaxAsync(_unallocatedPages = unallocated);
         if (beat.News?.Reservation is not { } reservation)

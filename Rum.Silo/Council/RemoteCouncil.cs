@@ -90,6 +90,8 @@ public sealed class RemoteCouncil : ICouncil, IDisposable
         CouncilAnswer answer = AskOnce(request, cancellation);
         if (!answer.IsUnreadable || request is GetSiloFacts)
             return answer;
+        if (request is Describe { WithFleet: true } newest)
+            return Ask(newest with { OmitsFleet = true }, cancellation);
         if (request is Describe { WithProblems: true } describe)
             return Ask(describe with { OmitsProblems = true }, cancellation);
         IPEndPoint refusing = Address;

@@ -47,6 +47,14 @@ internal static class ClusterMetrics
             Gauge("rum.cluster.memory.sparse", "By", "Memory that files and sparse segments take, counting every copy"),
             cluster.Silos.Sum(static silo => silo.SparseBytes)
         );
+        yield return (
+            Gauge("rum.cluster.memory.stuck", "By", "Memory that silos should give back, but no other silo can take"),
+            cluster.Silos.Sum(OfferReports.Stuck)
+        );
+        yield return (
+            Gauge("rum.cluster.memory.withheld", "By", "Configured memory that the silos do not offer now"),
+            cluster.Silos.Sum(static silo => silo.CapacityBytes - silo.OfferedBytes)
+        );
         yield return (Gauge("rum.cluster.segments", "{segment}", "Segments in the cluster"), cluster.Segments);
         yield return (Gauge("rum.cluster.sessions", "{session}", "Open client sessions"), cluster.Sessions);
         foreach ((Metric, long) value in cluster.Recovery is null ? [] : RecoveryReports.Metrics(cluster.Recovery))

@@ -25,6 +25,7 @@ public static class Problems
                     + $"SEGMENT lists the lost extents, and rum snapshot restore restores a snapshot."
             );
         found.AddRange(cluster.Recovery?.SnapshotProblems ?? []);
+        found.AddRange(OfferReports.Problems(cluster));
         if (Open(cluster) is { Length: > 0 } open)
             found.Add(open);
         if (MixedVersions(cluster) is { Length: > 0 } mixed)
@@ -172,5 +173,5 @@ public static class Problems
 
     private static string Shards(int count) => count == 1 ? "1 shard in use is" : $"{count} shards in use are";
 
-    private static long Free(SiloReport silo) => Math.Max(0, silo.CapacityBytes - silo.ChargedBytes - silo.SparseBytes);
+    private static long Free(SiloReport silo) => Math.Max(0, silo.OfferedBytes - silo.ChargedBytes - silo.SparseBytes);
 }

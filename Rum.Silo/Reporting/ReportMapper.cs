@@ -41,7 +41,7 @@ public static class ReportMapper
             status.Copies,
             status.Sessions,
             status.Segments,
-            status.Members.Where(m => m.Member.State != MemberState.Left).Sum(m => m.Member.Capacity),
+            status.Members.Where(m => m.Member.State != MemberState.Left).Sum(m => m.Offered),
             status.Members.Sum(m => m.Charged),
             new Survival(status).Describe(),
             [
@@ -242,6 +242,12 @@ public static class ReportMapper
         )
         {
             Version = facts?.Version,
+            OfferedBytes = status.Offered,
+            LimitedBy =
+                status.Offered == silo.Capacity ? null
+                : status.Offered == status.Offer.Limit ? OfferReports.ByOperator
+                : OfferReports.ByMachine,
+            ShrinkStuck = status.Offer.IsStuck,
             IsMarkedDead = silo.State == MemberState.Silent,
             DpdkLinksDown = facts?.DpdkLinksDown ?? 0,
             DpdkFallbacks = facts?.DpdkFallbacks ?? 0,

@@ -119,6 +119,19 @@ public sealed record SiloReport(
     /// <summary>Bytes that its pages of files and sparse segments take; allocations cannot have them.</summary>
     public long SparseBytes { get; init; }
 
+    /// <summary>The part of <see cref="CapacityBytes"/> that it offers now.</summary>
+    public long OfferedBytes
+    {
+        get => LimitedBy is null ? CapacityBytes : field;
+        init;
+    }
+
+    /// <summary>Why it offers less than its capacity: operator or machine; null if it offers all.</summary>
+    public string? LimitedBy { get; init; }
+
+    /// <summary>Whether it holds more than it offers, and no other silo can take the excess.</summary>
+    public bool ShrinkStuck { get; init; }
+
     /// <summary>How many of its DPDK ports have no link.</summary>
     public int DpdkLinksDown { get; init; }
 

@@ -3,7 +3,7 @@ using Rum.Core.Configuration;
 namespace Rum.Silo.Reporting;
 
 /// <summary>A silo's row in the dashboards.</summary>
-/// <param name="Condition">dead, slow, draining, repairing, filling, up or left.</param>
+/// <param name="Condition">dead, slow, draining, shrinking, repairing, filling, up or left.</param>
 /// <param name="ShardsLeft">The shards that it has yet to hand over or to receive.</param>
 internal sealed record SiloHealth(
     int Id,
@@ -18,7 +18,17 @@ internal sealed record SiloHealth(
     // The council never marks a silo dead whose shards have no other copies.
     private const double DeadAfterSeconds = 10;
 
-    private static readonly string[] s_order = ["dead", "slow", "draining", "repairing", "filling", "up", "left"];
+    private static readonly string[] s_order =
+    [
+        "dead",
+        "slow",
+        "draining",
+        "shrinking",
+        "repairing",
+        "filling",
+        "up",
+        "left",
+    ];
 
     public static SiloHealth[] Of(ClusterReport cluster) =>
         [
@@ -47,12 +57,13 @@ internal sealed record SiloHealth(
                     + (Problems.Drain(cluster, silo).Length > 0 ? "; stuck" : ""),
                 silo.ShardsInUse
             ),
+            _ when OfferReports.Excess(silo) > 0 => ("shrinking", OfferReports.Describe(silo), 0),
             { ShardsLearning: > 0 } => (
                 cluster.Shards.Incomplete > 0 ? "repairing" : "filling",
                 $"{Shards(silo.ShardsLearning)} to receive",
                 silo.ShardsLearning
             ),
-            _ => ("up", "", 0),
+            _ => ("up", OfferReports.Describe(silo), 0),
         };
         return new(silo.Id, silo.Name, condition, detail, left, silo.CapacityBytes, silo.ChargedBytes);
     }

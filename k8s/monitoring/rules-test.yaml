@@ -24,6 +24,16 @@ tests:
       - { eval_time: 10m, alertname: RumCopiesMissing }
       - { eval_time: 10m, alertname: RumRoomShort }
       - { eval_time: 10m, alertname: RumSiloNotReady }
+  - interval: 30s
+    input_series:
+      - { series: 'rum_cluster_memory_stuck_bytes{instance="a"}', values: 0 67108864x9 }
+    alert_rule_test:
+      - { eval_time: 1m, alertname: RumShrinkStuck }
+      - eval_time: 3m
+        alertname: RumShrinkStuck
+        exp_alerts:
+          - exp_labels: { severity: critical, instance: a }
+            exp_annotations: { summary: "Silos cannot give back 64MiB: no other silo can take their shards", runbook: docs/operating/alerts.md#rumshrinkstuck }
   # Snapshots succeed on a, have stopped on b, and are not scheduled on c.
   - interval: 30s
     input_series:

@@ -60,6 +60,13 @@ groups:
         annotations:
           summary: "{{ $value }} silos are draining, but the others cannot take their pages"
           runbook: docs/operating/alerts.md#rumdrainstuck
+      - alert: RumShrinkStuck
+        expr: rum_cluster_memory_stuck_bytes > 0
+        for: 1m
+        labels: { severity: critical }
+        annotations:
+          summary: "Silos cannot give back {{ $value | humanize1024 }}B: no other silo can take their shards"
+          runbook: docs/operating/alerts.md#rumshrinkstuck
       - alert: RumRoomShort
         # What one silo of n holds must find room on the others.
         expr: |

@@ -250,7 +250,13 @@ public static partial class AnswerCodec
             case Kind.StatusWithDetails:
                 ClusterDetails? details = kind == Kind.Status ? null : DetailsCodec.ReadDetails(ref from);
                 return ReadStatus(ref from) is { } status
-                    ? new StatusAnswer(error, message, decree, view, status with { Details = details })
+                    ? new StatusAnswer(
+                        error,
+                        message,
+                        decree,
+                        view,
+                        OfferCodec.Attach(status with { Details = details })
+                    )
                     : null;
             case Kind.Segments:
                 var segments = new SegmentInfo[from.Count(InfoBytes)];

@@ -60,6 +60,8 @@ public static partial class CommandCodec
                 from.I64()
             ),
             Kind.CaughtUpTogether => CatchUpCodec.Read(ref from),
+            Kind.LimitSilo => new LimitSilo(new SiloId(from.U16()), from.I64()),
+            Kind.OfferMemory => new OfferMemory(RecoveryCodec.ReadLife(ref from), from.I64(), from.Bool()),
             Kind.RelieveSilo => ReliefCodec.Read(ref from),
             Kind.SetQuota => new SetQuota(from.String(), QuotaCodec.Read(ref from)),
             Kind.OpenSession => new OpenSession(from.U128(), from.String(), from.String(), (int)from.U32()),

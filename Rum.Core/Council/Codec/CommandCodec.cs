@@ -50,6 +50,8 @@ public static partial class CommandCodec
         OfferSeat = 40,
         ChangeCouncil = 41,
         LimitCouncil = 42,
+        LimitSilo = 43,
+        OfferMemory = 44,
         RelieveSilo = 46,
         CaughtUpTogether = 47,
         BeginSnapshot = 60,
@@ -181,6 +183,17 @@ public static partial class CommandCodec
             case CaughtUpTogether it:
                 to.U8((byte)Kind.CaughtUpTogether);
                 CatchUpCodec.Write(ref to, it);
+                break;
+            case LimitSilo it:
+                to.U8((byte)Kind.LimitSilo);
+                to.U16(it.Silo.Value);
+                to.I64(it.Bytes);
+                break;
+            case OfferMemory it:
+                to.U8((byte)Kind.OfferMemory);
+                RecoveryCodec.Write(ref to, it.Silo);
+                to.I64(it.Spare);
+                to.Bool(it.IsStuck);
                 break;
             case RelieveSilo it:
                 to.U8((byte)Kind.RelieveSilo);

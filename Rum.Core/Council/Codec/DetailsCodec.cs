@@ -5,6 +5,9 @@ namespace Rum.Core.Council.Codec;
 /// <summary>Encodes <see cref="SiloFacts"/> and <see cref="ClusterDetails"/>.</summary>
 internal static class DetailsCodec
 {
+    // Set in the level's byte if the details end with what version 0.4 added.
+    private const int FleetFlag = 0x80;
+
     public static void Write(ref SpanWriter to, SiloFacts facts)
     {
         to.String(facts.Version);
@@ -47,26 +50,31 @@ internal static class DetailsCodec
     {
         PlaneCodec.WriteRecord(ref to, news.Plane);
         to.U64(news.TenantsDecree);
-        to.Bool(news.Reservation is not null);
+        to.U8(
+            (byte)(
+                news.Reservation is null ? 0
+                : news.Reservation.Offer is null ? 1
+                : 2
+            )
+        );
         if (news.Reservation is not { } reservation)
             return;
         to.I64(reservation.Bytes);
         to.U64(reservation.Sequence);
         to.Bool(reservation.IsContended);
+        if (reservation.Offer is not null)
+            OfferCodec.Write(ref to, reservation.Offer);
     }
 
     public static SiloNews ReadNews(ref SpanReader from)
     {
         PlaneChoice? plane = PlaneCodec.ReadRecord(ref from);
-        return new(from.U64(), from.Bool() ? new SparseReservation(from.I64(), from.U64(), from.Bool()) : null)
-        {
-            Plane = plane,
-        };
+        return new(from.U64(), ReadReservation(ref from)) { Plane = plane };
     }
 
     public static void Write(ref SpanWriter to, ClusterDetails details)
     {
-        to.U8((byte)details.Level);
+        to.U8((byte)(details.Level | (details.Offers is null ? 0 : FleetFlag)));
         to.U32((uint)details.Silos.Count);
         foreach ((SiloId silo, SiloFacts facts) in details.Silos)
         {
@@ -88,6 +96,8 @@ internal static class DetailsCodec
             RecoveryAnswerCodec.WriteStatus(ref to, details.Recovery);
         if (details.Recovery?.SnapshotProblems is { } problems)
             to.Strings(problems);
+        if (details.Offers is not null)
+            OfferCodec.WriteAll(ref to, details.Offers);
     }
 
     public static ClusterDetails ReadDetails(ref SpanReader from)
@@ -96,7 +106,7 @@ internal static class DetailsCodec
         var silos = new Dictionary<SiloId, SiloFacts>();
         for (int left = from.Count(5); left > 0; left--)
             silos[new SiloId(from.U16())] = ReadFacts(ref from);
-        return new ClusterDetails(level)
+        return new ClusterDetails(level & ~FleetFlag)
         {
             Silos = silos,
             Plane = PlaneCodec.ReadRecord(ref from),
@@ -110,8 +120,14 @@ internal static class DetailsCodec
                     SnapshotProblems = UpkeepCodec.ReadProblems(ref from),
                 },
             },
+            Offers = (level & FleetFlag) == 0 ? null : OfferCodec.ReadAll(ref from),
         };
     }
+
+    private static SparseReservation? ReadReservation(ref SpanReader from) =>
+        from.UpTo(2) is > 0 and var form
+            ? new(from.I64(), from.U64(), from.Bool()) { Offer = form == 2 ? OfferCodec.Read(ref from) : null }
+            : null;
 
     private static void WriteSilos(ref SpanWriter to, IReadOnlyList<SiloId> silos)
     {

@@ -38,6 +38,7 @@ public static class RequestCodec
         ReadMembership = 26,
         ListGateways = 27,
         DescribeWithProblems = 28,
+        DescribeWithFleet = 110,
         ListSegmentsWithTags = 29,
         ShowSegmentWithTags = 30,
     }
@@ -80,6 +81,9 @@ public static class RequestCodec
                 to.U8((byte)Kind.DoubtSilo);
                 to.U16(it.Silo.Value);
                 to.U64(it.Incarnation.Value);
+                break;
+            case Describe { WithFleet: true }:
+                to.U8((byte)Kind.DescribeWithFleet);
                 break;
             case Describe { WithProblems: true }:
                 to.U8((byte)Kind.DescribeWithProblems);
@@ -218,10 +222,12 @@ public static class RequestCodec
             case Kind.Describe:
             case Kind.DescribeWithDetails:
             case Kind.DescribeWithProblems:
+            case Kind.DescribeWithFleet:
                 request = new Describe
                 {
                     WithDetails = kind != Kind.Describe,
                     OmitsProblems = kind == Kind.DescribeWithDetails,
+                    OmitsFleet = kind == Kind.DescribeWithProblems,
                 };
                 break;
             case Kind.ListSegments:

@@ -51,11 +51,13 @@ internal sealed class AllocationMoves(ClusterPolicy policy, SiloTable silos, Sha
     {
         var plan = new MovePlan(
             shards,
-            silos.Values.ToDictionary(static it => it.Member.Id, it => free(it) + (it.Takes ? it.ToDrop : 0))
+            silos
+                .Values.Where(static it => !it.ExceedsOffer)
+                .ToDictionary(static it => it.Member.Id, it => free(it) + (it.Takes ? it.ToDrop : 0))
         );
         foreach ((int index, long bytes) in needs)
             plan.Add(plan.SilosOf(index), -bytes);
-        if (silos.Values.Sum(it => plan.FreeOn(it.Member.Id)) < 0)
+        if (!TryAvoidShrinking(plan, needs) || silos.Values.Sum(it => plan.FreeOn(it.Member.Id)) < 0)
             return null;
         // First those that free the most for each byte that is copied, which are the empty ones.
         ILookup<SiloId, int> movable = (
@@ -98,6 +100,19 @@ internal sealed class AllocationMoves(ClusterPolicy policy, SiloTable silos, Sha
             }
             return moved;
         }
+    }
+
+    // Moving other shards off a silo that exceeds its offer would free nothing, so each shard that grows must leave it.
+    private bool TryAvoidShrinking(MovePlan plan, SortedDictionary<int, long> needs)
+    {
+        foreach ((int index, long need) in needs.Where(static it => it.Value > 0))
+        {
+            long sparse = shards[index].SparseBytes;
+            foreach (SiloId silo in plan.SilosOf(index).Where(it => silos[it.Value].ExceedsOffer))
+                if (!plan.TryMove(index, silo, shards[index].Bytes + need, sparse, margin: sparse))
+                    return false;
+        }
+        return true;
     }
 
     // Whether the moves of the empty shards are enough.

@@ -13,7 +13,7 @@ internal sealed class HoldingsQuery(
     /// <param name="unresponsive">The silos that the leader misses.</param>
     public Holdings All(IReadOnlySet<SiloId>? unresponsive = null) =>
         new(
-            silos.Values.Where(static it => it.Up).Sum(static it => it.Member.Capacity),
+            silos.Values.Where(static it => it.Up).Sum(static it => it.Offered),
             silos.Values.Sum(static it => it.Charged),
             CopySegments(new HealthQuery(silos, segments, shards, unresponsive)),
             [.. sessions.Values.Select(Copy)],

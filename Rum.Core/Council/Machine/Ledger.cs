@@ -235,8 +235,10 @@ internal sealed class Ledger(ClusterPolicy policy, SiloTable silos, DropQueues d
             text.Append(listed++ == 0 ? " " : ", ")
                 .Append(
                     $"silo {silo.Member.Name} has {ByteText.Format(silo.Free)} free of "
-                        + $"{ByteText.Format(silo.Member.Capacity)}"
+                        + $"{ByteText.Format(silo.Offered)}"
                 );
+            if (silo.Offered < silo.Member.Capacity)
+                text.Append($" (reduced from {ByteText.Format(silo.Member.Capacity)}; see rum status)");
             if (silo.Reserved > 0)
                 text.Append($" ({ByteText.Format(silo.Reserved)} hold files and sparse segments)");
             if (silo.ToDrop > 0)

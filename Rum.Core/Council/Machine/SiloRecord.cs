@@ -54,6 +54,8 @@ internal sealed class SiloRecord(Member member)
     /// <summary>Whether it has sent <see cref="BeginStop"/>. No pages may come to depend on it then either.</summary>
     public bool IsStopping;
 
+    public SiloOffer Offer = SiloOffer.Full;
+
     /// <summary>Where the search for a shard with extents on it begins. Only a hint, not part of the state.</summary>
     public int ShardHint;
 
@@ -66,14 +68,22 @@ internal sealed class SiloRecord(Member member)
     /// <summary>Whether shards may be given to it.</summary>
     public bool Takes => Member.State == MemberState.Up;
 
+    /// <summary>The part of its capacity that may be granted now. More may have been granted earlier.</summary>
+    public long Offered => Offer.Of(Member.Capacity);
+
+    public bool ExceedsOffer => Offered < Member.Capacity && Unallocated < Reserved;
+
     public long Free => Math.Max(0, Unallocated - Reserved);
 
-    /// <summary>What would be free without sparse pages.</summary>
-    public long Unallocated => Up ? Member.Capacity - Charged - Loading : 0;
+    /// <summary>What would be free without sparse pages; negative while it holds more than it offers.</summary>
+    public long Unallocated => Up ? Offered - Charged - Loading : 0;
 
-    /// <summary>The incarnation has ended, and its reservation and its permit with it.</summary>
-    public void EndGrants() =>
+    /// <summary>The incarnation has ended, and its offer, reservation and permit with it.</summary>
+    public void EndGrants()
+    {
+        Offer = SiloOffer.Full;
         (Reserved, ReservedBy, ReservationIsContended, MayStop, IsStopping) = (0, 0, false, false, false);
+    }
 
     /// <summary>Remembers the present incarnation as a former one, before another takes its place.</summary>
     public void RetireIncarnation()

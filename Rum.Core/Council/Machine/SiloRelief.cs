@@ -2,7 +2,8 @@ namespace Rum.Core.Council.Machine;
 
 /// <summary>
 /// Carries out <see cref="RelieveSilo"/>. Shards cannot move back and forth for ever: each move either lets a waiting
-/// write proceed, or leaves its receiver with more free capacity than its sender.
+/// write proceed, leaves its receiver with more free capacity than its sender, or takes from a silo that holds more
+/// than it offers.
 /// </summary>
 internal sealed class SiloRelief(DecreeCounter decrees, SiloTable silos, ShardTable shards)
 {
@@ -27,7 +28,7 @@ internal sealed class SiloRelief(DecreeCounter decrees, SiloTable silos, ShardTa
             return null;
         SiloId from = full.Member.Id;
         var plan = new MovePlan(shards, FreeOf(relieve));
-        long goal = 2 * (full.Member.Capacity / RelieveSilo.LowDivisor);
+        long goal = 2 * (full.Offered / RelieveSilo.LowDivisor);
         bool blocked = relieve.IsBlocked;
         foreach ((int place, (ShardId id, long reported)) in Candidates(relieve).Index())
         {
@@ -38,7 +39,8 @@ internal sealed class SiloRelief(DecreeCounter decrees, SiloTable silos, ShardTa
             long sparse = receives ? Math.Max(reported, shard.SparseBytes) : reported,
                 bytes = shard.Bytes + sparse,
                 free = plan.FreeOn(from);
-            if (waits || (receives && relieve.IsBlocked))
+            bool sheds = full.Offered < full.Member.Capacity && bytes > 0 && free + full.ToDrop < 0;
+            if (waits || sheds || (receives && relieve.IsBlocked))
                 plan.TryMove(id.Value, from, bytes, sparse, MarginBytes);
             else if (!receives && bytes > 0 && free < goal)
                 plan.TryMove(id.Value, from, bytes, sparse, MarginBytes + (blocked ? 0 : Math.Max(0, free) + bytes));

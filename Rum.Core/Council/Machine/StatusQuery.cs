@@ -74,6 +74,7 @@ internal sealed class StatusQuery(
                 {
                     Learning = its,
                     Alone = alone,
+                    Offer = silo.Offer,
                 }
             );
         }

@@ -113,6 +113,8 @@ public sealed unsafe partial class PagePool : IDisposable
     /// <inheritdoc cref="DroppedTables.Collected"/>
     public long GarbageCollected => _dropped.Collected;
 
+    internal PoolMemory Memory => _memory;
+
     internal PageIndex Index => _index;
 
     internal PageStore Store => _store;
@@ -159,7 +161,7 @@ public sealed unsafe partial class PagePool : IDisposable
         return _dropped.Collect()
             || GiveUpCutIfAsked()
             || _cut.ThawOne()
-            || (givesBack && Place.Index == 0 && _memory.GiveBack());
+            || (Place.Index == 0 && (_memory.TrimSome() || (givesBack && _memory.GiveBack())));
     }
 
     /// <summary>Whether there is memory to give back.</summary>

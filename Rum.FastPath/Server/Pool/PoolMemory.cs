@@ -37,6 +37,26 @@ internal sealed class PoolMemory : IDisposable
     /// <summary>Gives a block back to the kernel when many are idle; false: nothing to do.</summary>
     public bool GiveBack() => GiveBack(Pages) || GiveBack(Tables);
 
+    private bool IsTrimming => Pages.IsTrimming || Tables.IsTrimming;
+
+    /// <inheritdoc cref="SlotArena.Trim"/>
+    public void Trim(bool isShort)
+    {
+        Pages.Trim(isShort);
+        Tables.Trim(isShort);
+    }
+
+    /// <summary>Does a piece of what <see cref="Trim"/> asked for; false: nothing to do.</summary>
+    public bool TrimSome()
+    {
+        if (!IsTrimming)
+            return false;
+        SlotArena arena = Tables.IsTrimming ? Tables : Pages;
+        lock (arena.Gate)
+            arena.TrimSome();
+        return true;
+    }
+
     public void Dispose()
     {
         Window?.Hide();

@@ -13,7 +13,7 @@ namespace Rum.FastPath.Server.Pool;
 /// list), Idle (memory, all slots free, on the idle list), Partial (some slots free, on the partial list), Full (on
 /// no list). The lists are those of its zone: the range of blocks that lies on one NUMA node.
 /// </remarks>
-internal sealed unsafe class SlotArena : IDisposable
+internal sealed unsafe partial class SlotArena : IDisposable
 {
     public const int SlotsPerBlock = 512;
     private const long BlockBytes = (long)SlotsPerBlock * Layout.PageSize;
@@ -37,6 +37,7 @@ internal sealed unsafe class SlotArena : IDisposable
         public ushort FirstFree; // chain through _links
         public ushort Untouched; // slots from here on were never given out since the block was empty
         public ushort Used;
+        public ushort Holes; // free slots without memory; they are given out last
         public BlockState State;
         public byte Zone;
     }
@@ -161,6 +162,8 @@ internal sealed unsafe class SlotArena : IDisposable
         {
             index = block->Untouched++;
         }
+        if (block->Used + block->Holes == SlotsPerBlock)
+            SetHoles(block, block->Holes - 1);
         if (++block->Used == SlotsPerBlock)
         {
             Unlink(ref ZoneAt(b).Partial, b);
@@ -202,14 +205,7 @@ internal sealed unsafe class SlotArena : IDisposable
     {
         if (!HasManyIdle)
             return false;
-        int fullest = 0;
-        for (int zone = 1; zone < _zones.Length; zone++)
-            fullest = _zones[zone].IdleCount > _zones[fullest].IdleCount ? zone : fullest;
-        int b = PopIdle(ref _zones[fullest]);
-        _memory.Discard(b * BlockBytes, BlockBytes);
-        ResidentBytes -= BlockBytes;
-        _blocks[b].State = BlockState.Cold;
-        Push(ref ZoneAt(b).Cold, b);
+        DiscardIdle();
         _givingBack = _idleCount > _idleLow;
         return true;
     }
@@ -220,6 +216,18 @@ internal sealed unsafe class SlotArena : IDisposable
         _memory.Dispose();
         _blockMemory.Dispose();
         _linkMemory.Dispose();
+    }
+
+    private void DiscardIdle()
+    {
+        int fullest = 0;
+        for (int zone = 1; zone < _zones.Length; zone++)
+            fullest = _zones[zone].IdleCount > _zones[fullest].IdleCount ? zone : fullest;
+        int b = PopIdle(ref _zones[fullest]);
+        _memory.Discard(b * BlockBytes, BlockBytes);
+        ResidentBytes -= BlockBytes;
+        _blocks[b].State = BlockState.Cold;
+        Push(ref ZoneAt(b).Cold, b);
     }
 
     // One range for each zone: a policy for each block would exceed the kernel's limit on mappings.
@@ -253,6 +261,9 @@ internal sealed unsafe class SlotArena : IDisposable
 
     private int Activate(ref Zone zone)
     {
+        // Partial blocks fill first, so the holes are gone.
+        if (_avoidsHugePages && !_isShort)
+            _avoidsHugePages = !_memory.UseHugePages();
         bool needsWarm =
             zone is { Idle: None, Cold: None } && _warmer is { Blocks: > 0 } && ZoneAt(_warmer.First).Node == zone.Node;
         if (needsWarm || _warmer is { Blocks: > 0, Done: true })
@@ -265,7 +276,7 @@ internal sealed unsafe class SlotArena : IDisposable
                 return None;
             Unlink(ref zone.Cold, b);
             ResidentBytes += BlockBytes;
-            if (_collapses)
+            if (_collapses && !_isShort && !_avoidsHugePages)
                 WarmUp(b);
         }
         Block* block = _blocks + b;
@@ -273,7 +284,12 @@ internal sealed unsafe class SlotArena : IDisposable
         block->FirstFree = EndOfList;
         block->Untouched = 0;
         Push(ref zone.Partial, b);
-        if (_warmer is { Blocks: 0 } && zone.IdleCount < BlocksAtOnce && zone.Cold is not None and int first)
+        if (
+            !_isShort
+            && _warmer is { Blocks: 0 }
+            && zone.IdleCount < BlocksAtOnce
+            && zone.Cold is not None and int first
+        )
             _warmer.Begin(first, TakeCold(first, BlocksAtOnce, block->Zone));
         return b;
     }
@@ -334,6 +350,7 @@ internal sealed unsafe class SlotArena : IDisposable
     {
         int b = zone.Idle;
         Unlink(ref zone.Idle, b);
+        SetHoles(_blocks + b, 0);
         zone.IdleCount--;
         _idleCount--;
         return b;

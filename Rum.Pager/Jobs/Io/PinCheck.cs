@@ -1,5 +1,4 @@
 using Rum.FastPath.Linux;
-using Rum.Pager.Linux;
 
 namespace Rum.Pager.Jobs;
 

@@ -1,5 +1,6 @@
 using System.Runtime.InteropServices;
 using Rum.Core;
+using Rum.FastPath.Linux;
 using Rum.Pager.Linux;
 using Rum.Pager.Paging;
 using static Rum.Pager.Linux.PageMapBits;

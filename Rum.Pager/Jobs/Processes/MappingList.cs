@@ -1,6 +1,6 @@
 using System.Buffers.Text;
 using Rum.Core;
-using Rum.Pager.Linux;
+using Rum.FastPath.Linux;
 
 namespace Rum.Pager.Jobs;
 

@@ -1,7 +1,6 @@
 using Rum.Core;
 using Rum.FastPath.Linux;
 using Rum.FastPath.Memory;
-using Rum.Pager.Linux;
 
 namespace Rum.Pager.Paging;
 

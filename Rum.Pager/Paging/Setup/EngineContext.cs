@@ -1,4 +1,5 @@
 using Rum.Core;
+using Rum.FastPath.Linux;
 using Rum.Pager.Linux;
 
 namespace Rum.Pager.Paging;

@@ -19,6 +19,7 @@ internal static class SiloCommands
             BuildRun(),
             SiloMemberCommands.BuildWait(),
             SiloMemberCommands.BuildDrain(),
+            SiloMemberCommands.BuildResize(),
             SiloMemberCommands.BuildRemove(),
         };
 

@@ -34,6 +34,6 @@ internal sealed record SwapPlan(int Copies, string? Warning)
     private static bool CanHold(ClusterStatus cluster, MemberStatus[] silos, long bytes, int copies) =>
         silos
             .GroupBy(it => cluster.AcrossRacks ? it.Member.Label : it.Member.Name)
-            .Sum(place => Math.Min(bytes, place.Sum(static it => it.Member.Capacity - it.Charged + it.ToDrop)))
+            .Sum(place => Math.Min(bytes, place.Sum(static it => Math.Max(0, it.Offered - it.Charged + it.ToDrop))))
         >= bytes * copies;
 }

@@ -65,6 +65,7 @@ internal static class StatusText
                 $"{ByteSize.Format(cluster.ChargedBytes)} of {ByteSize.Format(cluster.CapacityBytes)} "
                     + $"allocated{SiloUse.Words(cluster)}{Sparse(cluster)}"
             ),
+            .. OfferReports.Lines(cluster).Select(static line => ("offer", line)),
             ("shards", Shards(cluster)),
             (
                 "copies",
@@ -117,9 +118,9 @@ internal static class StatusText
                         $"{s.Id}",
                         s.Name,
                         s.SilentSeconds > 0 ? $"silent for {s.SilentSeconds:0} s" : s.State,
-                        ByteSize.Format(s.CapacityBytes),
+                        ByteSize.Format(s.OfferedBytes),
                         ByteSize.Format(s.ChargedBytes),
-                        s.CapacityBytes == 0 ? "" : $"{100 * (s.ChargedBytes + s.SparseBytes) / s.CapacityBytes}%",
+                        s.OfferedBytes == 0 ? "" : $"{100 * (s.ChargedBytes + s.SparseBytes) / s.OfferedBytes}%",
                         $"{s.Shards}",
                         $"{s.ShardsInUse}",
                         $"{s.ShardsAlone}",

@@ -1,4 +1,4 @@
-using Rum.Silo;
+using Rum.FastPath.Linux;
 
 namespace Rum.Cluster.Tests.Configuration;
 
@@ -22,7 +22,9 @@ public sealed class MemoryLimitTests
         Write("proc/self/cgroup", groups);
         foreach (string[] file in files.Select(static file => file.Split('=')))
             Write($"sys/fs/cgroup/{file[0]}", file[1]);
-        Assert.Equal(expected, MemoryLimit.Read(root.File("")));
+        using var free = new FreeMemory(root.File(""));
+        free.Measure();
+        Assert.Equal(expected, free.Limit);
 
         void Write(string path, string text)
         {

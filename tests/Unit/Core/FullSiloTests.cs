@@ -125,11 +125,46 @@ public sealed class FullSiloTests
         }
     }
 
+    [Theory]
+    [InlineData(1)]
+    [InlineData(2)]
+    public void A_silo_that_offers_nothing_keeps_only_pinned_copies_and_gets_nothing_new(byte copies)
+    {
+        Start("2000 2000 2000", copies, 64);
+        SiloId silo = _council.View.Members[0].Id;
+        Assert.Equal("", Decide(Allocation(1500 * Mib)).Message);
+        var pinned = new Allocate(_session, 0, 10 * Mib, 0, SegmentFlags.Pinned, SiloSet.Of([silo]));
+        Assert.Equal("", Decide(pinned).Message);
+        _council.Say(new LimitSilo(silo, 0));
+        Assert.Contains("reduced from", Decide(pinned).Message);
+        Assert.Equal(RumError.None, Shed());
+        FinishMoves();
+        Assert.Equal(RumError.OutOfMemory, Shed());
+        Assert.Equal("", Decide(Allocation(400 * Mib)).Message);
+        Assert.Equal((10 * Mib, 0), (_council.Status.Members[0].Charged, _council.Status.Incomplete));
+
+        _council.Say(new LimitSilo(silo, 2000 * Mib));
+        Assert.Equal(0, _council.Status.Learning);
+        Assert.Equal("", Decide(pinned).Message);
+
+        RumError Shed() =>
+            _council
+                .Say(
+                    new RelieveSilo(
+                        new(silo, _council.Life(silo)),
+                        false,
+                        [],
+                        [.. _council.View.Members.Select(it => (it.Id, 0L))]
+                    )
+                )
+                .Error;
+    }
+
     private Command RandomCommand(Random random)
     {
         Member silo = _council.View.Members[random.Next(4)];
         var segment = new SegmentId((ulong)random.Next(1, 12));
-        return random.Next(14) switch
+        return random.Next(16) switch
         {
             0 => new Join(silo with { Incarnation = new((ulong)random.NextInt64()), Label = $"{random.Next(3)}" }),
             1 => new Suspect(silo.Id, silo.Incarnation),
@@ -143,6 +178,8 @@ public sealed class FullSiloTests
                 [.. Enumerable.Range(0, 6).Select(_ => (new ShardId((ushort)random.Next(50)), Size() / 8))],
                 [.. _council.View.Members.Select(it => (it.Id, Size() / 2))]
             ),
+            11 => new LimitSilo(silo.Id, Size()),
+            12 => new OfferMemory(new SiloLife(silo.Id, silo.Incarnation), Size(), random.Next(2) == 0),
             _ => Allocation(Size(), random.GetItems([default, SegmentFlags.Sparse, SegmentFlags.Racks], 1)[0]),
         };
 

@@ -8,7 +8,7 @@ namespace Rum.Tests.Unit.Core;
 internal sealed partial class RandomCouncil
 {
     private Command LevelOneCommand() =>
-        _random.Next(13) switch
+        _random.Next(15) switch
         {
             0 => new AdmitTenant(Text()),
             1 => new BindTenant(Text(), Tenant()),
@@ -30,6 +30,8 @@ internal sealed partial class RandomCouncil
                 new SiloLife(Silo(), Life()),
                 Many(4, () => (new ShardId((ushort)U64()), (uint)U64()))
             ),
+            12 => new LimitSilo(Silo(), (long)U64()),
+            13 => new OfferMemory(new SiloLife(Silo(), Life()), (long)U64(), Bool()),
             _ => new ReserveSparse(Silo(), Life(), U64(), (long)U64(), (long)U64()),
         };
 
@@ -71,8 +73,13 @@ internal sealed partial class RandomCouncil
                 : null,
         };
 
+    private SiloOffer Offer() => new((uint)U64(), (uint)U64(), Bool());
+
     private SiloNews News() =>
-        new(U64(), Bool() ? new SparseReservation((long)U64(), U64(), Bool()) : null)
+        new(
+            U64(),
+            Bool() ? new SparseReservation((long)U64(), U64(), Bool()) { Offer = Bool() ? Offer() : null } : null
+        )
         {
             Plane = Bool() ? Plane() : null,
         };
@@ -80,6 +87,7 @@ internal sealed partial class RandomCouncil
     private ClusterDetails ClusterDetails() =>
         new(_random.Next(3))
         {
+            Offers = Bool() ? Many(3, () => (Silo(), Offer())) : null,
             Silos = Many(4, Silo).Distinct().ToDictionary(static silo => silo, _ => Facts()),
             Plane = Bool() ? Plane() : null,
             Risks = new LossRisks(Many(4, Silo), Many(4, Silo), (int)U64()),

@@ -149,6 +149,7 @@ public sealed class RightsTests
             new SiloHeartbeat(silo, life, 1),
             new CommandRequest(default, new AdmitTenant("web")),
             new CommandRequest(default, new ReserveSparse(silo, life, 1, 0, 0)),
+            new CommandRequest(default, new OfferMemory(new SiloLife(silo, life), 0, false)),
             new CommandRequest(default, new RelieveSilo(new SiloLife(silo, life), false, [], [])),
             new CommandRequest(default, new PutMembershipRow(new MembershipRow("a", 1, "", 0, []), 0, 0)),
             new CommandRequest(default, new TouchMembershipRow("a", 0)),

@@ -1,4 +1,4 @@
-using Rum.Pager.Linux;
+using Rum.FastPath.Linux;
 
 namespace Rum.Unit.Tests.Pager;
 

@@ -1,17 +1,17 @@
 using System.Buffers.Text;
 
-namespace Rum.Pager.Linux;
+namespace Rum.FastPath.Linux;
 
 /// <summary>Reads the small files of /proc and /sys again and again, without allocating.</summary>
 internal static unsafe class ProcFile
 {
-    internal static int Open(string path) => PagerNative.Open(path, PagerNative.OpenCloseOnExec);
+    internal static int Open(string path) => Files.open(path, Descriptors.O_CLOEXEC);
 
     /// <summary>As much of it as fits, from an offset on; empty if it cannot be read.</summary>
     internal static Span<byte> Read(int file, Span<byte> buffer, long offset = 0)
     {
         fixed (byte* bytes = buffer)
-            return buffer[..(int)Math.Max(PagerNative.Pread(file, bytes, (nuint)buffer.Length, offset), 0)];
+            return buffer[..(int)Math.Max(Descriptors.pread(file, bytes, (nuint)buffer.Length, offset), 0)];
     }
 
     /// <summary>The number after a label, or <paramref name="missing"/>.</summary>

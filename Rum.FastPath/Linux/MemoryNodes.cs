@@ -1,7 +1,7 @@
 using System.Text;
 using Rum.Core;
 
-namespace Rum.Pager.Linux;
+namespace Rum.FastPath.Linux;
 
 /// <summary>
 /// The NUMA nodes to which a cpuset or <c>numactl --membind</c> confines processes. The kernel kills such a process
@@ -79,9 +79,9 @@ internal sealed class MemoryNodes : IDisposable
     /// Mapped files and kernel caches, by the meminfo of a node or the machine. The kernel counts them as available,
     /// but it cannot free caches that are in use, and a pager whose own code is being evicted frees nothing.
     /// </summary>
-    internal static long KeptKib(ReadOnlySpan<byte> meminfo) =>
+    internal static long KeptKib(ReadOnlySpan<byte> meminfo, long sharedKib = 0) =>
         Math.Min(
-            Math.Min(Math.Max(ProcFile.NumberAfter(meminfo, "Mapped:"u8), FilesKibMin), FilesKib(meminfo))
+            Math.Min(Math.Max(ProcFile.NumberAfter(meminfo, "Mapped:"u8) - sharedKib, FilesKibMin), FilesKib(meminfo))
                 + ProcFile.NumberAfter(meminfo, "SReclaimable:"u8),
             Math.Min(ProcFile.NumberAfter(meminfo, "MemTotal:"u8) / 4, KeptKibMax)
         );
@@ -89,7 +89,7 @@ internal sealed class MemoryNodes : IDisposable
     public void Dispose()
     {
         foreach ((int meminfo, _) in _nodes.Values)
-            PagerNative.Close(meminfo);
+            Descriptors.close(meminfo);
     }
 
     private static long FilesKib(ReadOnlySpan<byte> meminfo) =>
@@ -118,7 +118,7 @@ internal sealed class MemoryNodes : IDisposable
     {
         int file = ProcFile.Open(Path.Join(_root, path));
         string text = Encoding.ASCII.GetString(ProcFile.Read(file, _text.AsSpan(0, bytes)));
-        PagerNative.Close(file);
+        Descriptors.close(file);
         return text;
     }
 
@@ -128,7 +128,7 @@ internal sealed class MemoryNodes : IDisposable
         int file = ProcFile.Open(Path.Join(_root, "proc/zoneinfo"));
         while (ProcFile.Read(file, _text, text.Length) is { Length: > 0 } part)
             text.Append(Encoding.ASCII.GetString(part));
-        PagerNative.Close(file);
+        Descriptors.close(file);
         return text.ToString().Split("Node ");
     }
 

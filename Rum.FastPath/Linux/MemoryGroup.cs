@@ -1,4 +1,4 @@
-namespace Rum.Pager.Linux;
+namespace Rum.FastPath.Linux;
 
 /// <summary>The open files of one memory cgroup, v1 or v2, and what was last read from them. Sizes are bytes.</summary>
 internal sealed class MemoryGroup(bool unified, int limit, int high, int usage, int statistics) : IDisposable
@@ -46,7 +46,7 @@ internal sealed class MemoryGroup(bool unified, int limit, int high, int usage, 
     internal long ReadUsage(Span<byte> buffer) => ProcFile.NumberAfter(ProcFile.Read(usage, buffer), ""u8);
 
     /// <summary>Returns how many pages of files were read again after their eviction since the last call.</summary>
-    internal long ReadStatistics(Span<byte> buffer)
+    internal long ReadStatistics(Span<byte> buffer, long mappedShared)
     {
         ReadOnlySpan<byte> text = ProcFile.Read(statistics, buffer);
         long files =
@@ -54,7 +54,8 @@ internal sealed class MemoryGroup(bool unified, int limit, int high, int usage, 
                 + ProcFile.NumberAfter(text, unified ? "\nactive_file "u8 : "\ntotal_active_file "u8),
             mapped = ProcFile.NumberAfter(text, unified ? "\nfile_mapped "u8 : "\ntotal_mapped_file "u8),
             all =
-                Math.Max(files - Math.Min(mapped, Limit / 4), 0) + ProcFile.NumberAfter(text, "\nslab_reclaimable "u8),
+                Math.Max(files - Math.Clamp(mapped - mappedShared, 0, Limit / 4), 0)
+                + ProcFile.NumberAfter(text, "\nslab_reclaimable "u8),
             before = _refaults;
         Reclaimable = all < ReclaimableMin ? 0 : all;
         Anonymous = ProcFile.NumberAfter(text, unified ? "anon "u8 : "\ntotal_rss "u8);
@@ -69,6 +70,6 @@ internal sealed class MemoryGroup(bool unified, int limit, int high, int usage, 
     public void Dispose()
     {
         foreach (int file in (ReadOnlySpan<int>)[limit, high, usage, statistics])
-            PagerNative.Close(file);
+            Descriptors.close(file);
     }
 }

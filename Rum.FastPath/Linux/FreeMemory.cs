@@ -1,7 +1,7 @@
 using System.Text;
 using Rum.Core;
 
-namespace Rum.Pager.Linux;
+namespace Rum.FastPath.Linux;
 
 /// <summary>
 /// How much more a program may use: by the available memory of the machine and of its processes' NUMA nodes, and by the
@@ -53,6 +53,9 @@ internal sealed class FreeMemory : IDisposable
     /// <summary>The cgroup that had the least free memory at the last measurement; null for the machine.</summary>
     internal MemoryGroup? Tightest { get; private set; }
 
+    /// <summary>Shared memory that this process maps. The kernel counts it as mapped files, like code.</summary>
+    internal long MappedSharedBytes { get; set; }
+
     /// <summary>Observes the cgroups of these processes from now on, beside those of this one.</summary>
     internal void Follow(IEnumerable<string> processes)
     {
@@ -62,7 +65,7 @@ internal sealed class FreeMemory : IDisposable
             FollowNodes(process);
             int list = ProcFile.Open(Path.Join(_root, "proc", process, "cgroup"));
             string lines = Encoding.UTF8.GetString(ProcFile.Read(list, _text));
-            PagerNative.Close(list);
+            Descriptors.close(list);
             foreach (string line in lines.Split('\n'))
                 if (
                     line.Split(':', 3) is [_, var controllers, var own]
@@ -88,9 +91,10 @@ internal sealed class FreeMemory : IDisposable
         if (thorough || _machineBytes.Available < 2 * Limit)
         {
             ReadOnlySpan<byte> machine = ProcFile.Read(_machine, _text);
+            long keptKib = MemoryNodes.KeptKib(machine, MappedSharedBytes >> 10);
             _machineBytes = (
                 ProcFile.NumberAfter(machine, "MemTotal:"u8, Unlimited >> 10) << 10,
-                (ProcFile.NumberAfter(machine, "MemAvailable:"u8, Unlimited >> 10) - MemoryNodes.KeptKib(machine)) << 10
+                (ProcFile.NumberAfter(machine, "MemAvailable:"u8, Unlimited >> 10) - keptKib) << 10
             );
         }
         (Limit, Tightest) = (_machineBytes.Total, null);
@@ -113,7 +117,7 @@ internal sealed class FreeMemory : IDisposable
             if (unused >= free)
                 continue;
             if (thorough || group.Reclaimable > 0 || unused < -ReserveMin / 4)
-                _fileRefaults += group.ReadStatistics(_text);
+                _fileRefaults += group.ReadStatistics(_text, MappedSharedBytes);
             if (unused + group.Reclaimable < free)
                 (free, Tightest) = (unused + group.Reclaimable, group);
         }
@@ -153,8 +157,8 @@ internal sealed class FreeMemory : IDisposable
         foreach (MemoryGroup group in _groups.Values)
             group.Dispose();
         _nodes.Dispose();
-        PagerNative.Close(_machine);
-        PagerNative.Close(_events);
+        Descriptors.close(_machine);
+        Descriptors.close(_events);
     }
 
     // A container without a cgroup namespace sees the host's path, but has its own group at the top.

@@ -107,9 +107,10 @@ public sealed unsafe partial class DpdkPort
     }
 
     internal string LinkDownMessage =>
-        _resetting
-            ? $"DPDK port {Name} is being reset. Check that its physical function is up"
-            : $"the link of DPDK port {Name} is down. Check its cable and switch port";
+        NativeMethods.rum_dpdk_is_removed(Id) != 0
+            ? $"DPDK port {Name} has failed or was removed. See dmesg, and restart this process when it is back"
+        : _resetting ? $"DPDK port {Name} is being reset. Check that its physical function is up"
+        : $"the link of DPDK port {Name} is down. Check its cable and switch port";
 
     /// <summary>The sockets behind a kernel-backed port: by queue, readable when frames are there.</summary>
     internal IReadOnlyList<int> KernelSockets { get; private set; } = [];

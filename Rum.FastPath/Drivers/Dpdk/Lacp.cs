@@ -1,15 +1,12 @@
-using System.Buffers.Binary;
-
 namespace Rum.FastPath.Drivers.Dpdk;
 
 /// <summary>
-/// LACP (IEEE 802.1AX) for one aggregator: active, with the short timeout and coupled control. It does no I/O, and time
-/// is an argument. Sets of ports are bit masks. Not thread-safe.
+/// Active LACP (IEEE 802.1AX) for one aggregator: the packets and the selection logic. It does no I/O, and time is an
+/// argument. Sets of ports are bit masks. Not thread-safe.
 /// </summary>
 /// <remarks>
 /// <code>
 /// LACPDU:  |subtype 1|version 1| 1|20|actor 15|0 0 0| 2|20|partner 15|0 0 0| 3|16|delay 2|zeros up to 110|
-/// An end:  |system priority 2|system 6|key 2|port priority 2|port 2|state 1|
 /// </code>
 /// </remarks>
 internal sealed class Lacp(ulong system, int ports)
@@ -19,28 +16,16 @@ internal sealed class Lacp(ulong system, int ports)
     public const int Bytes = 110;
 
     private const int ActorAt = 4,
-        PartnerAt = 24,
-        AggregatorBytes = 10,
-        StateAt = 14,
-        EndBytes = 15;
-    private const byte Active = 1,
-        ShortTimeout = 2,
-        Aggregatable = 4,
-        InSync = 8,
-        Collecting = 16,
-        Distributing = 32,
-        Defaulted = 64,
-        Expired = 128;
+        PartnerAt = 24;
 
-    // The standard allows three packets a second, and asks for one.
-    private const long GapMs = 340,
-        PeriodMs = 900,
-        TimeoutMs = 3000;
+    // A partner may attach only after we have, and it waits 2 s before that.
+    private const long TurnMs = 5_000;
 
-    private readonly Port[] _ports = [.. Enumerable.Range(1, ports).Select(number => new Port(system, number))];
+    private readonly LacpPort[] _ports = [.. Enumerable.Range(1, ports).Select(number => new LacpPort(system, number))];
 
-    // The port whose partner the others must share.
+    // The port whose partner the others must share, and until when it keeps that role without carrying traffic.
     private int _reference;
+    private long _turnEndsMs;
 
     /// <summary>Takes a slow-protocols packet. True: it was a marker, and has been turned into the response.</summary>
     public bool Take(int index, Span<byte> packet, long nowMs)
@@ -52,14 +37,8 @@ internal sealed class Lacp(ulong system, int ports)
             packet[2] = 2;
             return true;
         }
-        Port port = _ports[index];
-        Span<byte> sender = packet.Slice(ActorAt, EndBytes);
-        // The second case is a loop between two of our own ports.
-        if (packet is not [1, _, 1, 20, ..] || sender.StartsWith(port.Actor.AsSpan(..AggregatorBytes)))
-            return false;
-        sender.CopyTo(port.Partner);
-        packet.Slice(PartnerAt, EndBytes).CopyTo(port.Echo);
-        port.ReceivedMs = nowMs;
+        if (packet is [1, _, 1, 20, ..])
+            _ports[index].Receive(packet.Slice(ActorAt, LacpPort.EndBytes), packet[PartnerAt..], nowMs);
         return false;
     }
 
@@ -67,83 +46,53 @@ internal sealed class Lacp(ulong system, int ports)
     public uint Select(uint links, long nowMs)
     {
         uint known = 0,
-            current = 0,
+            inSync = 0,
             usable = 0;
         for (int i = 0; i < _ports.Length; i++)
         {
-            if ((links >> i & 1) == 0)
-                _ports[i].Forget();
-            known |= _ports[i].ReceivedMs is null ? 0 : 1u << i;
-            current |= nowMs - _ports[i].ReceivedMs < TimeoutMs ? 1u << i : 0;
+            _ports[i].RunTimer((links >> i & 1) != 0, nowMs);
+            known |= _ports[i].HasPartner ? 1u << i : 0;
+            inSync |= _ports[i].IsPartnerInSync ? 1u << i : 0;
         }
-        // If all expire, the likely cause is a full receive queue here, and leaving the aggregate would not help.
-        uint candidates = current != 0 ? current : known;
-        if (candidates != 0 && (candidates >> _reference & 1) == 0)
-            _reference = (int)uint.TrailingZeroCount(candidates);
+        ChooseReference(known, inSync, nowMs);
+        uint selected = known & Group();
         for (int i = 0; i < _ports.Length; i++)
         {
-            Port port = _ports[i];
-            bool selected = (candidates >> i & 1) != 0 && (i == _reference || port.SharesPartner(_ports[_reference])),
-                agreed = selected && port.IsPartnerInSync;
-            port.Actor[StateAt] = (byte)(
-                (Active | ShortTimeout | Aggregatable)
-                | (selected ? InSync : 0)
-                | (agreed ? Collecting | Distributing : 0)
-                | ((known >> i & 1) == 0 ? Defaulted : 0)
-                | (((known & ~current) >> i & 1) != 0 ? Expired : 0)
-            );
-            usable |= agreed && (port.Partner[StateAt] & Collecting) != 0 ? 1u << i : 0;
+            _ports[i].Attach((selected >> i & 1) != 0);
+            usable |= _ports[i].IsDistributing ? 1u << i : 0;
         }
+        if (usable != 0)
+            (_reference, _turnEndsMs) = ((int)uint.TrailingZeroCount(usable), nowMs + TurnMs);
         return usable;
     }
 
     /// <summary>Writes a port's LACPDU of <see cref="Bytes"/> if one is due. After <see cref="Select"/>.</summary>
     public bool TryWrite(int index, Span<byte> packet, long nowMs)
     {
-        Port port = _ports[index];
-        bool hasNews = port.ReceivedMs is not null && !port.Echo.AsSpan().SequenceEqual(port.Actor);
-        if (nowMs - port.SentMs < (hasNews ? GapMs : PeriodMs))
-            return false;
-        port.SentMs = nowMs;
         packet.Clear();
         (packet[0], packet[1], packet[2], packet[3]) = (1, 1, 1, 20);
         (packet[22], packet[23], packet[42], packet[43]) = (2, 20, 3, 16);
-        port.Actor.CopyTo(packet[ActorAt..]);
-        port.Partner.CopyTo(packet[PartnerAt..]);
-        return true;
+        return _ports[index].TryTransmit(packet[ActorAt..], packet[PartnerAt..], nowMs);
     }
 
-    private sealed class Port
+    // The aggregate stays while it works. Otherwise a partner that is in sync comes first, and then each has a turn.
+    private void ChooseReference(uint known, uint inSync, long nowMs)
     {
-        public Port(ulong system, int number)
-        {
-            // The lowest system priority lets the switch choose the ports.
-            Actor = [.. new byte[8], 0, 1, 0, 255, 0, (byte)number, 0];
-            BinaryPrimitives.WriteUInt64LittleEndian(Actor, (system << 16) | ushort.MaxValue);
-        }
+        uint group = known & Group(),
+            others = inSync != 0 && (inSync & group) == 0 ? inSync
+            : group == 0 || nowMs >= _turnEndsMs ? known & ~group
+            : 0;
+        if (others == 0)
+            return;
+        _reference = (_reference + (int)uint.TrailingZeroCount(uint.RotateRight(others, _reference))) % 32;
+        _turnEndsMs = nowMs + TurnMs;
+    }
 
-        public byte[] Actor { get; }
-
-        public byte[] Partner { get; } = new byte[EndBytes];
-
-        /// <summary>What the partner knows of <see cref="Actor"/>.</summary>
-        public byte[] Echo { get; } = new byte[EndBytes];
-
-        public long? ReceivedMs { get; set; }
-
-        public long SentMs { get; set; } = -PeriodMs;
-
-        public bool IsPartnerInSync =>
-            (Partner[StateAt] & InSync) != 0 && Echo.AsSpan().StartsWith(Actor.AsSpan(..StateAt));
-
-        public bool SharesPartner(Port other) =>
-            (Partner[StateAt] & other.Partner[StateAt] & Aggregatable) != 0
-            && Partner.AsSpan().StartsWith(other.Partner.AsSpan(..AggregatorBytes));
-
-        public void Forget()
-        {
-            ReceivedMs = null;
-            Array.Clear(Partner);
-        }
+    private uint Group()
+    {
+        uint group = 0;
+        for (int i = 0; i < _ports.Length; i++)
+            group |= _ports[i].SharesPartner(_ports[_reference]) ? 1u << i : 0;
+        return group;
     }
 }

@@ -66,6 +66,10 @@ internal static unsafe partial class NativeMethods
     [LibraryImport(Library)]
     public static partial int rum_dpdk_take_reset(ushort port);
 
+    /// <summary>1 if the device has failed or was unplugged.</summary>
+    [LibraryImport(Library)]
+    public static partial int rum_dpdk_is_removed(ushort port);
+
     [LibraryImport(Library)]
     public static partial int rum_dpdk_accept(ushort port, ulong mac, int socket, uint interfaceIndex);
 

@@ -332,6 +332,7 @@ EXPORT int rum_dpdk_configure(uint16_t port, const struct port_setup *setup, str
     conf.txmode.offloads = setup->tx_offloads;
     conf.intr_conf.rxq = setup->interrupts;
     conf.intr_conf.lsc = info.dev_flags && (*info.dev_flags & RTE_ETH_DEV_INTR_LSC);
+    conf.intr_conf.rmv = info.dev_flags && (*info.dev_flags & RTE_ETH_DEV_INTR_RMV);
     if (setup->queues > 1) {
         conf.rxmode.mq_mode = RTE_ETH_MQ_RX_RSS;
         conf.rx_adv_conf.rss_conf.rss_hf =
@@ -400,8 +401,8 @@ EXPORT int rum_dpdk_accept(uint16_t port, uint64_t mac, int socket, uint32_t if_
 
 /* These make the eventfd readable. A vhost port's link is up with the first queue that its peer enables. */
 static const enum rte_eth_event_type events[] = { RTE_ETH_EVENT_QUEUE_STATE, RTE_ETH_EVENT_INTR_LSC,
-                                                  RTE_ETH_EVENT_INTR_RESET };
-static int needs_reset[RTE_MAX_ETHPORTS];
+                                                  RTE_ETH_EVENT_INTR_RESET, RTE_ETH_EVENT_INTR_RMV };
+static int needs_reset[RTE_MAX_ETHPORTS], removed[RTE_MAX_ETHPORTS];
 
 static int reset_requested(uint16_t port, enum rte_eth_event_type type, void *unused, void *result)
 {
@@ -409,6 +410,16 @@ static int reset_requested(uint16_t port, enum rte_eth_event_type type, void *un
     __atomic_store_n(&needs_reset[port], 1, __ATOMIC_SEQ_CST);
     return 0;
 }
+
+/* After a fatal error or an unplug, the driver may go on reporting the last state of the link. */
+static int device_removed(uint16_t port, enum rte_eth_event_type type, void *unused, void *result)
+{
+    (void)type, (void)unused, (void)result;
+    __atomic_store_n(&removed[port], 1, __ATOMIC_SEQ_CST);
+    return 0;
+}
+
+EXPORT int rum_dpdk_is_removed(uint16_t port) { return __atomic_load_n(&removed[port], __ATOMIC_SEQ_CST); }
 
 /* Whether the driver has asked for a reset since the last call. */
 EXPORT int rum_dpdk_take_reset(uint16_t port) { return __atomic_exchange_n(&needs_reset[port], 0, __ATOMIC_SEQ_CST); }
@@ -424,6 +435,7 @@ EXPORT int rum_dpdk_watch_link(uint16_t port, int event)
 {
     /* Callbacks run in order, and an equal one is registered only once. */
     int error = rte_eth_dev_callback_register(port, RTE_ETH_EVENT_INTR_RESET, reset_requested, NULL);
+    if (!error) error = rte_eth_dev_callback_register(port, RTE_ETH_EVENT_INTR_RMV, device_removed, NULL);
     for (size_t i = 0; i < RTE_DIM(events) && !error; i++)
         error = rte_eth_dev_callback_register(port, events[i], link_changed, (void *)(intptr_t)event);
     return error;
@@ -439,7 +451,7 @@ EXPORT void rum_dpdk_unwatch_link(uint16_t port, int event)
 EXPORT int rum_dpdk_link(uint16_t port)
 {
     struct rte_eth_link link;
-    int error = rte_eth_link_get_nowait(port, &link);
+    int error = rum_dpdk_is_removed(port) ? -ENODEV : rte_eth_link_get_nowait(port, &link);
     return error ? error : link.link_status;
 }
 

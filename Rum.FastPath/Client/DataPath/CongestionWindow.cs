@@ -41,17 +41,26 @@ internal sealed class CongestionWindow
     // The smallest window multiplies the round trip by 200, so one late reply would stall a fast link for seconds.
     private const int RecentRoundTripsMax = 8;
 
+    // Small windows grow slowly until so many pages in a row have arrived, and then ever faster. Otherwise the programs
+    // on a crowded link would lose so many pages that chance decided their shares.
+    private const int CautiousPages = 8;
+    private const double StepBelowOne = 1.0 / 128;
+
     // Pacing lets this much go at once: timers are not more precise.
     private const int BurstPages = 4;
     private const long BurstNs = 200_000;
 
     private double _size = InitialPages,
         _slowStartEnd = PagesMax;
-    private int _crowdedPages;
+    private int _crowdedPages,
+        _pagesSinceLoss = 8 * CautiousPages;
     private RecentRoundTrip _recent;
     private long _pacedUntilNs,
         _lastRoundTripNs,
         _reducedNs = -1;
+
+    // The round trip at the last loss, when the queue was full.
+    private long _fullRoundTripNs;
 
     // A round ends when a request that was sent in it is answered. Its least delay is that of the standing queue.
     private long _roundStartNs,
@@ -75,6 +84,8 @@ internal sealed class CongestionWindow
 
     private long RoundTripNs =>
         _recent.Ns == 0 ? _lastRoundTripNs : Math.Min(_lastRoundTripNs, RecentRoundTripsMax * _recent.Ns);
+
+    private double RoundStep => _pagesSinceLoss < 2 * CautiousPages ? Math.Min(_size / 50, 0.125) : 0.125;
 
     public int InFlight { get; private set; }
 
@@ -121,6 +132,7 @@ internal sealed class CongestionWindow
     {
         InFlight -= pages;
         _crowdedPages = Math.Max(_crowdedPages - pages, 0);
+        _pagesSinceLoss = Math.Min(_pagesSinceLoss + pages, 8 * CautiousPages);
         // A window that runs empty keeps no queue. Its replies have waited for a busy client instead.
         if (InFlight == 0)
             _roundQueueNs = 0;
@@ -128,14 +140,22 @@ internal sealed class CongestionWindow
         if ((_roundWasLimited || _lastRoundWasLimited) && _size < _slowStartEnd)
             _size += pages * (SlowStartGain - 1);
         else if (_size < 1 && pages > 0)
-            _size += Math.Sqrt(_size) / 32;
+            _size += Math.Min(Math.Sqrt(_size) / 32, StepBelowOne) * Math.Max(_pagesSinceLoss / CautiousPages, 1);
     }
 
     /// <summary>These pages are lost, or no longer waited for.</summary>
     public void Release(int pages) => InFlight -= pages;
 
     /// <summary>The round trip of any request, including a repeated one.</summary>
-    public void AddSample(long roundTripNs) => _recent.Add(Math.Max(roundTripNs, 1));
+    public void AddSample(long roundTripNs)
+    {
+        _recent.Add(Math.Max(roundTripNs, 1));
+        if (_size >= 1 || _fullRoundTripNs == 0 || _recent.Ns < 2 * _fullRoundTripNs)
+            return;
+        // The queue now holds more, so the window keeps its rate. It would have too few replies to grow by them.
+        _size = Math.Min(_size * _recent.Ns / _fullRoundTripNs, 1);
+        _fullRoundTripNs = _recent.Ns;
+    }
 
     /// <summary>A request that was sent only once got its first reply.</summary>
     public void Measured(long sentNs, long baseRoundTripNs, bool wasOverdue, long nowNs)
@@ -160,7 +180,7 @@ internal sealed class CongestionWindow
             else if (_roundQueueNs > SlowStartQueueNsMax && _size < _slowStartEnd)
                 _slowStartEnd = _size;
             else if (_size >= Math.Max(_slowStartEnd, 1))
-                _size = Math.Min(_size + 0.125 + (_size / 128), PagesMax);
+                _size = Math.Min(_size + RoundStep + (_size / 128), PagesMax);
         }
         BeginRound(nowNs);
     }
@@ -172,6 +192,7 @@ internal sealed class CongestionWindow
         _lastRoundTripNs = Math.Max(_lastRoundTripNs, roundTripNs);
         if (sentNs <= _reducedNs)
             return false;
+        (_pagesSinceLoss, _fullRoundTripNs) = (0, _recent.Ns);
         if (_crowdedPages > 0)
             _crowdedPages = CrowdedPages;
         // Slow start has gone on growing for a round since the loss.

@@ -36,4 +36,17 @@ public sealed class GridTests(ITestOutputHelper output)
         }
         Assert.Empty(failed);
     }
+
+    [Fact]
+    public void No_writer_starves_on_a_slow_link_whose_queue_changes()
+    {
+        const long Second = 1_000_000_000;
+        using var world = new GridWorld(new(20, 64, 24, 3, Reads: false));
+        world.Start();
+        for (int turn = 0; turn < 12; turn++)
+        {
+            world.SetQueue(turn % 2 == 0 ? 64 : 16_384);
+            Assert.InRange(world.Measure(10 * Second, 20 * Second).LeastShare, 0.45, 1);
+        }
+    }
 }

@@ -62,11 +62,16 @@ internal sealed unsafe class GridWorld : IDisposable
     /// <summary>Starts all programs at once, lets them settle, and measures.</summary>
     public GridResult Measure()
     {
+        Start();
+        long pages = Math.Clamp(1_000 * _cell.Programs, 10_000, 40_000),
+            ns = Math.Max(pages * Layout.PageSize * 8_000 / _cell.Megabits, _cell.SlowSilos ? 400 * Ms : 50 * Ms);
+        return Measure(ns / 2, ns);
+    }
+
+    public void Start()
+    {
         WritePagesToRead();
-        var port = new SimulatedQueue(_cell.Megabits * 1_000_000L, _cell.QueueKiB << 10);
-        for (int silo = 0; silo < _cell.Silos; silo++)
-        for (int program = _cell.Silos; program < _drivers.Length; program++)
-            _network.SetQueue(_cell.Reads ? silo : program, _cell.Reads ? program : silo, port);
+        SetQueue(_cell.QueueKiB);
         _isLoaded = true;
         for (int program = 0; program < _cell.Programs; program++)
         {
@@ -74,9 +79,19 @@ internal sealed unsafe class GridWorld : IDisposable
                 Ask(program, i);
             Wake(_cell.Silos + program, _network.NowNs);
         }
-        long pages = Math.Clamp(1_000 * _cell.Programs, 10_000, 40_000),
-            ns = Math.Max(pages * Layout.PageSize * 8_000 / _cell.Megabits, _cell.SlowSilos ? 400 * Ms : 50 * Ms);
-        Run(ns / 2);
+    }
+
+    public void SetQueue(int kiB)
+    {
+        var port = new SimulatedQueue(_cell.Megabits * 1_000_000L, kiB << 10);
+        for (int silo = 0; silo < _cell.Silos; silo++)
+        for (int program = _cell.Silos; program < _drivers.Length; program++)
+            _network.SetQueue(_cell.Reads ? silo : program, _cell.Reads ? program : silo, port);
+    }
+
+    public GridResult Measure(long settlingNs, long ns)
+    {
+        Run(settlingNs);
         Array.Clear(_pages);
         _bytes = 0;
         Run(ns);

@@ -31,6 +31,26 @@ public sealed class CongestionWindowTests
         Assert.Equal(gapNs, window.GapNs);
     }
 
+    [Fact]
+    public void A_window_below_one_page_keeps_its_rate_when_the_queue_grows_without_loss()
+    {
+        var window = new CongestionWindow();
+        for (long nowNs = RoundNs; nowNs < 25 * RoundNs; nowNs += RoundNs)
+        {
+            window.AddSample(RoundNs);
+            window.Lost(nowNs, RoundNs, nowNs);
+        }
+        long gapNs = window.GapNs;
+
+        for (int reply = 0; reply < 3; reply++)
+        {
+            window.Measured(0, BaseNs, wasOverdue: false, 10 * RoundNs);
+            window.AddSample(10 * RoundNs);
+        }
+
+        Assert.InRange(window.GapNs, gapNs - 1, gapNs + 1);
+    }
+
     private static int SizeAfterLateReplies(int pagesLeftInFlight)
     {
         var window = new CongestionWindow();

@@ -98,7 +98,7 @@ internal sealed class JobReports(
     internal void Overdrawn()
     {
         if (capacity.IsFull && !_saidFull)
-            Say($"rum: the program's memory stays local from here on: {capacity.Explain()}");
+            Say($"rum: the program's memory stays local while the silos are full: {capacity.Explain()}");
         _saidFull = capacity.IsFull;
     }
 

@@ -4,6 +4,7 @@
 #include <signal.h>
 
 #include "connection.h"
+#include "guards.h"
 #include "kernel.h"
 #include "lock.h"
 #include "mover.h"
@@ -28,7 +29,10 @@ static void release_capacity(const struct control *control)
 
 void ending_prepare(void)
 {
-    if (!sandbox_has_filter()) witness_report();
+    if (!sandbox_has_filter()) {
+        witness_report();
+        guards_report();
+    }
     if ((settings.statistics || settings.ends_container) && settings.first == KERNEL(getpid, 0)) {
         if (settings.statistics && mover_control() != NULL) print_statistics();
         if (settings.ends_container) release_capacity(mover_control());

@@ -6,6 +6,7 @@
 #include <unistd.h>
 
 #include "attach.h"
+#include "guards.h"
 #include "kernel.h"
 #include "program_file.h"
 #include "report.h"
@@ -37,7 +38,10 @@ static const char *why_not_paged(enum program_kind kind, char *const environment
 
 long exec_prepare(const char *path, char *const environment[])
 {
-    if (!sandbox_has_filter()) witness_report();
+    if (!sandbox_has_filter()) {
+        witness_report();
+        guards_report();
+    }
     /* A search of the PATH tries files that do not exist. */
     enum program_kind kind = settings.children ? program_file_kind(path) : PROGRAM_NONE;
     if (kind == PROGRAM_NONE) return 0;

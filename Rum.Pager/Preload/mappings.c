@@ -8,6 +8,7 @@
 #include "anonymous.h"
 #include "callers.h"
 #include "growth.h"
+#include "guards.h"
 #include "kernel.h"
 #include "lock.h"
 #include "mover.h"
@@ -18,8 +19,8 @@
 /* The pager keeps a reserve for less than this. */
 enum { CLAIM_MIN = 2 << 20 };
 
-/* MADV_GUARD_INSTALL of Linux 6.13, and the smallest range for which MADV_RANDOM is worth a look at /proc. */
-enum { GUARD_INSTALL = 102, HINTED_MIN = 128 << 10 };
+/* The smallest range for which MADV_RANDOM is worth a look at /proc. */
+enum { HINTED_MIN = 128 << 10 };
 
 /* A watched heap has between one and two such margins mapped beyond its break, so that scans can fill it ahead. */
 enum { HEAP_MARGIN = 4 << 20 };
@@ -161,6 +162,7 @@ static int would_mark(uintptr_t start, size_t length, int advice)
 long mappings_madvise(void *address, size_t length, int advice)
 {
     if (would_mark((uintptr_t)address, length, advice)) return 0;
+    if (advice == GUARD_INSTALL && length > 0) guards_note_seen();
     long result = advice == MADV_DONTNEED || advice == MADV_FREE || advice == GUARD_INSTALL
         ? change(SYS_madvise, (long)address, (long)length, advice, 0, 0)
         : KERNEL(madvise, address, length, advice);

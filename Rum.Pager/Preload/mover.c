@@ -26,7 +26,7 @@ enum { STOPPED, STARTING, RUNNING };
 static _Atomic uint32_t state, io;
 static struct batch_tools tools;
 static int pager, process, inherits_remote;
-static long thread;
+static long thread, owner;
 static const char *failure;
 static struct reply reply;
 
@@ -221,6 +221,7 @@ const char *mover_start(int socket, int evicted)
     tools.staging = (char *)own + STACK_BYTES;
     tools.zeros = tools.staging + (size_t)BATCH_PAGES * PAGE;
     pager = socket;
+    owner = KERNEL(getpid, 0);
     inherits_remote = evicted;
     state = STARTING;
     thread = kernel_clone(flags, tools.staging, run, NULL);
@@ -234,6 +235,8 @@ const char *mover_start(int socket, int evicted)
 }
 
 struct control *mover_control(void) { return state == RUNNING ? tools.control : NULL; }
+
+int mover_has_evicted(void) { return state == RUNNING && owner == KERNEL(getpid, 0) && tools.control->evicted; }
 
 void mover_request(uint32_t request)
 {

@@ -37,6 +37,13 @@ public sealed class JobMessageTests(NativePrograms programs) : IClassFixture<Nat
         Assert.Contains("forked by a direct system call", Run("forks_directly").Output);
 
     [Fact]
+    public void A_guard_that_bypasses_the_C_library_is_reported()
+    {
+        Assert.SkipWhen(Environment.OSVersion.Version < new Version(6, 19), "older kernels keep no trace of a guard");
+        Assert.Contains("installed guard pages by a direct system call", Run("guards_directly").Output);
+    }
+
+    [Fact]
     public void Small_mappings_that_add_up_are_reported() =>
         Assert.Matches(@"MiB of stacks cannot be paged.*\(process \d+\)", Run("has_many_stacks").Output);
 

@@ -200,7 +200,7 @@ public sealed partial class JobTests(NativePrograms programs) : IClassFixture<Na
         using var small = new TestCluster(1) { CouncilMemory = "32M" };
         await small.StartAllAsync();
         Assert.Contains(
-            "the program's memory stays local from here on",
+            "the program's memory stays local while the silos are full",
             Passes(EveryKind, [TinyCache, ("RUM_MACHINES", small.Machines)])
         );
     }

@@ -1,0 +1,16 @@
+/*
+ * Notices guards (MADV_GUARD_INSTALL) that this library did not see. They discard pages without an event, so a remote
+ * page would return with its old contents. Since Linux 6.19, a mapping that has ever had a guard keeps a flag.
+ */
+#ifndef RUM_PRELOAD_GUARDS_H
+#define RUM_PRELOAD_GUARDS_H
+
+enum { GUARD_INSTALL = 102 };
+
+/* The program installs its guards through this library. */
+void guards_note_seen(void);
+
+/* Reports others on stderr, before the process exits or runs another program. */
+void guards_report(void);
+
+#endif

@@ -180,14 +180,13 @@ public sealed unsafe partial class RemoteHeap
     /// </summary>
     private const int IdlePagesMin = 256;
 
-    private static readonly TimeSpan DiscardPatience = TimeSpan.FromSeconds(10);
-
     private readonly Lock _discarding = new();
 
     private void DiscardIdle(SlabClass slabs, bool all)
     {
         // One thread at a time is enough; the others go on, unless they need what that one is dropping.
-        if (!_discarding.TryEnter(all ? DiscardPatience : TimeSpan.Zero))
+        // The pager reports a discard that stalls, and applies the fault timeout to it.
+        if (!_discarding.TryEnter(all ? Timeout.Infinite : 0))
             return;
         try
         {

@@ -39,9 +39,11 @@ internal sealed partial class CouncilSession
                     continue;
                 }
                 error = RumError.OutOfMemory;
-                if (MonotonicClock.NowNs >= end)
+                long lateNs = MonotonicClock.NowNs - end;
+                if (lateNs < 0)
+                    Thread.Sleep(PendingPause);
+                else if (lateNs >= FreeingNsMax(View) || !AwaitRecovery($"waiting: {result.Message}", began))
                     return result with { Error = error };
-                Thread.Sleep(PendingPause);
             }
         }
         finally
@@ -49,6 +51,10 @@ internal sealed partial class CouncilSession
             Answered?.Invoke(command, began, error);
         }
     }
+
+    // A silo clears the memory that it frees, which takes well below a second for each GiB.
+    private static long FreeingNsMax(ClusterView view) =>
+        (view.Members.Select(static member => member.Capacity).DefaultIfEmpty().Max() >> 30) * 1_000_000_000;
 
     private Result Carry(Command command, TimeSpan? patience)
     {

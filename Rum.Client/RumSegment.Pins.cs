@@ -44,18 +44,61 @@ public sealed partial class RumSegment
 
     internal long CacheBytes => _session.GetStatistics().CacheBytes;
 
-    /// <summary>As <see cref="PinAsync"/>, on this thread.</summary>
-    internal RumPin Pin(long offset, int length)
+    /// <summary>A pin whose end needs no command to the pager. It blocks this thread while pages are absent.</summary>
+    internal RumPin PinBriefly(long offset, int length)
     {
-        UseGate gate = Enter(offset, length);
-        var pin = new RumPin(this, _nextCut, _address, offset, length, tried: false);
-        Leave(gate, LibRum.rum_pin(_address + (nint)offset, (nuint)length));
+        _ = TryPin(offset, length, out RumPin? pin);
+        for (int cancelled = 0; pin is null; )
+        {
+            UseGate gate = Enter(offset, length);
+            try
+            {
+                nint address = _address + (nint)offset;
+                Leave(Enter(offset, length), LibRum.rum_client_hold(address, length, lasts: 0, ref cancelled));
+                pin = PinHeld(offset, length);
+            }
+            finally
+            {
+                gate.Exit();
+            }
+        }
         return pin;
     }
 
-    /// <summary>As <see cref="PrefetchAsync"/>, on this thread.</summary>
-    internal void Prefetch(long offset, long length) =>
-        Leave(Enter(offset, length), LibRum.rum_prefetch(_address + (nint)offset, (nuint)length));
+    /// <summary>As <see cref="PinBriefly"/>, without blocking a thread.</summary>
+    internal async ValueTask<RumPin> PinBrieflyAsync(long offset, int length, CancellationToken cancellationToken)
+    {
+        cancellationToken.ThrowIfCancellationRequested();
+        _ = TryPin(offset, length, out RumPin? pin);
+        while (pin is null)
+        {
+            UseGate gate = Enter(offset, length);
+            try
+            {
+                var hold = new RangeCall(Enter(offset, length), SegmentOperation.Hold, _address + (nint)offset, length);
+                await _session.Waiters.RunAsync(hold, cancellationToken).ConfigureAwait(false);
+                pin = PinHeld(offset, length);
+            }
+            finally
+            {
+                gate.Exit();
+            }
+        }
+        return pin;
+    }
+
+    // Null: a refresh is waiting for the hold to end.
+    private RumPin? PinHeld(long offset, int length)
+    {
+        try
+        {
+            return TryPin(offset, length, out RumPin? pin) ? pin : null;
+        }
+        finally
+        {
+            _ = LibRum.rum_client_end_hold(_address + (nint)offset, length);
+        }
+    }
 
     /// <summary>Ends a pin. Nothing is left to do for pages that were cut off or unmapped.</summary>
     internal void Unpin(SegmentCut cut, long offset, int length, bool tried)

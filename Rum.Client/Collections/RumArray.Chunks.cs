@@ -6,10 +6,6 @@ namespace Rum;
 // Walks over the whole array.
 public sealed partial class RumArray<T>
 {
-    // A hint is a round trip to the pager, so only so many chunks after an absent one get hints.
-    private const int HintedChunks = 16,
-        ChunksAhead = 2;
-
     /// <summary>A view of a range. To work in parallel, give each thread a slice.</summary>
     public RumArray<T> Slice(long index, long count) => new(_segment, OffsetOf(index, count), count);
 
@@ -20,13 +16,10 @@ public sealed partial class RumArray<T>
     /// <exception cref="PinBudgetExceededException">Other pins leave no capacity for a chunk.</exception>
     public IEnumerable<RumChunk<T>> Chunks()
     {
-        int hints = 0;
-        foreach ((long index, long offset, int bytes, long ahead) in Steps())
+        // The pager recognizes consecutive pins as a scan, and fetches ahead of them.
+        foreach ((long index, long offset, int bytes) in Steps())
         {
-            hints = _segment.TryPin(offset, bytes, out RumPin? resident) ? hints - 1 : HintedChunks;
-            using RumPin pin = resident ?? _segment.Pin(offset, bytes);
-            if (hints > 0 && ahead > 0)
-                _segment.Prefetch(offset + bytes, ahead);
+            using RumPin pin = _segment.PinBriefly(offset, bytes);
             yield return new(index, pin);
         }
     }
@@ -36,15 +29,9 @@ public sealed partial class RumArray<T>
         [EnumeratorCancellation] CancellationToken cancellationToken = default
     )
     {
-        int hints = 0;
-        foreach ((long index, long offset, int bytes, long ahead) in Steps())
+        foreach ((long index, long offset, int bytes) in Steps())
         {
-            cancellationToken.ThrowIfCancellationRequested();
-            hints = _segment.TryPin(offset, bytes, out RumPin? resident) ? hints - 1 : HintedChunks;
-            using RumPin pin = resident
-                ?? await _segment.PinAsync(offset, bytes, cancellationToken).ConfigureAwait(false);
-            if (hints > 0)
-                await _segment.PrefetchAsync(offset + bytes, ahead, cancellationToken).ConfigureAwait(false);
+            using RumPin pin = await _segment.PinBrieflyAsync(offset, bytes, cancellationToken).ConfigureAwait(false);
             yield return new(index, pin);
         }
     }
@@ -88,15 +75,14 @@ public sealed partial class RumArray<T>
     private static Span<byte> BytesOf(T[] values, long most) =>
         MemoryMarshal.AsBytes(values.AsSpan(0, (int)Math.Min(values.Length, most)));
 
-    private IEnumerable<(long Index, long Offset, int Bytes, long Ahead)> Steps()
+    private IEnumerable<(long Index, long Offset, int Bytes)> Steps()
     {
         long size = Unsafe.SizeOf<T>(),
             step = Math.Max(Math.Min(_segment.CacheBytes / 64, 1 << 20) / size, 1);
         for (long index = 0; index < Length; index += step)
         {
-            long count = Math.Min(step, Length - index),
-                ahead = Math.Min(ChunksAhead * step, Length - index - count);
-            yield return (index, OffsetOf(index, count), (int)(count * size), ahead * size);
+            long count = Math.Min(step, Length - index);
+            yield return (index, OffsetOf(index, count), (int)(count * size));
         }
     }
 }

@@ -68,6 +68,9 @@ public sealed class PagerCommand
     internal ulong Cookie;
     internal long StartNs;
 
+    /// <summary>For Pin and Hold: it begins where a recent one ended.</summary>
+    internal bool Continues;
+
     /// <summary>For Clone: the source's <see cref="Paging.Region.RefusedWrites"/> at the start.</summary>
     internal long RefusedWrites;
 

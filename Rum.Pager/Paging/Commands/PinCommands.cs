@@ -5,6 +5,10 @@ namespace Rum.Pager.Paging;
 /// <summary>Pins that may have to wait for their pages.</summary>
 internal sealed class PinCommands(IPageMapper mapper, ResidentPins pins, PagerCore core)
 {
+    // The addresses at which recent pins ended. There is one for each thread that may walk through memory.
+    private readonly nint[] _ends = new nint[64];
+    private uint _pins;
+
     internal bool AdvancePin(PagerCommand command)
     {
         Region region = command.At!;
@@ -15,7 +19,7 @@ internal sealed class PinCommands(IPageMapper mapper, ResidentPins pins, PagerCo
             command.Result = BeginPin(command, region);
             if (command.Result != RumError.None)
                 return true;
-            command.Phase = 1;
+            (command.Phase, command.StartNs, command.Continues) = (1, mapper.NowNs, Continues(command));
         }
 
         if (command.Result != RumError.None)
@@ -26,7 +30,15 @@ internal sealed class PinCommands(IPageMapper mapper, ResidentPins pins, PagerCo
 
         long nowNs = mapper.NowNs;
         for (long page = command.Cursor; page < command.End; page = PageBlock.EndOf(page))
-            if (!core.Faults.TryBring(region.Space, PageSet.From(page, command.End), nowNs))
+            if (
+                !core.Faults.TryBring(
+                    region.Space,
+                    PageSet.From(page, command.End),
+                    command.Continues,
+                    command.StartNs,
+                    nowNs
+                )
+            )
                 break;
         while (command.Cursor < command.End && region[command.Cursor].IsLocal)
             command.Cursor++;
@@ -54,6 +66,16 @@ internal sealed class PinCommands(IPageMapper mapper, ResidentPins pins, PagerCo
         pins.Add(command.At, shared.AddPins(command.First, command.End, -1));
         core.Evictor.Unstick();
         return RumError.None;
+    }
+
+    private bool Continues(PagerCommand command)
+    {
+        // The fault handler follows pins of single pages by itself.
+        if (command.End - command.First == 1)
+            return false;
+        int last = _ends.AsSpan().IndexOf(command.Address);
+        _ends[last >= 0 ? last : _pins++ % _ends.Length] = command.Address + (nint)command.Length;
+        return last >= 0;
     }
 
     private RumError BeginPin(PagerCommand command, Region region)

@@ -109,8 +109,12 @@ internal sealed unsafe class FaultHandler(
     }
 
     /// <summary>Brings the pages of a set that a pin waits for. False: not all of them are on their way yet.</summary>
-    internal bool TryBring(AddressSpace space, PageSet pages, long nowNs)
+    /// <param name="continues">The pin begins where a recent one ended.</param>
+    internal bool TryBring(AddressSpace space, PageSet pages, bool continues, long sinceNs, long nowNs)
     {
+        bool isScan = continues || scans.Covers(space, pages.First);
+        if (isScan && !TryScan(space, pages, nowNs) && nowNs - sinceNs < ScanWaitNs)
+            return false;
         PageSet unused = space.Find(pages, PagePlace.None),
             filled = TakeFront(unused, room.Free);
         FillZeros(space, filled);
@@ -127,6 +131,20 @@ internal sealed unsafe class FaultHandler(
             if (reader.Want(space, page, touches: false, nowNs))
                 _readAhead.Follows(space, page);
         return filled == unused && fetched == remote;
+    }
+
+    // Treats the pages of a pin as faults in their order, which start a scan or keep it going.
+    private bool TryScan(AddressSpace space, PageSet pages, long nowNs)
+    {
+        if (!TryCatchUp(space, pages.First))
+            return false;
+        foreach (long page in space.Find(pages, PagePlace.Remote))
+            if (space.IsRemote(page) && reader.HasSpareFetch && !TryFetch(new(space, page, nowNs), touches: false))
+                return false;
+        foreach (long page in space.Find(pages, PagePlace.None))
+            if (space.Table[page].Place == PagePlace.None && !TryFillZeros(new(space, page, nowNs)))
+                return false;
+        return true;
     }
 
     private PageSet TakeFront(PageSet pages, long most)

@@ -81,6 +81,18 @@ internal sealed unsafe class ScanTable(EvictionPolicy policy, CacheRoom room)
         return false;
     }
 
+    /// <summary>Whether a scan expects the program in the block that begins with this page.</summary>
+    internal bool Covers(AddressSpace space, long first)
+    {
+        for (uint left = _used; left != 0; left &= left - 1)
+        {
+            ref Scan scan = ref _scans[BitOperations.TrailingZeroCount(left)];
+            if (scan.Space == space && (first - scan.Tail) * scan.Stride > 0 && (scan.End - first) * scan.Stride > 0)
+                return true;
+        }
+        return false;
+    }
+
     /// <summary>Whether a page is in a block that a scan has yet to bring. That scan then has the next turn.</summary>
     internal bool Hurry(AddressSpace space, long page)
     {

@@ -82,10 +82,10 @@ internal sealed class Lacp(ulong system, int ports)
             others = inSync != 0 && (inSync & group) == 0 ? inSync
             : group == 0 || nowMs >= _turnEndsMs ? known & ~group
             : 0;
-        if (others == 0)
-            return;
-        _reference = (_reference + (int)uint.TrailingZeroCount(uint.RotateRight(others, _reference))) % 32;
-        _turnEndsMs = nowMs + TurnMs;
+        if (others != 0)
+            _reference = (_reference + (int)uint.TrailingZeroCount(uint.RotateRight(others, _reference))) % 32;
+        if (others != 0 || known == 0)
+            _turnEndsMs = nowMs + TurnMs;
     }
 
     private uint Group()

@@ -9,6 +9,7 @@
 #include <sys/un.h>
 #include <sys/wait.h>
 
+#include "cpus.h"
 #include "kernel.h"
 #include "settings.h"
 
@@ -35,6 +36,7 @@ static int become_pager(void *listener)
 {
     char *words[] = {"rum-pager", (char *)settings.path, NULL};
     KERNEL(setsid, 0);
+    cpus_widen(settings.first);
     KERNEL(dup2, *(int *)listener, LISTENER);
     KERNEL(fcntl, LISTENER, F_SETFD, 0);
     KERNEL(close_range, LISTENER + 1, ~0u, 0);

@@ -3,6 +3,7 @@
 #include <link.h>
 
 #include "callers.h"
+#include "cpus.h"
 #include "kernel.h"
 #include "mappings.h"
 #include "runtimes.h"
@@ -40,6 +41,7 @@ static int find_arrays(struct dl_phdr_info *library, size_t size, void *argument
 EXPORT void __gmon_start__(void)
 {
     struct search search = {.code = (uintptr_t)__builtin_return_address(0)};
+    cpus_remember();
     if (!dl_iterate_phdr(find_arrays, &search)) return;
     runtimes_add_library(&search.library);
     if (search.end - search.start >= ARRAYS_MIN)

@@ -11,6 +11,7 @@
 #include "batch.h"
 #include "confine.h"
 #include "connection.h"
+#include "cpus.h"
 #include "eviction.h"
 #include "faults.h"
 #include "kernel.h"
@@ -192,6 +193,7 @@ static int run(void *unused)
     (void)unused;
     KERNEL(prctl, PR_SET_NAME, "rum-mover");
     ask_for_short_slices();
+    cpus_widen(0);
     failure = join();
     if (failure == NULL) witness_begin();
     if (failure == NULL && inherits_remote) witness_arm();

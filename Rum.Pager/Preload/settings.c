@@ -5,6 +5,7 @@
 #include <sys/mman.h>
 #include <sys/random.h>
 
+#include "cpus.h"
 #include "kernel.h"
 #include "report.h"
 #include "text.h"
@@ -125,6 +126,7 @@ const char *settings_read(char **environment, const char *program, const char *p
     settings.statistics = is_set("RUM_RUN_STATS", "on");
     settings.requires = is_set("RUM_RUN_REQUIRE", "on");
     settings.copies = is_set("RUM_PAGER", "copy");
+    cpus_remember();
     read_sizes();
     if (path == NULL || !copy_environment(environment, path))
         return "librum-preload.so cannot find its own file, or has no memory";

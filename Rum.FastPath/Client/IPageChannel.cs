@@ -17,6 +17,9 @@ public unsafe interface IPageChannel
     /// <summary>Requests outstanding.</summary>
     int Outstanding { get; }
 
+    /// <summary>The rate at which pages have lately arrived, times the round trip without queueing.</summary>
+    internal int PathPages => 0;
+
     /// <summary>
     /// Asks for <paramref name="count"/> consecutive pages of one extent. Each page completes on its own, with the same
     /// cookie.

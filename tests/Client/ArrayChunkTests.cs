@@ -24,6 +24,25 @@ public sealed class ArrayChunkTests(Silo silo)
     }
 
     [Fact]
+    public async Task A_repeated_walk_is_fetched_ahead_and_keeps_a_part_of_the_array_local()
+    {
+        const int Pages = 16_384;
+        await using RumClient client = await silo.ConnectAsync(static it => it with { CacheBytes = Pages * 2048 });
+        var array = new RumArray<byte>(await client.AllocateAsync(Pages * 4096));
+        foreach (RumChunk<byte> chunk in array.Chunks())
+            chunk.Span.Fill(1);
+        RumStatistics before = client.GetStatistics();
+        for (int pass = 0; pass < 3; pass++)
+        {
+            before = client.GetStatistics();
+            Assert.DoesNotContain(array.Chunks(), static chunk => chunk.Span.ContainsAnyExcept((byte)1));
+        }
+        RumStatistics after = client.GetStatistics();
+        Assert.InRange(after.PagesFetched - before.PagesFetched, Pages / 2, Pages * 4 / 5);
+        Assert.InRange(after.PagesPrefetched - before.PagesPrefetched, Pages * 2 / 5, Pages);
+    }
+
+    [Fact]
     public async Task Fills_and_overlapping_copies_act_as_on_a_span_across_index_2_to_the_31()
     {
         await using RumClient client = await silo.ConnectAsync();

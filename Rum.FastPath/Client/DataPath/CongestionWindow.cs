@@ -64,6 +64,7 @@ internal sealed class CongestionWindow
 
     // A round ends when a request that was sent in it is answered. Its least delay is that of the standing queue.
     private long _roundStartNs,
+        _roundPages,
         _roundQueueNs = long.MaxValue;
     private bool _roundWasLimited,
         _lastRoundWasLimited,
@@ -86,6 +87,9 @@ internal sealed class CongestionWindow
         _recent.Ns == 0 ? _lastRoundTripNs : Math.Min(_lastRoundTripNs, RecentRoundTripsMax * _recent.Ns);
 
     private double RoundStep => _pagesSinceLoss < 2 * CautiousPages ? Math.Min(_size / 50, 0.125) : 0.125;
+
+    /// <summary>The most pages that have lately arrived within a base round trip. They wait in no queue.</summary>
+    public int PathPages { get; private set; }
 
     public int InFlight { get; private set; }
 
@@ -131,6 +135,7 @@ internal sealed class CongestionWindow
     public void Delivered(int pages)
     {
         InFlight -= pages;
+        _roundPages += pages;
         _crowdedPages = Math.Max(_crowdedPages - pages, 0);
         _pagesSinceLoss = Math.Min(_pagesSinceLoss + pages, 8 * CautiousPages);
         // A window that runs empty keeps no queue. Its replies have waited for a busy client instead.
@@ -169,6 +174,8 @@ internal sealed class CongestionWindow
         _roundWasSlow |= _lastRoundTripNs > RoundTripNsMax;
         if (sentNs < _roundStartNs)
             return;
+        long pathPages = _roundPages * baseRoundTripNs / Math.Max(nowNs - _roundStartNs, 1);
+        PathPages = (int)Math.Clamp(pathPages, PathPages * 7 / 8, PagesMax);
         if (_roundWasSlow && _lastRoundWasSlow)
             _size = _slowStartEnd = Math.Max(_size * AfterLoss, Math.Min(_size, 1));
         // A window that the program does not fill has proved nothing about the path.
@@ -221,6 +228,6 @@ internal sealed class CongestionWindow
     private void BeginRound(long nowNs)
     {
         (_lastRoundWasLimited, _lastRoundWasSlow, _roundWasSlow) = (_roundWasLimited, _roundWasSlow, false);
-        (_roundStartNs, _roundQueueNs, _roundWasLimited) = (nowNs, long.MaxValue, false);
+        (_roundStartNs, _roundQueueNs, _roundWasLimited, _roundPages) = (nowNs, long.MaxValue, false, 0);
     }
 }

@@ -28,6 +28,17 @@ public sealed unsafe partial class PageClient : IPageChannel, IDisposable
     /// <inheritdoc/>
     public int LandingBuffers => _landing.Wanted;
 
+    int IPageChannel.PathPages
+    {
+        get
+        {
+            int pages = 0;
+            foreach (ClientPort port in _routes.Ports)
+                pages += port.Incoming.PathPages;
+            return pages;
+        }
+    }
+
     /// <inheritdoc/>
     public void Lend(byte* buffer) => _landing.Add(buffer);
 

@@ -41,6 +41,9 @@ internal sealed unsafe class ClientPort(IDriver driver) : IDisposable
 
     public ProbePacer Probes;
 
+    /// <summary>Pages that have probably left the silos, and have not arrived yet.</summary>
+    public int RepliesOnTheWire => Math.Min(Incoming.PathPages, Incoming.InFlight);
+
     /// <summary>When pacing lets the next request go.</summary>
     public long DueNs => Math.Min(Incoming.DueNs, Outgoing.DueNs);
 

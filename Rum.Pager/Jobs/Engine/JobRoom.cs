@@ -15,7 +15,8 @@ internal sealed unsafe class JobRoom()
     internal const int Writes = 3 * IProcessMemory.BatchPagesMax;
 
     // Enough for all that can be under way. The lowest are taken first, so most are never touched.
-    private const int Frames = Writes + PageReader.LoadingMax + FetchTable.Capacity + 2 * FrameSet.Run;
+    private const int Frames =
+        (Writes + FetchLimits.LoadingMax + FetchTable.Capacity + 3 * FrameSet.Run) & -FrameSet.Run;
 
     // So many batches of pages are kept free.
     private const int BatchesAhead = 3;

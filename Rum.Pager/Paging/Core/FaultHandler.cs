@@ -9,6 +9,7 @@ internal sealed unsafe class FaultHandler(
     CacheRoom room,
     EvictionPolicy policy,
     ScanTable scans,
+    FetchLimits limits,
     PageReader reader,
     BatchEvictor evictor,
     PagerCounts counts,
@@ -53,6 +54,7 @@ internal sealed unsafe class FaultHandler(
         if (_waiting.Count == WaitingMax)
             return false;
         _waiting.Enqueue(fault);
+        limits.Faulted(Waiting + reader.Waiting);
         return true;
     }
 

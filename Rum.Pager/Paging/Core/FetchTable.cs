@@ -7,12 +7,10 @@ internal sealed class FetchTable
 {
     internal const int Capacity = 1 << PageEntry.FetchBits;
 
-    internal const int HeldMax = 24;
-
     // The entry that was used last is taken first, so most are never touched.
     private readonly BlockFetch[] _fetches = new BlockFetch[Capacity];
     private readonly Stack<int> _unused = new(Capacity);
-    private readonly List<int> _held = new(HeldMax);
+    private readonly List<int> _held = new(FetchLimits.ScansMax);
 
     /// <summary>Every fetch has a lower index.</summary>
     internal int End { get; private set; }
@@ -56,9 +54,9 @@ internal sealed class FetchTable
     }
 
     /// <summary>The oldest held fetch gives way if there are too many.</summary>
-    internal void Hold(int index)
+    internal void Hold(int index, int most)
     {
-        if (_held.Count == HeldMax)
+        if (_held.Count >= most)
             DropOldestHeld();
         _held.Add(index);
         _fetches[index].IsHeld = true;

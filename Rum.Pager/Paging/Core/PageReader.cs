@@ -9,16 +9,13 @@ internal sealed unsafe partial class PageReader(
     EvictionPolicy policy,
     Backing backing,
     CacheRoom room,
+    FetchLimits limits,
     PageWriter writer,
     PagerCounts counts,
     long goneTimeoutNs
 )
 {
-    /// <summary>With so many pages on their way, each further fetch has only one.</summary>
-    internal const int LoadingMax = 7 * PageBlock.Pages;
-
-    private const int AheadMax = 4 * PageBlock.Pages + FetchTable.HeldMax,
-        SmallPages = 8;
+    private const int SmallPages = 8;
 
     // A page that is waited for is installed without the others when their answers have paused for so long. On
     // a busy machine, shorter pauses are usual without any loss.
@@ -42,9 +39,7 @@ internal sealed unsafe partial class PageReader(
 
     /// <summary>The most pages that a fault can fetch now.</summary>
     internal int PagesMax =>
-        _fetches.Used == FetchTable.Capacity
-            ? 0
-            : (int)Math.Clamp(Math.Min(LoadingMax, room.Size / 4) - room.Loading, 1, PageBlock.Pages);
+        _fetches.Used == FetchTable.Capacity ? 0 : Math.Clamp(limits.Loading - room.Loading, 1, PageBlock.Pages);
 
     /// <summary>Whether a fetch that no fault waits for would leave enough fetches to faults.</summary>
     internal bool HasSpareFetch => _fetches.Used < FetchTable.Capacity * 3 / 4;
@@ -53,7 +48,7 @@ internal sealed unsafe partial class PageReader(
     internal int AheadPagesMax =>
         !HasSpareFetch || Channel is { } channel && channel.Outstanding >= channel.Capacity - channel.Capacity / 8 - 1
             ? 0
-            : (int)Math.Clamp(Math.Min(AheadMax, room.Size / 8) - room.Loading, 0, PageBlock.Pages);
+            : Math.Clamp(limits.Ahead - room.Loading, 0, PageBlock.Pages);
 
     /// <summary>Brings pages that have room, all remote or all new. A fault waits for those in the mask.</summary>
     internal int Begin(AddressSpace space, PageSet pages, ulong touched = 0, long sinceNs = 0)
@@ -90,7 +85,7 @@ internal sealed unsafe partial class PageReader(
     }
 
     /// <summary>Fetches a page, but installs it only when it has faulted.</summary>
-    internal void Hold(AddressSpace space, long page) => _fetches.Hold(Begin(space, PageSet.Of(page)));
+    internal void Hold(AddressSpace space, long page) => _fetches.Hold(Begin(space, PageSet.Of(page)), limits.Markers);
 
     /// <summary>A fault or a pin waits for a page that is loading. Returns whether it was held.</summary>
     internal bool Want(AddressSpace space, long page, bool touches, long sinceNs)

@@ -14,6 +14,7 @@ internal sealed unsafe class PagerCore : IDisposable
     private readonly CacheRoom _room;
     private readonly Backing _backing;
     private readonly EvictionPolicy _policy;
+    private readonly FetchLimits _limits;
     private readonly ScanTable _scans;
     private readonly bool _isInProcess;
 
@@ -21,12 +22,13 @@ internal sealed unsafe class PagerCore : IDisposable
     {
         (_room, _backing, _isInProcess) = (room, backing, options.IsInProcess);
         _policy = new(_queues, room);
-        _scans = new(_policy, room);
+        _limits = new(room);
+        _scans = new(_policy, room, _limits);
         Counts = new(options.ClockNs, _policy.Distances);
         Writer = new(backing, room, options);
-        Reader = new(_policy, backing, room, Writer, Counts, options.GoneTimeoutNs);
+        Reader = new(_policy, backing, room, _limits, Writer, Counts, options.GoneTimeoutNs);
         Evictor = new(_policy, room, backing, Writer, Counts, options);
-        Faults = new(room, _policy, _scans, Reader, Evictor, Counts, options);
+        Faults = new(room, _policy, _scans, _limits, Reader, Evictor, Counts, options);
     }
 
     /// <summary>A request of the owner has ended: a trim, a clone or a take-over.</summary>
@@ -95,6 +97,7 @@ internal sealed unsafe class PagerCore : IDisposable
         bool advanced = Faults.Resolve(nowNs);
         if (Channel is not { } channel)
             return advanced | Faults.WorkAhead();
+        _limits.PathPages = channel.PathPages;
         advanced |= Reader.Advance(nowNs);
         channel.Submit();
         if (Faults.WorkAhead())

@@ -7,11 +7,11 @@ namespace Rum.Pager.Paging;
 /// page of each window stays unmapped as a marker. When the program faults on it, the next window is due, so between
 /// one and two windows are ready or on their way.
 /// </summary>
-internal sealed unsafe class ScanTable(EvictionPolicy policy, CacheRoom room)
+internal sealed unsafe class ScanTable(EvictionPolicy policy, CacheRoom room, FetchLimits limits)
 {
-    private const int ScansMax = 32;
+    private const int ScansMax = FetchLimits.ScansMax;
 
-    // All scans together keep their windows within a part of the cache.
+    // All scans together keep their windows within a part of the cache, unless the link needs more.
     private const int WindowBlocksMax = 8,
         CachePart = 32;
 
@@ -21,30 +21,33 @@ internal sealed unsafe class ScanTable(EvictionPolicy policy, CacheRoom room)
     // A scan ends after so many blocks in which no page is missing.
     private const int GapBlocksMax = 32;
 
-    // In faults since a scan's last one: it counts as running, or it is forgotten.
-    private const int RunningFaults = 64,
-        ForgetFaults = 4096;
+    // A scan is forgotten after so many faults of others.
+    private const int ForgetFaults = 4096;
 
     private readonly Scan[] _scans = new Scan[ScansMax];
     private long _faults;
     private int _turn;
 
     // A bit for each scan: those in use, and those of them with blocks that are due.
-    private uint _used;
-    private uint _due;
+    private UInt128 _used;
+    private UInt128 _due;
 
     internal bool HasDue => _due != 0;
+
+    // A scan counts as running for so many faults of others.
+    private int RunningFaults => 2 * limits.Scans;
 
     /// <summary>
     /// Starts a scan after the block of a faulting page. It brings the pages that are in <paramref name="place"/>.
     /// </summary>
     internal bool TryStart(AddressSpace space, long page, int step, PagePlace place)
     {
-        int index = BitOperations.TrailingZeroCount(~_used);
-        for (int i = 0; i < ScansMax && _used == uint.MaxValue; i++)
+        int index = FirstOf(~_used);
+        bool isFull = index >= limits.Scans;
+        for (int i = 0; isFull && i < limits.Scans; i++)
             if (i == 0 || _scans[i].Fault < _scans[index].Fault)
                 index = i;
-        if (_used == uint.MaxValue && _faults - _scans[index].Fault < RunningFaults)
+        if (isFull && _faults - _scans[index].Fault < RunningFaults)
             return false;
         Stop(index);
         long first = page & -PageBlock.Pages,
@@ -55,7 +58,7 @@ internal sealed unsafe class ScanTable(EvictionPolicy policy, CacheRoom room)
             Next = first + stride,
             End = first + stride,
         };
-        _used |= 1u << index;
+        _used |= UInt128.One << index;
         Advance(index, page);
         return true;
     }
@@ -64,9 +67,9 @@ internal sealed unsafe class ScanTable(EvictionPolicy policy, CacheRoom room)
     internal bool Follow(AddressSpace space, long page)
     {
         _faults++;
-        for (uint left = _used; left != 0; left &= left - 1)
+        for (UInt128 left = _used; left != 0; left &= left - 1)
         {
-            int index = BitOperations.TrailingZeroCount(left);
+            int index = FirstOf(left);
             ref Scan scan = ref _scans[index];
             if (_faults - scan.Fault > ForgetFaults)
                 Stop(index);
@@ -84,9 +87,9 @@ internal sealed unsafe class ScanTable(EvictionPolicy policy, CacheRoom room)
     /// <summary>Whether a scan expects the program in the block that begins with this page.</summary>
     internal bool Covers(AddressSpace space, long first)
     {
-        for (uint left = _used; left != 0; left &= left - 1)
+        for (UInt128 left = _used; left != 0; left &= left - 1)
         {
-            ref Scan scan = ref _scans[BitOperations.TrailingZeroCount(left)];
+            ref Scan scan = ref _scans[FirstOf(left)];
             if (scan.Space == space && (first - scan.Tail) * scan.Stride > 0 && (scan.End - first) * scan.Stride > 0)
                 return true;
         }
@@ -96,9 +99,9 @@ internal sealed unsafe class ScanTable(EvictionPolicy policy, CacheRoom room)
     /// <summary>Whether a page is in a block that a scan has yet to bring. That scan then has the next turn.</summary>
     internal bool Hurry(AddressSpace space, long page)
     {
-        for (uint left = _due; left != 0; left &= left - 1)
+        for (UInt128 left = _due; left != 0; left &= left - 1)
         {
-            int index = BitOperations.TrailingZeroCount(left);
+            int index = FirstOf(left);
             ref Scan scan = ref _scans[index];
             if (scan.Space != space || !scan.IsDue(page))
                 continue;
@@ -111,22 +114,22 @@ internal sealed unsafe class ScanTable(EvictionPolicy policy, CacheRoom room)
     /// <summary>Takes the missing pages of the next due block, and its marker or -1. Scans take turns.</summary>
     internal PageSet Take(out AddressSpace space, out PagePlace place, out long marker)
     {
-        int index = (_turn + BitOperations.TrailingZeroCount(BitOperations.RotateRight(_due, _turn))) % ScansMax;
+        int index = (_turn + FirstOf(UInt128.RotateRight(_due, _turn))) % ScansMax;
         ref Scan scan = ref _scans[index];
         (space, place, _turn) = (scan.Space, scan.Place, index + 1);
         marker = scan.Marker >= 0 && (scan.Marker & -PageBlock.Pages) == scan.Next ? scan.Marker : -1;
         var pages = new PageSet(scan.Next, space.Find(scan.Next, place) & ~(marker < 0 ? 0 : PageSet.Of(marker).Bits));
         if ((scan.Next += scan.Stride) == scan.End)
-            _due &= ~(1u << index);
+            _due &= ~(UInt128.One << index);
         return pages;
     }
 
     /// <summary>Ends the scans that would still bring pages of a range whose mappings have changed.</summary>
     internal void Forget(AddressSpace space, long first, long end)
     {
-        for (uint left = _used; left != 0; left &= left - 1)
+        for (UInt128 left = _used; left != 0; left &= left - 1)
         {
-            int index = BitOperations.TrailingZeroCount(left);
+            int index = FirstOf(left);
             ref Scan scan = ref _scans[index];
             long low = Math.Min(scan.Tail, scan.End),
                 high = Math.Max(scan.Tail, scan.End) + PageBlock.Pages;
@@ -134,6 +137,8 @@ internal sealed unsafe class ScanTable(EvictionPolicy policy, CacheRoom room)
                 Stop(index);
         }
     }
+
+    private static int FirstOf(UInt128 scans) => (int)UInt128.TrailingZeroCount(scans);
 
     private void Advance(int index, long page)
     {
@@ -144,7 +149,7 @@ internal sealed unsafe class ScanTable(EvictionPolicy policy, CacheRoom room)
         // Among many other faults the markers cost little, and the memory of a large window costs more.
         int wanted = _faults - scan.Fault > RunningFaults / 2 ? scan.Blocks - 1 : 2 * scan.Blocks;
         (scan.Fault, scan.Marker) = (_faults, -1);
-        scan.Blocks = (int)Math.Clamp(Math.Min(wanted, ShareOfCache()), 1, WindowBlocksMax);
+        scan.Blocks = (int)Math.Max(Math.Min(wanted, ShareOfBlocks()), 1);
         long start = scan.End;
         ulong missing = scan.Space.Find(start, scan.Place);
         for (int gap = 0; missing == 0 && scan.Place == PagePlace.Remote && gap < GapBlocksMax; gap++)
@@ -157,7 +162,7 @@ internal sealed unsafe class ScanTable(EvictionPolicy policy, CacheRoom room)
         scan.Marker =
             start + (scan.Stride > 0 ? BitOperations.TrailingZeroCount(missing) : BitOperations.Log2(missing));
         scan.End = EndOfWindow(scan, start);
-        _due |= 1u << index;
+        _due |= UInt128.One << index;
     }
 
     // Blocks that are nearly local take no room, so a full window can have more of them.
@@ -177,9 +182,9 @@ internal sealed unsafe class ScanTable(EvictionPolicy policy, CacheRoom room)
     private void StopTwins(int index)
     {
         ref Scan scan = ref _scans[index];
-        for (uint left = _used & ~(1u << index); left != 0; left &= left - 1)
+        for (UInt128 left = _used & ~(UInt128.One << index); left != 0; left &= left - 1)
         {
-            ref Scan other = ref _scans[BitOperations.TrailingZeroCount(left)];
+            ref Scan other = ref _scans[FirstOf(left)];
             if (
                 other.Space == scan.Space
                 && other.Stride == scan.Stride
@@ -187,7 +192,7 @@ internal sealed unsafe class ScanTable(EvictionPolicy policy, CacheRoom room)
                 && (scan.Tail - other.Tail) * scan.Stride >= 0
                 && (other.End - scan.Tail) * scan.Stride > 0
             )
-                Stop(BitOperations.TrailingZeroCount(left));
+                Stop(FirstOf(left));
         }
     }
 
@@ -198,12 +203,13 @@ internal sealed unsafe class ScanTable(EvictionPolicy policy, CacheRoom room)
         return scan.Space.Memory.IsOneMapping(low, Math.Max(page + 1, last + PageBlock.Pages) - low);
     }
 
-    private long ShareOfCache()
+    private long ShareOfBlocks()
     {
         int running = 0;
-        for (uint left = _used; left != 0; left &= left - 1)
-            running += _faults - _scans[BitOperations.TrailingZeroCount(left)].Fault < RunningFaults ? 1 : 0;
-        return room.Size / CachePart / PageBlock.Pages / running;
+        for (UInt128 left = _used; left != 0; left &= left - 1)
+            running += _faults - _scans[FirstOf(left)].Fault < RunningFaults ? 1 : 0;
+        long byCache = Math.Min(room.Size / CachePart / PageBlock.Pages / running, WindowBlocksMax);
+        return Math.Max(byCache, limits.PathBlocks / running);
     }
 
     private void Pass(ref Scan scan, long end)
@@ -216,7 +222,7 @@ internal sealed unsafe class ScanTable(EvictionPolicy policy, CacheRoom room)
     private void Stop(int index)
     {
         Pass(ref _scans[index], _scans[index].Next);
-        (_scans[index], _used, _due) = (default, _used & ~(1u << index), _due & ~(1u << index));
+        (_scans[index], _used, _due) = (default, _used & ~(UInt128.One << index), _due & ~(UInt128.One << index));
     }
 
     /// <summary>

@@ -41,6 +41,11 @@ public sealed partial class CouncilMachine
     /// <inheritdoc cref="ClusterPolicy.Level"/>
     internal int Level => _policy.Level;
 
+    /// <inheritdoc cref="ShardTable.Visits"/>
+    internal long ShardVisits => _shards.Visits;
+
+    internal int LostShards => _shards.Lost;
+
     /// <inheritdoc cref="PlaneTable.Choice"/>
     internal PlaneChoice? Plane => _plane.Choice;
 

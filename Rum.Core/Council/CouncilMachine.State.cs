@@ -38,6 +38,7 @@ public sealed partial class CouncilMachine
         _drops.Verify();
         _ledger.Verify(_segments.Values);
         _shards.Verify();
+        _snapshots.Verify();
         _recoveries.Verify();
     }
 
@@ -68,6 +69,8 @@ public sealed partial class CouncilMachine
             _tenants.Write(ref to);
             if (Level >= FeatureLevel.V03)
                 _shards.WriteDiversions(ref to);
+            if (Level >= FeatureLevel.V04)
+                _shards.WriteTargets(ref to);
             _stops.Write(ref to);
             _silos.WriteReservations(ref to);
             if (Level >= FeatureLevel.V04)
@@ -155,6 +158,7 @@ public sealed partial class CouncilMachine
         && (Level < FeatureLevel.V03 || _segments.LastWriters.Read(ref from))
         && _tenants.Read(ref from)
         && (Level < FeatureLevel.V03 || _shards.ReadDiversions(ref from))
+        && (Level < FeatureLevel.V04 || _shards.ReadTargets(ref from))
         && _stops.Read(ref from)
         && _silos.ReadReservations(ref from)
         && (Level < FeatureLevel.V04 || _offers.Read(ref from))

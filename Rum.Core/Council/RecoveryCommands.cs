@@ -119,6 +119,9 @@ internal sealed record SnapshotExtrasAnswer(
 {
     /// <summary>Whether the files must not refer to earlier ones.</summary>
     public bool IsFull { get; init; }
+
+    /// <summary>All snapshots from this one on list the same segments. 0 if unknown, and below level 3.</summary>
+    public ulong SameSegmentsSince { get; init; }
 }
 
 /// <summary>Asks which snapshots retention must keep. Answered by <see cref="RetentionAnswer"/>.</summary>

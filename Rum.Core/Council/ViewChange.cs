@@ -32,7 +32,7 @@ public sealed record ViewChange(
         )
             return null;
         var members = new List<Member>();
-        for (int i = 0, old = 0; i < now.Members.Count; i++)
+        for (int i = 0, old = 0; now.Members != before.Members && i < now.Members.Count; i++)
         {
             Member member = now.Members[i];
             bool known = old < before.Members.Count && before.Members[old].Id == member.Id;
@@ -42,7 +42,7 @@ public sealed record ViewChange(
                 old++;
         }
         var shards = new List<(ushort, ShardView)>();
-        for (int i = 0; i < now.Shards.Count; i++)
+        foreach (int i in ShardViews.Of(now.Shards).NotSharedWith(ShardViews.Of(before.Shards)))
         {
             if (i < before.Shards.Count && Same(before.Shards[i], now.Shards[i]))
                 continue;
@@ -61,22 +61,14 @@ public sealed record ViewChange(
     {
         if (before.FrameGeneration != Generation || before.Decree != Since || ShardCount < before.Shards.Count)
             return null;
-        var shards = new ShardView[ShardCount];
-        for (int i = 0; i < before.Shards.Count; i++)
-            shards[i] = before.Shards[i];
-        foreach ((ushort number, ShardView shard) in Shards)
-        {
-            if (number >= ShardCount)
-                return null;
-            shards[number] = shard;
-        }
-        return Array.IndexOf(shards, null, before.Shards.Count) >= 0
+        int added = Shards.Where(it => it.Number >= before.Shards.Count).DistinctBy(static it => it.Number).Count();
+        return added != ShardCount - before.Shards.Count || Shards.Any(it => it.Number >= ShardCount)
             ? null
             : before with
             {
                 Decree = Decree,
-                Members = Merge(before.Members),
-                Shards = shards,
+                Members = Members.Count == 0 ? before.Members : Merge(before.Members),
+                Shards = ShardViews.Of(before.Shards).With(ShardCount, Shards),
             };
     }
 

@@ -71,6 +71,13 @@ internal sealed class FailureDomains
         return score;
     }
 
+    /// <summary>The index of a silo among the ring's nodes; -1 if it is none.</summary>
+    public int NodeOf(SiloId silo) => _nodeOf.GetValueOrDefault(silo, -1);
+
+    /// <summary>Whether a silo is alone in one of so few domains that each must have a copy of every shard.</summary>
+    public bool IsNeededByAll(SiloId silo, int copies) =>
+        _levels.Exists(level => level.Count <= copies && level.OfNode.AsSpan().Count(level.OfNode[_nodeOf[silo]]) == 1);
+
     private static bool IsNew(int[] ofNode, int node, ReadOnlySpan<int> before)
     {
         foreach (int earlier in before)

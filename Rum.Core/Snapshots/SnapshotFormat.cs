@@ -40,6 +40,9 @@ public static class SnapshotFormat
     /// <summary>The header ends with the segments' tags. Only clusters at feature level 2 have any.</summary>
     internal const uint TaggedVersion = 4;
 
+    /// <summary>The segments and the index are those of an earlier file. Written only at feature level 3.</summary>
+    internal const uint RepeatVersion = 5;
+
     /// <summary>No header or footer is longer.</summary>
     public const int BodyBytesMax = 256 << 20;
 
@@ -79,8 +82,8 @@ public static class SnapshotFormat
             wrong = "is not a RUM snapshot file (it does not start with the magic number)";
         else if (BinaryPrimitives.ReadUInt32LittleEndian(front[20..]) != Checksum.Crc(0, front[..20]))
             wrong = "has a damaged header (its checksum is wrong)";
-        else if (BinaryPrimitives.ReadUInt32LittleEndian(front[8..]) is var version && version is 0 or > TaggedVersion)
-            wrong = $"has format version {version}; this build reads versions 1 to {TaggedVersion}";
+        else if (BinaryPrimitives.ReadUInt32LittleEndian(front[8..]) is var version && version is 0 or > RepeatVersion)
+            wrong = $"has format version {version}; this build reads versions 1 to {RepeatVersion}";
         else if (BinaryPrimitives.ReadInt32LittleEndian(front[12..]) is < 0 or > BodyBytesMax)
             wrong = "has a damaged header (its length is wrong)";
         return wrong.Length > 0 ? 0 : Padded(HeaderFront + BinaryPrimitives.ReadInt32LittleEndian(front[12..]));
@@ -242,6 +245,10 @@ public static class SnapshotFormat
             extents[i] = new SnapshotExtent(new SegmentId(from.U64()), from.U32(), from.U32());
         return from.Failed || from.Remaining != 0 ? null : extents;
     }
+
+    /// <summary>Whether a file that starts with these bytes claims to repeat another.</summary>
+    internal static bool IsRepeat(ReadOnlySpan<byte> front) =>
+        front.Length >= HeaderFront && BinaryPrimitives.ReadUInt32LittleEndian(front[8..]) == RepeatVersion;
 
     internal delegate void Writing(ref SpanWriter to);
 

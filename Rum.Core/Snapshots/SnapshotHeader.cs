@@ -37,9 +37,13 @@ public sealed record SnapshotHeader(
     /// <summary>What version 3 added; null in earlier versions.</summary>
     internal SnapshotExtras? Extras { get; init; }
 
+    /// <summary>The silo's earlier file that has the segments and the index, which are then empty here.</summary>
+    internal (ulong Snapshot, ulong Cut)? Repeats { get; init; }
+
     /// <summary>The oldest format that can hold it.</summary>
     internal uint Version =>
         Extras is null ? SnapshotFormat.Version
+        : Repeats is not null ? SnapshotFormat.RepeatVersion
         : TagCodec.HasTags(Segments) ? SnapshotFormat.TaggedVersion
         : SnapshotFormat.IndexedVersion;
 
@@ -63,7 +67,19 @@ public sealed record SnapshotHeader(
         to.Raw(Extras.Tenants);
         if (Version >= SnapshotFormat.TaggedVersion)
             TagCodec.Write(ref to, Segments);
+        if (Repeats is not { } original)
+            return;
+        to.U64(original.Snapshot);
+        to.U64(original.Cut);
     }
+
+    /// <summary>The header that it would have without <see cref="Repeats"/>.</summary>
+    internal SnapshotHeader CompletedBy(SnapshotHeader original) =>
+        this with
+        {
+            Segments = original.Segments,
+            Repeats = null,
+        };
 
     internal static SnapshotHeader Read(ref SpanReader from, uint version)
     {
@@ -88,6 +104,8 @@ public sealed record SnapshotHeader(
         };
         if (version >= SnapshotFormat.TaggedVersion)
             header = header with { Segments = TagCodec.Read(ref from, header.Segments) };
+        if (version >= SnapshotFormat.RepeatVersion)
+            header = header with { Repeats = (from.U64(), from.U64()) };
         if (header.RingShards is < 2 or > 1 << 15)
             from.Fail();
         foreach (SnapshotSegment segment in header.Segments)

@@ -91,9 +91,11 @@ public sealed class CouncilJournal(TimeProvider time)
     }
 
     /// <summary>A view in force: how many of its shards are lost.</summary>
-    public void Seen(ulong decree, ClusterView view)
+    public void Seen(ulong decree, ClusterView view) =>
+        Seen(decree, view.Shards.Count(shard => shard.State == ShardState.Lost));
+
+    internal void Seen(ulong decree, int lost)
     {
-        int lost = view.Shards.Count(shard => shard.State == ShardState.Lost);
         if (lost > _lost)
             Add(decree, "lost", $"{lost - _lost} shards are lost: no silo holds their pages");
         _lost = lost;

@@ -218,7 +218,7 @@ internal sealed partial class Leadership(SeatState seat, SiloSigns signs, SeatPo
     public void LearnView()
     {
         _silos.ForgetLeft();
-        seat.Journal.Seen(seat.Machine.ViewDecree, seat.Machine.View);
+        seat.Journal.Seen(seat.Machine.ViewDecree, seat.Machine.LostShards);
     }
 
     /// <summary>What is said of a result beyond what was decided.</summary>

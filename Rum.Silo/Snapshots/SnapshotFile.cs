@@ -20,6 +20,17 @@ public sealed class SnapshotFile : IDisposable
     {
         (Header, _start) = SavedPart.ReadHeaderAsync(_file = file, default).GetAwaiter().GetResult();
         Position = _start;
+        if (Header.Repeats is null)
+            return;
+        try
+        {
+            using SavedPart part = SavedPart.Open(LocalDisk.Instance, Path, it => SnapshotFiles.Beside(Path, it));
+            Header = part.Header;
+        }
+        catch (SnapshotFileException e)
+        {
+            throw new SnapshotFileException($"{Path} cannot be used: {e.Message}", e);
+        }
     }
 
     /// <summary>Where it is.</summary>

@@ -18,7 +18,7 @@ public sealed partial class SnapshotKeeper
     private (ulong Cut, bool Reported) _diskFailure;
 
     // What this process has saved so far, and under which generation's file names.
-    private (uint Generation, SnapshotChain Chain) _saved = (0, new SnapshotChain());
+    private (uint Generation, PartSaver? Saver) _saved;
 
     internal static CouncilAnswer NotReady { get; } = new(RumError.Unavailable, "the silo has not joined yet", 0, 0);
 
@@ -92,7 +92,19 @@ public sealed partial class SnapshotKeeper
         CancellationToken stop
     )
     {
-        var segments = new List<SnapshotSegment>();
+        // A leader of version 0.1 does not know this request.
+        CouncilAnswer extras = await council.AskAsync(new GetSnapshotExtras(snapshot.Id), stop);
+        if (extras.Error is not (RumError.None or RumError.InvalidArgument))
+            return (null, extras.Message);
+        if (_saved.Generation != view.Generation || extras is SnapshotExtrasAnswer { IsFull: true })
+            _saved = (view.Generation, null);
+        PartSaver saver = _saved.Saver ??= new PartSaver(Shelf!);
+
+        // With a known list, the only answer has just the shards.
+        var fetched = new List<SnapshotSegment>();
+        IReadOnlyList<SnapshotSegment> segments = saver.SegmentsSince(
+            (extras as SnapshotExtrasAnswer)?.SameSegmentsSince ?? 0
+        ) ?? fetched;
         SnapshotDutyAnswer duty;
         do
         {
@@ -103,12 +115,10 @@ public sealed partial class SnapshotKeeper
             if (answer is not SnapshotDutyAnswer part)
                 return (null, answer.Message);
             duty = part;
-            segments.AddRange(duty.Segments);
+            fetched.AddRange(duty.Segments);
+            Invariant.Check(fetched.Count == 0 || ReferenceEquals(segments, fetched));
         } while (duty.More);
-        // A leader of version 0.1 does not know this request.
-        CouncilAnswer extras = await council.AskAsync(new GetSnapshotExtras(snapshot.Id), stop);
-        if (extras.Error is not (RumError.None or RumError.InvalidArgument))
-            return (null, extras.Message);
+
         var header = new SnapshotHeader(
             view.ClusterId,
             snapshot.Id,
@@ -125,8 +135,7 @@ public sealed partial class SnapshotKeeper
         {
             Extras = extras is SnapshotExtrasAnswer it ? new(it.Unsaved, it.Tenants) : SnapshotExtras.None,
         };
-        if (_saved.Generation != view.Generation || extras is SnapshotExtrasAnswer { IsFull: true })
-            _saved = (view.Generation, new SnapshotChain());
+
         string path = SnapshotFiles.PathOf(directory, view, snapshot.Id);
         try
         {
@@ -134,7 +143,7 @@ public sealed partial class SnapshotKeeper
                 async () =>
                     Shelf!.Probe.Conflict(view, membership.Id) is { } conflict
                         ? FailDisk(snapshot, conflict)
-                        : await WriteAsync(path, header, snapshot, stop),
+                        : await WriteAsync(saver, path, header, snapshot, stop),
                 stop
             );
         }
@@ -145,40 +154,21 @@ public sealed partial class SnapshotKeeper
     }
 
     private async Task<(SavedSnapshot? Written, string Failure)> WriteAsync(
+        PartSaver saver,
         string path,
         SnapshotHeader header,
         SnapshotInfo snapshot,
         CancellationToken stop
     )
     {
-        var wanted = header.Segments.Select(static segment => segment.Id).Except(header.Extras!.Unsaved).ToHashSet();
-        bool[] shards = new bool[ushort.MaxValue + 1];
-        foreach (ShardId shard in header.Shards)
-            shards[shard.Value] = true;
-        ISnapshotDisk disk = Shelf!.Disk;
         long now = _time.GetUtcNow().ToUnixTimeMilliseconds();
-        SnapshotChain chain = _saved.Chain.Continue(disk, wanted, now, Shelf.Suspects);
-        using var writer = new SnapshotWriter(disk, path, header);
         var reader = new CutReader(server, snapshot.Cut);
-        await reader.RestrictAsync((segment, shard) => wanted.Contains(segment) && shards[shard.Value]);
-        await chain.ReuseAsync(reader.SkipUnchangedAsync, writer.Encoder);
-        while (await reader.NextAsync())
-        {
-            chain.Save(reader.Extent, writer.Encoder, stop);
-            Shelf.Watchdog.Progress();
-        }
-        if (!await reader.IsKeptAsync())
+        if (await saver.SaveAsync(path, header, reader, now, stop) is not (long pages, long bytes, bool repeats))
             return (null, "it ran out of memory for the pages that programs wrote while it was saving");
-        if (chain.Files.Any(Shelf.Suspects.Contains))
-            return FailDisk(snapshot, "an earlier file that its part refers to was found damaged meanwhile");
-        Shelf.Watchdog.Progress(syncBytes: writer.Encoder.Bytes);
-        writer.Finish();
-        Shelf.Probe.WriteFailure = "";
-        (long pages, long bytes) = (writer.Encoder.Pages, writer.Encoder.Bytes);
-        chain.Finish(disk, snapshot.Id, path, pages, now);
-        _saved.Chain = chain;
+        Shelf!.Probe.WriteFailure = "";
         LogSaved(snapshot.Name, pages, ByteSize.Format(bytes), path);
-        Saved?.Invoke(path);
+        if (!repeats)
+            Saved?.Invoke(path);
         return (new SavedSnapshot(snapshot.Id, membership.Id, server.Incarnation, pages, bytes), "");
     }
 

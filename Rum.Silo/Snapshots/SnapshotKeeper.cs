@@ -64,7 +64,7 @@ public sealed partial class SnapshotKeeper(
                 drive?.Time ?? TimeProvider.System
             );
 
-    /// <summary>Told the path of each file that is whole.</summary>
+    /// <summary>Told the path of each file that is whole, unless it only repeats an earlier one.</summary>
     public Action<string>? Saved { get; init; }
 
     /// <summary>Something about snapshots has changed at the council. Any thread.</summary>

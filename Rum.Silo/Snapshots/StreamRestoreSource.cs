@@ -29,7 +29,7 @@ internal sealed class StreamRestoreSource : IRestoreSource
             read += Fill(bytes.AsSpan(read));
         }
         Header = (length > 0 ? SnapshotFormat.ReadHeader(bytes.AsSpan(0, read), out wrong) : null) ?? throw Fail(wrong);
-        if (Header.Silo != SnapshotExporter.NoSilo || Header.Extras is null)
+        if (Header.Silo != SnapshotExporter.NoSilo || Header.Extras is null || Header.Repeats is not null)
             throw Fail(
                 "is one silo's file, not an export; pass all silos' directories to rum snapshot restore or verify"
             );

@@ -28,6 +28,10 @@ internal static class CouncilCost
         "join ms",
         "drain copies",
         "drain ms",
+        "snapshot ms",
+        "unchanged ms",
+        "snapshot B/silo",
+        "unchanged B/silo",
     ];
 
     public static void Print(IReadOnlyList<int> sizes, int shards, byte copies)
@@ -58,14 +62,21 @@ internal static class CouncilCost
         double idle = Median(() => CpuMs(cluster.Idle));
         ClusterStatus status = cluster.Council.Ask<StatusAnswer>(new Describe()).Status;
         double balance = status.Members.Max(static it => it.Charged) / status.Members.Average(static it => it.Charged);
-        int joined = 0,
-            drained = 0;
-        double join = CpuMs(() => joined = cluster.Join()),
-            drain = CpuMs(() => drained = cluster.Drain());
+        (double Ms, long Count)[] moves =
+        [
+            .. Enumerable
+                .Range(0, 2 * Rounds)
+                .Select(it => Measure(() => it % 2 == 0 ? cluster.Join() : cluster.Drain())),
+        ];
+        (double join, long joined) = moves.Where(static (_, i) => i % 2 == 0).Order().ElementAt(Rounds / 2);
+        (double drain, long drained) = moves.Where(static (_, i) => i % 2 == 1).Order().ElementAt(Rounds / 2);
+        (double Ms, long Count) first = Measure(cluster.Snapshot),
+            same = Median(() => Measure(cluster.Snapshot));
         return string.Create(
             CultureInfo.InvariantCulture,
             $"| {silos:N0} | {status.Sessions:N0} | {status.Segments:N0} | {us:F1} | {us / ratio:F1} | {ratio:F2} "
                 + $"| {entries:F1} | {idle:F1} | {balance:F2} | {joined:N0} | {join:F0} | {drained:N0} | {drain:F0} |"
+                + $" {first.Ms:F1} | {same.Ms:F1} | {first.Count:N0} | {same.Count:N0} |"
         );
     }
 
@@ -97,6 +108,12 @@ internal static class CouncilCost
 
     private static T Median<T>(Func<T> measure) =>
         Enumerable.Range(0, Rounds).Select(_ => measure()).Order().ElementAt(Rounds / 2);
+
+    private static (double Ms, long Count) Measure(Func<long> work)
+    {
+        long count = 0;
+        return (CpuMs(() => count = work()), count);
+    }
 
     // Of the whole process, so that garbage collection counts.
     private static double CpuMs(Action work)

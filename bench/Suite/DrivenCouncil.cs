@@ -44,6 +44,9 @@ internal sealed class DrivenCouncil : IDisposable
     /// <summary>The leader's clock, which only the caller advances.</summary>
     public long NowNs { get; set; } = 1;
 
+    /// <summary>The bytes of all answers that it has encoded.</summary>
+    public long AnswerBytes { get; private set; }
+
     public T Ask<T>(CouncilRequest request)
         where T : CouncilAnswer
     {
@@ -56,7 +59,7 @@ internal sealed class DrivenCouncil : IDisposable
         // As in a silo, a view is encoded once for all who ask.
         ClusterView? view = (answer as ViewAnswer)?.View;
         if (view is null || !ReferenceEquals(view, _encoded))
-            _ = AnswerCodec.Encode(_buffer, answer);
+            AnswerBytes += AnswerCodec.Encode(_buffer, answer);
         _encoded = view ?? _encoded;
         return expected;
     }

@@ -12,6 +12,7 @@ internal sealed class ModelCluster : IDisposable
     private readonly SessionId[] _sessions;
     private ClusterView _view;
     private ulong _counter;
+    private (ulong Snapshot, SegmentId LastSegment) _saved;
 
     /// <summary>Every silo has a data directory. Each program has one named segment, and four anonymous ones.</summary>
     public ModelCluster(int silos, int programs, int shards, byte copies)
@@ -92,6 +93,31 @@ internal sealed class ModelCluster : IDisposable
             : throw new BenchException("a drain did not finish");
     }
 
+    /// <summary>A snapshot is taken. Returns the bytes that the last silo fetched for its part.</summary>
+    public long Snapshot()
+    {
+        Council.Say(new BeginSnapshot("", (long)++_counter));
+        var list = Council.Ask<SnapshotsAnswer>(new ListSnapshots());
+        ulong id = list.Snapshots[^1].Id;
+        Council.Say(new CutSnapshot(id, id, list.Decree, list.ViewDecree, 0));
+        long before = 0;
+        foreach (SnapshotPart part in Council.Ask<SnapshotsAnswer>(new ListSnapshots()).Snapshots[^1].Parts)
+        {
+            before = Council.AnswerBytes;
+            ulong since = Council.Ask<SnapshotExtrasAnswer>(new GetSnapshotExtras(id)).SameSegmentsSince;
+            SegmentId last = since > 0 && since <= _saved.Snapshot ? _saved.LastSegment : default;
+            for (bool more = true; more; )
+            {
+                var duty = Council.Ask<SnapshotDutyAnswer>(new GetSnapshotDuty(id, part.Silo, last));
+                (last, more) = (duty.Segments is [.., var it] ? it.Id : last, duty.More);
+            }
+            _saved.LastSegment = last;
+            Council.Say(new SavedSnapshot(id, part.Silo, _view.Members[part.Silo.Value - 1].Incarnation, 0, 0));
+        }
+        _saved.Snapshot = id;
+        return Council.AnswerBytes - before;
+    }
+
     public void Dispose() => Council.Dispose();
 
     // Large enough for any number of shards.
@@ -121,7 +147,8 @@ internal sealed class ModelCluster : IDisposable
         for (int copied = 0; ; )
         {
             var fetch = new GetView(_view.Decree) { Changes = true };
-            if (Council.Ask<ViewAnswer>(fetch).Over(_view) is not { } view)
+            var answer = Council.Ask<ViewAnswer>(fetch);
+            if (answer.Over(_view) is not { } view)
                 return copied;
             _view = view;
             foreach (Member silo in view.Members.Where(static it => it.State != MemberState.Left))
@@ -130,7 +157,8 @@ internal sealed class ModelCluster : IDisposable
                 while (Poll(silo.Id, silo.Incarnation)) { }
             }
             IEnumerable<CaughtUpTogether> reports =
-                from it in view.Shards.Index()
+                from it in answer.Change?.Shards.Select(static it => (Index: (int)it.Number, Item: it.Shard))
+                    ?? view.Shards.Index()
                 where it.Item.Replicas is [.., { State: ReplicaState.Learning }]
                 group (new ShardId((ushort)it.Index), it.Item.Epoch) by it.Item.Replicas[^1] into learner
                 from some in learner.Chunk(CaughtUpTogether.ShardsMax)

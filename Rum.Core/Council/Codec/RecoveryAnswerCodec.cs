@@ -50,8 +50,10 @@ internal static class RecoveryAnswerCodec
                 RecoveryCodec.WriteNumbers(ref to, [.. it.Unsaved.Select(static id => id.Value)]);
                 WriteBytes(ref to, it.Tenants);
                 // Only at feature level 2, so silos of 0.2 never receive it.
-                if (it.IsFull)
-                    to.Bool(true);
+                if (it.IsFull || it.SameSegmentsSince != 0)
+                    to.Bool(it.IsFull);
+                if (it.SameSegmentsSince != 0)
+                    to.U64(it.SameSegmentsSince);
                 break;
             case UpkeepAnswer it:
                 UpkeepCodec.Write(ref to, it);
@@ -87,6 +89,7 @@ internal static class RecoveryAnswerCodec
             )
             {
                 IsFull = from.Remaining > 0 && from.Bool(),
+                SameSegmentsSince = from.Remaining > 0 ? from.U64() : 0,
             },
             Kind.Upkeep => UpkeepCodec.ReadAnswer(decree, view, ref from),
             Kind.Retention => new RetentionAnswer(

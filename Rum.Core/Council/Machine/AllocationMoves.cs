@@ -59,25 +59,16 @@ internal sealed class AllocationMoves(ClusterPolicy policy, SiloTable silos, Sha
             plan.Add(plan.SilosOf(index), -bytes);
         if (!TryAvoidShrinking(plan, needs) || silos.Values.Sum(it => plan.FreeOn(it.Member.Id)) < 0)
             return null;
-        // First those that free the most for each byte that is copied, which are the empty ones.
-        ILookup<SiloId, int> movable = (
-            from index in Enumerable.Range(0, shards.Count)
-            let need = needs.GetValueOrDefault(index)
-            let shard = shards[index]
-            where need + shard.Bytes > 0 && shard.Learner is null && shard.Replicas.All(it => silos.IsResponsive(it))
-            orderby shard.Held > 0, need == 0, shard.Bytes + shard.SparseBytes - need
-            from replica in shard.Replicas
-            select (replica.Silo, index)
-        ).ToLookup(static it => it.Silo, static it => it.index);
+        var movable = new Dictionary<SiloId, int[]>();
         foreach (SiloId silo in needs.Keys.SelectMany(plan.SilosOf).Distinct().ToArray())
         {
             while (plan.FreeOn(silo) < 0)
             {
                 // The only silo with capacity may have the other copy of each shard. Then a third silo makes way.
-                IEnumerable<SiloId> others = movable
-                    .Select(static it => it.Key)
+                IEnumerable<SiloId> others = Detours()
                     .Where(it => it != silo)
                     .OrderByDescending(plan.FreeOn)
+                    .Where(it => Movable(it).Length > 0)
                     .Take(DetoursMax);
                 if (!Shed(silo, 0) && !others.Any(it => MakeWay(it) && Shed(silo, 0)))
                     return null;
@@ -85,13 +76,25 @@ internal sealed class AllocationMoves(ClusterPolicy policy, SiloTable silos, Sha
         }
         return plan;
 
+        int[] Movable(SiloId silo) =>
+            movable.GetValueOrDefault(silo) ?? (movable[silo] = [.. Rank(shards.On(silo), needs)]);
+
+        // Earlier releases break ties by the silos' best shards, and all voters must decide alike.
+        IEnumerable<SiloId> Detours() =>
+            policy.Level >= FeatureLevel.V04
+                ? silos.Values.Select(static it => it.Member.Id)
+                : Rank(Enumerable.Range(0, shards.Count), needs)
+                    .SelectMany(it => shards[it].Replicas)
+                    .Select(static it => it.Silo)
+                    .Distinct();
+
         bool MakeWay(SiloId silo) => Shed(silo, Math.Max(0, plan.FreeOn(silo)) + Layout.ExtentSize);
 
         // Moves shards off a silo until it has so much free. False if it could move none.
         bool Shed(SiloId silo, long goal)
         {
             bool moved = false;
-            foreach (int index in movable[silo].TakeWhile(_ => plan.FreeOn(silo) < goal))
+            foreach (int index in Movable(silo).TakeWhile(_ => plan.FreeOn(silo) < goal))
             {
                 // The size of the sparse pages may be out of date, so the full silo does not count on it.
                 long sparse = shards[index].SparseBytes,
@@ -114,6 +117,15 @@ internal sealed class AllocationMoves(ClusterPolicy policy, SiloTable silos, Sha
         }
         return true;
     }
+
+    // Those that can move. First those that free the most for each byte that is copied, which are the empty ones.
+    private IEnumerable<int> Rank(IEnumerable<int> indexes, SortedDictionary<int, long> needs) =>
+        from index in indexes
+        let need = needs.GetValueOrDefault(index)
+        let shard = shards[index]
+        where need + shard.Bytes > 0 && shard.Learner is null && shard.Replicas.All(it => silos.IsResponsive(it))
+        orderby shard.Held > 0, need == 0, shard.Bytes + shard.SparseBytes - need
+        select index;
 
     // Whether the moves of the empty shards are enough.
     private bool FitsNow(MovePlan plan, SortedDictionary<int, long> needs) =>

@@ -15,14 +15,13 @@ internal sealed class MovePlan
     public MovePlan(ShardTable shards, Dictionary<SiloId, long> free)
     {
         (_shards, _free) = (shards, free);
-        for (int index = 0; index < shards.Count; index++)
+        foreach (int index in shards.Copying)
         {
             ShardRecord shard = shards[index];
-            if (shard.Learner is not { } learner)
-                continue;
+
             // A learner is charged at once, but its sparse pages count only as they arrive.
             foreach (Replica replica in shard.Replicas)
-                Add(replica.Silo, shard.Bytes + (replica.Silo == learner ? 0 : shard.SparseBytes));
+                Add(replica.Silo, shard.Bytes + (replica.Silo == shard.Learner ? 0 : shard.SparseBytes));
             Add(SilosOf(index), -shard.Bytes - shard.SparseBytes);
         }
     }

@@ -11,7 +11,7 @@ internal sealed class SeatTable(DecreeCounter decrees, SiloTable silos)
     private ulong[] _council = [];
 
     // The leader asks for the list in every turn.
-    private (long ViewChanges, ulong[]? Council, CouncilSeat[] Seats) _listed = (0, null, []);
+    private (SiloCensus? Census, ulong[]? Council, CouncilSeat[] Seats) _listed = (null, null, []);
 
     /// <summary>The seats in force, ascending; empty before <see cref="Found"/>.</summary>
     public IReadOnlyList<ulong> Council => _council;
@@ -33,7 +33,7 @@ internal sealed class SeatTable(DecreeCounter decrees, SiloTable silos)
     /// <summary>The council's seats and the candidates, by seat.</summary>
     public IReadOnlyList<CouncilSeat> CouncilSeats()
     {
-        if (_listed.ViewChanges == decrees.ViewChanges && _listed.Council == _council)
+        if (ReferenceEquals(_listed.Census, silos.Census) && _listed.Council == _council)
             return _listed.Seats;
         var seats = new SortedDictionary<ulong, CouncilSeat>();
         foreach (ulong seat in _council)
@@ -49,7 +49,7 @@ internal sealed class SeatTable(DecreeCounter decrees, SiloTable silos)
                 _council.Contains(silo.Seat)
             );
         }
-        _listed = (decrees.ViewChanges, _council, [.. seats.Values]);
+        _listed = (silos.Census, _council, [.. seats.Values]);
         return _listed.Seats;
     }
 
@@ -74,6 +74,7 @@ internal sealed class SeatTable(DecreeCounter decrees, SiloTable silos)
                 other.Seat = 0;
         }
         silo.Seat = offer.Seat;
+        silos.MembersChanged();
         decrees.ViewChanged();
         return decrees.Done();
     }

@@ -53,7 +53,7 @@ internal sealed class SegmentLifecycle(
             return decrees.Refuse(RumError.SegmentBusy, Busy(segment, open));
 
         if (open.Tag is { Name.Length: > 0 } tag)
-            segment.Tag = (segment.Tag ?? SegmentTag.Unknown).CompletedBy(tag);
+            segments.CompleteTag(segment, tag);
         if (write)
         {
             if (segment.Writer != session)

@@ -17,6 +17,9 @@ internal sealed class SegmentTable(DecreeCounter decrees)
     /// <summary>The last decree that changed a named segment.</summary>
     public ulong NamedDecree { get; private set; }
 
+    /// <summary>Rises whenever a snapshot would list the named segments differently. Not part of the state.</summary>
+    public long NamedChanges { get; private set; }
+
     public int Count => _segments.Count;
 
     public IEnumerable<SegmentRecord> Values => _segments.Values;
@@ -99,7 +102,14 @@ internal sealed class SegmentTable(DecreeCounter decrees)
     public void MarkChanged(SegmentRecord segment)
     {
         if (segment.IsNamed)
-            NamedDecree = decrees.Current;
+            (NamedDecree, NamedChanges) = (decrees.Current, NamedChanges + 1);
+    }
+
+    public void CompleteTag(SegmentRecord segment, SegmentTag tag)
+    {
+        SegmentTag complete = (segment.Tag ?? SegmentTag.Unknown).CompletedBy(tag);
+        if (complete != segment.Tag)
+            (segment.Tag, NamedChanges) = (complete, NamedChanges + 1);
     }
 
     public static SegmentInfo Info(SegmentRecord segment)

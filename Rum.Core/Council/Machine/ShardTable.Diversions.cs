@@ -28,8 +28,8 @@ internal sealed partial class ShardTable
     {
         if (_blocks[index / RingShards].Pinned)
             return default;
-        FailureDomains domains = _domains[index / RingShards];
-        Span<SiloId> chosen = stackalloc SiloId[RingTargetOf(index).Count];
+        FailureDomains domains = _targets.DomainsOf(index);
+        Span<SiloId> chosen = stackalloc SiloId[_targets[index].Count];
         int count = 0;
         foreach (SiloId silo in kept.Where(IsOnRing).Take(chosen.Length))
             chosen[count++] = silo;
@@ -55,8 +55,8 @@ internal sealed partial class ShardTable
 
     public void WriteDiversions(ref SpanWriter to)
     {
-        to.U32((uint)_shards.Count(static shard => shard.DivertedTo.Count > 0));
-        foreach ((int index, ShardRecord shard) in _shards.Index().Where(static it => it.Item.DivertedTo.Count > 0))
+        to.U32((uint)_shards.All.Count(static shard => shard.DivertedTo.Count > 0));
+        foreach ((int index, ShardRecord shard) in _shards.All.Index().Where(static it => it.Item.DivertedTo.Count > 0))
         {
             to.U16((ushort)index);
             to.I64(shard.SparseBytes);
@@ -76,8 +76,6 @@ internal sealed partial class ShardTable
         return !from.Failed;
     }
 
-    private SiloSet RingTargetOf(int index) => _targets[index / RingShards][index % RingShards];
-
     private bool IsOnRing(SiloId id) =>
         silos.TryGetValue(id.Value, out SiloRecord? silo) && silo is { Takes: true, Member.Capacity: > 0 };
 
@@ -88,13 +86,13 @@ internal sealed partial class ShardTable
     // A diversion is kept while one of its silos is away, and applies again when that silo has restarted.
     private bool CanReplaceRing(int index, SiloSet target)
     {
-        SiloSet ring = RingTargetOf(index);
+        SiloSet ring = _targets[index];
         if (target.Count != ring.Count)
             return false;
         for (int i = 0; i < target.Count; i++)
             if (!IsOnRing(target[i]))
                 return false;
-        FailureDomains domains = _domains[index / RingShards];
+        FailureDomains domains = _targets.DomainsOf(index);
         return domains.Separation(target) >= domains.Separation(ring);
     }
 

@@ -28,15 +28,19 @@ internal sealed partial class ShardTable
     /// <summary>Takes silent silos out of all shards that can do without them.</summary>
     public void WithdrawSilent()
     {
-        for (int i = 0; i < _shards.Count; i++)
-            WithdrawSilentFrom(i);
+        IEnumerable<SiloRecord> silent = silos.Values.Where(static it => it.Member.State == MemberState.Silent);
+        foreach (int index in silent.SelectMany(it => _shards.On(it.Member.Id)).Distinct().Order().ToArray())
+            WithdrawSilentFrom(index);
     }
 
     /// <summary>Takes an incarnation that has ended out of all shards.</summary>
     public void WithdrawEnded(SiloRecord silo)
     {
-        for (int i = 0; i < _shards.Count; i++)
-            Withdraw(i, silo, ended: true);
+        foreach (int index in On(silo.Member.Id))
+        {
+            Withdraw(index, silo, ended: true);
+            _waiting.Add(index);
+        }
     }
 
     /// <summary>Makes requests with the shard's present epoch fail; its replicas stay.</summary>
@@ -54,15 +58,13 @@ internal sealed partial class ShardTable
     public bool HasExtentsOn(SiloId silo)
     {
         SiloRecord record = silos[silo.Value];
-        for (int left = _shards.Count; left > 0; left--, record.ShardHint = (record.ShardHint + 1) % _shards.Count)
-        {
-            if (
-                _shards[record.ShardHint] is { State: ShardState.Served, Held: > 0 } shard
-                && Array.Exists(shard.Replicas, replica => replica.Silo == silo)
-            )
-                return true;
-        }
-        return false;
+        if (!IsUsed(record.ShardHint))
+            record.ShardHint = _shards.On(silo).FirstOrDefault(IsUsed);
+        return IsUsed(record.ShardHint);
+
+        bool IsUsed(int index) =>
+            _shards[index] is { State: ShardState.Served, Held: > 0 } shard
+            && Array.Exists(shard.Replicas, replica => replica.Silo == silo);
     }
 
     /// <summary>

@@ -28,10 +28,14 @@ internal sealed partial class ShardTable
             && (long)(count - 1) * RingShards <= ushort.MaxValue;
     }
 
+    public void WriteTargets(ref SpanWriter to) => _targets.Write(ref to);
+
+    public bool ReadTargets(ref SpanReader from) => _targets.Read(ref from, _blocks);
+
     public void Write(ref SpanWriter to)
     {
         to.U32((uint)_shards.Count);
-        foreach (ShardRecord shard in _shards)
+        foreach (ShardRecord shard in _shards.All)
         {
             to.U32(shard.Epoch);
             to.U8((byte)shard.State);
@@ -52,7 +56,7 @@ internal sealed partial class ShardTable
         int last = (_blocks.Count - 1) * RingShards;
         if (count <= last || count > last + RingShards || (!_blocks[^1].Pinned && count != last + RingShards))
             return false;
-        _shards.Clear();
+        _shards = new ShardList(0);
         for (int i = 0; i < count && !from.Failed; i++)
         {
             var shard = new ShardRecord

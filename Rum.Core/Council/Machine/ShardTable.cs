@@ -1,5 +1,3 @@
-using Rum.Core.Ring;
-
 namespace Rum.Core.Council.Machine;
 
 /// <summary>Where shards live. An empty shard follows the ring at once; one that holds extents by learning.</summary>
@@ -12,24 +10,16 @@ internal sealed partial class ShardTable(
     int ringShards
 )
 {
-    private readonly List<ShardRecord> _shards = [.. Enumerable.Repeat(ShardRecord.Empty, ringShards)];
+    private ShardList _shards = new(ringShards);
 
     // Block 0 keeps one copy; the others are made when the first segment asks for them.
     private readonly List<ShardBlock> _blocks = [new ShardBlock(1, false)];
 
-    // Where each ring shard belongs, by block; follows from the members, so it isn't part of a snapshot.
-    private readonly List<SiloSet[]> _targets = [];
-    private readonly Dictionary<int, FailureDomains> _domains = [];
+    private readonly ShardTargets _targets = new(policy, silos, ringShards);
 
     // Invariant: settling any other shard changes nothing. It follows from the state, as does the index below.
     private readonly SortedSet<int> _waiting = [];
     private readonly Dictionary<SiloSet, SortedSet<int>> _pinned = [];
-
-    // Of the members that take shards: what the next one is made from.
-    private HashRing? _ring;
-
-    // Whether a shard was lost, as of a count of view changes.
-    private (long Changes, bool Any) _lost = (-1, false);
 
     /// <summary>Shards that the ring spreads.</summary>
     public int RingShards { get; } = ringShards;
@@ -39,15 +29,15 @@ internal sealed partial class ShardTable(
     /// <summary>Includes every shard that is not where it belongs and is not being copied.</summary>
     public IEnumerable<int> Waiting => _waiting;
 
-    public bool AnyLost
-    {
-        get
-        {
-            if (_lost.Changes != decrees.ViewChanges)
-                _lost = (decrees.ViewChanges, _shards.Exists(static shard => shard.State == ShardState.Lost));
-            return _lost.Any;
-        }
-    }
+    /// <inheritdoc cref="ShardList.Copying"/>
+    public int[] Copying => _shards.Copying;
+
+    public int Lost => _shards.Lost;
+
+    public bool AnyLost => Lost > 0;
+
+    /// <summary>How often a shard's record or target was looked at. Not part of the state.</summary>
+    public long Visits => _shards.Visits + _targets.Visits;
 
     /// <summary>A copy: only the table changes shards.</summary>
     public ShardRecord this[int index] => _shards[index];
@@ -61,11 +51,22 @@ internal sealed partial class ShardTable(
     /// <summary>Whether a shard only fills up a block of pinned ones.</summary>
     public bool IsSpare(int index) => _blocks[index / RingShards].Pinned && _shards[index].PinnedTo.Count == 0;
 
+    /// <summary>The shards that list a silo as a replica, ascending.</summary>
+    public int[] On(SiloId silo) => [.. _shards.On(silo).Order()];
+
+    /// <inheritdoc cref="ShardList.TakeChanged"/>
+    public IEnumerable<(ushort, ShardView)> TakeChanges() =>
+        from index in _shards.TakeChanged()
+        let shard = _shards[index]
+        select ((ushort)index, new ShardView(shard.Epoch, shard.State, shard.Replicas));
+
     public void MembersChanged()
     {
-        RecomputeTargets();
-        for (int i = 0; i < _shards.Count; i++)
-            Settle(i);
+        silos.MembersChanged();
+        int[] affected = [.. _targets.Update(_blocks).Union(_waiting).Union(_shards.OffRing).Order()];
+        _targets.KeepIfLarge();
+        foreach (int index in affected)
+            Settle(index);
         decrees.ViewChanged();
     }
 
@@ -79,25 +80,14 @@ internal sealed partial class ShardTable(
     public void RecomputeTargets()
     {
         silos.MembersChanged();
-        List<SiloRecord> takers = [.. silos.Values.Where(static silo => silo.Takes)];
-        var ring = new HashRing(
-            _ring,
-            takers.Select(static silo => new RingNode(silo.Member.Id, silo.Member.Capacity))
-        );
-        _ring = ring;
-        _targets.Clear();
-        foreach ((int number, ShardBlock block) in _blocks.Index())
-        {
-            _domains[number] = DomainsOf(block, ring);
-            _targets.Add(block.Pinned ? [] : ShardAssignment.Assign(ring, RingShards, block.Copies, _domains[number]));
-        }
+        _targets.Update(_blocks);
     }
 
     /// <summary>The silos that a shard belongs on now: those of them that are there.</summary>
     public SiloSet TargetOf(int index)
     {
         if (!_blocks[index / RingShards].Pinned)
-            return CanReplaceRing(index, _shards[index].DivertedTo) ? _shards[index].DivertedTo : RingTargetOf(index);
+            return CanReplaceRing(index, _shards[index].DivertedTo) ? _shards[index].DivertedTo : _targets[index];
         SiloSet wanted = _shards[index].PinnedTo;
         Span<SiloId> up = stackalloc SiloId[SiloSet.Max];
         int count = 0;
@@ -143,6 +133,7 @@ internal sealed partial class ShardTable(
             return false;
         first = (_blocks.Count - 1) * RingShards;
         RecomputeTargets();
+        _targets.KeepIfLarge();
         for (int i = first; i < _shards.Count; i++)
             Settle(i);
         return true;
@@ -217,20 +208,6 @@ internal sealed partial class ShardTable(
         decrees.ViewChanged();
     }
 
-    // Where there is only one machine, different addresses (NICs or network namespaces) are the next best thing.
-    private FailureDomains DomainsOf(ShardBlock block, HashRing ring)
-    {
-        var levels = new List<Func<SiloId, string>>();
-        if (block.Racks)
-            levels.Add(silo => silos[silo.Value].Member.Label);
-        if (block.Copies > 1 && policy.Level != FeatureLevel.Released)
-        {
-            bool oneMachine = ring.Nodes.DistinctBy(node => silos[node.Silo.Value].Member.Machine).Count() < 2;
-            levels.Add(silo => oneMachine ? silos[silo.Value].Member.Address : silos[silo.Value].Member.Machine);
-        }
-        return new FailureDomains(ring.Nodes, levels);
-    }
-
     private bool IsAt(in ShardRecord shard, SiloSet target)
     {
         if (shard.Replicas.Length != target.Count)
@@ -275,7 +252,7 @@ internal sealed partial class ShardTable(
         while (_shards.Count < start + shards)
             _shards.Add(ShardRecord.Empty);
         _blocks.Add(block);
-        _targets.Add([]);
+
         return true;
     }
 }

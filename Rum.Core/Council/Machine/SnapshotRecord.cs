@@ -11,6 +11,8 @@ internal sealed class SnapshotRecord
                 .CompareTo(NumberedTable<SegmentRecord>.PlaceOf(other.Id.Value))
     );
 
+    private readonly SortedDictionary<ushort, SiloSet> _shards = [];
+    private ILookup<SiloId, ushort>? _bySaver;
     private SortedSet<ulong>? _missing;
 
     public required SnapshotInfo Info;
@@ -18,7 +20,7 @@ internal sealed class SnapshotRecord
     public List<SnapshotSegment> Segments = [];
 
     /// <summary>Shards that hold extents of them, and the silos that save each; none: it was lost.</summary>
-    public SortedDictionary<ushort, SiloSet> Shards = [];
+    public IReadOnlyDictionary<ushort, SiloSet> Shards => _shards;
 
     /// <summary>Segments that had lost extents in shards which were served again.</summary>
     public SortedSet<ulong> Damaged { get; } = [];
@@ -79,7 +81,24 @@ internal sealed class SnapshotRecord
         }
     }
 
-    public IEnumerable<ushort> ShardsOf(SiloId silo) => from it in Shards where it.Value.Contains(silo) select it.Key;
+    public void SetSavers(ushort shard, SiloSet savers) => (_shards[shard], _bySaver) = (savers, null);
+
+    public void ForgetShards()
+    {
+        _shards.Clear();
+        _bySaver = null;
+    }
+
+    /// <summary>The shards that a silo saves, ascending; for silo 0, those that were lost.</summary>
+    public IEnumerable<ushort> ShardsOf(SiloId silo)
+    {
+        _bySaver ??= _shards
+            .SelectMany(static it =>
+                Enumerable.Range(0, Math.Max(1, it.Value.Count)).Select(i => (Silo: it.Value[i], it.Key))
+            )
+            .ToLookup(static it => it.Silo, static it => it.Key);
+        return _bySaver[silo];
+    }
 
     public IEnumerable<SiloId> SaversOf(ushort shard)
     {

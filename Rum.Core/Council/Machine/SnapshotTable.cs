@@ -23,6 +23,7 @@ internal sealed class SnapshotTable(
 
     private readonly SortedDictionary<ulong, SnapshotRecord> _snapshots = [];
     private ulong _nextSnapshot = 1;
+    private NamedManifest? _manifest;
 
     /// <summary>The last decree that changed a snapshot.</summary>
     public ulong ChangedIn { get; private set; }
@@ -133,38 +134,24 @@ internal sealed class SnapshotTable(
         if (segments.NamedDecree > cut.AsOf)
             return decrees.Refuse(RumError.StaleView, NamedChanged);
         var parts = new SortedDictionary<ushort, SnapshotPart>();
-        foreach (SegmentRecord segment in segments.Values)
+        if (_manifest is null || _manifest.Changes != segments.NamedChanges)
+            _manifest = new NamedManifest(segments, shards, cut.Snapshot);
+        snapshot.Segments = _manifest.Segments;
+        foreach ((ulong number, SegmentLoss loss) in segments.Losses.Where(it => segments[it.Key].IsNamed))
         {
-            if (!segment.IsNamed)
-                continue;
-            snapshot.Segments.Add(
-                new SnapshotSegment(
-                    segment.Id,
-                    segment.Key,
-                    segment.Size,
-                    segment.Flags,
-                    segment.Copies,
-                    segment.FirstShard
-                )
-                {
-                    Tag = segment.Tag,
-                }
-            );
-            foreach ((long first, long end) in segment.Held.Runs)
-                for (long extent = first; extent < end; extent++)
-                    snapshot.Shards.TryAdd(shards.ShardOf(segment, extent).Value, default);
-            if (segments.Losses.GetValueOrDefault(segment.Id.Value) is { IsDamaged: true })
-                snapshot.Damaged.Add(segment.Id.Value);
-            if (segments.IsBlocked(segment))
-                snapshot.Unsaved.Add(segment.Id.Value);
+            if (loss.IsDamaged)
+                snapshot.Damaged.Add(number);
+            if (loss.Blocked)
+                snapshot.Unsaved.Add(number);
         }
         int lost = 0;
         Span<SiloId> savers = stackalloc SiloId[SiloSet.Max];
-        foreach (ushort index in snapshot.Shards.Keys.ToArray())
+        foreach (ushort index in _manifest.Shards)
         {
             ShardRecord shard = shards[index];
             if (shard.State != ShardState.Served)
             {
+                snapshot.SetSavers(index, default);
                 lost++;
                 continue;
             }
@@ -179,14 +166,14 @@ internal sealed class SnapshotTable(
                     ?? new SnapshotPart(replica.Silo, silos[replica.Silo.Value].Member.Name, 0, false, 0, 0);
                 parts[replica.Silo.Value] = part with { Shards = part.Shards + 1 };
             }
-            snapshot.Shards[index] = SiloSet.Of(savers[..count]);
+            snapshot.SetSavers(index, SiloSet.Of(savers[..count]));
         }
         snapshot.Info = snapshot.Info with
         {
             State = SnapshotState.Saving,
             Cut = cut.Cut,
             Segments = snapshot.Segments.Count,
-            SegmentBytes = snapshot.Segments.Sum(static segment => segment.Size),
+            SegmentBytes = _manifest.Bytes,
             LostShards = lost,
             HeldUs = cut.HeldUs,
             Parts = [.. parts.Values],
@@ -286,7 +273,8 @@ internal sealed class SnapshotTable(
             .. snapshot.Segments.Skip(after < 0 ? ~after : after + 1).Take(DutySegmentsMax + 1),
         ];
         // Silos of every release take the shards from the last answer.
-        SortedDictionary<ushort, SiloSet> listed = behind.Length > DutySegmentsMax ? [] : snapshot.Shards;
+        ShardId[] Listed(SiloId silo) =>
+            behind.Length > DutySegmentsMax ? [] : [.. snapshot.ShardsOf(silo).Select(static it => new ShardId(it))];
         return new SnapshotDutyAnswer(
             RumError.None,
             "",
@@ -294,8 +282,8 @@ internal sealed class SnapshotTable(
             decrees.ViewDecree,
             behind.Length > DutySegmentsMax ? behind[..DutySegmentsMax] : behind,
             behind.Length > DutySegmentsMax,
-            [.. listed.Where(shard => shard.Value.Contains(duty.Silo)).Select(static shard => new ShardId(shard.Key))],
-            [.. listed.Where(static shard => shard.Value.Count == 0).Select(static shard => new ShardId(shard.Key))]
+            Listed(duty.Silo),
+            Listed(default)
         );
     }
 
@@ -309,6 +297,7 @@ internal sealed class SnapshotTable(
             )
             {
                 IsFull = snapshot.IsFull,
+                SameSegmentsSince = policy.Level < FeatureLevel.V04 ? 0 : ManifestOf(snapshot)?.FirstSnapshot ?? 0,
             }
             : decrees.Answer(RumError.NotFound, NoSnapshot(request.Snapshot));
 
@@ -348,7 +337,7 @@ internal sealed class SnapshotTable(
             };
             int shards = from.Count(3);
             for (int s = 0; s < shards && !from.Failed; s++)
-                snapshot.Shards[from.U16()] = Codec.CommandCodec.ReadSilos(ref from);
+                snapshot.SetSavers(from.U16(), Codec.CommandCodec.ReadSilos(ref from));
             if (!_snapshots.TryAdd(snapshot.Info.Id, snapshot))
                 return false;
         }
@@ -367,6 +356,17 @@ internal sealed class SnapshotTable(
             snapshot.Segments = TagCodec.Read(ref from, snapshot.Segments);
         return !from.Failed;
     }
+
+    public void Verify()
+    {
+        if (_manifest is null || _manifest.Changes != segments.NamedChanges)
+            return;
+        var fresh = new NamedManifest(segments, shards, 0);
+        Invariant.Check(fresh.Segments.SequenceEqual(_manifest.Segments) && fresh.Shards.SetEquals(_manifest.Shards));
+    }
+
+    private NamedManifest? ManifestOf(SnapshotRecord snapshot) =>
+        snapshot.Segments == _manifest?.Segments ? _manifest : null;
 
     private void Settle(SnapshotRecord snapshot)
     {
@@ -389,15 +389,15 @@ internal sealed class SnapshotTable(
         }
         snapshot.Info = snapshot.Info with { State = SnapshotState.Complete };
         // The files have the tags now.
-        snapshot.Segments = snapshot.Segments.ConvertAll(static it => it with { Tag = null });
+        snapshot.Segments = ManifestOf(snapshot)?.Untagged ?? NamedManifest.WithoutTags(snapshot.Segments);
         LastFailure = "";
     }
 
     private void Fail(SnapshotRecord snapshot, string reason)
     {
         snapshot.Info = snapshot.Info with { State = SnapshotState.Failed, Reason = reason };
-        snapshot.Segments.Clear();
-        snapshot.Shards.Clear();
+        snapshot.Segments = [];
+        snapshot.ForgetShards();
         snapshot.Damaged.Clear();
         snapshot.Unsaved.Clear();
         snapshot.Bad.Clear();

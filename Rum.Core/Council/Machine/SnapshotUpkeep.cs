@@ -117,7 +117,7 @@ internal sealed class SnapshotUpkeep(
             kept = [.. all.Where(it => silos[it.Value].Takes && snapshot.FaultOf(shard, it) is null)];
         if (recovering || kept.Length < shards.CopiesOf(shard))
             kept = all.Length <= SiloSet.Max ? all : [.. kept.Union(copies.Sources(snapshot, shard)).Union(all)];
-        snapshot.Shards[shard] = SiloSet.Of([.. kept.Take(SiloSet.Max)]);
+        snapshot.SetSavers(shard, SiloSet.Of([.. kept.Take(SiloSet.Max)]));
         foreach (SiloId former in all.Except(snapshot.SaversOf(shard)))
             snapshot.ClearBad(former, shard);
     }

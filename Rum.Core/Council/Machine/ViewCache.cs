@@ -14,6 +14,7 @@ internal sealed class ViewCache(
     private readonly PastViews _pastViews = new();
     private ClusterView? _view;
     private long _builtAt;
+    private (SiloCensus? Census, IReadOnlyList<ulong>? Council) _membersOf;
 
     /// <summary>The same object until a member or a shard changes.</summary>
     public ClusterView Get(Guid clusterId, uint generation)
@@ -35,19 +36,18 @@ internal sealed class ViewCache(
     private ClusterView BuildView(Guid clusterId, uint generation)
     {
         ClusterView? last = _pastViews.Newest;
-        var views = new ShardView[shards.Count];
-        for (int i = 0; i < views.Length; i++)
+        ShardViews views = ShardViews.Of(last?.Shards ?? []).With(shards.Count, shards.TakeChanges());
+        bool isSame = ReferenceEquals(_membersOf.Census, silos.Census) && _membersOf.Council == seats.Council;
+        IReadOnlyList<Member> members = isSame ? last!.Members : ListMembers(last);
+        _membersOf = (silos.Census, seats.Council);
+        return new ClusterView(clusterId, generation, decrees.ViewDecree, members, views, shards.RingShards)
         {
-            ShardRecord shard = shards[i];
-            ShardView? old = i < last?.Shards.Count ? last.Shards[i] : null;
-            views[i] =
-                old is not null
-                && old.Epoch == shard.Epoch
-                && old.State == shard.State
-                && ReferenceEquals(old.Replicas, shard.Replicas)
-                    ? old
-                    : new ShardView(shard.Epoch, shard.State, shard.Replicas);
-        }
+            Restores = restores.Count,
+        };
+    }
+
+    private List<Member> ListMembers(ClusterView? last)
+    {
         var members = new List<Member>(silos.Values.Count);
         foreach (SiloRecord silo in silos.Values)
         {
@@ -64,9 +64,6 @@ internal sealed class ViewCache(
                     : member
             );
         }
-        return new ClusterView(clusterId, generation, decrees.ViewDecree, members, views, shards.RingShards)
-        {
-            Restores = restores.Count,
-        };
+        return members;
     }
 }

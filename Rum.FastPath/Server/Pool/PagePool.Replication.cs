@@ -37,6 +37,12 @@ public sealed unsafe partial class PagePool
     internal bool SkipUnchanged(ref int cursor, Func<ulong, uint, uint, bool> tryReuse) =>
         _cut.SkipUnchanged(ref cursor, tryReuse);
 
+    /// <inheritdoc cref="PoolCut.Number"/>
+    internal uint CutNumber => _cut.Number;
+
+    /// <inheritdoc cref="PoolCut.CountUnchanged"/>
+    internal int CountUnchanged(ref int cursor, uint since) => _cut.CountUnchanged(ref cursor, since);
+
     /// <inheritdoc cref="PoolCut.Next"/>
     public bool NextOfCut(ref int cursor, CutExtent into) => _cut.Next(ref cursor, into);
 

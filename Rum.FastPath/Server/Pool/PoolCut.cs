@@ -127,6 +127,26 @@ internal sealed unsafe class PoolCut(SlotStore slots, PageIndex extents, PageTab
         return cursor < extents.End;
     }
 
+    /// <summary>
+    /// How many of the next wanted extents have pages; -1 if one has changed since the cut with a number. It moves the
+    /// cursor, to 0 after the last extent.
+    /// </summary>
+    public int CountUnchanged(ref int cursor, uint since)
+    {
+        int count = 0;
+        for (int end = Math.Min(extents.End, cursor + PageIndex.ScannedMax); cursor < end; cursor++)
+        {
+            ExtentRecord* extent = extents.At(cursor);
+            if (extent->Segment == 0 || !InCut(extent))
+                continue;
+            if (extent->Lost || Math.Max(extent->BornCut, extent->ChangedCut) >= since)
+                return -1;
+            count += extent->Stored > 0 ? 1 : 0;
+        }
+        cursor = cursor < extents.End ? cursor : 0;
+        return _orphans.Count > 0 ? -1 : count;
+    }
+
     /// <summary>An extent was saved: it needn't be kept any more.</summary>
     public void SavedExtent(CutExtent saved)
     {

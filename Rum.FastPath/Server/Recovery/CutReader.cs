@@ -68,4 +68,23 @@ public sealed class CutReader(PageServer server, ulong cut)
             return pool.NextOfCut(ref _cursor, _extent);
         }
     }
+
+    /// <summary>The number that each engine has given the cut.</summary>
+    internal Task<uint[]> NumbersAsync() => server.RunOnAllAsync(static pool => pool.CutNumber);
+
+    /// <summary>Whether the wanted extents are those of an earlier cut, which had so many with pages.</summary>
+    internal async Task<bool> IsUnchangedAsync(uint[] since, int extents)
+    {
+        foreach (PageEngine engine in server.Engines)
+        {
+            for (int cursor = 1; cursor != 0; )
+            {
+                int count = await engine.RunAsync(pool => pool.CountUnchanged(ref cursor, since[pool.Place.Index]));
+                if (count < 0)
+                    return false;
+                extents -= count;
+            }
+        }
+        return extents == 0 && await IsKeptAsync();
+    }
 }

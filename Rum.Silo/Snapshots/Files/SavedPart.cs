@@ -43,9 +43,15 @@ internal sealed partial class SavedPart : IDisposable
     /// <summary>Extents of its shards that are not here are zeros.</summary>
     public IReadOnlyDictionary<(ulong Segment, uint Extent), SavedExtent> Extents { get; private set; }
 
-    /// <summary>The numbers of the files that hold its pages.</summary>
+    /// <summary>The earlier file whose segments and index it repeats; 0 for none.</summary>
+    public ulong Original { get; private init; }
+
+    /// <summary>The numbers of the files that hold its pages, and <see cref="Original"/>.</summary>
     public IEnumerable<ulong> Files =>
-        Extents.Values.SelectMany(static extent => extent.Pieces).Select(static piece => piece.File).Distinct();
+        Extents
+            .Values.SelectMany(static extent => extent.Pieces)
+            .Select(static piece => piece.File)
+            .Union(Original == 0 ? [] : [Original]);
 
     /// <summary>
     /// Reads the header and the index. Takes over the file; <paramref name="open"/> opens earlier ones.
@@ -62,7 +68,15 @@ internal sealed partial class SavedPart : IDisposable
             Dictionary<(ulong, uint), SavedExtent> extents = header.Extras is null
                 ? await UnindexedFile.LocateAsync(file, header.Snapshot, length, stop)
                 : await ReadIndexAsync(file, header.Snapshot, stop);
-            return new SavedPart(file, header, extents, open);
+            if (header.Repeats is not { } repeats)
+                return new SavedPart(file, header, extents, open);
+
+            using IFileReader earlier = await open(repeats.Snapshot, stop);
+            SnapshotHeader original = (await ReadHeaderAsync(earlier, stop)).Header;
+            if ((original.Cut, original.Silo) != (repeats.Cut, header.Silo) || original.Repeats is not null)
+                throw new SnapshotFileException($"{file.Name} refers to {earlier.Name}, which has been replaced");
+            extents = await ReadIndexAsync(earlier, repeats.Snapshot, stop);
+            return new SavedPart(file, header.CompletedBy(original), extents, open) { Original = repeats.Snapshot };
         }
         catch
         {
@@ -80,7 +94,7 @@ internal sealed partial class SavedPart : IDisposable
             .GetResult();
 
         // Its own file may have been renamed.
-        string PathOf(ulong number) => number == part!.Header.Snapshot ? path : pathOf(number);
+        string PathOf(ulong number) => number == part?.Header.Snapshot ? path : pathOf(number);
     }
 
     public static async Task<(SnapshotHeader Header, int Length)> ReadHeaderAsync(
@@ -96,6 +110,31 @@ internal sealed partial class SavedPart : IDisposable
         return length > 0 && SnapshotFormat.ReadHeader(bytes.AsSpan(0, read), out wrong) is { } header
             ? (header, length)
             : throw new SnapshotFileException($"{file.Name} {wrong}");
+    }
+
+    /// <summary>The <see cref="Original"/> of a local file, without reading that; 0 also on errors.</summary>
+    public static ulong OriginalOf(ISnapshotDisk disk, string path)
+    {
+        return ReadAsync().GetAwaiter().GetResult();
+
+        async Task<ulong> ReadAsync()
+        {
+            try
+            {
+                using IFileReader file = disk.Open(path);
+                byte[] front = new byte[SnapshotFormat.Block];
+                int read = await file.ReadAsync(front, 0, default);
+                if (!SnapshotFormat.IsRepeat(front.AsSpan(0, read)))
+                    return 0;
+                SnapshotHeader header = (await ReadHeaderAsync(file, default)).Header;
+                await ReadIndexAsync(file, header.Snapshot, default);
+                return header.Repeats?.Snapshot ?? 0;
+            }
+            catch (SnapshotFileException)
+            {
+                return 0;
+            }
+        }
     }
 
     public bool Covers(ShardId shard) => _shards.Contains(shard);

@@ -17,6 +17,7 @@ internal sealed class SnapshotCatalog
     public SnapshotCatalog(IEnumerable<string> places, List<string> wrong)
     {
         var entries = new Dictionary<(Guid, ulong), CatalogEntry>();
+        List<(string Path, SnapshotHeader Header)> repeats = [];
         foreach (string path in places.SelectMany(place => FilesOf(place, wrong)).DistinctBy(Path.GetFullPath))
         {
             try
@@ -25,6 +26,10 @@ internal sealed class SnapshotCatalog
                 SnapshotHeader header = SavedPart.ReadHeaderAsync(file, default).GetAwaiter().GetResult().Header;
                 if (!entries.TryGetValue((header.ClusterId, header.Cut), out CatalogEntry? entry))
                     entries.Add((header.ClusterId, header.Cut), entry = new CatalogEntry(header, []));
+                else if (entry.Header.Repeats is not null && header.Repeats is null)
+                    entries[(header.ClusterId, header.Cut)] = entry with { Header = header };
+                if (header.Repeats is not null)
+                    repeats.Add((path, header));
                 entry.Files.Add(new CatalogFile(path, header.Silo, file.Length));
             }
             catch (SnapshotFileException e)
@@ -32,11 +37,22 @@ internal sealed class SnapshotCatalog
                 wrong.Add(e.Message);
             }
         }
+        foreach ((string path, SnapshotHeader header) in repeats)
+        {
+            (ulong number, ulong cut) = header.Repeats!.Value;
+            (Guid, ulong) key = (header.ClusterId, header.Cut);
+            if (entries.GetValueOrDefault((header.ClusterId, cut))?.Header is { Repeats: null } original)
+                entries[key] = entries[key] with { Header = header.CompletedBy(original) };
+            else
+                wrong.Add($"{path} needs {SnapshotFiles.Beside(path, number)} too; pass the whole directory");
+        }
+
         // Within a cluster the numbers tell the order, because a clock may have been set back.
         Entries =
         [
             .. entries
-                .Values.GroupBy(static it => it.Header.ClusterId)
+                .Values.Where(static it => it.Header.Repeats is null)
+                .GroupBy(static it => it.Header.ClusterId)
                 .OrderByDescending(static cluster => cluster.Max(static it => it.Header.TimeMs))
                 .SelectMany(static cluster => cluster.OrderByDescending(static it => it.Header.Snapshot)),
         ];

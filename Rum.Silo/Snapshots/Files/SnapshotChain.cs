@@ -27,6 +27,12 @@ internal sealed class SnapshotChain
     /// <summary>The files to which it may refer.</summary>
     public IEnumerable<ulong> Files => _files.Keys;
 
+    /// <summary>How many extents have pages.</summary>
+    public int Extents => _extents.Count;
+
+    /// <summary>Whether all its files are as they were written, and young enough to refer to.</summary>
+    public bool IsFresh(ISnapshotDisk disk, long nowMs) => _files.Values.All(it => IsFresh(it, disk, nowMs));
+
     /// <summary>Starts the chain of the next snapshot, and chooses the files to which that may refer.</summary>
     public SnapshotChain Continue(
         ISnapshotDisk disk,
@@ -46,7 +52,7 @@ internal sealed class SnapshotChain
             from it in live
             let file = _files[it.Key]
             where it.Value * 2 >= file.Pages && it.Value * Layout.PageSize * 4 >= file.Stat?.Length
-            where nowMs - file.WrittenMs < AgeMax.TotalMilliseconds && disk.Stat(file.Path) == file.Stat
+            where IsFresh(file, disk, nowMs)
             where suspects?.Contains(it.Key) != true
             orderby it.Value descending, it.Key
             select it.Key;
@@ -97,9 +103,15 @@ internal sealed class SnapshotChain
     /// <summary>The snapshot's file is complete and durable.</summary>
     public void Finish(ISnapshotDisk disk, ulong snapshot, string path, long pages, long nowMs)
     {
+        IEnumerable<ulong> used = _extents.Values.SelectMany(static it => it.Saved.Pieces).Select(static it => it.File);
+        foreach (ulong unused in _files.Keys.Except(used).ToArray())
+            _files.Remove(unused);
         _files[snapshot] = new Link(path, disk.Stat(path), pages, nowMs);
         _before = null;
     }
+
+    private static bool IsFresh(Link file, ISnapshotDisk disk, long nowMs) =>
+        nowMs - file.WrittenMs < AgeMax.TotalMilliseconds && disk.Stat(file.Path) == file.Stat;
 
     private bool IsInUsableFiles(Extent extent)
     {

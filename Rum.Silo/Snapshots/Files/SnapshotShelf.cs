@@ -15,6 +15,7 @@ internal sealed class SnapshotShelf(ISnapshotDisk disk, string directory, TimePr
 
     // The files to which each file refers. Only the task that calls Leftovers uses it.
     private readonly Dictionary<string, ulong[]> _sources = [];
+    private (string Original, ulong[] Sources) _repeated = ("", []);
 
     public ISnapshotDisk Disk => disk;
 
@@ -54,6 +55,9 @@ internal sealed class SnapshotShelf(ISnapshotDisk disk, string directory, TimePr
         Enumerable
             .Range(0, SnapshotFiles.RepairsMax + 1)
             .Sum(repair => Stat(view, SnapshotFiles.Repair(snapshot, repair))?.Length ?? 0);
+
+    /// <inheritdoc cref="SavedPart.OriginalOf"/>
+    public ulong OriginalOf(ClusterView view, ulong snapshot) => SavedPart.OriginalOf(disk, Find(view, snapshot));
 
     public SavedPart Open(string path) => SavedPart.Open(disk, path, number => SnapshotFiles.Beside(path, number));
 
@@ -133,7 +137,12 @@ internal sealed class SnapshotShelf(ISnapshotDisk disk, string directory, TimePr
         {
             if (_sources.TryGetValue(path, out ulong[]? known))
                 return known;
+            ulong original = SavedPart.OriginalOf(disk, path);
+            if (original != 0 && _repeated.Original == SnapshotFiles.Beside(path, original))
+                return _sources[path] = _repeated.Sources;
             using SavedPart part = Open(path);
+            if (original != 0)
+                _repeated = (SnapshotFiles.Beside(path, original), [.. part.Files]);
             return _sources[path] = [.. part.Files];
         }
         catch (SnapshotFileException)

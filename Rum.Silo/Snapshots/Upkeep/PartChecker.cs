@@ -13,6 +13,9 @@ internal sealed class PartChecker(SnapshotShelf shelf)
 {
     private readonly Dictionary<ulong, Finding> _findings = [];
 
+    // The last part that repeats an earlier file and was intact. It vouches for further repeats of that file.
+    private (ulong Original, Finding Finding)? _repeated;
+
     // True while the suspect blocks and the files stay as they were.
     private sealed record Finding(
         int Revision,
@@ -50,6 +53,8 @@ internal sealed class PartChecker(SnapshotShelf shelf)
             if ((now.Files[file] = shelf.Stat(view, file)) is null && repair > 0)
                 break;
         }
+        if (before is null && IsVouchedFor(view, holding, now))
+            return (_findings[holding.Snapshot] = now).Bad;
         try
         {
             using SavedPart part = shelf.Open(view, self, holding.Snapshot);
@@ -68,6 +73,17 @@ internal sealed class PartChecker(SnapshotShelf shelf)
                 else if (await FindDamageAsync(part, doubted, stop) is { } damage)
                     now.Bad[shard] = damage;
             }
+            if (part.Original != 0)
+                _repeated =
+                    now.Bad.Count > 0 || IsRepaired(holding, now)
+                        ? null
+                        : (
+                            part.Original,
+                            now with
+                            {
+                                Files = part.Files.ToDictionary(static it => it, it => now.Files[it]),
+                            }
+                        );
         }
         catch (SnapshotFileException e)
         {
@@ -86,6 +102,7 @@ internal sealed class PartChecker(SnapshotShelf shelf)
     /// <summary>Has everything checked again: errors can come and go without any change to a file.</summary>
     public void Expire()
     {
+        _repeated = null;
         foreach ((ulong snapshot, Finding finding) in _findings.ToArray())
             _findings[snapshot] = finding with { Revision = -1 };
     }
@@ -96,6 +113,27 @@ internal sealed class PartChecker(SnapshotShelf shelf)
         foreach (ulong gone in _findings.Keys.Except(snapshots).ToArray())
             _findings.Remove(gone);
     }
+
+    // If so, it adds the earlier files to the finding.
+    private bool IsVouchedFor(ClusterView view, Holding holding, Finding now)
+    {
+        if (
+            _repeated is not (ulong original, Finding known)
+            || known.Revision != now.Revision
+            || holding.Bad.Count > 0
+            || IsRepaired(holding, now)
+            || !known.Shards.SequenceEqual(holding.Shards)
+            || known.Files.Any(it => shelf.Stat(view, it.Key) != it.Value)
+            || shelf.OriginalOf(view, holding.Snapshot) != original
+        )
+            return false;
+        foreach (ulong file in known.Files.Keys)
+            now.Files[file] = known.Files[file];
+        return true;
+    }
+
+    private static bool IsRepaired(Holding holding, Finding finding) =>
+        finding.Files[SnapshotFiles.Repair(holding.Snapshot, 1)] is not null;
 
     private async Task<string?> FindDamageAsync(SavedPart part, IEnumerable<BlockPlace> places, CancellationToken stop)
     {

@@ -22,4 +22,13 @@ public sealed class ModelClusterTests
             return cluster.Council.Leader.Counters.Decrees - before;
         }
     }
+
+    [Fact]
+    public void For_an_unchanged_snapshot_a_silo_fetches_only_its_shards()
+    {
+        using var cluster = new ModelCluster(5, 2000, shards: 64, copies: 2);
+        Assert.InRange(cluster.Snapshot(), 70_000, 100_000);
+        cluster.RunProgram();
+        Assert.InRange(cluster.Snapshot(), 1, 300);
+    }
 }

@@ -47,24 +47,13 @@ public sealed class ManySegmentsTests : IAsyncDisposable
         // Each is as long as the state: one for every so many segments would write a million of them a hundred times.
         Assert.InRange(counters["rum.council.checkpoints"], 0, 12);
 
-        await DecideAsync(default, new BeginSnapshot("all", 1));
-        SnapshotInfo? snapshot = null;
-        await Eventually.Async(
-            async () =>
-            {
-                snapshot = (
-                    (SnapshotsAnswer)await _silo.Council.AskAsync(new ListSnapshots(), default)
-                ).Snapshots.Single();
-                return snapshot.State is SnapshotState.Complete or SnapshotState.Failed;
-            },
-            "the snapshot has ended",
-            () => $"{snapshot}",
-            TimeSpan.FromMinutes(Soak.Or(3, 60))
-        );
+        SnapshotInfo snapshot = await SnapshotAsync(1);
         Assert.Equal(
             (SnapshotState.Complete, s_count, (long)s_count),
-            (snapshot!.State, snapshot.Segments, snapshot.Parts.Sum(static part => part.Pages))
+            (snapshot.State, snapshot.Segments, snapshot.Parts.Sum(static part => part.Pages))
         );
+
+        Assert.InRange((await SnapshotAsync(2)).Parts.Single().Bytes, 1, 5 * Layout.PageSize);
 
         int freed = s_count / 2;
         await EachAsync(freed, i => new Free(_session, made[i].Segment, UInt128.Zero));
@@ -104,6 +93,23 @@ public sealed class ManySegmentsTests : IAsyncDisposable
         _silo = SiloNode.Create(settings, NullLoggerFactory.Instance);
         _runs = _silo.RunAsync(static () => { }, _stop.Token);
         await _silo.Membership.Serving.WaitAsync(Eventually.Patience);
+    }
+
+    private async Task<SnapshotInfo> SnapshotAsync(int number)
+    {
+        await DecideAsync(default, new BeginSnapshot("", number));
+        SnapshotInfo? snapshot = null;
+        await Eventually.Async(
+            async () =>
+            {
+                snapshot = ((SnapshotsAnswer)await _silo!.Council.AskAsync(new ListSnapshots(), default)).Snapshots[^1];
+                return snapshot.State is SnapshotState.Complete or SnapshotState.Failed;
+            },
+            "the snapshot has ended",
+            () => $"{snapshot}",
+            TimeSpan.FromMinutes(Soak.Or(3, 60))
+        );
+        return snapshot!;
     }
 
     private async Task StopAsync()

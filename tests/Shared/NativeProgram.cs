@@ -34,7 +34,9 @@ internal sealed class NativeProgram : TestProcess
             source,
             "-o",
             program,
-            library,
+            // By name, so that LD_LIBRARY_PATH can select the library of a release.
+            $"-L{AppContext.BaseDirectory}",
+            "-lrum",
             $"-Wl,-rpath,{AppContext.BaseDirectory}",
         ];
         using Process gcc = Process.Start(new ProcessStartInfo("gcc", arguments) { RedirectStandardError = true })!;

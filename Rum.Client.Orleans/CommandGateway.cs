@@ -71,14 +71,14 @@ internal sealed class CommandGateway : IControlSink, IAsyncDisposable
         {
             if (
                 !RequestCodec.TryDecode(request.Payload, out CouncilRequest? decoded)
-                || decoded is not CommandRequest command
+                || decoded is not (CommandRequest or ListNames or ShowSegment)
             )
             {
                 Answer(
                     request,
                     new CouncilAnswer(
                         RumError.InvalidArgument,
-                        "this gateway forwards only commands; send other requests to a silo",
+                        "this gateway does not forward this request; send it to a silo",
                         0,
                         0
                     )
@@ -86,7 +86,7 @@ internal sealed class CommandGateway : IControlSink, IAsyncDisposable
             }
             else if (_memory.TryBegin(request, out CouncilAnswer? known))
             {
-                _ = CarryAsync(request, command);
+                _ = CarryAsync(request, decoded);
             }
             else if (known is not null)
             {
@@ -95,14 +95,15 @@ internal sealed class CommandGateway : IControlSink, IAsyncDisposable
         }
     }
 
-    private async Task CarryAsync(ControlRequest request, CommandRequest command)
+    private async Task CarryAsync(ControlRequest request, CouncilRequest decoded)
     {
         CouncilAnswer? answer = null;
         try
         {
-            answer = await TryGrainsAsync(command).ConfigureAwait(false)
+            var command = decoded as CommandRequest;
+            answer = (command is null ? null : await TryGrainsAsync(command).ConfigureAwait(false))
                 ?? await _silos
-                    .AskAsync(command, command.Id.Session, request.Generation, _stop.Token)
+                    .AskAsync(decoded, command?.Id.Session ?? default, request.Generation, _stop.Token)
                     .ConfigureAwait(false);
         }
         catch (OperationCanceledException)
@@ -117,8 +118,11 @@ internal sealed class CommandGateway : IControlSink, IAsyncDisposable
 
     private async Task<CouncilAnswer?> TryGrainsAsync(CommandRequest command)
     {
-        // Cloning has no grain call.
-        if (command.Command is CloneCommand || Environment.TickCount64 < Volatile.Read(ref _bypassUntilMs))
+        // Clients have no grain calls for these. A silo takes a publication to its grain.
+        if (
+            command.Command is CloneCommand or VersionCommand
+            || Environment.TickCount64 < Volatile.Read(ref _bypassUntilMs)
+        )
             return null;
         using var patience = CancellationTokenSource.CreateLinkedTokenSource(_stop.Token);
         patience.CancelAfter(GrainPatience);

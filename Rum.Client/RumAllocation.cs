@@ -88,6 +88,22 @@ public readonly record struct RumAllocation
     /// <inheritdoc/>
     public override int GetHashCode() => HashCode.Combine(Key, SiloAt(0), Sparse, Copies, AcrossRacks);
 
+    /// <summary>The allocation of a draft, with the name that it is for.</summary>
+    internal static RumAllocation OfDraft(string name, RumAllocation allocation)
+    {
+        SegmentKey key = SegmentKey.FromName(name);
+        return allocation.Key.IsAnonymous || allocation.Key == key
+            ? allocation with
+            {
+                Key = key,
+                Name = name,
+            }
+            : throw new ArgumentException(
+                "The allocation has another name than the draft; leave its key out.",
+                nameof(allocation)
+            );
+    }
+
     internal ushort SiloAt(int index) =>
         Silos.Count > 0 ? (index < Silos.Count ? Silos[index] : (ushort)0)
         : index == 0 ? Silo

@@ -19,7 +19,7 @@ namespace Rum;
 /// (<see cref="RumSegment.DangerousGetSpan"/>) holds up every garbage collection of the process, and with it every
 /// thread, until its page is there.
 /// </remarks>
-public sealed class RumClient : IAsyncDisposable
+public sealed partial class RumClient : IAsyncDisposable
 {
     // How long a call that met the end of its session waits for the client to notice it too.
     private static readonly TimeSpan LossPatience = TimeSpan.FromSeconds(2);
@@ -124,14 +124,15 @@ public sealed class RumClient : IAsyncDisposable
     ) => OpenAsync(name, SegmentKind.Segment, access, cancellationToken);
 
     /// <summary>Deletes a named segment and its bytes. False: there was none.</summary>
-    /// <exception cref="SegmentBusyException">A session has it open.</exception>
+    /// <remarks>A published name is deleted at once, and its readers keep their versions.</remarks>
+    /// <exception cref="SegmentBusyException">It is not published, and a session has it open.</exception>
     public async ValueTask<bool> DeleteAsync(SegmentKey key, CancellationToken cancellationToken = default)
     {
         if (key.IsAnonymous)
             throw new ArgumentException("A segment key must not be zero.", nameof(key));
         return await CallAsync(
                 session =>
-                    session.HasSegment(segment => segment.Key == key)
+                    session.HasSegment(segment => segment.Key == key && !segment.IsPublished)
                         ? throw RumErrors.Create(
                             RumError.SegmentBusy,
                             $"This client has the segment {key} open. Dispose it first."

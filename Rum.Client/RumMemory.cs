@@ -146,6 +146,45 @@ public static class RumMemory
         return length;
     }
 
+    /// <summary>
+    /// Maps a new version of a name, filled with zeros, as <see cref="RumClient.CreateDraftAsync"/> does.
+    /// <see cref="Free(nint)"/> discards it.
+    /// </summary>
+    public static nint AllocDraft(long size, string name, RumAllocation allocation = default)
+    {
+        ArgumentOutOfRangeException.ThrowIfLessThan(size, 1);
+        RumErrors.ThrowOnFailure(Calls.Draft(size, RumAllocation.OfDraft(name, allocation), out NativeSegment draft));
+        return draft.Address;
+    }
+
+    /// <summary>Maps a new version of a name as a copy-on-write clone of its current segment.</summary>
+    public static nint CloneDraft(string name, out long length)
+    {
+        RumErrors.ThrowOnFailure(Calls.Draft(0, RumAllocation.Named(name), out NativeSegment draft));
+        length = draft.Length;
+        return draft.Address;
+    }
+
+    /// <summary>Flushes, unmaps and publishes a draft, and returns its version. It is freed if that fails.</summary>
+    /// <exception cref="SegmentChangedException">The name has changed since the draft was begun.</exception>
+    /// <exception cref="SegmentBusyException">The name has a writer.</exception>
+    public static ulong Publish(nint draft)
+    {
+        RumErrors.ThrowOnFailure(LibRum.rum_client_publish(draft, 0, out ulong version));
+        return version;
+    }
+
+    /// <summary>
+    /// Waits until a name has a published version other than <paramref name="version"/> (begin with 0), and maps it
+    /// read-only until <see cref="Close"/>. Returns 0 after the timeout, which may be infinite.
+    /// </summary>
+    public static nint GetNext(string name, ref ulong version, out long length, TimeSpan timeout)
+    {
+        length = 0;
+        nint next = LibRum.rum_open_next($"{SegmentKey.FromName(name)}", ref version, ref length, timeout.TotalSeconds);
+        return Calls.Handle(next) == (int)RumError.Timeout ? 0 : Result(next);
+    }
+
     /// <summary>Flushes and unmaps a named segment, which stays at the silos.</summary>
     public static void Close(nint address) => RumErrors.ThrowOnFailure(LibRum.rum_close(address));
 

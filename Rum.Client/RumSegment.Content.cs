@@ -27,7 +27,12 @@ public sealed partial class RumSegment
     /// <summary>What messages call it.</summary>
     internal string Title => Tag?.KnownName is { } name ? $"segment '{UserText.Printable(name)}'" : $"{Id}";
 
+    /// <summary>A draft has the name that it is for, but no key yet.</summary>
+    internal bool IsDraft => Key.IsAnonymous && Tag is not null;
+
     private SegmentTag? Tag { get; init; }
+
+    private SegmentKind Kind => Content is null ? SegmentKind.Segment : SegmentKind.Dictionary;
 
     internal static ValueTask<RumSegment> AllocateAsync(
         ClientSession session,
@@ -68,6 +73,28 @@ public sealed partial class RumSegment
         }
 
         int Open(out NativeSegment mapped) => Calls.Open(key, tag, access, out mapped);
+    }
+
+    /// <inheritdoc cref="Calls.Draft"/>
+    internal static ValueTask<RumSegment> DraftAsync(
+        ClientSession session,
+        long bytes,
+        RumAllocation named,
+        CancellationToken cancellationToken
+    )
+    {
+        return MapAsync(session, "draft", Draft, default, named.Tag, RumAccess.Write, cancellationToken);
+
+        int Draft(out NativeSegment mapped) => Calls.Draft(bytes, named, out mapped);
+    }
+
+    /// <summary>Disposes a draft by publishing it.</summary>
+    internal async Task PublishAsync()
+    {
+        Task? publishing = null;
+        await _disposal.RunAsync(() => publishing = CloseAsync(publishes: true)).ConfigureAwait(false);
+        if (publishing is null)
+            throw Unusable();
     }
 
     /// <summary>Whether a part of it lies in a shard that the client knows to be lost.</summary>
@@ -247,11 +274,11 @@ public sealed partial class RumSegment
             _ = Task.Run(() => SegmentContents.Release(this, content));
     }
 
-    private async Task CloseContentAsync(ISegmentContent content)
+    private async Task CloseContentAsync(ISegmentContent content, bool publishes)
     {
         try
         {
-            if (!Key.IsAnonymous && Access == RumAccess.Write)
+            if (publishes || (!Key.IsAnonymous && Access == RumAccess.Write))
                 await content.FlushAsync(CancellationToken.None).ConfigureAwait(false);
         }
         finally

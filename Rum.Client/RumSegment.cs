@@ -37,6 +37,7 @@ public sealed partial class RumSegment : IAsyncDisposable, ISessionHandle
         Key = key;
         Access = access;
         IsMappedReadOnly = mapped.ReadOnly != 0;
+        IsPublished = mapped.Published != 0;
     }
 
     /// <summary>Bytes.</summary>
@@ -50,6 +51,9 @@ public sealed partial class RumSegment : IAsyncDisposable, ISessionHandle
 
     /// <summary>What it was opened for.</summary>
     public RumAccess Access { get; }
+
+    /// <summary>Whether it is a published version, which never changes. <see cref="Id"/> is its number.</summary>
+    public bool IsPublished { get; }
 
     /// <summary>Returns when every store to it made before the call is on the silos.</summary>
     public ValueTask FlushAsync(CancellationToken cancellationToken = default) =>
@@ -128,7 +132,7 @@ public sealed partial class RumSegment : IAsyncDisposable, ISessionHandle
     /// </summary>
     /// <param name="key">The clone's key, which exists only once the clone is complete; default: anonymous.</param>
     /// <param name="cancellationToken">Ends the waiting; a clone that is completed afterwards is freed again.</param>
-    /// <exception cref="SegmentReadOnlyException">This segment is not open for writing.</exception>
+    /// <exception cref="SegmentReadOnlyException">It is neither open for writing nor published.</exception>
     /// <exception cref="SegmentExistsException">There is a segment with that key.</exception>
     /// <exception cref="OutOfRemoteMemoryException">It exceeds the silos' capacity or the quota.</exception>
     /// <exception cref="RumException">A silo is older than RUM 0.2.</exception>
@@ -142,11 +146,9 @@ public sealed partial class RumSegment : IAsyncDisposable, ISessionHandle
 
     private async ValueTask<RumSegment> CloneAsync(SegmentKey key, string name, CancellationToken cancellationToken)
     {
-        SegmentTag? tag = key.IsAnonymous
-            ? null
-            : SegmentTag.Of(name, Content is null ? SegmentKind.Segment : SegmentKind.Dictionary);
+        SegmentTag? tag = key.IsAnonymous ? null : SegmentTag.Of(name, Kind);
         cancellationToken.ThrowIfCancellationRequested();
-        if (Access == RumAccess.Read)
+        if (Access == RumAccess.Read && !IsPublished)
             throw RumErrors.Create(RumError.ReadOnly, $"{Title} is open read-only and cannot be cloned.");
         if (Content is { } content)
             await content.FlushAsync(cancellationToken).ConfigureAwait(false);
@@ -167,7 +169,7 @@ public sealed partial class RumSegment : IAsyncDisposable, ISessionHandle
 
     async ValueTask ISessionHandle.EndAsync()
     {
-        await _disposal.RunAsync(CloseAsync).ConfigureAwait(false);
+        await _disposal.RunAsync(() => CloseAsync()).ConfigureAwait(false);
         if (Interlocked.Exchange(ref _unreported, null) is { } failure)
             throw failure;
     }
@@ -180,21 +182,23 @@ public sealed partial class RumSegment : IAsyncDisposable, ISessionHandle
             await CloseAsync().ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         });
 
-    private async Task CloseAsync()
+    private async Task CloseAsync(bool publishes = false)
     {
+        SegmentKind? publishAs = null;
         try
         {
             if (Content is { } content && !_closed)
                 // On another thread, because a writer may hold the content's lock while a silo is away.
-                await Task.Run(() => CloseContentAsync(content)).ConfigureAwait(false);
+                await Task.Run(() => CloseContentAsync(content, publishes)).ConfigureAwait(false);
+            publishAs = publishes ? Kind : null;
         }
         finally
         {
-            await UnmapAsync().ConfigureAwait(false);
+            await UnmapAsync(publishAs).ConfigureAwait(false);
         }
     }
 
-    private async Task UnmapAsync()
+    private async Task UnmapAsync(SegmentKind? publishAs)
     {
         await _changing.WaitAsync().ConfigureAwait(false);
         bool mapped = !_closed;
@@ -208,11 +212,9 @@ public sealed partial class RumSegment : IAsyncDisposable, ISessionHandle
             if (mapped && Access == RumAccess.Write)
                 EndView();
             if (mapped)
-                await _session
-                    .Waiters.RunAsync(new ControlCall(() => LibRum.rum_close(_address)), CancellationToken.None)
-                    .ConfigureAwait(false);
+                await _session.Waiters.RunAsync(new ControlCall(Unmap), CancellationToken.None).ConfigureAwait(false);
         }
-        catch (RumException) when (Key.IsAnonymous || Access == RumAccess.Read)
+        catch (RumException) when (publishAs is null && (Key.IsAnonymous || Access == RumAccess.Read))
         {
             // Nothing is lost that anyone could still want: the session's end frees it.
         }
@@ -220,6 +222,9 @@ public sealed partial class RumSegment : IAsyncDisposable, ISessionHandle
         {
             _session.Remove(this);
         }
+
+        int Unmap() =>
+            publishAs is { } kind ? LibRum.rum_client_publish(_address, (int)kind, out _) : LibRum.rum_close(_address);
     }
 
     // Without a length: the whole segment, however another thread resizes it.

@@ -81,4 +81,7 @@ public enum RumError : ushort
 
     /// <summary>The key of this program doesn't allow it: it is another tenant's, or for operators or silos.</summary>
     Forbidden = 24,
+
+    /// <summary>A draft was not published, because its name has changed since the draft was begun.</summary>
+    SegmentChanged = 25,
 }

@@ -49,6 +49,7 @@ internal enum GrainCall
     SegmentClose,
     SegmentResize,
     SegmentCharge,
+    SegmentPublish,
     SegmentNotify,
     SegmentFree,
     SessionOpen,

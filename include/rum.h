@@ -151,12 +151,13 @@ void *rum_alloc_segment_on(size_t size, const HASH_TYPE *key, const Location *lo
  * until either segment is written, and either may be freed first. The clone has the source's size, copies and silos,
  * and needs as much capacity and quota (OutOfMemory). Its key exists only once it is complete. The call waits for
  * shards that are being re-replicated, and fails with Incompatible while any silo is older than RUM 0.2.
+ * A published version can be cloned although it is open read-only.
  */
 void *rum_clone(const void *source, const HASH_TYPE *key);
 
 /*
  * Frees a named segment by its key; SegmentBusy while others have it open, for reading too. The pointer is where it is
- * mapped; the location is not needed to find it.
+ * mapped; the location is not needed to find it. A published name is deleted at once, and its readers keep it.
  */
 int rum_free_hash(void *pointer, HASH_TYPE key);
 int rum_free_location_hash(Location location, HASH_TYPE key);
@@ -206,6 +207,48 @@ typedef struct rum_segment_state {
  * answered for 10 s, and Incompatible if a silo is older than RUM 0.4. At most 256 threads can wait at a time.
  */
 int rum_watch(const char *name, rum_segment_state *state, double wait_seconds);
+
+/*
+ * Publishing (docs/using/publishing.md): a writer builds a draft that no other program sees, and makes it the name's
+ * version in one step. A published version never changes, and refuses RUM_WRITE with ReadOnly. A reader keeps the
+ * version that it opened until rum_close, even if the name is published again or deleted. These calls fail with
+ * Incompatible while a silo is older than RUM 0.4.
+ *
+ * rum_draft maps a draft of zeros, with a name and flags as in rum_create. rum_draft_clone maps a copy-on-write clone
+ * of the name's segment, and sets *size (may be NULL). Both fail with SegmentBusy while the name has a writer.
+ * rum_realloc resizes a draft. rum_free, rum_close and the end of the process discard it.
+ */
+void *rum_draft(const char *name, size_t size, unsigned flags);
+void *rum_draft_clone(const char *name, size_t *size);
+
+/*
+ * Flushes, unmaps and publishes a draft, and sets *version (may be NULL). No thread may use the draft any more, and it
+ * is discarded if the call fails. SegmentBusy: the name has a writer. SegmentChanged: it was created, replaced, opened
+ * for writing or deleted after the draft was begun. The call waits for absent silos (RUM_FAULT_TIMEOUT).
+ */
+int rum_publish(void *draft, uint64_t *version);
+
+/*
+ * Waits until the name has a published version other than *version (begin with 0), maps it read-only, and sets *version
+ * and *size (may be NULL). It skips versions that are already superseded or have lost pages. Close each result with
+ * rum_close. wait_seconds and errors are as in rum_watch.
+ */
+void *rum_open_next(const char *name, uint64_t *version, size_t *size, double wait_seconds);
+
+typedef struct rum_name_info {
+    uint64_t version;            /* as in rum_segment_state */
+    uint64_t size;               /* in bytes */
+    int published;               /* 1 for a published version, 0 for an ordinary segment */
+    char name[RUM_NAME_MAX + 1]; /* the key's hex digits if no name is stored */
+    char kind[16];               /* "segment", "dictionary", "file store", "disk" or "map" */
+    HASH_TYPE key;
+} rum_name_info;
+
+/*
+ * Calls each with the names of this program's tenant that begin with prefix (NULL: all), in the order of their bytes,
+ * until it returns something other than 0. A program without a tenant gets the names that have none.
+ */
+int rum_list_names(const char *prefix, int (*each)(void *state, const rum_name_info *info), void *state);
 
 /* Writes a mapped segment back and unmaps it; one that was opened more than once, at its last close. A named segment
  * stays in the silos. After Timeout (with RUM_FAULT_TIMEOUT) it is mapped still. */

@@ -37,6 +37,32 @@ public sealed partial class RumDictionary<TKey, TValue>
         return await OwnAsync(segment, options, header).ConfigureAwait(false);
     }
 
+    /// <summary>
+    /// Makes an empty dictionary in a draft, whose length and bytes it replaces. Publishing the draft flushes it.
+    /// </summary>
+    /// <param name="draft">It stays its owner's.</param>
+    /// <param name="capacity">Entries expected; it grows beyond.</param>
+    /// <param name="options">A comparer or a serializer.</param>
+    /// <param name="cancellationToken">Ends the waiting.</param>
+    public static async ValueTask<RumDictionary<TKey, TValue>> CreateInAsync(
+        RumDraft draft,
+        long capacity = 0,
+        RumDictionaryOptions<TKey>? options = null,
+        CancellationToken cancellationToken = default
+    )
+    {
+        ArgumentNullException.ThrowIfNull(draft);
+        RumSegment segment = draft.Segment;
+        if (segment.Content is not null)
+            throw new InvalidOperationException("A dictionary is already open in this draft; clear that one instead.");
+        RumDictionaryOptions<TKey> chosen = options ?? new();
+        DictionaryHeader header = HashTable<TKey, TValue>.NewHeader(chosen, capacity);
+        await segment.ResizeAsync(HashTable<TKey, TValue>.BytesFor(header), cancellationToken).ConfigureAwait(false);
+        await segment.DiscardAsync(0, segment.Length, cancellationToken).ConfigureAwait(false);
+        return await Task.Run(() => new RumDictionary<TKey, TValue>(segment, false, chosen, header), cancellationToken)
+            .ConfigureAwait(false);
+    }
+
     /// <summary>Uses the dictionary in a segment, which stays its owner's. Flushing the segment flushes it.</summary>
     /// <exception cref="InvalidDataException">The segment holds none, or one of other types.</exception>
     public static RumDictionary<TKey, TValue> Open(RumSegment segment) => Open(segment, new());

@@ -29,6 +29,9 @@ internal static partial class RumClientLog
     [LoggerMessage(7005, LogLevel.Error, "The shutdown timed out while waiting for the silos. See 'rum status'.")]
     internal static partial void ShutdownTimedOut(ILogger logger);
 
+    [LoggerMessage(7006, LogLevel.Warning, "Still waiting for the next version of '{Name}': {Cause}")]
+    internal static partial void FollowWaits(ILogger logger, string name, string cause);
+
     [LoggerMessage(7010, LogLevel.Debug, "Allocated {Bytes} bytes as segment {Id}.")]
     internal static partial void Allocated(ILogger logger, long bytes, ulong id);
 

@@ -48,6 +48,7 @@ internal static class RumErrors
             RumError.NotFound => new SegmentNotFoundException(error, message),
             RumError.AlreadyExists => new SegmentExistsException(error, message),
             RumError.SegmentBusy => new SegmentBusyException(error, message),
+            RumError.SegmentChanged => new SegmentChangedException(error, message),
             RumError.ReadOnly => new SegmentReadOnlyException(error, message),
             RumError.SessionExpired or RumError.Fenced => new SessionExpiredException(error, message),
             RumError.PinBudgetExceeded => new PinBudgetExceededException(error, message),
@@ -89,6 +90,7 @@ internal static class RumErrors
             RumError.UnknownSilo => "The cluster has no such silo.",
             RumError.Incompatible => "Client and silo use different protocol versions.",
             RumError.Fenced => "A later writer opened the segment.",
+            RumError.SegmentChanged => "The name has changed since the draft was begun.",
             _ => "RUM failed.",
         };
 
@@ -109,7 +111,7 @@ internal static class RumErrors
                 "Dispose the client and reconnect; with AddRumClient, only open the segment again.",
             RumError.ShardLost => "See 'rum status'; restore the segment from a snapshot, or delete it.",
             RumError.PinBudgetExceeded => "Dispose other pins, pin less at once, or raise CacheBytes.",
-            RumError.ReadOnly => "Open it with RumAccess.Write.",
+            RumError.ReadOnly => "Ordinary segments are written with RumAccess.Write, and published ones as drafts.",
             RumError.UnknownSilo => "'rum status' lists the silos.",
             RumError.Internal => "Please report this with the message.",
             _ => "",

@@ -1,3 +1,4 @@
+using System.Runtime.InteropServices;
 using Rum.Core;
 using Rum.Core.Council;
 using Rum.Session;
@@ -12,7 +13,41 @@ internal static unsafe class Calls
     internal static int Allocate(long bytes, in RumAllocation allocation, out NativeSegment segment)
     {
         SegmentTag? tag = allocation.Tag;
-        AllocateRequest request = new()
+        AllocateRequest request = RequestOf(bytes, allocation);
+        fixed (NativeSegment* result = &segment)
+            return LibRum.rum_client_allocate(&request, result, tag?.Name, (int)(tag?.Kind ?? default));
+    }
+
+    /// <summary>With 0 bytes, the draft is a clone of the name's segment.</summary>
+    internal static int Draft(long bytes, in RumAllocation named, out NativeSegment segment)
+    {
+        AllocateRequest request = RequestOf(bytes, named);
+        fixed (NativeSegment* result = &segment)
+            return LibRum.rum_client_draft(&request, result, named.Tag?.Name);
+    }
+
+    internal static int ListNames(string prefix, List<RumNameInfo> names)
+    {
+        NativeName* list = null;
+        int code = LibRum.rum_client_list_names(prefix, &list, out int count);
+        for (NativeName* it = list; code == 0 && it < list + count; it++)
+            names.Add(
+                new RumNameInfo(Text(it->Name), Text(it->Kind))
+                {
+                    Key = SegmentKey.Parse(Text(it->Key)),
+                    Version = it->Version,
+                    Length = it->Size,
+                    IsPublished = it->Published != 0,
+                }
+            );
+        NativeMemory.Free(list);
+        return code;
+
+        static string Text(byte* text) => Marshal.PtrToStringUTF8((nint)text)!;
+    }
+
+    private static AllocateRequest RequestOf(long bytes, in RumAllocation allocation) =>
+        new()
         {
             Bytes = bytes,
             KeyHigh = (ulong)(allocation.Key.Value >> 64),
@@ -34,9 +69,6 @@ internal static unsafe class Calls
             Silo3 = allocation.SiloAt(3),
             Silo4 = allocation.SiloAt(4),
         };
-        fixed (NativeSegment* result = &segment)
-            return LibRum.rum_client_allocate(&request, result, tag?.Name, (int)(tag?.Kind ?? default));
-    }
 
     internal static int Open(SegmentKey key, SegmentTag? tag, RumAccess access, out NativeSegment segment)
     {

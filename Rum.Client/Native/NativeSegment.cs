@@ -18,6 +18,6 @@ internal struct NativeSegment
     /// <summary>1: stores fail.</summary>
     internal int ReadOnly;
 
-    /// <summary>Keeps the size a multiple of 8.</summary>
-    internal int Reserved;
+    /// <summary>1: it is a published version.</summary>
+    internal int Published;
 }

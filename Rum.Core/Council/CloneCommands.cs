@@ -9,8 +9,9 @@ internal abstract record CloneCommand(SessionId Session) : Command
 }
 
 /// <summary>
-/// Creates an empty anonymous segment with the size, shards and write token of <paramref name="Source"/>, whose writer
-/// the session must be. <paramref name="Key"/> is only checked, so that a name in use fails before any work is done.
+/// Creates an empty anonymous segment with the size and shards of <paramref name="Source"/>. The session must be its
+/// writer, or a reader if it is published. <paramref name="Key"/> is only checked, so that a name in use fails before
+/// any work is done.
 /// </summary>
 internal sealed record BeginClone(SessionId Session, SegmentId Source, UInt128 Key) : CloneCommand(Session)
 {

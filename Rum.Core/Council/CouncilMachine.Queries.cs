@@ -153,6 +153,8 @@ public sealed partial class CouncilMachine
                 return _segmentQueries.List(list);
             case ShowSegment show:
                 return _segmentQueries.Show(show);
+            case ListNames list:
+                return _segmentQueries.List(list);
             case GetNames get:
                 return _segmentQueries.StatesOf(get);
             case GetLastWriter get:
@@ -242,6 +244,9 @@ public sealed partial class CouncilMachine
     /// <inheritdoc cref="HolderQueries.AnonymousOf"/>
     public long AnonymousOf(SessionId session) => _holders.AnonymousOf(session);
 
+    /// <summary>Whether a session reads a version that only its readers keep.</summary>
+    internal bool ReadsSuperseded(SessionId session) => _sessions.KeptBy(session).Any(static it => it.IsSuperseded);
+
     /// <inheritdoc cref="Machine.SnapshotProblems"/>
     internal string[] SnapshotProblems() =>
         [.. new SnapshotProblems(_silos, _seats, _snapshots, _copies, _upkeep).All()];
@@ -259,7 +264,7 @@ public sealed partial class CouncilMachine
             Free it => it.Key != UInt128.Zero || IsNamed(it.Segment),
             Resize it => IsNamed(it.Segment),
             ChargeExtents it => IsNamed(it.Segment),
-            _ => command is CommitRestore,
+            _ => command is CommitRestore or PublishDraft,
         };
 
     /// <summary>The form in which a command is logged: with a tag only if all voters can read it.</summary>
@@ -269,7 +274,7 @@ public sealed partial class CouncilMachine
     {
         SegmentTag? tag =
             Level < FeatureLevel.V03 || command.TaggedKey == UInt128.Zero ? null
-            : command is Allocate or CommitClone && nowMs > 0
+            : command is Allocate or CommitClone or PublishDraft && nowMs > 0
                 ? (command.Tag ?? SegmentTag.Unknown) with
                 {
                     CreatedMs = nowMs,

@@ -56,6 +56,7 @@ public sealed partial class CouncilMachine
     private readonly SiloLifecycle _siloLifecycle;
     private readonly SegmentLifecycle _segmentLifecycle;
     private readonly CloneLifecycle _cloneLifecycle;
+    private readonly VersionLifecycle _versionLifecycle;
     private readonly SessionLifecycle _sessionLifecycle;
     private readonly RestoreLifecycle _restoreLifecycle;
     private readonly TenantLifecycle _tenantLifecycle;
@@ -125,6 +126,7 @@ public sealed partial class CouncilMachine
             _restores,
             _segmentLifecycle
         );
+        _versionLifecycle = new(_decrees, _segments, _sessions, _shards, _restores, _segmentLifecycle);
         _sessionLifecycle = new SessionLifecycle(
             _decrees,
             _policy,
@@ -304,6 +306,7 @@ public sealed partial class CouncilMachine
                 or Resize
                 or ChargeExtents
                 or CloneCommand
+                or VersionCommand
                 or OpenRestore
                 or RestoreSegment
                 or ReportRestore
@@ -424,6 +427,9 @@ public sealed partial class CouncilMachine
             Free it => _segmentLifecycle.Execute(it),
             BeginClone it => _cloneLifecycle.Execute(it),
             CommitClone it => _cloneLifecycle.Execute(it),
+            BeginDraft it => _versionLifecycle.Execute(it),
+            PublishDraft it => _versionLifecycle.Execute(it),
+            DiscardDraft it => _versionLifecycle.Execute(it),
             BeginSnapshot it => _snapshots.Execute(it),
             CutSnapshot it => _snapshots.Execute(it),
             SavedSnapshot it => _snapshots.Execute(it),

@@ -26,6 +26,8 @@ internal readonly record struct HeldSegment(
 )
 {
     public DataHealth Health { get; init; }
+
+    public SegmentFlags Flags { get; init; }
 }
 
 internal readonly record struct HeldSession(SessionId Id, string Tenant, string ClientName)

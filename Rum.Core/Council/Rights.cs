@@ -22,7 +22,7 @@ public static class Rights
             CommandRequest { Command: CloseSession close } => OfSession(asker, close.Session),
             CommandRequest
             {
-                Command: Allocate or Open or Close or Resize or ChargeExtents or Free or CloneCommand,
+                Command: Allocate or Open or Close or Resize or ChargeExtents or Free or CloneCommand or VersionCommand,
                 Command.Speaker: { Value: not 0 } speaker
             } => OfSession(asker, speaker),
             Heartbeat beat => OfSession(asker, beat.Session),
@@ -31,6 +31,7 @@ public static class Rights
             // By number only: a name may belong to another tenant's segment.
             ShowSegment show when show.Key == UInt128.Zero && asker.MayUse(show.Segment) => null,
             GetLastWriter get when asker.MayUse(get.Segment) => null,
+            ListNames list => OfSession(asker, list.Session),
             WatchName watch => OfSession(asker, watch.Session),
             _ => $"{WhatOf(request)} is only for operators, and this is a tenant key. "
                 + "Generate an operator key with: rum key operator",

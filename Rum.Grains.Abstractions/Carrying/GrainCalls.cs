@@ -1,6 +1,7 @@
 using System.Collections.Concurrent;
 using Rum.Core;
 using Rum.Core.Council;
+using Rum.Grains.Watching;
 
 namespace Rum.Grains.Carrying;
 
@@ -123,6 +124,8 @@ public sealed class GrainCalls
                         ),
                     opened: false
                 );
+            case PublishDraft publish:
+                return Learn(await PublishAsync(mark, publish, cancellation));
             default:
                 throw new ArgumentException($"{command.GetType().Name} is not a client command.", nameof(command));
         }
@@ -208,6 +211,14 @@ public sealed class GrainCalls
 
     private static OpenSegment CallOf(RequestMark mark, Open open) =>
         new(mark, (byte)open.Mode) { Name = open.Tag?.Name, Kind = (byte)(open.Tag?.Kind ?? default) };
+
+    private Task<SegmentReply> PublishAsync(RequestMark mark, PublishDraft publish, CancellationToken cancellation)
+    {
+        ((SegmentId segment, ulong token), byte kind) = (publish.Base, (byte)(publish.Tag?.Kind ?? default));
+        var call = new PublishSegment(mark, publish.Draft.Value, segment.Value, token, publish.Tag?.Name, kind);
+        var grain = _grains.GetGrain<IPublishedSegment>(GrainKeys.OfSegment(new SegmentKey(publish.Key), default));
+        return RetryAsync(() => grain.PublishAsync(call), static reply => reply.Reply, cancellation);
+    }
 
     private ISessionGrain Session(SessionId session) =>
         _grains.GetGrain<ISessionGrain>(GrainKeys.OfSession(session.Value));

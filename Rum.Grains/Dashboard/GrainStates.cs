@@ -31,6 +31,7 @@ internal sealed class GrainStates(SiloNode node, GrainCouncil council)
             ["Owner"] = await SessionAsync(info.Owner, "none (a named segment outlives sessions)"),
             ["Writer"] = await SessionAsync(info.Writer, "none"),
             ["Readers"] = info.Readers,
+            ["Version"] = VersionFlags.TextOf(info.Flags) ?? "not published",
             ["Home"] = NameOf(node.Membership.Map?.Place(details.FirstShard).Silo ?? default),
             ["Placement"] = details.Places.Select(Describe).ToArray(),
         };

@@ -6,7 +6,7 @@ using Rum.Grains.Watching;
 namespace Rum.Grains.Segments;
 
 /// <content>Its watchers. It stays active while it has any, and takes them along when it migrates.</content>
-internal sealed partial class SegmentGrain : IWatchedSegment, IGrainMigrationParticipant, IDisposable
+internal sealed partial class SegmentGrain : IWatchedSegment, IPublishedSegment, IGrainMigrationParticipant, IDisposable
 {
     private const string WatchersKey = "rum.watchers";
     private static readonly TimeSpan UpkeepEvery = TimeSpan.FromSeconds(1);
@@ -21,6 +21,14 @@ internal sealed partial class SegmentGrain : IWatchedSegment, IGrainMigrationPar
     {
         RefuseLookup();
         return Watchers().SubscribeAsync(observer, new WatchedName(_key.Value, new KeyOwner(asker)), atLeast);
+    }
+
+    /// <inheritdoc/>
+    public Task<SegmentReply> PublishAsync(PublishSegment call)
+    {
+        var expected = new DraftBase(new SegmentId(call.BaseSegment), call.BaseToken);
+        var publish = new PublishDraft(new(call.Mark.Session), new(call.Draft), _key.Value, expected);
+        return DecideAsync(GrainCall.SegmentPublish, call.Mark, publish with { Tag = TagOf(call.Name, call.Kind) });
     }
 
     /// <inheritdoc/>

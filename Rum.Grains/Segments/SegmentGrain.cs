@@ -219,7 +219,7 @@ internal sealed partial class SegmentGrain(
         RefuseLookup();
         counters.Count(call);
         (GrainReply reply, Result? result) = await council.DecideAsync(mark, command);
-        if (result?.Error == RumError.None && command is Allocate or Resize or Free)
+        if (result?.Error == RumError.None && command is Allocate or Resize or Free or PublishDraft)
             _watchers?.Refresh();
         if (result is SegmentResult { Error: RumError.None } opened)
             Stay(opened.Segment, opened.FirstShard);

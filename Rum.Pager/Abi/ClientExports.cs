@@ -263,15 +263,16 @@ internal static unsafe class ClientExports
         }
     }
 
-    private static SegmentTag? TagOf(byte* name, int kind) =>
+    internal static SegmentTag? TagOf(byte* name, int kind) =>
         Marshal.PtrToStringUTF8((nint)name) is { } text ? SegmentTag.Of(text, (SegmentKind)kind) : null;
 
-    private static ClientSegment Describe(MappedSegment segment) =>
+    internal static ClientSegment Describe(MappedSegment segment) =>
         new()
         {
             Address = segment.Address,
             Length = segment.Bytes,
             Id = segment.Segment.Value,
             ReadOnly = segment.Writable ? 0 : 1,
+            Published = segment.IsPublished ? 1 : 0,
         };
 }

@@ -32,5 +32,5 @@ internal struct ClientSegment
     internal long Length;
     internal ulong Id;
     internal int ReadOnly;
-    internal int Reserved;
+    internal int Published;
 }

@@ -50,12 +50,7 @@ internal static unsafe class SegmentExports
     {
         try
         {
-            (UInt128 key, SegmentTag? tag) = Resolve(Arguments.ReadName(name));
-            if (tag is { Name: "" })
-                throw new CallException(
-                    RumError.InvalidArgument,
-                    $"a segment name must be UTF-8 of at most {SegmentTag.NameBytesMax} bytes; choose another."
-                );
+            (UInt128 key, SegmentTag? tag) = ResolveNew(name);
             return ProcessRuntime.Current.Segments.Allocate(
                 size,
                 key,
@@ -91,6 +86,15 @@ internal static unsafe class SegmentExports
         SegmentKey.TryParse(Encoding.Latin1.GetString(name), out SegmentKey key) && !key.IsAnonymous
             ? (key.Value, null)
             : (SegmentKey.FromName(name).Value, SegmentTag.Of(name, SegmentKind.Segment));
+
+    // The name of a new segment must be one that the cluster can store.
+    internal static (UInt128 Key, SegmentTag? Tag) ResolveNew(byte* name) =>
+        Resolve(Arguments.ReadName(name)) is { Tag: not { Name: "" } } storable
+            ? storable
+            : throw new CallException(
+                RumError.InvalidArgument,
+                $"a segment name must be UTF-8 of at most {SegmentTag.NameBytesMax} bytes; choose another."
+            );
 
     private static SiloId SiloAt(RumRuntime runtime, byte* location)
     {

@@ -9,4 +9,7 @@ internal sealed class CallException(RumError error, string message) : Exception(
 {
     /// <summary>The code.</summary>
     public RumError Error { get; } = error;
+
+    /// <summary>Whether a silo of an older release could not read the request.</summary>
+    public bool IsUnreadable { get; init; }
 }

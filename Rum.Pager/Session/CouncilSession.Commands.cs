@@ -56,6 +56,24 @@ internal sealed partial class CouncilSession
     private static long FreeingNsMax(ClusterView view) =>
         (view.Members.Select(static member => member.Capacity).DefaultIfEmpty().Max() >> 30) * 1_000_000_000;
 
+    /// <summary>For a command that may be repeated: waits for an absent council, up to the fault timeout.</summary>
+    public Result ExecuteUntilAnswered(Command command)
+    {
+        long began = MonotonicClock.NowNs;
+        while (true)
+        {
+            try
+            {
+                return Execute(command);
+            }
+            catch (CallException silent) when (silent.Error == RumError.Unavailable)
+            {
+                if (!AwaitRecovery("the council does not answer. The program waits; see 'rum status'", began))
+                    throw;
+            }
+        }
+    }
+
     private Result Carry(Command command, TimeSpan? patience)
     {
         while (true)
@@ -106,7 +124,9 @@ internal sealed partial class CouncilSession
         // A cluster with an older silo stores no tags anyway.
         if (answer is { IsUnreadable: true } && command.Tag is not null)
             return Ask(line, id, command with { Tag = null }, patience);
-        throw answer is null ? NoAnswer(incompatible) : new CallException(answer.Error, answer.Message);
+        throw answer is null
+            ? NoAnswer(incompatible)
+            : new CallException(answer.Error, answer.Message) { IsUnreadable = answer.IsUnreadable };
     }
 
     // After a timeout: a council that still has a leader is busy, not gone.

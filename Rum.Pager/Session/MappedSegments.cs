@@ -5,8 +5,8 @@ namespace Rum.Pager.Session;
 
 /// <summary>
 /// The segments mapped besides the anonymous one: named and pinned ones, each a region of its own. Any thread. Who
-/// opens a key or changes a segment has it for itself until it is done; others who want the same wait, so that nobody
-/// opens what another is closing.
+/// opens or closes a key claims it until the council has answered, so that nobody opens what another is closing. Who
+/// changes a segment takes it, after any claim. A key may have several versions mapped.
 /// </summary>
 internal sealed class MappedSegments
 {
@@ -17,7 +17,8 @@ internal sealed class MappedSegments
 
     private readonly object _lock = new();
     private readonly SortedList<nint, MappedSegment> _byAddress = [];
-    private readonly HashSet<UInt128> _opening = [];
+    private readonly HashSet<UInt128> _claimed = [];
+    private readonly Dictionary<SegmentId, MappedSegment> _byId = [];
     private readonly Dictionary<UInt128, MappedSegment> _byKey = [];
     private long _reservedBytes;
 
@@ -47,43 +48,35 @@ internal sealed class MappedSegments
             return _byAddress.GetValueOrDefault(address);
     }
 
-    /// <summary>The segment that is mapped under a key; null for none.</summary>
+    /// <summary>The segment that was mapped last under a key; null for none.</summary>
     public MappedSegment? WithKey(UInt128 key)
     {
         lock (_lock)
             return Find(key);
     }
 
-    /// <summary>
-    /// The segment that is mapped under a key, to be opened once more by <paramref name="accept"/>. Null: none; the
-    /// caller opens it, and nobody else does until <see cref="EndOpen"/>.
-    /// </summary>
-    public MappedSegment? BeginOpen(UInt128 key, Action<MappedSegment> accept)
+    public MappedSegment? WithId(SegmentId id)
+    {
+        lock (_lock)
+            return _byId.GetValueOrDefault(id);
+    }
+
+    /// <summary>Waits until no other thread opens or closes a key. The anonymous key is always free.</summary>
+    public KeyClaim Claim(UInt128 key)
     {
         lock (_lock)
         {
-            while (true)
-            {
-                MappedSegment? mapped = Find(key);
-                if (mapped is null ? _opening.Add(key) : !mapped.Taken)
-                {
-                    if (mapped is not null)
-                        accept(mapped);
-                    return mapped;
-                }
+            while (key != UInt128.Zero && !_claimed.Add(key))
                 Monitor.Wait(_lock);
-            }
+            return new KeyClaim(this, key);
         }
     }
 
-    /// <summary>The opening of a key has ended, one way or the other.</summary>
-    public void EndOpen(UInt128 key)
+    /// <summary>Null if another thread has claimed the key.</summary>
+    public KeyClaim? TryClaim(UInt128 key)
     {
         lock (_lock)
-        {
-            _opening.Remove(key);
-            Monitor.PulseAll(_lock);
-        }
+            return _claimed.Contains(key) ? null : Claim(key);
     }
 
     /// <summary>Waits until nobody else changes the segment, and then has it. False: it was closed meanwhile.</summary>
@@ -129,6 +122,7 @@ internal sealed class MappedSegments
         lock (_lock)
         {
             _byAddress.Add(segment.Address, segment);
+            _byId[segment.Segment] = segment;
             _reservedBytes += segment.ReservedBytes;
             if (segment.Key != UInt128.Zero)
                 _byKey[segment.Key] = segment;
@@ -141,6 +135,7 @@ internal sealed class MappedSegments
         lock (_lock)
         {
             _byAddress.Remove(segment.Address);
+            _byId.Remove(segment.Segment);
             _reservedBytes -= segment.ReservedBytes;
             if (Find(segment.Key) == segment)
                 _byKey.Remove(segment.Key);
@@ -155,6 +150,18 @@ internal sealed class MappedSegments
     }
 
     private MappedSegment? Find(UInt128 key) => _byKey.GetValueOrDefault(key);
+
+    internal readonly struct KeyClaim(MappedSegments segments, UInt128 key) : IDisposable
+    {
+        public void Dispose()
+        {
+            lock (segments._lock)
+            {
+                if (segments._claimed.Remove(key))
+                    Monitor.PulseAll(segments._lock);
+            }
+        }
+    }
 }
 
 /// <summary>A segment mapped as a region of its own.</summary>
@@ -176,8 +183,17 @@ internal sealed class MappedSegment
 
     public string Title => Tag?.Title ?? $"{Segment}";
 
+    /// <summary>Its write token; 0 for a reader.</summary>
+    public required ulong Token { get; init; }
+
     /// <summary>Whether this session may write it.</summary>
-    public required bool Writable { get; init; }
+    public bool Writable => Token != 0;
+
+    /// <summary>Whether it is a published version, whose cached pages are never stale.</summary>
+    public required bool IsPublished { get; init; }
+
+    /// <summary>The command that would publish it; null unless it is a draft.</summary>
+    public PublishDraft? Publication { get; set; }
 
     /// <summary>Address space reserved for it.</summary>
     public required long ReservedBytes { get; init; }

@@ -31,9 +31,12 @@ internal sealed partial class RumRuntime
         Heap = new RemoteHeap(_space);
         Resident = (IResidentAccess)pager;
         Copier = new RemoteCopier(Resident);
-        Segments = new SegmentMapper(session, pager, Copier, settings.Copies);
+        var mapped = new MappedSegments();
+        var releases = new SegmentReleases(session, mapped);
+        Segments = new SegmentMapper(session, pager, Copier, mapped, releases, settings.Copies);
+        Versions = new SegmentVersions(session, Segments, releases);
         Statistics = new SessionStatistics(silos, () => pager.Statistics, Heap, files);
-        _upkeep = new Upkeep(Heap, Segments.ReportShrinks);
+        _upkeep = new Upkeep(Heap, (Action)Segments.ReportShrinks + releases.Retry);
     }
 
     /// <summary>The settings it was started with.</summary>
@@ -57,6 +60,8 @@ internal sealed partial class RumRuntime
     public RemoteCopier Copier { get; }
 
     public SegmentMapper Segments { get; }
+
+    public SegmentVersions Versions { get; }
 
     public SessionStatistics Statistics { get; }
 

@@ -4,7 +4,7 @@ using Rum.Pager.Common;
 
 namespace Rum.Pager.Session;
 
-// Copy-on-write clones.
+// Copy-on-write clones, and the mappings of drafts.
 internal sealed partial class SegmentMapper
 {
     /// <summary>Clones the segment at an address and maps the clone. <paramref name="key"/> zero: anonymous.</summary>
@@ -16,7 +16,7 @@ internal sealed partial class SegmentMapper
                 $"0x{address:x} is not the start of a segment, and only whole segments can be cloned. "
                     + "Allocate the source with rum_alloc_segment, or open it with rum_open."
             );
-        if (!source.Writable)
+        if (!source.Writable && !source.IsPublished)
         {
             throw new CallException(
                 RumError.ReadOnly,
@@ -24,23 +24,54 @@ internal sealed partial class SegmentMapper
                     + "Open it for writing first."
             );
         }
-        if (key == UInt128.Zero)
-            return TakeAndClone(source, key, tag);
         // Threads that open the key wait until the clone is mapped under it.
-        if (_segments.BeginOpen(key, static _ => { }) is { } existing)
-        {
-            throw new CallException(
-                RumError.AlreadyExists,
-                $"{existing.Title} exists; free it first, or give the clone another name."
-            );
-        }
+        using MappedSegments.KeyClaim claim = _segments.Claim(key);
+        return TakeAndClone(source, key, tag);
+    }
+
+    /// <summary>Makes an anonymous clone of a name's segment. An ordinary one is open for writing meanwhile.</summary>
+    public (nint Clone, DraftBase Source) CloneNamed(UInt128 key, SegmentTag? tag)
+    {
+        using MappedSegments.KeyClaim claim = _segments.Claim(key);
+        MappedSegment source = OpenClaimed(key, tag, OpenMode.WriteElseRead);
         try
         {
-            return TakeAndClone(source, key, tag);
+            return source is { IsPublished: true } or { Writable: true, Opens: 1 }
+                ? (TakeAndClone(source, UInt128.Zero, null), new DraftBase(source.Segment, source.Token))
+                : throw new CallException(
+                    RumError.SegmentBusy,
+                    $"{source.Title} is not published, and has a writer or is open in this process. Close it first."
+                );
         }
         finally
         {
-            _segments.EndOpen(key);
+            CloseUnwritten(source);
+        }
+    }
+
+    /// <summary>Flushes a draft and unmaps it, even if the flush fails. The council still has it.</summary>
+    public RumError Seal(MappedSegment draft)
+    {
+        RumError error = RumError.None;
+        Change(draft, () =>
+        {
+            error = pager.Unmap(draft.Address, writeBack: true);
+            if (error == RumError.Timeout)
+                pager.Unmap(draft.Address, writeBack: false);
+            _segments.Remove(draft);
+        });
+        return error;
+    }
+
+    private void CloseUnwritten(MappedSegment segment)
+    {
+        try
+        {
+            Close(segment);
+        }
+        catch (CallException silent) when (silent.Error == RumError.Unavailable)
+        {
+            // Nothing is lost, and the council is told later.
         }
     }
 
@@ -66,8 +97,7 @@ internal sealed partial class SegmentMapper
         {
             return Opened(council.Execute(new BeginClone(council.Session, source.Segment, key) { Tag = tag }));
         }
-        catch (CallException old)
-            when (old.Message.StartsWith("the control request can't be read", StringComparison.Ordinal))
+        catch (CallException old) when (old.IsUnreadable)
         {
             throw new CallException(
                 RumError.Incompatible,

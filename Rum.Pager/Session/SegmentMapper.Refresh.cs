@@ -4,23 +4,40 @@ using Rum.Pager.Paging;
 
 namespace Rum.Pager.Session;
 
-// A reader catches up with the segment's writer.
+// Opening a name, and how a reader catches up with the segment's writer.
 internal sealed partial class SegmentMapper
 {
+    /// <summary>Maps a name's current segment; one that is mapped already at the same address, refreshed.</summary>
+    public nint Open(UInt128 key, SegmentTag? tag, OpenMode mode, out long bytes)
+    {
+        using MappedSegments.KeyClaim claim = _segments.Claim(key);
+        MappedSegment segment = OpenClaimed(key, tag, mode);
+        bytes = segment.Bytes;
+        return segment.Address;
+    }
+
     /// <summary>Afterwards reads see at least the writer's last flush. Returns the segment's length.</summary>
     public long Refresh(nint address)
     {
         MappedSegment segment = At(address);
         if (segment.Writable)
+        {
             DropPages(segment);
-        else
-            Follow(segment, opens: false);
+        }
+        else if (!segment.IsPublished)
+        {
+            using MappedSegments.KeyClaim claim = _segments.Claim(segment.Key);
+            Change(segment, () => CatchUp(segment));
+        }
+
         return segment.Bytes;
     }
 
     /// <summary>The part of a refresh that needs no council.</summary>
     public void DropPages(MappedSegment segment)
     {
+        if (segment.IsPublished)
+            return;
         RumError error = segment.Writable
             ? pager.FlushAndDrop(segment.Address, segment.Bytes)
             : pager.Refresh(segment.Address, segment.AccessibleBytes);
@@ -33,37 +50,42 @@ internal sealed partial class SegmentMapper
         Failures.Check(error, $"{segment.Title} could not be refreshed");
     }
 
-    // The open was counted already.
-    private void OpenAgain(MappedSegment segment)
+    private MappedSegment OpenClaimed(UInt128 key, SegmentTag? tag, OpenMode mode)
     {
+        if (_segments.WithKey(key) is { IsPublished: false } known)
+        {
+            if (known.Writable)
+                return Change(known, () => known.Opens++);
+            if (mode == OpenMode.Write)
+                throw new CallException(
+                    RumError.ReadOnly,
+                    $"{known.Title} is already open read-only in this process; close it first."
+                );
+            mode = OpenMode.Read;
+        }
+
+        SegmentResult opened = Opened(council.Execute(new Open(council.Session, key, mode) { Tag = tag }));
+        if (_segments.WithId(opened.Segment) is { } mapped)
+            return Change(mapped, () => OpenAgain(mapped, opened));
         try
         {
-            Follow(segment, opens: true);
+            return At(Map(opened, tag, fresh: false, IdleTokenOf(opened)));
         }
         catch (CallException)
         {
-            Close(segment);
+            council.Execute(new Close(council.Session, opened.Segment));
             throw;
         }
     }
 
-    private void Follow(MappedSegment segment, bool opens)
+    private MappedSegment Change(MappedSegment segment, Action change)
     {
         if (!_segments.Take(segment))
             throw Failures.BadPointer(segment.Address);
         try
         {
-            // A reader's second open changes nothing. Unlike a query, it is never stale, and brings the current view.
-            var open = new Open(council.Session, segment.Key, OpenMode.Read) { Tag = segment.Tag };
-            SegmentResult now = Opened(council.Execute(open));
-            RequireMappable(segment, now);
-            ulong? token = IdleTokenOf(now);
-            if (!opens || token is null || token != segment.IdleToken)
-                DropPages(segment);
-            if (now.Size > segment.AccessibleBytes)
-                Failures.Check(pager.Resize(segment.Address, now.Size), $"{segment.Title} could not be refreshed");
-            segment.Follow(now.Size);
-            segment.IdleToken = token;
+            change();
+            return segment;
         }
         finally
         {
@@ -71,20 +93,44 @@ internal sealed partial class SegmentMapper
         }
     }
 
-    private void RequireMappable(MappedSegment segment, SegmentResult now)
+    private void OpenAgain(MappedSegment segment, SegmentResult now)
     {
-        const string Remedy = "Close all of its handles in this process, and open it again.";
-        if (now.Segment != segment.Segment)
+        ulong? token = IdleTokenOf(now);
+        Follow(segment, now.Size, token, drops: token is null || token != segment.IdleToken);
+        segment.Opens++;
+    }
+
+    private void CatchUp(MappedSegment segment)
+    {
+        // A reader's second open changes nothing. Unlike a query, it is never stale, and brings the current view.
+        Result result = council.Execute(new Open(council.Session, segment.Key, OpenMode.Read) { Tag = segment.Tag });
+        SegmentResult? now = result.Error == RumError.NotFound ? null : Opened(result);
+        if (now is not null && now.Segment == segment.Segment)
         {
-            council.Execute(new Close(council.Session, now.Segment));
-            throw new CallException(RumError.NotFound, $"{segment.Title} was deleted and created again. {Remedy}");
+            Follow(segment, now.Size, IdleTokenOf(now), drops: true);
+            return;
         }
-        if (now.Size > segment.ReservedBytes)
+
+        // A publication has superseded it. Its readers keep it, as its last writer left it.
+        if (now is not null && _segments.WithId(now.Segment) is null)
+            council.Execute(new Close(council.Session, now.Segment));
+        Follow(segment, council.Show(segment.Segment).Info.Size, null, drops: true);
+    }
+
+    private void Follow(MappedSegment segment, long size, ulong? idleToken, bool drops)
+    {
+        if (size > segment.ReservedBytes)
             throw new CallException(
                 RumError.InvalidArgument,
-                $"{segment.Title} has grown to {now.Size} bytes, and its mapping allows {segment.ReservedBytes}. "
-                    + Remedy
+                $"{segment.Title} has grown to {size} bytes, and its mapping allows {segment.ReservedBytes}. "
+                    + "Close all of its handles in this process, and open it again."
             );
+        if (drops)
+            DropPages(segment);
+        if (size > segment.AccessibleBytes)
+            Failures.Check(pager.Resize(segment.Address, size), $"{segment.Title} could not be refreshed");
+        segment.Follow(size);
+        segment.IdleToken = idleToken;
     }
 
     // The last writer's token; null if the segment has a writer, or if that is not known.
@@ -94,6 +140,7 @@ internal sealed partial class SegmentMapper
         {
             return
                 opened.Token == 0
+                && (opened.Flags & VersionFlags.Published) == 0
                 && council.Query(new ShowSegment(UInt128.Zero, opened.Segment))
                     is SegmentAnswer { Details: { Info.Writer.Value: 0 } details } answer
                 && answer.Decree >= opened.Decree

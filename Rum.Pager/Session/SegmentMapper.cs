@@ -14,13 +14,18 @@ internal sealed partial class SegmentMapper(
     ICouncilSession council,
     Paging.Pager pager,
     RemoteCopier copier,
+    MappedSegments segments,
+    SegmentReleases releases,
     byte defaultCopies
 )
 {
-    private readonly MappedSegments _segments = new();
+    private readonly MappedSegments _segments = segments;
 
     /// <summary>The segment that is mapped at an address.</summary>
     public MappedSegment At(nint address) => _segments.At(address) ?? throw Failures.BadPointer(address);
+
+    /// <summary>The same, or null.</summary>
+    public MappedSegment? Find(nint address) => _segments.At(address);
 
     /// <summary>What messages call a mapped segment; null if it is not mapped here.</summary>
     public string? TitleOf(SegmentId id) => Array.Find(_segments.All(), it => it.Segment == id)?.Title;
@@ -47,23 +52,8 @@ internal sealed partial class SegmentMapper(
         }
         if (!silos.IsSound)
             throw new CallException(RumError.InvalidArgument, "an allocation must not name a silo twice.");
-        if (key == UInt128.Zero)
-            return Create(size, key, tag, silos, flags, copies);
         // A thread that opened the key before it is mapped here would map it a second time.
-        bool claimed = _segments.BeginOpen(key, static _ => { }) is null;
-        try
-        {
-            return Create(size, key, tag, silos, flags, copies);
-        }
-        finally
-        {
-            if (claimed)
-                _segments.EndOpen(key);
-        }
-    }
-
-    private nint Create(nuint size, UInt128 key, SegmentTag? tag, SiloSet silos, SegmentFlags flags, int copies)
-    {
+        using MappedSegments.KeyClaim claim = _segments.Claim(key);
         SegmentResult made = Opened(
             council.Execute(
                 new Allocate(
@@ -90,54 +80,19 @@ internal sealed partial class SegmentMapper(
         }
     }
 
-    /// <summary>Maps a named segment; an opened one again at the same address, refreshed.</summary>
-    public nint Open(UInt128 key, SegmentTag? tag, OpenMode mode, out long bytes)
-    {
-        MappedSegment? mapped = _segments.BeginOpen(key, known =>
-        {
-            if (mode == OpenMode.Write && !known.Writable)
-            {
-                throw new CallException(
-                    RumError.ReadOnly,
-                    $"{known.Title} is already open read-only in this process; close it first."
-                );
-            }
-            known.Opens++;
-        });
-        if (mapped is not null)
-        {
-            if (!mapped.Writable)
-                OpenAgain(mapped);
-            bytes = mapped.Bytes;
-            return mapped.Address;
-        }
-        try
-        {
-            SegmentResult opened = Opened(council.Execute(new Open(council.Session, key, mode) { Tag = tag }));
-            bytes = opened.Size;
-            try
-            {
-                return Map(opened, tag, fresh: false, IdleTokenOf(opened));
-            }
-            catch (CallException)
-            {
-                council.Execute(new Close(council.Session, opened.Segment));
-                throw;
-            }
-        }
-        finally
-        {
-            _segments.EndOpen(key);
-        }
-    }
-
     /// <summary>Writes a segment back and unmaps it.</summary>
-    public void Close(nint address) => Close(_segments.At(address) ?? throw Failures.BadPointer(address));
+    public void Close(nint address)
+    {
+        MappedSegment segment = At(address);
+        using MappedSegments.KeyClaim claim = _segments.Claim(segment.Key);
+        Close(segment);
+    }
 
     /// <summary>Frees a segment; one that is open read-only is closed.</summary>
     public void Free(nint address)
     {
         MappedSegment segment = At(address);
+        using MappedSegments.KeyClaim claim = _segments.Claim(segment.Key);
         if (segment.Writable)
             FreeSegment(segment);
         else
@@ -147,18 +102,25 @@ internal sealed partial class SegmentMapper(
     /// <summary>Frees a named segment. <paramref name="address"/> 0: wherever it is mapped, if it is.</summary>
     public void FreeKey(nint address, UInt128 key)
     {
-        MappedSegment? mapped = _segments.WithKey(key);
-        if (address != 0 && mapped?.Address != address)
+        using MappedSegments.KeyClaim claim = _segments.Claim(key);
+        MappedSegment? mapped = address == 0 ? _segments.WithKey(key) : _segments.At(address);
+        if (address != 0 && mapped?.Key != key)
         {
             throw new CallException(
                 RumError.BadPointer,
                 $"the segment {new SegmentKey(key)} is not mapped at 0x{address:x}."
             );
         }
-        if (mapped is not null)
+        if (mapped is { IsPublished: false })
+        {
             FreeSegment(mapped);
-        else
-            ThrowIfRefused(council.Execute(new Free(council.Session, default, key)));
+            return;
+        }
+
+        // The readers of a published version keep it, also those in this process.
+        ThrowIfRefused(council.Execute(new Free(council.Session, default, key)));
+        if (address != 0)
+            Close(mapped!);
     }
 
     /// <summary>The silo at a place; 0 for anywhere. Throws UnknownSilo.</summary>
@@ -235,7 +197,8 @@ internal sealed partial class SegmentMapper(
                 Segment = segment.Segment,
                 Key = segment.Key,
                 Tag = tag,
-                Writable = !region.ReadOnly,
+                Token = segment.Token,
+                IsPublished = (segment.Flags & VersionFlags.Published) != 0,
                 ReservedBytes = region.ReservedBytes,
                 Bytes = segment.Size,
                 IdleToken = idleToken,
@@ -271,7 +234,7 @@ internal sealed partial class SegmentMapper(
                     $"{segment.Title} could not be written back and stays open: {Failures.Explain(error)}"
                 );
             _segments.Remove(segment);
-            Result closed = council.Execute(new Close(council.Session, segment.Segment));
+            Result closed = releases.Send(segment, new Close(council.Session, segment.Segment));
             Failures.Check(error, $"{segment.Title} could not be written back");
             ThrowIfRefused(closed);
         }
@@ -304,7 +267,8 @@ internal sealed partial class SegmentMapper(
 
     private void FreeAtSilos(MappedSegment segment)
     {
-        Result freed = council.Execute(new Free(council.Session, segment.Segment, UInt128.Zero));
+        var free = new Free(council.Session, segment.Segment, UInt128.Zero);
+        Result freed = segment.Key == UInt128.Zero ? releases.Send(segment, free) : council.Execute(free);
         // An earlier call was carried out, and its answer lost.
         if (freed.Error != RumError.NotFound)
             ThrowIfRefused(freed);

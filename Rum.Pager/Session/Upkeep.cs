@@ -5,7 +5,7 @@ namespace Rum.Pager.Session;
 /// <summary>
 /// The thread that gives memory back, so that no thread of the program waits for the silos to take it: drops free pages
 /// of the heap where there are many and, once the program has been quiet for a tick after it used the heap, all of
-/// them; tells the council of segments that shrank while it was silent. Not the control thread, because giving extents
+/// them; tells the council of the shrinks and closes that it missed. Not the control thread, because giving extents
 /// back waits for that one.
 /// </summary>
 internal sealed class Upkeep : IDisposable
@@ -14,16 +14,16 @@ internal sealed class Upkeep : IDisposable
     private const int TickMsMax = 8_000;
 
     private readonly RemoteHeap _heap;
-    private readonly Action _reportShrinks;
+    private readonly Action _reportMissed;
     private readonly ManualResetEvent _stop = new(false);
     private readonly AutoResetEvent _untidy = new(false);
     private readonly Thread _thread;
     private (long, long) _seen;
     private bool _tidy = true;
 
-    public Upkeep(RemoteHeap heap, Action reportShrinks)
+    public Upkeep(RemoteHeap heap, Action reportMissed)
     {
-        (_heap, _reportShrinks) = (heap, reportShrinks);
+        (_heap, _reportMissed) = (heap, reportMissed);
         heap.TidyLater = () => _untidy.Set();
         _thread = new Thread(Run) { IsBackground = true, Name = "rum-upkeep" };
         _thread.Start();
@@ -56,7 +56,7 @@ internal sealed class Upkeep : IDisposable
     /// <summary>What is due with each tick. False: the heap was tidy.</summary>
     private bool DoChores()
     {
-        _reportShrinks();
+        _reportMissed();
         HeapStatistics now = _heap.Statistics;
         bool quiet = _seen == (now.Allocations, now.Frees);
         _seen = (now.Allocations, now.Frees);

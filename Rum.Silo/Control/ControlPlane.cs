@@ -262,6 +262,7 @@ public sealed partial class ControlPlane : IControlSink, ISeatHolder, IDisposabl
                 is GetView
                     or Describe
                     or ListSegments
+                    or ListNames
                     or ShowSegment
                     or ListSessions
                     or ListSnapshots
@@ -289,7 +290,15 @@ public sealed partial class ControlPlane : IControlSink, ISeatHolder, IDisposabl
             is CommandRequest
             {
                 Carried: false,
-                Command: OpenSession or CloseSession or Allocate or Open or Close or Resize or ChargeExtents or Free
+                Command: OpenSession
+                    or CloseSession
+                    or Allocate
+                    or Open
+                    or Close
+                    or Resize
+                    or ChargeExtents
+                    or Free
+                    or PublishDraft
             };
 
     // As on the static plane. Any thread.

@@ -197,7 +197,8 @@ internal sealed partial class Leadership(SeatState seat, SiloSigns signs, SeatPo
     {
         _sessions.Learn(command, result, cameOrWent);
         seat.Journal.Decided(decree, command, result, viewChanged, cameOrWent);
-        if (result.Error == RumError.None && (cameOrWent || (command is CommitClone && result.Decree == decree)))
+        bool changesName = command is CommitClone or PublishDraft or Free && result.Decree == decree;
+        if (result.Error == RumError.None && (cameOrWent || changesName))
             seat.Journal.Named.Decided(seat.Machine, command, result);
         if (command is PermitStop permit && result.Error == RumError.None)
             seat.Log.LogStopPermitted(seat.NameOf(permit.Silo));
@@ -374,7 +375,7 @@ internal sealed partial class Leadership(SeatState seat, SiloSigns signs, SeatPo
             Drain { On: true } drain when _plan.MustGiveUpSeat(drain.Silo) =>
                 $"silo {seat.NameOf(drain.Silo)} is a council member: waiting for another silo with a "
                     + $"data directory to replace it.",
-            Open or Free or BeginRestore when _sessions.MustEndFor(command) =>
+            Open or Free or BeginDraft or BeginRestore when _sessions.MustEndFor(command) =>
                 "an unresponsive program has it open; its session is being closed.",
             _ when _names.Delays(command) => "a snapshot point is being taken.",
             _ => null,

@@ -11,7 +11,7 @@ internal sealed partial class SessionLeases
     /// </summary>
     public bool MustEndFor(Command command)
     {
-        if (command is not (Open or Free or BeginRestore))
+        if (command is not (Open or Free or BeginDraft or BeginRestore))
             return false;
         IReadOnlyList<SessionId> holders = seat.Machine.HoldersAgainst(command);
         _isAwaited |= holders.Count > 0;
@@ -65,7 +65,9 @@ internal sealed partial class SessionLeases
         if (seat.Machine.IsOverQuota(command))
             _stopped.RemoveAll(one => KeyOwner.Of(one.Session.Value) != CouncilMachine.PayerOf(command));
         else
-            _stopped.RemoveAll(one => seat.Machine.AnonymousOf(one.Session) == 0);
+            _stopped.RemoveAll(one =>
+                seat.Machine.AnonymousOf(one.Session) == 0 && !seat.Machine.ReadsSuperseded(one.Session)
+            );
         SessionId[] silent = [.. _stopped.Select(static one => one.Session)];
         string who = command is OpenSession open ? $"another program of tenant {open.Tenant}" : Name(command.Speaker);
         int count = silent.Length == 0 ? 0 : seat.Machine.EndsForRoom(command, silent);

@@ -37,7 +37,7 @@ interface PagingUsage {
 interface DataUsage {
   name: string; kind: string; tenant: string; segment: string; key: string; bytes: number; size_bytes: number;
   copies: number; created_time_ms: number; open_in: string; sessions: number;
-  health: string; segments: string[]; map: MapUsage | null;
+  health: string; segments: string[]; map: MapUsage | null; versions: number; superseded_bytes: number;
 }
 
 interface ProgramDetail { program: ProgramUsage; history: PagingPoint[]; segments: AnonymousUsage[] }

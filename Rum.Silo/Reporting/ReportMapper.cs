@@ -116,6 +116,7 @@ public static class ReportMapper
         {
             Name = info.Tag?.KnownName,
             Kind = info.Tag?.KindText,
+            Version = VersionFlags.TextOf(info.Flags),
             Tenant = info.Tenant.Length > 0 ? info.Tenant : null,
             CreatedTimeMs = info.Tag?.CreatedMs > 0 ? info.Tag.CreatedMs : null,
         };

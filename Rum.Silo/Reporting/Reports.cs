@@ -183,6 +183,10 @@ public sealed record SegmentReport(
     /// <summary>When it was created, Unix time in milliseconds; null if it is unknown or withheld.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public long? CreatedTimeMs { get; init; }
+
+    /// <summary>published, or superseded if only its readers keep it; null for an ordinary segment.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public string? Version { get; init; }
 }
 
 /// <summary>A segment, as <c>rum segment show --json</c> prints it.</summary>

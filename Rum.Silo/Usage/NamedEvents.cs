@@ -56,6 +56,9 @@ internal sealed class NamedEvents(TimeProvider time)
             case (CommitClone clone, _):
                 Add("segment", machine.Holdings.FindNamed(clone.Segment, 0, default), "created as a clone");
                 break;
+            case (PublishDraft publish, _):
+                Add("segment", machine.Holdings.FindNamed(publish.Draft, 0, default), "published");
+                break;
             case (Free, _):
                 Add("freed", _freed, "deleted");
                 break;

@@ -115,7 +115,7 @@ internal sealed record PagingUsage(
     public string Advice { get; init; } = "";
 }
 
-/// <summary>A named segment, or all segments of a map.</summary>
+/// <summary>A named segment with its superseded versions, or all segments of a map.</summary>
 /// <param name="Name">Empty if it is unknown or withheld.</param>
 /// <param name="Segment">The first segment, which <paramref name="Key"/> belongs to.</param>
 /// <param name="OpenIn">The first of the sessions that have it open; empty for none.</param>
@@ -141,6 +141,12 @@ internal sealed record DataUsage(
 
     /// <summary>Null unless it is a map that has been open under this leader.</summary>
     public MapUsage? Map { get; init; }
+
+    /// <summary>The versions of a published name that take memory; 0 for other data.</summary>
+    public int Versions { get; init; }
+
+    /// <summary>The part of <see cref="Bytes"/> that only the readers of superseded versions keep.</summary>
+    public long SupersededBytes { get; init; }
 }
 
 /// <param name="Segments">Its largest anonymous segments.</param>

@@ -79,10 +79,13 @@ internal sealed class UsageSurvey(Holdings held, long nowNs)
         return [.. slowest.Union(largest).Take(rows).OrderByDescending(static it => it.Bytes)];
     }
 
-    private static (string Tenant, string Map, SegmentId Segment) RowOf(HeldSegment segment) =>
+    // The partitions of a map share a row, and so do the versions of a name.
+    private static (string Tenant, string Map, UInt128 Key) RowOf(HeldSegment segment) =>
         segment.Tag is { Kind: SegmentKind.Map, Name.Length: > 0 } tag
             ? (segment.Tenant, tag.DataName, default)
-            : ("", "", segment.Id);
+            : (segment.Tenant, "", segment.Key);
+
+    private static bool IsSuperseded(HeldSegment segment) => (segment.Flags & VersionFlags.Superseded) != 0;
 
     private long BytesOf(HeldSegment segment) => segment.Bytes + Sparse.GetValueOrDefault(segment.Id);
 
@@ -162,7 +165,8 @@ internal sealed class UsageSurvey(Holdings held, long nowNs)
 
     private DataUsage Describe(HeldSegment[] parts, Dictionary<ulong, HeldSession> sessions, bool withNames)
     {
-        HeldSegment first = parts[0];
+        HeldSegment first = parts.FirstOrDefault(static it => !IsSuperseded(it), parts[0]);
+        bool hasVersions = parts.Any(static it => VersionFlags.TextOf(it.Flags) is not null);
         ulong[] users = [.. parts.SelectMany(static it => it.Users).Distinct()];
         return new DataUsage(
             withNames ? UserText.Printable(first.Tag?.DataName ?? "") : "",
@@ -171,7 +175,7 @@ internal sealed class UsageSurvey(Holdings held, long nowNs)
             first.Id.Value,
             new SegmentKey(first.Key).ToString(),
             parts.Sum(BytesOf),
-            parts.Sum(static it => it.Size),
+            hasVersions ? first.Size : parts.Sum(static it => it.Size),
             first.Copies,
             first.Tag?.CreatedMs ?? 0,
             users is [var user, ..] ? UserText.Printable(sessions[user].ClientName) : "",
@@ -181,6 +185,8 @@ internal sealed class UsageSurvey(Holdings held, long nowNs)
             Health = Impact.NameOf(parts.Max(static it => it.Health)),
             Segments = [.. parts.Select(static it => $"{it.Id.Value}")],
             Map = MapUsage.Of(parts, Partitions),
+            Versions = hasVersions ? parts.Length : 0,
+            SupersededBytes = parts.Where(IsSuperseded).Sum(BytesOf),
         };
     }
 

@@ -26,6 +26,9 @@ public sealed class ReconnectionTests
         table[1] = 1;
         RumDirectory directory = await client.OpenDirectoryAsync("directory");
         RumFile file = await directory.OpenFileAsync("file");
+        await using var follower = new RumFollower(client, "followed");
+        await FollowsAsync(bytes: 1);
+        RumDraft draft = await client.CloneDraftAsync("followed");
         await BecomesAsync(HealthStatus.Healthy);
 
         await silo.KillAsync();
@@ -38,6 +41,8 @@ public sealed class ReconnectionTests
         Assert.False(client.SessionLost.IsCancellationRequested);
         await using RumSegment fresh = await client.AllocateAsync(1 << 20);
         fresh.Write(0, 7L);
+        await FollowsAsync(bytes: 2);
+        await Assert.ThrowsAsync<SessionExpiredException>(async () => await draft.PublishAsync());
         Assert.Throws<SessionExpiredException>(() => anonymous.Write(0, 1L));
         Assert.Throws<SessionExpiredException>(() => pin.GetSpan().Length);
         Assert.Throws<SessionExpiredException>(() => table[1]);
@@ -52,6 +57,19 @@ public sealed class ReconnectionTests
             await old.DisposeAsync();
         Assert.Equal(7, fresh.Read<long>(0));
         await host.StopAsync();
+
+        async Task FollowsAsync(int bytes)
+        {
+            await (await client.CreateDraftAsync("followed", bytes)).PublishAsync();
+            await Eventually.Async(
+                async () =>
+                {
+                    using RumVersionLease lease = await follower.AcquireAsync().AsTask().WaitAsync(Eventually.Patience);
+                    return lease.Segment.Length == bytes;
+                },
+                "the follower has the new version"
+            );
+        }
 
         async Task<HealthStatus> HealthAsync() =>
             (await host.Services.GetRequiredService<HealthCheckService>().CheckHealthAsync()).Status;

@@ -179,7 +179,7 @@ internal sealed class HashStore : ISegmentContent
             if (!state.Map.IsDirty || segment.Access == RumAccess.Read)
                 return (root, Task.CompletedTask);
             // Nobody can open an anonymous segment again.
-            if (!segment.Key.IsAnonymous)
+            if (!segment.Key.IsAnonymous || segment.IsDraft)
             {
                 state.Map.Reserve(state.Log.PagesToSeal(state.Map));
                 state.IsBroken = true;

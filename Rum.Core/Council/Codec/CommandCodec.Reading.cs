@@ -110,7 +110,7 @@ public static partial class CommandCodec
             Kind.FreeForRestore => new FreeForRestore(new SessionId(from.U64()), new SegmentId(from.U64())),
             Kind.ReportRestore => new ReportRestore(new SessionId(from.U64()), from.U8()),
             Kind.CommitRestore => new CommitRestore(new SessionId(from.U64())),
-            var other => RecoveryCodec.ReadCommand((byte)other, ref from),
+            var other => VersionCodec.Read((byte)other, ref from) ?? RecoveryCodec.ReadCommand((byte)other, ref from),
         };
         if (command is null)
             from.Fail();

@@ -202,6 +202,9 @@ public static partial class CommandCodec
             case RecoveryCommand it:
                 RecoveryCodec.Write(ref to, it);
                 break;
+            case VersionCommand it:
+                VersionCodec.Write(ref to, it);
+                break;
             case SnapshotCommand it:
                 WriteSnapshotCommand(ref to, it);
                 break;

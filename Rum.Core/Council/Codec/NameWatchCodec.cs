@@ -2,7 +2,7 @@ using Rum.Core.Wire;
 
 namespace Rum.Core.Council.Codec;
 
-/// <summary>The requests and the answer for watching names.</summary>
+/// <summary>The requests and the answer for watching and listing names.</summary>
 internal static class NameWatchCodec
 {
     private const int NameBytes = 20;
@@ -13,6 +13,7 @@ internal static class NameWatchCodec
         // 80 is the first byte of Paxos messages.
         GetNames = 81,
         WatchName = 83,
+        ListNames = 90,
     }
 
     /// <summary>False: it is another request, and nothing was written.</summary>
@@ -25,6 +26,11 @@ internal static class NameWatchCodec
                 to.U64(it.Session.Value);
                 to.U128(it.Key);
                 to.U64(it.AtLeast);
+                return true;
+            case ListNames it:
+                to.U8((byte)Kind.ListNames);
+                to.U64(it.Session.Value);
+                to.U128(it.After);
                 return true;
             case GetNames it:
                 to.U8((byte)Kind.GetNames);
@@ -47,6 +53,8 @@ internal static class NameWatchCodec
         {
             case Kind.WatchName:
                 return new WatchName(new SessionId(from.U64()), from.U128(), from.U64());
+            case Kind.ListNames:
+                return new ListNames(new SessionId(from.U64()), from.U128());
             case Kind.GetNames:
                 var names = new WatchedName[from.Count(NameBytes)];
                 for (int i = 0; i < names.Length; i++)

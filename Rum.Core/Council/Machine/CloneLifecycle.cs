@@ -21,9 +21,9 @@ internal sealed class CloneLifecycle(
     {
         if (
             (
-                segmentLifecycle.CheckWriter(begin.Session, begin.Source, out SegmentRecord source)
+                CheckSource(begin, out SegmentRecord source)
                 ?? segmentLifecycle.CheckKey(begin.Key, KeyOwner.Of(begin.Session.Value), begin.Tag)
-                ?? FindLoss(source)
+                ?? FindLoss(source, begin.Session)
                 ?? quotas.Check(begin, default)
             ) is
             { } wrong
@@ -38,6 +38,9 @@ internal sealed class CloneLifecycle(
         clone.Size = source.Size;
         // One token makes the versions of both segments comparable, by which a silo recognizes a delayed request.
         (clone.Token, clone.Writer) = (source.Token, begin.Session);
+        // Another session wrote a published source, so only a newer token is above all versions of its pages.
+        if (source.Writer != begin.Session)
+            segments.GrantWrite(clone, begin.Session);
         segments.Add(clone);
         quotas.Book(clone);
         sessions[begin.Session.Value].Segments.Add(clone.Id.Value);
@@ -52,7 +55,7 @@ internal sealed class CloneLifecycle(
             || clone.Owner != commit.Session
         )
             return decrees.Refuse(RumError.NotFound, $"{commit.Segment} is not an unfinished clone of this session.");
-        if ((segmentLifecycle.CheckKey(commit.Key, tenant, commit.Tag) ?? FindLoss(clone)) is { } wrong)
+        if ((segmentLifecycle.CheckKey(commit.Key, tenant, commit.Tag) ?? FindLoss(clone, commit.Session)) is { } wrong)
             return decrees.Refuse(wrong);
         if (commit.Key != UInt128.Zero)
         {
@@ -64,7 +67,14 @@ internal sealed class CloneLifecycle(
         return segmentLifecycle.Opened(clone, clone.Token);
     }
 
-    private Refusal? FindLoss(SegmentRecord segment)
+    private Refusal? CheckSource(BeginClone begin, out SegmentRecord source) =>
+        segments.TryGetValue(begin.Source.Value, out source!)
+        && source.IsPublished
+        && source.Readers.Contains(begin.Session.Value)
+            ? null
+            : segmentLifecycle.CheckWriter(begin.Session, begin.Source, out source);
+
+    private Refusal? FindLoss(SegmentRecord segment, SessionId asker)
     {
         for (long extent = 0; extent < Layout.ExtentsFor(segment.Size); extent++)
         {
@@ -75,7 +85,7 @@ internal sealed class CloneLifecycle(
             {
                 return new Refusal(
                     RumError.ShardLost,
-                    $"{segment.TitleFor(segment.Writer)} has lost pages, so no clone was made. "
+                    $"{segment.TitleFor(asker)} has lost pages, so no clone was made. "
                         + "Recover the source (rum status), and clone it again."
                 );
             }

@@ -29,10 +29,11 @@ internal sealed class HolderQueries(
         {
             Open { Mode: not OpenMode.Read } open => segments.Names.Find(open.Key, asker),
             Free free => Find(free),
+            BeginDraft begin => segments.Names.Find(begin.Key, asker),
             _ => null,
         };
         // A command that will be refused as Forbidden must not end, or learn about, another tenant's sessions.
-        if (segment is not { IsNamed: true } || !asker.MayUse(segment.Id))
+        if (segment is not { IsNamed: true, IsPublished: false } || !asker.MayUse(segment.Id))
             return [];
         IEnumerable<SessionId> readers =
             command is Free ? segment.Readers.Select(static reader => new SessionId(reader)) : [];
@@ -100,13 +101,15 @@ internal sealed class HolderQueries(
                     full.Add(silo.Member.Id.Value);
             }
         }
-        return full.Count == 0
-            ? default
-            : candidates.FirstOrDefault(session =>
-                sessions
-                    .OwnedBy(session)
-                    .Any(segment => ledger.ChargedOf(segment).Any(held => held.Value > 0 && full.Contains(held.Key)))
-            );
+        if (full.Count == 0)
+            return default;
+        HashSet<SegmentRecord> freed = [.. sessions.FreedBy(candidates)];
+        return candidates.FirstOrDefault(session =>
+            sessions
+                .KeptBy(session)
+                .Where(freed.Contains)
+                .Any(segment => ledger.ChargedOf(segment).Any(held => held.Value > 0 && full.Contains(held.Key)))
+        );
     }
 
     /// <summary>What there is to give back of a session's anonymous memory.</summary>
@@ -125,7 +128,7 @@ internal sealed class HolderQueries(
         if (command is OpenSession)
             return true;
         var spare = new Dictionary<ushort, long>();
-        foreach (SegmentRecord segment in without.Take(count).SelectMany(sessions.OwnedBy))
+        foreach (SegmentRecord segment in sessions.FreedBy(without.Take(count)))
         foreach ((ushort silo, long bytes) in ledger.ChargedOf(segment))
             spare[silo] = spare.GetValueOrDefault(silo) + bytes;
         Refusal? refusal = command switch

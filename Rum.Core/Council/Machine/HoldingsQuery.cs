@@ -46,7 +46,10 @@ internal sealed class HoldingsQuery(
             segment.IsAnonymous ? segment.Owner : default,
             UsersOf(segment),
             segment.Sparse ? 0 : ChargeOf(segment)
-        );
+        )
+        {
+            Flags = segment.Flags,
+        };
 
     private static ulong[] UsersOf(SegmentRecord segment) =>
         segment is { IsAnonymous: true } or { Writer.Value: 0, Readers.Count: 0 }

@@ -68,7 +68,7 @@ internal sealed class RestoreLifecycle(
         SortedSet<ulong> own = sessions[commit.Session.Value].Segments;
         SegmentRecord[] made =
         [
-            .. own.Select(number => segments[number]).Where(static segment => !segment.IsAnonymous && !segment.IsNamed),
+            .. own.Select(number => segments[number]).Where(static segment => segment.IsBeingRestored),
         ];
         // Its pages were written, and a silo that had the only copies has ended since.
         if (FindLoss(made) is { } loss)
@@ -79,6 +79,9 @@ internal sealed class RestoreLifecycle(
                 .SelectMany(it => segments.Names.CollidingWith(it.Key, KeyOwner.Of(it.Id.Value), it.Flags))
                 .Distinct(),
         ];
+        // As in a publication, the readers of a published version keep it.
+        Array.ForEach(Array.FindAll(replaced, static it => it.IsPublished), segmentLifecycle.Supersede);
+        replaced = Array.FindAll(replaced, static it => !it.IsPublished);
         Result result = decrees.Done();
         if (policy.Level >= FeatureLevel.V03)
             result = CloseUsersOf(replaced, commit.Session);
@@ -111,9 +114,9 @@ internal sealed class RestoreLifecycle(
         return result;
     }
 
-    /// <summary>Whether a session's anonymous memory keeps a lost shard from being used again.</summary>
+    /// <summary>Whether a session's memory keeps a lost shard from being used again.</summary>
     public bool HoldsLostShard(SessionId session) =>
-        sessions.IsOpen(session) && FindLoss([.. sessions.OwnedBy(session)]) is not null;
+        sessions.IsOpen(session) && FindLoss([.. sessions.KeptBy(session)]) is not null;
 
     // A closed session gets no further view, so new epochs fence it even after the silos have forgotten the segment.
     private Result CloseUsersOf(SegmentRecord[] replaced, SessionId restore)

@@ -115,7 +115,7 @@ internal sealed class RestoreState(
         int count = 0;
         foreach (SegmentRecord segment in segments.Values)
         {
-            if (segment.IsAnonymous || segment.IsNamed)
+            if (!segment.IsBeingRestored)
                 continue;
             if (
                 segment.Owner != _restore?.Session

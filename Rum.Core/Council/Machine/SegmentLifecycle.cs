@@ -46,9 +46,14 @@ internal sealed class SegmentLifecycle(
                 RumError.Pending,
                 $"{RecoveryStatus.WaitPrefix}{segment.TitleFor(session)} is only partly loaded"
             );
-        bool write =
-            open.Mode == OpenMode.Write
-            || (open.Mode == OpenMode.WriteElseRead && (segment.Writer.Value == 0 || segment.Writer == session));
+        if (open.Mode == OpenMode.Write && segment.IsPublished)
+            return decrees.Refuse(
+                RumError.ReadOnly,
+                $"{open.Tag?.Title ?? segment.TitleFor(session)} is a published version, which cannot be written. "
+                    + "Open it read-only, or publish a new version."
+            );
+        bool mayWrite = !segment.IsPublished && (segment.Writer.Value == 0 || segment.Writer == session);
+        bool write = open.Mode == OpenMode.Write || (open.Mode == OpenMode.WriteElseRead && mayWrite);
         if (write && segment.Writer.Value != 0 && segment.Writer != session)
             return decrees.Refuse(RumError.SegmentBusy, Busy(segment, open));
 
@@ -75,9 +80,9 @@ internal sealed class SegmentLifecycle(
                 RumError.InvalidArgument,
                 $"{close.Segment} is anonymous and cannot be closed. Free it instead."
             );
-        if (!segment.IsNamed)
+        if (segment.IsBeingRestored)
             return decrees.Refuse(restores.Missing(segment.Key, segment.Name.Tenant));
-        SegmentTable.Release(segment, close.Session);
+        Release(segment, close.Session);
         sessions[close.Session.Value].Segments.Remove(segment.Id.Value);
         return decrees.Done();
     }
@@ -169,12 +174,26 @@ internal sealed class SegmentLifecycle(
         {
             return decrees.Refuse(restores.Missing(free.Key, asker));
         }
-        if (!segment.IsAnonymous && !segment.IsNamed)
+        if (segment.IsBeingRestored)
             return decrees.Refuse(restores.Missing(segment.Key, segment.Name.Tenant));
         if (!asker.MayUse(segment.Id))
             return decrees.Refuse(OfAnother(segment.Key));
         if (segment.Writer.Value != 0 && segment.Writer != free.Session)
             return decrees.Refuse(RumError.SegmentBusy, Busy(segment, free));
+
+        if (segment.IsSuperseded)
+            return decrees.Refuse(
+                RumError.SegmentBusy,
+                $"{segment.Id} is a superseded version, and is freed when its last reader has closed it."
+            );
+        if (segment.IsPublished)
+        {
+            // A client that frees by number unmaps the segment.
+            if (free.Segment.Value != 0 && segment.Readers.Remove(free.Session.Value))
+                sessions[free.Session.Value].Segments.Remove(segment.Id.Value);
+            Supersede(segment);
+            return decrees.Done();
+        }
 
         foreach (ulong reader in segment.Readers)
             sessions[reader].Segments.Remove(segment.Id.Value);
@@ -217,6 +236,23 @@ internal sealed class SegmentLifecycle(
         segments.Remove(segment);
         quotas.Book(segment, freed: true);
         siloLifecycle.LeaveWhenDrained();
+    }
+
+    /// <summary>Takes the name from a segment that has no writer. Its readers keep it.</summary>
+    public void Supersede(SegmentRecord segment)
+    {
+        if (segment.Readers.Count == 0)
+            Destroy(segment);
+        else
+            segments.Supersede(segment);
+    }
+
+    /// <summary>A session no longer has a segment open. The caller takes the segment out of the session.</summary>
+    public void Release(SegmentRecord segment, SessionId session)
+    {
+        SegmentTable.Release(segment, session);
+        if (segment is { IsSuperseded: true, Readers.Count: 0 })
+            Destroy(segment);
     }
 
     public static Refusal Exists(SegmentRecord existing, SegmentTag? asked) =>

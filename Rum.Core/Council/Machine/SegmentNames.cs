@@ -11,6 +11,8 @@ internal sealed class SegmentNames
     // How many tenants use a key, and the XOR of their numbers, which is the number itself while there is only one.
     private readonly Dictionary<UInt128, (int Count, uint Numbers)> _users = [];
 
+    private readonly SortedSet<(uint Owner, UInt128 Key, ulong Number)> _ordered = [];
+
     public int Count => _shared.Count + _perTenant.Count;
 
     /// <summary>The segment with exactly this name.</summary>
@@ -45,24 +47,33 @@ internal sealed class SegmentNames
             yield return own;
     }
 
+    /// <summary>The numbers of an owner's segments whose keys are above one, in the order of their keys.</summary>
+    public IEnumerable<ulong> After(KeyOwner owner, UInt128 key) =>
+        _ordered
+            .GetViewBetween((owner.Value, key, ulong.MaxValue), (owner.Value, UInt128.MaxValue, ulong.MaxValue))
+            .Select(static it => it.Number);
+
     public bool TryAdd(SegmentRecord segment)
     {
         SegmentName name = segment.Name;
-        if (!name.Tenant.IsTenant)
-            return _shared.TryAdd(name.Key, segment);
-        if (!_perTenant.TryAdd(name, segment))
+        if (!(name.Tenant.IsTenant ? _perTenant.TryAdd(name, segment) : _shared.TryAdd(name.Key, segment)))
             return false;
-        CountUser(name, 1);
-        return true;
+        if (name.Tenant.IsTenant)
+            CountUser(name, 1);
+        return _ordered.Add(PlaceOf(segment));
     }
 
     public void Remove(SegmentRecord segment)
     {
+        _ordered.Remove(PlaceOf(segment));
         if (!segment.Name.Tenant.IsTenant)
             _shared.Remove(segment.Key);
         else if (_perTenant.Remove(segment.Name))
             CountUser(segment.Name, -1);
     }
+
+    private static (uint, UInt128, ulong) PlaceOf(SegmentRecord segment) =>
+        (KeyOwner.Of(segment.Id.Value).Value, segment.Key, segment.Id.Value);
 
     private void CountUser(SegmentName name, int change)
     {

@@ -88,16 +88,17 @@ internal sealed class SegmentPlacement(
         return null;
     }
 
-    /// <summary>A restore may also say that the segment was in its tenant's namespace.</summary>
-    public Refusal? CheckRestore(Allocate restored) =>
-        CheckAllocate(
-            policy.Level == FeatureLevel.Released
-                ? restored
-                : restored with
-                {
-                    Flags = restored.Flags & ~SegmentName.PerTenant,
-                }
-        );
+    /// <summary>A restore may also say that the segment was in its tenant's namespace, or published.</summary>
+    public Refusal? CheckRestore(Allocate restored)
+    {
+        if ((restored.Flags & VersionFlags.Published) != 0 && policy.Level < FeatureLevel.V04)
+            return new Refusal(
+                RumError.InvalidArgument,
+                "restoring a published version needs RUM 0.4 on every silo. Finish the upgrade first."
+            );
+        SegmentFlags kept = policy.Level == FeatureLevel.Released ? 0 : SegmentName.PerTenant | VersionFlags.Published;
+        return CheckAllocate(restored with { Flags = restored.Flags & ~kept });
+    }
 
     public SegmentRecord NewSegment(Allocate allocate, SessionId owner, KeyOwner tenant)
     {
@@ -107,7 +108,7 @@ internal sealed class SegmentPlacement(
             : allocate.Copies == 0 ? policy.DefaultCopies
             : allocate.Copies;
         SegmentFlags flags =
-            (allocate.Flags & SegmentFlags.Sparse)
+            (allocate.Flags & (SegmentFlags.Sparse | VersionFlags.Published))
             | NamespaceOf(allocate, owner, tenant)
             | (
                 pinned ? SegmentFlags.Pinned
@@ -131,7 +132,7 @@ internal sealed class SegmentPlacement(
             Id = new SegmentId(KeyOwner.Of(owner.Value).Mark(segments.NextNumber)),
             Key = UInt128.Zero,
             Copies = source.Copies,
-            Flags = source.Flags & ~SegmentName.PerTenant,
+            Flags = source.Flags & ~(SegmentName.PerTenant | VersionFlags.Published | VersionFlags.Superseded),
             Owner = owner,
             FirstShard = source.FirstShard,
         };

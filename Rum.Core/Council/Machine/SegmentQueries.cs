@@ -10,16 +10,26 @@ internal sealed class SegmentQueries(
     RestoreState restores
 )
 {
-    public SegmentsAnswer List(ListSegments list)
+    public SegmentsAnswer List(ListSegments list) =>
+        List(Candidates(list), Math.Clamp(list.Max, 1, CouncilLimits.ListMax), list.WithTags);
+
+    public CouncilAnswer List(ListNames list)
     {
-        int max = Math.Clamp(list.Max, 1, CouncilLimits.ListMax);
+        if (!sessions.IsOpen(list.Session))
+            return decrees.Answer(RumError.SessionExpired, SessionTable.Ended(list.Session));
+        IEnumerable<ulong> numbers = segments.Names.After(KeyOwner.Of(list.Session.Value), list.After);
+        return List(numbers.Select(number => segments[number]), CouncilLimits.ListMax, withTags: true);
+    }
+
+    private SegmentsAnswer List(IEnumerable<SegmentRecord> candidates, int max, bool withTags)
+    {
         var found = new List<SegmentInfo>();
         bool more = false;
-        foreach (SegmentRecord segment in Candidates(list))
+        foreach (SegmentRecord segment in candidates)
         {
             if (more = found.Count == max)
                 break;
-            found.Add(Info(segment, list.WithTags));
+            found.Add(Info(segment, withTags));
         }
         return new SegmentsAnswer(RumError.None, "", decrees.Current, decrees.ViewDecree, found, more);
     }

@@ -40,8 +40,16 @@ internal sealed class SegmentRecord
 
     public bool IsAnonymous => Key == UInt128.Zero;
 
-    /// <summary>Whether it is found by its key: named, and not being restored.</summary>
-    public bool IsNamed => !IsAnonymous && Owner.Value == 0;
+    /// <inheritdoc cref="VersionFlags.Published"/>
+    public bool IsPublished => (Flags & VersionFlags.Published) != 0;
+
+    /// <inheritdoc cref="VersionFlags.Superseded"/>
+    public bool IsSuperseded => (Flags & VersionFlags.Superseded) != 0;
+
+    public bool IsBeingRestored => !IsAnonymous && Owner.Value != 0;
+
+    /// <summary>Whether it is found by its key: named, and neither being restored nor superseded.</summary>
+    public bool IsNamed => !IsAnonymous && Owner.Value == 0 && !IsSuperseded;
 
     public SegmentName Name => SegmentName.Of(Key, KeyOwner.Of(Id.Value), Flags);
 

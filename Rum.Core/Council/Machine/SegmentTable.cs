@@ -62,6 +62,14 @@ internal sealed class SegmentTable(DecreeCounter decrees)
         MarkChanged(segment);
     }
 
+    /// <summary>From now on the segment is not found by its key.</summary>
+    public void Supersede(SegmentRecord segment)
+    {
+        MarkChanged(segment);
+        Names.Remove(segment);
+        segment.Flags |= VersionFlags.Superseded;
+    }
+
     public void Remove(SegmentRecord segment)
     {
         _segments.Remove(segment.Id.Value);
@@ -149,6 +157,8 @@ internal sealed class SegmentTable(DecreeCounter decrees)
         {
             Invariant.Check(KeyOwner.Counted(segment.Id.Value) < NextNumber && segment.Token < _nextToken);
             Invariant.Check(segment.IsNamed ? Names.Get(segment.Name) == segment : segment.Owner == segment.Writer);
+            Invariant.Check(!segment.IsPublished || segment.Writer == segment.Owner);
+            Invariant.Check(!segment.IsSuperseded || segment.Readers.Count > 0);
         }
         Invariant.Check(Names.Count == _segments.Values.Count(static segment => segment.IsNamed));
     }

@@ -64,7 +64,7 @@ internal sealed class SessionLifecycle(
             if (segment.Owner == id)
                 segmentLifecycle.Destroy(segment);
             else
-                SegmentTable.Release(segment, id);
+                segmentLifecycle.Release(segment, id);
         }
         restores.EndEarly(id);
         return decrees.Done();

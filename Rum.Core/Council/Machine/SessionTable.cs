@@ -56,6 +56,19 @@ internal sealed class SessionTable(DecreeCounter decrees, SegmentTable segments)
             ? record.Segments.Select(number => segments[number]).Where(segment => segment.Owner == session)
             : [];
 
+    /// <summary>What a session owns, and the superseded versions that it reads.</summary>
+    public IEnumerable<SegmentRecord> KeptBy(SessionId session) =>
+        _sessions.TryGetValue(session.Value, out SessionRecord? record)
+            ? record.Segments.Select(number => segments[number]).Where(it => it.Owner == session || it.IsSuperseded)
+            : [];
+
+    /// <summary>What is freed if all of these sessions end.</summary>
+    public IEnumerable<SegmentRecord> FreedBy(IEnumerable<SessionId> ending)
+    {
+        HashSet<SessionId> all = [.. ending];
+        return all.SelectMany(KeptBy).Distinct().Where(it => it.Readers.All(reader => all.Contains(new(reader))));
+    }
+
     /// <summary>Enters a session under the next number.</summary>
     public SessionRecord Add(OpenSession open, int leaseMsMax = LeaseMsMax)
     {

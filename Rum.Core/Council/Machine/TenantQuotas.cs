@@ -120,13 +120,10 @@ internal sealed class TenantQuotas(
     /// <summary>What the ends of sessions give back to their tenant.</summary>
     public Quota SpareOf(KeyOwner owner, IEnumerable<SessionId> ending)
     {
-        var spare = default(Quota);
-        foreach (SessionId session in ending.Where(session => KeyOwner.Of(session.Value) == owner))
-        {
-            spare = spare with { Sessions = spare.Sessions + 1 };
-            foreach (SegmentRecord segment in sessions.OwnedBy(session))
-                spare = spare with { Bytes = spare.Bytes + (segment.Booked ?? 0), Segments = spare.Segments + 1 };
-        }
+        SessionId[] own = [.. ending.Where(session => KeyOwner.Of(session.Value) == owner)];
+        var spare = new Quota(0, own.Length, 0);
+        foreach (SegmentRecord segment in sessions.FreedBy(own).Where(it => KeyOwner.Of(it.Id.Value) == owner))
+            spare = spare with { Bytes = spare.Bytes + (segment.Booked ?? 0), Segments = spare.Segments + 1 };
         return spare;
     }
 

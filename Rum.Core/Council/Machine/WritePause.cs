@@ -86,6 +86,7 @@ internal sealed class WritePause(
             Allocate it => _total && it.Key != UInt128.Zero,
             CommitClone it => _total && it.Key != UInt128.Zero,
             CommitRestore or FreeForRestore => _total,
+            PublishDraft it => _total || IsLeaving(it.Draft),
             Resize it => _paused.ContainsKey(it.Segment.Value),
             _ => false,
         };
@@ -157,6 +158,12 @@ internal sealed class WritePause(
                 yield return number;
         }
     }
+
+    // Publishing such a draft would replace a saved version by one that is about to be lost.
+    private bool IsLeaving(SegmentId draft) =>
+        Stopping.Any()
+        && segments.TryGetValue(draft.Value, out SegmentRecord? segment)
+        && Uses(segment, ShardsWithoutCopy(MissingSilos.None));
 
     private bool IsAllSavedOf(SiloId silo)
     {

@@ -211,9 +211,12 @@ const RumUsage = (() => {
       if (!usage.data.length) return [this.#search.value ? 'No match.' : 'There is no named data.'];
       const users = (/** @type {DataUsage} */ it) => it.sessions === 0 ? alert('no program')
         : it.kind === 'map' ? 'the silos' : it.open_in + (it.sessions > 1 ? ` and ${it.sessions - 1} more` : '');
+      const facts = (/** @type {DataUsage} */ it) => !it.versions ? mapFacts(it)
+        : `${it.versions} ${it.versions === 1 ? 'version' : 'versions'}`
+          + (it.superseded_bytes ? `, ${bytes(it.superseded_bytes)} superseded` : '');
       const rows = usage.data.map(it => [
         make('span', '', flagged(this.#grain('segment', it.segment, dataName(it)), it.health),
-          mapFacts(it) && make('small', '', mapFacts(it))),
+          facts(it) && make('small', '', facts(it))),
         bytes(it.bytes), it.kind, it.tenant, users(it),
         bytes(it.size_bytes), `${it.copies}`, it.created_time_ms ? age(it.created_time_ms) : 'unknown',
         locate(dataName(it), it.segments ?? [it.segment]),

@@ -167,7 +167,7 @@ internal static class SegmentCommands
                 (IReadOnlyList<string>)
                     [
                         s.Name ?? (s.Key.Length == 0 ? "(anonymous)" : s.Key),
-                        s.Kind ?? "",
+                        $"{s.Version} {s.Kind}".Trim(),
                         s.Tenant ?? "",
                         ByteSize.Format(s.SizeBytes),
                         ByteSize.Format(s.ChargedBytes),
@@ -221,6 +221,8 @@ internal static class SegmentCommands
             $"writer      {(segment.Writer == 0 ? "none" : $"session {segment.Writer}")}, token {details.Token}"
         );
         Console.WriteLine($"readers     {segment.Readers}");
+        if (segment.Version is not null)
+            Console.WriteLine($"version     {segment.Version}");
         Console.WriteLine($"first shard {details.FirstShard}");
         Console.WriteLine();
         Report.Table(

@@ -32,6 +32,7 @@ public sealed partial class ErrorsTests
         RumError.OutOfMemory,
         RumError.SegmentBusy,
         RumError.ReadOnly,
+        RumError.SegmentChanged,
         RumError.UserfaultfdUnavailable,
     ];
 
@@ -117,7 +118,7 @@ public sealed partial class ErrorsTests
         Assert.Contains("/nonexistent/machines.csv", said[1]);
         Assert.Contains("rum silo run --dev", said[2]);
         Assert.Contains("free", said[9]);
-        Assert.Contains("userfaultfd", said[12]);
+        Assert.Contains("userfaultfd", said[13]);
         Assert.Equal(0, await holder.EndAsync());
     }
 

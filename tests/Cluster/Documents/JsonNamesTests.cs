@@ -27,7 +27,7 @@ public sealed class JsonNamesTests
         SegmentPageReport: search more segments
         SegmentPlaceReport: silo extents bytes
         SegmentRecoveryReport: id key state snapshot snapshot_time_ms name detail recovered_time_ms
-        SegmentReport: id key size_bytes pinned sparse copies owner writer readers charged_bytes silo name kind tenant created_time_ms
+        SegmentReport: id key size_bytes pinned sparse copies owner writer readers charged_bytes silo name kind tenant created_time_ms version
         SessionPageReport: search more sessions
         SessionReport: id tenant client lease_ms anonymous_bytes segments silent_seconds host user label
         ShardsReport: ring served unassigned lost learning incomplete

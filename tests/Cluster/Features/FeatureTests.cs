@@ -40,6 +40,15 @@ public sealed class FeatureTests : IClassFixture<UserCluster>, IDisposable
     }
 
     [Fact]
+    public async Task A_program_publishes_and_follows_a_name()
+    {
+        string key = await _cluster.TenantAsync("publisher"),
+            source = Path.Combine(Repository.Root, "tests/Cluster/Programs/versions.c");
+        await _cluster.RunAsync($"gcc '{source}' -o versions $(pkg-config --cflags --libs rum)");
+        Assert.EndsWith("ok calls", await _cluster.RunAsync("./versions calls", key));
+    }
+
+    [Fact]
     public async Task The_CSharp_example_leaves_its_named_segment()
     {
         string key = await _cluster.TenantAsync("csharp"),

@@ -117,5 +117,8 @@ int main(int argc, char **argv)
     if (rum_open("held", RUM_READ, NULL) == NULL) { show(); return 1; }
     if (rum_open("held", RUM_WRITE, NULL) != NULL) return 1;
     show(); /* ReadOnly: this process has it so */
+    void *late = rum_draft("published", 1, 0);
+    if (rum_publish(rum_draft("published", 1, 0), NULL) != 0 || rum_publish(late, NULL) == 0) return 1;
+    show(); /* SegmentChanged */
     return rum_end();
 }

@@ -39,6 +39,7 @@ public sealed class UpgradeTests
         Assert.Equal(0, (await RumProcess.RunAsync("key", "init", root)).Exit);
         File.WriteAllText(own, (await RumProcess.RunAsync("key", "tenant", "web", "--key-file", root)).Output);
         string writes = NativeProgram.CompileOwn("replicas", directory),
+            versions = NativeProgram.CompileOwn("versions", directory),
             clones = NativeProgram.CompileOwn("clones", directory),
             names = NativeProgram.CompileOwn("names", directory),
             small = NativeProgram.CompileOwn("leftovers", directory);
@@ -74,6 +75,8 @@ public sealed class UpgradeTests
                 Assert.True(await watcher.ExitAsync() == 0, WithLogs(watcher.Output));
             for (int silo = 0; silo < Silos; silo++)
             {
+                using (NativeProgram publisher = NativeProgram.Start(versions, environment, "too_old"))
+                    Assert.True(await publisher.ExitAsync() == 0, WithLogs(publisher.Output));
                 // These releases have no clones.
                 if (isBefore020)
                 {

@@ -31,12 +31,13 @@ internal sealed partial class RandomCouncil(int seed)
             12 => new DoubtSilo(Silo(), Life()),
             13 => Bool() ? new ListTenants() : new GetSiloFacts(),
             14 => Bool() ? new ReadMembership() : new ListGateways(),
+            15 => new ListNames(Session(), U128()),
             < 20 => new CommandRequest(default, LevelOneCommand()),
             _ => new CommandRequest(new RequestId(Session(), (uint)U64(), (uint)U64()), Command()),
         };
 
     public Command Command() =>
-        _random.Next(30) switch
+        _random.Next(33) switch
         {
             0 => new Join(Member()),
             1 => new Leave(Silo(), Life()),
@@ -72,6 +73,9 @@ internal sealed partial class RandomCouncil(int seed)
             26 => new Secure((SecurityRule)_random.Next(4)),
             27 => new BeginClone(Session(), Segment(), U128()),
             28 => new CommitClone(Session(), Segment(), U128()),
+            29 => new BeginDraft(Session(), U128()),
+            30 => new PublishDraft(Session(), Segment(), U128(), new DraftBase(Segment(), U64())),
+            31 => new DiscardDraft(Session(), Segment()),
             _ => new Free(Session(), Segment(), U128()),
         };
 

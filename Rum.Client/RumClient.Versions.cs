@@ -1,0 +1,165 @@
+using System.Runtime.CompilerServices;
+using Rum.Core;
+using Rum.Diagnostics;
+using Rum.Native;
+using Rum.Session;
+
+namespace Rum;
+
+// Publishing, following and listing names.
+public sealed partial class RumClient
+{
+    private static readonly TimeSpan FollowPause = TimeSpan.FromSeconds(1);
+
+    /// <summary>Begins a new version of a name, filled with zeros. The name need not exist.</summary>
+    /// <param name="name">The name under which it will be published.</param>
+    /// <param name="bytes">1 to <see cref="Layout.MaxSegmentSize"/>. The draft can be resized later.</param>
+    /// <param name="allocation">Its copies, place and charging. They are not taken from earlier versions.</param>
+    /// <param name="cancellationToken">Ends the waiting; a draft that is created afterwards is freed again.</param>
+    /// <exception cref="SegmentBusyException">The name has a writer.</exception>
+    /// <exception cref="OutOfRemoteMemoryException">It exceeds the silos' capacity or the quota.</exception>
+    /// <exception cref="RumConfigurationException">A silo is older than RUM 0.4.</exception>
+    public ValueTask<RumDraft> CreateDraftAsync(
+        string name,
+        long bytes,
+        RumAllocation allocation = default,
+        CancellationToken cancellationToken = default
+    )
+    {
+        ArgumentOutOfRangeException.ThrowIfLessThan(bytes, 1);
+        ArgumentOutOfRangeException.ThrowIfGreaterThan(bytes, Layout.MaxSegmentSize);
+        return DraftAsync(name, bytes, RumAllocation.OfDraft(name, allocation), cancellationToken);
+    }
+
+    /// <summary>
+    /// Begins a new version of a name as a copy-on-write clone of its current segment. It has the same length, copies
+    /// and silos, and needs as much capacity and quota.
+    /// </summary>
+    /// <exception cref="SegmentNotFoundException">The name has no segment.</exception>
+    /// <exception cref="SegmentBusyException">It is not published, and has a writer or is open here.</exception>
+    /// <exception cref="OutOfRemoteMemoryException">It exceeds the silos' capacity or the quota.</exception>
+    /// <exception cref="RumConfigurationException">A silo is older than RUM 0.4.</exception>
+    public ValueTask<RumDraft> CloneDraftAsync(string name, CancellationToken cancellationToken = default) =>
+        DraftAsync(name, 0, RumAllocation.Named(name), cancellationToken);
+
+    /// <summary>
+    /// Opens the published version of a name as soon as there is one, and then each next one. Dispose every version:
+    /// until then it stays unchanged and keeps its memory. Versions that are superseded before the loop asks for them
+    /// are skipped. For concurrent requests, use <see cref="RumFollower"/>.
+    /// </summary>
+    /// <remarks>
+    /// It logs a warning and keeps waiting while the silos do not answer, and while the name's segment has lost pages
+    /// or is not published. After a client of <c>AddRumClient</c> has reconnected, it opens the current version again.
+    /// </remarks>
+    /// <exception cref="SessionExpiredException">The session was lost, and the client does not reconnect.</exception>
+    /// <exception cref="RumConfigurationException">A silo is older than RUM 0.4.</exception>
+    public async IAsyncEnumerable<RumSegment> FollowAsync(
+        string name,
+        [EnumeratorCancellation] CancellationToken cancellationToken = default
+    )
+    {
+        RumSegment? last = null;
+        while (true)
+        {
+            try
+            {
+                last = await OpenNextAsync(name, last, cancellationToken).ConfigureAwait(false);
+            }
+            catch (RumException failure)
+                when (failure is RumUnavailableException || (failure is SessionExpiredException && _keeper is not null))
+            {
+                RumClientLog.FollowWaits(_logger, UserText.Printable(name), failure.Message);
+                await Task.Delay(FollowPause, cancellationToken).ConfigureAwait(false);
+                continue;
+            }
+
+            yield return last;
+        }
+    }
+
+    /// <summary>
+    /// The names of this client's tenant that begin with a prefix, in the order of their UTF-8 bytes. A client without
+    /// a tenant gets the names that have none.
+    /// </summary>
+    /// <exception cref="RumConfigurationException">A silo is older than RUM 0.4.</exception>
+    public ValueTask<IReadOnlyList<RumNameInfo>> ListNamesAsync(
+        string prefix = "",
+        CancellationToken cancellationToken = default
+    )
+    {
+        ArgumentNullException.ThrowIfNull(prefix);
+        if (prefix.Contains('\0', StringComparison.Ordinal))
+            throw new ArgumentException("No stored name contains U+0000.", nameof(prefix));
+        return CallAsync(ListAsync, cancellationToken);
+
+        async ValueTask<IReadOnlyList<RumNameInfo>> ListAsync(ClientSession session)
+        {
+            var names = new List<RumNameInfo>();
+            await session
+                .ControlAsync("list names", () => Calls.ListNames(prefix, names), null, cancellationToken)
+                .ConfigureAwait(false);
+            return names;
+        }
+    }
+
+    private async ValueTask<RumDraft> DraftAsync(
+        string name,
+        long bytes,
+        RumAllocation named,
+        CancellationToken cancellationToken
+    )
+    {
+        ValueTask<RumSegment> mapping = CallAsync(
+            session => RumSegment.DraftAsync(session, bytes, named, cancellationToken),
+            cancellationToken
+        );
+        return new RumDraft(name, await NamingAsync(name, mapping).ConfigureAwait(false));
+    }
+
+    private async ValueTask<RumSegment> OpenNextAsync(
+        string name,
+        RumSegment? last,
+        CancellationToken cancellationToken
+    )
+    {
+        SegmentKey key = SegmentKey.FromName(name);
+        ClientSession session = await SessionAsync(cancellationToken).ConfigureAwait(false);
+        // The handles of an earlier session are closed.
+        RumSegmentState state =
+            last is not null && last.Session == session.Native
+                ? new() { Version = last.Id.Value, Length = last.Length }
+                : default;
+        ulong known = state.Version;
+        while (true)
+        {
+            state = await NamingAsync(name, NameWait.RunAsync(session, key, state, cancellationToken))
+                .ConfigureAwait(false);
+            if (state.IsLost)
+                RumClientLog.FollowWaits(_logger, UserText.Printable(name), "its segment has lost pages.");
+            else if (
+                state.Exists
+                && state.Version != known
+                && await TryOpenPublishedAsync(name, cancellationToken).ConfigureAwait(false) is { } next
+            )
+                return next;
+        }
+    }
+
+    private async ValueTask<RumSegment?> TryOpenPublishedAsync(string name, CancellationToken cancellationToken)
+    {
+        try
+        {
+            RumSegment segment = await OpenAsync(name, RumAccess.Read, cancellationToken).ConfigureAwait(false);
+            if (segment.IsPublished)
+                return segment;
+            RumClientLog.FollowWaits(_logger, UserText.Printable(name), "its segment is not published.");
+            await segment.DisposeAsync().ConfigureAwait(false);
+        }
+        catch (SegmentNotFoundException)
+        {
+            // It was deleted after the notice.
+        }
+
+        return null;
+    }
+}

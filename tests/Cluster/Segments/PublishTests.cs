@@ -1,0 +1,153 @@
+using System.Text.Json;
+using Rum.Cluster.Tests.Documents;
+using Rum.Cluster.Tests.Programs;
+using Rum.Cluster.Tests.Released;
+using Rum.Core.Council;
+using Rum.FastPath.Keys;
+using Rum.Silo.Reporting;
+using Rum.Silo.Usage;
+using static Rum.Cluster.Tests.Segments.VersionPrograms;
+
+namespace Rum.Cluster.Tests.Segments;
+
+/// <summary>Programs publish and follow a name on real silos.</summary>
+public sealed class PublishTests : IDisposable
+{
+    private readonly TemporaryDirectory _directory = new();
+
+    public void Dispose() => _directory.Dispose();
+
+    [Theory]
+    [InlineData("orleans")]
+    [InlineData("static")]
+    public async Task Each_tenant_has_its_own_versions_and_a_released_program_gets_a_whole_one(string plane)
+    {
+        string root = _directory.File("root"),
+            old = await ReleaseBuilds.GetAsync("a914b0a0");
+        ClusterKeys.Create(root);
+        using var cluster = new TestCluster(1, "--plane", plane) { KeyFile = root };
+        using var programs = new VersionPrograms(cluster);
+        await cluster.StartAllAsync();
+        UseTenant("web");
+        NativeProgram writer = programs.Start("writer");
+        string first = (await PublishAsync(writer, 3)).Digest;
+        using var reader = NativeProgram.Start(
+            NativeProgram.CompileOwn("old_reader", _directory),
+            new(programs.Environment) { ["LD_LIBRARY_PATH"] = old }
+        );
+        await reader.WaitForAsync($"opened 0 {first}");
+        string second = (await PublishAsync(writer, 0)).Digest;
+        Assert.Equal(["superseded", "published"], await VersionsAsync());
+
+        UseTenant("shop");
+        await programs.Start("calls").WaitForAsync("ok calls");
+        reader.Say("");
+        Assert.True(await reader.ExitAsync() == 0, reader.Output);
+        Assert.Contains($"kept 0 {first}", reader.Output);
+        Assert.Contains($"reopened 0 {second}", reader.Output);
+        Assert.Equal(["published"], await VersionsAsync());
+
+        // A busy silo may bypass its grains for a while.
+        if (plane == "orleans")
+            await Eventually.Async(PublishesThroughGrainAsync, "the segment's grain takes a publication");
+
+        void UseTenant(string name) =>
+            File.WriteAllText(
+                programs.Environment["RUM_KEY_FILE"] = _directory.File(name),
+                ClusterKeys.Read(root).OfTenantNamed(name)
+            );
+
+        async Task<IEnumerable<string?>> VersionsAsync() =>
+            from segment in await cluster.AskAsync(ReportJson.Default.IReadOnlyListSegmentReport, "segment", "list")
+            where segment.Name == "prices"
+            select segment.Version;
+
+        async Task<bool> PublishesThroughGrainAsync()
+        {
+            await PublishAsync(writer, 1);
+            string json = (await cluster.GetAsync(0, "/stats")).Text;
+            return JsonSerializer.Deserialize(json, ReportJson.Default.StatsReport)!.Counters[
+                    "rum.grains.segment.publish"
+                ] > 0;
+        }
+    }
+
+    [Fact]
+    [Trait("plane", "static")]
+    public async Task Snapshots_and_exports_keep_the_published_version()
+    {
+        using var cluster = new TestCluster(1);
+        using var programs = new VersionPrograms(cluster);
+        await cluster.StartAllAsync();
+        NativeProgram writer = programs.Start("writer"),
+            reader = programs.Start("reader");
+        await ReachesAsync(reader, (await PublishAsync(writer, 3)).Version);
+        string saved = (await PublishAsync(writer, 0)).Digest,
+            export = _directory.File("backup.rumsnap");
+        await RunAsync("snapshot", "create");
+        await RunAsync("snapshot", "export", export);
+        await ReachesAsync(reader, (await PublishAsync(writer, 2)).Version);
+
+        // To a reader, an import is one more publication.
+        await RunAsync("snapshot", "import", export, "--replace");
+        (ulong imported, string digest) = await programs.ReadAsync();
+        Assert.Equal(saved, digest);
+        await ReachesAsync(reader, imported);
+        await reader.KillAsync();
+
+        var clone = await PublishAsync(writer, 0);
+        await RunAsync("snapshot", "create");
+        await cluster.RestartAsync(0);
+        Assert.Equal(clone, await programs.ReadAsync());
+        Assert.Equal(await PublishAsync(writer = programs.Start("writer"), 0), await programs.ReadAsync());
+
+        async Task RunAsync(params string[] command)
+        {
+            using var rum = RumProcess.Start(programs.Environment, command);
+            Assert.True(await rum.ExitAsync() == 0, rum.Said);
+        }
+    }
+
+    [Fact]
+    [Trait("plane", "static")]
+    public async Task A_dead_reader_gives_way_within_its_grace_period_when_its_version_takes_the_capacity()
+    {
+        using var cluster = new TestCluster(1, "--lease-grace", "1h") { CouncilMemory = "32M" };
+        using var programs = new VersionPrograms(cluster);
+        await cluster.StartAllAsync();
+        NativeProgram writer = programs.Start("writer");
+        programs.Environment["RUM_LEASE"] = "1";
+        NativeProgram reader = programs.Start("reader");
+        await ReachesAsync(reader, (await PublishAsync(writer, 20)).Version);
+        _ = reader.Stall();
+        await PublishAsync(writer, 1);
+        using var council = cluster.Council();
+        await Eventually.Async(
+            async () => await council.AskAsync(new ListSilent(), default) is SilentAnswer { Sessions.Count: 1 },
+            "the reader is unresponsive"
+        );
+        var usage = UsageReport.Of(await council.AskAsync(new GetUsage(10, true), default))!;
+        var row = Assert.Single(usage.Data);
+        Assert.Equal(
+            (2, 1L << 20, 21L << 20, 20L << 20),
+            (row.Versions, row.SizeBytes, row.Bytes, row.SupersededBytes)
+        );
+        Assert.Equal(2, usage.Events.Count(static it => it.Text.Contains("published by")));
+        await PublishAsync(writer, 20);
+    }
+
+    [Fact]
+    [Trait("plane", "static")]
+    public async Task The_programs_of_the_manual_work()
+    {
+        const string Page = "docs/using/publishing.md";
+        File.WriteAllText(_directory.File("page.c"), SampleSilo.Block(Page, "c"));
+        using var silo = new SampleSilo(_directory);
+        await silo.SaysAsync(
+            "1000000 prices",
+            "dotnet",
+            await CSharpProgram.CompileAsync(SampleSilo.Block(Page, "csharp"), _directory)
+        );
+        await silo.SaysAsync("9.50 12.00", NativeProgram.Compile(_directory.File("page.c"), _directory));
+    }
+}

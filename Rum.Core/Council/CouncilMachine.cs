@@ -172,6 +172,7 @@ public sealed partial class CouncilMachine
             _quotas,
             _snapshots,
             _restores,
+            _segmentLifecycle,
             _sessionLifecycle,
             _recoveries,
             assessor,

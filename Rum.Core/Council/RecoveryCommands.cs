@@ -91,7 +91,11 @@ internal sealed record DutySegment(
     ulong Snapshot,
     IReadOnlyList<(long First, long End)> Load,
     IReadOnlyList<(long First, long End)> Compare
-);
+)
+{
+    /// <summary>The number under which the snapshot has the pages. It differs only for a published version.</summary>
+    public SegmentId SavedId { get; init; } = Segment.Id;
+}
 
 /// <summary>One page of a silo's share of a job; <paramref name="Job"/> is 0 if it has nothing to do.</summary>
 internal sealed record RecoveryDutyAnswer(

@@ -197,6 +197,8 @@ internal static class RecoveryAnswerCodec
             to.U64(segment.Snapshot);
             WriteRuns(ref to, segment.Load);
             WriteRuns(ref to, segment.Compare);
+            if ((segment.Segment.Flags & VersionFlags.Published) != 0)
+                to.U64(segment.SavedId.Value);
         }
         to.Bool(duty.More);
     }
@@ -211,7 +213,10 @@ internal static class RecoveryAnswerCodec
         SnapshotSegment[] shapes = SnapshotCodec.ReadSegments(ref from);
         var segments = new DutySegment[shapes.Length];
         for (int i = 0; i < segments.Length; i++)
-            segments[i] = new DutySegment(shapes[i], from.U64(), from.U64(), ReadRuns(ref from), ReadRuns(ref from));
+            segments[i] = new DutySegment(shapes[i], from.U64(), from.U64(), ReadRuns(ref from), ReadRuns(ref from))
+            {
+                SavedId = (shapes[i].Flags & VersionFlags.Published) != 0 ? new(from.U64()) : shapes[i].Id,
+            };
         return new RecoveryDutyAnswer(decree, view, job, shards, sources, segments, from.Bool());
     }
 

@@ -13,6 +13,9 @@ internal enum RecoveryStep
 
     /// <summary>Marks the lost extents after a failed load, so that the rest can be read again.</summary>
     Release,
+
+    /// <summary>Gives a published name a new segment, into which an earlier version is then loaded.</summary>
+    Revert,
 }
 
 /// <summary>A segment that has lost pages, and what can be done about it now.</summary>
@@ -66,6 +69,30 @@ internal sealed class LossAssessor(SiloTable silos, SegmentTable segments, Shard
             : found;
     }
 
+    /// <summary>The snapshots to which a segment can return, the newest first.</summary>
+    public IEnumerable<SnapshotRecord> Holding(SegmentRecord segment) =>
+        snapshots.HoldingWhole(segment.SavedId).Concat(HoldingEarlier(segment));
+
+    /// <summary>
+    /// A segment of no size yet in the shards of the version that a snapshot has of a lost one's name. It has a new
+    /// number, because silos refuse that of a freed segment, and the lost version's must never mean other bytes.
+    /// </summary>
+    public SegmentRecord ReplacementOf(SegmentRecord lost, SnapshotRecord snapshot)
+    {
+        SnapshotSegment saved = snapshot.VersionOf(lost)!.Value;
+        return new SegmentRecord
+        {
+            Id = new SegmentId(KeyOwner.Of(lost.Id.Value).Mark(segments.NextNumber)),
+            Key = lost.Key,
+            Tag = lost.Tag,
+            Copies = saved.Copies,
+            Flags = (saved.Flags & ~SegmentName.PerTenant) | (lost.Flags & SegmentName.PerTenant),
+            Owner = default,
+            FirstShard = saved.FirstShard,
+            RevertsTo = saved.Id,
+        };
+    }
+
     public bool IsPresent(SiloId silo, HashSet<SiloId> away) =>
         silos.TryGetValue(silo.Value, out SiloRecord? record)
         && record.Member.State is MemberState.Up or MemberState.Draining
@@ -73,7 +100,7 @@ internal sealed class LossAssessor(SiloTable silos, SegmentTable segments, Shard
 
     /// <summary>Whether the segment has the size and the extents that it had in the snapshot.</summary>
     public static bool HasShapeOf(SegmentRecord segment, SnapshotRecord snapshot) =>
-        snapshot.Find(segment.Id)?.Size == segment.Size
+        snapshot.Find(segment.SavedId)?.Size == segment.Size
         && segment.Held.Within(0, Layout.ExtentsFor(segment.Size), present: false).Count == 0;
 
     /// <summary>The distinct shards of some extents of a segment.</summary>
@@ -84,9 +111,11 @@ internal sealed class LossAssessor(SiloTable silos, SegmentTable segments, Shard
     {
         SegmentRecord segment = it.Segment;
         if (snapshots.Find(loss.Forced) is { } forced)
-            return Prepare(it with { Snapshot = forced }, RecoveryStep.Load, everything: true, away);
+            return forced.Find(segment.SavedId) is null
+                ? Revert(it with { Snapshot = forced }, away)
+                : Prepare(it with { Snapshot = forced }, RecoveryStep.Load, everything: true, away);
         bool unreadable = false;
-        foreach (SnapshotRecord snapshot in snapshots.HoldingWhole(segment.Id))
+        foreach (SnapshotRecord snapshot in Holding(segment))
         {
             Assessment with = it with { Snapshot = snapshot };
             RecoveryVerdict verdict = loss.Verdicts.GetValueOrDefault(snapshot.Info.Id);
@@ -114,6 +143,8 @@ internal sealed class LossAssessor(SiloTable silos, SegmentTable segments, Shard
                         Detail = "going back would discard newer pages that survived",
                     };
             }
+            if (snapshot.Find(segment.SavedId) is null)
+                return Revert(with, away);
             return survivors && verdict != RecoveryVerdict.Unchanged
                 ? Prepare(with, RecoveryStep.Compare, everything: false, away)
                 : Prepare(with, RecoveryStep.Load, everything: !survivors, away);
@@ -124,6 +155,26 @@ internal sealed class LossAssessor(SiloTable silos, SegmentTable segments, Shard
             Detail = unreadable ? loss.Reason : "",
         };
     }
+
+    // Those before the snapshots of this version, back to when the name was deleted or not yet published.
+    private IEnumerable<SnapshotRecord> HoldingEarlier(SegmentRecord segment)
+    {
+        if (!segment.IsPublished)
+            return [];
+        ulong oldest = snapshots.HoldingWhole(segment.SavedId).LastOrDefault()?.Info.Id ?? ulong.MaxValue;
+        return snapshots
+            .Complete.Where(it => it.Info.Id < oldest)
+            .TakeWhile(it => it.VersionOf(segment) is not null)
+            .Where(it => !it.Missing(shards.RingShards).Contains(it.VersionOf(segment)!.Value.Id.Value));
+    }
+
+    private Assessment Revert(Assessment it, HashSet<SiloId> away) =>
+        AbsentSaver(ReplacementOf(it.Segment, it.Snapshot!), it.Snapshot!, away, needsAll: false) is { } saver
+            ? WaitsFor(it, saver)
+            : it with
+            {
+                Step = RecoveryStep.Revert,
+            };
 
     private Assessment Prepare(Assessment it, RecoveryStep step, bool everything, HashSet<SiloId> away)
     {
@@ -182,7 +233,7 @@ internal sealed class LossAssessor(SiloTable silos, SegmentTable segments, Shard
     private static ExtentRuns ExtentsIn(SegmentRecord segment, SnapshotRecord snapshot)
     {
         var all = new ExtentRuns();
-        all.Add(0, Layout.ExtentsFor(snapshot.Find(segment.Id)!.Value.Size));
+        all.Add(0, Layout.ExtentsFor(snapshot.Find(segment.SavedId)!.Value.Size));
         return all;
     }
 

@@ -127,6 +127,7 @@ internal sealed class RecoveryLifecycle(
         else
         {
             segments.Losses.Remove(segment.Id.Value);
+            segment.RevertsTo = default;
             table.AddRecovered(segment, snapshots.Find(entry.Snapshot)!, timeMs);
         }
     }

@@ -27,7 +27,11 @@ internal sealed class RecoveryPlanner(
         foreach ((SegmentRecord segment, ExtentRuns lost) in assessor.LostSegments())
         {
             Assessment it = assessor.Assess(segment, lost, rules.Automatic, room.Away);
-            plan.Segments.Add(it.Step == RecoveryStep.Load ? Reserve(it, room) : it);
+            plan.Segments.Add(
+                it.Step == RecoveryStep.Load ? Reserve(it, room)
+                : it.Step == RecoveryStep.Revert ? CheckRevert(it)
+                : it
+            );
         }
         if (plan.With(RecoveryStep.Load).Any())
             ReserveOthers(plan, room);
@@ -57,13 +61,24 @@ internal sealed class RecoveryPlanner(
             : ledger.Plan(segment, served, size);
     }
 
+    private Assessment CheckRevert(Assessment it)
+    {
+        SegmentRecord replacement = assessor.ReplacementOf(it.Segment, it.Snapshot!);
+        return CheckGrowth(replacement, it.Snapshot!.Find(replacement.SavedId)!.Value.Size, out _) switch
+        {
+            null => it,
+            { Error: RumError.Pending } => Postponed(it),
+            { } refusal => NoCapacity(it, refusal.Message),
+        };
+    }
+
     private Assessment Reserve(Assessment it, Reservations room)
     {
         SegmentRecord segment = it.Segment;
         // A drop that is still queued would remove pages that the job has loaded.
         if (drops.IsDropping(segment.Id, 0, Layout.PagesFor(segment.Size)))
             return Postponed(it);
-        if (CheckGrowth(segment, it.Snapshot!.Find(segment.Id)!.Value.Size, out _) is { } refusal)
+        if (CheckGrowth(segment, it.Snapshot!.Find(segment.SavedId)!.Value.Size, out _) is { } refusal)
             return refusal.Error == RumError.Pending ? Postponed(it) : NoCapacity(it, refusal.Message);
         var taken = new List<ushort>();
         foreach (ushort index in assessor.ShardsOf(segment, it.Lost))

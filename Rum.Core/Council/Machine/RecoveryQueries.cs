@@ -64,8 +64,7 @@ internal sealed class RecoveryQueries(
         ExtentRuns lost = assessor.LostExtents(segment);
         if (lost.Runs.Count == 0)
         {
-            return
-                rules.Automatic && IsOnlyOn(unseen, segment, segment.Held) && snapshots.HoldingWhole(segment.Id).Any()
+            return rules.Automatic && IsOnlyOn(unseen, segment, segment.Held) && assessor.Holding(segment).Any()
                 ? $"the silos that hold {name} have not answered since the cluster started"
                 : null;
         }
@@ -122,7 +121,12 @@ internal sealed class RecoveryQueries(
             if (more = work.Count == DutySegmentsMax || runs >= DutyRunsMax)
                 break;
             var shape = new SnapshotSegment(it.Id, it.Key, it.Size, it.Flags, it.Copies, it.FirstShard);
-            work.Add(new DutySegment(shape, it.Token, entry.Snapshot, entry.Load.Runs, entry.Compare.Runs));
+            work.Add(
+                new DutySegment(shape, it.Token, entry.Snapshot, entry.Load.Runs, entry.Compare.Runs)
+                {
+                    SavedId = it.SavedId,
+                }
+            );
             runs += entry.Load.Runs.Count + entry.Compare.Runs.Count;
         }
         DutyShard[] own = request.After.Value == 0 ? [.. ShardsOf(job, silo)] : [];

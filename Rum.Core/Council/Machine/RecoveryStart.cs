@@ -15,6 +15,7 @@ internal sealed class RecoveryStart(
     TenantQuotas quotas,
     SnapshotTable snapshots,
     RestoreState restores,
+    SegmentLifecycle segmentLifecycle,
     SessionLifecycle sessions,
     RecoveryTable table,
     LossAssessor assessor,
@@ -33,7 +34,7 @@ internal sealed class RecoveryStart(
                     + "To replace it with a saved copy, use rum snapshot restore --replace."
             );
         }
-        if (!snapshots.HoldingWhole(segment.Id).Any(snapshot => snapshot.Info.Id == command.Snapshot))
+        if (!assessor.Holding(segment).Any(snapshot => snapshot.Info.Id == command.Snapshot))
         {
             return decrees.Refuse(
                 RumError.NotFound,
@@ -53,6 +54,12 @@ internal sealed class RecoveryStart(
             return decrees.Done();
         var closed = new List<(SessionId, string)>();
         RecoveryPlan plan = planner.Plan(begin.Rules);
+        if (plan.With(RecoveryStep.Revert).Any())
+        {
+            foreach (Assessment it in plan.With(RecoveryStep.Revert))
+                Revert(it.Segment, it.Snapshot!, closed);
+            plan = planner.Plan(begin.Rules);
+        }
         if (plan.With(RecoveryStep.Load).Any())
         {
             foreach (Assessment it in plan.With(RecoveryStep.Load))
@@ -70,14 +77,10 @@ internal sealed class RecoveryStart(
     private void Block(Assessment it, List<(SessionId, string)> closed)
     {
         (SegmentRecord segment, SnapshotRecord snapshot) = (it.Segment, it.Snapshot!);
-        long size = snapshot.Find(segment.Id)!.Value.Size;
+        long size = snapshot.Find(segment.SavedId)!.Value.Size;
         if (planner.CheckGrowth(segment, size, out _) is not null)
             return;
-        foreach (ulong user in segment.Readers.Append(segment.Writer.Value).Where(static id => id != 0).ToArray())
-        {
-            sessions.EndSession(new SessionId(user));
-            closed.Add((new SessionId(user), WhyClosed(segment, snapshot.Info)));
-        }
+        CloseUsers(segment, snapshot, closed);
         if (!LossAssessor.HasShapeOf(segment, snapshot) && !TryResize(segment, size))
             return;
         if (policy.Level >= FeatureLevel.V03)
@@ -85,6 +88,33 @@ internal sealed class RecoveryStart(
         segments.GrantWrite(segment, default);
         SegmentLoss loss = segments.LossOf(segment);
         (loss.Blocked, loss.Extents) = (true, it.Lost);
+    }
+
+    // The replacement has lost all its pages, so that a job loads it as it does any other segment.
+    private void Revert(SegmentRecord lost, SnapshotRecord snapshot, List<(SessionId, string)> closed)
+    {
+        SegmentRecord replacement = assessor.ReplacementOf(lost, snapshot);
+        if (!TryResize(replacement, snapshot.Find(replacement.SavedId)!.Value.Size))
+            return;
+        segments.Supersede(lost);
+        segments.GrantWrite(replacement, default);
+        segments.Add(replacement);
+        SegmentLoss loss = segments.LossOf(replacement);
+        (loss.Blocked, loss.Forced) = (true, segments.LossOf(lost).Forced);
+        loss.Extents.AddAll(replacement.Held);
+        if (lost.Readers.Count == 0)
+            segmentLifecycle.Destroy(lost);
+        else
+            CloseUsers(lost, snapshot, closed);
+    }
+
+    private void CloseUsers(SegmentRecord segment, SnapshotRecord snapshot, List<(SessionId, string)> closed)
+    {
+        foreach (ulong user in segment.Readers.Append(segment.Writer.Value).Where(static id => id != 0).ToArray())
+        {
+            sessions.EndSession(new SessionId(user));
+            closed.Add((new SessionId(user), WhyClosed(segment, snapshot.Info)));
+        }
     }
 
     private bool TryResize(SegmentRecord segment, long size)

@@ -78,6 +78,8 @@ internal sealed class RecoveryTable(SiloTable silos, SegmentTable segments, Shar
         {
             to.U64(segment);
             loss.Write(ref to);
+            if (segments[segment].IsPublished)
+                to.U64(segments[segment].RevertsTo.Value);
         }
         foreach (SnapshotRecord snapshot in snapshots.Records)
         {
@@ -100,6 +102,8 @@ internal sealed class RecoveryTable(SiloTable silos, SegmentTable segments, Shar
             if (!segments.TryGetValue(from.U64(), out SegmentRecord? segment))
                 return false;
             segments.Losses[segment.Id.Value] = SegmentLoss.Read(ref from, Layout.ExtentsFor(segment.Size));
+            if (segment.IsPublished)
+                segment.RevertsTo = new SegmentId(from.U64());
         }
         foreach (SnapshotRecord snapshot in snapshots.Records)
         {

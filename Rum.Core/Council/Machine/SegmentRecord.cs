@@ -36,6 +36,12 @@ internal sealed class SegmentRecord
     /// <summary>What of it stands in its tenant's books; null: it isn't there yet.</summary>
     public long? Booked;
 
+    /// <summary>The earlier version of its name whose saved pages it is about to get; 0 for none.</summary>
+    public SegmentId RevertsTo;
+
+    /// <summary>The number under which snapshots have its pages.</summary>
+    public SegmentId SavedId => RevertsTo.Value == 0 ? Id : RevertsTo;
+
     public bool Sparse => (Flags & SegmentFlags.Sparse) != 0;
 
     public bool IsAnonymous => Key == UInt128.Zero;

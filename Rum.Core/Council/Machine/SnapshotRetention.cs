@@ -20,12 +20,12 @@ internal sealed class SnapshotRetention(
         foreach ((SegmentRecord segment, _) in assessor.AnyLoss && kept.Count > 0 ? assessor.LostSegments() : [])
         {
             // All of them: whether the newest can be read is only known once it has been.
-            ulong[] copies = [.. snapshots.HoldingWhole(segment.Id).Select(static snapshot => snapshot.Info.Id)];
+            ulong[] copies = [.. snapshots.HoldingWhole(segment.SavedId).Select(static snapshot => snapshot.Info.Id)];
             kept.UnionWith(copies);
             if (copies.Length > 0)
                 lastCopies.UnionWith([
-                    disks.Preserving(segment.Id)?.Info.Id ?? copies[0],
-                    disks.Restoring(segment.Id)?.Info.Id ?? copies[0],
+                    disks.Preserving(segment.SavedId)?.Info.Id ?? copies[0],
+                    disks.Restoring(segment.SavedId)?.Info.Id ?? copies[0],
                 ]);
             else
                 unsaved.Add((KeyOwner.Of(segment.Id.Value), segment.Key));

@@ -99,7 +99,7 @@ internal sealed class JobRun(
             ulong[] held = await pool.DigestAsync(work, few);
             for (int i = 0; i < few.Length; i++)
             {
-                (ulong segment, uint number) = (work.Segment.Id.Value, few[i].Number);
+                (ulong segment, uint number) = (work.SavedId.Value, few[i].Number);
                 ulong saved = 0;
                 await FromAnyCopyAsync(
                     work,
@@ -122,7 +122,7 @@ internal sealed class JobRun(
             await _pipeline.DrainAsync();
             await pool.ClearAsync(work, [extent]);
         }
-        (ulong segment, uint number) = (work.Segment.Id.Value, extent.Number);
+        (ulong segment, uint number) = (work.SavedId.Value, extent.Number);
         if (!part.Extents.TryGetValue((segment, number), out SavedExtent? saved))
             return;
         foreach (BlockPlace place in part.BlocksOf(segment, number))
@@ -150,7 +150,7 @@ internal sealed class JobRun(
             try
             {
                 SavedPart part = await sources.OpenAsync(work.Snapshot, silo, extent.Shard.Shard, stop);
-                if (part.Extents.GetValueOrDefault((work.Segment.Id.Value, extent.Number)) is { IsLost: true })
+                if (part.Extents.GetValueOrDefault((work.SavedId.Value, extent.Number)) is { IsLost: true })
                     throw new SnapshotFileException($"{part.Name} lacks pages that were already lost");
                 await read(part, failures.Count > 0);
                 if (failures.Count > 0 && _reasons.Count < ReasonsMax && _reasons.Add(failures[0]))
@@ -183,7 +183,7 @@ internal sealed class JobRun(
 
         Task Count(SavedPart part, JobExtent extent)
         {
-            pages += part.Extents.GetValueOrDefault((work.Segment.Id.Value, extent.Number))?.Pages ?? 0;
+            pages += part.Extents.GetValueOrDefault((work.SavedId.Value, extent.Number))?.Pages ?? 0;
             return Task.CompletedTask;
         }
     }

@@ -15,6 +15,7 @@ internal sealed class RollBackCommand(CommandCouncil council, string? name, Canc
 
     private readonly ByteProgress _progress = new();
     private readonly List<string> _lines = [];
+    private readonly Dictionary<(KeyOwner, UInt128), SegmentId> _published = [];
 
     public static ExampleCommand Build()
     {
@@ -85,6 +86,12 @@ internal sealed class RollBackCommand(CommandCouncil council, string? name, Canc
 
     private async Task RecoverAsync(SegmentId[] segments)
     {
+        foreach (SegmentId id in segments)
+        {
+            SegmentInfo info = (await council.AskAsync<SegmentAnswer>(new ShowSegment(default, id))).Details!.Info;
+            if ((info.Flags & VersionFlags.Published) != 0)
+                _published[(KeyOwner.Of(id.Value), info.Key)] = id;
+        }
         Dictionary<SegmentId, ulong> chosen = await ChooseAsync(segments);
         ulong before = (await StatusAsync()).Recovered is [.., { } last] ? last.Number : 0;
         foreach ((SegmentId segment, ulong snapshot) in chosen)
@@ -94,7 +101,11 @@ internal sealed class RollBackCommand(CommandCouncil council, string? name, Canc
         for (; ; await Task.Delay(LookEvery, stop))
         {
             RecoveryStatus status = RecoveryOf(await council.AskProgressAsync<StatusAnswer>(new Describe()));
-            foreach (RecoveredSegment back in status.Recovered.Where(it => it.Number > before && chosen.Remove(it.Id)))
+            foreach (
+                RecoveredSegment back in status.Recovered.Where(it =>
+                    it.Number > before && chosen.Remove(Asked(it.Id, it.Key))
+                )
+            )
             {
                 _lines.Add(
                     $"The {await TitleAsync(back.Id)} went back to snapshot {back.Snapshot.Name} of "
@@ -102,7 +113,9 @@ internal sealed class RollBackCommand(CommandCouncil council, string? name, Canc
                 );
             }
             if (
-                status.Lost.FirstOrDefault(it => chosen.ContainsKey(it.Id) && it.State != LossState.Recovering) is
+                status.Lost.FirstOrDefault(it =>
+                    chosen.ContainsKey(Asked(it.Id, it.Key)) && it.State != LossState.Recovering
+                ) is
                 { } stuck
             )
                 throw new IOException(
@@ -112,6 +125,10 @@ internal sealed class RollBackCommand(CommandCouncil council, string? name, Canc
                 return;
         }
     }
+
+    // A published name may return to an earlier version, and then gets yet another number.
+    private SegmentId Asked(SegmentId id, UInt128 key) =>
+        _published.GetValueOrDefault((KeyOwner.Of(id.Value), key), id);
 
     // Pages that survived are overwritten in place, so the snapshot must be known to be intact first.
     private async Task<Dictionary<SegmentId, ulong>> ChooseAsync(SegmentId[] segments)
@@ -127,7 +144,9 @@ internal sealed class RollBackCommand(CommandCouncil council, string? name, Canc
                 using StoredSnapshot snapshot = await cluster.OpenAsync(info, stop);
                 foreach (
                     SnapshotSegment saved in snapshot.Header.Segments.Where(it =>
-                        segments.Except(chosen.Keys).Contains(it.Id)
+                        segments
+                            .Except(chosen.Keys)
+                            .Contains((it.Flags & VersionFlags.Published) != 0 ? Asked(it.Id, it.Key) : it.Id)
                     )
                 )
                 {
@@ -135,7 +154,7 @@ internal sealed class RollBackCommand(CommandCouncil council, string? name, Canc
                     if (copy.IsWhole)
                         await snapshot.CheckAsync(copy, _progress, stop);
                     if (copy.IsWhole)
-                        chosen.Add(saved.Id, info.Id);
+                        chosen.Add(Asked(saved.Id, saved.Key), info.Id);
                     else if (copy.WhyMissing.Length > 0)
                         SnapshotWork.Warn(why = $"snapshot {info.Name}: {copy.WhyMissing}");
                 }

@@ -57,17 +57,20 @@ static void writer(void)
     finish();
 }
 
-/* Publishes until it is killed, after as many microseconds as its line says. */
+/* Publishes until it is killed, after as many millionths of the time of its first publication as its line says. */
 static void doomed(void)
 {
-    long us = 0;
+    long part = 0;
     timer_t timer = NULL;
     struct sigevent event = {.sigev_notify = SIGEV_SIGNAL, .sigev_signo = SIGKILL};
     begin();
-    CHECK(read_number(&us) && timer_create(CLOCK_MONOTONIC, &event, &timer) == 0, "timer_create");
-    struct itimerspec after = {.it_value.tv_nsec = us * 1000};
+    CHECK(read_number(&part) && timer_create(CLOCK_MONOTONIC, &event, &timer) == 0, "timer_create");
+    double began = now_s();
+    publish((size_t)part % 2 * 2 * MIB);
+    long ns = 1 + (long)((now_s() - began) * 1000 * (double)part);
+    struct itimerspec after = {.it_value = {ns / 1000000000, ns % 1000000000}};
     CHECK(timer_settime(timer, 0, &after, NULL) == 0, "timer_settime");
-    for (size_t turn = (size_t)us;; turn++) publish(turn % 2 * 2 * MIB);
+    for (size_t turn = (size_t)part;; turn++) publish(turn % 2 * 2 * MIB);
 }
 
 /* Checks each version twice: when it arrives, and from the silos again after it was superseded. */

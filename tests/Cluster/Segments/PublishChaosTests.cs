@@ -36,7 +36,7 @@ public sealed class PublishChaosTests(ITestOutputHelper output)
         for (int round = 0; round < Soak.Or(10, 200); round++)
         {
             NativeProgram? doomed = round % 4 == 1 ? programs.Start("doomed") : null;
-            doomed?.Say($"{random.Next(1, 200_000)}");
+            doomed?.Say($"{random.Next(1, 1_000_000)}");
             // 70 MiB lie in two shards.
             var publishing = PublishAsync(
                 writer,

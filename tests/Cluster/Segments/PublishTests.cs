@@ -99,12 +99,33 @@ public sealed class PublishTests : IDisposable
         await RunAsync("snapshot", "create");
         await cluster.RestartAsync(0);
         Assert.Equal(clone, await programs.ReadAsync());
-        Assert.Equal(await PublishAsync(writer = programs.Start("writer"), 0), await programs.ReadAsync());
+        Assert.Equal(await PublishAsync(programs.Start("writer"), 0), await programs.ReadAsync());
 
-        async Task RunAsync(params string[] command)
+        // No snapshot has these versions, so the name returns to the saved one: by itself, and by command.
+        foreach (
+            string[] options in (string[][])
+                [
+                    [],
+                    ["--snapshot-recovery", "off"],
+                ]
+        )
+        {
+            ulong lost = (await PublishAsync(programs.Start("writer"), 1)).Version;
+            await cluster.RestartAsync(0, options);
+            if (options.Length > 0)
+                Assert.Contains("'prices' went back to snapshot 2", await RunAsync("snapshot", "recover"));
+            var back = await programs.ReadAsync();
+            Assert.Equal(clone.Digest, back.Digest);
+            Assert.True(back.Version > lost, "a version's number was used again");
+        }
+
+        Assert.Equal(await PublishAsync(programs.Start("writer"), 0), await programs.ReadAsync());
+
+        async Task<string> RunAsync(params string[] command)
         {
             using var rum = RumProcess.Start(programs.Environment, command);
             Assert.True(await rum.ExitAsync() == 0, rum.Said);
+            return rum.Output;
         }
     }
 

@@ -54,7 +54,7 @@ install: ## Install the built programs, libraries, headers and services under PR
 	@echo "Installed in $(DESTDIR)$(PREFIX): bin/rum, bin/rum-kvs, bin/rum-s3, bin/rum-demo, lib/librum.so, include/rum.h. rum, rum-kvs and rum-s3 need the ASP.NET Core 10 runtime (dotnet on the PATH)"
 
 packages: all ## Build the NuGet packages into out/packages, and test them in an empty project
-	$(if $(ONLY_LIST),@:,@eng/packages.sh)
+	$(if $(ONLY_LIST),@:,@eng/install.sh packages && eng/packages.sh)
 
 dist: all ## Build an archive that needs no .NET installed into out/packages
 	$(if $(ONLY_LIST),@:,@eng/dist.sh)

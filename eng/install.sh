@@ -1,6 +1,6 @@
 #!/bin/bash
 # Installs the Debian packages that the build needs and that are absent. INSTALL=no only lists them, as does a system without apt.
-# usage: eng/install.sh [bench] [deb] [disk] [helm] [image] [jobs] [kubernetes] [kvs] [lint] [lua] [monitoring] [network] [pci] [programs] [queues] [real-programs] [s3] [s3-peer] [systems] [tests]   also what these use where it is there; that it can't be had is no error
+# usage: eng/install.sh [bench] [deb] [disk] [helm] [image] [jobs] [kubernetes] [kvs] [lint] [lua] [monitoring] [network] [packages] [pci] [programs] [queues] [real-programs] [s3] [s3-peer] [systems] [tests]   also what these use where it is there; that it can't be had is no error
 set -euo pipefail
 
 # gcc, libc6-dev: the linker step of librum.so and the C programs; g++: the C++ tests; zlib1g-dev: the AOT runtime links libz.
@@ -23,6 +23,7 @@ for group in "$@"; do
         kvs) OPTIONAL+=(redis-tools) ;;
         jobs) OPTIONAL+=(e2fsprogs systemd slurmd slurmctld slurm-client numactl python3 golang-go) ;;
         network) OPTIONAL+=(iproute2 iperf3 jq) ;;
+        packages) OPTIONAL+=(curl) ;;
         pci) OPTIONAL+=(qemu-system-x86 busybox-static cpio kmod iproute2 pciutils curl jq) ;;
         power-cut) OPTIONAL+=(redis-tools s3cmd sqlite3) ;;
         programs) OPTIONAL+=(sqlite3 python3-pandas default-jdk-headless) ;;
@@ -35,7 +36,7 @@ for group in "$@"; do
         lua) OPTIONAL+=(lua5.4 liblua5.4-dev) ;;
         monitoring) OPTIONAL+=(prometheus jq curl) ;;
         tests) OPTIONAL+=(default-jdk-headless golang-go musl-tools sqlite3 lua5.4 liblua5.4-dev xz-utils python3 s3cmd awscli python3-boto3 nodejs npm chromium redis-server postgresql libdpdk-dev dpdk iproute2 ethtool nftables python3-redis redis-tools prometheus-redis-exporter curl libnbd-bin qemu-utils fio git python3-cryptography-vectors) ;;
-        *) echo "eng/install.sh: unknown group \"$group\"; the groups are bench, deb, disk, helm, image, jobs, kubernetes, kvs, lint, lua, monitoring, network, pci, power-cut, programs, queues, real-programs, s3, s3-peer, systems, tests" >&2; exit 2 ;;
+        *) echo "eng/install.sh: unknown group \"$group\"; the groups are bench, deb, disk, helm, image, jobs, kubernetes, kvs, lint, lua, monitoring, network, packages, pci, power-cut, programs, queues, real-programs, s3, s3-peer, systems, tests" >&2; exit 2 ;;
     esac
 done
 

@@ -6,6 +6,7 @@ namespace Rum.FastPath.Linux;
 internal static unsafe partial class MemoryPolicy
 {
     private const int SYS_mbind = 237,
+        SYS_set_mempolicy = 238,
         SYS_get_mempolicy = 239,
         MPOL_DEFAULT = 0,
         MPOL_PREFERRED = 1,
@@ -33,6 +34,13 @@ internal static unsafe partial class MemoryPolicy
         mask[node / 64] = 1UL << (node % 64);
         // The kernel reads one bit less than it is told.
         return syscall(SYS_mbind, start, (nint)bytes, MPOL_PREFERRED, mask, NodesMax + 1, 0) == 0;
+    }
+
+    /// <summary>The same for what this thread allocates, and for one of the first 64 nodes.</summary>
+    public static void PreferForThread(int node)
+    {
+        ulong mask = node < 64 ? 1UL << node : 0;
+        _ = syscall(SYS_set_mempolicy, (void*)MPOL_PREFERRED, (nint)(&mask), 64 + 1, null, 0, 0);
     }
 
     [LibraryImport("libc")]

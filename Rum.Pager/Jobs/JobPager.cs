@@ -148,7 +148,9 @@ internal sealed class JobPager : IDisposable
                 continue;
             _waiter.Faulted(process, (int)message.Thread, nowNs);
             bool isProtected = (message.Flags & UserfaultfdAbi.PagefaultFlagWp) != 0;
-            _engine.OnFault(process.Space, (long)(message.Address >> Layout.PageShift), isProtected, nowNs);
+            long page = (long)(message.Address >> Layout.PageShift);
+            process.Nodes?.Faulted((int)message.Thread, page, nowNs);
+            _engine.OnFault(process.Space, page, isProtected, nowNs);
         }
         if (!process.IsChanging || process.IsMoverBusy)
             return !messages.IsEmpty;

@@ -18,6 +18,7 @@ struct batch_tools {
     int faults;
     int memory, pagemap; /* of /proc/self; negative after a change of user */
     int moves, filtered;
+    int chooses_nodes; /* the process has no NUMA policy of its own */
 };
 
 /* Moves the pending pages, except those that have to be copied. Returns 0 if it had to stop early. */

@@ -117,6 +117,8 @@ static const char *join(void)
     uint64_t flags = files[FILE_PAGEMAP] == -EACCES ? JOIN_NO_PAGEMAP : 0;
     if (flags != 0) files[FILE_PAGEMAP] = (int)KERNEL(dup, files[FILE_STATM]);
     tools.filtered = is_filtered();
+    int policy = 0;
+    tools.chooses_nodes = !tools.filtered && KERNEL(get_mempolicy, &policy) == 0 && policy == 0;
     for (int i = 0; i < FILES; i++)
         if (files[i] < 0 || (tools.memory < 0 && !tools.moves))
             return "/proc/self is not readable (as after a change of user), or the limit on open files is too low "

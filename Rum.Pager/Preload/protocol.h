@@ -6,7 +6,7 @@
 #include <stddef.h>
 #include <stdint.h>
 
-enum { PROTOCOL_VERSION = 4, BATCH_PAGES = 128, INSTALLS = 4, INSTALL_PAGES = 64, REASON_BYTES = 1000 };
+enum { PROTOCOL_VERSION = 5, BATCH_PAGES = 128, INSTALLS = 4, INSTALL_PAGES = 64, REASON_BYTES = 1000 };
 
 /* Messages on the socket. JOIN carries the descriptors below; the pager replies to all but LOOK. */
 enum { MESSAGE_JOIN = 1, MESSAGE_FORK, MESSAGE_LOOK, MESSAGE_ROOM, MESSAGE_UNPAGED, MESSAGE_END };
@@ -82,6 +82,7 @@ struct control {
     uint32_t install_pages[INSTALLS]; /* those to install, and then those that were */
     uint64_t install_addresses[INSTALLS];
     uint8_t installs_zeros[INSTALLS]; /* the install has no images */
+    int32_t install_nodes[INSTALLS];  /* the NUMA node for its pages, or -1 */
     _Alignas(4096) char pages[BATCH_PAGES][4096];
     char install_images[INSTALLS][INSTALL_PAGES * 4096];
 };

@@ -99,13 +99,14 @@ internal sealed unsafe partial class ControlArea : IDisposable
         _hasOrders = true;
     }
 
-    internal void BeginInstall(uint number, long page, byte* images, int count)
+    internal void BeginInstall(uint number, long page, byte* images, int count, int node)
     {
         uint index = number % ControlHeader.InstallsMax;
         byte* buffer = (byte*)_header + InstallsAt + index * InstallBytes;
         if (images != null)
             Buffer.MemoryCopy(images, buffer, InstallBytes, count << Layout.PageShift);
         _header->InstallsZeros[index] = images == null;
+        _header->InstallNodes[index] = node;
         _header->InstallAddresses[index] = page << Layout.PageShift;
         _header->InstallPages[index] = (uint)count;
         _header->InstallsBegun = number + 1;

@@ -24,7 +24,7 @@ internal sealed unsafe class InstallQueue(ControlArea control, JobRoom room)
     internal bool HasFinished => !IsEmpty && control.InstallsDone != _ended;
 
     /// <inheritdoc cref="IProcessMemory.TryBeginInstall"/>
-    internal bool TryBegin(long page, byte* images, int count, int ticket)
+    internal bool TryBegin(long page, byte* images, int count, int ticket, int node)
     {
         if (count < PagesMin || !room.IsBulk || !control.CanMove)
             return false;
@@ -32,7 +32,7 @@ internal sealed unsafe class InstallQueue(ControlArea control, JobRoom room)
         if (_begun - _ended == _runs.Length)
             return false;
         _runs[_begun % _runs.Length] = (ticket, count);
-        control.BeginInstall(_begun++, page, images, count);
+        control.BeginInstall(_begun++, page, images, count, node);
         return true;
     }
 

@@ -20,6 +20,7 @@ internal sealed unsafe class JobMembers
     private const long SearchAfterPages = 1024;
 
     private readonly Dictionary<int, Link> _links = [];
+    private readonly NodePolicy? _nodes = NodePolicy.Open();
     private readonly List<JobProcess> _processes;
     private readonly int _listener;
     private readonly JobEngine _engine;
@@ -272,7 +273,7 @@ internal sealed unsafe class JobMembers
             return "the pager has too many open files (ulimit -n), or no address space left (ulimit -v)";
         (JobProcess? parent, Inheritance? inherited) = (link.Parent, link.Inheritance);
         AddressSpace space = inherited?.Space ?? _engine.Add();
-        var process = new JobProcess(files[..count], control, flags, space, _engine, _reports.Stderr)
+        var process = new JobProcess(files[..count], control, flags, space, _engine, _reports.Stderr, _nodes)
         {
             Allowance = parent?.Allowance ?? 0,
         };

@@ -20,6 +20,7 @@ internal sealed unsafe class JobProcess : IProcessMemory, IDisposable
     private readonly int _statm;
     private readonly int _status;
     private readonly int _groups;
+    private readonly NodePolicy? _policy;
     private int _checksInGate;
 
     /// <summary>Takes over the descriptors, in the order of <see cref="JoinFile"/>.</summary>
@@ -29,9 +30,11 @@ internal sealed unsafe class JobProcess : IProcessMemory, IDisposable
         JoinFlags flags,
         AddressSpace space,
         JobEngine engine,
-        StderrThread stderr
+        StderrThread stderr,
+        NodePolicy? policy
     )
     {
+        (_policy, Nodes) = (policy, policy is null ? null : new(policy.NodeOfThread));
         Faults = Userfaultfd.Adopt(files[(int)JoinFile.Faults]);
         PagerNative.Close(files[(int)JoinFile.Control]);
         PageMap = files[(int)JoinFile.PageMap];
@@ -105,6 +108,8 @@ internal sealed unsafe class JobProcess : IProcessMemory, IDisposable
     internal RecentMoves Moves { get; } = new();
 
     internal CopiedRuns Copies { get; }
+
+    internal ThreadNodes? Nodes { get; }
 
     internal PinCheck Pins { get; }
 
@@ -189,12 +194,13 @@ internal sealed unsafe class JobProcess : IProcessMemory, IDisposable
         Space is { IsForking: false, IsDraining: false, HasRelatives: false }
         && !IsChanging
         && Table.Local >= InstallQueue.ProcessPagesMin
-        && Installs.TryBegin(page, images, count, ticket);
+        && Installs.TryBegin(page, images, count, ticket, Nodes?.NodeFor(page) ?? -1);
 
     public int Install(long page, byte* images, int count)
     {
         if (IsChanging)
             return -PagerNative.Eagain;
+        _policy?.Prefer(Nodes!.NodeFor(page));
         long bytes = Faults.CopyPages(AddressOf(page), images, (long)count << Layout.PageShift);
         return (int)(bytes < 0 ? bytes : bytes >> Layout.PageShift);
     }

@@ -67,7 +67,7 @@ internal enum IoKinds : uint
 [StructLayout(LayoutKind.Sequential)]
 internal struct JobMessage
 {
-    internal const uint CurrentVersion = 4;
+    internal const uint CurrentVersion = 5;
 
     internal uint Version;
     internal MessageKind Kind;
@@ -111,4 +111,5 @@ internal unsafe struct ControlHeader
     internal fixed uint InstallPages[InstallsMax];
     internal fixed long InstallAddresses[InstallsMax];
     internal fixed bool InstallsZeros[InstallsMax];
+    internal fixed int InstallNodes[InstallsMax];
 }

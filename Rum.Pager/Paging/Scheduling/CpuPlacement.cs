@@ -70,7 +70,7 @@ internal sealed unsafe class CpuPlacement(IdleClass idle) : IDisposable
     /// <summary>
     /// The CPU that a thread ran on last, from /proc/N/task/N/stat; -1 when it is gone.
     /// </summary>
-    private static int CpuOf(int thread)
+    internal static int CpuOf(int thread)
     {
         byte* text = stackalloc byte[512];
         int at = 0;

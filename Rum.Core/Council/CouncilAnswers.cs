@@ -10,9 +10,7 @@ namespace Rum.Core.Council;
 public record CouncilAnswer(RumError Error, string Message, ulong Decree, ulong ViewDecree)
 {
     /// <summary>Whether the silo could not decode the request, as happens when it runs an older version.</summary>
-    internal bool IsUnreadable =>
-        this is { Error: RumError.InvalidArgument, Decree: 0 }
-        && Message.StartsWith("the control request can't be read", StringComparison.Ordinal);
+    internal bool IsUnreadable => ReleasedWording.IsUnreadable(this);
 }
 
 /// <summary>Answers <see cref="CommandRequest"/>; the outcome stands in <paramref name="Result"/>.</summary>

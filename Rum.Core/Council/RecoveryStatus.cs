@@ -57,11 +57,6 @@ internal sealed record RecoveryStatus(
     SnapshotLabel Fallback
 )
 {
-    /// <summary>
-    /// A <see cref="RumError.Pending"/> result that starts with this tells the client to keep waiting.
-    /// </summary>
-    public const string WaitPrefix = "waiting for recovery: ";
-
     /// <summary>The number of <see cref="LossState"/> values.</summary>
     public const int States = (int)LossState.Recovering + 1;
 
@@ -70,8 +65,4 @@ internal sealed record RecoveryStatus(
 
     /// <summary>Whether a job runs or is about to.</summary>
     public bool IsRunning => Percent >= 0 || Counts[(int)LossState.Recovering] > 0;
-
-    /// <summary>Whether a result tells the client to wait for a recovery.</summary>
-    public static bool IsWait(Result result) =>
-        result.Error == RumError.Pending && result.Message.StartsWith(WaitPrefix, StringComparison.Ordinal);
 }

@@ -143,12 +143,8 @@ public sealed record SnapshotInfo(
     /// <summary>Microseconds for which writes were not acknowledged at its cut.</summary>
     public uint HeldUs { get; init; }
 
-    /// <summary>Starts the reason of an incomplete snapshot. Released clients cannot decode a further state.</summary>
-    internal const string IncompletePrefix = "cannot restore ";
-
     /// <summary>Whether it was finished, but the disks of the running silos lack a part of it.</summary>
-    internal bool IsIncomplete =>
-        State == SnapshotState.Complete && Reason.StartsWith(IncompletePrefix, StringComparison.Ordinal);
+    internal bool IsIncomplete => ReleasedWording.IsIncomplete(this);
 }
 
 /// <summary>A named segment in a snapshot.</summary>

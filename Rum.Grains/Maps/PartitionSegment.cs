@@ -1,6 +1,5 @@
 using Rum.Core;
 using Rum.Core.Council;
-using Rum.Core.Council.Machine;
 using Rum.FastPath.Client;
 using Rum.Grains.Maps.Store;
 using Rum.SharedMap.Wire;
@@ -129,10 +128,7 @@ internal sealed class PartitionSegment(MapStorage storage, PartitionId id) : IMa
         for (long endMs = Environment.TickCount64 + MoveWaitMs; ; await Task.Delay(MovePollMs).ConfigureAwait(false))
         {
             Result result = await _session.DecideAsync(command).ConfigureAwait(false);
-            bool awaitsCapacity =
-                result.Error == RumError.Pending
-                && (result.Message == AllocationMoves.Moving || !RecoveryStatus.IsWait(result));
-            if (!awaitsCapacity || Environment.TickCount64 >= endMs)
+            if (!ReleasedWording.AwaitsCapacity(result) || Environment.TickCount64 >= endMs)
                 return result;
         }
     }

@@ -30,7 +30,7 @@ internal sealed partial class CouncilSession
                 error = result.Error;
                 if (error != RumError.Pending)
                     return result;
-                if (RecoveryStatus.IsWait(result))
+                if (ReleasedWording.IsWait(result))
                 {
                     error = RumError.Timeout;
                     if (!AwaitRecovery(result.Message, began))

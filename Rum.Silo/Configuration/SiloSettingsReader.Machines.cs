@@ -8,6 +8,9 @@ namespace Rum.Silo.Configuration;
 /// <content>Which silos there are, and which of them this one is.</content>
 public sealed partial class SiloSettingsReader
 {
+    internal const string MachinesMissing =
+        "machines: missing; use --machines machines.csv, or --dev for a local development silo";
+
     /// <summary>
     /// The host names of the machines file that have no address yet, or not yet this machine's, as a sentence; empty:
     /// none. Where there are no settings, this silo may be one of them.
@@ -24,7 +27,7 @@ public sealed partial class SiloSettingsReader
         }
         if (!Values.TryGetValue("machines", out SettingValue path))
         {
-            Add("machines: missing; use --machines machines.csv, or --dev for a local development silo");
+            Add(MachinesMissing);
             return null;
         }
         try

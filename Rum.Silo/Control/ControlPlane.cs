@@ -181,8 +181,7 @@ public sealed partial class ControlPlane : IControlSink, ISeatHolder, IDisposabl
                 request,
                 new CouncilAnswer(
                     RumError.InvalidArgument,
-                    // Other versions recognize this refusal by its first words.
-                    "the control request can't be read; check that both ends run compatible versions",
+                    ReleasedWording.UnreadablePrefix + "; check that both ends run compatible versions",
                     0,
                     0
                 )

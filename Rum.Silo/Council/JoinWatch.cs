@@ -36,7 +36,7 @@ internal sealed class JoinWatch(SeatState seat)
 
     public Result Explain(Command command, Result result) =>
         command is Allocate allocate && result.Error != RumError.None && WhyWait(allocate, result.Error) is { } why
-            ? new Result(RumError.Pending, RecoveryStatus.WaitPrefix + why, result.Decree)
+            ? new Result(RumError.Pending, ReleasedWording.WaitPrefix + why, result.Decree)
             : result;
 
     private string? WhyWait(Allocate allocate, RumError error)

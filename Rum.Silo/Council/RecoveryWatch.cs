@@ -162,7 +162,7 @@ internal sealed partial class RecoveryWatch(SeatState seat, SiloSigns signs, Sil
         return _unseen = [.. unseen.Select(static it => it.Id)];
     }
 
-    private Result Wait(string why) => new(RumError.Pending, RecoveryStatus.WaitPrefix + why, seat.Machine.Decree);
+    private Result Wait(string why) => new(RumError.Pending, ReleasedWording.WaitPrefix + why, seat.Machine.Decree);
 
     [LoggerMessage(
         150,

@@ -30,7 +30,7 @@ internal sealed class WritePauseWatch(SeatState seat, Func<MissingSilos> findMis
         seat.Machine.Pause.Delays(command)
             ? new Result(
                 RumError.Pending,
-                RecoveryStatus.WaitPrefix + "silos were told to stop, and this change would be lost; start them again",
+                ReleasedWording.WaitPrefix + "silos were told to stop, and this change would be lost; start them again",
                 seat.Machine.Decree
             )
             : null;

@@ -1,7 +1,6 @@
 using System.Security.Cryptography;
 using Rum.Core;
 using Rum.Core.Council;
-using Rum.Core.Council.Machine;
 using Rum.FastPath.Client;
 using Rum.FastPath.Drivers.Udp;
 using Rum.FastPath.Frames;
@@ -25,7 +24,6 @@ public sealed partial class SnapshotKeeper
         bool contended = false;
         for (int attempt = 1; attempt <= TriesMax && council.LeadsHere; attempt++)
         {
-            contended |= why == SnapshotTable.NamedChanged;
             if (contended)
                 await TryDecideAsync(new HoldNamedSegments(), stop);
             if (membership.Map is not { } map)
@@ -44,6 +42,7 @@ public sealed partial class SnapshotKeeper
                     return;
                 }
                 failure = decided.Message;
+                contended |= ReleasedWording.IsNamedChange(decided);
             }
             why = failure;
             await Task.Delay(TimeSpan.FromMilliseconds(Math.Min(2000, 25 << Math.Min(attempt, 7))), _time, stop);

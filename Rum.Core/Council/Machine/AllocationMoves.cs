@@ -5,9 +5,6 @@ namespace Rum.Core.Council.Machine;
 /// </summary>
 internal sealed class AllocationMoves(ClusterPolicy policy, SiloTable silos, ShardTable shards, Ledger ledger)
 {
-    /// <summary>With this prefix, clients since 0.2 wait for longer than two seconds, and report why.</summary>
-    public const string Moving = RecoveryStatus.WaitPrefix + "shards are moving from a full silo to others";
-
     private const int DetoursMax = 8;
 
     /// <summary>
@@ -41,10 +38,10 @@ internal sealed class AllocationMoves(ClusterPolicy policy, SiloTable silos, Sha
             return refusal;
         }
         if (spare is not null)
-            return new Refusal(RumError.Pending, Moving);
+            return new Refusal(RumError.Pending, ReleasedWording.ShardsMove);
         bool fitsNow = FitsNow(plan, needs);
         plan.Apply(empty: fitsNow);
-        return fitsNow ? ledger.Plan(segment, ranges, size) : new Refusal(RumError.Pending, Moving);
+        return fitsNow ? ledger.Plan(segment, ranges, size) : new Refusal(RumError.Pending, ReleasedWording.ShardsMove);
     }
 
     private MovePlan? Find(SortedDictionary<int, long> needs, Func<SiloRecord, long> free)

@@ -42,7 +42,7 @@ internal sealed class RecoveryStart(
             );
         }
         if (table.Job?.Entries.ContainsKey(segment.Id.Value) == true)
-            return decrees.Refuse(RumError.Pending, $"{RecoveryStatus.WaitPrefix}a running job includes the segment.");
+            return decrees.Refuse(RumError.Pending, $"{ReleasedWording.WaitPrefix}a running job includes the segment.");
         segments.LossOf(segment).Forced = command.Snapshot;
         snapshots.Announce();
         return decrees.Done();

@@ -44,7 +44,7 @@ internal sealed class SegmentLifecycle(
         if (segments.IsBlocked(segment))
             return decrees.Refuse(
                 RumError.Pending,
-                $"{RecoveryStatus.WaitPrefix}{segment.TitleFor(session)} is only partly loaded"
+                $"{ReleasedWording.WaitPrefix}{segment.TitleFor(session)} is only partly loaded"
             );
         if (open.Mode == OpenMode.Write && segment.IsPublished)
             return decrees.Refuse(

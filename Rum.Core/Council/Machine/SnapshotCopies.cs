@@ -82,7 +82,7 @@ internal sealed class SnapshotCopies(DecreeCounter decrees, SiloTable silos, Sha
         [
             .. segments.Take(2).Select(it => new SegmentKey(snapshot.Find(new SegmentId(it))!.Value.Key).ToString()),
         ];
-        return SnapshotInfo.IncompletePrefix
+        return ReleasedWording.IncompletePrefix
             + SnapshotText.Segments(keys, segments.Length)
             + $" (silo {silos[saver.Value].Member.Name}: {snapshot.FaultOf(shard, saver)?.Reason ?? "not running"})";
     }

@@ -17,8 +17,6 @@ internal sealed class SnapshotTable(
     /// <summary>Silos that save each shard, where so many hold it. From 0.3 on, more copies mean more.</summary>
     public const int SaversMax = 2;
 
-    public const string NamedChanged = "named segments have changed since the snapshot point.";
-
     private const int DutySegmentsMax = 1024;
 
     private readonly SortedDictionary<ulong, SnapshotRecord> _snapshots = [];
@@ -132,7 +130,7 @@ internal sealed class SnapshotTable(
         if (cut.ViewDecree != decrees.ViewDecree)
             return decrees.Refuse(RumError.StaleView, "the silos or shards have changed since the snapshot point.");
         if (segments.NamedDecree > cut.AsOf)
-            return decrees.Refuse(RumError.StaleView, NamedChanged);
+            return decrees.Refuse(RumError.StaleView, ReleasedWording.NamedChanged);
         var parts = new SortedDictionary<ushort, SnapshotPart>();
         if (_manifest is null || _manifest.Changes != segments.NamedChanges)
             _manifest = new NamedManifest(segments, shards, cut.Snapshot);

@@ -27,7 +27,7 @@ internal static class SiloSettingsCheck
             [
                 .. sources.Errors,
                 .. reader.Errors.Where(error =>
-                    sources.Errors.Count == 0 || !error.StartsWith("machines: missing", StringComparison.Ordinal)
+                    sources.Errors.Count == 0 || error != SiloSettingsReader.MachinesMissing
                 ),
             ];
             if (errors.Count > 0)

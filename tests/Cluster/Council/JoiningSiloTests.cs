@@ -17,7 +17,7 @@ public sealed class JoiningSiloTests : SeatTests
         if (stoppedInOrder)
             Decide(new Leave(new SiloId(1), new Incarnation(101)));
         Restart(place);
-        Assert.True(RecoveryStatus.IsWait(Allocate(place, 4)));
+        Assert.True(ReleasedWording.IsWait(Allocate(place, 4)));
         Offer(place, place);
         Assert.Equal("", Allocate(place, 4).Message);
         Assert.Equal(RumError.OutOfMemory, Allocate(place, 64).Error);
@@ -41,7 +41,7 @@ public sealed class JoiningSiloTests : SeatTests
     {
         Place first = Found();
         Decide(new Configure(2, false));
-        Assert.True(RecoveryStatus.IsWait(Allocate(first, 4)));
+        Assert.True(ReleasedWording.IsWait(Allocate(first, 4)));
         Join(first, 2);
         Assert.Equal("", Allocate(first, 4).Message);
     }
@@ -52,7 +52,7 @@ public sealed class JoiningSiloTests : SeatTests
         Place place = Found();
         Pass(60 * Second);
         Decide(new Leave(new SiloId(1), new Incarnation(101)));
-        Assert.True(RecoveryStatus.IsWait(Allocate(place, 4)));
+        Assert.True(ReleasedWording.IsWait(Allocate(place, 4)));
         Pass(31 * Second);
         Assert.Contains("no silo in the cluster offers memory", Allocate(place, 4).Message);
     }

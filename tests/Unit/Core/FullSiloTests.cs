@@ -210,7 +210,7 @@ public sealed class FullSiloTests
                 return result;
             // A retry while the shards move starts no further moves.
             ClusterView moving = _council.View;
-            Assert.True(RecoveryStatus.IsWait(_council.Say(command)));
+            Assert.True(ReleasedWording.IsWait(_council.Say(command)));
             Assert.Same(moving, _council.View);
             FinishMoves();
         }

@@ -28,6 +28,20 @@ public sealed partial class SourceRuleTests
             )
         );
 
+    /// <summary>The other two read the messages of .NET and of Redis, which give no code.</summary>
+    [Fact]
+    public void Only_one_file_decides_by_the_words_of_our_messages() =>
+        Assert.Equal(
+            ["ReleasedWording.cs", "ResourceLimits.cs", "TransferCommands.cs"],
+            Files("*.cs")
+                .Where(static file =>
+                    Path.GetRelativePath(Repository.Root, file).Split('/')[0] is not ("tests" or "bench")
+                )
+                .Where(static file => ReadsWords().IsMatch(File.ReadAllText(file)))
+                .Select(Path.GetFileName)
+                .Order()
+        );
+
     /// <summary>A class that needs more has parts that should own their fields.</summary>
     [Fact]
     public void No_class_spreads_over_more_than_four_files()
@@ -120,4 +134,7 @@ public sealed partial class SourceRuleTests
 
     [GeneratedRegex(@"^namespace ([\w.]+)", RegexOptions.Multiline)]
     private static partial Regex Namespace();
+
+    [GeneratedRegex(@"\b(Message|Reason)\s*(\.(StartsWith|EndsWith|Contains)\(|(==|!=|is) (""[^""]|[A-Z]\w+\.))")]
+    private static partial Regex ReadsWords();
 }

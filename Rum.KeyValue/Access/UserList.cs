@@ -1,5 +1,6 @@
 using System.Text;
 using Garnet.server.ACL;
+using Rum.FastPath.Linux;
 
 namespace Rum.KeyValue.Access;
 
@@ -101,29 +102,13 @@ internal sealed class UserList(AccessControlList users, string file)
     private void Replace(ReadOnlySpan<byte> text)
     {
         bool exists = File.Exists(file);
-        string target = (exists ? File.ResolveLinkTarget(Path.GetFullPath(file), true)?.FullName : null) ?? file,
-            temporary = $"{target}.{Guid.NewGuid():N}";
-        var options = new FileStreamOptions
-        {
-            Mode = FileMode.CreateNew,
-            Access = FileAccess.Write,
-            UnixCreateMode = exists ? File.GetUnixFileMode(target) : UnixFileMode.UserRead | UnixFileMode.UserWrite,
-        };
-        try
-        {
-            using (var stream = new FileStream(temporary, options))
-            {
-                // The umask applied when it was created.
-                File.SetUnixFileMode(stream.SafeFileHandle, options.UnixCreateMode.Value);
-                stream.Write(text);
-                stream.Flush(flushToDisk: true);
-            }
-            File.Move(temporary, target, overwrite: true);
-        }
-        finally
-        {
-            File.Delete(temporary);
-        }
+        string target = (exists ? File.ResolveLinkTarget(Path.GetFullPath(file), true)?.FullName : null) ?? file;
+        UnixFileMode mode = exists ? File.GetUnixFileMode(target) : UnixFileMode.UserRead | UnixFileMode.UserWrite;
+        using DurableFile replacement = DurableFile.Begin(target, mode);
+        // The umask applied when it was created.
+        File.SetUnixFileMode(replacement.Stream.SafeFileHandle, mode);
+        replacement.Stream.Write(text);
+        replacement.Commit();
     }
 
     private void Put(User user)

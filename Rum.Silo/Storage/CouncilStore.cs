@@ -2,6 +2,7 @@ using Microsoft.Win32.SafeHandles;
 using Rum.Core;
 using Rum.Core.Paxos;
 using Rum.Core.Wire;
+using Rum.FastPath.Linux;
 
 namespace Rum.Silo.Storage;
 
@@ -159,7 +160,17 @@ public sealed partial class CouncilStore : ICouncilStore
     {
         Span<byte> header = stackalloc byte[StoreFormat.HeaderSize];
         StoreFormat.WriteHeader(header, magic, new FileIdentity(ClusterId, Generation, decree, Seat), body);
-        DurableFile.Replace(path, header, body.Length > 0 ? body : records);
+        try
+        {
+            using DurableFile file = DurableFile.BeginInOwnDirectory(path);
+            file.Stream.Write(header);
+            file.Stream.Write(body.Length > 0 ? body : records);
+            file.Commit();
+        }
+        catch (Exception e) when (e is IOException or UnauthorizedAccessException)
+        {
+            throw new CouncilStoreException($"cannot write {path}: {e.Message}", e) { DiskFailed = true };
+        }
     }
 
     private void OpenLog()

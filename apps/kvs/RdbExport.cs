@@ -3,6 +3,7 @@ using System.Security.Cryptography;
 using System.Text;
 using System.Text.RegularExpressions;
 using Rum.Cli;
+using Rum.FastPath.Linux;
 using Rum.KeyValue.Dumps;
 using Rum.KeyValue.Network;
 
@@ -18,24 +19,15 @@ internal sealed partial class RdbExport(RespClient server)
     /// <summary>The file appears when it is complete.</summary>
     public void Run(string path)
     {
-        string partial = $"{path}.{Environment.ProcessId}.part";
         try
         {
-            using (var file = new FileStream(partial, FileMode.CreateNew, FileAccess.Write))
-            {
-                RdbFile.Write(file, Databases().SelectMany(Scan));
-                file.Flush(flushToDisk: true);
-            }
-            File.Move(partial, path, overwrite: true);
+            using DurableFile file = DurableFile.Begin(path);
+            RdbFile.Write(file.Stream, Databases().SelectMany(Scan));
+            file.Commit();
         }
         catch (InvalidDataException e)
         {
             throw new CommandFailedException(ExitCode.Failed, $"cannot export a key: {e.Message}");
-        }
-        finally
-        {
-            if (File.Exists(partial))
-                File.Delete(partial);
         }
         Console.WriteLine($"Exported {_progress.Keys} keys to {path}.");
     }

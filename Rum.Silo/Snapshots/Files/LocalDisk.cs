@@ -1,5 +1,5 @@
 using Microsoft.Win32.SafeHandles;
-using Rum.Silo.Storage;
+using Rum.FastPath.Linux;
 
 namespace Rum.Silo.Snapshots.Files;
 

@@ -1,5 +1,6 @@
 using Microsoft.Win32.SafeHandles;
 using Rum.Core;
+using Rum.FastPath.Linux;
 using Rum.Silo.Snapshots.Files;
 
 namespace Rum.Cli.Files;
@@ -71,28 +72,26 @@ internal sealed class FileCopier(RumClient client, ByteProgress progress, bool r
         await using RumFile main = await directory.OpenFileAsync(from.File, create: false, stop);
         string[] logs = await LogsOfAsync(main),
             suffixes = [.. logs.Where(log => Has(directory, from.File + log)), ""];
-        string temporary = $"{to}.{Environment.ProcessId}.part";
+        var targets = new List<DurableFile>();
         progress.Begin("copied", main.Length);
         try
         {
             foreach (string suffix in suffixes)
             {
                 await using RumFile source = await directory.OpenFileAsync(from.File + suffix, create: false, stop);
-                await using var target = new FileStream(temporary + suffix, FileMode.CreateNew, FileAccess.Write);
-                await ReceiveAsync(source, target);
-                target.Flush(flushToDisk: true);
+                targets.Add(DurableFile.Begin(to + suffix));
+                await ReceiveAsync(source, targets[^1].Stream);
+                targets[^1].Sync();
             }
             if (directory.LastToken() != token)
                 throw new IOException($"the directory '{from.Directory}' was written during the copy; copy it again");
             foreach (string log in logs)
                 File.Delete(to + log);
-            foreach (string suffix in suffixes)
-                File.Move(temporary + suffix, to + suffix, overwrite: true);
+            targets.ForEach(static it => it.Commit());
         }
         finally
         {
-            foreach (string left in suffixes.Select(suffix => temporary + suffix).Where(File.Exists))
-                File.Delete(left);
+            targets.ForEach(static it => it.Dispose());
         }
     }
 

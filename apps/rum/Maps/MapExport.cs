@@ -1,6 +1,7 @@
 using System.Text.Json;
 using Microsoft.Win32.SafeHandles;
 using Rum.Cli.Snapshots;
+using Rum.FastPath.Linux;
 
 namespace Rum.Cli.Maps;
 
@@ -21,10 +22,9 @@ internal static class MapExport
                     : new(path, FileMode.Open, FileAccess.Write, FileShare.ReadWrite);
             return await WriteAsync(entries, output);
         }
-        await using FileStream file = CreateTemporary(path);
-        long count = await WriteAsync(entries, file);
-        file.Flush(flushToDisk: true);
-        File.Move(file.Name, path, overwrite: true);
+        using DurableFile file = DurableFile.Begin(path, UnixFileMode.UserRead | UnixFileMode.UserWrite);
+        long count = await WriteAsync(entries, file.Stream);
+        file.Commit();
         return count;
     }
 

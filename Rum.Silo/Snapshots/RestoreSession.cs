@@ -13,7 +13,6 @@ internal sealed class RestoreSession(ICouncil council, Action<string> notice)
     public static readonly TimeSpan Patience = TimeSpan.FromSeconds(30);
 
     private static readonly TimeSpan ReportEvery = TimeSpan.FromSeconds(2);
-    private static readonly TimeSpan RetryAfter = TimeSpan.FromMilliseconds(500);
 
     private readonly LeasedSession _session = new(council.AskAsync, LeaseMs);
     private bool _waited;
@@ -47,31 +46,23 @@ internal sealed class RestoreSession(ICouncil council, Action<string> notice)
     public async Task CommitAsync(SegmentId? witness)
     {
         CommandRequest commit = _session.RequestFor(new CommitRestore(Id));
-        for (long end = Environment.TickCount64 + (long)Patience.TotalMilliseconds; ; )
+        (CouncilAnswer? answer, string why) = await CouncilOutage.AskAsync(TryCommitAsync, notice, default);
+        if (answer is null)
+            throw new CouncilUnreachableException(
+                $"{why}. The council may have committed the restore: either all segments are there or none. "
+                    + "rum segment list shows which"
+            );
+        Check(LeasedSession.ResultOf(answer));
+
+        async Task<(CouncilAnswer?, string)> TryCommitAsync()
         {
             // The same request again is decided once.
-            (CouncilAnswer? answer, string why) = await TryAskAsync(commit);
-            if (answer is CommandAnswer { Result.Error: RumError.SessionExpired } && witness is { } segment)
-            {
-                // It expired before or after the commit. Only committed segments outlive the session.
-                (CouncilAnswer? shown, why) = await TryAskAsync(new ShowSegment(default, segment));
-                if (shown?.Error == RumError.None)
-                    return;
-                if (shown is null)
-                    answer = null;
-            }
-            if (answer is not null)
-            {
-                Check(LeasedSession.ResultOf(answer));
-                return;
-            }
-            if (Environment.TickCount64 >= end)
-                throw new CouncilUnreachableException(
-                    $"{why}. The council may have committed the restore: either all segments are there or none. "
-                        + "rum segment list shows which"
-                );
-            notice($"the council has not confirmed the restore; asking again: {why}");
-            await Task.Delay(RetryAfter);
+            var decided = await TryAskAsync(commit);
+            if (decided.Answer is not CommandAnswer { Result.Error: RumError.SessionExpired } || witness is null)
+                return decided;
+            // It expired before or after the commit. Only committed segments outlive the session.
+            var shown = await TryAskAsync(new ShowSegment(default, witness.Value));
+            return shown.Answer is null or { Error: RumError.None } ? shown : decided;
         }
     }
 

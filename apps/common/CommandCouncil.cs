@@ -1,4 +1,3 @@
-using System.Diagnostics;
 using System.Net;
 using Rum.Core;
 using Rum.Core.Council;
@@ -14,7 +13,6 @@ internal sealed class CommandCouncil : IDisposable
 {
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(3);
     private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(200);
-    private static readonly TimeSpan OutageMax = TimeSpan.FromSeconds(30);
 
     private readonly CancellationToken _cancellation;
     private readonly SiloAddresses _addresses;
@@ -48,27 +46,28 @@ internal sealed class CommandCouncil : IDisposable
     public async Task<T> AskProgressAsync<T>(CouncilRequest request)
         where T : CouncilAnswer
     {
-        long begun = Stopwatch.GetTimestamp();
-        for (bool first = true; ; first = false)
+        (CouncilAnswer? answer, string why) = await CouncilOutage.AskAsync(
+            TryAskAsync,
+            Console.Error.WriteLine,
+            _cancellation
+        );
+        return answer is not null
+            ? Checked<T>(answer)
+            : throw new CommandFailedException(
+                ExitCode.NoSilo,
+                $"{why}\nThe request was accepted, and the silos may still complete it. Check with: rum status"
+            );
+
+        async Task<(CouncilAnswer?, string)> TryAskAsync()
         {
             try
             {
-                return await AskAsync<T>(request);
+                return (await AskAnyAsync(request), "");
             }
             catch (CommandFailedException e) when (e.ExitCode == ExitCode.NoSilo)
             {
-                if (Stopwatch.GetElapsedTime(begun) >= OutageMax)
-                {
-                    throw new CommandFailedException(
-                        ExitCode.NoSilo,
-                        $"{e.Message.Split('\n')[0]}\nThe request was accepted, and the silos may still complete it. "
-                            + "Check with: rum status"
-                    );
-                }
-                if (first)
-                    Console.Error.WriteLine($"the council does not answer; waiting up to {OutageMax.TotalSeconds:0} s");
+                return (null, e.Message.Split('\n')[0]);
             }
-            await Task.Delay(Pause, _cancellation);
         }
     }
 

@@ -207,7 +207,7 @@ sim: ## Run the deterministic simulator; SEEDS=1000, or SEED=n to replay one
 chaos: all ## Inject faults, power cuts and disk faults into real clusters for SECONDS_MAX=60 each; PLANE=orleans; BUSY=yes loads the CPUs instead
 	$(if $(ONLY_LIST),@:,@eng/install.sh tests && eng/chaos.sh)
 
-fuzz: dotnet ## Fuzz the decoders of packets, handshakes, commands, RESP and S3; SECONDS_MAX=600 SEED=n
+fuzz: dotnet ## Fuzz the decoders of packets, handshakes, commands, exports, jobs, LACP, NBD, RESP and S3; SECONDS_MAX=600 SEED=n
 	$(if $(ONLY_LIST),@:,@eng/fuzz.sh)
 
 bench: all ## Measure the figures of docs/reference/benchmarks.md, except the comparison with swap, and rewrite its tables; REPEATS=3

@@ -72,7 +72,14 @@ internal sealed class NbdClient : IDisposable
 
     public void Dispose() => _stream.Dispose();
 
-    private static byte[] Number(ulong value, int bytes)
+    /// <summary>Sends no more, and reads until the server has closed the connection.</summary>
+    public void Drain()
+    {
+        _stream.Socket.Shutdown(SocketShutdown.Send);
+        _stream.CopyTo(Stream.Null);
+    }
+
+    public static byte[] Number(ulong value, int bytes)
     {
         byte[] all = new byte[8];
         BinaryPrimitives.WriteUInt64BigEndian(all, value);

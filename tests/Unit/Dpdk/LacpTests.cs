@@ -42,6 +42,30 @@ public sealed class LacpTests
         Assert.False(_host.Take(0, marker, 0));
     }
 
+    [Fact]
+    [Trait("kind", "fuzz")]
+    public void Damaged_packets_select_no_port_without_a_link_and_the_bond_recovers()
+    {
+        var random = new Random(Fuzz.Seed(1));
+        byte[] packet = new byte[Lacp.Bytes];
+        for (int round = 0; round < 200; round++)
+        {
+            // A damaged packet may have slowed the rate to one in 30 s.
+            for (int i = 0; i < 6; i++)
+                Run(_switch, _switch);
+            Assert.Equal(0b11u, Run(_switch, _switch));
+            int port = random.Next(2);
+            while (!_switch.TryWrite(port, packet, _nowMs))
+                _nowMs += 100;
+            for (int i = random.Next(50); i >= 0; i--)
+            {
+                uint links = (uint)Math.Min(random.Next(16), 0b11);
+                _host.Take(random.Next(2), Fuzz.Mutate(packet, random), _nowMs += random.Next(200));
+                Assert.Equal(0u, _host.Select(links, _nowMs) & ~links);
+            }
+        }
+    }
+
     // Six seconds with these partners; returns the usable ports.
     private uint Run(params Lacp?[] partners)
     {

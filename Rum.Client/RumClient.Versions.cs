@@ -65,8 +65,7 @@ public sealed partial class RumClient
             {
                 last = await OpenNextAsync(name, last, cancellationToken).ConfigureAwait(false);
             }
-            catch (RumException failure)
-                when (failure is RumUnavailableException || (failure is SessionExpiredException && _keeper is not null))
+            catch (RumException failure) when (IsTransient(failure))
             {
                 RumClientLog.FollowWaits(_logger, UserText.Printable(name), failure.Message);
                 await Task.Delay(FollowPause, cancellationToken).ConfigureAwait(false);
@@ -101,6 +100,11 @@ public sealed partial class RumClient
             return names;
         }
     }
+
+    // A client that reconnects by itself keeps trying, whatever an attempt has failed with.
+    private bool IsTransient(RumException failure) =>
+        failure is RumUnavailableException
+        || (_keeper is not null && (failure is SessionExpiredException || Session.IsLost));
 
     private async ValueTask<RumDraft> DraftAsync(
         string name,

@@ -19,7 +19,7 @@ public sealed record BeginSnapshot(string Name, long TimeMs) : SnapshotCommand;
 /// </summary>
 /// <param name="Snapshot">Its number.</param>
 /// <param name="Cut">What the silos call the cut.</param>
-/// <param name="AsOf">A decree that was the last one at a time when all silos held acknowledgements.</param>
+/// <param name="AsOf">A decree that was decided before any silo marked its tables.</param>
 /// <param name="ViewDecree">The view under which they did.</param>
 /// <param name="HeldUs">Microseconds from the first silo's hold to the last one's release.</param>
 public sealed record CutSnapshot(ulong Snapshot, ulong Cut, ulong AsOf, ulong ViewDecree, uint HeldUs)

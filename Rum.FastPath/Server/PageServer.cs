@@ -17,6 +17,9 @@ public sealed partial class PageServer : IDisposable
     /// <summary>Acknowledgements are held for a cut for so long at most, nanoseconds; then there is none.</summary>
     public const long HoldNsMax = 50_000_000;
 
+    /// <summary>The same where the caller asks for more, because some silos are far away.</summary>
+    internal const long DistantHoldNsMax = 500_000_000;
+
     private readonly PagePool _pool;
     private readonly PageServerOptions _options;
     private readonly PageEngine[] _engines;

@@ -8,7 +8,7 @@ namespace Rum.Silo.Council;
 /// </summary>
 internal sealed class NamedSegmentHold(SeatState seat)
 {
-    private const long HoldNsMax = 500_000_000;
+    private const long HoldNsMax = 1_000_000_000;
 
     /// <summary>When the hold ends at the latest; <see cref="long.MaxValue"/> if there is none.</summary>
     public long DueNs { get; private set; } = long.MaxValue;

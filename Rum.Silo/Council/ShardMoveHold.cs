@@ -9,7 +9,7 @@ namespace Rum.Silo.Council;
 /// </summary>
 internal sealed class ShardMoveHold(SeatState seat)
 {
-    private const long HoldNsMax = 2_000_000_000;
+    private const long HoldNsMax = 5_000_000_000;
 
     private (ulong Snapshot, long UntilNs) _hold;
 

@@ -15,21 +15,49 @@ public sealed partial class SnapshotKeeper
     // A busy machine may need some tries; together they take half a minute.
     private const int TriesMax = 24;
 
-    // What the steps may take together: less than what the silos bear.
-    private const long CutNsMax = PageServer.HoldNsMax - 5_000_000;
+    // The steps must end so long before the silos let go.
+    private const long MarginNs = 5_000_000;
+
+    // Enough for the handshakes with a distant silo.
+    private const long ProbeNsMax = 1_000_000_000;
+
+    // Three steps, and one round trip to spare.
+    private const int RoundTripsPerHold = 4;
+
+    // The leader does, unless it is a witness: that may be far from the silos whose writes wait.
+    private async Task<bool> CoordinatesAsync(CancellationToken stop)
+    {
+        IReadOnlyList<Member> members = membership.Map!.View.Members;
+        Member? deputy = members.FirstOrDefault(static it => it is { State: MemberState.Up, Capacity: > 0 });
+        if (
+            deputy is null
+            || (!council.LeadsHere && deputy.Id != membership.Id)
+            || !members.Any(static it => it is { Council: true, Capacity: 0 })
+            || await council.AskAsync(new Describe(), stop)
+                is not StatusAnswer { Status: { Details.Level: >= FeatureLevel.V04 } status }
+        )
+            return council.LeadsHere;
+        SiloId? leader = status.Council.FirstOrDefault(static it => it.Leads)?.Seat.Silo;
+        bool delegates =
+            members.Any(it => it.Id == leader && it.Capacity == 0)
+            && status.Members.Any(it => it.Member.Id == deputy.Id && it.SilentMs == 0);
+        return delegates ? deputy.Id == membership.Id : council.LeadsHere;
+    }
 
     private async Task CutAsync(SnapshotInfo snapshot, CancellationToken stop)
     {
         string why = "";
         bool contended = false;
-        for (int attempt = 1; attempt <= TriesMax && council.LeadsHere; attempt++)
+        for (int attempt = 1; attempt <= TriesMax && await CoordinatesAsync(stop); attempt++)
         {
-            if (contended)
-                await TryDecideAsync(new HoldNamedSegments(), stop);
+            long begunNs = NowNs;
             if (membership.Map is not { } map)
                 return;
             ulong cut = (drive?.Draw() ?? BitConverter.ToUInt64(RandomNumberGenerator.GetBytes(8))) | 1;
-            (string? failure, ulong asOf, long heldNs) = await AsideAsync(() => TryCutAsync(cut, map.View, stop), stop);
+            (string? failure, ulong asOf, long heldNs) = await AsideAsync(
+                () => TryCutAsync(snapshot.Id, cut, map.View, contended, stop),
+                stop
+            );
             if (failure is null)
             {
                 Result decided = await DecideAsync(
@@ -45,7 +73,8 @@ public sealed partial class SnapshotKeeper
                 contended |= ReleasedWording.IsNamedChange(decided);
             }
             why = failure;
-            await Task.Delay(TimeSpan.FromMilliseconds(Math.Min(2000, 25 << Math.Min(attempt, 7))), _time, stop);
+            long pauseMs = Math.Min(2000, 25 << Math.Min(attempt, 7)) - ((NowNs - begunNs - heldNs) / 1_000_000);
+            await Task.Delay(TimeSpan.FromMilliseconds(Math.Max(1, pauseMs)), _time, stop);
             // Deleted, or cut by another one who led meanwhile: one more cut would take that one away from the silos
             // that are saving it.
             if (
@@ -54,7 +83,7 @@ public sealed partial class SnapshotKeeper
             )
                 return;
         }
-        if (!council.LeadsHere)
+        if (!await CoordinatesAsync(stop))
             return;
         LogFailed(snapshot.Name, why);
         await DecideAsync(
@@ -67,63 +96,73 @@ public sealed partial class SnapshotKeeper
     }
 
     private async Task<(string? Failure, ulong AsOf, long HeldNs)> TryCutAsync(
+        ulong snapshot,
         ulong cut,
         ClusterView view,
+        bool contended,
         CancellationToken stop
     )
     {
+        HashSet<SiloId> serving =
+        [
+            .. from shard in view.Shards
+            where shard.State == ShardState.Served
+            from it in shard.Replicas
+            select it.Silo,
+        ];
         var silos = new List<CutSilo>();
         foreach (Member member in view.Members)
         {
-            if (member.State == MemberState.Left || membership.PeerOf(member) is not { } peer)
-                continue;
-            if (member.State is MemberState.Silent or MemberState.Draining && !Serves(view, member.Id))
-                continue;
-            silos.Add(new CutSilo(peer, member.Incarnation, member.Name));
+            if (serving.Contains(member.Id) && membership.PeerOf(member) is { } peer)
+                silos.Add(new CutSilo(peer, member.Incarnation, member.Name));
         }
+        if (silos.Count == 0)
+            return (null, (await council.AskAsync(new ListSnapshots(), stop)).Decree, 0);
         using var caller = new CutCaller(
             drive?.Driver
                 ?? ProcessKeys.Seal(UdpDriver.Toward([.. silos.Select(static silo => UdpPeer.ToEndPoint(silo.Peer))])),
             () => NowNs
         );
-        long start = NowNs,
-            until = start + CutNsMax;
-        string? failure = await TakeAsync(CutStep.Hold, until);
-        ulong asOf = 0;
-        if (failure is null)
+        // Voiding a point that does not exist changes nothing. The first exchange may include handshakes.
+        string? failure = null;
+        long roundTripNs = long.MaxValue;
+        for (int probe = 0; probe < 2 && failure is null && roundTripNs > MarginNs; probe++)
         {
-            using var patience = new CancellationTokenSource(TimeSpan.FromMilliseconds(CutNsMax / 1_000_000), _time);
-            using var either = CancellationTokenSource.CreateLinkedTokenSource(stop, patience.Token);
-            try
-            {
-                // What was named before this is in the snapshot; what is named later can have no page that anybody saw
-                // acknowledged.
-                asOf = (await council.AskAsync(new ListSnapshots(), either.Token)).Decree;
-            }
-            catch (OperationCanceledException)
-            {
-                failure = "the council did not answer in time";
-            }
+            long sentNs = NowNs;
+            failure = await TakeAsync(CutStep.Void, sentNs + ProbeNsMax, cut ^ 2);
+            roundTripNs = Math.Min(roundTripNs, NowNs - sentNs);
         }
-        failure ??= await TakeAsync(CutStep.Mark, until);
-        failure ??= await TakeAsync(CutStep.Release, until);
+        if (failure is not null)
+            return (failure, 0, 0);
+        caller.HoldNs = Math.Min(PageServer.HoldNsMax + (RoundTripsPerHold * roundTripNs), PageServer.DistantHoldNsMax);
+
+        // The council is asked before the hold, because its quorum may be far away. It refuses the point if a named
+        // segment has changed since this answer.
+        if (contended)
+            await TryDecideAsync(new HoldNamedSegments(), stop);
+        if (
+            await council.AskAsync(new ListSnapshots(), stop) is not SnapshotsAnswer { Decree: var asOf } list
+            || !list.Snapshots.Any(it => it.Id == snapshot && it.State == SnapshotState.Cutting)
+        )
+            return ("the council no longer waits for it", 0, 0);
+
+        long start = NowNs,
+            until = start + caller.HoldNs - MarginNs;
+        failure = await TakeAsync(CutStep.Hold, until, cut);
+        failure ??= await TakeAsync(CutStep.Mark, until, cut);
+        failure ??= await TakeAsync(CutStep.Release, until, cut);
         long held = NowNs - start;
         // Best effort: who doesn't hear it lets go by itself, and keeps the cut until the next one.
         if (failure is not null)
-            _ = await TakeAsync(CutStep.Void, NowNs + 10_000_000);
+            _ = await TakeAsync(CutStep.Void, NowNs + 10_000_000, cut);
         return (failure, asOf, held);
 
-        ValueTask<string?> TakeAsync(CutStep step, long untilNs)
+        ValueTask<string?> TakeAsync(CutStep step, long untilNs, ulong point)
         {
             if (drive is null)
-                return new(caller.Take(step, cut, silos, view.FrameGeneration, view.Decree, untilNs));
-            caller.Begin(step, cut, silos, view.FrameGeneration, view.Decree, untilNs);
+                return new(caller.Take(step, point, silos, view.FrameGeneration, view.Decree, untilNs));
+            caller.Begin(step, point, silos, view.FrameGeneration, view.Decree, untilNs);
             return new(drive.EndAsync(caller));
         }
     }
-
-    private static bool Serves(ClusterView view, SiloId silo) =>
-        view.Shards.Any(shard =>
-            shard.State == ShardState.Served && shard.Replicas.Any(replica => replica.Silo == silo)
-        );
 }

@@ -158,7 +158,7 @@ public sealed partial class SnapshotKeeper(
             if (snapshot.State == SnapshotState.Cutting)
             {
                 busy = true;
-                if (council.LeadsHere)
+                if (await CoordinatesAsync(stop))
                     await CutAsync(snapshot, stop);
             }
             else if (snapshot.State == SnapshotState.Saving)

@@ -32,6 +32,9 @@ public sealed unsafe class CutCaller(IDriver driver, Func<long>? clockNs = null)
     /// <summary>When <see cref="TryEnd"/> has something to do though nothing has come.</summary>
     public long NextDeadlineNs => Math.Min(_sentNs + ResendNs, _untilNs);
 
+    /// <inheritdoc cref="CutRequest.HoldNs"/>
+    internal long HoldNs { get; set; }
+
     private long Now => clockNs is null ? MonotonicClock.NowNs : clockNs();
 
     /// <summary>
@@ -143,6 +146,7 @@ public sealed unsafe class CutCaller(IDriver driver, Func<long>? clockNs = null)
         request->Header.Generation = _generation;
         request->Header.Incarnation = silo.Incarnation.Value;
         request->Step = _step;
+        request->HoldNs = HoldNs;
         request->RequestCounter = _counter;
         request->SnapshotPoint = _cut;
         request->RequiredViewIndex = _viewDecree;

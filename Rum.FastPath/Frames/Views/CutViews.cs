@@ -19,6 +19,10 @@ internal struct CutRequest
     [FieldOffset(HeaderOffsets.Segment)]
     public ulong SnapshotPoint;
 
+    /// <summary>How long a hold may last. Releases before 0.4 send 0 and ignore it.</summary>
+    [FieldOffset(HeaderOffsets.Sequence)]
+    public long HoldNs;
+
     /// <summary>The silo's view must be exactly this one.</summary>
     [FieldOffset(HeaderOffsets.Confirmed)]
     public ulong RequiredViewIndex;

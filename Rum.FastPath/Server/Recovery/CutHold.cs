@@ -31,12 +31,13 @@ internal sealed unsafe class CutHold(PagePool pool)
     /// <summary>
     /// Takes a step of a cut under the view in force. <paramref name="letsGo"/>: nothing is to be held any more.
     /// </summary>
-    public PageStatus TakeStep(CutStep step, ulong cut, ulong viewOfCut, ulong view, long nowNs, out bool letsGo)
+    public PageStatus TakeStep(in CutRequest request, ulong view, long nowNs, out bool letsGo)
     {
         letsGo = false;
+        ulong cut = request.SnapshotPoint;
         if (cut == 0)
             return PageStatus.Malformed;
-        switch (step)
+        switch (request.Step)
         {
             case CutStep.Hold:
                 if (_cut == cut)
@@ -45,12 +46,12 @@ internal sealed unsafe class CutHold(PagePool pool)
                 if (_released == cut)
                     return PageStatus.TimedOut;
                 // Under another view other silos may have the shards.
-                if (viewOfCut != view)
+                if (request.RequiredViewIndex != view)
                     return PageStatus.NotReady;
                 if (_cut != 0)
                     return PageStatus.Superseded;
                 _cut = cut;
-                _untilNs = nowNs + PageServer.HoldNsMax;
+                _untilNs = nowNs + Math.Clamp(request.HoldNs, PageServer.HoldNsMax, PageServer.DistantHoldNsMax);
                 _marked = false;
                 return PageStatus.Ok;
             case CutStep.Mark:

@@ -95,14 +95,7 @@ internal sealed unsafe class SegmentHandler(
         PageStatus status =
             cut->Header.Incarnation != gate.Incarnation.Value ? PageStatus.StaleIncarnation
             : gate.View is null || cut->Header.Generation != gate.View.Generation ? PageStatus.StaleEpoch
-            : cuts.TakeStep(
-                cut->Step,
-                cut->SnapshotPoint,
-                cut->RequiredViewIndex,
-                gate.View.Decree,
-                state.NowNs,
-                out letsGo
-            );
+            : cuts.TakeStep(*cut, gate.View.Decree, state.NowNs, out letsGo);
         if (letsGo)
             responder.ReleaseHeld();
         if (status == PageStatus.Ok && handoff?.PassOn(port, frame, cut->Header) == true)

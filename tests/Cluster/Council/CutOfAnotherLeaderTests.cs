@@ -62,7 +62,7 @@ public sealed class CutOfAnotherLeaderTests
             while (true)
             {
                 FrameHeader header = MemoryMarshal.Read<FrameHeader>((await silo.ReceiveAsync()).Buffer);
-                if (header.Type != FrameType.Cut || header.Slot != (uint)CutStep.Hold)
+                if (header.Type != FrameType.Cut)
                     continue;
                 lock (cuts)
                     cuts.Add(header.Segment);

@@ -18,7 +18,7 @@ public sealed unsafe partial class FrameViewTests
         ControlFrame: RequestSlot 48+4, RequestCounter 52+4, PartOffset 64+8, LongReplyId 72+8, MessageCrc 80+8,
             Error 98+2
         CutReply: RequestCounter 52+4, SnapshotPoint 56+8, Status 98+2
-        CutRequest: Step 48+4, RequestCounter 52+4, SnapshotPoint 56+8, RequiredViewIndex 88+8
+        CutRequest: Step 48+4, RequestCounter 52+4, SnapshotPoint 56+8, HoldNs 80+8, RequiredViewIndex 88+8
         EncryptedFrame: KeyId 12+4
         FenceReply: WriteToken 72+8, ViewIndex 80+8, Status 98+2
         FenceRequest: RequestSlot 48+4, Segment 56+8, WriteToken 72+8, RequiredViewIndex 80+8, ConfirmedSequence 88+8

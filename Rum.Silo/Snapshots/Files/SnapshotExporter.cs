@@ -13,17 +13,23 @@ internal sealed class SnapshotExporter
     /// <summary>What an export has in its header in place of a silo's name.</summary>
     public const string NoSilo = "";
 
+    private const string Advice = "; --accept-loss exports everything else";
+
     private readonly StoredSnapshot _snapshot;
+    private readonly bool _acceptsLoss;
     private readonly byte[] _images = GC.AllocateUninitializedArray<byte>((int)Layout.ExtentSize);
     private readonly PageVersion?[] _versions = new PageVersion?[Layout.PagesPerExtent];
 
-    /// <summary>Throws <see cref="SnapshotFileException"/> if a part of the snapshot is not available.</summary>
-    public SnapshotExporter(StoredSnapshot snapshot)
+    /// <summary>
+    /// What no file holds intact is a <see cref="SnapshotFileException"/>, now or while writing. With
+    /// <paramref name="acceptsLoss"/> it is exported as lost instead.
+    /// </summary>
+    public SnapshotExporter(StoredSnapshot snapshot, bool acceptsLoss)
     {
-        _snapshot = snapshot;
+        (_snapshot, _acceptsLoss) = (snapshot, acceptsLoss);
         Segments = [.. snapshot.Header.Segments.Select(snapshot.Locate)];
-        if (Segments.FirstOrDefault(static copy => copy.Missing.Count > 0) is { } incomplete)
-            throw new SnapshotFileException(incomplete.WhyMissing);
+        if (!acceptsLoss && Segments.FirstOrDefault(static copy => copy.Missing.Count > 0) is { } incomplete)
+            throw new SnapshotFileException(incomplete.WhyMissing + Advice);
     }
 
     public IReadOnlyList<SegmentCopy> Segments { get; }
@@ -33,7 +39,12 @@ internal sealed class SnapshotExporter
         _snapshot.Header with
         {
             Silo = NoSilo,
-            Shards = [.. _snapshot.Parts.SelectMany(static part => part.Header.Shards).Distinct()],
+            Shards =
+            [
+                .. _snapshot
+                    .Parts.SelectMany(static part => part.Header.Shards)
+                    .Union(Segments.SelectMany(copy => copy.Missing.Select(it => _snapshot.ShardOf(copy.Segment, it)))),
+            ],
         };
 
     /// <summary>Writes all extents; the caller finishes the file.</summary>
@@ -45,19 +56,29 @@ internal sealed class SnapshotExporter
         {
             foreach ((uint extent, SavedPart[] holders) in copy.Stored)
             {
-                await _snapshot.ReadAsync(
-                    copy.Segment,
-                    extent,
-                    holders,
-                    block,
-                    () => Array.Clear(_versions),
-                    Take,
-                    stop
-                );
+                try
+                {
+                    await _snapshot.ReadAsync(
+                        copy.Segment,
+                        extent,
+                        holders,
+                        block,
+                        () => Array.Clear(_versions),
+                        Take,
+                        stop
+                    );
+                }
+                catch (SnapshotFileException e)
+                {
+                    if (!_acceptsLoss)
+                        throw new SnapshotFileException(e.Message + Advice, e);
+                    copy.AddMissing(extent, e.Message);
+                    continue;
+                }
                 encoder.BeginExtent(copy.Segment.Id, extent, _snapshot.ShardOf(copy.Segment, extent));
                 encoder.EndExtent(WritePages(encoder), []);
             }
-            foreach (long extent in copy.Lost)
+            foreach (long extent in copy.Lost.Concat(copy.Missing))
                 encoder.AddExtent(copy.Segment.Id, (uint)extent, SavedExtent.Lost);
         }
 

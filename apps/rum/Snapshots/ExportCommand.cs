@@ -22,10 +22,14 @@ internal static class ExportCommand
         Option<string[]> from = SnapshotWork.FromOption(
             "Read these snapshot directories instead of asking the cluster"
         );
+        var accept = new Option<bool>("--accept-loss")
+        {
+            Description = "Export extents that no file holds intact as lost, instead of failing",
+        };
         var command = new ExampleCommand(
             "export",
             "Write one snapshot as one self-contained file. The file is not encrypted. "
-                + "Exits with 4 if some pages were already lost when the snapshot was taken.",
+                + "Exits with 4 if some pages are lost.",
             "rum snapshot export backup.rumsnap",
             "rum snapshot export - --name before-upgrade | aws s3 cp - s3://backups/rum.rumsnap"
         )
@@ -33,6 +37,7 @@ internal static class ExportCommand
             file,
             name,
             from,
+            accept,
         };
         ClusterOptions options = new ClusterOptions().AddTo(command);
         command.SetAction(
@@ -71,7 +76,7 @@ internal static class ExportCommand
                 {
                     using (snapshot)
                     {
-                        var exporter = new SnapshotExporter(snapshot);
+                        var exporter = new SnapshotExporter(snapshot, parsed.GetValue(accept));
                         long bytes = await WriteAsync(exporter, path, progress, stop.Token);
                         exit = Print(exporter, snapshot.Problems, bytes, path, parsed.GetValue(options.Json));
                     }
@@ -134,15 +139,18 @@ internal static class ExportCommand
         bool json
     )
     {
+        bool isCovered = exporter.Segments.All(static copy => copy.Missing.Count == 0);
         foreach (string problem in problems)
-            SnapshotWork.Warn($"{problem}; the export has another silo's copy");
+            SnapshotWork.Warn(!isCovered ? problem : $"{problem}; the export has another silo's copy");
         SegmentCopy[] damaged = [.. exporter.Segments.Where(static copy => !copy.IsWhole)];
         foreach (SegmentCopy copy in damaged.Take(20))
         {
             SnapshotWork.Warn(
-                $"{copy.Segment.Title} had already lost "
-                    + $"{SnapshotWork.Count(copy.Lost.Count, "extent")}; "
-                    + "export an earlier snapshot with --name for a complete copy"
+                copy.Missing.Count > 0
+                    ? $"{copy.Segment.Title} lacks {SnapshotWork.Count(copy.Missing.Count, "extent")}: {copy.WhyMissing}"
+                    : $"{copy.Segment.Title} had already lost "
+                        + $"{SnapshotWork.Count(copy.Lost.Count, "extent")}; "
+                        + "export an earlier snapshot with --name for a complete copy"
             );
         }
         string done =

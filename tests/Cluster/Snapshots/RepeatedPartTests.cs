@@ -111,6 +111,33 @@ public sealed class RepeatedPartTests : IDisposable
             checker.CheckAsync(View, Silo.Id, new Holding(_snapshot, [default], []), default);
     }
 
+    [Fact]
+    public async Task Its_export_stands_alone_and_may_record_unreadable_extents_as_lost()
+    {
+        await SaveAsync(Fill);
+        await SaveAsync();
+        SavedPart part = _shelf.Open(PathOf(2));
+        byte[] bytes = File.ReadAllBytes(PathOf(1));
+        bytes[part.BlocksOf(7, 0).Single().Position] ^= 1;
+        File.WriteAllBytes(PathOf(1), bytes);
+        SnapshotSegment elsewhere = new(new(999), 999, 1, 0, 1, new ShardId(5));
+        using var stored = new StoredSnapshot(part.Header with { Segments = [.. Segments, elsewhere] }, [part], []);
+        Assert.Contains(
+            "--accept-loss",
+            Assert.Throws<SnapshotFileException>(() => new SnapshotExporter(stored, acceptsLoss: false)).Message
+        );
+
+        var exporter = new SnapshotExporter(stored, acceptsLoss: true);
+        using var writer = new SnapshotWriter(LocalDisk.Instance, _directory.File("export"), exporter.Header);
+        await exporter.WriteAsync(writer.Encoder, new ByteProgress(), default);
+        writer.Finish();
+
+        var catalog = new SnapshotCatalog([_directory.File("export")], []);
+        using StoredSnapshot export = catalog.Open(Assert.Single(catalog.Entries));
+        Assert.Equal([Segments[6], elsewhere], export.Header.Segments.Where(it => export.Locate(it).Lost.Count > 0));
+        Assert.Equal(Count - 2, writer.Encoder.Pages);
+    }
+
     private string PathOf(ulong snapshot) => SnapshotFiles.PathOf(_directory.Path, View, snapshot);
 
     // The last segment stays empty.

@@ -118,6 +118,9 @@ public readonly record struct Drop(
     /// </summary>
     public bool IsShard => Segment.Value == 0;
 
+    /// <summary>From feature level 3: the silo was marked dead, and will probably get this shard back.</summary>
+    internal bool MayReturn => IsShard && PageCount == 1;
+
     /// <summary>That shard. From feature level 3, also the first shard of a freed segment.</summary>
     public ShardId Shard => new((ushort)FirstPage);
 

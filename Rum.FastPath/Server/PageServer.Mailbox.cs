@@ -37,7 +37,14 @@ public sealed partial class PageServer
     /// Drops a shard that this silo is no replica of any more. Only under a view as new as the drop, else it would
     /// answer zeros. When the task ends its slots are free again.
     /// </summary>
-    public Task DropShardAsync(ShardId shard) => DropAsync([EngineOf(shard)], (_, pool) => pool.DropShard(shard));
+    public Task DropShardAsync(ShardId shard) => DropShardAsync(shard, keeps: false);
+
+    /// <summary>The same, where the pages may be kept for the shard's return.</summary>
+    internal Task DropShardAsync(ShardId shard, bool keeps) =>
+        DropAsync([EngineOf(shard)], (_, pool) => pool.DropShard(shard, keeps));
+
+    /// <inheritdoc cref="PagePool.ForgetKept"/>
+    internal bool ForgetKept() => _pool.ForgetKept();
 
     /// <summary>Sets how many pages sparse segments may hold (see <see cref="PagePool.SparsePagesMax"/>).</summary>
     public Task SetSparsePagesMaxAsync(long pages) => RunOnAllAsync(pool => pool.SparsePagesMax = pages);

@@ -25,4 +25,7 @@ public enum ReplicaDefect : byte
     /// A write of many pages is acknowledged when the page that asks is there, whether the others are or not.
     /// </summary>
     TrustsTheLastPage,
+
+    /// <summary>A silo that returns after a pause uses the pages that it kept, whatever their versions.</summary>
+    TrustsKeptPages,
 }

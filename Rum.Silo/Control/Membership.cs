@@ -35,6 +35,9 @@ public sealed partial class Membership
     // Up to this size, any log entry makes a silo poll faster, because the next one is likely to concern it.
     private const int SmallClusterSilos = 16;
 
+    // Pages that were kept after a pause are freed when the silo has copied nothing for so long.
+    private const long KeepMs = 120_000;
+
     private readonly Member _self;
     private readonly ICouncil _council;
     private readonly PageServer _server;
@@ -59,6 +62,7 @@ public sealed partial class Membership
         _gathering;
     private bool _joinSaid;
     private long _lastNewsMs;
+    private long _keepsUntilMs;
     private long _charged;
     private string _trouble = "";
 
@@ -362,6 +366,10 @@ public sealed partial class Membership
         if (Map is { } map)
             await _overflow.FollowAsync(_id, offered, beat.Charged, map.View, stop);
         await _audit.StepAsync(stop);
+        if (_server.IsLearning)
+            _keepsUntilMs = NowMs + KeepMs;
+        else if (NowMs > _keepsUntilMs)
+            _server.ForgetKept();
     }
 
     private bool IsNews(SiloHeartbeatAnswer beat) =>
@@ -416,6 +424,8 @@ public sealed partial class Membership
 
     private async Task CarryOutAsync(Drop[] drops)
     {
+        if (Array.Exists(drops, static drop => drop.MayReturn))
+            _keepsUntilMs = NowMs + KeepMs;
         if (Array.TrueForAll(drops, static drop => drop.Freed))
         {
             // Nobody has these segments any more, and their numbers never come again: in whatever order.
@@ -425,7 +435,9 @@ public sealed partial class Membership
         }
         if (Array.TrueForAll(drops, static drop => drop.IsShard))
         {
-            foreach (Task dropped in Array.ConvertAll(drops, drop => _server.DropShardAsync(drop.Shard)))
+            foreach (
+                Task dropped in Array.ConvertAll(drops, drop => _server.DropShardAsync(drop.Shard, drop.MayReturn))
+            )
                 await dropped;
             _carriedOut = drops[^1].Sequence;
             return;
@@ -433,7 +445,7 @@ public sealed partial class Membership
         foreach (Drop drop in drops)
         {
             await (
-                drop.IsShard ? _server.DropShardAsync(drop.Shard)
+                drop.IsShard ? _server.DropShardAsync(drop.Shard, drop.MayReturn)
                 : drop.Freed ? _server.DropSegmentAsync(drop.Segment)
                 : _server.DropPagesAsync(drop.Segment, drop.FirstPage, drop.PageCount)
             );

@@ -34,6 +34,8 @@ internal sealed partial class MemoryWatch(SiloSettings settings, PageServer serv
             long pauseMs = overcommits ? PauseMsMax : Measure(machine, spare),
                 offered = membership.Offer.Bytes;
             bool trims = spare.Slack < 0 || (offered < settings.Memory && offered < server.PageMemoryBytes);
+            if (trims)
+                server.ForgetKept();
             server.TrimMemory(trims);
             pauseMs = Math.Clamp(pauseMs, PauseMsMin, trims ? TrimPauseMsMax : PauseMsMax);
             await Task.Delay((int)pauseMs, stop).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);

@@ -22,10 +22,15 @@ internal sealed class DropQueues(DecreeCounter decrees, SiloTable silos)
         Index(silo, silo.Drops[^1]);
     }
 
-    public void DropShard(SiloRecord silo, int index, long bytes)
+    public void DropShard(SiloRecord silo, int index, long bytes, bool mayReturn = false)
     {
         silo.ToDrop += bytes;
-        silo.Drops.Add(Drop.OfShard(_nextDrop++, new ShardId((ushort)index), bytes));
+        silo.Drops.Add(
+            Drop.OfShard(_nextDrop++, new ShardId((ushort)index), bytes) with
+            {
+                PageCount = mayReturn ? 1 : 0,
+            }
+        );
         Index(silo, silo.Drops[^1]);
     }
 

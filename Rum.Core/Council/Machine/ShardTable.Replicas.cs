@@ -43,6 +43,19 @@ internal sealed partial class ShardTable
         }
     }
 
+    /// <summary>Cancels the copies that were to replace a silo which is back: it has most pages already.</summary>
+    public void CancelStandIns(SiloId returned)
+    {
+        foreach (int index in Copying)
+        {
+            SiloSet target = TargetOf(index);
+            if (_shards[index].Learner is not { } learner || target.Contains(learner) || !target.Contains(returned))
+                continue;
+            Withdraw(index, silos[learner.Value], ended: false);
+            Settle(index);
+        }
+    }
+
     /// <summary>Makes requests with the shard's present epoch fail; its replicas stay.</summary>
     public void RaiseEpoch(int index) => Replace(index, _shards[index].Replicas);
 
@@ -167,7 +180,12 @@ internal sealed partial class ShardTable
         )
         {
             if (!ended)
-                drops.DropShard(silo, index, shard.Bytes);
+                drops.DropShard(
+                    silo,
+                    index,
+                    shard.Bytes,
+                    mayReturn: policy.Level >= FeatureLevel.V04 && silo.Member.State == MemberState.Silent
+                );
             Replace(index, left);
             return;
         }

@@ -136,6 +136,8 @@ internal sealed class SiloLifecycle(
         // Others that it shares shards with may still be missed: it goes on without them.
         shards.WithdrawSilent();
         shards.MembersChanged();
+        if (policy.Level >= FeatureLevel.V04)
+            shards.CancelStandIns(resume.Silo);
         return decrees.Done();
     }
 

@@ -77,6 +77,9 @@ internal sealed unsafe class PageGate(
     public void Set(ServerView view)
     {
         pool.Window?.SetView(view.Generation, view.ReadableEpochs, pool.Place.Index, pool.Place.Count);
+        // After a restore or a recovery of the council, one version may be another image.
+        if (_view?.Generation != view.Generation)
+            pool.Kept.Forget();
         _shards = view.Shards;
         Volatile.Write(ref _view, view);
         learner.Begin(view);

@@ -28,7 +28,7 @@ internal sealed unsafe class PageStore(
     /// <summary>Whether the silo's limits allow one more page of a sparse segment in a shard.</summary>
     public Func<ushort, bool> AdmitsSparse { get; init; } = static _ => true;
 
-    /// <summary>Frees slots by abandoning a snapshot. False: it held none.</summary>
+    /// <summary>Frees slots of kept pages, or by abandoning a snapshot. False: there were none.</summary>
     public Func<bool> TryReclaim { get; init; } = static () => false;
 
     /// <summary>A planted defect.</summary>
@@ -208,7 +208,7 @@ internal sealed unsafe class PageStore(
             slots.Share(slot);
     }
 
-    public void DiscardTable(ReplicaSegment* segment, ExtentRecord* record)
+    public void DiscardTable(ReplicaSegment* segment, ExtentRecord* record, KeptPages? keep = null)
     {
         if (record->Table == 0)
             return;
@@ -219,18 +219,21 @@ internal sealed unsafe class PageStore(
             SparseCount -= record->Stored;
         if (segment->Sparse)
             _sparseTableBytes -= record->TableBytes;
-        record->Stored = record->TableBytes = 0;
-        if (!cut.KeepTable(record))
+        if (
+            !cut.KeepTable(record)
+            && keep?.TryAdd(record->Segment, record->Extent, record->Table, record->Stored) != true
+        )
             dropped.Add(record->Table);
+        record->Stored = record->TableBytes = 0;
         record->Table = 0;
         _extentsWithTable--;
     }
 
-    public void RemoveExtent(ReplicaSegment* segment, int number)
+    public void RemoveExtent(ReplicaSegment* segment, int number, KeptPages? keep = null)
     {
         ExtentRecord* record = index.At(number);
         cut.ForgetLoss(record);
-        DiscardTable(segment, record);
+        DiscardTable(segment, record, keep);
         cut.OrphanFrozen(record);
         index.Remove(segment, number);
     }

@@ -228,4 +228,22 @@ public sealed unsafe partial class PagePool
             return PageStatus.Gone;
         return _store.AdmitNewer(owner, page, version, shard, needsSlot, out admitted, out _);
     }
+
+    /// <summary>Has every engine free its <see cref="Kept"/> pages. False: there are none. Any thread.</summary>
+    internal bool ForgetKept()
+    {
+        bool any = false;
+        foreach (PagePool pool in _pools)
+        {
+            if (!pool.Kept.Any)
+                continue;
+            any = true;
+            pool.Kept.Forget();
+            pool.Wake?.Invoke();
+        }
+        return any;
+    }
+
+    // Kept pages give way before a snapshot does. False: this engine has freed nothing.
+    private bool Reclaim() => Kept.ReleaseOne() || (!(_askedOthers = ForgetKept()) && GiveUpCut());
 }

@@ -103,13 +103,16 @@ public sealed unsafe partial class PagePool
     /// Drops everything that is held in a shard of which this silo is no replica any more. The slots fall free as in
     /// <see cref="DropSegment"/>. Segments and their fences stay.
     /// </summary>
-    public void DropShard(ShardId shard)
+    public void DropShard(ShardId shard) => DropShard(shard, keeps: false);
+
+    /// <summary>The same, where the pages may go to <see cref="Kept"/>.</summary>
+    internal void DropShard(ShardId shard, bool keeps)
     {
         for (int i = 1; (i = _index.NextOfShard(shard.Value, i, _index.End)) < _index.End; i++)
         {
             ReplicaSegment* owner = _segments.Find(_index.At(i)->Segment);
             if (owner != null)
-                _store.RemoveExtent(owner, i);
+                _store.RemoveExtent(owner, i, keeps ? Kept : null);
         }
     }
 

@@ -35,6 +35,9 @@ public sealed unsafe partial class PagePool : IDisposable
     private volatile bool _mustGiveUpCut;
     private bool _disposed;
 
+    // Other engines were asked for their kept pages in this poll, and may have freed them already.
+    private bool _askedOthers;
+
     /// <summary>Reserves address space for everything.</summary>
     public PagePool(PagePoolOptions options)
         : this(options, first: null, engine: 0) { }
@@ -80,6 +83,7 @@ public sealed unsafe partial class PagePool : IDisposable
         _segments = new SegmentIndex(segmentMax);
         _index = new PageIndex(extentMax, _segments, _tables.Start, _slots.Address(1));
         _dropped = new DroppedTables(_slots, _tables, extentMax);
+        Kept = new KeptPages(_slots, _tables);
         _cut = new PoolCut(_slots, _index, _tables, keepsNothing: options.Defect == ReplicaDefect.CutKeepsNothing);
         _store = new PageStore(
             _slots,
@@ -93,7 +97,7 @@ public sealed unsafe partial class PagePool : IDisposable
         )
         {
             AdmitsSparse = AdmitsSparse,
-            TryReclaim = GiveUpCut,
+            TryReclaim = Reclaim,
             TrustsTheLastPage = options.Defect == ReplicaDefect.TrustsTheLastPage,
         };
         _lists = new PoolLists(_segments, _index, _tables);
@@ -116,6 +120,8 @@ public sealed unsafe partial class PagePool : IDisposable
     internal PoolMemory Memory => _memory;
 
     internal PageIndex Index => _index;
+
+    internal KeptPages Kept { get; }
 
     internal PageStore Store => _store;
 
@@ -158,7 +164,9 @@ public sealed unsafe partial class PagePool : IDisposable
     {
         if (_slots.Holds)
             return false;
+        _askedOthers = false;
         return _dropped.Collect()
+            || (Kept.IsForgetting && Kept.ReleaseOne())
             || GiveUpCutIfAsked()
             || _cut.ThawOne()
             || (Place.Index == 0 && (_memory.TrimSome() || (givesBack && _memory.GiveBack())));
@@ -225,7 +233,7 @@ public sealed unsafe partial class PagePool : IDisposable
         && (Overflow.IsWaiting || (taken < SparsePagesMax && (Reservation.IsReached(taken) || AwaitsSlots)));
 
     /// <summary>Whether slots are about to be free. Dropped pages stop counting before their slots are.</summary>
-    internal bool AwaitsSlots => HasGarbage || AwaitsOthers;
+    internal bool AwaitsSlots => HasGarbage || AwaitsOthers || _askedOthers;
 
     /// <summary>Whether another engine has slots that are about to be free.</summary>
     internal bool AwaitsOthers
@@ -241,7 +249,7 @@ public sealed unsafe partial class PagePool : IDisposable
         }
     }
 
-    private bool HasGarbage => _dropped.Produced != _dropped.Collected || _slots.Held > 0;
+    private bool HasGarbage => _dropped.Produced != _dropped.Collected || _slots.Held > 0 || Kept.Any;
 
     /// <summary>Sets how many sparse pages the council has reserved for the silo.</summary>
     internal void Reserve(long pages)
@@ -255,7 +263,7 @@ public sealed unsafe partial class PagePool : IDisposable
         if (Place.Count > 1 && ++_admittedUnseen >= AdmittedUnseenMax)
             (_othersSparse, _admittedUnseen) = (SparsePagesTaken - _store.SparsePagesTaken, 0);
         long taken = _store.SparsePagesTaken + _othersSparse;
-        if (taken < SparsePagesMax && Reservation.Admits(taken) && !(_slots.OnlyReserveLeft && !GiveUpCut()))
+        if (taken < SparsePagesMax && Reservation.Admits(taken) && !(_slots.OnlyReserveLeft && !Reclaim()))
             return true;
         // Unfinished writes hold slots too, so those may run out a few pages before the capacity.
         if (taken >= SparsePagesMax || (_slots.OnlyReserveLeft && SparsePagesMax - taken < SparseOverflow.SlackPages))

@@ -37,18 +37,39 @@ internal sealed unsafe partial class Learner
             Math.Min(frame.PayloadLength / sizeof(PageVersion), request.Count)
         );
         ulong wanted = 0;
+        bool inFiles = MayHave(ref request, request.Segment, (uint)(request.Page / Layout.PagesPerExtent));
         for (int i = 0; i < versions.Length; i++)
         {
-            request.Old!.Versions[i] = versions[i];
-            if (versions[i] == default)
+            if (TakeKept(request.Segment, request.Page + (ulong)i, versions[i]) || versions[i] == default)
                 request.Pending &= ~(1UL << i);
-            else if (versions[i] != ListHandler.Zeros)
-                wanted |= 1UL << i;
+            else if (inFiles && versions[i] != ListHandler.Zeros)
+                (request.Old!.Versions[i], wanted) = (versions[i], wanted | (1UL << i));
         }
         if (wanted == 0 || !request.Old!.TryBegin(_old!, request.Segment, request.Page, wanted))
             FetchRest(ref request);
         else
             (request.What, request.DueNs) = (Asked.Old, long.MaxValue);
+    }
+
+    /// <summary>True: a page that was kept in memory is the lead's, and need not be fetched.</summary>
+    private bool TakeKept(ulong segment, ulong page, PageVersion current)
+    {
+        uint slot = _pool.Kept.Take(segment, page, out PageVersion kept);
+        if (slot == 0)
+            return false;
+        if (
+            (kept == current || _options.Defect == ReplicaDefect.TrustsKeptPages)
+            && !WasDropped(segment, page)
+            && _pool.AdmitCopy(segment, page, kept, _course!.Lesson.Shard.Value, true, out AdmittedWrite admitted)
+                == PageStatus.Ok
+            && admitted.Entry != null
+        )
+        {
+            _pool.Store.Commit(admitted, kept, slot);
+            return true;
+        }
+        _pool.Slots.Return(slot);
+        return false;
     }
 
     /// <summary>What was found is taken, if it is what the lead has.</summary>

@@ -221,7 +221,10 @@ internal sealed unsafe partial class Learner : IDisposable
                 return false;
             }
             ref CopyEntry extent = ref _extents[_extentNext];
-            request.What = MayHave(ref request, extent.Segment, extent.Extent) ? Asked.Versions : Asked.Pages;
+            request.What =
+                _pool.Kept.Has(extent.Segment, extent.Extent) || MayHave(ref request, extent.Segment, extent.Extent)
+                    ? Asked.Versions
+                    : Asked.Pages;
             request.Segment = extent.Segment;
             request.Page = ((ulong)extent.Extent * Layout.PagesPerExtent) + (ulong)_pageNext;
             request.Count = (ushort)pages;

@@ -2,6 +2,7 @@ using Rum.Core;
 using Rum.Core.Council;
 using Rum.FastPath.Client;
 using Rum.FastPath.Server;
+using Rum.FastPath.Server.Pool;
 
 namespace Rum.Unit.FastPath;
 
@@ -133,5 +134,69 @@ public sealed class LearnerTests : IDisposable
         Assert.True(_cluster.Client.TryLose(Segment, 0, 1));
         _cluster.Until(() => HasLearned(1), "the shard is learned");
         Assert.Equal(PageStatus.Lost, ReadThere(3, 150).Status);
+    }
+
+    [Fact]
+    public void After_a_pause_only_what_was_written_discarded_or_truncated_is_fetched()
+    {
+        LearnAndPause();
+        _cluster.Write(Segment, 1, 8);
+        _cluster.Trim(Segment, 2, 2);
+        _ = _cluster.Server.DropPagesAsync(Segment.Segment, 95, Extent);
+        Assert.Equal(PageStatus.Ok, _cluster.Write(Cluster.Handle(1, 6), 4, 9));
+
+        _cluster.SetView(View(4, (1, 4)));
+        _cluster.Until(() => HasLearned(1), "the shard is learned again");
+
+        Assert.Equal(100 + 9, Learner.PagesLearned);
+        byte[] expected = [7, 8, 0, 0, 9, .. Enumerable.Repeat((byte)7, 90), 0, 0, 0, 0, 0];
+        _cluster.SetView(_cluster.View(5, epoch: 99, owner: static _ => 1));
+        Assert.Equal(expected, expected.Select((_, page) => _cluster.Read(Cluster.Handle(1, 6), page).Fill));
+        Assert.False(_cluster.Pools[1].Kept.Any);
+    }
+
+    [Fact]
+    public void Kept_pages_of_an_extent_that_was_cut_off_never_return()
+    {
+        LearnAndPause();
+        _ = _cluster.Server.DropPagesAsync(Segment.Segment, 0, Extent);
+        _cluster.SetView(View(4, (1, 4)));
+        _cluster.Until(() => HasLearned(1), "the shard is learned again");
+
+        Assert.Equal(0, _cluster.Pools[1].Statistics.PagesStored);
+        Assert.True(Learner.ForgetKept());
+        _cluster.Until(() => !_cluster.Pools[1].Kept.Any, "the kept pages are freed");
+    }
+
+    [Theory, InlineData(false), InlineData(true)]
+    public unsafe void Kept_pages_give_way_to_new_ones(bool sparse)
+    {
+        using var pool = new PagePool(new PagePoolOptions { CapacityBytes = 8 << 20, ReserveFrames = 16 });
+        byte* image = stackalloc byte[Layout.PageSize];
+        for (ulong id = 1; id <= 3; id++)
+        {
+            pool.Fence(new SegmentId(id), 1, sparse, out _);
+            for (int page = 0; page < 2000; page++)
+                Assert.Equal(PageStatus.Ok, pool.Write(new SegmentId(id), page, new PageVersion(1, 1), image, out _));
+            pool.DropShard(default, keeps: true);
+            Assert.True(pool.Kept.Has(id, 0));
+        }
+    }
+
+    private void LearnAndPause()
+    {
+        for (int page = 0; page < 100; page++)
+            _cluster.Write(Segment, page, 7);
+        _cluster.SetView(View(2, (1, 2)));
+        _cluster.Until(() => HasLearned(1), "the shard is learned");
+        ClusterView alone = View(3);
+        _cluster.SetView(
+            alone with
+            {
+                Shards = [.. alone.Shards.Select(static (it, i) => i == 1 ? it with { Epoch = 3 } : it)],
+            }
+        );
+        _ = Learner.DropShardAsync(new ShardId(1), keeps: true);
+        _cluster.Step();
     }
 }

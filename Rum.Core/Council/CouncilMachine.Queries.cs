@@ -283,6 +283,8 @@ public sealed partial class CouncilMachine
         return tag == command.Tag ? command : command with { Tag = tag };
     }
 
+    internal Member MemberOf(SiloId silo) => _silos[silo.Value].Member;
+
     internal SegmentTag? TagOf(SegmentId id) => _segments.GetValueOrDefault(id.Value)?.Tag;
 
     private bool IsNamed(SegmentId id) => _segments.GetValueOrDefault(id.Value) is { IsNamed: true };

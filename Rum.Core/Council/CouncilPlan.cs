@@ -61,6 +61,42 @@ public static class CouncilPlan
         IReadOnlyCollection<ulong> away
     ) => answering.Count == 0 ? null : Next(council, max, [.. answering], away, leaving: [], coming: 0);
 
+    /// <summary>
+    /// The council with one voter exchanged so that fewer share a rack, or else a machine; null if there is none, or
+    /// if a voter does not answer. The leader, which is the first of <paramref name="answering"/>, stays.
+    /// </summary>
+    internal static ulong[]? Spread(
+        IReadOnlyList<ulong> council,
+        IReadOnlyList<ulong> answering,
+        Func<ulong, Member> siloOf
+    )
+    {
+        if (!council.All(answering.Contains))
+            return null;
+        ulong[]? best = (
+            from voter in council
+            where voter != answering[0]
+            from candidate in answering.Except(council)
+            select council.Except([voter]).Append(candidate).Order().ToArray()
+        )
+            .Where(next => IsSafe(next, static it => it.Label) && IsSafe(next, static it => it.Machine))
+            .MinBy(Crowding);
+        return best is not null && Crowding(best).CompareTo(Crowding(council)) < 0 ? best : null;
+
+        // A domain whose loss is survived now may have failed already, so it must not get the majority.
+        bool IsSafe(ulong[] next, Func<Member, string> domainOf) =>
+            Majority(next, domainOf) is not { } domain || domain == Majority(council, domainOf);
+
+        string? Majority(IEnumerable<ulong> voters, Func<Member, string> domainOf) =>
+            voters.Select(siloOf).CountBy(domainOf).FirstOrDefault(it => it.Value > council.Count / 2).Key;
+
+        (int, int) Crowding(IEnumerable<ulong> voters) =>
+            (Pairs(voters.Select(it => siloOf(it).Label)), Pairs(voters.Select(it => siloOf(it).Machine)));
+
+        static int Pairs(IEnumerable<string> domains) =>
+            domains.CountBy(static it => it).Sum(static it => it.Value * (it.Value - 1));
+    }
+
     private static int SizeOf(int reach, int max) =>
         Math.Min(
             max,

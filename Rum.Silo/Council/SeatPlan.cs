@@ -49,7 +49,13 @@ internal sealed class SeatPlan(SeatState seat, SeatPost post)
             // Also those whose drain is decided together with the change.
             .. coming.OfType<Drain>().Where(static drain => drain.On).Select(static drain => drain.Silo),
         ];
-        ulong[] learners = _spares.Choose(seats, drained, one => HasStoppedFollowing(one, now), now);
+        ulong[] learners = _spares.Choose(
+            seats,
+            drained,
+            seat.Machine.MemberOf,
+            one => HasStoppedFollowing(one, now),
+            now
+        );
         if (!learners.SequenceEqual(seat.Core.Learners))
             (seat.Core.Learners, _learnersSinceNs) = (learners, now);
         if (seats.Count < 2)
@@ -85,6 +91,14 @@ internal sealed class SeatPlan(SeatState seat, SeatPost post)
             leaving,
             expected
         );
+        var silos = Followers()
+            .Where(static it => it.Silo.Value != 0)
+            .ToDictionary(static it => it.Seat, it => seat.Machine.MemberOf(it.Silo));
+        ulong[] eligible =
+        [
+            .. answering.Except(leaving).Where(it => silos.GetValueOrDefault(it) is { State: MemberState.Up }),
+        ];
+        next ??= CouncilPlan.Spread(seat.Machine.Council, eligible, it => silos[it]);
         // A permit was granted for the council in force; the next one might not keep its quorum without that silo.
         HashSet<SiloId> stopping =
         [

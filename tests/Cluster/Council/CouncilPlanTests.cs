@@ -1,4 +1,6 @@
+using Rum.Core;
 using Rum.Core.Council;
+using Rum.Silo.Council;
 
 namespace Rum.Cluster.Tests.Council;
 
@@ -52,6 +54,39 @@ public sealed class CouncilPlanTests
             next is null ? null : Seats(next),
             CouncilPlan.Next(Seats(council), 3, Seats(answering), [], Seats(leaving), coming)
         );
+
+    [Theory]
+    [InlineData("a1 a2 b3 b4 c5", "1 2 3 4 5", "1 3 5")]
+    [InlineData("a1 a2 b3 b4 c5", "2 1 3 4 5", "2 3 5")] // the leader stays
+    [InlineData("a1 a2 b3 b4 c5", "1 2 4 5", null)] // not while a voter is away
+    [InlineData("a1 a2 b3 b4", "1 2 3 4", null)] // no better with two racks
+    [InlineData("a1 a1 b3 b4", "1 2 3 4", null)] // rack b would get the majority
+    [InlineData("a1 a1 a2 a2 a3", "1 2 3 4 5", "1 3 5")]
+    public void VotersSpreadOverRacksAndThenMachines(string places, string answering, string? next) =>
+        Assert.Equal(
+            next is null ? null : Seats(next),
+            CouncilPlan.Spread([1, 2, 3], Seats(answering), it => At(places.Split(' ')[it - 1]))
+        );
+
+    [Fact]
+    public void EachRackHasACandidateHoweverLateItJoined()
+    {
+        CouncilSeat[] seats =
+        [
+            .. Enumerable.Range(1, 60).Select(static it => new CouncilSeat((ulong)it, new((ushort)it), "", it <= 3)),
+        ];
+        ulong[] chosen = new SpareVoters().Choose(
+            seats,
+            new HashSet<SiloId>(),
+            static it => At($"{it.Value / 21}{it.Value}"),
+            static _ => false,
+            1
+        );
+        Assert.Superset(new HashSet<ulong> { 21, 42 }, chosen.ToHashSet());
+    }
+
+    // A rack's letter, then a machine.
+    private static Member At(string place) => new(default, "", default, "", "", "", place, "", place[..1], 1, false);
 
     private static ulong[] Seats(string text) =>
         [.. text.Split(' ', StringSplitOptions.RemoveEmptyEntries).Select(ulong.Parse)];

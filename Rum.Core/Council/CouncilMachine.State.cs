@@ -70,7 +70,10 @@ public sealed partial class CouncilMachine
             if (Level >= FeatureLevel.V03)
                 _shards.WriteDiversions(ref to);
             if (Level >= FeatureLevel.V04)
+            {
                 _shards.WriteTargets(ref to);
+                _silos.WriteDeclines(ref to);
+            }
             _stops.Write(ref to);
             _silos.WriteReservations(ref to);
             if (Level >= FeatureLevel.V04)
@@ -158,7 +161,7 @@ public sealed partial class CouncilMachine
         && (Level < FeatureLevel.V03 || _segments.LastWriters.Read(ref from))
         && _tenants.Read(ref from)
         && (Level < FeatureLevel.V03 || _shards.ReadDiversions(ref from))
-        && (Level < FeatureLevel.V04 || _shards.ReadTargets(ref from))
+        && (Level < FeatureLevel.V04 || (_shards.ReadTargets(ref from) && _silos.ReadDeclines(ref from)))
         && _stops.Read(ref from)
         && _silos.ReadReservations(ref from)
         && (Level < FeatureLevel.V04 || _offers.Read(ref from))

@@ -397,6 +397,8 @@ public sealed partial class CouncilMachine
             CaughtUpTogether it => _siloLifecycle.Execute(it),
             ReserveSparse it => _siloLifecycle.Execute(it),
             RelieveSilo it => _relief.Execute(it),
+            DeclineRepairs it => _siloLifecycle.Execute(it),
+            BypassSilo it => _siloLifecycle.Execute(it),
             LimitSilo it => _offers.Execute(it),
             OfferMemory it => _offers.Execute(it),
             Dropped it => _siloLifecycle.Execute(it),

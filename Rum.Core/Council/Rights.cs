@@ -71,6 +71,7 @@ public static class Rights
                     or AdmitTenant
                     or ReserveSparse
                     or RelieveSilo
+                    or DeclineRepairs
                     or OfferMemory
                     or MembershipCommand
                     or BeginStop

@@ -91,6 +91,9 @@ internal sealed record ClusterDetails(int Level)
     /// </summary>
     public RecoveryStatus? Recovery { get; init; }
 
+    /// <summary>Slow silos and their delays in milliseconds. Sent only with <see cref="Offers"/>.</summary>
+    public IReadOnlyDictionary<SiloId, ushort> Slow { get; init; } = new Dictionary<SiloId, ushort>();
+
     /// <summary>The silos that offer less than all; null without <see cref="Describe.WithFleet"/>.</summary>
     public IReadOnlyList<(SiloId Silo, SiloOffer Offer)>? Offers { get; init; }
 }
@@ -99,4 +102,8 @@ internal sealed record ClusterDetails(int Level)
 /// <param name="Silos">Silos that hold the only dependable copy of a shard in use.</param>
 /// <param name="Machines">One silo of each machine that holds all of several copies of a shard in use.</param>
 /// <param name="ColocatedShards">How many such shards there are.</param>
-internal sealed record LossRisks(IReadOnlyList<SiloId> Silos, IReadOnlyList<SiloId> Machines, int ColocatedShards);
+internal sealed record LossRisks(IReadOnlyList<SiloId> Silos, IReadOnlyList<SiloId> Machines, int ColocatedShards)
+{
+    /// <summary>The same as <see cref="Machines"/> for racks; null from a leader before 0.4.</summary>
+    public IReadOnlyList<SiloId>? Racks { get; init; }
+}

@@ -13,4 +13,7 @@ public readonly record struct SiloSign(SiloId Silo, Incarnation Incarnation, ulo
     internal ulong Received { get; init; }
 
     internal SeatRole Role { get; init; }
+
+    /// <summary>Its least <see cref="RoundTripDelay"/> to a voter; 0 before 0.4.</summary>
+    internal ushort DelayMs { get; init; }
 }

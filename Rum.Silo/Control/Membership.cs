@@ -49,6 +49,7 @@ public sealed partial class Membership
     private readonly LeftoverAudit _audit;
     private readonly SparseBudget _sparse;
     private readonly OverflowWatch _overflow;
+    private readonly RepairGuard _repairs;
     private SiloId _id;
     private ShardMap? _map;
     private ulong _viewDecree;
@@ -80,6 +81,7 @@ public sealed partial class Membership
         server.WhenSparseRunsLow(News);
         _overflow = new OverflowWatch(self, council, server, log, _time);
         _overflow.Start(News);
+        _repairs = new RepairGuard(council, server, log, _time);
         _audit = new LeftoverAudit(council, server, log, _time);
         _catchUps = new CatchUpReports(council, server, _time);
     }
@@ -361,6 +363,8 @@ public sealed partial class Membership
             await OfferAsync(seat, stop);
         if (beat.LastDrop > _dropped)
             await DropAsync(stop);
+        if (Map is not null && await _repairs.FollowAsync(_id, beat, offered, _overflow.IsActive, Map.View, stop))
+            News();
         if (await _catchUps.StepAsync(_id, stop))
             News();
         if (Map is { } map)

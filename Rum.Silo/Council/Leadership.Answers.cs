@@ -103,6 +103,7 @@ internal sealed partial class Leadership
                     ? new ClusterDetails(seat.Machine.Level)
                     {
                         Silos = _versions.OfMembers(),
+                        Slow = signs.Slow(seat.Machine.View.Members),
                         Offers = request.WithFleet ? seat.Machine.ReducedOffers : null,
                         Plane = seat.Machine.Plane,
                         Risks = seat.Machine.AssessLosses(FindAbsences()),

@@ -17,6 +17,7 @@ internal sealed class SiloSigns(object gate, int max)
 
     // What each silo's last sign said that it had received; 0: its next sign proves nothing yet.
     private readonly Dictionary<SiloId, ulong> _received = [];
+    private readonly Dictionary<SiloId, SiloSign> _slow = [];
     private bool _missesAny;
 
     /// <summary>Time as the observer may count it.</summary>
@@ -43,6 +44,10 @@ internal sealed class SiloSigns(object gate, int max)
     {
         lock (gate)
         {
+            if (sign.DelayMs < RoundTripDelay.SlowMs)
+                _slow.Remove(sign.Silo);
+            else if (_slow.Count < max)
+                _slow[sign.Silo] = sign;
             if (sign.Silo == own)
             {
                 _observed.Look(nowNs);
@@ -113,6 +118,21 @@ internal sealed class SiloSigns(object gate, int max)
     {
         lock (gate)
             return _lastHeard.SilentNs(member.Id, member.Incarnation, observedNs);
+    }
+
+    /// <summary>The members whose last heartbeat reported a long delay, with that delay.</summary>
+    public Dictionary<SiloId, ushort> Slow(IReadOnlyList<Member> members)
+    {
+        Member[] running = [.. members.Where(static it => it.State is MemberState.Up or MemberState.Draining)];
+        Dictionary<SiloId, ushort> slow;
+        lock (gate)
+            slow = running
+                .Where(it => _slow.GetValueOrDefault(it.Id).Incarnation == it.Incarnation)
+                .ToDictionary(static it => it.Id, it => _slow[it.Id].DelayMs);
+        // An only voter measures nothing. If all others report a delay, it may be the cause.
+        if (slow.Count > 0 && slow.Count == running.Length - 1 && running.Count(static it => it.Council) == 1)
+            slow.TryAdd(running.First(static it => it.Council).Id, slow.Values.Min());
+        return slow;
     }
 
     // A silo that receives nothing serves nobody, so its signs do not count. Earlier releases do not tell.

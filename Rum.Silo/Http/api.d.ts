@@ -5,7 +5,7 @@ interface ShardsReport { ring: number; served: number; unassigned: number; lost:
 interface SiloReport {
   id: number; name: string; state: string; incarnation: string; endpoint: string; http: string; shared_memory: string; host_id: string; mac: string; label: string; council: boolean;
   capacity_bytes: number; charged_bytes: number; to_drop_bytes: number; shards: number; shards_in_use: number; silent_seconds: number; shards_learning: number; shards_alone: number; used_bytes: number | null; security: string | null; version: string | null; sparse_bytes: number;
-  offered_bytes: number; limited_by: string | null; shrink_stuck: boolean;
+  offered_bytes: number; limited_by: string | null; shrink_stuck: boolean; slow_ms: number;
   dpdk_links_down: number; dpdk_fallbacks: number; plane: SiloPlaneReport | null;
 }
 interface SiloPlaneReport { name: string; clustering: string; orleans_silos: number; trouble: string }

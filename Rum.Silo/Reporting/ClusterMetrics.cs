@@ -45,7 +45,7 @@ internal static class ClusterMetrics
         );
         yield return (
             Gauge("rum.cluster.memory.sparse", "By", "Memory that files and sparse segments take, counting every copy"),
-            cluster.Silos.Sum(static silo => silo.SparseBytes)
+            cluster.Running.Sum(static silo => silo.SparseBytes)
         );
         yield return (
             Gauge("rum.cluster.memory.stuck", "By", "Memory that silos should give back, but no other silo can take"),
@@ -55,6 +55,9 @@ internal static class ClusterMetrics
             Gauge("rum.cluster.memory.withheld", "By", "Configured memory that the silos do not offer now"),
             cluster.Silos.Sum(static silo => silo.CapacityBytes - silo.OfferedBytes)
         );
+        Metric delay = Gauge("rum.cluster.silo.delay", "ns", "How late each slow silo answers; 0 if none is slow");
+        foreach (SiloReport? silo in cluster.Silos.Where(static it => it.SlowMs > 0).DefaultIfEmpty())
+            yield return (delay with { Labels = [("silo", silo?.Name ?? "")] }, (silo?.SlowMs ?? 0) * 1_000_000L);
         yield return (Gauge("rum.cluster.segments", "{segment}", "Segments in the cluster"), cluster.Segments);
         yield return (Gauge("rum.cluster.sessions", "{session}", "Open client sessions"), cluster.Sessions);
         foreach ((Metric, long) value in cluster.Recovery is null ? [] : RecoveryReports.Metrics(cluster.Recovery))

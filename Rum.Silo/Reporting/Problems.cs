@@ -31,6 +31,13 @@ public static class Problems
         if (MixedVersions(cluster) is { Length: > 0 } mixed)
             found.Add(mixed);
         found.AddRange(cluster.Silos.Select(silo => Drain(cluster, silo)).Where(static text => text.Length > 0));
+        found.AddRange(
+            cluster
+                .Silos.Where(static it => it.SlowMs > 0)
+                .OrderByDescending(static it => it.SlowMs)
+                .Take(3)
+                .Select(Slow)
+        );
         found.AddRange(cluster.Silos.Select(Dpdk).Where(static text => text.Length > 0));
         return found;
     }
@@ -81,6 +88,18 @@ public static class Problems
             + $"{silo.Name} --undo.";
     }
 
+    /// <summary>A warning for the operator who drains a silo; empty if no copy is at stake.</summary>
+    internal static string CopiesAfterDrain(ClusterReport cluster, int silo)
+    {
+        int left = cluster.Silos.Count(it => it is { State: "up", CapacityBytes: > 0 } && it.Id != silo);
+        if (left > 0 && left < cluster.Copies)
+            return $"without this silo, pages have only {left} of their {cluster.Copies} copies, because no more silos "
+                + "are running. Start another silo to restore the copies.";
+        return cluster.Shards.Incomplete == 0
+            ? ""
+            : $"{Shards(cluster.Shards.Incomplete)} missing a copy. Check rum status before you stop another silo.";
+    }
+
     /// <summary>A warning about silos on loopback without keys. A machine with one user may intend that.</summary>
     internal static IEnumerable<string> OpenToLocalUsers(ClusterReport cluster)
     {
@@ -122,6 +141,10 @@ public static class Problems
         return $"no security: {who} accept clients without a key, which can read, change and free all memory. "
             + $"{next}, or restrict access to that network.";
     }
+
+    private static string Slow(SiloReport silo) =>
+        $"silo {silo.Name} is slow: it answers {silo.SlowMs} ms late, and writes to its shards wait for it. "
+        + $"Check its network link and CPU load. To let writes go on without it: rum silo drain {silo.Name} --now";
 
     private static string Dpdk(SiloReport silo)
     {

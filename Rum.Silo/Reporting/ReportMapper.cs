@@ -22,7 +22,12 @@ public static class ReportMapper
     public static ClusterReport Report(ClusterStatus status)
     {
         ClusterReport cluster = Map(status);
-        return cluster with { Warnings = [.. cluster.Warnings, .. PlaneReports.Warnings(cluster)] };
+        return cluster with
+        {
+            CapacityBytes = cluster.Running.Sum(static it => it.OfferedBytes),
+            ChargedBytes = cluster.Running.Sum(static it => it.ChargedBytes),
+            Warnings = [.. cluster.Warnings, .. PlaneReports.Warnings(cluster)],
+        };
     }
 
     private static ClusterReport Map(ClusterStatus status) =>
@@ -41,12 +46,17 @@ public static class ReportMapper
             status.Copies,
             status.Sessions,
             status.Segments,
-            status.Members.Where(m => m.Member.State != MemberState.Left).Sum(m => m.Offered),
-            status.Members.Sum(m => m.Charged),
+            CapacityBytes: 0,
+            ChargedBytes: 0,
             new Survival(status).Describe(),
             [
                 .. status.Members.Select(member =>
-                    Report(member, status.Details?.Silos.GetValueOrDefault(member.Member.Id))
+                    Report(member, status.Details?.Silos.GetValueOrDefault(member.Member.Id)) with
+                    {
+                        SlowMs = member is { SilentMs: 0, ShardsInUse: > 0 }
+                            ? status.Details?.Slow.GetValueOrDefault(member.Member.Id) ?? 0
+                            : 0,
+                    }
                 ),
             ],
             [.. status.Council.Select(seat => Report(seat, status.Decree))],

@@ -44,6 +44,9 @@ public sealed record ClusterReport(
 
     /// <summary>The cluster's control plane; null while the leader runs version 0.1.</summary>
     public PlaneReport? Plane { get; init; }
+
+    /// <summary>The silos that count in the totals.</summary>
+    internal IEnumerable<SiloReport> Running => Silos.Where(static it => it.State != "left" && !it.IsDead);
 }
 
 /// <summary>A tenant with a quota: what it may have at most, and what it has.</summary>
@@ -132,6 +135,9 @@ public sealed record SiloReport(
     /// <summary>Whether it holds more than it offers, and no other silo can take the excess.</summary>
     public bool ShrinkStuck { get; init; }
 
+    /// <summary>By how many milliseconds it has lately answered later than it can; 0 unless it is slow.</summary>
+    public int SlowMs { get; init; }
+
     /// <summary>How many of its DPDK ports have no link.</summary>
     public int DpdkLinksDown { get; init; }
 
@@ -143,6 +149,9 @@ public sealed record SiloReport(
 
     /// <summary>Whether the council has given its shards to other silos, and does not only miss it.</summary>
     internal bool IsMarkedDead { get; init; }
+
+    /// <summary>The council never marks a silo dead whose shards have no other copies, so time counts too.</summary>
+    internal bool IsDead => IsMarkedDead || SilentSeconds >= 10;
 }
 
 /// <summary>What /health says: this silo, and which others the council doesn't hear.</summary>

@@ -15,9 +15,6 @@ internal sealed record SiloHealth(
     long ChargedBytes
 )
 {
-    // The council never marks a silo dead whose shards have no other copies.
-    private const double DeadAfterSeconds = 10;
-
     private static readonly string[] s_order =
     [
         "dead",
@@ -45,11 +42,12 @@ internal sealed record SiloHealth(
         {
             { State: "left" } => ("left", "stopped or removed", 0),
             { State: "silent" } => (
-                silo.IsMarkedDead || silo.SilentSeconds >= DeadAfterSeconds ? "dead" : "slow",
+                silo.IsDead ? "dead" : "slow",
                 (silo.SilentSeconds > 0 ? $"no heartbeat for {Duration(silo.SilentSeconds)}" : "marked dead")
                     + (silo.ShardsAlone > 0 ? $"; only copy of {Shards(silo.ShardsAlone)}" : ""),
                 0
             ),
+            { State: "up", SlowMs: > 0 } => ("slow", $"answers {silo.SlowMs} ms late", 0),
             { State: "draining", ShardsInUse: 0 } => ("draining", "all pages have moved", 0),
             { State: "draining" } => (
                 "draining",

@@ -55,7 +55,9 @@ internal sealed class Survival
                     ? "no single loss: every silo holds the only copy of some pages, or is needed for the quorum"
                     : $"{silos} ({stored}){Machines(spare)}"
             )
+            + Racks()
             + $"; {Council()}"
+            + Capacity()
             + (
                 silent.Length == 0
                     ? ""
@@ -136,6 +138,55 @@ internal sealed class Survival
                 ? !machine.Any(silo => critical.Contains(silo.Member.Id))
                 : machine.Count(static silo => silo.ShardsInUse > 0) < 2
         );
+
+    private string Racks()
+    {
+        ILookup<string, MemberStatus> racks = _up.ToLookup(static it => it.Member.Label);
+        if (_status.Details?.Risks.Racks is null || (racks.Count < 2 && !_status.AcrossRacks))
+            return "";
+        string[] needed =
+        [
+            .. from rack in racks
+            let cost = CostOfRack([.. rack])
+            where cost.Length > 0
+            select $"{RackName(rack.Key)} ({cost})",
+        ];
+        return needed.Length == 0 ? "; any one rack may fail" : $"; not the loss of {List(needed)}";
+    }
+
+    private string CostOfRack(MemberStatus[] rack) =>
+        rack.Any(it =>
+            it.Alone > 0 || MayLosePages(it) || _status.Details?.Risks.Racks?.Contains(it.Member.Id) != false
+        )
+            ? "only copies"
+        : KeepsQuorum(rack) ? ""
+        : "quorum";
+
+    // The losses that are survived, but after which copies stay missing.
+    private string Capacity()
+    {
+        var capacity = new RepairCapacity(_status, _up);
+        HashSet<MemberStatus> needed = [.. _up.Where(it => !capacity.SufficesWithout([it]))];
+        string[] names =
+        [
+            .. from silo in _up where needed.Contains(silo) && CostOfEnd(silo).Length == 0 select silo.Member.Name,
+            .. from machine in _up.GroupBy(static it => it.Member.Machine)
+            where IsNeededOnlyTogether([.. machine]) && CanBeSpared([.. machine])
+            select $"the machine of {machine.First().Member.Name}",
+            .. from rack in _up.GroupBy(static it => it.Member.Label)
+            where IsNeededOnlyTogether([.. rack]) && CostOfRack([.. rack]).Length == 0
+            select RackName(rack.Key),
+        ];
+        return names.Length == 0 ? "" : $"; without {List(names)}, the others lack the capacity to restore all copies";
+
+        bool IsNeededOnlyTogether(MemberStatus[] silos) => !needed.Overlaps(silos) && !capacity.SufficesWithout(silos);
+    }
+
+    private static string RackName(string label) => label.Length > 0 ? $"rack {label}" : "the silos without a label";
+
+    private static string List(string[] names) =>
+        string.Join(" or ", names.Take(NamesMax))
+        + (names.Length > NamesMax ? $" or {names.Length - NamesMax} more" : "");
 
     // Scripts match "council of N goes on".
     private string Council()

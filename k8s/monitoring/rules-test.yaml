@@ -34,6 +34,18 @@ tests:
         exp_alerts:
           - exp_labels: { severity: critical, instance: a }
             exp_annotations: { summary: "Silos cannot give back 64MiB: no other silo can take their shards", runbook: docs/operating/alerts.md#rumshrinkstuck }
+  # A slow silo is named.
+  - interval: 30s
+    input_series:
+      - { series: 'rum_cluster_silo_delay_seconds{silo="b"}', values: 0.2x10 }
+    alert_rule_test:
+      - eval_time: 2m
+        alertname: RumSiloSlow
+        exp_alerts:
+          - exp_labels: { severity: warning, silo: b }
+            exp_annotations:
+              summary: "Silo b is slow; to go on without it: rum silo drain b --now"
+              runbook: docs/operating/alerts.md#rumsiloslow
   # Snapshots succeed on a, have stopped on b, and are not scheduled on c.
   - interval: 30s
     input_series:

@@ -45,6 +45,13 @@ groups:
         annotations:
           summary: "{{ $value }} silos send no heartbeats"
           runbook: docs/operating/alerts.md#rumsilosilent
+      - alert: RumSiloSlow
+        expr: rum_cluster_silo_delay_seconds > 0
+        for: 1m
+        labels: { severity: warning }
+        annotations:
+          summary: "Silo {{ $labels.silo }} is slow; to go on without it: rum silo drain {{ $labels.silo }} --now"
+          runbook: docs/operating/alerts.md#rumsiloslow
       - alert: RumCopiesMissing
         expr: rum_cluster_shards_incomplete > 0 and rum_cluster_shards_learning == 0
         for: 5m

@@ -60,6 +60,8 @@ public static partial class CommandCodec
                 from.I64()
             ),
             Kind.CaughtUpTogether => CatchUpCodec.Read(ref from),
+            Kind.DeclineRepairs => new DeclineRepairs(RecoveryCodec.ReadLife(ref from), from.U64(), from.Bool()),
+            Kind.BypassSilo => new BypassSilo(new SiloId(from.U16())),
             Kind.LimitSilo => new LimitSilo(new SiloId(from.U16()), from.I64()),
             Kind.OfferMemory => new OfferMemory(RecoveryCodec.ReadLife(ref from), from.I64(), from.Bool()),
             Kind.RelieveSilo => ReliefCodec.Read(ref from),

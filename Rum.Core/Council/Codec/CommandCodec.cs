@@ -54,6 +54,8 @@ public static partial class CommandCodec
         OfferMemory = 44,
         RelieveSilo = 46,
         CaughtUpTogether = 47,
+        DeclineRepairs = 56,
+        BypassSilo = 57,
         BeginSnapshot = 60,
         CutSnapshot = 61,
         SavedSnapshot = 62,
@@ -183,6 +185,16 @@ public static partial class CommandCodec
             case CaughtUpTogether it:
                 to.U8((byte)Kind.CaughtUpTogether);
                 CatchUpCodec.Write(ref to, it);
+                break;
+            case DeclineRepairs it:
+                to.U8((byte)Kind.DeclineRepairs);
+                RecoveryCodec.Write(ref to, it.Silo);
+                to.U64(it.Sequence);
+                to.Bool(it.On);
+                break;
+            case BypassSilo it:
+                to.U8((byte)Kind.BypassSilo);
+                to.U16(it.Silo.Value);
                 break;
             case LimitSilo it:
                 to.U8((byte)Kind.LimitSilo);

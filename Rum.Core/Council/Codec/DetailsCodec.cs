@@ -96,8 +96,18 @@ internal static class DetailsCodec
             RecoveryAnswerCodec.WriteStatus(ref to, details.Recovery);
         if (details.Recovery?.SnapshotProblems is { } problems)
             to.Strings(problems);
-        if (details.Offers is not null)
-            OfferCodec.WriteAll(ref to, details.Offers);
+        if (details.Offers is null)
+            return;
+        OfferCodec.WriteAll(ref to, details.Offers);
+        to.Bool(details.Risks.Racks is not null);
+        if (details.Risks.Racks is { } racks)
+            WriteSilos(ref to, racks);
+        to.U32((uint)details.Slow.Count);
+        foreach ((SiloId silo, ushort delayMs) in details.Slow)
+        {
+            to.U16(silo.Value);
+            to.U16(delayMs);
+        }
     }
 
     public static ClusterDetails ReadDetails(ref SpanReader from)
@@ -106,7 +116,7 @@ internal static class DetailsCodec
         var silos = new Dictionary<SiloId, SiloFacts>();
         for (int left = from.Count(5); left > 0; left--)
             silos[new SiloId(from.U16())] = ReadFacts(ref from);
-        return new ClusterDetails(level & ~FleetFlag)
+        var details = new ClusterDetails(level & ~FleetFlag)
         {
             Silos = silos,
             Plane = PlaneCodec.ReadRecord(ref from),
@@ -122,6 +132,13 @@ internal static class DetailsCodec
             },
             Offers = (level & FleetFlag) == 0 ? null : OfferCodec.ReadAll(ref from),
         };
+        if (details.Offers is null)
+            return details;
+        LossRisks risks = details.Risks with { Racks = from.Bool() ? ReadSilos(ref from) : null };
+        var slow = new Dictionary<SiloId, ushort>();
+        for (int left = from.Count(2 + 2); left > 0; left--)
+            slow[new SiloId(from.U16())] = from.U16();
+        return details with { Risks = risks, Slow = slow };
     }
 
     private static SparseReservation? ReadReservation(ref SpanReader from) =>

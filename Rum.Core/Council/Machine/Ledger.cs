@@ -185,12 +185,13 @@ internal sealed class Ledger(ClusterPolicy policy, SiloTable silos, DropQueues d
     public void Verify(IEnumerable<SegmentRecord> all)
     {
         var charged = new Dictionary<ushort, long>();
-        var held = new (long Extents, long Bytes)[shards.Count];
+        var held = new (long Extents, long Sparse, long Bytes)[shards.Count];
         foreach (SegmentRecord segment in all)
         {
             ForEachExtent(segment, (shard, bytes) =>
             {
                 held[shard.Value].Extents++;
+                held[shard.Value].Sparse += segment.Sparse ? 1 : 0;
                 held[shard.Value].Bytes += bytes;
                 foreach (Replica replica in Serving(shard))
                     charged[replica.Silo.Value] = charged.GetValueOrDefault(replica.Silo.Value) + bytes;
@@ -202,7 +203,7 @@ internal sealed class Ledger(ClusterPolicy policy, SiloTable silos, DropQueues d
             Invariant.Check(silo.Up ? silo.Charged <= silo.Member.Capacity : silo.Charged == 0);
         }
         for (int i = 0; i < held.Length; i++)
-            Invariant.Check((shards[i].Held, shards[i].Bytes) == held[i]);
+            Invariant.Check((shards[i].Held, shards[i].SparseHeld, shards[i].Bytes) == held[i]);
     }
 
     private Replica[] Serving(ShardId id) =>

@@ -1,6 +1,6 @@
 namespace Rum.Core.Council.Machine;
 
-/// <summary>Finds the silos and machines whose loss would lose pages.</summary>
+/// <summary>Finds the silos, machines and racks whose loss would lose pages.</summary>
 internal static class LossQuery
 {
     /// <summary>
@@ -9,7 +9,8 @@ internal static class LossQuery
     public static LossRisks Assess(SiloTable silos, ShardTable shards, Absences absent)
     {
         HashSet<SiloId> critical = [],
-            onCriticalMachines = [];
+            onCriticalMachines = [],
+            inCriticalRacks = [];
         int colocated = 0;
         var copies = new List<Member>();
         for (int i = 0; i < shards.Count; i++)
@@ -27,6 +28,8 @@ internal static class LossQuery
                 )
                     copies.Add(silos[replica.Silo.Value].Member);
             }
+            if (copies.Count > 1 && copies.TrueForAll(silo => silo.Label == copies[0].Label))
+                inCriticalRacks.Add(copies[0].Id);
             // The only copies may be on silos that are still there; losing one of them is no survivable loss.
             if (copies.Count == 0)
                 critical.UnionWith(shard.Replicas.Select(static replica => replica.Silo));
@@ -42,6 +45,9 @@ internal static class LossQuery
             [.. critical.OrderBy(static it => it.Value)],
             [.. onCriticalMachines.OrderBy(static it => it.Value)],
             colocated
-        );
+        )
+        {
+            Racks = [.. inCriticalRacks.OrderBy(static it => it.Value)],
+        };
     }
 }

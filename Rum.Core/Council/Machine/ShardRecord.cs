@@ -21,6 +21,9 @@ internal struct ShardRecord
     /// </summary>
     public long Held;
 
+    /// <summary>Those of them that belong to sparse segments, and so are not charged.</summary>
+    public long SparseHeld;
+
     /// <summary>Bytes charged for those extents at each replica.</summary>
     public long Bytes;
 

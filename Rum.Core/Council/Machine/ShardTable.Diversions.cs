@@ -53,6 +53,13 @@ internal sealed partial class ShardTable
         return CanReplaceRing(index, SiloSet.Of(chosen)) ? SiloSet.Of(chosen) : default;
     }
 
+    /// <summary>Cancels the copies that a silo is receiving for a repair or a drain.</summary>
+    public void CancelRepairsOn(SiloRecord silo)
+    {
+        foreach (int index in On(silo.Member.Id).Where(it => _shards[it].Learner == silo.Member.Id && NeedsRepair(it)))
+            Withdraw(index, silo, ended: false);
+    }
+
     public void WriteDiversions(ref SpanWriter to)
     {
         to.U32((uint)_shards.All.Count(static shard => shard.DivertedTo.Count > 0));
@@ -78,6 +85,28 @@ internal sealed partial class ShardTable
 
     private bool IsOnRing(SiloId id) =>
         silos.TryGetValue(id.Value, out SiloRecord? silo) && silo is { Takes: true, Member.Capacity: > 0 };
+
+    // Too few of its copies stay, or they are too close together. Any other move can be diverted back instead.
+    private bool NeedsRepair(int index)
+    {
+        SiloId[] staying =
+        [
+            .. from it in _shards[index].Replicas
+            where it.State == ReplicaState.InSync && IsOnRing(it.Silo)
+            select it.Silo,
+        ];
+        return _blocks[index / RingShards].Pinned
+            || !CanReplaceRing(index, SiloSet.Of([.. staying.Take(_targets[index].Count)]));
+    }
+
+    // It still takes a shard whose size is known, if that leaves capacity for writes.
+    private bool Declines(SiloRecord silo, int index) =>
+        silo.Declines.On
+        && NeedsRepair(index)
+        && (
+            _shards[index].SparseHeld > 0
+            || _shards[index].Bytes > silo.Free - (silo.Offered / DeclineRepairs.HeadroomDivisor)
+        );
 
     private bool CanReceive(SiloRecord silo, int index) =>
         silo is { Takes: true, Member.Capacity: > 0, MayStop: false, IsStopping: false }
@@ -108,7 +137,7 @@ internal sealed partial class ShardTable
         SiloSet other = FindTarget(
             index,
             shard.Replicas.Select(static it => it.Silo).OrderBy(it => !target.Contains(it)),
-            silo => silo.Free - shard.Bytes
+            silo => Declines(silo, index) ? -1 : silo.Free - shard.Bytes
         );
         if (other.Count > 0)
             Divert(index, other, shard.SparseBytes);

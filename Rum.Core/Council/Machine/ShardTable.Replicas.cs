@@ -56,6 +56,21 @@ internal sealed partial class ShardTable
         }
     }
 
+    /// <summary>Takes a silo out of the shards that have a copy on a silo which stays.</summary>
+    public void Bypass(SiloRecord silo)
+    {
+        foreach (int index in On(silo.Member.Id))
+        {
+            if (
+                silos.AllMayStop(Array.FindAll(_shards[index].Replicas, it => IsOnRing(it.Silo)))
+                || _shards[index].PinnedTo.Count > 0
+            )
+                continue;
+            Withdraw(index, silo, ended: false);
+            Settle(index);
+        }
+    }
+
     /// <summary>Makes requests with the shard's present epoch fail; its replicas stay.</summary>
     public void RaiseEpoch(int index) => Replace(index, _shards[index].Replicas);
 
@@ -105,6 +120,11 @@ internal sealed partial class ShardTable
             if (Array.Exists(shard.Replicas, replica => replica.Incarnation == silo.Member.Incarnation))
                 continue;
             complete = false;
+            if (Declines(silo, index))
+            {
+                full = true;
+                continue;
+            }
             full |= shard.Bytes > silo.Free + silo.ToDrop;
             silo.ReservationIsContended |= shard.Bytes > silo.Free && shard.Bytes <= silo.Unallocated;
             // What it dropped of an earlier time as a replica must be gone before: old pages under a new epoch would be

@@ -104,6 +104,7 @@ internal sealed partial class ShardTable(
     {
         ShardRecord shard = _shards[id.Value];
         shard.Held += extents;
+        shard.SparseHeld += bytes == 0 ? extents : 0;
         shard.Bytes += bytes;
         Invariant.Check(shard.Held >= 0 && shard.Bytes >= 0);
         if (shard.Held == 0)

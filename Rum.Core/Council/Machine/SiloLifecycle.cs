@@ -163,6 +163,28 @@ internal sealed class SiloLifecycle(
         return decrees.Done();
     }
 
+    public Result Execute(BypassSilo bypass)
+    {
+        if (!silos.TryGetValue(bypass.Silo.Value, out SiloRecord? silo) || silo.Takes)
+            return decrees.Refuse(RumError.InvalidArgument, $"{bypass.Silo} is not draining; use rum silo drain.");
+        shards.Bypass(silo);
+        LeaveWhenDrained();
+        return decrees.Done();
+    }
+
+    public Result Execute(DeclineRepairs decline)
+    {
+        if (silos.FindIncarnation(decline.Silo.Silo, decline.Silo.Incarnation) is not { } silo)
+            return decrees.Refuse(RumError.StaleView, SiloTable.Replaced(decline.Silo.Silo));
+        if (decline.Sequence <= silo.Declines.Sequence)
+            return decrees.Done();
+        silo.Declines = (decline.On, decline.Sequence);
+        if (decline.On)
+            shards.CancelRepairsOn(silo);
+        shards.SettleWaiting();
+        return decrees.Done();
+    }
+
     public Result Execute(CaughtUp one) =>
         Execute(new CaughtUpTogether(new SiloLife(one.Silo, one.Incarnation), [(one.Shard, one.Epoch)]));
 

@@ -54,6 +54,9 @@ internal sealed class SiloRecord(Member member)
     /// <summary>Whether it has sent <see cref="BeginStop"/>. No pages may come to depend on it then either.</summary>
     public bool IsStopping;
 
+    /// <summary>Its last <see cref="DeclineRepairs"/>.</summary>
+    public (bool On, ulong Sequence) Declines;
+
     public SiloOffer Offer = SiloOffer.Full;
 
     /// <summary>Where the search for a shard with extents on it begins. Only a hint, not part of the state.</summary>
@@ -81,6 +84,7 @@ internal sealed class SiloRecord(Member member)
     /// <summary>The incarnation has ended, and its offer, reservation and permit with it.</summary>
     public void EndGrants()
     {
+        Declines = default;
         Offer = SiloOffer.Full;
         (Reserved, ReservedBy, ReservationIsContended, MayStop, IsStopping) = (0, 0, false, false, false);
     }

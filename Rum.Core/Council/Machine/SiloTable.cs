@@ -138,6 +138,22 @@ internal sealed class SiloTable
         return !from.Failed && _silos.Values.All(static it => it.Reserved >= 0 && it.Reserved <= it.Member.Capacity);
     }
 
+    public void WriteDeclines(ref SpanWriter to)
+    {
+        foreach (SiloRecord silo in _silos.Values)
+        {
+            to.Bool(silo.Declines.On);
+            to.Var(silo.Declines.Sequence);
+        }
+    }
+
+    public bool ReadDeclines(ref SpanReader from)
+    {
+        foreach (SiloRecord silo in _silos.Values)
+            silo.Declines = (from.Bool(), from.Var());
+        return !from.Failed;
+    }
+
     private void Enter(SiloRecord silo)
     {
         _silos.Add(silo.Member.Id.Value, silo);

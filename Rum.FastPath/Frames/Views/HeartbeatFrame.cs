@@ -2,7 +2,7 @@ using System.Runtime.InteropServices;
 
 namespace Rum.FastPath.Frames;
 
-/// <summary>A Sign. Its reply is a Sign too, in which only the generation is set.</summary>
+/// <summary>A Sign. Its reply is a Sign too, in which only the generation and the echo are set.</summary>
 [StructLayout(LayoutKind.Explicit, Pack = 1, Size = FrameHeader.Size)]
 internal struct HeartbeatFrame
 {
@@ -27,4 +27,16 @@ internal struct HeartbeatFrame
     /// <summary>1 or 0.</summary>
     [FieldOffset(HeaderOffsets.Confirmed)]
     public ulong WantsReply;
+
+    /// <summary>The sender's clock. This field and those below are 0 before 0.4.</summary>
+    [FieldOffset(HeaderOffsets.Segment)]
+    public long SentNs;
+
+    /// <summary>The receiver's last <see cref="SentNs"/> plus the time since it arrived; 0 for none.</summary>
+    [FieldOffset(HeaderOffsets.Token)]
+    public long EchoNs;
+
+    /// <summary>See <see cref="Core.Sessions.SiloSign.DelayMs"/>.</summary>
+    [FieldOffset(HeaderOffsets.Count)]
+    public ushort DelayMs;
 }

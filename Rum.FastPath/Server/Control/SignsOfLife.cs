@@ -12,7 +12,7 @@ namespace Rum.FastPath.Server;
 /// </summary>
 internal sealed unsafe class SignsOfLife(ServerPort port, Incarnation incarnation, IControlSink? sink)
 {
-    private PeerAddress[] _to = [];
+    private Voter[] _to = [];
     private SiloId _silo;
     private ulong _progress;
 
@@ -29,7 +29,7 @@ internal sealed unsafe class SignsOfLife(ServerPort port, Incarnation incarnatio
     /// <summary>Gives signs to these peers from now on.</summary>
     public void Start(SiloId silo, PeerAddress[] peers, long nowNs)
     {
-        (_silo, _to) = (silo, peers);
+        (_silo, _to) = (silo, Array.ConvertAll(peers, peer => Find(peer) ?? new Voter(peer)));
         DueNs = Math.Min(DueNs, nowNs);
     }
 
@@ -44,8 +44,9 @@ internal sealed unsafe class SignsOfLife(ServerPort port, Incarnation incarnatio
             return;
         DueNs = nowNs + ObservedClock.LookNs;
         ulong progress = Volatile.Read(ref _progress);
-        sink?.TakeSign(new SiloSign(_silo, incarnation, progress));
-        foreach (PeerAddress peer in _to)
+        ushort delayMs = DelayMs(nowNs);
+        sink?.TakeSign(new SiloSign(_silo, incarnation, progress) { DelayMs = delayMs });
+        foreach (Voter voter in _to)
         {
             if (port.IsFull && !port.Flush())
                 break;
@@ -57,7 +58,11 @@ internal sealed unsafe class SignsOfLife(ServerPort port, Incarnation incarnatio
             heartbeat->ControlProgress = progress;
             heartbeat->HeartbeatsReceived = _received;
             heartbeat->WantsReply = _gotSign ? 0UL : 1UL;
-            port.Add(peer, null);
+            heartbeat->DelayMs = delayMs;
+            heartbeat->SentNs = nowNs;
+            heartbeat->EchoNs = (nowNs + voter.ClockOffsetNs) ?? 0;
+            voter.ClockOffsetNs = null;
+            port.Add(voter.Address, null);
         }
         port.Flush();
         _gotSign = false;
@@ -65,9 +70,20 @@ internal sealed unsafe class SignsOfLife(ServerPort port, Incarnation incarnatio
     }
 
     /// <summary>Another silo's sign has come, or the answer to one, which is a sign without an incarnation.</summary>
-    public void Handle(ServerPort from, PeerAddress peer, HeartbeatFrame* heartbeat, ref PageServerCounters counters)
+    public void Handle(
+        ServerPort from,
+        PeerAddress peer,
+        HeartbeatFrame* heartbeat,
+        long nowNs,
+        ref PageServerCounters counters
+    )
     {
         _received++;
+        Voter? voter = Find(peer);
+        if (heartbeat->EchoNs != 0)
+            voter?.Delay.Add(nowNs - heartbeat->EchoNs, nowNs);
+        if (heartbeat->SentNs != 0)
+            voter?.ClockOffsetNs = heartbeat->SentNs - nowNs;
         if (heartbeat->Silo > ushort.MaxValue || heartbeat->Header.Incarnation == 0)
             return;
         _gotSign = true;
@@ -81,12 +97,44 @@ internal sealed unsafe class SignsOfLife(ServerPort port, Incarnation incarnatio
             {
                 Received = heartbeat->HeartbeatsReceived,
                 Role = (SeatRole)heartbeat->Role,
+                DelayMs = heartbeat->DelayMs,
             }
         );
         if (heartbeat->WantsReply == 0)
             return;
-        uint generation = heartbeat->Header.Generation;
-        from.Begin(FrameType.Sign)->Generation = generation;
+        (uint generation, long sentNs) = (heartbeat->Header.Generation, heartbeat->SentNs);
+        var reply = (HeartbeatFrame*)from.Begin(FrameType.Sign);
+        reply->Header.Generation = generation;
+        reply->EchoNs = sentNs;
         from.Add(peer, null);
+    }
+
+    // The least, because one slow voter delays the round trips of every silo.
+    private ushort DelayMs(long nowNs)
+    {
+        long least = long.MaxValue;
+        foreach (Voter voter in _to)
+            least = Math.Min(least, voter.Delay.DelayNs(nowNs) ?? long.MaxValue);
+        return least == long.MaxValue ? default : ushort.CreateSaturating(least / 1_000_000);
+    }
+
+    private Voter? Find(PeerAddress peer)
+    {
+        foreach (Voter voter in _to)
+        {
+            if (voter.Address == peer)
+                return voter;
+        }
+        return null;
+    }
+
+    private sealed class Voter(PeerAddress address)
+    {
+        public PeerAddress Address => address;
+
+        public RoundTripDelay Delay { get; } = new();
+
+        /// <summary>Its clock minus this one, by its last sign; null once that has been echoed.</summary>
+        public long? ClockOffsetNs { get; set; }
     }
 }

@@ -64,7 +64,7 @@ internal sealed unsafe partial class PageEngine
                 _control.Handle(port, frame, (ControlFrame*)header, _state.NowNs, ref _state.Counters);
                 break;
             case FrameType.Sign:
-                _signs.Handle(port, frame.Peer, (HeartbeatFrame*)header, ref _state.Counters);
+                _signs.Handle(port, frame.Peer, (HeartbeatFrame*)header, _state.NowNs, ref _state.Counters);
                 break;
             case FrameType.Cut:
                 _segments.Cut(port, frame, (CutRequest*)header);

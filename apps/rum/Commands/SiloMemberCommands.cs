@@ -23,7 +23,12 @@ internal static partial class SiloMemberCommands
         Argument<string> name = Name(command);
         var undo = new Option<bool>("--undo") { Description = "Cancel the drain" };
         var now = new Option<bool>("--no-wait") { Description = "Return without waiting for the drain to finish" };
+        var bypass = new Option<bool>("--now")
+        {
+            Description = "For a slow silo: stop using its copies first, and restore them from the others afterwards",
+        };
         command.Options.Add(undo);
+        command.Options.Add(bypass);
         command.Options.Add(now);
         ClusterOptions options = new ClusterOptions().AddTo(command);
         command.SetAction(
@@ -34,6 +39,16 @@ internal static partial class SiloMemberCommands
                 bool on = !parsed.GetValue(undo),
                     waits = on && !parsed.GetValue(now),
                     json = parsed.GetValue(options.Json);
+                bool bypasses = parsed.GetValue(bypass);
+                if (bypasses && !on)
+                    throw new CommandFailedException(ExitCode.Usage, "--now cannot be combined with --undo");
+                ClusterStatus status = (await council.AskAsync<StatusAnswer>(new Describe())).Status;
+                if (bypasses && status.Details is not { Level: >= FeatureLevel.V04 })
+                    throw new CommandFailedException(
+                        ExitCode.Failed,
+                        "--now needs RUM 0.4 on every silo. Stop the silo instead, after rum silo wait"
+                    );
+                string warned = on ? WarnOfCopies(ReportMapper.Report(status), silo.Member, "") : "";
                 // An empty silo leaves at once: where the answer was lost, it isn't there any more when it is asked for
                 // again.
                 bool mayHaveLeft = waits && silo.Member.State is MemberState.Up or MemberState.Draining;
@@ -41,12 +56,14 @@ internal static partial class SiloMemberCommands
                     new Drain(silo.Member.Id, on),
                     accepted: mayHaveLeft ? RumError.UnknownSilo : RumError.None
                 );
+                if (bypasses)
+                    await council.DecideAsync(new BypassSilo(silo.Member.Id));
                 if (waits && !json)
                     Console.WriteLine(
                         $"silo {silo.Member.Name} is draining; Ctrl-C stops waiting, and --undo cancels the drain"
                     );
                 if (waits)
-                    await WaitAsync(council, silo.Member, json, cancellation);
+                    WarnOfCopies(await WaitAsync(council, silo.Member, json, cancellation), silo.Member, warned);
                 string detail =
                     !on ? $"the drain of silo {silo.Member.Name} is cancelled"
                     : waits ? $"silo {silo.Member.Name} holds nothing and has left: it is safe to stop"
@@ -133,8 +150,21 @@ internal static partial class SiloMemberCommands
                 + $"{string.Join(", ", status.Members.Select(m => m.Member.Name))}"
         );
 
+    private static string WarnOfCopies(ClusterReport cluster, Member silo, string warned)
+    {
+        string warning = Problems.CopiesAfterDrain(cluster, silo.Id.Value);
+        if (warning.Length > 0 && warning != warned)
+            Console.Error.WriteLine($"rum: warning: {warning}");
+        return warning;
+    }
+
     // The decree that it has left is what counts, not that it looks empty.
-    private static async Task WaitAsync(CommandCouncil council, Member silo, bool quiet, CancellationToken cancellation)
+    private static async Task<ClusterReport> WaitAsync(
+        CommandCouncil council,
+        Member silo,
+        bool quiet,
+        CancellationToken cancellation
+    )
     {
         (string Problem, int InUse) said = ("", -1);
         int stuck = 0;
@@ -144,7 +174,7 @@ internal static partial class SiloMemberCommands
             ClusterReport cluster = ReportMapper.Report(answer.Status);
             SiloReport? now = cluster.Silos.FirstOrDefault(one => one.Id == silo.Id.Value);
             if (now is null || now.State == "left")
-                return;
+                return cluster;
             if (now.State == "up")
                 throw new CommandFailedException(ExitCode.Failed, $"silo {silo.Name} is no longer draining");
             string problem =

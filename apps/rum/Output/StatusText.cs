@@ -204,7 +204,7 @@ internal static class StatusText
 
     private static string Sparse(ClusterReport cluster)
     {
-        long sparse = cluster.Silos.Sum(static silo => silo.SparseBytes),
+        long sparse = cluster.Running.Sum(static silo => silo.SparseBytes),
             free = Math.Max(0, cluster.CapacityBytes - cluster.ChargedBytes - sparse);
         return sparse == 0
             ? ""

@@ -147,7 +147,8 @@ internal static class ExportCommand
         {
             SnapshotWork.Warn(
                 copy.Missing.Count > 0
-                    ? $"{copy.Segment.Title} lacks {SnapshotWork.Count(copy.Missing.Count, "extent")}: {copy.WhyMissing}"
+                    ? $"{copy.Segment.Title} lacks {SnapshotWork.Count(copy.Missing.Count, "extent")}: "
+                        + copy.WhyMissing
                     : $"{copy.Segment.Title} had already lost "
                         + $"{SnapshotWork.Count(copy.Lost.Count, "extent")}; "
                         + "export an earlier snapshot with --name for a complete copy"

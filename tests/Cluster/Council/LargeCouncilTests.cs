@@ -36,7 +36,7 @@ public sealed class LargeCouncilTests : SeatTests
         Assert.Equal(RumError.None, Send());
         Decide(new BeginSnapshot("one", 1));
         Assert.Equal(RumError.Pending, Send());
-        Pass(2 * Second);
+        Pass(5 * Second);
         Assert.Equal(RumError.None, Send());
 
         RumError Send() => Assert.IsType<CommandAnswer>(Ask(first, report)).Result.Error;

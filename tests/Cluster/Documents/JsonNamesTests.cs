@@ -33,7 +33,7 @@ public sealed class JsonNamesTests
         ShardsReport: ring served unassigned lost learning incomplete
         SilentSiloReport: id name silent_seconds
         SiloPlaneReport: name clustering orleans_silos trouble
-        SiloReport: id name state incarnation endpoint http shared_memory host_id mac label council capacity_bytes charged_bytes to_drop_bytes shards shards_in_use silent_seconds shards_learning shards_alone used_bytes security version sparse_bytes offered_bytes limited_by shrink_stuck dpdk_links_down dpdk_fallbacks plane
+        SiloReport: id name state incarnation endpoint http shared_memory host_id mac label council capacity_bytes charged_bytes to_drop_bytes shards shards_in_use silent_seconds shards_learning shards_alone used_bytes security version sparse_bytes offered_bytes limited_by shrink_stuck slow_ms dpdk_links_down dpdk_fallbacks plane
         SnapshotPartReport: silo name shards saved pages bytes
         SnapshotReport: id name time_ms state reason segments segment_bytes stored_bytes lost_shards parts held_ms
         StatsReport: silo counters

@@ -23,6 +23,13 @@ internal sealed class SiloMachine : IDisposable
 
     public MachineClock Clock { get; }
 
+    public string Rack { get; init; } = "";
+
+    public string Host { get; init; } = "";
+
+    /// <summary>What it offers. Its pool has 4 MiB in any case.</summary>
+    public long Capacity { get; init; } = ClusterScenario.Capacity;
+
     /// <summary>As ip:port in earnest.</summary>
     public string Endpoint => $"sim:{Pages.Number}";
 

@@ -98,10 +98,10 @@ internal sealed class SiloProcess
             machine.Endpoint,
             "",
             "",
+            machine.Host,
             "",
-            "",
-            "",
-            ClusterScenario.Capacity,
+            machine.Rack,
+            machine.Capacity,
             false
         );
         var council = new ToldDrops(
@@ -163,6 +163,8 @@ internal sealed class SiloProcess
 
     /// <summary>Of the view by which it answers.</summary>
     public ulong ViewDecree => _server.ViewDecree;
+
+    public long PagesFetched => _server.PagesLearned;
 
     public World World => _cluster.World;
 

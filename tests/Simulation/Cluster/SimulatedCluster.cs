@@ -40,9 +40,9 @@ internal sealed class SimulatedCluster(World world)
     }
 
     /// <summary>Time goes on to the next thing that is due.</summary>
-    public void Advance()
+    public void Advance(long latestNs = long.MaxValue)
     {
-        long next = Math.Min(world.Network.NextArrivalNs, world.NextNs);
+        long next = Math.Min(latestNs, Math.Min(world.Network.NextArrivalNs, world.NextNs));
         foreach (SiloMachine machine in Machines)
             next = Math.Min(next, machine.NextNs);
         foreach (SimulatedLine line in _operators)

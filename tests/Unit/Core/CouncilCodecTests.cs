@@ -48,8 +48,8 @@ public sealed class CouncilCodecTests
             Assert.False(RequestCodec.TryDecode(buffer.AsSpan(0, length + 1), out _));
             Assert.Equal(-1, RequestCodec.Encode(buffer.AsSpan(0, length - 1), request));
         }
-        // 49 commands that travel, 18 queries.
-        Assert.Equal(67, seen.Count);
+        // 51 commands that travel, 18 queries.
+        Assert.Equal(69, seen.Count);
     }
 
     [Fact]

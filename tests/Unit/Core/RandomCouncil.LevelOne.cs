@@ -8,7 +8,7 @@ namespace Rum.Tests.Unit.Core;
 internal sealed partial class RandomCouncil
 {
     private Command LevelOneCommand() =>
-        _random.Next(15) switch
+        _random.Next(17) switch
         {
             0 => new AdmitTenant(Text()),
             1 => new BindTenant(Text(), Tenant()),
@@ -32,6 +32,8 @@ internal sealed partial class RandomCouncil
             ),
             12 => new LimitSilo(Silo(), (long)U64()),
             13 => new OfferMemory(new SiloLife(Silo(), Life()), (long)U64(), Bool()),
+            14 => new DeclineRepairs(new SiloLife(Silo(), Life()), U64(), Bool()),
+            15 => new BypassSilo(Silo()),
             _ => new ReserveSparse(Silo(), Life(), U64(), (long)U64(), (long)U64()),
         };
 

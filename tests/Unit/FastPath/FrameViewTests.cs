@@ -22,7 +22,8 @@ public sealed unsafe partial class FrameViewTests
         EncryptedFrame: KeyId 12+4
         FenceReply: WriteToken 72+8, ViewIndex 80+8, Status 98+2
         FenceRequest: RequestSlot 48+4, Segment 56+8, WriteToken 72+8, RequiredViewIndex 80+8, ConfirmedSequence 88+8
-        HeartbeatFrame: Silo 48+4, Role 52+4, HeartbeatsReceived 64+8, ControlProgress 80+8, WantsReply 88+8
+        HeartbeatFrame: DelayMs 10+2, Silo 48+4, Role 52+4, SentNs 56+8, HeartbeatsReceived 64+8, EchoNs 72+8,
+            ControlProgress 80+8, WantsReply 88+8
         HelloReply: WritePagesMax 10+2, RequestSlot 48+4, UsedBytes 80+8, SecurityMode 88+8
         HelloRequest: RequestSlot 48+4
         IncompleteReply: WriteToken 72+8, MissingFragments 80+8

@@ -54,6 +54,7 @@ internal static class ClusterSize
     {
         var machine = new CouncilMachine(new Guid("5aad0000-0000-4000-8000-000000000001"), 1, shards);
         ulong decree = 0;
+        Say(machine, ++decree, default, new RaiseLevel(FeatureLevel.Supported));
         Say(machine, ++decree, default, new Configure(copies));
         for (int i = 0; i < silos - 1; i++)
             Say(machine, ++decree, default, new Join(Silo(i)));

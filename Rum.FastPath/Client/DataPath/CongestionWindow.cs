@@ -53,14 +53,15 @@ internal sealed class CongestionWindow
     private double _size = InitialPages,
         _slowStartEnd = PagesMax;
     private int _crowdedPages,
-        _pagesSinceLoss = 8 * CautiousPages;
+        _pagesSinceLoss;
     private RecentRoundTrip _recent;
     private long _pacedUntilNs,
         _lastRoundTripNs,
         _reducedNs = -1;
 
-    // The round trip at the last loss, when the queue was full.
+    // The round trip at the last loss, when the queue was full. 0: there was no long queue, as with random loss.
     private long _fullRoundTripNs;
+    private long _baseRoundTripNs;
 
     // A round ends when a request that was sent in it is answered. Its least delay is that of the standing queue.
     private long _roundStartNs,
@@ -86,7 +87,13 @@ internal sealed class CongestionWindow
     private long RoundTripNs =>
         _recent.Ns == 0 ? _lastRoundTripNs : Math.Min(_lastRoundTripNs, RecentRoundTripsMax * _recent.Ns);
 
-    private double RoundStep => _pagesSinceLoss < 2 * CautiousPages ? Math.Min(_size / 50, 0.125) : 0.125;
+    private double PageStep =>
+        _fullRoundTripNs == 0
+            ? Math.Sqrt(_size) / 32
+            : Math.Min(Math.Sqrt(_size) / 32, StepBelowOne) * Math.Max(_pagesSinceLoss / CautiousPages, 1);
+
+    private double RoundStep =>
+        _fullRoundTripNs != 0 && _pagesSinceLoss < 2 * CautiousPages ? Math.Min(_size / 50, 0.125) : 0.125;
 
     /// <summary>The most pages that have lately arrived within a base round trip. They wait in no queue.</summary>
     public int PathPages { get; private set; }
@@ -124,7 +131,7 @@ internal sealed class CongestionWindow
 
     public void Sent(int pages, long baseRoundTripNs, long nowNs)
     {
-        InFlight += pages;
+        (InFlight, _baseRoundTripNs) = (InFlight + pages, baseRoundTripNs);
         if (_size < 1)
             _pacedUntilNs = nowNs + Jitter.Shorten(GapNs, (ulong)nowNs);
         else
@@ -145,7 +152,7 @@ internal sealed class CongestionWindow
         if ((_roundWasLimited || _lastRoundWasLimited) && _size < _slowStartEnd)
             _size += pages * (SlowStartGain - 1);
         else if (_size < 1 && pages > 0)
-            _size += Math.Min(Math.Sqrt(_size) / 32, StepBelowOne) * Math.Max(_pagesSinceLoss / CautiousPages, 1);
+            _size += PageStep;
     }
 
     /// <summary>These pages are lost, or no longer waited for.</summary>
@@ -199,7 +206,7 @@ internal sealed class CongestionWindow
         _lastRoundTripNs = Math.Max(_lastRoundTripNs, roundTripNs);
         if (sentNs <= _reducedNs)
             return false;
-        (_pagesSinceLoss, _fullRoundTripNs) = (0, _recent.Ns);
+        (_pagesSinceLoss, _fullRoundTripNs) = (0, _recent.Ns > _baseRoundTripNs + QueueNsMax ? _recent.Ns : 0);
         if (_crowdedPages > 0)
             _crowdedPages = CrowdedPages;
         // Slow start has gone on growing for a round since the loss.

@@ -95,12 +95,15 @@ internal static class SessionCommands
     private static async Task AddIdentitiesAsync(CommandCouncil council, List<SessionReport> sessions)
     {
         Dictionary<ulong, ProgramUsage> programs = [];
-        for (int i = 0; i < sessions.Count; i++)
+        ulong fetchedUpTo = 0;
+        // Sessions are listed by age, and programs by number, which begins with the tenant's.
+        foreach (int i in Enumerable.Range(0, sessions.Count).OrderBy(index => sessions[index].Id))
         {
-            if (i % GetUsage.RowsMax == 0)
+            if (sessions[i].Id > fetchedUpTo)
             {
                 var next = new GetUsage(GetUsage.RowsMax, WithNames: true) { After = new(sessions[i].Id - 1) };
                 programs = (await council.UsageAsync(next))?.Programs.ToDictionary(static it => it.Session) ?? [];
+                fetchedUpTo = programs.Keys.DefaultIfEmpty(ulong.MaxValue).Max();
             }
             if (programs.GetValueOrDefault(sessions[i].Id) is { Host.Length: > 0 } program)
                 sessions[i] = sessions[i] with { Host = program.Host, User = program.User, Label = program.Label };

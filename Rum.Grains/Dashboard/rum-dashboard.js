@@ -41,7 +41,7 @@
 
   function siloRow(/** @type {SiloHealth} */ silo) {
     const known = counters.get(silo.id);
-    const facts = [health.condition(silo), bytes(silo.capacity_bytes), bytes(silo.charged_bytes)];
+    const facts = [health.condition(silo), bytes(silo.offered_bytes), bytes(silo.charged_bytes)];
     if (!known) return [silo.name, ...facts, ...Array(6).fill('–')];
     const { address, atMs, values } = known;
     const name = Object.assign(make('a', '', silo.name), { href: `#/host/${address}` });

@@ -6,7 +6,7 @@ interface ClusterHealth {
 
 interface SiloHealth {
   id: number; name: string; condition: string; detail: string; shards_left: number;
-  capacity_bytes: number; charged_bytes: number;
+  offered_bytes: number; charged_bytes: number;
 }
 
 interface RingPicture {

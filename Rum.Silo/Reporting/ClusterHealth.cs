@@ -49,9 +49,10 @@ internal sealed record ClusterHealth(
         if (cluster.Shards is { Incomplete: > 0 and int count } shards)
             yield return $"{(count == 1 ? "1 shard lacks" : $"{count} shards lack")} a copy. "
                 + (
-                    shards.Learning > 0
-                        ? "Repair is under way; stop no other silo until it is done."
-                        : "To restore the copies, start a silo or free memory."
+                    shards.Learning > 0 ? "Repair is under way; stop no other silo until it is done."
+                    : cluster.Silos.Any(static it => it.LimitedBy == OfferReports.ByOperator)
+                        ? "To restore the copies, start a silo, free memory, or lift a limit with rum silo resize."
+                    : "To restore the copies, start a silo or free memory."
                 );
         HashSet<int> away =
         [

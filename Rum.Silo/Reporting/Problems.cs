@@ -91,10 +91,10 @@ public static class Problems
     /// <summary>A warning for the operator who drains a silo; empty if no copy is at stake.</summary>
     internal static string CopiesAfterDrain(ClusterReport cluster, int silo)
     {
-        int left = cluster.Silos.Count(it => it is { State: "up", CapacityBytes: > 0 } && it.Id != silo);
+        int left = cluster.Silos.Count(it => it is { State: "up", OfferedBytes: > 0 } && it.Id != silo);
         if (left > 0 && left < cluster.Copies)
             return $"without this silo, pages have only {left} of their {cluster.Copies} copies, because no more silos "
-                + "are running. Start another silo to restore the copies.";
+                + "offer memory. Start another silo to restore the copies.";
         return cluster.Shards.Incomplete == 0
             ? ""
             : $"{Shards(cluster.Shards.Incomplete)} missing a copy. Check rum status before you stop another silo.";

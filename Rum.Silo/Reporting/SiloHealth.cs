@@ -11,7 +11,7 @@ internal sealed record SiloHealth(
     string Condition,
     string Detail,
     int ShardsLeft,
-    long CapacityBytes,
+    long OfferedBytes,
     long ChargedBytes
 )
 {
@@ -63,7 +63,7 @@ internal sealed record SiloHealth(
             ),
             _ => ("up", OfferReports.Describe(silo), 0),
         };
-        return new(silo.Id, silo.Name, condition, detail, left, silo.CapacityBytes, silo.ChargedBytes);
+        return new(silo.Id, silo.Name, condition, detail, left, silo.OfferedBytes, silo.ChargedBytes);
     }
 
     private static string Shards(int count) => count == 1 ? "1 shard" : $"{count} shards";

@@ -88,8 +88,8 @@ function showSilo(card, silo, live, now, trouble) {
   card.dataset.dead = String(state?.condition === 'dead');
   if (state) update(part(card, '.condition').childNodes[0], health.condition(state));
   put(part(card, '.where'), [`silo ${silo.id}${silo.name === silo.endpoint ? '' : ' at ' + silo.endpoint}`, silo.council && 'council', silo.label, trouble && `doesn't vote: ${trouble}`].filter(Boolean).join(', '));
-  update(part(card, '.meter').childNodes[0], bar(silo.capacity_bytes, { other: silo.charged_bytes }));
-  put(part(card, '.room'), `${bytes(silo.charged_bytes)} of ${bytes(silo.capacity_bytes)} allocated` + (live.missing ? '' : `, ${count(live.pages)} pages stored`));
+  update(part(card, '.meter').childNodes[0], bar(silo.offered_bytes, { other: silo.charged_bytes }));
+  put(part(card, '.room'), `${bytes(silo.charged_bytes)} of ${bytes(silo.offered_bytes)} allocated` + (live.missing ? '' : `, ${count(live.pages)} pages stored`));
   put(part(card, '[data-rate=read]'), now ? count(now.read) : '-');
   put(part(card, '[data-rate=written]'), now ? count(now.written) : '-');
   put(part(card, '.missing'), live.missing && `No current figures: ${live.missing}.`);

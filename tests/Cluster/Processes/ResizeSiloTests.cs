@@ -38,6 +38,10 @@ public sealed class ResizeSiloTests
         await RunAsync(0, "silo", "resize", "2", "max");
         await UntilAsync(static it => it is { ShrinkStuck: false, ChargedBytes: 0, SparseBytes: 0 }, "it is empty");
         Assert.Contains("of 256 MiB: set by rum silo resize", await RunAsync(0, "status"));
+        Assert.Equal(
+            [0L, 256L << 20],
+            SiloHealth.Of(await cluster.StatusAsync()).Select(static it => it.OfferedBytes).Order()
+        );
         Assert.Equal(numbers, (await RunAsync(0, "file", "cat", "sparse/numbers")).Trim());
         Assert.True(await writer.EndAsync() == 0, writer.Output);
 

@@ -47,7 +47,7 @@ case ${ONLY:-} in
     memory) memory_pressure ;;
     power) power_cuts ;;
     disks) disk_faults ;;
-    *) run -class '*ChaosTests' && { [ -n "${BUSY:-}" ] || { power_cuts && disk_faults && job_faults && memory_pressure; }; } ;;
+    *) run -class '*.ChaosTests' && { [ -n "${BUSY:-}" ] || { power_cuts && disk_faults && job_faults && memory_pressure; }; } ;;
 esac
 code=$?
 kill "$follows" 2> /dev/null

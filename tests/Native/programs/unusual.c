@@ -180,7 +180,7 @@ static void forks_directly(void)
 static void guards_directly(void)
 {
     enum { GUARD_INSTALL = 102, GUARD_REMOVE };
-    char *page = mmap(NULL, 8 * MIB, PROT_READ | PROT_WRITE, MAP_PRIVATE | MAP_ANONYMOUS, -1, 0);
+    char *page = mmap(NULL, (size_t)8 * MIB, PROT_READ | PROT_WRITE, MAP_PRIVATE | MAP_ANONYMOUS, -1, 0);
     heap();
     CHECK(DIRECTLY(madvise, page, PAGE, GUARD_INSTALL) == 0, "installing");
     CHECK(DIRECTLY(madvise, page, PAGE, GUARD_REMOVE) == 0, "removing");

@@ -117,7 +117,7 @@ public sealed class ClientSimulationTests
     [Fact]
     public void A_council_that_gives_views_to_ended_sessions_is_caught() =>
         Caught(
-            new Broken { ViewsForTheEnded = true, Shows = 34 },
+            new Broken { ViewsForTheEnded = true, Shows = 27 },
             seeds: 400,
             Trouble.Pauses | Trouble.Restarts | Trouble.Expiry
         );
@@ -139,7 +139,7 @@ public sealed class ClientSimulationTests
     [Fact]
     public void Silos_that_never_ask_what_was_cut_off_are_caught() =>
         Caught(
-            new Broken { NeverAuditsExtents = true, Shows = 257 },
+            new Broken { NeverAuditsExtents = true, Shows = 5 },
             seeds: 600,
             Trouble.Pauses | Trouble.Expiry | Trouble.Cut
         );

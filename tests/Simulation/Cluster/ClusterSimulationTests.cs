@@ -113,7 +113,7 @@ public sealed class ClusterSimulationTests
     [Fact]
     public void A_new_leader_that_forgets_the_leases_of_clients_is_caught() =>
         Caught(
-            new BrokenCluster { Seat = SeatDefect.ForgetsLeases, Shows = 6 },
+            new BrokenCluster { Seat = SeatDefect.ForgetsLeases, Shows = 5 },
             seeds: 100,
             ClusterTrouble.None,
             "within the lease"
@@ -136,7 +136,7 @@ public sealed class ClusterSimulationTests
     [Fact]
     public void A_silo_that_drops_a_shard_before_it_has_the_view_is_caught() =>
         Caught(
-            new BrokenCluster { Council = council => new DropsBeforeTheView(council), Shows = 8 },
+            new BrokenCluster { Council = council => new DropsBeforeTheView(council), Shows = 24 },
             seeds: 100,
             ClusterTrouble.None,
             " sees ",

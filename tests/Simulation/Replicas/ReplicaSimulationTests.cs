@@ -64,7 +64,7 @@ public sealed class ReplicaSimulationTests
 
     [Fact]
     [Trait("kind", "long")]
-    public void A_client_that_takes_a_lower_epoch_is_caught() => Caught(BrokenReplica.TakesLowerEpoch, shows: 16);
+    public void A_client_that_takes_a_lower_epoch_is_caught() => Caught(BrokenReplica.TakesLowerEpoch, shows: 5);
 
     [Fact]
     public void A_learner_that_takes_no_token_is_caught() =>

@@ -99,8 +99,8 @@ internal sealed unsafe partial class RequestSender(
             ?? slot->Cost;
         if (pages == 0 && window is not null)
             return Outcome.WindowIsFull;
-        // Credits limit what waits in the silo, which pages on the wire do not.
-        int credits = peer.Credits + (peer.Relay is null ? peer.Port.PathPages : 0);
+        // Credits limit what waits in the silo, which replies on the wire do not.
+        int credits = peer.Credits + (peer.Relay is null ? peer.Port.RepliesOnTheWire : 0);
         if (peer.InFlight > 0 && peer.InFlight + pages > credits + (slot->OnDemand ? DemandCredits : 0))
             return Outcome.PeerIsFull;
         ref SlotList queue = ref peer.QueueOf(slot);

@@ -41,8 +41,8 @@ internal sealed unsafe class ClientPort(IDriver driver) : IDisposable
 
     public ProbePacer Probes;
 
-    /// <summary>Pages that the paths hold in both directions.</summary>
-    public int PathPages => Incoming.PathPages + Outgoing.PathPages;
+    /// <summary>Pages that have probably left the silos, and have not arrived yet.</summary>
+    public int RepliesOnTheWire => Math.Min(Incoming.PathPages, Incoming.InFlight);
 
     /// <summary>When pacing lets the next request go.</summary>
     public long DueNs => Math.Min(Incoming.DueNs, Outgoing.DueNs);

@@ -16,10 +16,11 @@ public sealed class FastLinkTests(ITestOutputHelper output)
     private const long BitsPerNs = 100,
         StepNs = 2_000;
 
+    // On the long path the scan waits for write-backs, which the silo's credits limit.
     [Theory]
-    [InlineData(20)]
-    [InlineData(500)]
-    public void A_scan_fills_the_link(int roundTripUs)
+    [InlineData(20, 0.95)]
+    [InlineData(500, 0.5)]
+    public void A_scan_keeps_its_share_of_the_link(int roundTripUs, double least)
     {
         var link = new LinkSettings { DelayNsMin = roundTripUs * 500, DelayNsMax = roundTripUs * 500 };
         using var network = new SimulatedNetwork(
@@ -54,7 +55,7 @@ public sealed class FastLinkTests(ITestOutputHelper output)
 
         double share = 8.0 * bytes / BitsPerNs / (network.NowNs - sinceNs);
         output.WriteLine($"{roundTripUs} us: {share:F2} of the link");
-        Assert.InRange(share, 0.8, 1.001);
+        Assert.InRange(share, least, 1.001);
         Assert.Equal(0, client.Counters.Resends);
 
         void Touch(int page, int end, bool stores)

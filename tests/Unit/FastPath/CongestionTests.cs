@@ -184,14 +184,7 @@ public sealed unsafe class CongestionTests : IDisposable
     private void Start(int silos, long delayNs)
     {
         var link = new LinkSettings { DelayNsMin = delayNs, DelayNsMax = delayNs };
-        // A silo buffers as many pages as it gives credits for.
-        var network = new SimulatedNetworkOptions
-        {
-            MaxPayload = 1344,
-            Link = link,
-            InboxMax = 2_048 * Fragments,
-        };
-        _cluster = new Cluster(silos, network: network);
+        _cluster = new Cluster(silos, network: new SimulatedNetworkOptions { MaxPayload = 1344, Link = link });
         for (int page = 0; page < Segments * Run; page++)
             Assert.Equal(PageStatus.Ok, _cluster.Write(Segment(page / Run), page % Run, (byte)(page % Run + 1)));
     }

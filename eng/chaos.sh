@@ -53,4 +53,4 @@ code=$?
 kill "$follows" 2> /dev/null
 wait "$follows" 2> /dev/null
 [ "$code" -eq 0 ] || { cat "$log.tests"; exit "$code"; }
-grep -E '^(faults=|disk_faults=|busy_|memory_pressure=|power.cuts)' "$log"
+grep -E '^(faults=|disk_faults=|busy_|power.cuts)|memory_pressure=' "$log"

@@ -27,12 +27,16 @@ static void release_capacity(const struct control *control)
     connection_end(control == NULL ? 0 : control->secret);
 }
 
+void ending_warn(void)
+{
+    if (sandbox_has_filter()) return;
+    witness_report();
+    guards_report();
+}
+
 void ending_prepare(void)
 {
-    if (!sandbox_has_filter()) {
-        witness_report();
-        guards_report();
-    }
+    ending_warn();
     if ((settings.statistics || settings.ends_container) && settings.first == KERNEL(getpid, 0)) {
         if (settings.statistics && mover_control() != NULL) print_statistics();
         if (settings.ends_container) release_capacity(mover_control());

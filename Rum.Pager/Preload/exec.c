@@ -6,14 +6,13 @@
 #include <unistd.h>
 
 #include "attach.h"
-#include "guards.h"
+#include "ending.h"
 #include "kernel.h"
 #include "program_file.h"
 #include "report.h"
 #include "sandbox.h"
 #include "settings.h"
 #include "text.h"
-#include "witness.h"
 
 enum { EXIT_NOT_PAGED = 1 };
 
@@ -38,10 +37,7 @@ static const char *why_not_paged(enum program_kind kind, char *const environment
 
 long exec_prepare(const char *path, char *const environment[])
 {
-    if (!sandbox_has_filter()) {
-        witness_report();
-        guards_report();
-    }
+    ending_warn();
     /* A search of the PATH tries files that do not exist. */
     enum program_kind kind = settings.children ? program_file_kind(path) : PROGRAM_NONE;
     if (kind == PROGRAM_NONE) return 0;

@@ -16,12 +16,9 @@ void cpus_remember(void)
 
 void cpus_widen(int other)
 {
-    uint64_t cpus[WORDS] = {0}, missing = 0;
+    uint64_t cpus[WORDS] = {0};
     if (KERNEL(sched_getaffinity, other, sizeof cpus, cpus) < 0) return;
-    for (int i = 0; i < WORDS; i++) {
-        missing |= given[i] & ~cpus[i];
-        cpus[i] |= given[i];
-    }
-    /* A seccomp filter may kill for this call, unless the program has made it too. */
-    if (!is_filtered() || (other == 0 && missing != 0)) KERNEL(sched_setaffinity, 0, sizeof cpus, cpus);
+    for (int i = 0; i < WORDS; i++) cpus[i] |= given[i];
+    /* A seccomp filter may kill for this call. */
+    if (!is_filtered()) KERNEL(sched_setaffinity, 0, sizeof cpus, cpus);
 }

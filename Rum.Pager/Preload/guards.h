@@ -1,6 +1,7 @@
 /*
  * Notices guards (MADV_GUARD_INSTALL) that this library did not see. They discard pages without an event, so a remote
  * page would return with its old contents. Since Linux 6.19, a mapping that has ever had a guard keeps a flag.
+ * Where there is no such trace, the code that has run is searched.
  */
 #ifndef RUM_PRELOAD_GUARDS_H
 #define RUM_PRELOAD_GUARDS_H

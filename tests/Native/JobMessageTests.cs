@@ -36,11 +36,15 @@ public sealed class JobMessageTests(NativePrograms programs) : IClassFixture<Nat
     public void A_fork_that_bypasses_the_C_library_is_reported() =>
         Assert.Contains("forked by a direct system call", Run("forks_directly").Output);
 
-    [Fact]
-    public void A_guard_that_bypasses_the_C_library_is_reported()
+    [Theory]
+    [InlineData("inline_call", 13), InlineData("wrapper_of_madvise", 13), InlineData("wrapper_of_any_call", 13)]
+    [InlineData("computed_advice", 19), InlineData("library", 13)]
+    public void A_guard_is_reported_if_it_bypasses_the_C_library(string test, int minorVersion)
     {
-        Assert.SkipWhen(Environment.OSVersion.Version < new Version(6, 19), "older kernels keep no trace of a guard");
-        Assert.Contains("installed guard pages by a direct system call", Run("guards_directly").Output);
+        Assert.SkipWhen(Environment.OSVersion.Version < new Version(6, minorVersion), $"needs Linux 6.{minorVersion}");
+        (int code, string output) = RunProgram("guards", test, []);
+        Assert.True(code == 0, output);
+        Assert.Equal(test != "library", output.Contains("guard pages by a direct system call"));
     }
 
     [Fact]
@@ -67,11 +71,14 @@ public sealed class JobMessageTests(NativePrograms programs) : IClassFixture<Nat
             test.StartsWith("changes_its_", StringComparison.Ordinal)
             || test is "enters_namespaces" or "leaves_the_network";
         Assert.SkipWhen(needsRoot && !Environment.IsPrivilegedProcess, "namespaces, chroot and seteuid need root");
-        return programs.Run(
+        return RunProgram("unusual", test, launcher);
+    }
+
+    private (int Code, string Output) RunProgram(string program, string test, string[] launcher) =>
+        programs.Run(
             [("RUM_MACHINES", programs.Machines), ("RUM_START_TIMEOUT", "60s"), ("RUM_RUN_MEMORY", "48M")],
             [.. launcher, "/usr/bin/env", "LD_PRELOAD=librum-preload.so"],
-            "unusual",
+            program,
             test
         );
-    }
 }

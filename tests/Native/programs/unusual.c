@@ -177,15 +177,6 @@ static void forks_directly(void)
     CHECK(wait(NULL) > 0, "the child");
 }
 
-static void guards_directly(void)
-{
-    enum { GUARD_INSTALL = 102, GUARD_REMOVE };
-    char *page = mmap(NULL, (size_t)8 * MIB, PROT_READ | PROT_WRITE, MAP_PRIVATE | MAP_ANONYMOUS, -1, 0);
-    heap();
-    CHECK(DIRECTLY(madvise, page, PAGE, GUARD_INSTALL) == 0, "installing");
-    CHECK(DIRECTLY(madvise, page, PAGE, GUARD_REMOVE) == 0, "removing");
-}
-
 /* Only the header of one, which the kernel refuses. */
 static void starts_a_32_bit_program(void)
 {
@@ -204,7 +195,6 @@ static const struct test tests[] = {
     {"asks_for_huge_pages", asks_for_huge_pages},
     {"starts_a_32_bit_program", starts_a_32_bit_program},
     {"forks_directly", forks_directly},
-    {"guards_directly", guards_directly},
     {"has_many_stacks", has_many_stacks},
     {"becomes_a_daemon", becomes_a_daemon},
     {"changes_its_effective_user", changes_its_effective_user},

@@ -1,0 +1,42 @@
+#define _GNU_SOURCE
+#include "maps.h"
+
+#include <fcntl.h>
+
+#include "kernel.h"
+
+/* A line of /proc/PID/maps: START-END PERMISSIONS OFFSET DEVICE INODE NAME */
+enum { START, END, PERMISSIONS, INODE = 5 };
+
+/* Returns the field of the next letter. */
+static int add_letter(struct mapping *mapping, int field, char letter)
+{
+    if (letter == (field == START ? '-' : ' ')) return field + 1;
+    uintptr_t digit = (uintptr_t)(letter >= 'a' ? letter - 'a' + 10 : letter - '0');
+    if (field == START) mapping->start = mapping->start * 16 + digit;
+    if (field == END) mapping->end = mapping->end * 16 + digit;
+    mapping->is_executable |= field == PERMISSIONS && letter == 'x';
+    mapping->has_file |= field == INODE && letter != '0';
+    return field;
+}
+
+int maps_visit(int (*visitor)(const struct mapping *, void *), void *argument)
+{
+    char text[1024] = {0};
+    struct mapping mapping = {0};
+    int field = START, result = 0;
+    long maps = KERNEL(openat, AT_FDCWD, "/proc/thread-self/maps", O_RDONLY | O_CLOEXEC);
+    for (long bytes; result == 0 && (bytes = KERNEL(read, maps, text, sizeof text)) > 0;) {
+        for (long at = 0; result == 0 && at < bytes; at++) {
+            if (text[at] != '\n') {
+                field = add_letter(&mapping, field, text[at]);
+                continue;
+            }
+            result = visitor(&mapping, argument);
+            mapping = (struct mapping){0};
+            field = START;
+        }
+    }
+    KERNEL(close, maps);
+    return result;
+}

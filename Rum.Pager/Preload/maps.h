@@ -1,0 +1,15 @@
+/* The process's own mappings, read without the C library. */
+#ifndef RUM_PRELOAD_MAPS_H
+#define RUM_PRELOAD_MAPS_H
+
+#include <stdint.h>
+
+struct mapping {
+    uintptr_t start, end;
+    int is_executable, has_file;
+};
+
+/* Visits them in ascending order, until the visitor returns something other than 0. Returns that, or 0. */
+int maps_visit(int (*visitor)(const struct mapping *, void *), void *argument);
+
+#endif

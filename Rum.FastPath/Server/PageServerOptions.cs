@@ -12,6 +12,7 @@ public sealed record PageServerOptions
 
     /// <summary>
     /// The most that one client gets: no more than a shared-memory ring holds, so that its answers always find room.
+    /// A client on a long network path may ask for more.
     /// </summary>
     public int CreditsMax { get; init; } = 128;
 

@@ -221,6 +221,8 @@ internal sealed unsafe partial class RequestSender(
         request->RequestSlot = (uint)index;
         request->RequestCounter = slot->Counter;
         request->Segment = slot->Segment;
+        // Twice the writes on the wire show whether the path carries more.
+        request->ExtraCredits = (byte)(2 * nextHop.Port.Outgoing.PathPages / AnyRequest.CreditUnit);
         return header;
     }
 

@@ -28,6 +28,12 @@ internal struct AnyRequest
     [FieldOffset(HeaderOffsets.Credits)]
     public byte Engine;
 
+    /// <summary>In a page request: more credits that a long path needs, in units of <see cref="CreditUnit"/>.</summary>
+    [FieldOffset(HeaderOffsets.Credits + 1)]
+    public byte ExtraCredits;
+
+    public const int CreditUnit = 64;
+
     /// <summary>For packet filters.</summary>
     public const int EngineOffset = HeaderOffsets.Credits;
 }

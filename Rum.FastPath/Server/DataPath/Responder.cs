@@ -22,7 +22,7 @@ internal sealed unsafe class Responder(
     private long _windowEndNs;
     private long _window;
     private int _seen;
-    private ushort _share = (ushort)options.CreditsMax;
+    private int _share = options.CreditsMax;
     private ulong _lastClient = ulong.MaxValue;
 
     /// <summary>
@@ -33,8 +33,7 @@ internal sealed unsafe class Responder(
     {
         if (state.NowNs >= _windowEndNs)
         {
-            _share = (ushort)
-                Math.Clamp(options.CreditsTotal / Math.Max(1, _seen), options.CreditsMin, options.CreditsMax);
+            _share = Math.Max(options.CreditsTotal / Math.Max(1, _seen), options.CreditsMin);
             _windowEndNs = state.NowNs + WindowNs;
             _window++;
             _seen = 0;
@@ -63,7 +62,8 @@ internal sealed unsafe class Responder(
         answer->Incarnation = gate.Incarnation.Value;
         var reply = (AnyReply*)answer;
         reply->EchoIdentity(request);
-        reply->Credits = _share;
+        int extra = port.Traits.Reliable ? 0 : ((AnyRequest*)request)->ExtraCredits * AnyRequest.CreditUnit;
+        reply->Credits = (ushort)Math.Min(_share, options.CreditsMax + extra);
         return answer;
     }
 

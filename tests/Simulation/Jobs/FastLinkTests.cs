@@ -16,10 +16,9 @@ public sealed class FastLinkTests(ITestOutputHelper output)
     private const long BitsPerNs = 100,
         StepNs = 2_000;
 
-    // On the long path the scan waits for write-backs, which the silo's credits limit.
     [Theory]
     [InlineData(20, 0.95)]
-    [InlineData(500, 0.5)]
+    [InlineData(500, 0.8)]
     public void A_scan_keeps_its_share_of_the_link(int roundTripUs, double least)
     {
         var link = new LinkSettings { DelayNsMin = roundTripUs * 500, DelayNsMax = roundTripUs * 500 };

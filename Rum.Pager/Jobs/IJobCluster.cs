@@ -20,6 +20,12 @@ internal interface IJobCluster
     /// <summary>Connects unless it is connected. One thread at a time. Throws <see cref="CallException"/>.</summary>
     ICouncilSession Connect();
 
+    /// <summary>
+    /// Once it is connected: another channel, or null if pages go through DPDK or the agent. Throws
+    /// <see cref="CallException"/>.
+    /// </summary>
+    IPageChannel? OpenChannel();
+
     /// <summary>The text for --stats.</summary>
     string DescribeStatistics();
 

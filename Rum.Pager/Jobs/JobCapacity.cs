@@ -84,7 +84,8 @@ internal sealed class JobCapacity(IJobCluster cluster, SegmentOrders orders, Job
 
     private void Accept(SegmentOrders.Outcome outcome, long nowNs)
     {
-        (engine.Core.Channel, engine.Core.Counts.Samples) = (cluster.Channel, cluster.FaultSamples);
+        engine.Core.Channel ??= cluster.Channel;
+        engine.Core.Counts.Samples = cluster.FaultSamples;
         if (outcome.Pages > 0)
             _slots.Add(outcome.Segment, outcome.Pages);
         _failure = outcome.Error == RumError.None ? null : outcome;

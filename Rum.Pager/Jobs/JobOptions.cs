@@ -20,6 +20,8 @@ internal sealed record JobOptions
     /// <summary>Whether the pager refuses to start while the silos are full.</summary>
     internal bool RequiresCapacity { get; init; }
 
+    internal WorkerCount Workers { get; init; }
+
     internal byte Copies { get; init; }
 
     /// <summary>Zero: none.</summary>

@@ -26,6 +26,7 @@ internal sealed class JobPager : IDisposable
     private readonly RoomWait _roomWait;
     private readonly JobMembers _members;
     private readonly JobWaiter _waiter;
+    private readonly JobWorkers? _workers;
     private long _checkNs;
     private long _advancedNs;
 
@@ -51,9 +52,12 @@ internal sealed class JobPager : IDisposable
         var adopter = new MappingAdopter(process => ReadMessages(process, MonotonicClock.NowNs));
         _members = new(listener, _processes, _engine, _budget, adopter, Reports);
         _members.WakeOn(orders.Done.Descriptor);
+        _workers = JobWorkers.Open(_engine, cluster, options.Workers, Reports.Say);
+        if (_workers is not null)
+            _members.WakeOn(_workers.Descriptor);
         // This process never changes its user, so it keeps the right to leave the idle class.
         IdleClass? idle = options.SharesCpu ? IdleClass.Open(static () => { }) : null;
-        _waiter = new(_engine, _members, idle is null ? null : new(idle));
+        _waiter = new(_engine, _members, _workers, idle is null ? null : new(idle));
         _engine.Core.Sending += _members.Submit;
         _engine.Core.Reader.GaveUp += (_, trouble) =>
             Reports.Say(
@@ -76,6 +80,7 @@ internal sealed class JobPager : IDisposable
         {
             ResidentBytes = paged.ResidentBytes + unwatched,
             CacheBytes = paged.CacheBytes + unwatched,
+            Workers = _engine.Workers.All.Length,
         };
     }
 
@@ -99,6 +104,7 @@ internal sealed class JobPager : IDisposable
 
     public void Dispose()
     {
+        _workers?.Dispose();
         _options.PageTrace?.Flush();
         Reports.Stderr.Dispose();
         _waiter.Dispose();
@@ -109,10 +115,14 @@ internal sealed class JobPager : IDisposable
     private bool Step(long nowNs)
     {
         _capacity.Supply(_members.IsWatched, nowNs);
+        _workers?.TakeNews();
+        if (_engine.Workers.Active > 0)
+            _processes.ForEach(static process => process.HashBatch());
         bool advanced = _engine.Core.Evictor.Finish(nowNs);
         foreach (JobProcess process in _processes)
         {
             advanced |= process.Installs.Finish(_engine.Core.Reader);
+            advanced |= process.WorkerInstalls.Finish(_engine.Core.Reader);
             if (process.AsksForPins)
                 process.AnswerPins(nowNs);
             if (process.Messages.IsReadable || process.IsChanging)
@@ -141,7 +151,10 @@ internal sealed class JobPager : IDisposable
 
     private bool ReadMessages(JobProcess process, long nowNs)
     {
+        if (!process.WorkerInstalls.TryPause())
+            return false;
         ReadOnlySpan<UserfaultfdAbi.Message> messages = process.Messages.Read(process.IsMoverBusy);
+        process.WorkerInstalls.Resume(closed: process.IsChanging);
         foreach (ref readonly UserfaultfdAbi.Message message in messages)
         {
             if (message.Event != UserfaultfdAbi.EventPagefault)
@@ -164,6 +177,7 @@ internal sealed class JobPager : IDisposable
         _budget.Check(nowNs);
         _members.Check();
         _engine.Check();
+        _workers?.Check(nowNs);
         if (!_engine.Room.IsBulk && _engine.Room.Trim() is (var start, > 0 and var bytes))
             PagerNative.Madvise(start, (nuint)bytes, PagerNative.MadvDontNeed);
         _capacity.Check(nowNs);

@@ -9,7 +9,8 @@ namespace Rum.Pager.Jobs;
 /// briefly before it blocks, unless other threads have work for its CPU.
 /// </summary>
 /// <param name="placement">Null: the pager never moves to the CPU of a thread that faults.</param>
-internal sealed class JobWaiter(JobEngine engine, JobMembers members, CpuPlacement? placement) : IDisposable
+internal sealed class JobWaiter(JobEngine engine, JobMembers members, JobWorkers? workers, CpuPlacement? placement)
+    : IDisposable
 {
     // It polls so long for a silo or a mover, and yields its CPU only after the first part of that.
     private const long SpinNs = 150_000,
@@ -49,7 +50,7 @@ internal sealed class JobWaiter(JobEngine engine, JobMembers members, CpuPlaceme
             if (received)
                 return !IsIdle || PollFaults();
             bool looks = turn % PollsPerLook == 0 || engine.Core.Reader.Count != 1;
-            if (members.HasFinished || looks && members.Poll(0))
+            if (members.HasFinished || workers?.TakeNews() == true || looks && members.Poll(0))
                 return true;
             if ((_yields > 0 || nowNs - startNs >= AloneNs || engine.Core.Evictor.Moving > 0) && Yield() > SpinNs)
                 return true;
@@ -60,7 +61,7 @@ internal sealed class JobWaiter(JobEngine engine, JobMembers members, CpuPlaceme
     /// <summary>Sleeps until a process or a silo has something, or until a time.</summary>
     internal void Block(long untilNs)
     {
-        if (!members.PrepareWait())
+        if (!members.PrepareWait() || workers?.PrepareWait() == false)
             return;
         long nowNs = MonotonicClock.NowNs;
         IPageChannel? channel = engine.Core.Channel is { Outstanding: > 0 } busy ? busy : null;

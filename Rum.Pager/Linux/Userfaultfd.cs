@@ -196,14 +196,14 @@ internal sealed unsafe class Userfaultfd : IDisposable
 
     /// <summary>Fills missing pages with copies.</summary>
     /// <remarks><paramref name="protect"/>: with stores held off, as by <see cref="ProtectPages"/>.</remarks>
-    internal long CopyPages(nint to, void* from, long bytes, bool protect = false)
+    internal long CopyPages(nint to, void* from, long bytes, bool protect = false, bool wakes = true)
     {
         TransferArgument argument = new()
         {
             To = (ulong)to,
             From = (ulong)from,
             Length = (ulong)bytes,
-            Mode = protect ? CopyWriteProtected : 0,
+            Mode = (protect ? CopyWriteProtected : 0) | (wakes ? 0 : CopyWithoutWaking),
         };
         return Ioctl(_fd, Copy, &argument) == 0 ? argument.Result : Failed(argument.Result);
     }

@@ -31,7 +31,7 @@ internal sealed class JobEngine : IDisposable
             WindowPages = trace is null ? PageBlock.Pages : 0,
             Trace = trace,
         };
-        Core = new(Room, Slots, options);
+        (Core, Hash) = (new(Room, Slots, options), hash);
         _retired = new(Slots);
         Sweeper = new(_spaces, Slots, Core.Writer);
     }
@@ -43,6 +43,10 @@ internal sealed class JobEngine : IDisposable
     internal SlotTable Slots { get; } = new();
 
     internal SlotSweeper Sweeper { get; }
+
+    internal WorkerPool Workers { get; } = new();
+
+    internal PageHash Hash { get; }
 
     /// <inheritdoc cref="PagerCore.IsIdle"/>
     internal bool IsIdle => Core.IsIdle && !IsFreeingSlots;
@@ -61,6 +65,14 @@ internal sealed class JobEngine : IDisposable
 
         _spaces.Add(Core.Add(new SparseLeaves(_retired), parent: parent));
         return _spaces[^1];
+    }
+
+    /// <summary>Only once there is a channel.</summary>
+    internal void Add(Worker worker)
+    {
+        if (Workers.All.IsEmpty)
+            Core.Channel = new WorkerChannel(Core.Channel!, Workers);
+        Workers.Add(worker);
     }
 
     internal void Remove(AddressSpace space)

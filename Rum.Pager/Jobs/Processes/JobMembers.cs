@@ -69,7 +69,11 @@ internal sealed unsafe class JobMembers
         || _processes.Exists(static process => process.Installs.HasFinished || process.AsksForPins);
 
     /// <inheritdoc cref="ControlArea.Submit"/>
-    internal void Submit() => _processes.ForEach(static process => process.Control.Submit());
+    internal void Submit()
+    {
+        _processes.ForEach(static process => process.Control.Submit());
+        _engine.Workers.Submit();
+    }
 
     /// <summary>Before the pager sleeps: has the movers report. False: one has finished something already.</summary>
     internal bool PrepareWait()
@@ -302,6 +306,7 @@ internal sealed unsafe class JobMembers
             _engine.Remove(unclaimed.Space);
         if (link.Process is { } process)
         {
+            AwaitTasks(process);
             _reports.Remove(process);
             _processes.Remove(process);
             _engine.Remove(process.Space);
@@ -309,6 +314,16 @@ internal sealed unsafe class JobMembers
             process.Dispose();
         }
         link.Socket.Dispose();
+    }
+
+    // They may be queued behind a task that waits at another process's gate.
+    private void AwaitTasks(JobProcess process)
+    {
+        foreach (JobProcess other in _processes)
+            other.WorkerInstalls.Resume(closed: other == process);
+        _engine.Workers.Submit();
+        while (process.HasTasks)
+            Thread.Sleep(1);
     }
 
     private void Listen(int file, ulong data)

@@ -21,6 +21,7 @@ internal sealed unsafe class JobProcess : IProcessMemory, IDisposable
     private readonly int _status;
     private readonly int _groups;
     private readonly NodePolicy? _policy;
+    private readonly BatchHashes _hashes;
     private int _checksInGate;
 
     /// <summary>Takes over the descriptors, in the order of <see cref="JoinFile"/>.</summary>
@@ -53,6 +54,8 @@ internal sealed unsafe class JobProcess : IProcessMemory, IDisposable
             PageMap = ProcFile.Open($"/proc/{Id}/pagemap");
         }
         (Copies, Installs) = (new(control, Faults, PageMap), new(control, engine.Room));
+        WorkerInstalls = new(engine.Workers, new InstallTarget(Faults));
+        _hashes = new(engine.Workers, engine.Hash, this);
         Pins = new(Id, _status, control.CanMove);
         Changes = new(space.Table, change =>
         {
@@ -115,8 +118,13 @@ internal sealed unsafe class JobProcess : IProcessMemory, IDisposable
 
     internal InstallQueue Installs { get; }
 
-    /// <summary>Whether the mover has work whose results the page table lacks.</summary>
-    internal bool IsMoverBusy => Space.IsMoving || !Installs.IsEmpty;
+    internal WorkerInstalls WorkerInstalls { get; }
+
+    /// <summary>Whether the mover or a worker has work whose results the page table lacks.</summary>
+    internal bool IsMoverBusy => Space.IsMoving || !Installs.IsEmpty || !WorkerInstalls.IsEmpty;
+
+    /// <summary>Whether a worker may still use its descriptor or its control area.</summary>
+    internal bool HasTasks => WorkerInstalls.IsPending || _hashes.IsPending;
 
     /// <summary>Whether the mover waits to learn whether it may copy the pages of its batch.</summary>
     internal bool AsksForPins => Space.IsMoving && Control.Batch == BatchState.Protected;
@@ -124,7 +132,7 @@ internal sealed unsafe class JobProcess : IProcessMemory, IDisposable
     /// <summary>Whether the table lacks a change that the kernel has reported. Nothing may be installed then.</summary>
     internal bool IsChanging => !Changes.IsEmpty || Copies.HasImages;
 
-    public bool HasMoved => Control.Batch == BatchState.Moved;
+    public bool HasMoved => Control.Batch == BatchState.Moved && !_hashes.IsPending;
 
     /// <summary>Whether a batch waits because a signal has stopped the process, and with it the mover.</summary>
     internal bool IsStopped { get; private set; }
@@ -147,6 +155,12 @@ internal sealed unsafe class JobProcess : IProcessMemory, IDisposable
         CheckStopped();
         SettleMoves();
         _checksInGate = Space.IsMoving && Control.IsMoverInGate && !IsStopped ? _checksInGate + 1 : 0;
+    }
+
+    internal void HashBatch()
+    {
+        if (Space.IsMoving && HasMoved)
+            _hashes.Begin(Space.BatchPages);
     }
 
     internal void AnswerPins(long nowNs) =>
@@ -189,12 +203,16 @@ internal sealed unsafe class JobProcess : IProcessMemory, IDisposable
     /// <summary>Whether the mover is idle. If not, it gets no more work until it has been.</summary>
     internal bool TryDrain() => !(Space.IsDraining = IsMoverBusy || IsChanging);
 
-    // Relatives share most of their pages, so evicting frees too little to pay for the buffers of each.
-    public bool TryBeginInstall(long page, byte* images, int count, int ticket) =>
-        Space is { IsForking: false, IsDraining: false, HasRelatives: false }
-        && !IsChanging
-        && Table.Local >= InstallQueue.ProcessPagesMin
-        && Installs.TryBegin(page, images, count, ticket, Nodes?.NodeFor(page) ?? -1);
+    public bool TryBeginInstall(long page, byte* images, int count, int ticket)
+    {
+        if (count < WorkerPool.PagesMin || Space.IsForking || Space.IsDraining || IsChanging)
+            return false;
+        int node = Nodes?.NodeFor(page) ?? -1;
+        // Relatives share most of their pages, so evicting frees too little to pay for the mover's buffers in each.
+        bool hasBuffers = !Space.HasRelatives && Table.Local >= InstallQueue.ProcessPagesMin;
+        return WorkerInstalls.TryBegin(page, images, count, ticket, node)
+            || hasBuffers && Installs.TryBegin(page, images, count, ticket, node);
+    }
 
     public int Install(long page, byte* images, int count)
     {
@@ -228,8 +246,11 @@ internal sealed unsafe class JobProcess : IProcessMemory, IDisposable
 
     public byte* ImageOf(int index) => Control.ImageOf(index);
 
+    public ulong? HashOf(int index) => _hashes[index];
+
     public void EndBatch()
     {
+        _hashes.EndBatch();
         Copies.EndBatch();
         Control.EndBatch();
         if (IsStopped)

@@ -273,10 +273,12 @@ internal sealed unsafe class BatchEvictor(
         {
             byte* image = space.Memory.ImageOf(index);
             // A page without a slot is nearly always written, so one pass hashes it and copies it from its process.
-            if (!options.IsInProcess && entry.Slot == PageEntry.NoSlot)
+            if (space.Memory.HashOf(index) is { } known)
+                hash = known;
+            else if (!options.IsInProcess && entry.Slot == PageEntry.NoSlot)
                 hash = options.Hash.Copy(room.AddressOf(frame = room.TakeFrames(1, out _)), image);
             else
-                hash = space.Memory.HashOf(index) ?? options.Hash.Of(image);
+                hash = options.Hash.Of(image);
             isStored = backing.IsStored(space, page, hash, writer.IsZero(image, hash), out slot);
             if (isStored && frame >= 0)
                 room.GiveFrame(frame);

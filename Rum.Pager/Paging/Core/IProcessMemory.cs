@@ -13,7 +13,7 @@ internal unsafe interface IProcessMemory
 {
     const int BatchPagesMax = 128;
 
-    private static readonly byte* Zeros = (byte*)NativeMemory.AllocZeroed(PageBlock.Pages * Layout.PageSize);
+    static readonly byte* Zeros = (byte*)NativeMemory.AllocZeroed(PageBlock.Pages * Layout.PageSize);
 
     /// <summary>Whether the outcomes of the batch are there.</summary>
     bool HasMoved { get; }
@@ -22,7 +22,7 @@ internal unsafe interface IProcessMemory
     int Install(long page, byte* images, int count);
 
     /// <summary>
-    /// Has the process do that itself, if that is cheaper. <see cref="PageReader.EndInstall"/> gets the ticket later,
+    /// Has a worker or the process do that, if that is cheaper. <see cref="PageReader.EndInstall"/> gets the ticket later,
     /// but before any change of the mappings that followed the install. Null images stand for zeros.
     /// </summary>
     bool TryBeginInstall(long page, byte* images, int count, int ticket) => false;

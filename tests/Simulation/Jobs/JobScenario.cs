@@ -18,10 +18,12 @@ internal sealed class JobScenario : IDisposable
     private readonly SimulatedJob _job;
     private readonly bool _losesSegments;
 
-    public JobScenario(int seed, JobDefect defect = default)
+    public JobScenario(int seed, JobDefect defect = default, int workers = 0)
     {
         (_random, _defect, _losesSegments) = (new(seed), defect, seed % 3 == 0);
         _job = new(_random, 3000, defect);
+        for (int i = 0; i < workers; i++)
+            _job.AddWorker();
     }
 
     public PagerCounts Counts => _job.Engine.Core.Counts;
@@ -115,6 +117,8 @@ internal sealed class JobScenario : IDisposable
             case 5:
                 _job.CachePages = _random.GetItems([200, 1000, 2500, 3000, 4500], 1)[0];
                 slots.IsScarce = _random.Next(4) == 0;
+                if (_job.Engine.Workers.All.Length is > 0 and var workers)
+                    _job.Engine.Workers.Wanted = _random.Next(2 * workers + 1);
                 break;
             case 6 when segment is not null:
                 slots.SetUse(segment, _random.Next(3) == 0 ? SlotUse.Open : SlotUse.Draining);

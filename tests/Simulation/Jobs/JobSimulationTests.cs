@@ -15,12 +15,15 @@ public sealed class JobSimulationTests : IDisposable
 
     private long Faults => _job.Engine.Core.Counts.Faults;
 
-    [Fact]
-    public void Every_read_is_right_through_forks_remaps_changing_caches_and_lost_segments()
+    [Theory]
+    [InlineData(0)]
+    [InlineData(1)]
+    [InlineData(4)]
+    public void Every_read_is_right_through_forks_remaps_changing_caches_and_lost_segments(int workers)
     {
-        foreach (int seed in SeedCount.Only == 0 ? Range(1, SeedCount.Or(15, 300)) : [SeedCount.Only])
+        foreach (int seed in SeedCount.Only == 0 ? Range(1, SeedCount.Or(10, 300)) : [SeedCount.Only])
         {
-            using var scenario = new JobScenario(seed);
+            using var scenario = new JobScenario(seed, workers: workers);
             Exception? failure = Record.Exception(() => scenario.Run(Steps));
             Assert.True(failure is null, $"seed {seed}: {failure}");
             Assert.True(scenario.Counts.Fetched > 100, $"seed {seed} hardly paged");
@@ -36,6 +39,18 @@ public sealed class JobSimulationTests : IDisposable
         using var scenario = new JobScenario(1, defect);
         Assert.Contains("instead of", Assert.Throws<SimulationException>(() => scenario.Run(Steps)).Message);
     }
+
+    [Fact]
+    public void A_worker_that_installs_after_a_change_was_read_is_caught() =>
+        Assert.Contains(
+            Range(1, 100),
+            static seed =>
+            {
+                using var scenario = new JobScenario(seed, JobDefect.OpenGate, workers: 1);
+                return Record.Exception(() => scenario.Run(Steps)) is SimulationException { Message: var message }
+                    && message.Contains("instead of", StringComparison.Ordinal);
+            }
+        );
 
     [Theory]
     [InlineData(false)]

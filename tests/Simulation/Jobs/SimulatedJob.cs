@@ -12,11 +12,12 @@ internal sealed class SimulatedJob : IDisposable
     private const int SegmentPages = 2048;
 
     private readonly Random _random;
+    private readonly JobDefect _defect;
     private long _nowNs;
 
     public SimulatedJob(Random random, int cachePages, JobDefect defect = default)
     {
-        (_random, CachePages) = (random, cachePages);
+        (_random, CachePages, _defect) = (random, cachePages, defect);
         Silos = new(random) { IgnoresRewrites = defect == JobDefect.IgnoredRewrite };
         var hash = new PageHash(1, mask: defect == JobDefect.ShortHash ? 0xFF : ulong.MaxValue);
         Engine = new(hash, () => _nowNs) { Core = { Channel = Silos } };
@@ -34,12 +35,21 @@ internal sealed class SimulatedJob : IDisposable
 
     public SimulatedJobProcess Start(int pages, SimulatedJobProcess? parent = null)
     {
-        Processes.Add(new(Engine, pages, parent));
+        Processes.Add(new(Engine, pages, parent) { LeavesGateOpen = _defect == JobDefect.OpenGate });
         return Processes[^1];
+    }
+
+    public void AddWorker()
+    {
+        Engine.Add(new Worker(new SimulatedSlots(_random, Silos), static () => { }));
+        Engine.Workers.Wanted++;
     }
 
     public void Exit(SimulatedJobProcess process)
     {
+        Processes.ForEach(other => other.WorkerInstalls.Resume(closed: other == process));
+        while (process.HasTasks)
+            StepWorkers();
         Engine.Remove(process.Space);
         Processes.Remove(process);
     }
@@ -49,6 +59,8 @@ internal sealed class SimulatedJob : IDisposable
         _nowNs += 50_000;
         if (Engine.Slots.Free < SegmentPages / 4 && _random.Next(10) == 0)
             Engine.Slots.Add(Silos.Allocate(SegmentPages), SegmentPages);
+        Processes.ForEach(static process => process.HashBatch());
+        StepWorkers();
         Engine.Core.Evictor.Finish(_nowNs);
         long local = 0;
         foreach (SimulatedJobProcess process in Processes)
@@ -59,6 +71,7 @@ internal sealed class SimulatedJob : IDisposable
                 process.Move(_random);
             local += process.Space.Table.Local;
         }
+        StepWorkers();
         Engine.Room.Set(local, CachePages - local);
         Engine.Step(_nowNs);
     }
@@ -96,6 +109,14 @@ internal sealed class SimulatedJob : IDisposable
     public ulong NewValue() => (ulong)_random.NextInt64();
 
     public void Dispose() => Engine.Dispose();
+
+    // In any order, and some not at all.
+    private void StepWorkers()
+    {
+        ReadOnlySpan<Worker> workers = Engine.Workers.All;
+        for (int left = workers.IsEmpty ? 0 : _random.Next(workers.Length + 1); left > 0; left--)
+            workers[_random.Next(workers.Length)].Step(_nowNs, out _);
+    }
 }
 
 /// <summary>The defects that prove the checker.</summary>
@@ -105,4 +126,5 @@ public enum JobDefect
     ShortHash,
     IgnoredRewrite,
     UnreportedRemap,
+    OpenGate,
 }

@@ -10,7 +10,7 @@ namespace Rum.Simulation.Jobs;
 /// <summary>
 /// A process with one mapping, as the kernel and the mover show it to the engine, and the values that it must read.
 /// </summary>
-internal sealed unsafe class SimulatedJobProcess : IProcessMemory
+internal sealed unsafe class SimulatedJobProcess : IProcessMemory, IInstallTarget
 {
     // Not aligned to a block, and with memory on both sides that is not the pager's.
     public const int First = 1001;
@@ -24,7 +24,10 @@ internal sealed unsafe class SimulatedJobProcess : IProcessMemory
     private readonly ulong[] _expected;
     private readonly Queue<(long Page, nint Images, int Count, int Ticket)> _installs = [];
     private readonly Queue<(int Ticket, int Pages)> _installed = [];
+    private readonly BatchHashes _hashes;
     private Action? _change;
+    private bool _isChangeRead;
+    private bool _hasMoved;
     private long[]? _batch;
 
     public SimulatedJobProcess(JobEngine engine, int pages, SimulatedJobProcess? parent = null)
@@ -34,6 +37,7 @@ internal sealed unsafe class SimulatedJobProcess : IProcessMemory
         _expected = parent is null ? new ulong[First + pages] : [.. parent._expected];
         (Space.Memory, Space.IsForking) = (this, false);
         parent?.Space.IsForking = false;
+        (WorkerInstalls, _hashes) = (new(engine.Workers, this), new(engine.Workers, engine.Hash, this));
     }
 
     public AddressSpace Space { get; }
@@ -46,9 +50,16 @@ internal sealed unsafe class SimulatedJobProcess : IProcessMemory
 
     public int Resident => _memory.Count(static value => value is not null);
 
-    public bool IsMoverBusy => Space.IsMoving || _installs.Count + _installed.Count > 0;
+    public bool IsMoverBusy => Space.IsMoving || _installs.Count + _installed.Count > 0 || !WorkerInstalls.IsEmpty;
 
-    public bool HasMoved { get; private set; }
+    public bool HasMoved => _hasMoved && !_hashes.IsPending;
+
+    public WorkerInstalls WorkerInstalls { get; }
+
+    public bool HasTasks => WorkerInstalls.IsPending || _hashes.IsPending;
+
+    /// <summary>A planted defect: workers go on after the pager has read a change.</summary>
+    public bool LeavesGateOpen { get; init; }
 
     /// <summary>Checks a page, and stores a value if there is one. False: the thread waits.</summary>
     public bool TryTouch(long page, ulong? store = null)
@@ -89,7 +100,9 @@ internal sealed unsafe class SimulatedJobProcess : IProcessMemory
     {
         while (_installed.TryDequeue(out var done))
             _engine.Core.Reader.EndInstall(done.Ticket, done.Pages);
-        Space.IsDraining = IsChanging && IsMoverBusy;
+        WorkerInstalls.Finish(_engine.Core.Reader);
+        WorkerInstalls.Resume(closed: IsChanging && !LeavesGateOpen);
+        Space.IsDraining = _isChangeRead = IsChanging && IsMoverBusy;
         if (Space.IsDraining)
             return;
         while (_faults.TryDequeue(out long page))
@@ -123,11 +136,13 @@ internal sealed unsafe class SimulatedJobProcess : IProcessMemory
             if (_outcomes[i] == PageOutcome.Moved)
                 (*(ulong*)ImageOf(i), _memory[page]) = (_memory[page]!.Value, null);
         }
-        (_batch, HasMoved) = (null, true);
+        (_batch, _hasMoved) = (null, true);
     }
 
     public bool TryBeginInstall(long page, byte* images, int count, int ticket)
     {
+        if (!Space.IsDraining && WorkerInstalls.TryBegin(page, images, count, ticket, node: -1))
+            return true;
         if (count < 4 || Space.IsDraining || _installs.Count == 4)
             return false;
         _installs.Enqueue((page, (nint)images, count, ticket));
@@ -136,18 +151,23 @@ internal sealed unsafe class SimulatedJobProcess : IProcessMemory
 
     public int Install(long page, byte* images, int count)
     {
-        if (IsChanging)
+        int installed = IsChanging ? -PagerNative.Eagain : InstallQuietly(page, images, count, node: -1);
+        Wake(page, installed);
+        return installed;
+    }
+
+    // The kernel refuses only until the change has been read.
+    public int InstallQuietly(long page, byte* images, int count, int node)
+    {
+        if (IsChanging && !_isChangeRead)
             return -PagerNative.Eagain;
         if (page + count <= First || page >= _memory.Length)
             throw new SimulationException($"page {page} of a neighboring mapping was filled");
-        if (!IsOneMapping(page, count))
+        if (page < First || page + count > _memory.Length)
             return -PagerNative.Enoent;
         int done = 0;
         for (; done < count && _memory[page + done] is null; done++)
-        {
             _memory[page + done] = *(ulong*)(images + done * Layout.PageSize);
-            Wake(page + done);
-        }
         return done > 0 ? done : -PagerNative.Eexist;
     }
 
@@ -157,6 +177,12 @@ internal sealed unsafe class SimulatedJobProcess : IProcessMemory
 
     public void Wake(long page) => _awaited.Remove(page);
 
+    public void Wake(long page, int count)
+    {
+        for (int i = 0; i < count; i++)
+            Wake(page + i);
+    }
+
     public void Poison(long page) => Poisoned = IsChanging ? Poisoned : _expected[page];
 
     public void BeginBatch(ReadOnlySpan<long> pages) => _batch = pages.ToArray();
@@ -165,5 +191,17 @@ internal sealed unsafe class SimulatedJobProcess : IProcessMemory
 
     public byte* ImageOf(int index) => (byte*)Marshal.UnsafeAddrOfPinnedArrayElement(_images, index * Layout.PageSize);
 
-    public void EndBatch() => HasMoved = false;
+    public void HashBatch()
+    {
+        if (HasMoved)
+            _hashes.Begin(Space.BatchPages);
+    }
+
+    public ulong? HashOf(int index) => _hashes[index];
+
+    public void EndBatch()
+    {
+        _hasMoved = false;
+        _hashes.EndBatch();
+    }
 }

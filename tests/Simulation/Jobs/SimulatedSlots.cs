@@ -6,9 +6,10 @@ namespace Rum.Simulation.Jobs;
 /// <summary>
 /// Silos that answer late and out of order, refuse some requests, and lose segments. A page is its first word.
 /// </summary>
-internal sealed unsafe class SimulatedSlots(Random random) : IPageChannel
+/// <param name="same">Another channel to these silos.</param>
+internal sealed unsafe class SimulatedSlots(Random random, SimulatedSlots? same = null) : IPageChannel
 {
-    private readonly Dictionary<SegmentId, ulong[]> _segments = [];
+    private readonly Dictionary<SegmentId, ulong[]> _segments = same?._segments ?? [];
     private readonly List<Request> _requests = [];
     private ulong _lastSegment;
 

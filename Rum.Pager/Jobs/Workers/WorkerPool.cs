@@ -1,0 +1,62 @@
+using System.Runtime.InteropServices;
+using Rum.Pager.Paging;
+
+namespace Rum.Pager.Jobs;
+
+/// <summary>Hands work to a job's workers. The pager's thread owns it, and does whatever they do not take.</summary>
+internal sealed class WorkerPool
+{
+    internal const int WorkersMax = 8;
+
+    /// <summary>Fewer pages do not pay for waking a worker.</summary>
+    internal const int PagesMin = 16;
+
+    private readonly List<Worker> _all = new(WorkersMax);
+
+    // A bit for each worker that has new work.
+    private ulong _toWake;
+    private int _taskTurn,
+        _transferTurn,
+        _pagesInTurn;
+
+    internal ReadOnlySpan<Worker> All => CollectionsMarshal.AsSpan(_all);
+
+    /// <summary>How many may get new work.</summary>
+    internal int Wanted { get; set; }
+
+    internal int Active => Math.Min(Wanted, _all.Count);
+
+    /// <summary>Where the next transfer would go.</summary>
+    internal WorkerTransfers? NextTransfers => Active == 0 ? null : _all[_transferTurn % Active].Transfers;
+
+    internal void Add(Worker worker) => _all.Add(worker);
+
+    internal bool TryBegin(WorkerTask task)
+    {
+        if (Active == 0)
+            return false;
+        _taskTurn = (_taskTurn + 1) % Active;
+        _toWake |= 1UL << _taskTurn;
+        return _all[_taskTurn].TryAdd(task);
+    }
+
+    /// <summary>A worker gets a block's worth of pages in a row, so that it sends them together.</summary>
+    internal bool TryBegin(in Transfer transfer)
+    {
+        if (Active == 0)
+            return false;
+        bool isTaken = NextTransfers?.TryAdd(transfer) ?? false;
+        _toWake |= isTaken ? 1UL << (_transferTurn % Active) : 0;
+        if ((_pagesInTurn += transfer.Count) > PageBlock.Pages - PagesMin)
+            (_transferTurn, _pagesInTurn) = ((_transferTurn + 1) % Active, 0);
+        return isTaken;
+    }
+
+    /// <summary>Wakes each worker once for all its work since the last call.</summary>
+    internal void Submit()
+    {
+        foreach (int index in new PageSet(0, _toWake))
+            _all[index].Wake();
+        _toWake = 0;
+    }
+}

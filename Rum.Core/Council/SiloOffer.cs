@@ -15,6 +15,10 @@ internal sealed record SiloOffer(long Limit, long Spare, bool IsStuck)
 
     /// <summary>The bytes that a silo of this capacity offers.</summary>
     public long Of(long capacity) => Math.Min(capacity, Math.Min(Limit, Spare));
+
+    /// <summary>Why a silo offers less, for its log and the status.</summary>
+    public static string Reason(bool byOperator) =>
+        byOperator ? "set by rum silo resize" : "its machine or cgroup has no more to spare";
 }
 
 /// <summary>An operator sets <see cref="SiloOffer.Limit"/>, up to the silo's capacity. May be repeated.</summary>

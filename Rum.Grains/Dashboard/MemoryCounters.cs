@@ -70,7 +70,7 @@ internal sealed class MemoryCounters(SiloNode node, GrainCouncil council, LocalG
         Gauge("rum.bytes.offered", "By", "Memory that the silo offers", _ =>
         {
             Interlocked.Increment(ref _collections);
-            return node.Settings.Memory;
+            return node.Membership.Offer.Bytes;
         });
         Gauge("rum.silo.id", "{silo}", "The silo's number in rum status", _ => node.Membership.Id.Value);
         Gauge("rum.bytes.granted", "By", "Memory allocated to segments", _ => Volatile.Read(ref _granted));

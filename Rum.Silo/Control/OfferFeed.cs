@@ -42,9 +42,7 @@ internal sealed partial class OfferFeed(Member self, ICouncil council, ILogger l
     }
 
     private string Why(SiloOffer offer) =>
-        Bytes == self.Capacity ? "no longer limited"
-        : Bytes == offer.Limit ? "set by rum silo resize"
-        : "its machine or cgroup has no more to spare";
+        Bytes == self.Capacity ? "no longer limited" : SiloOffer.Reason(byOperator: Bytes == offer.Limit);
 
     [LoggerMessage(640, LogLevel.Information, "this silo now offers {Offered} of {Memory}: {Why}")]
     private static partial void LogOffer(ILogger log, string offered, string memory, string why);

@@ -1,4 +1,5 @@
 using Rum.Core.Configuration;
+using Rum.Core.Council;
 
 namespace Rum.Silo.Reporting;
 
@@ -24,11 +25,7 @@ internal static class OfferReports
         silo.LimitedBy is null
             ? ""
             : $"offers {ByteSize.Format(silo.OfferedBytes)} of {ByteSize.Format(silo.CapacityBytes)}: "
-                + (
-                    silo.LimitedBy == ByOperator
-                        ? "set by rum silo resize"
-                        : "its machine or cgroup has no more to spare"
-                )
+                + SiloOffer.Reason(byOperator: silo.LimitedBy == ByOperator)
                 + (Excess(silo) > 0 ? $"; {ByteSize.Format(Excess(silo))} to move" : "")
                 + (Stuck(silo) > 0 ? "; stuck" : "");
 
@@ -48,7 +45,8 @@ internal static class OfferReports
         from silo in cluster.Silos.OrderByDescending(Stuck).Take(ListedMax)
         where Stuck(silo) > 0
         select $"silo {silo.Name} cannot give back {ByteSize.Format(Stuck(silo))}: no other silo has the capacity for "
-            + "its shards, or they are pinned to it. It keeps every page. Free segments, add a silo, or "
+            + "its shards, or they are pinned to it. It keeps every page. Free segments, close unresponsive "
+            + "programs (rum session list), add a silo, or "
             + (
                 silo.LimitedBy == ByOperator
                     ? $"lift the limit with rum silo resize {silo.Name} max."

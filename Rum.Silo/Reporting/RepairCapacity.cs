@@ -18,8 +18,7 @@ internal sealed class RepairCapacity
     public RepairCapacity(ClusterStatus status, MemberStatus[] running)
     {
         _status = status;
-        long sparse = running.Sum(it => status.Details?.Silos.GetValueOrDefault(it.Member.Id)?.SparseBytes ?? 0);
-        (_used, _keepsHeadroom) = (sparse + running.Sum(static it => it.Charged - it.ToDrop), sparse > 0);
+        (_used, _keepsHeadroom) = (running.Sum(Needed), running.Any(it => Sparse(it) > 0));
         Func<Member, string>[] levels = [static it => it.Label, static it => it.Machine, static it => it.Name];
         foreach (Func<Member, string> of in levels.Skip(status.AcrossRacks ? 0 : 1))
             _levels.Add(
@@ -42,6 +41,16 @@ internal sealed class RepairCapacity
                 return left.Values.Sum(it => Math.Min(it, perCopy)) >= perCopy * copies;
         }
         return false;
+    }
+
+    private long Sparse(MemberStatus silo) =>
+        _status.Details?.Silos.GetValueOrDefault(silo.Member.Id)?.SparseBytes ?? 0;
+
+    // While no copy is missing, a shard that the silo receives is moving, and its sender is charged for it too.
+    private long Needed(MemberStatus silo)
+    {
+        double moving = _status.Incomplete > 0 ? 0 : Math.Min(1, silo.Learning / Math.Max(1.0, silo.ShardsInUse));
+        return Sparse(silo) + (long)((silo.Charged - silo.ToDrop) * (1 - moving));
     }
 
     private long Usable(MemberStatus silo) =>

@@ -38,6 +38,10 @@ internal sealed class Survival
         : !KeepsQuorum([silo]) ? StopPermit.QuorumObjection
         : "";
 
+    /// <summary>Whether the other silos could hold all copies, by <see cref="RepairCapacity"/>.</summary>
+    public bool CanRepairWithout(MemberStatus silo) =>
+        !_up.Contains(silo) || new RepairCapacity(_status, _up).SufficesWithout([silo]);
+
     /// <summary>The claim of <c>rum status</c>.</summary>
     public string Describe()
     {

@@ -49,6 +49,11 @@ internal static partial class SiloMemberCommands
                         "--now needs RUM 0.4 on every silo. Stop the silo instead, after rum silo wait"
                     );
                 string warned = on ? WarnOfCopies(ReportMapper.Report(status), silo.Member, "") : "";
+                if (bypasses && !new Survival(status).CanRepairWithout(Find(status, silo.Member.Name)))
+                    Console.Error.WriteLine(
+                        "rum: warning: the other silos probably lack the capacity to restore its copies, so some pages "
+                            + "will have one copy fewer. Add a silo, or cancel with --undo"
+                    );
                 // An empty silo leaves at once: where the answer was lost, it isn't there any more when it is asked for
                 // again.
                 bool mayHaveLeft = waits && silo.Member.State is MemberState.Up or MemberState.Draining;

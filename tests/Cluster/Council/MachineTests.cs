@@ -9,6 +9,7 @@ public sealed class MachineTests
 {
     private readonly CouncilMachine _council = new(Guid.NewGuid(), 1, 64);
     private readonly HashSet<SiloId> _unresponsive = [];
+    private ulong _sessions;
 
     [Fact]
     public void The_upgrade_moves_copies_apart_and_the_warning_lasts_until_then()
@@ -41,6 +42,22 @@ public sealed class MachineTests
     }
 
     [Fact]
+    public void Shards_that_move_to_a_new_silo_need_their_capacity_only_once()
+    {
+        const string Lack = "lack the capacity";
+        Build(upgraded: true, "a", "b", "c");
+        Say(new Configure(2));
+        Allocate(extents: 256);
+        Assert.Contains(Lack, Report().Survivable);
+
+        Join(3, "d");
+        Assert.True(Report().Shards.Learning > 0);
+        Assert.DoesNotContain(Lack, Report().Survivable);
+        FinishCopying();
+        Assert.DoesNotContain(Lack, Report().Survivable);
+    }
+
+    [Fact]
     public void Each_machine_that_is_called_dispensable_is_lost_without_damage()
     {
         int claims = 0;
@@ -70,25 +87,21 @@ public sealed class MachineTests
         if (upgraded)
             Say(new RaiseLevel(FeatureLevel.V02));
         foreach ((int i, string host) in hosts.Index())
-            Say(
-                new Join(
-                    new Member(
-                        default,
-                        $"s{i}",
-                        new((ulong)i + 1),
-                        $"10.0.0.{i}:1",
-                        "",
-                        "",
-                        host,
-                        "",
-                        "",
-                        1L << 34,
-                        false
-                    )
-                )
-            );
-        var session = (SessionResult)Say(new OpenSession(1, "", "", 0));
-        Say(new Allocate(session.Session, 0, 64L * Layout.ExtentSize, 2, default, default));
+            Join(i, host);
+        Allocate(extents: 64);
+    }
+
+    private void Join(int i, string host) =>
+        Say(
+            new Join(
+                new Member(default, $"s{i}", new((ulong)i + 1), $"10.0.0.{i}:1", "", "", host, "", "", 1L << 34, false)
+            )
+        );
+
+    private void Allocate(long extents)
+    {
+        var session = (SessionResult)Say(new OpenSession(++_sessions, "", "", 0));
+        Say(new Allocate(session.Session, 0, extents * Layout.ExtentSize, 2, default, default));
     }
 
     private Result Say(Command command)

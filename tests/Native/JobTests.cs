@@ -14,14 +14,16 @@ public sealed partial class JobTests(NativePrograms programs) : IClassFixture<Na
         Statistics = ("RUM_RUN_STATS", "on");
 
     [Theory]
-    [InlineData(1, "auto", "mappings"), InlineData(2, "copy", "mappings")]
-    [InlineData(1, "auto", "mappings.direct"), InlineData(2, "copy", "mappings.direct")]
-    [InlineData(1, "auto", "mappings.static"), InlineData(2, "copy", "mappings.static")]
+    [InlineData(1, "auto", "mappings", 0), InlineData(2, "copy", "mappings", 0)]
+    [InlineData(1, "auto", "mappings.direct", 0), InlineData(2, "copy", "mappings.direct", 0)]
+    [InlineData(1, "auto", "mappings.static", 0), InlineData(2, "copy", "mappings.static", 0)]
+    [InlineData(1, "auto", "mappings.direct", 4), InlineData(2, "copy", "mappings.static", 1)]
     [Trait("kind", "long")]
     public void Mappings_threads_and_forks_give_the_same_results_as_without_RUM(
         int firstSeed,
         string pager,
-        string program
+        string program,
+        int workers
     )
     {
         for (int seed = firstSeed; seed <= Soak.Or(2, program == "mappings" ? 200 : 50); seed += 2)
@@ -29,20 +31,32 @@ public sealed partial class JobTests(NativePrograms programs) : IClassFixture<Na
             string[] words = [seed.ToString(CultureInfo.InvariantCulture), "150"];
             (int code, string expected) = programs.Run([], program, words);
             Assert.True(code == 0, expected);
-            (code, string output) = Run([TinyCache, Statistics, ("RUM_PAGER", pager)], null, program, words);
+            (code, string output) = Run([TinyCache, .. Paging(pager, workers)], null, program, words);
             Assert.True(code == 0 && output.StartsWith(expected, StringComparison.Ordinal), $"seed {seed}: {output}");
             Assert.True(Figure(output, "evictions") > 1000, output[expected.Length..]);
+            Assert.Equal(workers, Figure(output, "workers"));
             if (program == "mappings")
                 Assert.DoesNotContain(UnknownOrder, output);
         }
     }
 
-    [Theory, InlineData("auto"), InlineData("copy")]
+    [Theory, InlineData("auto", 0), InlineData("copy", 0), InlineData("auto", 4), InlineData("copy", 1)]
     [Trait("kind", "long")]
-    public void Scans_read_the_right_values_while_the_mappings_ahead_of_them_change(string pager)
+    public void Scans_read_the_right_values_while_the_mappings_ahead_of_them_change(string pager, int workers)
     {
-        (int code, string output) = Run([("RUM_CACHE", "40M"), Statistics, ("RUM_PAGER", pager)], null, "scans");
+        (int code, string output) = Run([("RUM_CACHE", "40M"), .. Paging(pager, workers)], null, "scans");
         Assert.True(code == 0 && Figure(output, "pages_prefetched") > 50_000, output);
+        Assert.Equal(workers, Figure(output, "workers"));
+    }
+
+    [Theory, InlineData(0), InlineData(1), InlineData(4)]
+    [Trait("kind", "long")]
+    public void No_update_is_lost(int workers)
+    {
+        string[] words = ["--seconds", $"{Soak.Or(2, 30)}", "--seed", "42"];
+        (int code, string output) = Run([TinyCache, .. Paging("auto", workers)], null, "stress.dynamic", words);
+        Assert.True(code == 0 && output.Contains("no update lost") && Figure(output, "evictions") > 1000, output);
+        Assert.Equal(workers, Figure(output, "workers"));
     }
 
     [Theory, InlineData("auto"), InlineData("copy")]
@@ -110,8 +124,8 @@ public sealed partial class JobTests(NativePrograms programs) : IClassFixture<Na
     [Fact]
     public void A_program_that_fits_sends_nothing_away()
     {
-        string output = Passes(EveryKind, [Statistics]);
-        Assert.Equal((0, 0), (Figure(output, "faults"), Figure(output, "evictions")));
+        string output = Passes(EveryKind, Paging("auto", workers: 4));
+        Assert.Equal((0, 0, 0), (Figure(output, "faults"), Figure(output, "evictions"), Figure(output, "workers")));
     }
 
     [Fact]
@@ -204,6 +218,15 @@ public sealed partial class JobTests(NativePrograms programs) : IClassFixture<Na
             Passes(EveryKind, [TinyCache, ("RUM_MACHINES", small.Machines)])
         );
     }
+
+    // One worker uses shared memory, and several use UDP.
+    private static (string, string)[] Paging(string pager, int workers) =>
+        [
+            Statistics,
+            ("RUM_PAGER", pager),
+            ("RUM_RUN_WORKERS", $"{workers}"),
+            ("RUM_TRANSPORT", workers > 1 ? "udp" : "auto"),
+        ];
 
     private static int Figure(string output, string name) =>
         int.Parse(

@@ -4,6 +4,8 @@
  * it stored last: whatever it reads back must be that.
  *
  *   stress [--seconds N] [--seed S]     exit 0: nothing lost; 1: a violation; 2: could not be tried
+ *
+ * Built without librum.so, it uses calloc and is meant for rum run.
  */
 #include "check.h"
 
@@ -11,6 +13,16 @@
 #include <fcntl.h>
 #include <pthread.h>
 #include <stdatomic.h>
+
+#ifdef WITHOUT_LIBRUM
+#define rum_init(machines) 0
+#define rum_calloc calloc
+#define rum_pin(at, length) 0
+#define rum_unpin(at, length) 0
+#define rum_prefetch(at, length) (*(volatile unsigned char *)((at) + (length) - 1) & 0)
+#define rum_flush rum_prefetch
+#define rum_flush_cache() 0
+#endif
 
 enum { WRITERS = 3, WORDS = 4, PAGES = 16384, DIRECT_PAGES = 64, SPARE_PAGES = 1 /* so that it can be aligned */ };
 
@@ -187,6 +199,7 @@ int main(int argc, char **argv)
                     check_word(w, page, word, round == 0 ? "after the run" : "after rum_flush_cache");
         CHECK(rum_flush_cache() == 0, "rum_flush_cache");
     }
+#ifndef WITHOUT_LIBRUM
     printf(
         "seed %llu: %lld operations, %lld direct reads, %lld faults, %lld evictions, %lld write-backs, %lld rescues\n",
         (unsigned long long)seed, (long long)operations, (long long)direct_reads, stat_of("pager", "faults"),
@@ -194,6 +207,7 @@ int main(int argc, char **argv)
     CHECK(stat_of("pager", "resident_bytes") <= stat_of("pager", "cache_bytes"), "%lld resident",
           stat_of("pager", "resident_bytes"));
     CHECK(rum_end() == 0, "rum_end");
+#endif
     puts("no update lost");
     return 0;
 }

@@ -21,7 +21,7 @@ static int cover(const struct mapping *mapping, void *argument)
 {
     struct mapping *range = argument;
     if (mapping->end <= range->start) return 0;
-    if (mapping->start > range->start || mapping->has_file) return -1;
+    if (mapping->start > range->start || mapping->inode != 0) return -1;
     range->start = mapping->end;
     return range->start >= range->end;
 }

@@ -7,6 +7,7 @@
 #include "kernel.h"
 
 enum { LOAD = 0xb8, LOAD_BYTES = 5, CALL = 0xe8, JUMP = 0xe9, RAX = 0, RCX = 1, RDX = 2, RDI = 7, REGISTERS = 8 };
+enum { COPY = 0x89, TO_RAX = 0xc0, PREFIX = 0x41 };
 
 /* Arguments are loaded within NEAR bytes of each other, and a wrapper makes its call within WRAPPER bytes. */
 enum { NEAR = 48, WRAPPER = 128, ENTRIES = 64 };
@@ -26,7 +27,7 @@ static int loads_madvise(const unsigned char *code, size_t bytes, int to)
 }
 
 /* A call through the C library leads to a stub of the loader, which has no syscall instruction. */
-static int calls_wrapper(long memory, const unsigned char *code, uintptr_t address, int has_number)
+static int calls_wrapper(long memory, const unsigned char *code, uintptr_t address)
 {
     for (size_t at = 0; at < NEAR / 2; at++) {
         if (code[at] != CALL && code[at] != JUMP) continue;
@@ -34,20 +35,39 @@ static int calls_wrapper(long memory, const unsigned char *code, uintptr_t addre
         int32_t distance;
         memcpy(&distance, code + at + 1, sizeof distance);
         KERNEL(pread64, memory, wrapper, WRAPPER, address + at + 1 + sizeof distance + distance);
-        if (has_syscall(wrapper, WRAPPER) && (has_number || loads_madvise(wrapper, WRAPPER, RAX))) return 1;
+        if (has_syscall(wrapper, WRAPPER)) return 1;
     }
     return 0;
 }
 
-/* The advice is loaded just before this address: for the kernel, or for a wrapper of madvise or of any call. */
+/* The advice is loaded just before this address: for the kernel, or for a wrapper of any call. */
 static int passes_advice(long memory, uintptr_t address, int in)
 {
     unsigned char code[2 * NEAR] = {0};
     int has_number = 0;
     KERNEL(pread64, memory, code, sizeof code, address - NEAR);
-    if (in == RCX) return loads_madvise(code, sizeof code, RDI) && calls_wrapper(memory, code + NEAR, address, 1);
+    if (in == RCX) return loads_madvise(code, sizeof code, RDI) && calls_wrapper(memory, code + NEAR, address);
     for (int to = 0; to < REGISTERS; to++) has_number |= loads_madvise(code, sizeof code, to);
-    return (has_number && has_syscall(code + NEAR, NEAR)) || calls_wrapper(memory, code + NEAR, address, 0);
+    return has_number && has_syscall(code + NEAR, NEAR);
+}
+
+/* Every advice is below 256. With the prefix, the instruction loads another register. */
+static int loads_advice(const unsigned char *code, size_t bytes, int to)
+{
+    for (size_t at = 0; at + LOAD_BYTES <= bytes; at++)
+        if (code[at] == LOAD + to && (code + at)[-1] != PREFIX && memcmp(code + at + 2, "\0\0", 3) == 0) return 1;
+    return 0;
+}
+
+/* The number of madvise is loaded just before this address, and no advice is: it is known only at run time. */
+static int hides_advice(long memory, uintptr_t address, int in)
+{
+    unsigned char code[2 * NEAR] = {0};
+    KERNEL(pread64, memory, code, sizeof code, address - NEAR);
+    const unsigned char *around = code + NEAR / 2, *after = code + NEAR, copy[] = {COPY, TO_RAX | in << 3};
+    if ((in == RAX || has(after, NEAR / 2, copy, sizeof copy)) && has_syscall(after, NEAR / 2))
+        return !loads_advice(around, NEAR, RDX);
+    return in == RDI && !loads_advice(around, NEAR, RCX) && calls_wrapper(memory, after, address);
 }
 
 static int is_in_page(long memory, uintptr_t page)
@@ -56,9 +76,11 @@ static int is_in_page(long memory, uintptr_t page)
     unsigned char code[PAGE + LOAD_BYTES - 1] = {0};
     KERNEL(pread64, memory, code, sizeof code, page);
     for (size_t at = 0; at < PAGE; at++) {
-        if (*(constant *)(code + at + 1) != GUARD_INSTALL) continue;
+        uint32_t value = *(constant *)(code + at + 1);
         int in = code[at] - LOAD;
-        if ((in == RCX || in == RDX) && passes_advice(memory, page + at + LOAD_BYTES, in)) return 1;
+        uintptr_t next = page + at + LOAD_BYTES;
+        if (value == GUARD_INSTALL && (in == RCX || in == RDX) && passes_advice(memory, next, in)) return 1;
+        if (value == SYS_madvise && in >= 0 && in < REGISTERS && hides_advice(memory, next, in)) return 1;
     }
     return 0;
 }

@@ -1,4 +1,4 @@
-/* Looks for code that installs a guard by a system call of its own. */
+/* Looks for code that may install a guard by a system call of its own. */
 #ifndef RUM_PRELOAD_GUARD_CODE_H
 #define RUM_PRELOAD_GUARD_CODE_H
 

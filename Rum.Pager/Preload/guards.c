@@ -2,6 +2,7 @@
 #include "guards.h"
 
 #include <fcntl.h>
+#include <link.h>
 
 #include "guard_code.h"
 #include "kernel.h"
@@ -42,20 +43,38 @@ static int has_trace(void)
     return found;
 }
 
-static int search(const struct mapping *mapping, void *argument)
+struct search {
+    long memory, pagemap;
+    uint64_t libc;
+};
+
+static int contains(const struct mapping *mapping, uintptr_t address)
 {
-    const long *files = argument;
-    int is_own = (uintptr_t)search - mapping->start < mapping->end - mapping->start;
-    return mapping->is_executable && mapping->has_file && !is_own
-        && guard_code_is_in(files[0], files[1], mapping->start, mapping->end);
+    return address - mapping->start < mapping->end - mapping->start;
+}
+
+/* Patching has split the C library's code into several mappings, which share this inode. */
+static int find_libc(const struct mapping *mapping, void *inode)
+{
+    *(uint64_t *)inode = mapping->inode;
+    return contains(mapping, (uintptr_t)dl_iterate_phdr);
+}
+
+static int search_in(const struct mapping *mapping, void *argument)
+{
+    const struct search *search = argument;
+    int is_known = mapping->inode == search->libc || contains(mapping, (uintptr_t)search_in);
+    return mapping->is_executable && mapping->inode != 0 && !is_known
+        && guard_code_is_in(search->memory, search->pagemap, mapping->start, mapping->end);
 }
 
 static int has_code(void)
 {
-    long files[] = {open_own("/proc/thread-self/mem"), open_own("/proc/thread-self/pagemap")};
-    int found = maps_visit(search, files);
-    KERNEL(close, files[0]);
-    KERNEL(close, files[1]);
+    struct search search = {open_own("/proc/thread-self/mem"), open_own("/proc/thread-self/pagemap"), 0};
+    maps_visit(find_libc, &search.libc);
+    int found = maps_visit(search_in, &search);
+    KERNEL(close, search.memory);
+    KERNEL(close, search.pagemap);
     return found;
 }
 
@@ -66,5 +85,5 @@ void guards_report(void)
     if (!seen && has_trace())
         report_own("the program installed guard pages by a direct system call, and its results may be wrong: ", why);
     else if (!settings.redirects && has_code())
-        report_own("the program can install guard pages by a direct system call, and its results may be wrong: ", why);
+        report_own("if the program installed guard pages by a direct system call, its results may be wrong: ", why);
 }

@@ -16,7 +16,7 @@ static int add_letter(struct mapping *mapping, int field, char letter)
     if (field == START) mapping->start = mapping->start * 16 + digit;
     if (field == END) mapping->end = mapping->end * 16 + digit;
     mapping->is_executable |= field == PERMISSIONS && letter == 'x';
-    mapping->has_file |= field == INODE && letter != '0';
+    if (field == INODE) mapping->inode = mapping->inode * 10 + digit;
     return field;
 }
 

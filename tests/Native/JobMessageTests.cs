@@ -38,13 +38,14 @@ public sealed class JobMessageTests(NativePrograms programs) : IClassFixture<Nat
 
     [Theory]
     [InlineData("inline_call", 13), InlineData("wrapper_of_madvise", 13), InlineData("wrapper_of_any_call", 13)]
-    [InlineData("computed_advice", 19), InlineData("library", 13)]
+    [InlineData("computed_advice", 13), InlineData("computed_argument", 13), InlineData("trace_in_the_kernel", 19)]
+    [InlineData("other_advice", 13), InlineData("library", 13)]
     public void A_guard_is_reported_if_it_bypasses_the_C_library(string test, int minorVersion)
     {
         Assert.SkipWhen(Environment.OSVersion.Version < new Version(6, minorVersion), $"needs Linux 6.{minorVersion}");
         (int code, string output) = RunProgram("guards", test, []);
         Assert.True(code == 0, output);
-        Assert.Equal(test != "library", output.Contains("guard pages by a direct system call"));
+        Assert.Equal(test is not ("library" or "other_advice"), output.Contains("guard pages by a direct system call"));
     }
 
     [Fact]

@@ -2,7 +2,7 @@ using Rum.Pager.Paging;
 
 namespace Rum.Pager.Jobs;
 
-/// <summary>Has workers hash the pages that a process has given up. They share a batch, because the next waits.</summary>
+/// <summary>Has workers hash evicted pages. They share a batch, because the next one waits for it.</summary>
 internal sealed unsafe class BatchHashes(WorkerPool workers, PageHash hash, IProcessMemory memory)
 {
     private const int PartPages = 64;

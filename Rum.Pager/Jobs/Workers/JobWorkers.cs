@@ -95,9 +95,10 @@ internal sealed class JobWorkers : IDisposable
         }
         catch (Exception failure) when (failure is CallException or IOException or OutOfMemoryException)
         {
-            string why = failure is OutOfMemoryException
-                ? "the operating system refused a thread (ulimit -u, pids.max)"
-                : failure.Message;
+            string why =
+                failure is OutOfMemoryException
+                    ? "the operating system refused a thread (ulimit -u, pids.max)"
+                    : failure.Message;
             say($"rum: paging may be slower, because another worker cannot be started: {why}");
         }
     }

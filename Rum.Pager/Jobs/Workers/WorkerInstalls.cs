@@ -38,7 +38,7 @@ internal sealed unsafe class WorkerInstalls(WorkerPool workers, IInstallTarget t
     /// <summary>Whether a worker may still use the process's descriptor.</summary>
     internal bool IsPending => Array.Exists(_runs, static run => run is { IsPending: true });
 
-    /// <summary>As <see cref="IProcessMemory.TryBeginInstall"/>. The table must have all changes that were read.</summary>
+    /// <summary>As <see cref="IProcessMemory.TryBeginInstall"/>. The table must be up to date.</summary>
     internal bool TryBegin(long page, byte* images, int count, int ticket, int node)
     {
         int index = (int)ulong.TrailingZeroCount(~_begun);
@@ -69,7 +69,7 @@ internal sealed unsafe class WorkerInstalls(WorkerPool workers, IInstallTarget t
         return _begun != before;
     }
 
-    /// <summary>Lets no worker enter until <see cref="Resume"/>. False: one is inside, and will wake the pager.</summary>
+    /// <summary>Lets no worker enter until <see cref="Resume"/>. False: one is inside, and wakes the pager.</summary>
     internal bool TryPause() => IsEmpty || (Interlocked.Or(ref _gate, Paused) & (Paused - 1)) == 0;
 
     /// <param name="closed">The runs that were begun install no more pages.</param>

@@ -103,7 +103,7 @@ internal sealed unsafe class WorkerTransfers(IPageChannel channel)
         }
     }
 
-    /// <summary>Before the worker sleeps: how many descriptors it must watch, and until when. -1: it must go on.</summary>
+    /// <summary>How many descriptors a sleeping worker must watch, and until when. -1: it must go on.</summary>
     internal int PrepareWait(Span<int> descriptors, out long untilNs)
     {
         lock (_lock)

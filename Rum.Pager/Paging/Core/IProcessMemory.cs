@@ -22,8 +22,8 @@ internal unsafe interface IProcessMemory
     int Install(long page, byte* images, int count);
 
     /// <summary>
-    /// Has a worker or the process do that, if that is cheaper. <see cref="PageReader.EndInstall"/> gets the ticket later,
-    /// but before any change of the mappings that followed the install. Null images stand for zeros.
+    /// Has a worker or the process do that, if that is cheaper. <see cref="PageReader.EndInstall"/> gets the ticket
+    /// later, but before any change of the mappings that followed the install. Null images stand for zeros.
     /// </summary>
     bool TryBeginInstall(long page, byte* images, int count, int ticket) => false;
 

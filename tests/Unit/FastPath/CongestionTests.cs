@@ -184,7 +184,15 @@ public sealed unsafe class CongestionTests : IDisposable
     private void Start(int silos, long delayNs)
     {
         var link = new LinkSettings { DelayNsMin = delayNs, DelayNsMax = delayNs };
-        _cluster = new Cluster(silos, network: new SimulatedNetworkOptions { MaxPayload = 1344, Link = link });
+        // The wire and the silo's buffer hold as many pages as a silo gives credits for.
+        var network = new SimulatedNetworkOptions
+        {
+            MaxPayload = 1344,
+            Link = link,
+            InFlightMax = 2_048 * Fragments,
+            InboxMax = 2_048 * Fragments,
+        };
+        _cluster = new Cluster(silos, network: network);
         for (int page = 0; page < Segments * Run; page++)
             Assert.Equal(PageStatus.Ok, _cluster.Write(Segment(page / Run), page % Run, (byte)(page % Run + 1)));
     }

@@ -13,7 +13,7 @@ public sealed unsafe partial class FrameViewTests
     // Offset and size in bytes. This is the wire format: released programs depend on these numbers.
     private const string Layouts = """
         AnyReply: RequestSlot 48+4, RequestCounter 52+4, Segment 56+8, Status 98+2, Credits 102+2
-        AnyRequest: RequestSlot 48+4, RequestCounter 52+4, Segment 56+8, Engine 102+1
+        AnyRequest: RequestSlot 48+4, RequestCounter 52+4, Segment 56+8, Engine 102+1, ExtraCredits 103+1
         CloneRequest: PageCount 10+2, Segment 56+8, FirstPage 64+8, Version 72+16, SourceSegment 88+8
         ControlFrame: RequestSlot 48+4, RequestCounter 52+4, PartOffset 64+8, LongReplyId 72+8, MessageCrc 80+8,
             Error 98+2

@@ -54,11 +54,7 @@ internal sealed class Survival
                 ? "the loss of any one silo"
                 : $"only the loss of {string.Join(" or ", spare.Select(static it => it.Member.Name))}";
         string[] silent = [.. _status.Members.Where(IsUnresponsive).Select(static it => it.Member.Name)];
-        return (
-                spare.Length == 0
-                    ? "no single loss: every silo holds the only copy of some pages, or is needed for the quorum"
-                    : $"{silos} ({stored}){Machines(spare)}"
-            )
+        return (spare.Length == 0 ? $"no single loss: {WhyAllAreNeeded()}" : $"{silos} ({stored}){Machines(spare)}")
             + Racks()
             + $"; {Council()}"
             + Capacity()
@@ -102,6 +98,11 @@ internal sealed class Survival
 
     private static bool IsUnresponsive(MemberStatus silo) =>
         silo.Member.State == MemberState.Silent || (silo.Member.State != MemberState.Left && silo.SilentMs > 0);
+
+    private string WhyAllAreNeeded() =>
+        _up.All(silo => silo.Alone == 0 && !MayLosePages(silo))
+            ? "every silo is needed for the quorum"
+            : "every silo holds the only copy of some pages, or is needed for the quorum";
 
     // A 0.1 leader counts copies on silos that it misses but has not marked dead yet.
     private bool MayLosePages(MemberStatus silo) =>

@@ -26,6 +26,11 @@ internal static partial class SiloMemberCommands
                 long? wanted = ParseLimit(parsed.GetRequiredValue(size));
                 using CommandCouncil council = options.OpenCouncil(parsed, cancellation);
                 Member silo = (await FindAsync(council, parsed.GetRequiredValue(name))).Member;
+                if (silo.State == MemberState.Silent)
+                    throw new CommandFailedException(
+                        ExitCode.Failed,
+                        $"silo {silo.Name} is marked dead, and a restart ends any limit. Resize it when it is back"
+                    );
                 long bytes = wanted ?? silo.Capacity;
                 await council.DecideAsync(new LimitSilo(silo.Id, bytes));
                 PrintOutcome(

@@ -52,7 +52,7 @@ internal static partial class SiloMemberCommands
                 if (bypasses && !new Survival(status).CanRepairWithout(Find(status, silo.Member.Name)))
                     Console.Error.WriteLine(
                         "rum: warning: the other silos probably lack the capacity to restore its copies, so some pages "
-                            + "will have one copy fewer. Add a silo, or cancel with --undo"
+                            + "will have one copy fewer. Add a silo to restore them"
                     );
                 // An empty silo leaves at once: where the answer was lost, it isn't there any more when it is asked for
                 // again.

@@ -45,6 +45,10 @@ public sealed class ResizeSiloTests
         Assert.Equal(numbers, (await RunAsync(0, "file", "cat", "sparse/numbers")).Trim());
         Assert.True(await writer.EndAsync() == 0, writer.Output);
 
+        await cluster.Silo(1).KillAsync();
+        await RunAsync(0, "silo", "remove", "2");
+        Assert.Contains("is marked dead", await RunAsync(1, "silo", "resize", "2", "10M"));
+
         Task UntilAsync(Func<SiloReport, bool> condition, string what) =>
             Eventually.Async(
                 async () => condition((await cluster.StatusAsync()).Silos[0]),

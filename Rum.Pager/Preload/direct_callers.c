@@ -31,19 +31,37 @@ static int needs_libraries(const Elf64_Dyn *tags)
     return tags->d_tag == DT_NEEDED;
 }
 
+/* Whether it names neither malloc nor operator new. A program with many names is taken for one in C or C++. */
+static int has_own_allocator(const struct dl_phdr_info *program, const Elf64_Dyn *tags)
+{
+    enum { NAMES_BYTES_MAX = 16 << 10 };
+    const char *names = NULL;
+    size_t bytes = 0;
+    for (; tags->d_tag != DT_NULL; tags++) {
+        if (tags->d_tag == DT_STRTAB) names = (const char *)tags->d_un.d_ptr;
+        if (tags->d_tag == DT_STRSZ) bytes = tags->d_un.d_val;
+    }
+    /* Only glibc's loader relocates the address. */
+    if (settings.musl || bytes > NAMES_BYTES_MAX || callers_part_at(program, names) == NULL) return 0;
+    for (size_t at = 0; at < bytes; at += strlen(names + at) + 1)
+        if (strcmp(names + at, "malloc") == 0 || strcmp(names + at, "_Znwm") == 0) return 0;
+    return 1;
+}
+
 /* The program comes first. If it has a C library, Go maps its memory through that, and is paged in any case. */
 static int redirect_program(struct dl_phdr_info *program, size_t size, void *why)
 {
     (void)size;
-    int is_go = 0;
+    int is_direct = 0;
     for (const Elf64_Phdr *part = program->dlpi_phdr; part < program->dlpi_phdr + program->dlpi_phnum; part++) {
         void *start = (void *)(program->dlpi_addr + part->p_vaddr);
         if (part->p_type == PT_DYNAMIC) settings.has_library = needs_libraries(start);
+        if (part->p_type == PT_DYNAMIC) is_direct |= has_own_allocator(program, start);
         if (part->p_type == PT_NOTE && callers_part_at(program, start) != NULL)
-            is_go |= has_note_of_go(start, part->p_memsz);
+            is_direct |= has_note_of_go(start, part->p_memsz);
     }
     struct image image = image_of(program, "/proc/self/exe");
-    const char *failure = is_go || !settings.has_library ? sites_redirect(&image) : NULL;
+    const char *failure = is_direct || !settings.has_library ? sites_redirect(&image) : NULL;
     if (!settings.has_library) *(const char **)why = failure;
     return 1;
 }

@@ -2,6 +2,7 @@
 
 #include <stdint.h>
 #include <string.h>
+#include <sys/syscall.h>
 
 enum { REX = 0x40, REX_B = 1, REX_R = 4, REX_W = 8, RAX = 0, NO_REGISTER = 16, NUMBERS = 512 };
 enum { MOVE_CONSTANT = 0xb8, STORE_CONSTANT = 0xc7, SHORT_JUMP = 0xeb };
@@ -20,6 +21,11 @@ static const char *const wrappers[] = {
     "\x48\x8b\x44\x24\x08",                             /* Go's wrappers that take arguments from the stack */
     "\x48\x8b\x44\x24\x08\x41\x5c",                     /* Go's clone */
 };
+
+/* Free Pascal's wrappers reserve their frame, and then move the number and up to six arguments. */
+static const char pascal_wrapper[] = "\x48\x8d\x64\x24\xf0\x48\x89\xf8\x48\x89\xf7\x48\x89\xd6\x48\x89\xca"
+                                     "\x4d\x89\xc2\x4d\x89\xc8\x4c\x8b\x4d\x10";
+enum { PASCAL_BYTES_MIN = 8 };
 
 /* The bytes of an operand, from its ModRM byte on. 0 if it depends on the instruction's address. */
 static size_t operand_bytes(const unsigned char *operand)
@@ -89,11 +95,16 @@ int instructions_lead(const unsigned char *start, const unsigned char *site, str
 {
     lead->number = ANY_CALL;
     lead->bytes = (size_t)(site - start);
-    if (is_wrapper(start, lead->bytes)) {
+    int is_pascal = lead->bytes >= PASCAL_BYTES_MIN && lead->bytes < sizeof pascal_wrapper
+        && memcmp(pascal_wrapper, start, lead->bytes) == 0;
+    /* It calls mmap through the longest. */
+    lead->allocates = is_pascal && lead->bytes == sizeof pascal_wrapper - 1;
+    if (is_pascal || is_wrapper(start, lead->bytes)) {
         memcpy(lead->code, start, lead->bytes);
         return 1;
     }
     lead->number = decode(start).constant;
+    lead->allocates = lead->number == SYS_mmap || lead->number == SYS_brk;
     lead->bytes = 0;
     if (lead->number >= NUMBERS || may_continue(start)) return 0;
     /* A bit for each register that holds the number. */

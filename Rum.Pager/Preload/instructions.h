@@ -12,6 +12,7 @@ enum { ANY_CALL = -1, LEAD_BYTES_MAX = 48 };
 
 struct lead {
     long number;
+    int allocates; /* the call can give the program memory */
     size_t bytes;
     unsigned char code[LEAD_BYTES_MAX]; /* has the same effect */
 };

@@ -54,7 +54,7 @@ static void redirect(struct stubs *stubs, unsigned char *start, const unsigned c
     emit(stubs, "\xff\xe1\x41\xff\xe3", 0, 0);                  /* jmp *%rcx; 1: jmp *%r11 */
     uint64_t jump = 0xe9 | (uint64_t)distance << 8;
     stubs->failed = !sites_overwrite(start, &jump, JUMP_BYTES);
-    stubs->allocations += lead->number == SYS_mmap || lead->number == SYS_brk;
+    stubs->allocations += lead->allocates;
 }
 
 /* The next bytes that could be a syscall instruction, or the end. It tests eight places at once. */

@@ -17,6 +17,8 @@ internal static class Builds
             ".musl-static" => C("musl-gcc", "-static"),
             ".go-static" => Go("exe"),
             ".go-pie" => Go("pie"),
+            ".pascal-static" => Pascal("STATIC"),
+            ".pascal-dynamic" => Pascal("DYNAMIC"),
             var other => throw new ArgumentException($"there is no build named {other}"),
         };
 
@@ -25,6 +27,20 @@ internal static class Builds
             Needs.Program(compiler);
             string[] usual = ["-std=c11", "-D_GNU_SOURCE", "-DWITHOUT_LIBRUM", "-O1", "-Wall", "-Wextra", "-Werror"];
             return [compiler, .. usual, .. options, $"-I{NativePrograms.Root}/include", "-o", result, source + ".c"];
+        }
+
+        string[] Pascal(string linking)
+        {
+            Needs.Program("fpc");
+            return
+            [
+                "fpc",
+                "-O2",
+                $"-d{linking}",
+                $"-FU{Path.GetDirectoryName(result)}",
+                $"-o{result}",
+                source + ".pas",
+            ];
         }
 
         string[] Go(string mode)

@@ -17,6 +17,14 @@ public sealed class JobKindTests(NativePrograms programs) : IClassFixture<Native
     public void A_Go_program_and_its_child_are_paged(string program) =>
         Assert.Equal((0, "ok rows\n"), Run([("RUM_CACHE", "32M")], [], program));
 
+    [Theory, InlineData("rows.pascal-static"), InlineData("rows.pascal-dynamic")]
+    [Trait("kind", "long")]
+    public void A_Pascal_program_and_its_child_are_paged(string program)
+    {
+        using var group = new LimitedGroup(128 << 20);
+        Assert.Equal((0, "ok rows\n"), Run([], group.Launcher, program));
+    }
+
     [Theory, InlineData("--require"), InlineData("--no-children")]
     public async Task Rum_run_with_options_pages_a_static_program(string option)
     {

@@ -42,15 +42,12 @@ public sealed class JobSimulationTests : IDisposable
 
     [Fact]
     public void A_worker_that_installs_after_a_change_was_read_is_caught() =>
-        Assert.Contains(
-            Range(1, 100),
-            static seed =>
-            {
-                using var scenario = new JobScenario(seed, JobDefect.OpenGate, workers: 1);
-                return Record.Exception(() => scenario.Run(Steps)) is SimulationException { Message: var message }
-                    && message.Contains("instead of", StringComparison.Ordinal);
-            }
-        );
+        Assert.Contains(Range(1, 100), static seed =>
+        {
+            using var scenario = new JobScenario(seed, JobDefect.OpenGate, workers: 1);
+            return Record.Exception(() => scenario.Run(Steps)) is SimulationException { Message: var message }
+                && message.Contains("instead of", StringComparison.Ordinal);
+        });
 
     [Theory]
     [InlineData(false)]

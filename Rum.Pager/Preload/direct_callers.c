@@ -41,8 +41,9 @@ static int has_own_allocator(const struct dl_phdr_info *program, const Elf64_Dyn
         if (tags->d_tag == DT_STRTAB) names = (const char *)tags->d_un.d_ptr;
         if (tags->d_tag == DT_STRSZ) bytes = tags->d_un.d_val;
     }
+    if (names == NULL || bytes > NAMES_BYTES_MAX) return 0;
     /* Only glibc's loader relocates the address. */
-    if (settings.musl || bytes > NAMES_BYTES_MAX || callers_part_at(program, names) == NULL) return 0;
+    if (settings.musl || callers_part_at(program, names) == NULL) return 0;
     for (size_t at = 0; at < bytes; at += strlen(names + at) + 1)
         if (strcmp(names + at, "malloc") == 0 || strcmp(names + at, "_Znwm") == 0) return 0;
     return 1;

@@ -21,7 +21,7 @@ public sealed class JobKindTests(NativePrograms programs) : IClassFixture<Native
     [Trait("kind", "long")]
     public void A_Pascal_program_and_its_child_are_paged(string program)
     {
-        using var group = new LimitedGroup(128 << 20);
+        using var group = new LimitedGroup(64 << 20);
         Assert.Equal((0, "ok rows\n"), Run([], group.Launcher, program));
     }
 

@@ -4,7 +4,7 @@ program rows;
 {$ifdef DYNAMIC}{$linklib c}{$endif}
 uses {$ifdef DYNAMIC} cthreads, {$endif} baseunix;
 
-const Count = 160000;
+const Count = 50000;
 var
   lines: array of string;
   i, status: longint;

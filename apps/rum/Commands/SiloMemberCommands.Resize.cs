@@ -25,11 +25,12 @@ internal static partial class SiloMemberCommands
             {
                 long? wanted = ParseLimit(parsed.GetRequiredValue(size));
                 using CommandCouncil council = options.OpenCouncil(parsed, cancellation);
-                Member silo = (await FindAsync(council, parsed.GetRequiredValue(name))).Member;
-                if (silo.State == MemberState.Silent)
+                MemberStatus found = await FindAsync(council, parsed.GetRequiredValue(name));
+                Member silo = found.Member;
+                if (silo.State == MemberState.Silent || (silo.State != MemberState.Left && found.SilentMs > 0))
                     throw new CommandFailedException(
                         ExitCode.Failed,
-                        $"silo {silo.Name} is marked dead, and a restart ends any limit. Resize it when it is back"
+                        $"silo {silo.Name} is unresponsive, and a restart ends any limit. Resize it when it is back"
                     );
                 long bytes = wanted ?? silo.Capacity;
                 await council.DecideAsync(new LimitSilo(silo.Id, bytes));

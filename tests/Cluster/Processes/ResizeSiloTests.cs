@@ -46,8 +46,12 @@ public sealed class ResizeSiloTests
         Assert.True(await writer.EndAsync() == 0, writer.Output);
 
         await cluster.Silo(1).KillAsync();
-        await RunAsync(0, "silo", "remove", "2");
-        Assert.Contains("is marked dead", await RunAsync(1, "silo", "resize", "2", "10M"));
+        await Eventually.Async(
+            async () => (await cluster.StatusAsync()).Silos[1].State == "silent",
+            "the killed silo is missed",
+            () => cluster.Silo(0).Said
+        );
+        Assert.Contains("is unresponsive", await RunAsync(1, "silo", "resize", "2", "10M"));
 
         Task UntilAsync(Func<SiloReport, bool> condition, string what) =>
             Eventually.Async(

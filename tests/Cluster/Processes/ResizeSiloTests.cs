@@ -45,13 +45,15 @@ public sealed class ResizeSiloTests
         Assert.Equal(numbers, (await RunAsync(0, "file", "cat", "sparse/numbers")).Trim());
         Assert.True(await writer.EndAsync() == 0, writer.Output);
 
+        // The silos get their numbers in the order in which they join.
+        string killed = cluster.Address(1).ToString();
         await cluster.Silo(1).KillAsync();
         await Eventually.Async(
-            async () => (await cluster.StatusAsync()).Silos[1].State == "silent",
+            async () => (await cluster.StatusAsync()).Silos.Single(it => it.Name == killed).State == "silent",
             "the killed silo is missed",
             () => cluster.Silo(0).Said
         );
-        Assert.Contains("is unresponsive", await RunAsync(1, "silo", "resize", "2", "10M"));
+        Assert.Contains("is unresponsive", await RunAsync(1, "silo", "resize", killed, "10M"));
 
         Task UntilAsync(Func<SiloReport, bool> condition, string what) =>
             Eventually.Async(

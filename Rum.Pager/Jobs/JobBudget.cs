@@ -106,8 +106,8 @@ internal sealed class JobBudget(
             engine.Core.Counts.WaitedNs,
             nowNs
         );
-        engine.Core.Evictor.Shed(Math.Min(pages, engine.Slots.Free));
-        engine.Core.Evictor.Unstick();
+        engine.Evictor.Shed(Math.Min(pages, engine.Slots.Free));
+        engine.Evictor.Unstick();
     }
 
     /// <summary>Observes the cgroups of a process that has joined.</summary>

@@ -118,7 +118,7 @@ internal sealed class JobPager : IDisposable
         _workers?.TakeNews();
         if (_engine.Workers.Active > 0)
             _processes.ForEach(static process => process.HashBatch());
-        bool advanced = _engine.Core.Evictor.Finish(nowNs);
+        bool advanced = _engine.Evictor.Finish(nowNs);
         foreach (JobProcess process in _processes)
         {
             advanced |= process.Installs.Finish(_engine.Core.Reader);
@@ -141,7 +141,7 @@ internal sealed class JobPager : IDisposable
             advanced |= _engine.Step(nowNs) | _roomWait.Step(nowNs);
             _members.Submit();
             _advancedNs = advanced ? nowNs : _advancedNs;
-            advanced |= _budget.MeasureIfDue(nowNs) && _engine.Core.Evictor.IsDue;
+            advanced |= _budget.MeasureIfDue(nowNs) && _engine.Evictor.IsDue;
         }
         if (nowNs < _checkNs)
             return advanced;

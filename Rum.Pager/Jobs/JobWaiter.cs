@@ -52,7 +52,7 @@ internal sealed class JobWaiter(JobEngine engine, JobMembers members, JobWorkers
             bool looks = turn % PollsPerLook == 0 || engine.Core.Reader.Count != 1;
             if (members.HasFinished || workers?.TakeNews() == true || looks && members.Poll(0))
                 return true;
-            if ((_yields > 0 || nowNs - startNs >= AloneNs || engine.Core.Evictor.Moving > 0) && Yield() > SpinNs)
+            if ((_yields > 0 || nowNs - startNs >= AloneNs || engine.Evictor.Moving > 0) && Yield() > SpinNs)
                 return true;
         }
         return false;
@@ -95,7 +95,7 @@ internal sealed class JobWaiter(JobEngine engine, JobMembers members, JobWorkers
         long tookNs = MonotonicClock.NowNs - beforeNs;
         _yields = tookNs > YieldTakenNs ? YieldsAfterTaken : Math.Max(_yields - 1, 0);
         // A mover's batch may take that long too, but not a whole time slice.
-        if (tookNs > (engine.Core.Evictor.Moving == 0 ? YieldLongNs : HoldOffNs / 2))
+        if (tookNs > (engine.Evictor.Moving == 0 ? YieldLongNs : HoldOffNs / 2))
             _holdOffUntilNs = beforeNs + tookNs + Math.Max(HoldOffNs, Math.Min(8 * tookNs, 16 * HoldOffNs));
         return tookNs;
     }

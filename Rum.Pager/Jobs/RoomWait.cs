@@ -35,10 +35,9 @@ internal sealed class RoomWait(
             (_reportNs, _hasGivenUp) = (SecondNs, false);
         }
         // Writes report their own waits. Those that lack a slot do not.
-        bool lacksSlots = engine.Slots.Free < Math.Max(engine.Core.Evictor.Moving, 1),
+        bool lacksSlots = engine.Slots.Free < Math.Max(engine.Evictor.Moving, 1),
             waits =
-                engine.Core.Faults.Waiting > 0 && engine.Room.Available <= 0
-                || lacksSlots && engine.Core.Evictor.Moving > 0;
+                engine.Core.Faults.Waiting > 0 && engine.Room.Available <= 0 || lacksSlots && engine.Evictor.Moving > 0;
         if (!waits || _evictions != engine.Core.Counts.Evictions || !lacksSlots && !engine.Core.Writer.IsIdle)
         {
             (_sinceNs, _evictions) = (nowNs, engine.Core.Counts.Evictions);
@@ -48,14 +47,14 @@ internal sealed class RoomWait(
             return false;
         bool helps = engine.Room.Available <= 0;
         engine.Room.Overdraw(OverdraftPages);
-        engine.Core.Evictor.Unstick();
+        engine.Evictor.Unstick();
         reports.Overdrawn();
         return helps;
     }
 
     // All pages are pinned, or the processes that have pages are forking or stopped.
     private bool GivesUpOnProcesses(long waitedNs) =>
-        engine.Core.Evictor.IsStuck || waitedNs > (engine.Core.Evictor.Moving > 0 ? BatchNs : ProcessNs);
+        engine.Evictor.IsStuck || waitedNs > (engine.Core.Evictor.Moving > 0 ? BatchNs : ProcessNs);
 
     private bool GivesUpOnSilos(long waitedNs)
     {

@@ -28,6 +28,7 @@ internal sealed class JobEngine : IDisposable
             Writes = JobRoom.Writes,
             WritesPerSilo = JobRoom.Writes,
             Successors = 1 << 15,
+            NewEvictor = static parts => new JobEvictor(parts),
             WindowPages = trace is null ? PageBlock.Pages : 0,
             Trace = trace,
         };
@@ -37,6 +38,8 @@ internal sealed class JobEngine : IDisposable
     }
 
     internal PagerCore Core { get; }
+
+    internal JobEvictor Evictor => (JobEvictor)Core.Evictor;
 
     internal JobRoom Room { get; } = new();
 

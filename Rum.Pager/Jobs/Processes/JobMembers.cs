@@ -65,7 +65,7 @@ internal sealed unsafe class JobMembers
 
     /// <summary>Whether a mover has finished a batch or an install, or waits for an answer.</summary>
     internal bool HasFinished =>
-        _engine.Core.Evictor.HasFinished
+        _engine.Evictor.HasFinished
         || _processes.Exists(static process => process.Installs.HasFinished || process.AsksForPins);
 
     /// <inheritdoc cref="ControlArea.Submit"/>

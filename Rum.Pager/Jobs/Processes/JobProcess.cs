@@ -134,6 +134,8 @@ internal sealed unsafe class JobProcess : IProcessMemory, IDisposable
 
     public bool HasMoved => Control.Batch == BatchState.Moved && !_hashes.IsPending;
 
+    public bool FillsBlocks => true;
+
     /// <summary>Whether a batch waits because a signal has stopped the process, and with it the mover.</summary>
     internal bool IsStopped { get; private set; }
 

@@ -13,6 +13,7 @@ internal sealed unsafe class FlushCommands(
     SegmentBacking backing,
     PageRemover remover,
     PagerCore core,
+    RegionEvictor evictor,
     PageHash hash
 )
 {
@@ -140,7 +141,7 @@ internal sealed unsafe class FlushCommands(
             }
 
             if (count > 0)
-                core.Evictor.EvictNow(region.Space, count, mapper.NowNs);
+                evictor.EvictNow(region.Space, count, mapper.NowNs);
             if (command.Cursor == first)
                 return false;
         }

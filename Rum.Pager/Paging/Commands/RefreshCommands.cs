@@ -10,7 +10,7 @@ namespace Rum.Pager.Paging;
 /// A page that is held or pinned is drained: it takes no new holds or pins, which could overlap for ever. But a thread
 /// may need another before it ends the one that it has. So draining pauses, at intervals that double.
 /// </remarks>
-internal sealed class RefreshCommands(IPageMapper mapper, PagerCore core)
+internal sealed class RefreshCommands(IPageMapper mapper, PagerCore core, RegionEvictor evictor)
 {
     /// <summary>The refresh fails with SegmentBusy if one page stays pinned for so long.</summary>
     internal const long PinWaitNs = 5_000_000_000;
@@ -66,7 +66,7 @@ internal sealed class RefreshCommands(IPageMapper mapper, PagerCore core)
             }
 
             if (count > 0)
-                core.Evictor.EvictNow(region.Space, count, mapper.NowNs);
+                evictor.EvictNow(region.Space, count, mapper.NowNs);
             if ((page = region.Table.NextLocal(page, stop)) < stop)
                 return page;
         }

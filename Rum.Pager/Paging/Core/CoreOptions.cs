@@ -18,11 +18,7 @@ internal sealed record CoreOptions
     /// <summary>How many pages the prefetcher remembers a successor for; a power of two.</summary>
     internal required int Successors { get; init; }
 
-    /// <summary>
-    /// Whether the address spaces are this process's. A batch then ends within its call, and a page that is being
-    /// written keeps its room.
-    /// </summary>
-    internal bool IsInProcess { get; init; }
+    internal required Func<EvictorParts, BatchEvictor> NewEvictor { get; init; }
 
     /// <summary>Eviction begins when so many pages of the reserve are missing.</summary>
     internal int EvictionBatch { get; init; } = 1;

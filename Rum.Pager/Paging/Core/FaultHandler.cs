@@ -39,10 +39,9 @@ internal sealed unsafe class FaultHandler(
     private int Wanted =>
         (int)Math.Max(Math.Min(room.Size / CachePart, Math.Min(options.WindowPages, PageBlock.Pages)), 1);
 
-    // Another process frees room in large batches, and waiting for one costs less than many small fetches.
     private int Most =>
         room.Available >= Wanted ? Wanted
-        : !options.IsInProcess && evictor.ExpectsRoom ? 0
+        : evictor.IsWorthAwaiting ? 0
         : (int)room.Available;
 
     /// <summary>
@@ -176,7 +175,7 @@ internal sealed unsafe class FaultHandler(
             FillAhead(space, pages);
         counts.BroughtAhead += pages.Count;
         // Another process fills new blocks itself, and is woken once for two of them.
-        _effort += place == PagePlace.None && !options.IsInProcess ? pages.Count / 4 : pages.Count;
+        _effort += place == PagePlace.None && space.Memory.FillsBlocks ? pages.Count / 4 : pages.Count;
         if (space.Table.BlockOf(pages.First) is var block && block != null)
             policy.ScanReached(block, place == PagePlace.Remote ? pages.Count : 0);
         return true;
@@ -305,7 +304,7 @@ internal sealed unsafe class FaultHandler(
     {
         // Until then it takes every second block, so that two CPUs allocate pages.
         bool isOwnTurn = room.Free > 2 * evictor.Target && (pages.First & PageBlock.Pages) == 0;
-        if (options.IsInProcess || pages.Bits == 0 || isOwnTurn || reader.Channel is null)
+        if (!space.Memory.FillsBlocks || pages.Bits == 0 || isOwnTurn || reader.Channel is null)
         {
             FillZeros(space, pages);
             return;

@@ -18,6 +18,9 @@ internal unsafe interface IProcessMemory
     /// <summary>Whether the outcomes of the batch are there.</summary>
     bool HasMoved { get; }
 
+    /// <summary>Whether the process can fill new blocks itself, by <see cref="TryBeginInstall"/>.</summary>
+    bool FillsBlocks => false;
+
     /// <summary>Maps frames at missing pages of one mapping, and wakes their threads. Returns how many.</summary>
     int Install(long page, byte* images, int count);
 

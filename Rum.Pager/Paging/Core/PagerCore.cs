@@ -5,7 +5,8 @@ namespace Rum.Pager.Paging;
 /// <summary>
 /// The pager of the library and of <c>rum run</c>: faults, prefetching, eviction and write-back. It has no thread,
 /// makes no system call and allocates nothing, so the simulator runs it too. What differs between its uses is behind
-/// <see cref="IProcessMemory"/> with its <see cref="CacheRoom"/>, and <see cref="Backing"/>.
+/// <see cref="IProcessMemory"/> with its <see cref="CacheRoom"/> and <see cref="BatchEvictor"/>, and
+/// <see cref="Backing"/>.
 /// </summary>
 internal sealed unsafe class PagerCore : IDisposable
 {
@@ -16,18 +17,17 @@ internal sealed unsafe class PagerCore : IDisposable
     private readonly EvictionPolicy _policy;
     private readonly FetchLimits _limits;
     private readonly ScanTable _scans;
-    private readonly bool _isInProcess;
 
     internal PagerCore(CacheRoom room, Backing backing, CoreOptions options)
     {
-        (_room, _backing, _isInProcess) = (room, backing, options.IsInProcess);
+        (_room, _backing) = (room, backing);
         _policy = new(_queues, room);
         _limits = new(room);
         _scans = new(_policy, room, _limits);
         Counts = new(options.ClockNs, _policy.Distances);
         Writer = new(backing, room, options);
         Reader = new(_policy, backing, room, _limits, Writer, Counts, options.GoneTimeoutNs);
-        Evictor = new(_policy, room, backing, Writer, Counts, options);
+        Evictor = options.NewEvictor(new(_policy, room, backing, Writer, Counts, options));
         Faults = new(room, _policy, _scans, _limits, Reader, Evictor, Counts, options);
     }
 
@@ -88,8 +88,8 @@ internal sealed unsafe class PagerCore : IDisposable
         _scans.Forget(space, first, end);
 
     /// <summary>
-    /// Advances everything but the finished batches of other processes (<see cref="BatchEvictor.Finish"/>), and returns
-    /// whether anything did. <paramref name="wantsRoom"/>: the owner has work that may be waiting for room.
+    /// Advances everything but the finished batches of other processes, and returns whether anything did.
+    /// <paramref name="wantsRoom"/>: the owner has work that may be waiting for room.
     /// </summary>
     internal bool Step(long nowNs, bool wantsRoom = false)
     {
@@ -105,14 +105,13 @@ internal sealed unsafe class PagerCore : IDisposable
             advanced = true;
             channel.Submit();
             // New blocks need no answer, and go to their process together with the next batch.
-            if (!_isInProcess)
-                Reader.Advance(nowNs);
+            Reader.Advance(nowNs);
         }
 
         if (Evictor is { IsDue: true, IsStuck: false })
         {
             // A page that has arrived does not wait for an eviction.
-            if (_isInProcess && Reader.Waiting > 0)
+            if (Reader.Waiting > 0)
                 advanced |= Receive(nowNs);
             advanced |= Evictor.TryBegin(wantsRoom || Faults.Waiting > 0, nowNs);
         }

@@ -37,7 +37,7 @@ public sealed partial class PagerEngine
             Writes = writes,
             WritesPerSilo = writes / 2,
             Successors = (int)BitOperations.RoundUpToPowerOf2((uint)Math.Min(4L * pages, 1 << 20)),
-            IsInProcess = true,
+            NewEvictor = static parts => new RegionEvictor(parts),
             EvictionBatch = options.EvictionBatch,
             WindowPages = options.WindowPages,
             Neighbors = options.Neighbours,
@@ -45,6 +45,7 @@ public sealed partial class PagerEngine
             Trace = options.PageTrace,
         };
         _core = new(_cache, backing, coreOptions) { Channel = channel, Counts = { Samples = options.FaultSamples } };
+        var evictor = (RegionEvictor)_core.Evictor;
         Pins = new(Regions, _cache, _core, pages, options.Pins ?? new PinCounts());
         var remover = new PageRemover(mapper, _cache, backing, _core.Writer, hash);
         _opener = new(mapper, Regions, _cache, Pins, remover, _core);
@@ -52,7 +53,7 @@ public sealed partial class PagerEngine
         _waits = new(_core, _cache, events, options);
         var trims = new TrimTable(channel, mapper, events, Regions, _alarm);
         var mapping = new MapCommands(mapper, channel, options, _opener);
-        var flushing = new FlushCommands(mapper, Regions, _cache, backing, remover, _core, hash);
+        var flushing = new FlushCommands(mapper, Regions, _cache, backing, remover, _core, evictor, hash);
         _commands = new(
             mapper,
             channel,
@@ -72,9 +73,9 @@ public sealed partial class PagerEngine
             new DiscardCommands(mapper, _cache, backing, trims, _core),
             new PinCommands(mapper, Pins, _core),
             new CloneCommands(channel, trims, flushing, mapping),
-            new RefreshCommands(mapper, _core)
+            new RefreshCommands(mapper, _core, evictor)
         );
-        Share = new(channel, options.Lanes, Regions, _cache, backing, Pins, _opener, _commands, _core, mapper);
+        Share = new(channel, options.Lanes, Regions, _cache, backing, Pins, _opener, _commands, _core, evictor, mapper);
         _core.OtherEnded += _commands.Answered;
         _core.Reader.GaveUp += (space, trouble) =>
         {

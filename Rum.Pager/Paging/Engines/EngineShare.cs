@@ -16,6 +16,7 @@ internal sealed class EngineShare(
     RegionOpener opener,
     CommandRunner commands,
     PagerCore core,
+    RegionEvictor evictor,
     IPageMapper mapper
 )
 {
@@ -39,7 +40,7 @@ internal sealed class EngineShare(
 
     private int Share => (int)cache.Size;
 
-    private int Unused => (int)cache.Free - core.Evictor.Target;
+    private int Unused => (int)cache.Free - evictor.Target;
 
     private RegionTable Regions => regions;
 
@@ -70,8 +71,8 @@ internal sealed class EngineShare(
         wanted = Math.Min(wanted, Share - _pagesMin);
         // An idle engine would otherwise never take the acknowledgments that free its frames.
         core.Receive(mapper.NowNs);
-        core.Evictor.Expect(0);
-        core.Evictor.Free(Math.Min(wanted, Unused + EvictionsPerCallMax), mapper.NowNs);
+        evictor.Expect(0);
+        evictor.Free(Math.Min(wanted, Unused + EvictionsPerCallMax), mapper.NowNs);
         int pages = Math.Max(Math.Min(wanted, Unused), 0);
         cache.Resize(-pages);
         return pages;

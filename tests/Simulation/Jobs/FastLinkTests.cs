@@ -65,7 +65,7 @@ public sealed class FastLinkTests(ITestOutputHelper output)
                 while (page < end && process.TryTouch(SimulatedJobProcess.First + page, stores ? (ulong)~page : null))
                     page++;
                 process.Move(random);
-                engine.Core.Evictor.Finish(network.NowNs);
+                engine.Evictor.Finish(network.NowNs);
                 process.Report(network.NowNs);
                 engine.Room.Set(process.Space.Table.Local, CachePages - process.Space.Table.Local);
                 engine.Step(network.NowNs);

@@ -61,7 +61,7 @@ internal sealed class SimulatedJob : IDisposable
             Engine.Slots.Add(Silos.Allocate(SegmentPages), SegmentPages);
         Processes.ForEach(static process => process.HashBatch());
         StepWorkers();
-        Engine.Core.Evictor.Finish(_nowNs);
+        Engine.Evictor.Finish(_nowNs);
         long local = 0;
         foreach (SimulatedJobProcess process in Processes)
         {
@@ -91,7 +91,7 @@ internal sealed class SimulatedJob : IDisposable
         RunUntil(
             () =>
                 Engine is { Core: { Reader.Count: 0, Writer.IsIdle: true, Evictor.Moving: 0 }, IsFreeingSlots: false }
-                && (!Engine.Core.Evictor.IsDue || Engine.Room.Local == 0)
+                && (!Engine.Evictor.IsDue || Engine.Room.Local == 0)
                 && !Processes.Exists(static process => process.IsChanging),
             "the engine to become idle"
         );

@@ -54,6 +54,8 @@ internal sealed unsafe class SimulatedJobProcess : IProcessMemory, IInstallTarge
 
     public bool HasMoved => _hasMoved && !_hashes.IsPending;
 
+    public bool FillsBlocks => true;
+
     public WorkerInstalls WorkerInstalls { get; }
 
     public bool HasTasks => WorkerInstalls.IsPending || _hashes.IsPending;

@@ -32,7 +32,7 @@ for group in "$@"; do
         s3) OPTIONAL+=(s3cmd awscli) ;;
         s3-peer) OPTIONAL+=(radosgw ceph-mon ceph-osd python3 curl) ;;
         systems) OPTIONAL+=(mmdebstrap iproute2 systemd udev) ;;
-        lint) OPTIONAL+=(shellcheck clang-tidy flake8 nodejs npm liblua5.4-dev) ;;
+        lint) OPTIONAL+=(shellcheck clang-tidy flake8 jq nodejs npm liblua5.4-dev) ;;
         lua) OPTIONAL+=(lua5.4 liblua5.4-dev) ;;
         monitoring) OPTIONAL+=(prometheus jq curl) ;;
         tests) OPTIONAL+=(default-jdk-headless golang-go fp-compiler musl-tools sqlite3 lua5.4 liblua5.4-dev xz-utils python3 s3cmd awscli python3-boto3 nodejs npm chromium redis-server postgresql libdpdk-dev dpdk iproute2 ethtool nftables python3-redis redis-tools prometheus-redis-exporter curl libnbd-bin qemu-utils fio git python3-cryptography-vectors) ;;

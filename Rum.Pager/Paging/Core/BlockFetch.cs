@@ -30,7 +30,10 @@ internal struct BlockFetch
     internal ulong Wanted,
         Touched;
 
-    /// <summary>When the first of those began to wait.</summary>
+    /// <summary>The page that is asked for and installed before the others, if there is one.</summary>
+    internal ulong Lead;
+
+    /// <summary>When the first wanted page began to wait.</summary>
     internal long SinceNs;
 
     internal long RetryNs,

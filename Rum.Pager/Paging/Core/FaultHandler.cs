@@ -231,7 +231,7 @@ internal sealed unsafe class FaultHandler(
             return false;
         PageUse use = touches && most > 1 ? space.Memory.UseOf(fault.Page, fault.Offset) : new(fault.Page);
         PageSet pages = _readAhead.ForRemote(space, use, most, out bool isScattered);
-        reader.Begin(space, pages, touches ? PageSet.Of(fault.Page).Bits : 0, fault.SinceNs);
+        reader.Begin(space, pages, touches ? PageSet.Of(fault.Page).Bits : 0, fault.SinceNs, leads: isScattered);
         int count = pages.Count;
         if (isScattered && touches && options.WindowPages > 0)
         {

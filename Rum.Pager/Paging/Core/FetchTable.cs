@@ -30,7 +30,7 @@ internal sealed class FetchTable
         ref BlockFetch fetch = ref _fetches[index];
         (fetch.Space, fetch.First, fetch.Pages, fetch.Pending) = (space, pages.First, pages.Bits, pages.Bits);
         (fetch.Use, fetch.RetryNs, fetch.Status) = (fetch.Use % int.MaxValue + 1, 0, default);
-        fetch.Failed = fetch.Zeros = fetch.Offered = fetch.Touched = 0;
+        fetch.Failed = fetch.Zeros = fetch.Offered = fetch.Touched = fetch.Lead = 0;
         return index;
     }
 

@@ -17,6 +17,9 @@ internal sealed unsafe partial class PageReader(
 {
     private const int SmallPages = 8;
 
+    // Waiting for so many pages costs less than a request and an install of its own for the one that faulted.
+    private const int WaitedPagesMax = 4;
+
     // A page that is waited for is installed without the others when their answers have paused for so long. On
     // a busy machine, shorter pauses are usual without any loss.
     private const long GapNs = 2_000_000;
@@ -51,7 +54,8 @@ internal sealed unsafe partial class PageReader(
             : Math.Clamp(limits.Ahead - room.Loading, 0, PageBlock.Pages);
 
     /// <summary>Brings pages that have room, all remote or all new. A fault waits for those in the mask.</summary>
-    internal int Begin(AddressSpace space, PageSet pages, ulong touched = 0, long sinceNs = 0)
+    /// <param name="leads">The program can go on with that page alone, so it does not wait for many others.</param>
+    internal int Begin(AddressSpace space, PageSet pages, ulong touched = 0, long sinceNs = 0, bool leads = false)
     {
         int index = _fetches.Take(space, pages),
             left = pages.Count,
@@ -78,6 +82,12 @@ internal sealed unsafe partial class PageReader(
 
         room.Loading += pages.Count;
         Want(ref fetch, touched, touched, sinceNs);
+        if (leads && pages.Count > WaitedPagesMax)
+        {
+            Ask(ref fetch, index, fetch.Lead = touched);
+            Channel!.Submit();
+        }
+
         Ask(ref fetch, index);
         if (fetch.Asked != fetch.Pending)
             _fetches.MakeDue(index);
@@ -172,7 +182,7 @@ internal sealed unsafe partial class PageReader(
         else if (fetch.Unasked != 0)
             NextNs = Math.Min(NextNs, fetch.RetryNs);
         bool isAwaited = (fetch.Answered & fetch.Wanted) != 0;
-        if (fetch.Asked != 0 && isAwaited && nowNs < fetch.AnsweredNs + GapNs)
+        if (fetch.Asked != 0 && isAwaited && (fetch.Answered & fetch.Lead) == 0 && nowNs < fetch.AnsweredNs + GapNs)
         {
             NextNs = Math.Min(NextNs, fetch.AnsweredNs + GapNs);
             return false;
@@ -184,13 +194,13 @@ internal sealed unsafe partial class PageReader(
         return true;
     }
 
-    private void Ask(ref BlockFetch fetch, int index)
+    private void Ask(ref BlockFetch fetch, int index, ulong pages = ulong.MaxValue)
     {
         IPageChannel channel = Channel!;
-        for (int most = PageBlock.Pages; fetch.Unasked != 0 && most > 0; )
+        for (int most = PageBlock.Pages; most > 0 && (fetch.Unasked & pages) is not 0 and var left; )
         {
-            int i = BitOperations.TrailingZeroCount(fetch.Unasked),
-                run = Math.Min(RunOf(fetch, fetch.Unasked, i), most),
+            int i = BitOperations.TrailingZeroCount(left),
+                run = Math.Min(RunOf(fetch, left, i), most),
                 count = 1;
             while (count < run && backing.Follows(fetch.At[i + count - 1].Slot, fetch.At[i + count].Slot))
                 count++;

@@ -20,6 +20,38 @@ public sealed class FetchTests : IDisposable
     }
 
     [Fact]
+    public void A_scattered_fault_is_asked_for_first_and_does_not_wait_for_its_many_neighbors()
+    {
+        using var pager = new ScriptedPager(prefetches: true);
+        List<(long Page, int Count, ulong Cookie)> reads = pager.Channel.Reads;
+        // Each fault in the block doubles the pages that come with the next.
+        int[] neighbors = [];
+        foreach (int page in (int[])[1, 13, 29, 45, 58])
+        {
+            int first = reads.Count;
+            pager.Touch(page);
+            (int Read, int Page)[] asked =
+            [
+                .. from read in Enumerable.Range(first, reads.Count - first)
+                from one in Enumerable.Range((int)reads[read].Page, reads[read].Count)
+                select (read, one),
+            ];
+            if (asked.Length > 4)
+            {
+                neighbors = [.. asked[1..].Select(static it => it.Page)];
+                Assert.Equal((page, 1), (reads[first].Page, reads[first].Count));
+                pager.Answer(first, page);
+                Assert.Equal(page, pager.FirstOf(page));
+                Assert.DoesNotContain(neighbors, it => pager.IsMapped(it));
+                asked = asked[1..];
+            }
+            Array.ForEach(asked, it => pager.Answer(it.Read, it.Page));
+        }
+        Assert.NotEmpty(neighbors);
+        Assert.All(neighbors, it => Assert.Equal(it, pager.FirstOf(it)));
+    }
+
+    [Fact]
     public void A_fetch_waits_for_room_in_the_channel()
     {
         _pager.Channel.IsFull = true;

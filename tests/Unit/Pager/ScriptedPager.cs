@@ -13,18 +13,19 @@ internal sealed unsafe class ScriptedPager : IPagerEvents, IDisposable
 
     private readonly nint _start;
 
-    public ScriptedPager(bool moves = true, bool readOnly = false)
+    public ScriptedPager(bool moves = true, bool readOnly = false, bool prefetches = false)
     {
-        Memory = new(CachePages) { Moves = moves };
+        int cachePages = prefetches ? 128 * CachePages : CachePages;
+        Memory = new(cachePages) { Moves = moves };
         Engine = new(
             Memory,
             Channel,
             this,
             new()
             {
-                CachePages = CachePages,
+                CachePages = cachePages,
                 FaultTimeoutNs = FaultTimeoutNs,
-                WindowPages = 0,
+                WindowPages = prefetches ? PageBlock.Pages : 0,
             }
         );
         var segment = new SegmentHandle(new SegmentId(1), 1, default, default);

@@ -25,6 +25,9 @@ internal sealed unsafe class EvictionPolicy(BlockQueues queues, CacheRoom room)
         DemandLives = 6,
         LivesPerHeat = 3;
 
+    // Each probe in a row that faults doubles the turns until the next, so many times.
+    private const int HitsMax = 3;
+
     private const int ScanCachePagesMin = 32 * PageBlock.Pages;
 
     // Evictions are dated in ticks. A page that returns within SoonTicks gains heat.
@@ -129,7 +132,7 @@ internal sealed unsafe class EvictionPolicy(BlockQueues queues, CacheRoom room)
                 return count;
             Leave(table, victims[count++] = page, _tick);
             resident &= ~(1UL << (int)page);
-            (block->Order, block->Probe) = (0, 0);
+            (block->Order, block->Probe, block->Hits) = (0, 0, 0);
         }
         foreach (long page in new PageSet(block->First, resident))
         {
@@ -185,7 +188,8 @@ internal sealed unsafe class EvictionPolicy(BlockQueues queues, CacheRoom room)
         PageTable table = block->Space.Table;
         ulong pages = block->Resident | 1UL << (block->Probe - 1);
         foreach (long page in new PageSet(block->First, byScan ? 0 : pages))
-            table[page] = table[page].WithLives(Math.Max(table[page].Lives, ProbeLives));
+            table[page] = table[page].WithLives(Math.Max(table[page].Lives, ProbeLives << block->Hits));
+        block->Hits = (byte)(byScan ? 0 : Math.Min(block->Hits + 1, HitsMax));
         ScanReached(block, fetched: 0);
         if (byScan)
             ScanPassed(block);

@@ -38,6 +38,9 @@ internal unsafe struct PageBlock
     /// <summary>One more than the offset of the page that was evicted to detect its next use; 0: none.</summary>
     internal byte Probe;
 
+    /// <summary>How many of its probes in a row have faulted outside a scan.</summary>
+    internal byte Hits;
+
     /// <summary>Whether the page that last left it had to be written.</summary>
     internal bool WasDirty;
 

@@ -49,6 +49,24 @@ public sealed partial class PagerEngineTests
     }
 
     [Fact]
+    public void Blocks_whose_probes_keep_faulting_are_probed_less_often()
+    {
+        const int Hot = LoopCache * 3 / 4,
+            Pages = 24 * LoopCache;
+        nint at = Start(LoopCache, Pages);
+        var random = new Random(1);
+        int misses = 0;
+        for (int page = 0; page < Pages; page++)
+        {
+            Store(at, page);
+            TouchAll(at, Enumerable.Range(0, 24).Select(_ => random.Next(Math.Min(page + 1, Hot))), out long faults);
+            misses += page < Pages / 2 ? 0 : (int)faults;
+        }
+        // With a probe at every second turn, there are about 4,600.
+        Assert.InRange(misses, 1, 3800);
+    }
+
+    [Fact]
     public void A_successor_comes_with_its_block()
     {
         const int Blocks = 2 * LoopCache;

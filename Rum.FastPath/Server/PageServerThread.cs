@@ -13,7 +13,7 @@ namespace Rum.FastPath.Server;
 /// </summary>
 public sealed class PageServerThread : IDisposable
 {
-    /// <summary>Time without traffic before it blocks, nanoseconds.</summary>
+    /// <summary>The shortest time without traffic before it blocks, in nanoseconds.</summary>
     public const long SpinNs = 200_000;
 
     /// <summary>
@@ -45,6 +45,9 @@ public sealed class PageServerThread : IDisposable
     // an idle machine: a second's would be more than all heartbeats of a client.
     private const long BlockNsMax = 30_000_000_000;
     private const int PollsPerYield = 16;
+
+    // A wake-up adds only a few percent to a longer pause of a program.
+    private const long SpinNsMax = 1_500_000;
 
     private readonly IDisposable _owner;
     private readonly (IPollable Server, Thread Thread)[] _threads;
@@ -108,6 +111,12 @@ public sealed class PageServerThread : IDisposable
         _owner.Dispose();
     }
 
+    /// <summary>How long it spins from now on: longer if that would have bridged the last pause, else less.</summary>
+    internal static long SpinAfter(long spinNs, long pauseNs) =>
+        pauseNs <= spinNs ? spinNs
+        : pauseNs <= SpinNsMax ? Math.Min(2 * pauseNs, SpinNsMax)
+        : Math.Max(spinNs - spinNs / 4, SpinNs);
+
     private void Run(IPollable server, int[] cpus)
     {
         try
@@ -127,6 +136,7 @@ public sealed class PageServerThread : IDisposable
         Span<int> descriptors = stackalloc int[64];
         int watched = server.WaitDescriptors(descriptors);
         long lastTraffic = MonotonicClock.NowNs,
+            spinNs = SpinNs,
             holdOffUntil = 0,
             holdOff = HoldOffNsMin;
         long pageFrames = 0,
@@ -144,7 +154,7 @@ public sealed class PageServerThread : IDisposable
             {
                 // Heartbeats and errands come alone; only who asks for pages is likely to ask again at once.
                 if (server.PageFrames != pageFrames)
-                    lastTraffic = now;
+                    (spinNs, lastTraffic) = (SpinAfter(spinNs, now - lastTraffic), now);
                 // One request of somebody on this CPU: there is nothing new before that one runs. And copies let
                 // everybody pass.
                 bool onlyCopies = server.PageFrames != pageFrames && server.ClientFrames == clientFrames;
@@ -158,7 +168,7 @@ public sealed class PageServerThread : IDisposable
             // A spinner gives way by its yields, one that blocks must be let in between those who compute.
             if (urgent != now < holdOffUntil)
                 Scheduling.TrySetUrgent(urgent = !urgent, nice);
-            if (mayBlock && (now < holdOffUntil || now - lastTraffic > SpinNs))
+            if (mayBlock && (now < holdOffUntil || now - lastTraffic > spinNs))
             {
                 Block(server, descriptors[..watched]);
                 continue;

@@ -13,6 +13,22 @@ namespace Rum.Unit.FastPath;
 /// </summary>
 public sealed class PageServerThreadTests
 {
+    [Theory]
+    [InlineData(50, 200)]
+    [InlineData(400, 800)]
+    [InlineData(1400, 1500)]
+    [InlineData(5000, 200)]
+    public void It_spins_through_short_pauses_of_its_clients_and_never_through_long_ones(int pauseUs, int spinUs)
+    {
+        long spinNs = PageServerThread.SpinNs;
+        for (int request = 0; request < 10; request++)
+            spinNs = PageServerThread.SpinAfter(spinNs, pauseUs * 1000L);
+        Assert.Equal(spinUs * 1000L, spinNs);
+        for (int request = 0; request < 10; request++)
+            spinNs = PageServerThread.SpinAfter(spinNs, 1_000_000_000);
+        Assert.Equal(PageServerThread.SpinNs, spinNs);
+    }
+
     [Fact]
     public async Task It_blocks_when_idle_wakes_for_the_mailbox_and_ends()
     {

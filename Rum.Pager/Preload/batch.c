@@ -72,11 +72,11 @@ static int has_arrived(const struct batch_tools *tools, uint32_t page)
 }
 
 /* After an answer from the pager, this thread may have taken the CPU that the pager needs to leave the gate. */
-static long move_through_gate(const struct batch_tools *tools, uint32_t page, uint32_t count)
+static long move_through_gate(const struct batch_tools *tools, uint32_t page, uint32_t count, struct movable *known)
 {
     long result = -EAGAIN;
     if (tools->control->batch == BATCH_ASKED ? gate_enter(tools->control) : gate_await(tools->control)) {
-        count = movable_pages(tools, tools->control->addresses[page], count);
+        count = movable_pages(tools, tools->control->addresses[page], count, known);
         result = count == 0 ? -EPERM : move(tools, page, count);
         if (result == -EBUSY && !has_arrived(tools, page)) result = move_unshared(tools, page, count);
         gate_leave(tools->control);
@@ -85,12 +85,13 @@ static long move_through_gate(const struct batch_tools *tools, uint32_t page, ui
 }
 
 /* Returns 0 if nothing more can be moved now. */
-static int move_run(const struct batch_tools *tools, uint32_t page, uint32_t count)
+static int move_run(const struct batch_tools *tools, uint32_t page, uint32_t count, struct movable *known)
 {
     uint8_t *outcomes = tools->control->outcomes;
     for (uint32_t end = page + count, most = count; page < end;) {
         uint32_t tried = end - page < most ? end - page : most;
-        long result = move_through_gate(tools, page, tried);
+        long result = move_through_gate(tools, page, tried, known);
+        if (result != (long)tried * PAGE) known->end = 0;
         if (result > 0) {
             memcpy(tools->control->pages[page], place_of(tools, page), (size_t)result);
             for (; result > 0; result -= PAGE) outcomes[page++] = PAGE_MOVED;
@@ -106,12 +107,13 @@ static int move_run(const struct batch_tools *tools, uint32_t page, uint32_t cou
 int batch_move(const struct batch_tools *tools)
 {
     struct control *control = tools->control;
+    struct movable known = {0, 0};
     int goes_on = 1;
     clear_staging(tools);
     if (faults_register(tools->faults, (uintptr_t)tools->staging, STAGING_BYTES, 0) != 0) return 0;
     for (uint32_t page = 0, count; goes_on && page < control->batch_pages; page += count) {
         count = batch_run_at(control, page);
-        if (control->outcomes[page] == PAGE_PENDING) goes_on = move_run(tools, page, count);
+        if (control->outcomes[page] == PAGE_PENDING) goes_on = move_run(tools, page, count, &known);
     }
     faults_unregister(tools->faults, (uintptr_t)tools->staging, STAGING_BYTES);
     clear_staging(tools);

@@ -110,7 +110,8 @@ static void for_each_run(step *act, const struct batch_tools *tools)
 /* Protecting a part of a huge page would hide it from movable.h. */
 static long protect_movable(const struct batch_tools *tools, uint32_t page, uint32_t count)
 {
-    return movable_pages(tools, tools->control->addresses[page], count) < count ? -EPERM : protect(tools, page, count);
+    uint32_t found = movable_pages(tools, tools->control->addresses[page], count, &(struct movable){0, 0});
+    return found < count ? -EPERM : protect(tools, page, count);
 }
 
 void copying_protect(const struct batch_tools *tools) { for_each_run(tools->moves ? protect_movable : protect, tools); }

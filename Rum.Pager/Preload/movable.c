@@ -7,7 +7,7 @@
 #include "faults.h"
 #include "kernel.h"
 
-enum { HUGE_BYTES = 2 << 20 };
+enum { HUGE_BYTES = 2 << 20, BLOCK_BYTES = 64 * PAGE };
 
 /* PAGEMAP_SCAN of Linux 6.7, which Debian 12's headers lack. */
 enum { IS_SWAPPED = 1 << 4, IS_HUGE = 1 << 6 };
@@ -40,10 +40,14 @@ static void unshare_and_split(int faults, uint64_t address)
     split(address);
 }
 
-uint32_t movable_pages(const struct batch_tools *tools, uint64_t address, uint32_t count)
+uint32_t movable_pages(const struct batch_tools *tools, uint64_t address, uint32_t count, struct movable *known)
 {
     uint64_t end = address + (uint64_t)count * PAGE;
-    struct region unsafe = find_unsafe(tools->pagemap, address, end);
+    if (known->start <= address && end <= known->end) return count;
+    struct region unsafe = find_unsafe(tools->pagemap, address, ((end - 1) | (BLOCK_BYTES - 1)) + 1);
+    *known = (struct movable){address, unsafe.start};
+    if (unsafe.start >= end) return count;
+    if (unsafe.end > end) unsafe.end = end;
     for (int tries = 0; tries < 2 && unsafe.start == address; tries++) {
         if (unsafe.kinds & IS_SWAPPED) KERNEL(madvise, address, unsafe.end - address, MADV_POPULATE_READ);
         else if (tries == 0) split(address);

@@ -8,9 +8,17 @@
 #include "batch.h"
 
 /*
+ * Addresses that were found movable, so that the runs of a block share one search. It holds while the moves succeed:
+ * the kernel forms no huge page over a hole in a registered mapping.
+ */
+struct movable {
+    uint64_t start, end;
+};
+
+/*
  * Splits or swaps in the first of some pages if necessary. Returns how many from there on can be moved: 0 if the first
  * must stay. Needs the gate.
  */
-uint32_t movable_pages(const struct batch_tools *tools, uint64_t address, uint32_t count);
+uint32_t movable_pages(const struct batch_tools *tools, uint64_t address, uint32_t count, struct movable *known);
 
 #endif

@@ -80,12 +80,13 @@ internal static class ProgramTables
     private static IEnumerable<string> Means(Row[] rows) =>
         from rum in rows
         join other in rows on (rum.Program, rum.Limit) equals (other.Program, other.Limit)
-        where rum.Variant == Variants.Rum && other.Variant != Variants.Rum
-        group other.Figure.P50Us / rum.Figure.P50Us by (rum.Limit, other.Variant) into all
+        where other.Variant != Variants.Rum
+        where rum.Variant == (other.Variant == Variants.OtherNetwork ? Variants.Network : Variants.Rum)
+        group other.Figure.P50Us / rum.Figure.P50Us by (rum.Limit, Own: rum.Variant, other.Variant) into all
         // A figure that failed has no time.
         let speeds = all.Where(double.IsNormal).ToArray()
         where speeds.Length > 0
-        select $"speed of rum against {all.Key.Variant}, limit {all.Key.Limit}: geometric mean "
+        select $"speed of {all.Key.Own} against {all.Key.Variant}, limit {all.Key.Limit}: geometric mean "
             + $"{Text(Math.Exp(speeds.Average(Math.Log)), "F2")}, worst {Text(speeds.Min(), "F2")} "
             + $"({speeds.Length} of {all.Count()} programs finished on both)";
 

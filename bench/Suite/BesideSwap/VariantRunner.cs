@@ -22,7 +22,8 @@ internal sealed class VariantRunner(BenchContext context, PreparedWorkload progr
         // Silos start first, so that the turns follow each other closely.
         context.StopServersOfOtherKinds(SiloKind, NetworkSiloKind);
         Dictionary<string, BenchServer> silos = variants
-            .Where(variant => variant is Variants.Rum or Variants.Other or Variants.Network && WhyNot(variant) is null)
+            .Where(variant => variant is Variants.Rum or Variants.Other || Variants.CrossesLink(variant))
+            .Where(variant => WhyNot(variant) is null)
             .ToDictionary(static variant => variant, variant => WarmSilo(context, variant));
         Dictionary<string, Sample> samples = [];
         foreach (string variant in variants)
@@ -56,7 +57,7 @@ internal sealed class VariantRunner(BenchContext context, PreparedWorkload progr
         variant switch
         {
             Variants.Swap => _noCgroups,
-            Variants.Network => NetworkSteps.Missing(),
+            Variants.Network or Variants.OtherNetwork => NetworkSteps.Missing(),
             Variants.Blocks => _noCgroups ?? BlockPager.WhyNot(),
             _ => null,
         };
@@ -108,10 +109,10 @@ internal sealed class VariantRunner(BenchContext context, PreparedWorkload progr
     {
         const BenchLayout Layout = BenchLayout.Free;
         BenchServer silo = context.Server(
-            variant == Variants.Network ? NetworkSiloKind : SiloKind,
+            Variants.CrossesLink(variant) ? NetworkSiloKind : SiloKind,
             Layout,
             beside: true,
-            variant == Variants.Other ? context.OtherBuild : null
+            Variants.IsOther(variant) ? context.OtherBuild : null
         );
         if (!WarmSilos.TryAdd(silo, silo.Kind))
             return silo;

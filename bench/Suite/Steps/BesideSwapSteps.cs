@@ -35,7 +35,7 @@ internal static class BesideSwapSteps
     private static BenchStep Step(string name, Workload workload, string[] variants, Func<long, long?> limitOfPeak)
     {
         string prefix = $"{Group}.{name}.";
-        string[] baselines = [.. variants.Except([Variants.Local, Variants.Rum])],
+        string[] baselines = [.. variants.Except([Variants.Local, Variants.Rum, Variants.OtherNetwork])],
             figures = [.. variants, .. baselines.Select(static baseline => RumTo + baseline), Peak];
         return new([.. figures.Select(figure => prefix + figure)], StepTools.FreeOnly, 1, Run)
         {
@@ -57,7 +57,8 @@ internal static class BesideSwapSteps
             string[] chosen = [.. variants.Intersect(context.Variants).Where(IsWanted)];
             if (
                 !context.Wants(prefix + Peak)
-                && variants.Where(IsWanted).Except([Variants.Local, .. chosen]).FirstOrDefault() is { } off
+                && variants.Where(IsWanted).Except([Variants.Local, Variants.OtherNetwork, .. chosen]).FirstOrDefault()
+                    is { } off
             )
                 context.Notes.Add($"not measured: the variant {off} is off; see --variants and --against");
             PreparedWorkload program = Prepare(context, workload);

@@ -9,6 +9,7 @@ public sealed class BesideSwapTests
     [Theory]
     [InlineData("beside-swap --variants disk", "choose from local, swap")]
     [InlineData("beside-swap --variants rum,other", "needs --against")]
+    [InlineData("beside-swap --variants other-network", "other-network needs --against")]
     [InlineData("beside-swap --variants rum --against nowhere", "among the --variants")]
     [InlineData("beside-swap --against nowhere", "has no bin/rum")]
     [InlineData("fault --variants rum", "need --only beside-swap")]
@@ -63,6 +64,14 @@ public sealed class BesideSwapTests
         string text = string.Join('\n', ProgramTables.Lines(figures));
         Assert.Contains("|   graph |   50% | killed | 3.00 s |", text);
         Assert.Contains("against swap, limit 50%: geometric mean 2.00, worst 0.50 (2 of 3 programs", text);
+    }
+
+    [Fact]
+    public void Another_build_across_the_link_is_compared_with_this_build_across_the_link()
+    {
+        Figure[] figures = [Timed("sort.50.rum", 1), Timed("sort.50.other-network", 6), Timed("sort.50.network", 4)];
+        string mean = Assert.Single(ProgramTables.Lines(figures), static line => line.Contains("against other"));
+        Assert.StartsWith("speed of network against other-network, limit 50%: geometric mean 1.50", mean);
     }
 
     private static Figure Timed(string name, double seconds) =>

@@ -77,21 +77,25 @@ public class ProcessTests(Silo silo)
     [Fact]
     public async Task A_session_that_was_silent_for_its_lease_is_told_and_a_new_one_starts()
     {
-        using Child child = Start("session-lost");
+        using var cluster = new TestCluster(1, "--lease-grace", "0s") { Transport = "auto" };
+        await cluster.StartAllAsync();
+        using Child child = Start(
+            new Dictionary<string, string> { ["RUM_MACHINES"] = cluster.Machines },
+            "session-lost"
+        );
         await child.SaysAsync("ready");
-        // Others' sessions end here too: those of processes that earlier tests killed. What the silo says comes by
-        // another way than what the child says.
+        // What the silo says comes by another way than what the child says.
         Match opened = Match.Empty;
         await Eventually.Async(
-            () => (opened = Regex.Match(silo.Log, $@"session (\d+) opened by \S+:{child.Id},")).Success,
+            () => (opened = Regex.Match(cluster.Silo(0).Said, $@"session (\d+) opened by \S+:{child.Id},")).Success,
             "the silo tells of the child's session",
-            () => silo.Log
+            () => cluster.Silo(0).Said
         );
         using (child.Stall())
             await Eventually.Async(
-                () => silo.Log.Contains($"session {opened.Groups[1].Value} expired"),
+                () => cluster.Silo(0).Said.Contains($"session {opened.Groups[1].Value} expired"),
                 "the silo ends the session",
-                () => silo.Log
+                () => cluster.Silo(0).Said
             );
         Assert.True(await child.ExitAsync() == 0, child.Said);
         Assert.Contains("lost: SessionExpiredException", child.Said);
@@ -132,7 +136,7 @@ public class ProcessTests(Silo silo)
 
     private Child Start(Dictionary<string, string> environment, params string[] arguments)
     {
-        environment["RUM_MACHINES"] = silo.Machines;
+        environment.TryAdd("RUM_MACHINES", silo.Machines);
         environment["RUM_CACHE"] = "4M";
         return new Child(environment, arguments);
     }

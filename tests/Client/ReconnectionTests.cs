@@ -83,7 +83,7 @@ public sealed class ReconnectionTests
     public async Task A_stalled_silo_delays_only_its_own_calls_and_the_health_shows_it_and_a_loss()
     {
         Needs.Userfaultfd();
-        using var cluster = new TestCluster(2, "--lease-grace", "1h");
+        using var cluster = new TestCluster(2);
         await cluster.StartAllAsync();
         HostApplicationBuilder builder = Host.CreateEmptyApplicationBuilder(null);
         builder.Services.AddRumClient($"Machines={cluster.Machines};Lease=10m").AddHealthChecks().AddRumClient();

@@ -10,8 +10,6 @@ public class Silo : IAsyncLifetime
     /// <summary>A machines file that has it by name.</summary>
     public virtual string Machines => Path.Combine(Path.GetDirectoryName(Cluster.Machines)!, "named.csv");
 
-    public virtual string Log => Cluster.Silo(0).Said;
-
     /// <summary>Settings for most tests: a cache that is far smaller than what they use.</summary>
     public virtual RumClientOptions Options => new() { Machines = Machines, CacheBytes = 4 << 20 };
 

@@ -209,8 +209,15 @@ public sealed class NativeTests(NativePrograms programs) : IClassFixture<NativeP
     [Theory]
     [InlineData("names_the_absent_silo")]
     [InlineData("explains_settings")]
-    [InlineData("comes_back_late")]
     public void Failures(string test) => Pass("failures", test, ("RUM_LEASE", "2"));
+
+    [Fact]
+    public async Task A_program_that_returns_after_its_session_has_expired_is_told()
+    {
+        using var silo = new TestCluster(1, "--lease-grace", "0s") { Transport = "auto" };
+        await silo.StartAllAsync();
+        Pass("failures", "comes_back_late", ("RUM_MACHINES", silo.Machines), ("RUM_LEASE", "2"));
+    }
 
     [Theory]
     [InlineData("gets_by_with_few_addresses")]

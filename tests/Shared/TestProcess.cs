@@ -36,8 +36,6 @@ internal abstract partial class TestProcess : IDisposable
         start.Environment.Remove("RUM_MACHINES");
         // Ends on purpose must not fill the disk.
         start.Environment["DOTNET_DbgEnableMiniDump"] = "0";
-        // Tests that end programs look at what these leave, and don't wait for it.
-        start.Environment["RUM_SILO_LEASE_GRACE"] = "0s";
         start.Environment.Remove("RUM_SILO_PLANE");
         if (TestPlane.Setting is { } plane)
             start.Environment["RUM_SILO_PLANE"] = plane;

@@ -7,7 +7,7 @@ public sealed class ChartTests : IDisposable
 {
     private const int Silos = 3;
 
-    private readonly TestCluster _silos = new(Silos, "--plane", "orleans", "--lease-grace", "1h") { Seats = true };
+    private readonly TestCluster _silos = new(Silos, "--plane", "orleans") { Seats = true };
 
     public void Dispose() => _silos.Dispose();
 

@@ -16,10 +16,7 @@ public sealed class OutageTests : IDisposable
           })).map(it => it.outerHTML)
         """;
 
-    private readonly TestCluster _silos = new(3, "--plane", "orleans", "--lease-grace", "1h")
-    {
-        Sizes = ["1G", "1G", "1G"],
-    };
+    private readonly TestCluster _silos = new(3, "--plane", "orleans") { Sizes = ["1G", "1G", "1G"] };
     private readonly Dictionary<string, IPage> _pages = [];
 
     public void Dispose() => _silos.Dispose();

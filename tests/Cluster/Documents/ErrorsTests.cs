@@ -180,7 +180,7 @@ public sealed partial class ErrorsTests
     {
         using var directory = new TemporaryDirectory();
         string program = NativeProgram.CompileOwn("errors", directory);
-        using var cluster = new TestCluster(2, "--lease", "2s");
+        using var cluster = new TestCluster(2, "--lease", "2s", "--lease-grace", "0s");
         await cluster.StartAllAsync();
         var environment = new Dictionary<string, string>
         {

@@ -5,7 +5,6 @@
 set -euo pipefail
 guide=$1
 export PATH=$2:$PATH
-unset RUM_SILO_LEASE_GRACE
 nearby=/tmp/rum-$(id -u)
 [ -d "$nearby" ] || mkdir -m 700 "$nearby"
 mount -t tmpfs rum /run

@@ -142,7 +142,7 @@ public sealed class ClusterTests
     [Fact]
     public async Task ASilentSessionExpiresAndItsMemoryComesBack()
     {
-        using var cluster = new TestCluster(1, "--lease", "3s");
+        using var cluster = new TestCluster(1, "--lease", "3s", "--lease-grace", "0s");
         await cluster.StartAllAsync();
         using RemoteCouncil council = cluster.Council();
         SessionId session = await TestCluster.OpenSessionAsync(council);

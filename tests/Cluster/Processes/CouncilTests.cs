@@ -137,7 +137,7 @@ public sealed class CouncilTests
     {
         using var directory = new TemporaryDirectory();
         string program = NativeProgram.CompileOwn("worker", directory);
-        using var cluster = new TestCluster(4, "--lease", "5s") { Witnesses = 3 };
+        using var cluster = new TestCluster(4, "--lease", "5s", "--lease-grace", "0s") { Witnesses = 3 };
         await cluster.StartAllAsync();
         await CouncilOfThreeAsync(cluster);
         var environment = new Dictionary<string, string> { ["RUM_MACHINES"] = cluster.Machines, ["RUM_CACHE"] = "8M" };

@@ -23,7 +23,7 @@ public sealed class FullDiskTests
     {
         using var directory = new TemporaryDirectory();
         string program = NativeProgram.CompileOwn("worker", directory);
-        using var cluster = new TestCluster(1, "--lease", $"{LeaseSeconds}s") { Disk = "1m" };
+        using var cluster = new TestCluster(1, "--lease", $"{LeaseSeconds}s", "--lease-grace", "0s") { Disk = "1m" };
         await cluster.StartAllAsync();
         using NativeProgram worker = NativeProgram.Start(
             program,

@@ -21,7 +21,7 @@ public sealed class IdleTests
     {
         using var directory = new TemporaryDirectory();
         string worker = NativeProgram.CompileOwn("worker", directory);
-        using var cluster = new TestCluster(1, "--lease", "5s");
+        using var cluster = new TestCluster(1, "--lease", "5s", "--lease-grace", "0s");
         await cluster.StartAllAsync();
         using NativeProgram program = NativeProgram.Start(
             worker,

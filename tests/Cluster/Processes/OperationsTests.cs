@@ -63,7 +63,7 @@ public sealed class OperationsTests
         using var directory = new TemporaryDirectory();
         string program = NativeProgram.CompileOwn("worker", directory);
         // The first silo holds the council and no pages, so that its end costs none.
-        using var cluster = new TestCluster(2, "--lease", "4s") { CouncilMemory = "0" };
+        using var cluster = new TestCluster(2, "--lease", "4s", "--lease-grace", "0s") { CouncilMemory = "0" };
         await cluster.StartAllAsync();
         using NativeProgram worker = NativeProgram.Start(
             program,

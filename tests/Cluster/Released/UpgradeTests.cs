@@ -199,11 +199,6 @@ public sealed class UpgradeTests
     private string WithLogs(string output) =>
         string.Join("\n", [output, .. _silos.Select(static (silo, i) => $"Silo {i}:\n{silo!.Said}")]);
 
-    // Without a variable that tests set and the release doesn't know.
     private sealed class Rum(string program, params string[] arguments)
-        : TestProcess(
-            "env",
-            ["-u", "RUM_SILO_LEASE_GRACE", "dotnet", program, .. arguments],
-            new Dictionary<string, string>()
-        );
+        : TestProcess("dotnet", [program, .. arguments], new Dictionary<string, string>());
 }

@@ -133,7 +133,7 @@ public sealed class PublishTests : IDisposable
     [Trait("plane", "static")]
     public async Task A_dead_reader_gives_way_within_its_grace_period_when_its_version_takes_the_capacity()
     {
-        using var cluster = new TestCluster(1, "--lease-grace", "1h") { CouncilMemory = "32M" };
+        using var cluster = new TestCluster(1) { CouncilMemory = "32M" };
         using var programs = new VersionPrograms(cluster);
         await cluster.StartAllAsync();
         NativeProgram writer = programs.Start("writer");

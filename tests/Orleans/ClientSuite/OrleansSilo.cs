@@ -14,8 +14,6 @@ public sealed class OrleansSilo : Client.Tests.Silo
 
     internal OrleansProcesses Processes => _silos;
 
-    public override string Log => _silos.Cluster.Silo(0).Said;
-
     /// <summary>Settings for most tests: a cache that is far smaller than what they use.</summary>
     public override RumClientOptions Options => _options! with { };
 

@@ -15,7 +15,7 @@ public sealed class MapCluster : IAsyncLifetime
         ClusterKeys.Create(Key("root"));
         File.WriteAllText(Key("operator"), ClusterKeys.Read(Key("root")).OfOperatorsFile());
         string memory = $"{Soak.Or(256, 3072)}M";
-        Silos = new TestCluster(3, "--plane", "orleans", "--lease-grace", "1h")
+        Silos = new TestCluster(3, "--plane", "orleans")
         {
             Seats = true,
             KeyFile = Key("root"),

@@ -18,8 +18,7 @@ public sealed class LifecycleTests : IDisposable
     [Fact]
     public async Task With_default_settings_the_grain_gets_the_heartbeats_and_marks_a_killed_program_unresponsive()
     {
-        // This undoes the tests' own setting.
-        using var cluster = new TestCluster(2, "--lease-grace", "1h") { Seats = true };
+        using var cluster = new TestCluster(2) { Seats = true };
         await cluster.StartAllAsync();
         using NativeProgram program = await StartAsync(cluster, lease: null);
         await Eventually.Async(

@@ -104,7 +104,7 @@ test-systems: dist deb ## Test the archive and the package on glibc 2.34 and Deb
 test-network: all ## Test programs on saturated links beside TCP, and on overloaded silos (as root); SCENARIOS="overload links"
 	$(if $(ONLY_LIST),@:,@eng/install.sh network && tests/Network/run.sh)
 
-.PHONY: test-network test-systems test-pci test-disk test-jobs test-programs test-s3-peer test-queues
+.PHONY: coverage test-sanitizers test-network test-systems test-pci test-disk test-jobs test-programs test-s3-peer test-queues
 
 try-monitoring: all ## Test the alert rules and the dashboard against a real Prometheus (as root)
 	$(if $(ONLY_LIST),@:,@eng/install.sh monitoring && eng/try-monitoring.sh)
@@ -191,6 +191,12 @@ test: ## Build, and run the unit tests and one scenario of each feature; MODULES
 
 test-long: ## Run all other tests, such as failures, upgrades, browsers and third-party clients; MODULES="Kvs S3"
 	@eng/test.sh long
+
+test-sanitizers: ## After make test-long, test the C code under AddressSanitizer and UBSan
+	@eng/sanitize.sh
+
+coverage: ## Report the lines of C# that make test runs, in artifacts/coverage; MODULES="Unit Simulation"
+	$(if $(ONLY_LIST),@:,@eng/coverage.sh)
 
 soak: ## Run all tests in their long forms, and upgrades from all releases (several hours); MODULES="Unit Kvs"
 	@eng/test.sh soak

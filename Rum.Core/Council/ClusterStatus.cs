@@ -94,6 +94,10 @@ public sealed record MemberStatus(Member Member, long Charged, long ToDrop, int 
 
     /// <summary>The part of its capacity that it offers now.</summary>
     internal long Offered => Offer.Of(Member.Capacity);
+
+    /// <summary>Whether the leader misses it, also before the council has decided so.</summary>
+    internal bool IsUnresponsive =>
+        Member.State == MemberState.Silent || (Member.State != MemberState.Left && SilentMs > 0);
 }
 
 /// <summary>A segment in a list.</summary>

@@ -17,7 +17,7 @@ internal sealed class Survival
     public Survival(ClusterStatus status)
     {
         _status = status;
-        _up = [.. status.Members.Where(static it => it.Member.State != MemberState.Left && !IsUnresponsive(it))];
+        _up = [.. status.Members.Where(static it => it.Member.State != MemberState.Left && !it.IsUnresponsive)];
         _voters = status.Council.Count(static seat => seat.Seat.Seated);
         // A voter whose silo has just left or is stopping has answered recently, but will not answer again.
         _voting =
@@ -53,7 +53,10 @@ internal sealed class Survival
             spare.Length > 1 && spare.Length == _up.Length
                 ? "the loss of any one silo"
                 : $"only the loss of {string.Join(" or ", spare.Select(static it => it.Member.Name))}";
-        string[] silent = [.. _status.Members.Where(IsUnresponsive).Select(static it => it.Member.Name)];
+        string[] silent =
+        [
+            .. _status.Members.Where(static it => it.IsUnresponsive).Select(static it => it.Member.Name),
+        ];
         return (spare.Length == 0 ? $"no single loss: {WhyAllAreNeeded()}" : $"{silos} ({stored}){Machines(spare)}")
             + Racks()
             + $"; {Council()}"
@@ -73,7 +76,7 @@ internal sealed class Survival
         [
             .. from silo in _status.Members
             where _status.Details is { Level: FeatureLevel.Released }
-            where IsUnresponsive(silo) || silo.Member is { State: MemberState.Left, Council: true }
+            where silo.IsUnresponsive || silo.Member is { State: MemberState.Left, Council: true }
             select silo.Member.Name,
         ];
         if (absent.Length > 0)
@@ -96,9 +99,6 @@ internal sealed class Survival
         }
     }
 
-    private static bool IsUnresponsive(MemberStatus silo) =>
-        silo.Member.State == MemberState.Silent || (silo.Member.State != MemberState.Left && silo.SilentMs > 0);
-
     private string WhyAllAreNeeded() =>
         _up.All(silo => silo.Alone == 0 && !MayLosePages(silo))
             ? "every silo is needed for the quorum"
@@ -109,7 +109,7 @@ internal sealed class Survival
         _status.Details is not null
             ? _critical.Contains(silo.Member.Id)
             : silo.ShardsInUse > 0
-                && _status.Members.Any(it => IsUnresponsive(it) && it.Member.State != MemberState.Silent && it != silo);
+                && _status.Members.Any(it => it.IsUnresponsive && it.Member.State != MemberState.Silent && it != silo);
 
     private bool KeepsQuorum(IEnumerable<MemberStatus> lost) =>
         _voting.Count - lost.Count(silo => _voting.Contains(silo.Member.Id)) > _voters / 2;

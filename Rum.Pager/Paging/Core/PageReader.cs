@@ -82,7 +82,7 @@ internal sealed unsafe partial class PageReader(
 
         room.Loading += pages.Count;
         Want(ref fetch, touched, touched, sinceNs);
-        if (leads && pages.Count > WaitedPagesMax)
+        if (leads && touched != 0 && pages.Count > WaitedPagesMax)
         {
             Ask(ref fetch, index, fetch.Lead = touched);
             Channel!.Submit();

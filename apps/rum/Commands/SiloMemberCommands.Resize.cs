@@ -27,7 +27,7 @@ internal static partial class SiloMemberCommands
                 using CommandCouncil council = options.OpenCouncil(parsed, cancellation);
                 MemberStatus found = await FindAsync(council, parsed.GetRequiredValue(name));
                 Member silo = found.Member;
-                if (silo.State == MemberState.Silent || (silo.State != MemberState.Left && found.SilentMs > 0))
+                if (found.IsUnresponsive)
                     throw new CommandFailedException(
                         ExitCode.Failed,
                         $"silo {silo.Name} is unresponsive, and a restart ends any limit. Resize it when it is back"

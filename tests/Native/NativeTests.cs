@@ -211,12 +211,13 @@ public sealed class NativeTests(NativePrograms programs) : IClassFixture<NativeP
     [InlineData("explains_settings")]
     public void Failures(string test) => Pass("failures", test, ("RUM_LEASE", "2"));
 
-    [Fact]
-    public async Task A_program_that_returns_after_its_session_has_expired_is_told()
+    [Theory]
+    [InlineData("comes_back_late")]
+    public async Task A_program_that_returns_after_its_session_has_expired_is_told(string test)
     {
         using var silo = new TestCluster(1, "--lease-grace", "0s") { Transport = "auto" };
         await silo.StartAllAsync();
-        Pass("failures", "comes_back_late", ("RUM_MACHINES", silo.Machines), ("RUM_LEASE", "2"));
+        Pass("failures", test, ("RUM_MACHINES", silo.Machines), ("RUM_LEASE", "2"));
     }
 
     [Theory]

@@ -12,7 +12,7 @@ install_tools() {
     [ -x "$tools/dotnet-coverage" ] || dotnet tool install --tool-path "$tools" dotnet-coverage --version 18.12.0 || return
     [ -x "$tools/reportgenerator" ] || dotnet tool install --tool-path "$tools" dotnet-reportgenerator-globaltool --version 5.6.0
 }
-logged Tools install_tools
+logged Tools install_tools || exit
 
 rm -rf "$place"
 mkdir -p "$place"

@@ -31,4 +31,7 @@ public sealed record DriverTraits(
 
     /// <summary>Whether a request that names an engine of the silo reaches it without a hop.</summary>
     internal bool IsSteered { get; init; }
+
+    /// <summary>Whether it carries datagrams that begin with a <see cref="Frames.PieceHeader"/>.</summary>
+    internal bool CarriesPieces { get; init; }
 }

@@ -60,6 +60,9 @@ internal sealed unsafe class FrameKey : IDisposable
     /// <summary>The engine of the silo that this side made it with.</summary>
     public int Engine { get; init; }
 
+    /// <summary>Whether both sides send long frames as <see cref="FramePieces"/>.</summary>
+    public bool UsesPieces { get; init; }
+
     public long BornNs { get; }
 
     /// <summary>Higher in keys that came into the table later.</summary>

@@ -24,6 +24,9 @@ internal sealed unsafe class FrameSealer(
         PrefetchBytes = 16 * CacheLine,
         Stride = FrameHeader.Size + Layout.PageSize;
 
+    // The pieces of so many frames fit one message with segmentation offload.
+    private const int PiecesMax = 15 * PieceHeader.Pieces;
+
     private readonly IBufferedDriver? _buffered = driver as IBufferedDriver;
     private readonly bool _checksummed = driver.Traits.Checksummed;
     private readonly NativeRegion _staging = new(BurstMax * Stride);
@@ -32,6 +35,10 @@ internal sealed unsafe class FrameSealer(
     private readonly TxFrame[] _burst = new TxFrame[BurstMax];
     private readonly FrameKey?[] _keys = new FrameKey?[BurstMax];
     private readonly int[] _places = new int[BurstMax];
+
+    // What the driver is given of that burst, and the frame of the burst that each belongs to.
+    private readonly TxFrame[] _datagrams = new TxFrame[BurstMax];
+    private readonly int[] _frameOf = new int[BurstMax];
     private HeldFrames? _held;
 
     public long FramesSent { get; private set; }
@@ -115,22 +122,49 @@ internal sealed unsafe class FrameSealer(
             Sse.Prefetch0(frame.Payload + at);
     }
 
-    private int SendBurst(Span<TxFrame> burst)
+    private int SendBurst(ReadOnlySpan<TxFrame> burst)
     {
         if (_buffered is not null)
             return _buffered.Send(burst, this);
-        // Back to back, so that the driver can send them as one range.
-        byte* staged = _staging.Start;
-        for (int i = 0; i < burst.Length; i++)
+        for (int next = 0; next < burst.Length; )
         {
-            if (_keys[i] is null && !_checksummed)
-                continue;
-            Write(i, staged);
-            burst[i].Header = staged;
-            burst[i].Payload = burst[i].PayloadLength == 0 ? null : staged + FrameHeader.Size;
-            staged += FrameHeader.Size + burst[i].PayloadLength;
+            int count = Stage(burst, ref next),
+                sent = driver.Send(_datagrams.AsSpan(0, count));
+            if (sent < count)
+                return _frameOf[sent];
         }
-        return driver.Send(burst);
+        return burst.Length;
+    }
+
+    // Seals frames back to back, so that the driver can send them as one range. Returns the number of datagrams.
+    private int Stage(ReadOnlySpan<TxFrame> burst, ref int next)
+    {
+        byte* staged = _staging.Start;
+        int count = 0;
+        for (; next < burst.Length && count < BurstMax; next++)
+        {
+            ref readonly TxFrame frame = ref burst[next];
+            if (_keys[next] is { UsesPieces: true } && frame.PayloadLength > FrameCodec.ShortPayload)
+            {
+                if (count + PieceHeader.Pieces > PiecesMax)
+                    break;
+                Write(next, staged + PieceHeader.Size);
+                FramePieces.Split(staged, frame.Peer, _datagrams.AsSpan(count));
+                _frameOf.AsSpan(count, PieceHeader.Pieces).Fill(next);
+                count += PieceHeader.Pieces;
+                staged += FramePieces.Bytes;
+                continue;
+            }
+            ref TxFrame datagram = ref _datagrams[count];
+            (datagram, _frameOf[count++]) = (frame, next);
+            if (_keys[next] is null && !_checksummed)
+                continue;
+            Write(next, staged);
+            datagram.Header = staged;
+            datagram.Payload = frame.PayloadLength == 0 ? null : staged + FrameHeader.Size;
+            staged += FrameHeader.Size + frame.PayloadLength;
+        }
+        return count;
     }
 
     // The key file has been reloaded. The old frame key serves until the handshake with the new key is done.

@@ -27,8 +27,6 @@ internal static unsafe class HandshakeFrames
     public static ulong EchoOf(ReadOnlySpan<byte> initiation) =>
         System.Runtime.InteropServices.MemoryMarshal.Read<ulong>(initiation[KeyCard.Bytes..]) | 1;
 
-    public static bool NamesAegis(in RxFrame frame) => (((KeysFrame*)frame.Header)->Ciphers & KeysFrame.Aegis) != 0;
-
     /// <summary>Sends one frame about a key's number. What the driver doesn't take is lost.</summary>
     public static void Send(
         IDriver driver,
@@ -37,7 +35,7 @@ internal static unsafe class HandshakeFrames
         uint number,
         ReadOnlySpan<byte> payload,
         ulong refused = 0,
-        bool aegis = false
+        KeyFeatures features = KeyFeatures.None
     )
     {
         KeysFrame keys;
@@ -45,7 +43,7 @@ internal static unsafe class HandshakeFrames
         ((AnyRequest*)&keys)->Engine = (byte)to.Engine;
         keys.KeyId = number;
         keys.RefusedEcho = refused;
-        keys.Ciphers = aegis ? KeysFrame.Aegis : 0;
+        keys.Features = features;
         keys.Header.Length = (ushort)payload.Length;
         keys.Header.MessageLength = (uint)payload.Length;
         fixed (byte* start = payload)

@@ -48,7 +48,7 @@ internal sealed class HandshakeInitiator(
                 Remove(attempt);
             attempt = Add(peer);
         }
-        HandshakeFrames.Send(driver, peer, FrameType.Keys, 0, attempt.Initiation, aegis: OffersAegis);
+        HandshakeFrames.Send(driver, peer, FrameType.Keys, 0, attempt.Initiation, features: attempt.Offered);
         (attempt.RetryNs, attempt.Tries) = (nowNs + BackOffNs(tries), tries + 1);
     }
 
@@ -61,13 +61,14 @@ internal sealed class HandshakeInitiator(
         ReadOnlySpan<byte> response,
         long nowNs,
         out PeerAddress address,
-        bool aegis = false
+        KeyFeatures accepted = KeyFeatures.None
     )
     {
         address = default;
         if (!_byNumber.TryGetValue(number, out Attempt? attempt))
             return SealFault.UnknownKey;
-        if (aegis && OffersAegis)
+        accepted &= attempt.Offered;
+        if (accepted.HasFlag(KeyFeatures.Aegis))
             attempt.Noise.UseAegis();
         Span<byte> theirs = stackalloc byte[sizeof(uint)];
         FrameKey? key = attempt.Noise.ReadSecond(response, theirs)
@@ -76,6 +77,7 @@ internal sealed class HandshakeInitiator(
                 Root = ClusterKeys.RootIn(attempt.Initiation),
                 MadeWith = attempt.Keys,
                 Engine = attempt.Peer.Engine,
+                UsesPieces = accepted.HasFlag(KeyFeatures.Pieces),
                 Proven = true,
             }
             : null;
@@ -117,7 +119,9 @@ internal sealed class HandshakeInitiator(
         do number = random.NextKeyNumber(driver as IKeyNumberRange);
         while (table.FindKey(number) is not null || _byNumber.ContainsKey(number));
         ClusterKeys keys = policy.Keys;
-        var attempt = new Attempt(peer, number, keys, HandshakeFrames.Start(keys.Secret, keys.Card));
+        KeyFeatures offered =
+            (OffersAegis ? KeyFeatures.Aegis : 0) | (FramePieces.AreNeeded(driver, peer) ? KeyFeatures.Pieces : 0);
+        var attempt = new Attempt(peer, number, keys, HandshakeFrames.Start(keys.Secret, keys.Card), offered);
         keys.Card.CopyTo(attempt.Initiation);
         Span<byte> ephemeral = stackalloc byte[Noise.KeySize];
         random.Fill(ephemeral);
@@ -133,7 +137,7 @@ internal sealed class HandshakeInitiator(
         attempt.Noise.Dispose();
     }
 
-    private sealed record Attempt(PeerAddress Peer, uint Number, ClusterKeys Keys, Noise Noise)
+    private sealed record Attempt(PeerAddress Peer, uint Number, ClusterKeys Keys, Noise Noise, KeyFeatures Offered)
     {
         public byte[] Initiation { get; } = new byte[HandshakeFrames.InitiationBytes];
 

@@ -35,11 +35,20 @@ internal sealed class HandshakeResponder(IDriver driver, SealPolicy policy, KeyT
     /// <summary>Whether <see cref="SendResponses"/> has something to do.</summary>
     public bool HasResponses => _queued > 0 && worker.HasResults;
 
+    private KeyFeatures Supported =>
+        (SealLibrary.rum_seal_vector_bits() != 0 ? KeyFeatures.Aegis : 0)
+        | (driver.Traits.CarriesPieces ? KeyFeatures.Pieces : 0);
+
     /// <summary>
     /// Takes an initiation, of the right length. That of a tenant without a number is dropped: the silo asks the
     /// council for one, and the initiator tries again.
     /// </summary>
-    public SealFault Accept(PeerAddress from, ReadOnlySpan<byte> initiation, long nowNs, bool offersAegis = false)
+    public SealFault Accept(
+        PeerAddress from,
+        ReadOnlySpan<byte> initiation,
+        long nowNs,
+        KeyFeatures offered = KeyFeatures.None
+    )
     {
         ReadOnlySpan<byte> card = initiation[..KeyCard.Bytes],
             message = initiation[KeyCard.Bytes..];
@@ -74,7 +83,8 @@ internal sealed class HandshakeResponder(IDriver driver, SealPolicy policy, KeyT
         _queued++;
         _queuedByOwner[owner] = queued + 1;
         _history.Add(id);
-        if (offersAegis && SealLibrary.rum_seal_vector_bits() != 0)
+        KeyFeatures accepted = offered & Supported;
+        if (accepted.HasFlag(KeyFeatures.Aegis))
             noise.UseAegis();
         worker.Post(
             new IncomingHandshake(noise, nowNs)
@@ -85,6 +95,7 @@ internal sealed class HandshakeResponder(IDriver driver, SealPolicy policy, KeyT
                 Root = ClusterKeys.RootIn(card),
                 Tenant = tenant,
                 Theirs = theirs,
+                Features = accepted,
                 Numbers = driver as IKeyNumberRange,
             }
         );
@@ -126,7 +137,7 @@ internal sealed class HandshakeResponder(IDriver driver, SealPolicy policy, KeyT
             FrameType.KeysAnswer,
             handshake.Theirs,
             handshake.Response,
-            aegis: handshake.UsesAegis
+            features: handshake.Features
         );
         return true;
     }

@@ -1,6 +1,7 @@
 using Rum.Core;
 using Rum.Core.Council;
 using Rum.FastPath.Drivers;
+using Rum.FastPath.Frames;
 
 namespace Rum.FastPath.Keys;
 
@@ -26,7 +27,7 @@ internal sealed class IncomingHandshake(Noise noise, long bornNs) : IDisposable
     /// <summary>Where this side's number for the key must lie; null for anywhere.</summary>
     public IKeyNumberRange? Numbers { get; init; }
 
-    public bool UsesAegis => noise.UsesAegis;
+    public required KeyFeatures Features { get; init; }
 
     public byte[] Response { get; } = new byte[HandshakeFrames.ResponseBytes];
 
@@ -41,7 +42,12 @@ internal sealed class IncomingHandshake(Noise noise, long bornNs) : IDisposable
         uint number = random.NextKeyNumber(Numbers);
         if (noise.WriteSecond(ephemeral, BitConverter.GetBytes(number), Response))
             Key = Memory.CacheLines.Apart(() =>
-                new FrameKey(noise, number, Theirs, initiated: false, Owner, bornNs) { Root = Root, Tenant = Tenant }
+                new FrameKey(noise, number, Theirs, initiated: false, Owner, bornNs)
+                {
+                    Root = Root,
+                    Tenant = Tenant,
+                    UsesPieces = Features.HasFlag(KeyFeatures.Pieces),
+                }
             );
         ephemeral.Clear();
         noise.Dispose();

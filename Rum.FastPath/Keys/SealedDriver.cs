@@ -26,6 +26,7 @@ public sealed unsafe class SealedDriver : IDriver
     private readonly FrameSealer _sealer;
     private readonly FrameOpener _opener;
     private readonly PageJoiner _joiner = new();
+    private readonly PieceJoiner? _pieces;
     private readonly HandshakeInitiator _initiator;
     private readonly HandshakeResponder? _responder;
     private readonly FloodGate? _gate;
@@ -54,6 +55,7 @@ public sealed unsafe class SealedDriver : IDriver
         if (inner is IBufferedDriver && !inner.Traits.SendCostsSystemCall)
             (_sendAhead, _receiveAhead) = (new Keystream(sending: true), new Keystream(sending: false));
         _sealer = new FrameSealer(inner, _policy, _table, _initiator, _sendAhead, _options.Defect);
+        _pieces = inner.Traits.CarriesPieces ? new PieceJoiner(_table) : null;
         _opener = new FrameOpener(inner.Traits, _policy, _table, _receiveAhead, _joiner, _options);
         if (!_options.Answers)
             return;
@@ -113,7 +115,12 @@ public sealed unsafe class SealedDriver : IDriver
     public static IDriver Unwrap(IDriver driver) => driver is SealedDriver keyed ? keyed.Inner : driver;
 
     /// <inheritdoc/>
-    public int MaxPayloadTo(PeerAddress peer) => Inner.MaxPayloadTo(peer);
+    public int MaxPayloadTo(PeerAddress peer) =>
+        Inner.MaxPayloadTo(peer) is var most
+        && most is >= PieceHeader.DriverPayload and < Layout.PageSize
+        && _table.FindPeer(peer)?.Key is { UsesPieces: true }
+            ? Layout.PageSize
+            : most;
 
     /// <inheritdoc/>
     public int Send(ReadOnlySpan<TxFrame> frames)
@@ -174,6 +181,7 @@ public sealed unsafe class SealedDriver : IDriver
         _initiator.Dispose();
         _table.Dispose();
         _sealer.Dispose();
+        _pieces?.Dispose();
         _sendAhead?.Dispose();
         _receiveAhead?.Dispose();
     }
@@ -192,6 +200,7 @@ public sealed unsafe class SealedDriver : IDriver
         int kept = 0;
         _noticesLeft = NoticesPerBurst;
         _joiner.Interrupt();
+        frames = frames[..(_pieces?.Join(frames) ?? frames.Length)];
         for (int i = 0; i < frames.Length; i++)
         {
             _joiner.Begin(frames[i]);
@@ -243,7 +252,10 @@ public sealed unsafe class SealedDriver : IDriver
             return false;
         }
         bool isSealed = readable && (header->Flags & FrameFlags.Encrypted) != 0;
-        SealFault fault = isSealed ? _opener.Open(ref frame, nowNs) : _opener.AdmitPlain(ref frame, nowNs);
+        SealFault fault =
+            ((PieceHeader*)header)->IsPiece ? SealFault.UnknownKey
+            : isSealed ? _opener.Open(ref frame, nowNs)
+            : _opener.AdmitPlain(ref frame, nowNs);
         if (fault == SealFault.None)
             return true;
         _refused[(int)fault]++;
@@ -271,7 +283,7 @@ public sealed unsafe class SealedDriver : IDriver
         if (_responder is null || frame.PayloadLength != HandshakeFrames.InitiationBytes)
             return false;
         var initiation = new ReadOnlySpan<byte>(frame.Payload, frame.PayloadLength);
-        SealFault fault = _responder.Accept(frame.Peer, initiation, nowNs, HandshakeFrames.NamesAegis(frame));
+        SealFault fault = _responder.Accept(frame.Peer, initiation, nowNs, ((KeysFrame*)frame.Header)->Features);
         if (fault == SealFault.WrongKey && nowNs >= _refusalNs)
         {
             _refusalNs = nowNs + RefusalNs;
@@ -299,7 +311,7 @@ public sealed unsafe class SealedDriver : IDriver
             new(frame.Payload, frame.PayloadLength),
             nowNs,
             out PeerAddress peer,
-            HandshakeFrames.NamesAegis(frame)
+            reply->Features
         );
         if (fault == SealFault.None)
             _sealer.SendHeld(peer, nowNs);

@@ -26,8 +26,14 @@ internal unsafe class SteeredDriver(IDriver socket, EnginePlace place, FrameQueu
         };
 
     /// <summary>The kernel's rule too: replies, and requests that name no engine, are the first one's.</summary>
-    public static int EngineOf(FrameHeader* header, int engines) =>
-        header->Type < FrameType.Answer && ((AnyRequest*)header)->Engine is var named && named < engines ? named : 0;
+    public static int EngineOf(FrameHeader* header, int engines)
+    {
+        int named =
+            header->Type == PieceHeader.PieceType ? ((PieceHeader*)header)->Engine
+            : header->Type < FrameType.Answer ? ((AnyRequest*)header)->Engine
+            : 0;
+        return named < engines ? named : 0;
+    }
 
     public int MaxPayloadTo(PeerAddress peer) => socket.MaxPayloadTo(peer);
 

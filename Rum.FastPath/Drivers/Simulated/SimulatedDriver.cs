@@ -26,7 +26,10 @@ public sealed unsafe class SimulatedDriver : IDriver
             Reliable: false,
             SendCostsSystemCall: false,
             network.Options.UsesLanding
-        );
+        )
+        {
+            CarriesPieces = true,
+        };
     }
 
     /// <summary>The end point's number in its network.</summary>

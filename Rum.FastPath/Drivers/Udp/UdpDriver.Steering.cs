@@ -46,6 +46,9 @@ public sealed unsafe partial class UdpDriver
         ReadOnlySpan<sock_filter> program =
         [
             new(SocketFilter.LoadByte, type),
+            new(SocketFilter.JumpIfEqual, (uint)PieceHeader.PieceType, no: 2),
+            new(SocketFilter.LoadByte, PieceHeader.EngineOffset),
+            new(SocketFilter.JumpIfAtLeast, 0, yes: 2),
             new(SocketFilter.JumpIfAnySet, (uint)FrameType.Answer, yes: 4),
             new(SocketFilter.LoadByte, AnyRequest.EngineOffset),
             new(SocketFilter.JumpIfAtLeast, (uint)engines, yes: 2),

@@ -54,7 +54,10 @@ public sealed unsafe partial class UdpDriver : IDriver
             Reliable: false,
             SendCostsSystemCall: true,
             UsesLanding: false
-        );
+        )
+        {
+            CarriesPieces = true,
+        };
         _socket = new FileDescriptor(
             Sockets.socket(
                 UdpPeer.FamilyOf(local.Address),

@@ -2,6 +2,19 @@ using System.Runtime.InteropServices;
 
 namespace Rum.FastPath.Frames;
 
+/// <summary>What both ends of a handshake may agree on.</summary>
+[Flags]
+internal enum KeyFeatures : ulong
+{
+    None = 0,
+
+    /// <summary>AEGIS-256 instead of AES-GCM.</summary>
+    Aegis = 1,
+
+    /// <summary>Frames with more than <see cref="FrameCodec.ShortPayload"/> bytes of payload go in pieces.</summary>
+    Pieces = 2,
+}
+
 /// <summary>A message of a handshake, a notice or a refusal.</summary>
 [StructLayout(LayoutKind.Explicit, Pack = 1, Size = FrameHeader.Size)]
 internal struct KeysFrame
@@ -19,11 +32,9 @@ internal struct KeysFrame
     [FieldOffset(HeaderOffsets.Token)]
     public ulong RefusedEcho;
 
-    /// <summary>The ciphers besides AES-GCM that an initiation offers, or the one that a response chooses.</summary>
+    /// <summary>Those that an initiation offers, or that a response accepts.</summary>
     [FieldOffset(HeaderOffsets.Sequence)]
-    public ulong Ciphers;
-
-    public const ulong Aegis = 1;
+    public KeyFeatures Features;
 
     /// <summary>For packet filters.</summary>
     public const int KeyIdOffset = HeaderOffsets.Slot;

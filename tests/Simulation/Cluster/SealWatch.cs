@@ -87,8 +87,13 @@ internal sealed unsafe class SealWatch
             foreach (ref readonly TxFrame frame in frames[..sent])
             {
                 var header = (FrameHeader*)frame.Header;
-                if (header->Type is FrameType.Keys or FrameType.KeysAnswer)
+                if (
+                    header->Type is FrameType.Keys or FrameType.KeysAnswer
+                    || *(PieceHeader*)header is { IsPiece: true, Index: > 0 }
+                )
                     continue;
+                if (header->Type == PieceHeader.PieceType)
+                    header = (FrameHeader*)(frame.Header + PieceHeader.Size);
                 if ((header->Flags & FrameFlags.Encrypted) == 0)
                     throw new SimulationException($"a {header->Type} goes without a seal");
                 if (!watch._numbers.Add((frame.Peer, header->Crc, header->PacketNumber)))

@@ -15,13 +15,13 @@ internal sealed class SealedPair : DriverPair
     private readonly SealedDriver _client,
         _server;
 
-    public SealedPair(DriverPair plain, bool aside, bool aegis = false)
+    public SealedPair(DriverPair plain, bool aside, bool aegis = false, bool isReleased = false)
     {
         Plain = plain;
         // Their frames are of no type that a program may send.
         _client = new SealedDriver(plain.Client, TestKeys.Root, new SealedDriverOptions { OffersAegis = aegis });
         _server = new SealedDriver(
-            plain.Server,
+            isReleased ? new ReleasedDriver(plain.Server) : plain.Server,
             TestKeys.Root,
             new SealedDriverOptions { Answers = true, AnswersAside = aside }
         );

@@ -27,6 +27,8 @@ internal sealed class SimulatedPair : DriverPair
 
     public void SetLinkToClient(LinkSettings link) => _network.SetLink(_server.Number, _client.Number, link);
 
+    public void SetLinkToServer(LinkSettings link) => _network.SetLink(_client.Number, _server.Number, link);
+
     public void Inject(int length) => _network.Inject(_client.Number, _server.Number, new byte[length]);
 
     public override void KillServer() => _server.Dispose();

@@ -26,9 +26,9 @@ internal sealed unsafe class KeyedPages : IDisposable
     // Lent slots are taken back after a second without pages, so time passes by steps, however busy the machine is.
     private long _nowNs = 1_000_000_000;
 
-    public KeyedPages(DriverPair plain)
+    public KeyedPages(DriverPair plain, bool isReleased = false)
     {
-        _pair = new SealedPair(plain, aside: false);
+        _pair = new SealedPair(plain, aside: false, isReleased: isReleased);
         var incarnation = new Incarnation(0x1000);
         var pool = new PagePoolOptions
         {
@@ -43,7 +43,10 @@ internal sealed unsafe class KeyedPages : IDisposable
         _ = Server.SetViewAsync(view);
         Client = new PageClient(new PageClientOptions { ClockNs = () => _nowNs }) { Session = new SessionId(77) };
         Client.SetRoutes(
-            new ClientRoutes(new ShardMap(view), [new SiloRoute(incarnation, _pair.Client, _pair.ServerAddress)])
+            new ClientRoutes(
+                new ShardMap(view),
+                [new SiloRoute(incarnation, _pair.Client, _pair.ServerAddress) { WritePages = Run }]
+            )
         );
         for (int i = 0; i < 64; i++)
             Client.Lend(_landing.Start + (i * Layout.PageSize));
@@ -57,7 +60,7 @@ internal sealed unsafe class KeyedPages : IDisposable
 
     public DriverCounters Counters => _pair.Client.Counters;
 
-    public void WriteAll(int seed, int pages = Pages)
+    public void WriteAll(int seed, int pages = Pages, bool together = false)
     {
         for (int page = 0; page < pages; page += Run)
         {
@@ -65,8 +68,9 @@ internal sealed unsafe class KeyedPages : IDisposable
             {
                 byte* image = _images.Start + (i * Layout.PageSize);
                 Fill(seed, page + i, new Span<byte>(image, Layout.PageSize));
-                Assert.True(Client.TryWrite(_segment, page + i, image, (ulong)i));
+                Assert.True(together || Client.TryWrite(_segment, page + i, image, (ulong)i));
             }
+            Assert.True(!together || Client.TryWrite(_segment, page, Run, _images.Start, 0));
             Finish(static _ => { });
         }
     }

@@ -9,11 +9,10 @@ namespace Rum.Transport.Tests.Udp;
 public sealed class LandingTests
 {
     [Theory]
-    [InlineData(4096)]
-    [InlineData(1344)]
-    public void A_silo_receives_pages_into_the_frames_that_they_live_in(int payload)
+    [InlineData(4096, false), InlineData(1344, false), InlineData(1344, true)]
+    public void A_silo_receives_pages_into_the_frames_that_they_live_in(int payload, bool isReleased)
     {
-        using var pages = new KeyedPages(new UdpPair(IPAddress.Loopback, payload));
+        using var pages = new KeyedPages(new UdpPair(IPAddress.Loopback, payload), isReleased);
         pages.WriteAll(seed: 1);
         Assert.True(pages.Server.Counters.PagesWritten >= Pages);
         // The first burst shows that pages come; all others find frames lent to the driver.
@@ -27,9 +26,8 @@ public sealed class LandingTests
     }
 
     [Theory]
-    [InlineData(4096)]
-    [InlineData(1344)]
-    public void Altered_and_repeated_packets_never_change_a_verified_page(int payload)
+    [InlineData(4096, false), InlineData(1344, false), InlineData(1344, true)]
+    public void Altered_and_repeated_packets_never_change_a_verified_page(int payload, bool isReleased)
     {
         var link = new LinkSettings
         {
@@ -39,7 +37,7 @@ public sealed class LandingTests
             Reordering = 0.01,
         };
         var pair = new SimulatedPair(new SimulatedNetworkOptions { MaxPayload = payload, UsesLanding = false });
-        using var pages = new KeyedPages(pair);
+        using var pages = new KeyedPages(pair, isReleased);
         pages.WriteAll(seed: 1);
         pair.SetLinkToClient(link);
         Assert.InRange(pages.ReadAll(seed: 1), Pages / 4, Pages - 1);

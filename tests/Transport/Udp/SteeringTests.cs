@@ -74,11 +74,16 @@ public sealed unsafe class SteeringTests
                     (FrameType.Keys, 2, 2),
                     (FrameType.Read, 3, 0),
                     (FrameType.ReadAnswer, 2, 0),
+                    (PieceHeader.PieceType, 0, 0),
+                    (PieceHeader.PieceType, 2, 2),
+                    (PieceHeader.PieceType, 3, 0),
                 ]
         )
         {
-            link.Begin(type);
-            link.Add(UdpPeer.From(first.LocalEndPoint) with { Engine = named }, null);
+            var piece = (PieceHeader*)link.Begin(type);
+            // Where a request names its engine, a piece has ciphertext.
+            piece->Engine = (byte)(piece->IsPiece ? named : 1);
+            link.Add(UdpPeer.From(first.LocalEndPoint) with { Engine = piece->IsPiece ? 1 : named }, null);
             Assert.True(link.Flush());
             Polling.WaitReadable([sockets[owner].WaitDescriptor], 60_000_000_000, out _);
             Assert.Equal(1, sockets[owner].Receive(frames));

@@ -27,7 +27,7 @@ public sealed unsafe partial class FrameViewTests
         HelloReply: WritePagesMax 10+2, RequestSlot 48+4, UsedBytes 80+8, SecurityMode 88+8
         HelloRequest: RequestSlot 48+4
         IncompleteReply: WriteToken 72+8, MissingFragments 80+8
-        KeysFrame: KeyId 48+4, RefusedEcho 72+8, Ciphers 80+8
+        KeysFrame: KeyId 48+4, RefusedEcho 72+8, Features 80+8
         ListPagesReply: EntryCount 10+2, NextCursor 64+8, ViewIndex 80+8
         ListPagesRequest: Segment 56+8, Cursor 64+8, WriteToken 72+8, RequiredViewIndex 80+8, EndExtent 88+4,
             FirstExtent 92+4

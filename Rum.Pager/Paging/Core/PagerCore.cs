@@ -58,7 +58,7 @@ internal sealed unsafe class PagerCore : IDisposable
     internal int Loans { get; private set; }
 
     /// <summary>Pages that have become local, and those of them that faulted soon after their eviction.</summary>
-    internal (long All, long Soon) Arrivals => (_queues.Now, _policy.SoonFaults);
+    internal (long All, long Soon) Arrivals => (_queues.Now, _policy.Regret.SoonFaults);
 
     /// <summary>Faults and pins that have no page yet. Any thread.</summary>
     internal int Waiting => Faults.Waiting + Reader.Waiting;

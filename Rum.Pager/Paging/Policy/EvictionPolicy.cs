@@ -15,25 +15,24 @@ namespace Rum.Pager.Paging;
 internal sealed unsafe class EvictionPolicy(BlockQueues queues, CacheRoom room)
 {
     // A block stays in the recent queue for this part of the cache, or for twice as long if it may leave from there.
+    // In a tight cache it stays half as long.
     private const int RecentPart = 128;
 
     // A probe costs about as much as fetching this many pages in a run.
     private const int ProbedPagesMin = 16;
 
-    private const int ClusterLives = 2,
+    private const int ClusterLives = 1,
+        FilledLives = 2,
         ProbeLives = 1,
         DemandLives = 6,
         LivesPerHeat = 3;
 
     // Each probe in a row that faults doubles the turns until the next, so many times.
-    private const int HitsMax = 3;
-
-    private const int ScanCachePagesMin = 32 * PageBlock.Pages;
+    private const int HitsMax = 4;
 
     // Evictions are dated in ticks. A page that returns within SoonTicks gains heat.
-    private const int TicksPerCache = 32,
-        SoonTicks = TicksPerCache / 2,
-        RegretMemory = 256;
+    private const int TicksPerCache = EvictionRegret.TicksPerCache,
+        SoonTicks = EvictionRegret.SoonTicks;
 
     // After a long time without evictions the recent queue is long, and probes alone make little room.
     private const int ProbesInRowMax = 32;
@@ -48,9 +47,6 @@ internal sealed unsafe class EvictionPolicy(BlockQueues queues, CacheRoom room)
     private const int LookBacksMax = 4,
         LookBackCaches = 8;
 
-    // Evicted pages may all return late, as in a loop, and are still not free to displace.
-    private const double RegretMin = 0.08;
-
     private int _looped;
     private uint _lastPeriod;
     private (int Count, long Since) _lookBacks;
@@ -63,9 +59,6 @@ internal sealed unsafe class EvictionPolicy(BlockQueues queues, CacheRoom room)
     private int _probesInRow;
     private uint _random = 1;
 
-    // The share of faults that are on pages which left within SoonTicks.
-    private double _regret;
-
     /// <summary>What happens to a block.</summary>
     internal enum Turn
     {
@@ -73,11 +66,7 @@ internal sealed unsafe class EvictionPolicy(BlockQueues queues, CacheRoom room)
         Evict,
     }
 
-    /// <summary>The chance that the next fault is on a given page which was evicted lately.</summary>
-    internal double RefaultChance => Math.Max(_regret, RegretMin) * TicksPerCache / SoonTicks / Math.Max(room.Size, 1);
-
-    /// <summary>Faults on pages that had left only a short while before.</summary>
-    internal long SoonFaults { get; private set; }
+    internal EvictionRegret Regret { get; } = new(room);
 
     internal long CachePages => room.Size;
 
@@ -95,7 +84,7 @@ internal sealed unsafe class EvictionPolicy(BlockQueues queues, CacheRoom room)
             return oldest == null ? recent : oldest;
         }
         long age = queues.Now - recent->QueuedAt,
-            stay = room.Size / RecentPart;
+            stay = room.Size / RecentPart / Math.Min(Regret.Tightness, 2);
         if (age <= stay)
             return oldest;
         // Writing a block makes its eviction twice as expensive. One that came while there was room stays.
@@ -159,16 +148,14 @@ internal sealed unsafe class EvictionPolicy(BlockQueues queues, CacheRoom room)
         int away = AgeOf(entry.Tick),
             heat = Math.Clamp(entry.Heat + (away < SoonTicks ? 1 : -1), 0, PageEntry.HeatMax),
             lives = DemandLives + heat * LivesPerHeat;
-        // A cache that is too small for scans gets their pages this way too.
-        int cluster = room.Size < ScanCachePagesMin ? 1 : ClusterLives;
-        SoonFaults += away < SoonTicks ? 1 : 0;
-        _regret += ((away < SoonTicks ? 1 : 0) - _regret) / RegretMemory;
+        Regret.Faulted(away);
         foreach (long other in pages)
-            table[other] = table[other].WithLives(pages.Count <= 2 ? lives : cluster + table[other].Heat);
+            table[other] = table[other].WithLives(pages.Count <= 2 ? lives : ClusterLives + table[other].Heat);
         table[page] = entry.WithHeat(heat).WithLives(lives);
         PageBlock* block = table.BlockOf(page);
         (block->UsedAt, block->Period) = (queues.Now, 0);
-        if (block->Next == null)
+        // Neighbors get a whole round of the queue to be used.
+        if (block->Next == null || pages.Count > 1)
             queues.MoveToMain(block);
     }
 
@@ -180,15 +167,16 @@ internal sealed unsafe class EvictionPolicy(BlockQueues queues, CacheRoom room)
     internal void Announced(PageTable table, PageSet pages) => Keep(table, pages, PageEntry.LivesMax);
 
     /// <summary>New pages were filled outside any scan.</summary>
-    internal void Filled(PageTable table, PageSet pages) => Keep(table, pages, ClusterLives);
+    internal void Filled(PageTable table, PageSet pages) => Keep(table, pages, FilledLives);
 
     /// <summary>A block's probe has faulted. Outside a scan, the other pages would have come singly too.</summary>
     internal void ProbeFaulted(PageBlock* block, bool byScan)
     {
         PageTable table = block->Space.Table;
         ulong pages = block->Resident | 1UL << (block->Probe - 1);
+        int lives = Math.Min(ProbeLives << block->Hits, PageEntry.LivesMax);
         foreach (long page in new PageSet(block->First, byScan ? 0 : pages))
-            table[page] = table[page].WithLives(Math.Max(table[page].Lives, ProbeLives << block->Hits));
+            table[page] = table[page].WithLives(Math.Max(table[page].Lives, lives));
         block->Hits = (byte)(byScan ? 0 : Math.Min(block->Hits + 1, HitsMax));
         ScanReached(block, fetched: 0);
         if (byScan)
@@ -271,5 +259,6 @@ internal sealed unsafe class EvictionPolicy(BlockQueues queues, CacheRoom room)
             return;
         (_tickPart, _tick) = (0, _tick + 1);
         Distances.Tick();
+        Regret.Tick();
     }
 }

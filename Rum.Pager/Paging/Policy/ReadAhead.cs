@@ -25,6 +25,11 @@ internal sealed unsafe class ReadAhead(EvictionPolicy policy, ScanTable scans, b
     private const double Dense = 0.12,
         Sparse = 0.5;
 
+    // A block that is mostly remote and faults again, but not within one burst, is returning to the working set. Its
+    // order rises twice as fast.
+    private const int ReturningPagesMin = 52,
+        BurstFaults = 8;
+
     // So many first touches of a block have cost as much as filling all of it.
     private const int TouchedPagesMin = 3;
 
@@ -182,10 +187,16 @@ internal sealed unsafe class ReadAhead(EvictionPolicy policy, ScanTable scans, b
 
     private int OrderByDensity(PageBlock* block, int remote)
     {
-        double refaults = policy.RefaultChance * AgeOf(block) * remote;
-        return AgeOf(block) >= ForgetFaults || refaults > Sparse
-            ? 0
-            : Math.Clamp(block->Order + (refaults < Dense ? 1 : -1), 0, OrderMax);
+        double refaults = policy.Regret.RefaultChance * AgeOf(block) * remote;
+        if (AgeOf(block) >= ForgetFaults || refaults > Sparse)
+            return 0;
+        bool returns =
+            remote >= ReturningPagesMin && AgeOf(block) >= BurstFaults && refaults < (block->Order > 0 ? 2 : 1) * Dense;
+        int change =
+            returns ? 2
+            : refaults < Dense ? 1
+            : -1;
+        return Math.Clamp(block->Order + change, 0, OrderMax);
     }
 
     private uint AgeOf(PageBlock* block) => block == null ? uint.MaxValue : _faults - block->Fault;

@@ -208,7 +208,8 @@ internal sealed unsafe class ScanTable(EvictionPolicy policy, CacheRoom room, Fe
         int running = 0;
         for (UInt128 left = _used; left != 0; left &= left - 1)
             running += _faults - _scans[FirstOf(left)].Fault < RunningFaults ? 1 : 0;
-        long byCache = Math.Min(room.Size / CachePart / PageBlock.Pages / running, WindowBlocksMax);
+        long pages = room.Size / CachePart / policy.Regret.Tightness,
+            byCache = Math.Min(pages / PageBlock.Pages / running, WindowBlocksMax);
         return Math.Max(byCache, limits.PathBlocks / running);
     }
 

@@ -65,15 +65,17 @@ internal sealed class JobWaiter(JobEngine engine, JobMembers members, JobWorkers
             return;
         long nowNs = MonotonicClock.NowNs;
         IPageChannel? channel = engine.Core.Channel is { Outstanding: > 0 } busy ? busy : null;
-        if (channel is null && !engine.Core.NeedsRetry)
+        Span<int> descriptors = stackalloc int[17];
+        descriptors[0] = members.Descriptor;
+        int count = channel?.WaitDescriptors(descriptors[1..]) ?? 0;
+        long deadlineNs = channel?.NextDeadlineNs ?? long.MaxValue;
+        // Workers may have all requests.
+        if (count == 0 && deadlineNs == long.MaxValue && !engine.Core.NeedsRetry)
         {
             members.Poll((int)(Math.Max(untilNs - nowNs, 0) / 1_000_000) + 1);
             return;
         }
-        Span<int> descriptors = stackalloc int[17];
-        descriptors[0] = members.Descriptor;
-        int count = channel?.WaitDescriptors(descriptors[1..]) ?? 0;
-        untilNs = Math.Min(untilNs, channel?.NextDeadlineNs ?? long.MaxValue);
+        untilNs = Math.Min(untilNs, deadlineNs);
         bool hasMessages = true;
         if (count >= 0)
         {

@@ -43,7 +43,7 @@ internal sealed unsafe class WorkerChannel(IPageChannel own, WorkerPool workers)
         own.TryRead(segment, page, count, cookie);
 
     public bool TryRead(in SegmentHandle segment, long page, int count, ulong cookie, byte* into) =>
-        count >= WorkerPool.PagesMin / 2
+        (count >= WorkerPool.PagesMin / 2 || workers.HasUnsubmittedTransfers)
             && workers.TryBegin(new Transfer(PageOperation.Read, segment, page, count, cookie, (nint)into))
         || own.TryRead(segment, page, count, cookie, into);
 

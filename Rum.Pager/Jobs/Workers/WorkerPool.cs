@@ -29,6 +29,9 @@ internal sealed class WorkerPool
     /// <summary>Where the next transfer would go.</summary>
     internal WorkerTransfers? NextTransfers => Active == 0 ? null : _all[_transferTurn % Active].Transfers;
 
+    /// <summary>Whether a worker is about to be woken for transfers, so that it takes a short one at no cost.</summary>
+    internal bool HasUnsubmittedTransfers { get; private set; }
+
     internal void Add(Worker worker) => _all.Add(worker);
 
     internal bool TryBegin(WorkerTask task)
@@ -45,11 +48,12 @@ internal sealed class WorkerPool
     {
         if (Active == 0)
             return false;
-        bool isTaken = NextTransfers?.TryAdd(transfer) ?? false;
-        _toWake |= isTaken ? 1UL << (_transferTurn % Active) : 0;
-        if ((_pagesInTurn += transfer.Count) > PageBlock.Pages - PagesMin)
-            (_transferTurn, _pagesInTurn) = ((_transferTurn + 1) % Active, 0);
-        return isTaken;
+        if ((_pagesInTurn += transfer.Count) > PageBlock.Pages)
+            (_transferTurn, _pagesInTurn) = ((_transferTurn + 1) % Active, transfer.Count);
+        if (NextTransfers?.TryAdd(transfer) != true)
+            return false;
+        _toWake |= 1UL << (_transferTurn % Active);
+        return HasUnsubmittedTransfers = true;
     }
 
     /// <summary>Wakes each worker once for all its work since the last call.</summary>
@@ -57,6 +61,6 @@ internal sealed class WorkerPool
     {
         foreach (int index in new PageSet(0, _toWake))
             _all[index].Wake();
-        _toWake = 0;
+        (_toWake, HasUnsubmittedTransfers) = (0, false);
     }
 }

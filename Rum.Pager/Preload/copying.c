@@ -110,7 +110,7 @@ static void for_each_run(step *act, const struct batch_tools *tools)
 /* Protecting a part of a huge page would hide it from movable.h. */
 static long protect_movable(const struct batch_tools *tools, uint32_t page, uint32_t count)
 {
-    uint32_t found = movable_pages(tools, tools->control->addresses[page], count, &(struct movable){0, 0});
+    uint32_t found = movable_pages(tools, tools->control->addresses[page], count, NULL);
     return found < count ? -EPERM : protect(tools, page, count);
 }
 

@@ -43,9 +43,10 @@ static void unshare_and_split(int faults, uint64_t address)
 uint32_t movable_pages(const struct batch_tools *tools, uint64_t address, uint32_t count, struct movable *known)
 {
     uint64_t end = address + (uint64_t)count * PAGE;
-    if (known->start <= address && end <= known->end) return count;
-    struct region unsafe = find_unsafe(tools->pagemap, address, ((end - 1) | (BLOCK_BYTES - 1)) + 1);
-    *known = (struct movable){address, unsafe.start};
+    if (known != NULL && known->start <= address && end <= known->end) return count;
+    uint64_t searched = known == NULL ? end : ((end - 1) | (BLOCK_BYTES - 1)) + 1;
+    struct region unsafe = find_unsafe(tools->pagemap, address, searched);
+    if (known != NULL) *known = (struct movable){address, unsafe.start};
     if (unsafe.start >= end) return count;
     if (unsafe.end > end) unsafe.end = end;
     for (int tries = 0; tries < 2 && unsafe.start == address; tries++) {

@@ -17,7 +17,7 @@ struct movable {
 
 /*
  * Splits or swaps in the first of some pages if necessary. Returns how many from there on can be moved: 0 if the first
- * must stay. Needs the gate.
+ * must stay. Needs the gate. With known NULL, it searches only those pages.
  */
 uint32_t movable_pages(const struct batch_tools *tools, uint64_t address, uint32_t count, struct movable *known);
 

@@ -21,6 +21,7 @@ internal sealed class JobEngine : IDisposable
 
     internal JobEngine(PageHash hash, Func<long> clockNs, PageTraceWriter? trace = null)
     {
+        JobEvictor? evictor = null;
         var options = new CoreOptions
         {
             Hash = hash,
@@ -28,18 +29,19 @@ internal sealed class JobEngine : IDisposable
             Writes = JobRoom.Writes,
             WritesPerSilo = JobRoom.Writes,
             Successors = 1 << 15,
-            NewEvictor = static parts => new JobEvictor(parts),
+            NewEvictor = parts => evictor = new(parts),
             WindowPages = trace is null ? PageBlock.Pages : 0,
             Trace = trace,
         };
         (Core, Hash) = (new(Room, Slots, options), hash);
+        Evictor = evictor!;
         _retired = new(Slots);
         Sweeper = new(_spaces, Slots, Core.Writer);
     }
 
     internal PagerCore Core { get; }
 
-    internal JobEvictor Evictor => (JobEvictor)Core.Evictor;
+    internal JobEvictor Evictor { get; }
 
     internal JobRoom Room { get; } = new();
 

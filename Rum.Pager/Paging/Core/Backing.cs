@@ -1,3 +1,4 @@
+using System.Runtime.InteropServices;
 using Rum.Core;
 using Rum.FastPath.Client;
 
@@ -30,11 +31,7 @@ internal abstract unsafe class Backing
 
     internal void Release(int slot)
     {
-        if (slot < 0)
-            return;
-        int left = --this[slot].References;
-        Invariant.Check(left >= 0);
-        if (left == 0)
+        if (slot >= 0 && --this[slot].References == 0)
             Freed(slot);
     }
 
@@ -73,7 +70,8 @@ internal abstract unsafe class Backing
     private protected abstract void Freed(int slot);
 }
 
-/// <summary>What the pager knows of a slot that is in use.</summary>
+/// <summary>What the pager knows of a slot that is in use. A job's records count against its memory.</summary>
+[StructLayout(LayoutKind.Sequential, Pack = 4)]
 internal struct SlotRecord
 {
     internal const int NoWrite = -1,
@@ -82,10 +80,28 @@ internal struct SlotRecord
     /// <summary>Of its page. If it is forwarded: the new slot, to which it holds a reference.</summary>
     internal ulong Hash;
 
-    internal int References;
+    // | 31..13 references | 12..0 write - Forwarded |
+    private const int WriteBits = 13,
+        WriteMask = (1 << WriteBits) - 1;
+
+    private uint _bits;
+
+    internal int References
+    {
+        readonly get => (int)(_bits >> WriteBits);
+        set
+        {
+            Invariant.Check((uint)value <= uint.MaxValue >> WriteBits);
+            _bits = _bits & WriteMask | (uint)value << WriteBits;
+        }
+    }
 
     /// <summary>The write of <see cref="PageWriter"/> that has its page, or one of the constants.</summary>
-    internal int Write;
+    internal int Write
+    {
+        readonly get => (int)(_bits & WriteMask) + Forwarded;
+        set => _bits = _bits & ~(uint)WriteMask | (uint)(value - Forwarded);
+    }
 }
 
 /// <summary>What follows from the answer to a write.</summary>

@@ -11,12 +11,8 @@ internal abstract unsafe class BatchEvictor(EvictorParts parts)
 
     private protected const int KeptLives = 3;
 
-    // What faults leave that bring one or two pages each.
-    private const int RandomAppetite = 6;
-
     private readonly PagerCounts _counts = parts.Counts;
     private long _keptSinceEviction;
-    private long _cleanInRow;
 
     // Pages that should leave although there is room; negative if a batch has taken more.
     private int _surplus;
@@ -28,7 +24,7 @@ internal abstract unsafe class BatchEvictor(EvictorParts parts)
     internal bool IsStuck => _keptSinceEviction > KeptMax;
 
     /// <summary>Whether there is too little room for the faults to come.</summary>
-    internal bool IsDue => Missing >= (EvictsSingly ? 1 : Math.Min(Options.EvictionBatch, Room.Reserve));
+    internal bool IsDue => Missing >= DuePages;
 
     /// <summary>How many pages it keeps free now.</summary>
     internal int Target => Math.Max(Room.Reserve, Appetite);
@@ -61,9 +57,8 @@ internal abstract unsafe class BatchEvictor(EvictorParts parts)
     /// <summary>Whether a batch that is due will begin without outside help.</summary>
     private protected abstract bool CanBeginSoon { get; }
 
-    // Batches only save sends. A clean page can leave unnoticed while a random fault waits for its answer.
-    private protected bool EvictsSingly =>
-        Options.EvictionBatch > 1 && _cleanInRow >= PageBlock.Pages && Appetite <= RandomAppetite;
+    /// <summary>Eviction begins when so many pages are missing.</summary>
+    private protected virtual int DuePages => 1;
 
     private protected long Missing => Math.Max(Target - Room.Free, _surplus) - Expected;
 
@@ -87,8 +82,8 @@ internal abstract unsafe class BatchEvictor(EvictorParts parts)
     /// <summary>Hashes the image of an evicted page. It may also copy it to a frame; otherwise that stays -1.</summary>
     private protected virtual ulong HashImage(byte* image, PageEntry entry, ref int frame) => Options.Hash.Of(image);
 
-    /// <summary>Enters the outcomes of a batch in its table, and writes the pages that have changed.</summary>
-    private protected void File(AddressSpace space, int pages, long nowNs)
+    /// <summary>Enters the outcomes of a batch in its table, writes the changed pages, and returns their number.</summary>
+    private protected int File(AddressSpace space, int pages, long nowNs)
     {
         Span<(int Frame, ulong Hash)> images = stackalloc (int, ulong)[pages];
         int changed = 0;
@@ -101,10 +96,10 @@ internal abstract unsafe class BatchEvictor(EvictorParts parts)
             space.Batch[changed++] = space.Batch[i];
         }
 
-        _cleanInRow = changed > 0 ? 0 : _cleanInRow + pages;
         if (changed > 0)
             WriteBack(space, images[..changed], nowNs);
         space.Memory.EndBatch();
+        return changed;
     }
 
     private void WriteBack(AddressSpace space, ReadOnlySpan<(int Frame, ulong Hash)> images, long nowNs)

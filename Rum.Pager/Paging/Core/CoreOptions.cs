@@ -20,9 +20,6 @@ internal sealed record CoreOptions
 
     internal required Func<EvictorParts, BatchEvictor> NewEvictor { get; init; }
 
-    /// <summary>Eviction begins when so many pages of the reserve are missing.</summary>
-    internal int EvictionBatch { get; init; } = 1;
-
     /// <inheritdoc cref="PagerEngineOptions.WindowPages"/>
     internal int WindowPages { get; init; } = PageBlock.Pages;
 

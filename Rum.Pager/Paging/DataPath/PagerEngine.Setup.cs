@@ -30,6 +30,7 @@ public sealed partial class PagerEngine
         // Each part knows only those made before it; the events at the end are all that leads back.
         _cache = new(mapper, options);
         SegmentBacking backing = _backing = new SegmentBacking(channel, events, Regions, hash, options, writes);
+        RegionEvictor evictor = null!;
         var coreOptions = new CoreOptions
         {
             Hash = hash,
@@ -37,15 +38,13 @@ public sealed partial class PagerEngine
             Writes = writes,
             WritesPerSilo = writes / 2,
             Successors = (int)BitOperations.RoundUpToPowerOf2((uint)Math.Min(4L * pages, 1 << 20)),
-            NewEvictor = static parts => new RegionEvictor(parts),
-            EvictionBatch = options.EvictionBatch,
+            NewEvictor = parts => evictor = new(parts, options.EvictionBatch),
             WindowPages = options.WindowPages,
             Neighbors = options.Neighbours,
             GoneTimeoutNs = options.GoneTimeoutNs,
             Trace = options.PageTrace,
         };
         _core = new(_cache, backing, coreOptions) { Channel = channel, Counts = { Samples = options.FaultSamples } };
-        var evictor = (RegionEvictor)_core.Evictor;
         Pins = new(Regions, _cache, _core, pages, options.Pins ?? new PinCounts());
         var remover = new PageRemover(mapper, _cache, backing, _core.Writer, hash);
         _opener = new(mapper, Regions, _cache, Pins, remover, _core);

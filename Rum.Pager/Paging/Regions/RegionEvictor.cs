@@ -3,10 +3,16 @@ namespace Rum.Pager.Paging;
 /// <summary>
 /// Evicts pages of this process. A batch ends within its call, and a page that is being written keeps its room.
 /// </summary>
-internal sealed unsafe class RegionEvictor(EvictorParts parts) : BatchEvictor(parts)
+/// <param name="batchPages">Eviction begins when so many pages of the reserve are missing.</param>
+internal sealed unsafe class RegionEvictor(EvictorParts parts, int batchPages) : BatchEvictor(parts)
 {
     // Pages that are kept have so many turns while the hottest page grows cold.
     private const int KeptTurns = PageEntry.LivesMax / (KeptLives + 1) + 2;
+
+    // What faults leave that bring one or two pages each.
+    private const int RandomAppetite = 6;
+
+    private long _cleanInRow;
 
     // The cache must not be exceeded, so all pages are tried.
     private protected override long KeptMax => KeptTurns * Room.Local;
@@ -15,6 +21,11 @@ internal sealed unsafe class RegionEvictor(EvictorParts parts) : BatchEvictor(pa
     private protected override int Expected => Room.Free > 0 ? Writer.Awaited : 0;
 
     private protected override bool CanBeginSoon => !IsStuck && (Writer.IsIdle || Writer.Awaited > 0);
+
+    private protected override int DuePages => EvictsSingly ? 1 : Math.Min(batchPages, Room.Reserve);
+
+    // Batches only save sends. A clean page can leave unnoticed while a random fault waits for its answer.
+    private bool EvictsSingly => batchPages > 1 && _cleanInRow >= PageBlock.Pages && Appetite <= RandomAppetite;
 
     internal override bool TryBegin(bool isUrgent, long nowNs) => TryEvict(isUrgent && Room.Free <= 0, nowNs);
 
@@ -31,7 +42,7 @@ internal sealed unsafe class RegionEvictor(EvictorParts parts) : BatchEvictor(pa
     internal void EvictNow(AddressSpace space, int count, long nowNs)
     {
         space.Memory.BeginBatch(space.Batch.AsSpan(0, count));
-        File(space, count, nowNs);
+        _cleanInRow = File(space, count, nowNs) > 0 ? 0 : _cleanInRow + count;
     }
 
     // A batch costs nothing, so each block is one.

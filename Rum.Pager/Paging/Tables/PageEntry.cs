@@ -1,3 +1,5 @@
+using System.Runtime.CompilerServices;
+
 namespace Rum.Pager.Paging;
 
 /// <summary>Where a page of a process is.</summary>
@@ -75,6 +77,7 @@ internal readonly record struct PageEntry(ulong Bits)
     internal PageEntry WithTick(int tick) => With(41, 13, tick);
 
     /// <summary>The state machine of a page. A discard may end any state, and mremap fills an empty entry.</summary>
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
     internal bool MayBecome(PageEntry next) =>
         next.Place switch
         {

@@ -14,7 +14,7 @@ PACKAGES=(gcc g++ libc6-dev zlib1g-dev libsodium-dev libssl-dev libsqlite3-dev l
 OPTIONAL=()
 for group in "$@"; do
     case $group in
-        bench) OPTIONAL+=(redis-server memcached sqlite3 iproute2 ethtool python3-pandas default-jdk-headless golang-go fio nbdkit libssl-dev) ;;
+        bench) OPTIONAL+=(redis-server memcached sqlite3 iproute2 ethtool python3-pandas default-jdk-headless golang-go fio nbdkit libssl-dev jq gawk zstd) ;;
         deb) OPTIONAL+=(mmdebstrap systemd-container) ;;
         disk) OPTIONAL+=(qemu-system-x86 busybox-static cpio kmod iproute2 jq nbd-client e2fsprogs golang-go postgresql systemd) ;;
         helm) OPTIONAL+=(nodejs npm) ;;

@@ -24,6 +24,7 @@ internal static class BenchCatalog
         .. ProgramSteps.All(),
         .. FittingSteps.All(),
         .. BesideSwapSteps.All(),
+        WorkerSteps.Step(),
         ArraySteps.Step(),
         ArraySteps.LocalStep(),
         ArraySteps.LargeStep(),

@@ -142,9 +142,18 @@ internal sealed class BenchCommand
     private string[] ReadVariants(IReadOnlyList<(BenchStep Step, BenchLayout)> plan)
     {
         bool applies =
-            !(Quick && Names.All) && plan.Any(static one => one.Step.Names[0].Split('.')[0] == BesideSwapSteps.Group);
+            !(Quick && Names.All)
+            && plan.Any(static one =>
+                one.Step.Names[0].Split('.')[0]
+                    is BesideSwapSteps.Group
+                        or BesideSwapSteps.UntunedGroup
+                        or WorkerSteps.Group
+            );
         if (!applies && (OtherBuild is not null || VariantNames.Count > 0))
-            throw new CommandFailedException(ExitCode.Usage, "--against and --variants need --only beside-swap");
+            throw new CommandFailedException(
+                ExitCode.Usage,
+                "--against and --variants need --only beside-swap, untuned or workers"
+            );
         string[] variants = Variants.Parse(VariantNames, OtherBuild is not null);
         foreach (string program in (string[])["bin/rum", "bin/bench/fault"])
         {

@@ -281,6 +281,9 @@ internal sealed class BenchContext(string outDirectory, bool quick) : IDisposabl
     public void StopServersOfOtherKinds(params string[] kinds) =>
         StopServers(keeps: key => kinds.Contains(_servers[key].Kind));
 
+    /// <summary>Ends one of them.</summary>
+    public void StopServer(BenchServer server) => StopServers(keeps: key => _servers[key] != server);
+
     private void StopServers(Func<string, bool> keeps)
     {
         foreach (string key in _servers.Keys.Where(key => !keeps(key)).ToArray())

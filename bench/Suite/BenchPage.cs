@@ -90,6 +90,7 @@ internal sealed partial class BenchPage(string text, IReadOnlyList<BenchStep> st
             {
                 "<!-- machine -->" => machine,
                 "<!-- programs -->" => Programs(),
+                "<!-- links -->" => ProgramComparison.Links(figures),
                 _ when place.Groups["rows"].Success => Comparison(new ComparisonTable(marker)),
                 _ => Listing(marker),
             };
@@ -98,9 +99,10 @@ internal sealed partial class BenchPage(string text, IReadOnlyList<BenchStep> st
 
         string? Programs()
         {
-            if (ProgramComparison.Chart(figures) is { } svg)
-                chart?.Invoke(ProgramComparison.ChartFile, svg);
-            return ProgramComparison.Markdown(figures);
+            if (ProgramComparison.Markdown(figures) is not { } table)
+                return null;
+            chart?.Invoke(ProgramComparison.ChartFile, ProgramComparison.Chart(figures)!);
+            return table;
         }
 
         string? Comparison(ComparisonTable table)
@@ -176,7 +178,7 @@ internal sealed partial class BenchPage(string text, IReadOnlyList<BenchStep> st
     private static partial Regex Figures();
 
     [GeneratedRegex(
-        @"(?<marker><!-- (?:machine |programs |figures [^\n]+? |(?<rows>rows)\s.*?)-->).*?<!-- end -->",
+        @"(?<marker><!-- (?:machine |programs |links |figures [^\n]+? |(?<rows>rows)\s.*?)-->).*?<!-- end -->",
         RegexOptions.Singleline
     )]
     private static partial Regex Generated();

@@ -64,6 +64,24 @@ internal sealed class BenchWire : IDisposable
             Inside(end, "ip", "link", "set", face, "up");
             if (!Settings.Offload)
                 Inside(end, "ethtool", "-K", face, "tso", "off", "tx-udp-segmentation", "off");
+            // The burst holds the longest packet, which tbf would otherwise segment.
+            if (Settings.Rate is { } rate)
+                Inside(
+                    end,
+                    "tc",
+                    "qdisc",
+                    "add",
+                    "dev",
+                    face,
+                    "root",
+                    "tbf",
+                    "rate",
+                    rate,
+                    "burst",
+                    "96k",
+                    "limit",
+                    "1m"
+                );
         }
     }
 

@@ -6,6 +6,9 @@ namespace Rum.Bench;
 /// <param name="Middle">What is between the ends.</param>
 internal sealed record WireSettings(int Mtu = 9000, bool Offload = true, WireMiddle Middle = WireMiddle.Nothing)
 {
+    /// <summary>What each end may send, in tc's notation; null for no limit.</summary>
+    public string? Rate { get; init; }
+
     /// <summary>The wire of a kind of server, by the words of its name.</summary>
     public static WireSettings Of(string kind)
     {
@@ -16,7 +19,10 @@ internal sealed record WireSettings(int Mtu = 9000, bool Offload = true, WireMid
             words.Contains("lossy") || words.Contains("narrow") ? WireMiddle.Bridge
                 : words.Contains("far") ? WireMiddle.Gap
                 : WireMiddle.Nothing
-        );
+        )
+        {
+            Rate = Array.Find(words, static word => word.EndsWith("gbit", StringComparison.Ordinal)),
+        };
     }
 }
 

@@ -1,17 +1,21 @@
 #!/bin/sh
 # Builds a workload's program or input in the current directory. bench/Suite/BesideSwap/Workload.cs has the commands.
-# usage: prepare.sh graph|dataframe|sql|threads|compiler|jvm|sort|fork|block-pager|go|dotnet|java|node|make
+# usage: prepare.sh WORKLOAD
 set -eu
 sources=$(dirname "$0")
 
 case ${1:-} in
-    graph | threads | fork) gcc -O2 -pthread -o "$1" "$sources/$1.c" ;;
+    graph | threads | fork | scan) gcc -O2 -pthread -o "$1" "$sources/$1.c" ;;
     block-pager)
         gcc -O3 -march=native -shared -fPIC -o block-pager.so "$sources/$1.c" -lcrypto -lpthread
         gcc -O3 -march=native -DSERVER -o block-server "$sources/$1.c"
         ;;
     dataframe) cp "$sources/dataframe.py" . ;;
     sql) cp "$sources/orders.sql" . ;;
+    jq) cp "$sources/events.jq" . ;;
+    perl) cp "$sources/words.pl" . ;;
+    awk) cp "$sources/join.awk" . ;;
+    numpy) cp "$sources/arrays.py" . ;;
     compiler) cp "$sources/report.cpp" . ;;
     jvm) javac -d . "$sources/Sessions.java" ;;
     go) CGO_ENABLED=0 GOCACHE=$PWD/go-cache go build -o records "$sources/records.go" ;;
@@ -32,7 +36,7 @@ case ${1:-} in
             echo "all: part$i.o"
         done > Makefile
         ;;
-    sort)
+    sort | zstd)
         awk 'BEGIN {
             for (i = 0; i < 4000000; i++) {
                 x = (x * 48271 + 11) % 2147483647
@@ -41,7 +45,7 @@ case ${1:-} in
         }' > lines.txt
         ;;
     *)
-        echo "usage: prepare.sh graph|dataframe|sql|threads|compiler|jvm|sort|fork|block-pager|go|dotnet|java|node|make" >&2
+        echo "prepare.sh: the workload \"${1:-}\" is unknown" >&2
         exit 2
         ;;
 esac

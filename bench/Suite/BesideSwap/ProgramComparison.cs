@@ -28,21 +28,36 @@ internal static class ProgramComparison
         (Variants.Local, "all memory local"),
     ];
 
-    /// <summary>The link to the chart, and the table; null if no program was measured.</summary>
-    public static string? Markdown(IReadOnlyList<Figure> figures)
+    private static readonly (string Variant, string Label)[] LinkColumns =
+    [
+        (Variants.Network, "UDP, no limit"),
+        (Variants.TenGigabit, "10 Gbit/s"),
+        (Variants.Gigabit, "1 Gbit/s"),
+        (Variants.Far, "100 µs more"),
+        (Variants.User, "ordinary user"),
+        (Variants.Dpdk, "DPDK"),
+    ];
+
+    /// <summary>The link to the chart, and the table; null if no program was measured, or only across the link.</summary>
+    public static string? Markdown(IReadOnlyList<Figure> figures) =>
+        Results(figures, Columns).Any(static one => one.Variant != Variants.Network)
+            ? $"![{Title}]({ChartFile})\n\n{Table(figures, Columns)}"
+            : null;
+
+    /// <summary>The table of the other links; null if no program was measured on any.</summary>
+    public static string? Links(IReadOnlyList<Figure> figures) =>
+        Results(figures, LinkColumns[1..]).Length > 0 ? Table(figures, LinkColumns) : null;
+
+    private static string Table(IReadOnlyList<Figure> figures, (string Variant, string Label)[] columns)
     {
-        Result[] results = Results(figures);
-        if (results.Length == 0)
-            return null;
+        Result[] results = Results(figures, columns);
         List<string> lines =
         [
-            $"![{Title}]({ChartFile})",
-            "",
-            $"| program | {string.Join(" | ", Columns.Select(column => column.Label))} |",
-            "|---|---:|---:|---:|---:|",
+            $"| program | {string.Join(" | ", columns.Select(column => column.Label))} |",
+            $"|---|{string.Concat(columns.Select(static _ => "---:|"))}",
         ];
         foreach ((_, string program) in Programs)
-            lines.Add($"| {program} | {string.Join(" | ", Columns.Select(column => Cell(program, column.Variant)))} |");
+            lines.Add($"| {program} | {string.Join(" | ", columns.Select(column => Cell(program, column.Variant)))} |");
         return $"{string.Join('\n', lines)}\n\nRuns of each program: {results.Min(one => one.Figure.Runs)}.";
 
         string Cell(string label, string variant) =>
@@ -54,17 +69,17 @@ internal static class ProgramComparison
     /// <summary>RUM across the link if that was measured, else on loopback; null if no program was measured.</summary>
     public static string? Chart(IReadOnlyList<Figure> figures)
     {
-        Result[] results = Results(figures);
+        Result[] results = Results(figures, Columns);
         bool isLinked = results.Any(one => one.Variant == Variants.Network);
         Bar[] bars = [.. results.Where(one => !isLinked || one.Variant != Variants.Rum).Select(one => one.Bar)];
         string[] series = [.. bars.Select(bar => bar.Series).Distinct()];
         return bars.Length == 0 ? null : BarChart.Draw(Title, "shorter is better", axis: null, bars, series);
     }
 
-    private static Result[] Results(IReadOnlyList<Figure> figures) =>
+    private static Result[] Results(IReadOnlyList<Figure> figures, (string Variant, string Label)[] columns) =>
         [
             .. from program in Programs
-            from column in Columns
+            from column in columns
             from figure in figures
             where figure.Name == $"{BesideSwapSteps.Group}.{program.Name}.50.{column.Variant}"
             select new Result(column.Variant, figure, ToBar(program.Label, column.Label, figure)),

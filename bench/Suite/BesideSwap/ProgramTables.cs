@@ -15,13 +15,15 @@ internal static class ProgramTables
     /// <summary>Whether a program did not finish with the right output on this build.</summary>
     public static bool AnyFailed(IEnumerable<Figure> figures) =>
         RowsOf(figures)
-            .Any(static row => row is { Variant: Variants.Rum or Variants.Network, Figure.Failure: not null });
+            .Any(static row => row.Figure.Failure is not null && Variants.Find(row.Variant) is { IsOtherBuild: false });
 
     private static Row[] RowsOf(IEnumerable<Figure> figures) =>
         [
             .. from figure in figures
             let parts = figure.Name.Split('.')
-            where parts is [BesideSwapSteps.Group, _, _, _] && Variants.All.Contains(parts[3])
+            where
+                parts is [BesideSwapSteps.Group or BesideSwapSteps.UntunedGroup, _, _, _]
+                && Variants.All.Contains(parts[3])
             select new Row(parts[1], parts[2] == "fits" ? "none" : $"{parts[2]}%", parts[3], figure),
         ];
 
@@ -81,8 +83,13 @@ internal static class ProgramTables
         from rum in rows
         join other in rows on (rum.Program, rum.Limit) equals (other.Program, other.Limit)
         where other.Variant != Variants.Rum
-        where rum.Variant == (other.Variant == Variants.OtherNetwork ? Variants.Network : Variants.Rum)
-        group other.Figure.P50Us / rum.Figure.P50Us by (rum.Limit, Own: rum.Variant, other.Variant) into all
+        where rum.Variant == (Variants.Find(other.Variant)?.ComparedWith ?? Variants.Rum)
+        group other.Figure.P50Us / rum.Figure.P50Us by (
+            rum.Figure.Name.Split('.')[0],
+            rum.Limit,
+            Own: rum.Variant,
+            other.Variant
+        ) into all
         // A figure that failed has no time.
         let speeds = all.Where(double.IsNormal).ToArray()
         where speeds.Length > 0

@@ -1,5 +1,3 @@
-using System.Runtime.CompilerServices;
-
 namespace Rum.Bench;
 
 /// <summary>Runs a workload in each of the <see cref="Variants"/>.</summary>
@@ -8,11 +6,6 @@ namespace Rum.Bench;
 /// <param name="limitBytes">Its local memory, except in the local variant; null for no limit.</param>
 internal sealed class VariantRunner(BenchContext context, PreparedWorkload program, long? limitBytes)
 {
-    public const string SiloKind = "silo.sealed.large";
-    private const string NetworkSiloKind = "silo.sealed.large.1500.veth";
-
-    private static readonly ConditionalWeakTable<BenchServer, object> WarmSilos = [];
-
     // Asked before any silo starts, as MemoryCgroup requires.
     private readonly string? _noCgroups = MemoryCgroup.WhyNot();
 
@@ -20,11 +13,13 @@ internal sealed class VariantRunner(BenchContext context, PreparedWorkload progr
     public Dictionary<string, Sample> TakeTurns(string[] variants)
     {
         // Silos start first, so that the turns follow each other closely.
-        context.StopServersOfOtherKinds(SiloKind, NetworkSiloKind);
-        Dictionary<string, BenchServer> silos = variants
-            .Where(variant => variant is Variants.Rum or Variants.Other || Variants.CrossesLink(variant))
-            .Where(variant => WhyNot(variant) is null)
-            .ToDictionary(static variant => variant, variant => WarmSilo(context, variant));
+        RumVariant[] onRum =
+        [
+            .. variants.Where(variant => WhyNot(variant) is null).Select(Variants.Find).OfType<RumVariant>(),
+        ];
+        context.StopServersOfOtherKinds([.. onRum.Select(static variant => variant.SiloKind)]);
+        foreach (RumVariant variant in onRum.Where(static variant => !variant.UsesDpdk))
+            new JobSilo(context, variant).Dispose();
         Dictionary<string, Sample> samples = [];
         foreach (string variant in variants)
         {
@@ -40,7 +35,7 @@ internal sealed class VariantRunner(BenchContext context, PreparedWorkload progr
                     Variants.Local => program.Run([]),
                     Variants.Swap => OnSwap(),
                     Variants.Blocks => OnBlocks(),
-                    _ => OnRum(silos[variant]),
+                    _ => OnRum(Variants.Find(variant)!),
                 };
             }
             // A baseline that cannot be set up does not take the other results with it.
@@ -57,9 +52,8 @@ internal sealed class VariantRunner(BenchContext context, PreparedWorkload progr
         variant switch
         {
             Variants.Swap => _noCgroups,
-            Variants.Network or Variants.OtherNetwork => NetworkSteps.Missing(),
             Variants.Blocks => _noCgroups ?? BlockPager.WhyNot(),
-            _ => null,
+            _ => Variants.Find(variant)?.Missing(),
         };
 
     private Sample OnSwap()
@@ -77,14 +71,10 @@ internal sealed class VariantRunner(BenchContext context, PreparedWorkload progr
         return Limited(pager.Launcher(program.Workload, limitBytes!.Value));
     }
 
-    private Sample OnRum(BenchServer silo)
+    private Sample OnRum(RumVariant variant)
     {
-        string[] run =
-        [
-            .. context.At(silo.Kind),
-            .. (string[])["env", $"RUM_MACHINES={silo.MachinesFile}", $"RUM_KEY_FILE={silo.KeyFile}"],
-            .. (string[])["RUM_TRANSPORT=udp", Path.Combine(silo.Build, "bin", "rum"), "run"],
-        ];
+        using var silo = new JobSilo(context, variant);
+        string[] run = silo.RumRun;
         // --stats starts the pager at once, which a program that fits would not do.
         if (limitBytes is null)
             return program.Run([.. run, "--"]);
@@ -102,33 +92,5 @@ internal sealed class VariantRunner(BenchContext context, PreparedWorkload progr
         using var cgroup = new MemoryCgroup(limitBytes!.Value, maySwap);
         // Pagers and kernel threads that swap are no disturbance. The local runs detect a real one.
         return program.Run(launcher, cgroup) with { ForeignPct = 0 };
-    }
-
-    // A new silo has not compiled its code yet.
-    public static BenchServer WarmSilo(BenchContext context, string variant)
-    {
-        const BenchLayout Layout = BenchLayout.Free;
-        BenchServer silo = context.Server(
-            Variants.CrossesLink(variant) ? NetworkSiloKind : SiloKind,
-            Layout,
-            beside: true,
-            Variants.IsOther(variant) ? context.OtherBuild : null
-        );
-        if (!WarmSilos.TryAdd(silo, silo.Kind))
-            return silo;
-        BenchProgram writes = PagePrograms.FaultProgram(
-            context,
-            Layout,
-            "write",
-            "udp",
-            1,
-            PagePrograms.Handler,
-            50_000,
-            (silo, $"{silo.ProcessId}")
-        );
-        // With the client of the silo's own build.
-        writes.Command.AsSpan().Replace(context.Program("fault"), Path.Combine(silo.Build, "bin", "bench", "fault"));
-        context.Run(writes);
-        return silo;
     }
 }

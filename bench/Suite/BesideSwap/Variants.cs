@@ -9,17 +9,41 @@ internal static class Variants
         Other = "other",
         Rum = "rum",
         OtherNetwork = "other-network",
-        Network = "network";
+        Network = "network",
+        TenGigabit = "network-10g",
+        Gigabit = "network-1g",
+        Far = "network-far",
+        User = "network-user",
+        Dpdk = "dpdk";
+
+    private const string Loopback = "silo.sealed.large",
+        Link = "silo.sealed.large.1500.veth";
+
+    private static readonly OrderedDictionary<string, RumVariant> OnRum = new()
+    {
+        [Other] = new(Loopback) { ComparedWith = Rum },
+        [Rum] = new(Loopback),
+        [OtherNetwork] = new(Link) { ComparedWith = Network },
+        [Network] = new(Link),
+        [TenGigabit] = new("silo.sealed.large.1500.10gbit.veth"),
+        [Gigabit] = new("silo.sealed.large.1500.1gbit.veth"),
+        [Far] = new("silo.sealed.large.1500.far.veth") { AddedRoundTripUs = 100 },
+        [User] = new(Link) { IsUnprivileged = true },
+        [Dpdk] = new("silo.sealed.large.vhost"),
+    };
 
     /// <summary>In the order of their turns.</summary>
-    public static readonly string[] All = [Local, Swap, Blocks, Other, Rum, OtherNetwork, Network];
+    public static readonly string[] All = [Local, Swap, Blocks, .. OnRum.Keys];
+
+    /// <summary>Those that run unless <c>--variants</c> names any. Each is compared with <see cref="Rum"/>.</summary>
+    public static readonly string[] Usual = [Local, Swap, Blocks, Other, Rum, Network];
 
     /// <summary>The values of <c>--variants</c>; without any, the usual ones.</summary>
     public static string[] Parse(IEnumerable<string> values, bool hasOther)
     {
         string[] chosen = [.. values.SelectMany(static value => value.Split(',', StringSplitOptions.TrimEntries))];
         if (chosen.Length == 0)
-            return [.. All.Where(variant => variant != OtherNetwork && (hasOther || variant != Other))];
+            return [.. Usual.Where(variant => hasOther || !IsOther(variant))];
         if (chosen.Except(All).FirstOrDefault() is { } unknown)
             throw new CommandFailedException(
                 ExitCode.Usage,
@@ -35,8 +59,31 @@ internal static class Variants
         );
     }
 
-    /// <summary>Whether it runs on the build that <c>--against</c> names.</summary>
-    public static bool IsOther(string variant) => variant is Other or OtherNetwork;
+    /// <summary>Null for one that does not run on RUM.</summary>
+    public static RumVariant? Find(string variant) => OnRum.GetValueOrDefault(variant);
 
-    public static bool CrossesLink(string variant) => variant is Network or OtherNetwork;
+    private static bool IsOther(string variant) => Find(variant) is { IsOtherBuild: true };
+}
+
+/// <summary>A build of RUM, and the link to its silo.</summary>
+/// <param name="SiloKind">The silo and its link, as <see cref="BenchServer"/> names them.</param>
+internal sealed record RumVariant(string SiloKind)
+{
+    /// <summary>For the build that <c>--against</c> names: the variant of this build on the same link.</summary>
+    public string? ComparedWith { get; init; }
+
+    public int AddedRoundTripUs { get; init; }
+
+    /// <summary>Whether the job has no capabilities, like a user who may open /dev/userfaultfd.</summary>
+    public bool IsUnprivileged { get; init; }
+
+    public bool IsOtherBuild => ComparedWith is not null;
+
+    public bool UsesDpdk => SiloKind.EndsWith(PagePrograms.Vhost, StringComparison.Ordinal);
+
+    /// <summary>Why it cannot run on this machine, or null.</summary>
+    public string? Missing() =>
+        UsesDpdk ? DpdkSteps.NoDpdk()
+        : BenchServer.NeedsWire(SiloKind) ? NetworkSteps.Missing()
+        : null;
 }

@@ -23,6 +23,16 @@ internal sealed record Workload(string Name, string[] Command, (string File, str
         new("sort", ["sort", "-S", "600M", "lines.txt"], ("sort", "coreutils")),
     ];
 
+    /// <summary>Programs that no policy was tuned for. They show whether a gain on the others is general.</summary>
+    public static IReadOnlyList<Workload> Untuned { get; } =
+    [
+        new("jq", ["jq", "-n", "-c", "-f", "events.jq"], ("jq", "jq")),
+        new("perl", ["perl", "words.pl"], ("perl", "perl")),
+        new("awk", ["gawk", "-f", "join.awk"], ("gawk", "gawk")),
+        new("numpy", ["/usr/bin/python3", "arrays.py"], ("/usr/lib/python3/dist-packages/numpy", "python3-numpy")),
+        new("zstd", ["zstd", "-5", "--long=27", "-T2", "-c", "lines.txt"], ("zstd", "zstd")),
+    ];
+
     /// <summary>Times fork and exec in a process of 2 GiB.</summary>
     public static Workload Fork { get; } = new("fork", ["./fork"], ("gcc", "gcc"));
 

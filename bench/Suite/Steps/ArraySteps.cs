@@ -63,9 +63,11 @@ internal static class ArraySteps
             RatioOfRates = true,
         };
 
+    private static RumVariant Loopback => Variants.Find(Variants.Rum)!;
+
     private static Dictionary<string, Sample> MeasureLocal(BenchContext context, BenchLayout layout)
     {
-        BenchServer silo = context.Server(VariantRunner.SiloKind, layout);
+        BenchServer silo = context.Server(Loopback.SiloKind, layout);
         JsonElement rates = context.Run(new BenchProgram(Client(context, silo, "--chunks", LocalMib)))[^1];
         return LocalNames.ToDictionary(
             static name => name,
@@ -84,8 +86,9 @@ internal static class ArraySteps
     private static Dictionary<string, Sample> Measure(BenchContext context, BenchLayout layout)
     {
         string? noCgroups = MemoryCgroup.WhyNot();
-        context.StopServersOfOtherKinds(VariantRunner.SiloKind);
-        BenchServer silo = VariantRunner.WarmSilo(context, Variants.Rum);
+        context.StopServersOfOtherKinds(Loopback.SiloKind);
+        using var warm = new JobSilo(context, Loopback);
+        BenchServer silo = warm.Server;
         string[] alloc = [$"RUM_CACHE={CacheMib}M", context.Program("array"), $"{Mib}", "rum_alloc"];
         string? noBlocks = Environment.IsPrivilegedProcess ? BlockPager.WhyNot() : "it needs root";
         // It runs to the end: a hypervisor that reclaims its memory would disturb the next variant.

@@ -5,7 +5,8 @@ namespace Rum.Bench;
 /// <summary>Unchanged programs by turns in each of the <see cref="Variants"/>, with the same memory limit.</summary>
 internal static class BesideSwapSteps
 {
-    public const string Group = "beside-swap";
+    public const string Group = "beside-swap",
+        UntunedGroup = "untuned";
 
     // A figure "rum-to-X" is the run on RUM, compared with the variant X instead of local memory.
     private const string RumTo = "rum-to-",
@@ -18,24 +19,27 @@ internal static class BesideSwapSteps
 
     public static IEnumerable<BenchStep> All() =>
         [
-            .. Workload.Programs.SelectMany(static one => (BenchStep[])[Limited(one, 50), Limited(one, 25), Fits(one)]),
-            Step("fork", Workload.Fork, LocalAndBuilds, static _ => ForkLimitBytes),
+            .. Workload.Programs.SelectMany(static one =>
+                (BenchStep[])[Limited(Group, one, 50), Limited(Group, one, 25), Fits(one)]
+            ),
+            Step($"{Group}.fork", Workload.Fork, LocalAndBuilds, static _ => ForkLimitBytes),
+            .. Workload.Untuned.Select(static one => Limited(UntunedGroup, one, 50)),
         ];
 
-    private static BenchStep Limited(Workload workload, int percent)
+    private static BenchStep Limited(string group, Workload workload, int percent)
     {
         string[] variants = [.. Variants.All.Where(variant => variant != Variants.Blocks || BlockPager.Runs(workload))];
-        BenchStep step = Step($"{workload.Name}.{percent}", workload, variants, peak => peak * percent / 100);
+        BenchStep step = Step($"{group}.{workload.Name}.{percent}", workload, variants, peak => peak * percent / 100);
         return step with { RatioOfRates = true };
     }
 
     private static BenchStep Fits(Workload workload) =>
-        Step($"{workload.Name}.fits", workload, LocalAndBuilds, static _ => null);
+        Step($"{Group}.{workload.Name}.fits", workload, LocalAndBuilds, static _ => null);
 
     private static BenchStep Step(string name, Workload workload, string[] variants, Func<long, long?> limitOfPeak)
     {
-        string prefix = $"{Group}.{name}.";
-        string[] baselines = [.. variants.Except([Variants.Local, Variants.Rum, Variants.OtherNetwork])],
+        string prefix = $"{name}.";
+        string[] baselines = [.. variants.Intersect(Variants.Usual).Except([Variants.Local, Variants.Rum])],
             figures = [.. variants, .. baselines.Select(static baseline => RumTo + baseline), Peak];
         return new([.. figures.Select(figure => prefix + figure)], StepTools.FreeOnly, 1, Run)
         {
@@ -57,7 +61,11 @@ internal static class BesideSwapSteps
             string[] chosen = [.. variants.Intersect(context.Variants).Where(IsWanted)];
             if (
                 !context.Wants(prefix + Peak)
-                && variants.Where(IsWanted).Except([Variants.Local, Variants.OtherNetwork, .. chosen]).FirstOrDefault()
+                && variants
+                    .Where(IsWanted)
+                    .Intersect(Variants.Usual)
+                    .Except([Variants.Local, .. chosen])
+                    .FirstOrDefault()
                     is { } off
             )
                 context.Notes.Add($"not measured: the variant {off} is off; see --variants and --against");

@@ -26,6 +26,10 @@ internal static class KeySteps
                 : (BenchStep[])[],
             SealedRoundTrips($"rtt.*.{way}", way),
             SealedFaults($"fault.read.*.{way}", "read", way, SplitOnly),
+            SealedFaults($"scan.*.{way}", "scan", way, SplitOnly) with
+            {
+                RatioOfRates = true,
+            },
         ];
 
     private static BenchStep SealedRoundTrips(string name, string way, params string[] more) =>

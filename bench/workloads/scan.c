@@ -84,6 +84,6 @@ int main(void)
     }
     pthread_barrier_wait(&phase);
     for (int i = 0; i < THREADS; i++) pthread_join(threads[i], NULL);
-    printf("%.2f %.2f\n", most / pages, all / pages);
+    printf("{\"busiest\": %.2f, \"all\": %.2f}\n", most / pages, all / pages);
     return 0;
 }

@@ -233,7 +233,7 @@ public static class ReportMapper
         return new SiloReport(
             silo.Id.Value,
             silo.Name,
-            StateOf(silo, silent),
+            StateOf(status),
             silo.Incarnation.ToString(),
             silo.Endpoint,
             silo.Http,
@@ -289,12 +289,11 @@ public static class ReportMapper
     /// <summary>What the end of a silo would cost now, for a person; empty: nothing but time.</summary>
     public static string CostOfEnd(ClusterStatus status, MemberStatus silo) => new Survival(status).CostOfEnd(silo);
 
-    private static string StateOf(Member silo, double silent) =>
-        silo.State switch
+    private static string StateOf(MemberStatus status) =>
+        status.Member.State switch
         {
             MemberState.Left => "left",
-            MemberState.Silent => "silent",
-            _ when silent > 0 => "silent",
+            _ when status.IsUnresponsive => "silent",
             MemberState.Draining => "draining",
             _ => "up",
         };

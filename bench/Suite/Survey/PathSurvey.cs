@@ -6,7 +6,6 @@ using Rum.Core.Council;
 using Rum.FastPath.Client;
 using Rum.FastPath.Drivers;
 using Rum.FastPath.Drivers.Udp;
-using Rum.FastPath.Frames;
 using Rum.FastPath.Keys;
 using Rum.FastPath.Linux;
 
@@ -53,8 +52,8 @@ internal sealed class PathSurvey : IDisposable
             RoundTripUs = roundTripUs,
             RouteMtu = MtuOf(route),
             LinkMbit = SpeedOf(((IPEndPoint)route.LocalEndPoint!).Address),
-            PacketBytesOut = PacketBytes(_probe.Write, static counters => counters.FramesSent),
-            PacketBytesIn = PacketBytes(_probe.Read, static counters => counters.FramesReceived),
+            PacketBytesOut = PacketBytes(_probe.Write, static all => (all.FramesSent, all.BytesSent)),
+            PacketBytesIn = PacketBytes(_probe.Read, static all => (all.FramesReceived, all.BytesReceived)),
             LossPercent = lossPercent,
         };
     }
@@ -86,17 +85,20 @@ internal sealed class PathSurvey : IDisposable
             : 0;
 
     // The median, since a retransmission adds packets.
-    private int PacketBytes(Func<int, long[]> request, Func<DriverCounters, long> packets)
+    private int PacketBytes(Func<int, long[]> request, Func<DriverCounters, (long Packets, long Bytes)> direction)
     {
-        var counts = new double[SizeSamples];
-        for (int i = 0; i < counts.Length; i++)
+        // A sealed frame may take several packets.
+        IDriver socket = SealedDriver.Unwrap(_driver);
+        var sizes = new double[SizeSamples];
+        for (int i = 0; i < sizes.Length; i++)
         {
-            long before = packets(_driver.Counters);
+            (long packets, long bytes) = direction(socket.Counters);
             Run(request);
-            counts[i] = packets(_driver.Counters) - before;
+            sizes[i] =
+                (double)(direction(socket.Counters).Bytes - bytes) / (direction(socket.Counters).Packets - packets);
         }
-        int headers = FrameHeader.Size + 8 + (_endpoint.AddressFamily == AddressFamily.InterNetworkV6 ? 40 : 20);
-        return (int)Math.Ceiling(Layout.PageSize / Sample.Median(counts)) + headers;
+        int headers = 8 + (_endpoint.AddressFamily == AddressFamily.InterNetworkV6 ? 40 : 20);
+        return (int)Math.Ceiling(Sample.Median(sizes)) + headers;
     }
 
     // A page of zeros is one packet each way, so every packet sent should bring one back.

@@ -82,7 +82,7 @@ internal abstract unsafe class BatchEvictor(EvictorParts parts)
     /// <summary>Hashes the image of an evicted page. It may also copy it to a frame; otherwise that stays -1.</summary>
     private protected virtual ulong HashImage(byte* image, PageEntry entry, ref int frame) => Options.Hash.Of(image);
 
-    /// <summary>Enters the outcomes of a batch in its table, writes the changed pages, and returns their number.</summary>
+    /// <summary>Enters a batch's outcomes in its table, writes the changed pages, and returns their number.</summary>
     private protected int File(AddressSpace space, int pages, long nowNs)
     {
         Span<(int Frame, ulong Hash)> images = stackalloc (int, ulong)[pages];

@@ -154,8 +154,8 @@ internal sealed unsafe class EvictionPolicy(BlockQueues queues, CacheRoom room)
         table[page] = entry.WithHeat(heat).WithLives(lives);
         PageBlock* block = table.BlockOf(page);
         (block->UsedAt, block->Period) = (queues.Now, 0);
-        // Neighbors get a whole round of the queue to be used.
-        if (block->Next == null || pages.Count > 1)
+        // The neighbors of a page that returned soon get a whole round of the queue to be used.
+        if (block->Next == null || pages.Count > 1 && away < SoonTicks)
             queues.MoveToMain(block);
     }
 

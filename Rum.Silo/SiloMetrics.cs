@@ -225,6 +225,9 @@ public sealed class SiloMetrics : IDisposable
         Driver("frames.foreign", "{frame}", "Packets of other protocols received (DPDK)", () =>
             drivers.Sum(driver => driver.Counters.FramesForeign)
         );
+        Driver("frames.misdirected", "{frame}", "Packets that arrived at another thread's queue (DPDK)", () =>
+            drivers.Sum(driver => driver.Counters.FramesMisdirected)
+        );
         Driver("bytes.copied.sending", "By", "Bytes copied for sending (DPDK)", () =>
             drivers.Sum(driver => driver.Counters.BytesCopiedSending)
         );

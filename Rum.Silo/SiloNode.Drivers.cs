@@ -138,6 +138,7 @@ public sealed partial class SiloNode
                     options with
                     {
                         Queues = Math.Max(options.Queues, _engines.Count),
+                        Engines = _engines.Count,
                     }
                 );
                 driver.JoinLink();

@@ -14,8 +14,7 @@ internal sealed record AgentPort(IDriver Driver, Func<PeerAddress, bool> IsUnica
     public static AgentPort Of(DpdkDriver driver) => new(driver, static peer => (peer.Low & 1) == 0);
 
     /// <summary>Gives each program flows of its own. See <see cref="EthernetFraming.FlowPorts"/>.</summary>
-    public PeerAddress FlowTo(PeerAddress peer, int flow) =>
-        Driver is DpdkDriver ? peer with { Engine = flow % EnginePlace.CountMax } : peer;
+    public PeerAddress FlowTo(PeerAddress peer, int flow) => Driver is DpdkDriver ? peer with { Engine = flow } : peer;
 
     /// <summary>Whether a frame for this address stays on this machine.</summary>
     public bool IsSilo(PeerAddress peer) => Silo is { } own && (peer.High, peer.Low) == (own.High, own.Low);

@@ -1,5 +1,7 @@
 using Rum.Core;
 using Rum.FastPath.Drivers;
+using Rum.FastPath.Drivers.Dpdk;
+using Rum.FastPath.Drivers.Engines;
 using Rum.FastPath.Drivers.SharedMemory;
 using Rum.FastPath.Frames;
 using Rum.FastPath.Keys;
@@ -27,7 +29,8 @@ internal sealed unsafe class AgentRequests(AgentPrograms programs, AgentPort por
     );
     private int _count,
         _sent,
-        _turn;
+        _turn,
+        _engines = 1;
     private long _takenNs;
 
     public long Forwarded { get; private set; }
@@ -119,12 +122,19 @@ internal sealed unsafe class AgentRequests(AgentPrograms programs, AgentPort por
             else
                 _burst[_count++] = new TxFrame
                 {
-                    Peer = port.FlowTo(frame.Peer, program.Tag + ((AnyRequest*)header)->Engine),
+                    Peer = port.FlowTo(frame.Peer, FlowOf(program, (FrameHeader*)header)),
                     Header = header,
                     Payload = frame.Payload,
                     PayloadLength = frame.PayloadLength,
                 };
         }
+    }
+
+    private int FlowOf(AgentProgram program, FrameHeader* header)
+    {
+        int engine = SteeredDriver.EngineOf(header, EnginePlace.CountMax);
+        _engines = Math.Max(_engines, engine + 1);
+        return FlowSteering.FlowOf(program.Tag, engine, _engines);
     }
 
     // A receiver splits a packet by the headers' lengths, so a wrong one would turn a payload into further frames.

@@ -38,4 +38,7 @@ public struct DriverCounters
 
     /// <summary>Bursts that could not be sent whole.</summary>
     public long SendBackPressure;
+
+    /// <summary>Frames that arrived at another engine's socket or queue, and were passed on.</summary>
+    internal long FramesMisdirected;
 }

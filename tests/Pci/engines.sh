@@ -8,11 +8,13 @@ fail() { echo "FAILED: $*"; exit 1; }
 # An emulated CPU is about twenty times slower.
 export DOTNET_EnableWriteXorExecute=0 DOTNET_TieredPGO=0
 out/bin/rum silo run --machines "$shared/machines.csv" --data /run/silo --init --plane static --memory 256M --threads 2 \
-    --suspect 60s --lease 120s --http off --transport dpdk --dpdk "-a 0000:01:00.0 -- --ip 10.2.0.1/24" > /run/log 2>&1 &
+    --suspect 60s --lease 120s --http 10.0.0.4:7480 \
+    --transport dpdk --dpdk "-a 0000:01:00.0 -- --ip 10.2.0.1/24" > /run/log 2>&1 &
 silo=$!
 trap 'cat /run/log' EXIT
 until grep -q 'joined as silo' /run/log; do kill -0 $silo; sleep 1; done
 (umask 077 && out/bin/rum key tenant test --key-file /run/silo/cluster.key > "$shared/test.key")
+(umask 077 && out/bin/rum key operator --key-file /run/silo/cluster.key > "$shared/operator.key")
 touch "$shared/ready"
 until [ -e "$shared/done" ]; do kill -0 $silo; sleep 1; done
 

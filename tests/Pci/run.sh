@@ -4,7 +4,7 @@
 #
 #   SCENARIOS   nics: programs in a guest, on each NIC, with a silo outside (nics.sh)
 #               guide: the commands of docs/operating/dpdk.md in two guests (guide.sh)
-#               engines: a silo with two engines in a guest with two NUMA nodes, on vmxnet3 with RSS (engines.sh)
+#               engines: a silo with two engines in a guest with two NUMA nodes, on igb with RSS (engines.sh)
 #               bond: an agent on a bond, active-backup and LACP, loses each cable under load (bond.sh)
 #   RUM_SILO_THREADS   for nics: the silo's engines and queues
 #   NICS        for nics; default: virtio-net-pci e1000 e1000e vmxnet3 igb
@@ -68,11 +68,15 @@ start_silo() {
     (umask 077 && out/bin/rum key tenant test --key-file "$place/$1/cluster.key" > "$place/$1.key")
 }
 
+require_nic() {
+    qemu-system-x86_64 -device help | grep "^name \"$1\"" > /dev/null ||
+        fail "this QEMU has no $1. For igb: apt-get install -t bookworm-backports qemu-system-x86"
+}
+
 scenario_nics() {
     local options=() nic
     for nic in "${nics[@]}"; do
-        qemu-system-x86_64 -device help | grep "^name \"$nic\"" > /dev/null ||
-            fail "this QEMU has no $nic. For igb: apt-get install -t bookworm-backports qemu-system-x86"
+        require_nic "$nic"
         add_tap
         options+=(--nic "$nic@$tap")
     done
@@ -126,17 +130,18 @@ scenario_guide() {
 
 scenario_engines() {
     local shared=$place/engines control host
+    require_nic igb
     mkdir "$shared"
     echo 10.0.0.4:7400 > "$shared/machines.csv"
     add_tap
     control=$tap
     add_tap
     tests/Pci/guest.sh --numa --seconds 1500 --memory 2048 --share "$shared" --control "$control,10.0.0.4/24" \
-        --nic "vmxnet3@$tap" -- tests/Pci/engines.sh "$shared" > "$logs/engines.log" 2>&1 &
+        --nic "igb@$tap" -- tests/Pci/engines.sh "$shared" > "$logs/engines.log" 2>&1 &
     processes+=($!)
     await "the start of the silo" $! test -e "$shared/ready"
     add_port clients 1
-    # RSS spreads the hosts over the queues, and the ring spreads their segments over the engines.
+    # The ring spreads their segments over the engines, and RSS must follow that from any address.
     for host in {10..25}; do
         RUM_MACHINES=$shared/machines.csv RUM_KEY_FILE=$shared/test.key RUM_TRANSPORT=dpdk RUM_DPDK_FALLBACK=off \
             RUM_DPDK="$port -- --ip 10.2.0.$host/24" RUM_CACHE=2M RUM_START_TIMEOUT=120s RUM_FAULT_TIMEOUT=60s \
@@ -145,6 +150,11 @@ scenario_engines() {
             fail "the program at 10.2.0.$host; see $logs/engines-client.log"
     done
     echo "ok: programs at 16 addresses verified every byte"
+    RUM_KEY_FILE=$shared/operator.key out/bin/rum stats --machines "$shared/machines.csv" --json > "$logs/engines.json"
+    jq -er '.. | objects | select(has("rum.silo.dpdk.frames.misdirected"))
+        | [.["rum.silo.dpdk.frames.misdirected"], .["rum.silo.dpdk.frames.received"]] | select(100 * .[0] < .[1])
+        | "ok: \(.[0]) of \(.[1]) packets arrived at the wrong queue"' "$logs/engines.json" ||
+        fail "RSS does not follow the engines; see $logs/engines.json"
     touch "$shared/done"
     wait $! || fail "the silo's queues or NUMA nodes; see $logs/engines.log"
     grep '^ok:' "$logs/engines.log"

@@ -207,8 +207,8 @@ public sealed class DpdkDriver : IDriver, IBufferedDriver
     }
 
     /// <summary>
-    /// Divides the queues among engines, and returns the drivers of all but the first. The NIC spreads senders over the
-    /// receive queues by RSS. Before anybody waits on this driver.
+    /// Divides the queues among engines, and returns the drivers of all but the first. The NIC spreads packets over the
+    /// receive queues by RSS (<see cref="FlowSteering"/>). Before anybody waits on this driver.
     /// </summary>
     /// <exception cref="DpdkException">The port has too few.</exception>
     internal IDriver[] Share(int engines)
@@ -225,7 +225,7 @@ public sealed class DpdkDriver : IDriver, IBufferedDriver
         [
             .. Enumerable
                 .Range(1, engines - 1)
-                .Select(i => CacheLines.Apart(() => new DpdkDriver(this, new QueueShare((ushort)i, engines)))),
+                .Select(i => CacheLines.Apart(() => new DpdkDriver(this, FlowSteering.QueuesOf(i, engines)))),
         ];
     }
 

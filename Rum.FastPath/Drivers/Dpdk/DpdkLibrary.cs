@@ -13,7 +13,7 @@ public static unsafe partial class DpdkLibrary
 {
     private const string FileName = "librum_dpdk.so";
     private const string Variable = "RUM_DPDK_LIBRARY";
-    private const uint Abi = 4;
+    private const uint Abi = 5;
 
     // 22.11, the first that the shim is built and tested with; YY<<24 | MM<<16.
     private const uint VersionMin = (22u << 24) | (11u << 16);
@@ -65,7 +65,7 @@ public static unsafe partial class DpdkLibrary
             throw new DpdkException(
                 $"{Version} has a packet buffer layout that this build does not support: use DPDK 22.11."
             );
-        Invariant.Check(sizeof(NativePortSetup) == 40 && sizeof(NativePortInfo) == 168);
+        Invariant.Check(sizeof(NativePortSetup) == 48 && sizeof(NativePortInfo) == 168);
         Headroom = (int)layout.Headroom;
     }
 

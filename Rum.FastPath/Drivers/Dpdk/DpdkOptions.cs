@@ -41,6 +41,9 @@ public sealed record DpdkOptions
     /// <summary>--queues: receive and send queues per port.</summary>
     public int Queues { get; init; } = 1;
 
+    /// <summary>The engines of a silo that will share the queues.</summary>
+    internal int Engines { get; init; } = 1;
+
     /// <summary>
     /// --ip: frames travel in UDP over IPv4 from this address, so that they can be routed; null: raw Ethernet.
     /// </summary>

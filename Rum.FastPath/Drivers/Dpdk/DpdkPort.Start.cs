@@ -33,7 +33,7 @@ public sealed unsafe partial class DpdkPort
         NativePortSetup setup = SetupFor(options);
         int error = NativeMethods.rum_dpdk_adjust(Id, &setup);
         _pools ??= new DpdkPools(this, setup);
-        if (error < 0 || (error = Configure(ref setup)) < 0)
+        if (error < 0 || (error = ConfigureWithAnyKey(ref setup)) < 0)
             throw new DpdkException(
                 $"cannot start port {Name} ({DriverName}): {DpdkLibrary.Words(error)}. "
                     + DpdkMessages.Explain(EalArguments.DeviceAdvice(Device.Length > 0 ? Device : Name))
@@ -114,7 +114,19 @@ public sealed unsafe partial class DpdkPort
             FlowPorts = EthernetFraming.FlowPorts,
             FlowMask = EthernetFraming.FlowMask,
             Address = address,
+            RssKeyBit =
+                encapsulated && Info.HashesUdpPorts != 0 && Queues == options.Engines ? FlowSteering.KeyBit(Queues) : 0,
         };
+    }
+
+    // Some drivers take no key for RSS.
+    private int ConfigureWithAnyKey(ref NativePortSetup setup)
+    {
+        NativePortSetup plain = setup with { RssKeyBit = 0 };
+        if (setup.RssKeyBit != 0 && Configure(ref setup) == 0)
+            return 0;
+        setup = plain;
+        return Configure(ref setup);
     }
 
     /// <summary>Starts the port; if it refuses, then without interrupts, and then with scatter.</summary>

@@ -34,7 +34,8 @@ internal unsafe struct NativePortInfo
         SendOffloads;
     public uint ReceiveQueuesMax,
         SendQueuesMax,
-        MbpsMax;
+        MbpsMax,
+        HashesUdpPorts;
 }
 
 /// <summary>The shim's struct port_setup.</summary>
@@ -53,7 +54,8 @@ internal struct NativePortSetup
         UdpPort,
         FlowPorts,
         FlowMask;
-    public uint Address;
+    public uint Address,
+        RssKeyBit;
 }
 
 /// <summary>The shim's struct port_counters.</summary>

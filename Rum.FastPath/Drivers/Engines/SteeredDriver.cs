@@ -8,13 +8,15 @@ namespace Rum.FastPath.Drivers.Engines;
 /// </summary>
 internal unsafe class SteeredDriver(IDriver socket, EnginePlace place, FrameQueue strays) : IDriver
 {
+    private long _misdirected;
+
     public IDriver Inner => socket;
 
     public DriverTraits Traits { get; } = socket.Traits with { IsSteered = true };
 
     public int WaitDescriptor => socket.WaitDescriptor;
 
-    public DriverCounters Counters => socket.Counters;
+    public DriverCounters Counters => socket.Counters with { FramesMisdirected = _misdirected };
 
     /// <summary>One that can do all that its driver can.</summary>
     public static SteeredDriver Of(IDriver driver, EnginePlace place, FrameQueue strays) =>
@@ -50,7 +52,10 @@ internal unsafe class SteeredDriver(IDriver socket, EnginePlace place, FrameQueu
         {
             int engine = EngineOf((FrameHeader*)frames[i].Header, place.Count);
             if (engine != place.Index)
+            {
+                _misdirected++;
                 _ = strays.TryWrite(engine, TxFrame.Of(frames[i], frames[i].Peer));
+            }
             // A swap keeps each landing buffer.
             else if (kept++ != i)
                 (frames[kept - 1], frames[i]) = (frames[i], frames[kept - 1]);

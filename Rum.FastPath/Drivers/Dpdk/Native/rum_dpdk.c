@@ -35,7 +35,7 @@
 #include "start.h"
 
 /* Raised when the functions or structures below change. */
-#define ABI 4
+#define ABI 5
 
 struct layout {
     uint32_t abi, version;
@@ -52,7 +52,7 @@ struct port_info {
     uint32_t kernel_mtu;
     uint32_t min_mtu, max_mtu, max_frame, min_rx_buffer;
     uint64_t rx_offloads, tx_offloads;
-    uint32_t max_rx_queues, max_tx_queues, max_mbps;
+    uint32_t max_rx_queues, max_tx_queues, max_mbps, hashes_udp_ports;
 };
 
 struct port_setup {
@@ -63,6 +63,12 @@ struct port_setup {
     /* What RUM's packets look like; 0 for no VLAN, and for no IPv4 address. */
     uint16_t vlan, ether_type, udp_port, flow_ports, flow_mask;
     uint32_t address;
+    /* The one bit that is set in the key of RSS, counted from the first byte's highest; 0 for the driver's own key. */
+    uint32_t rss_key_bit;
+};
+
+struct rss_key {
+    uint8_t bytes[UINT8_MAX], length;
 };
 
 struct port_counters {
@@ -216,6 +222,7 @@ EXPORT int rum_dpdk_port_info(uint16_t port, struct port_info *out)
     out->tx_offloads = info.tx_offload_capa;
     out->max_rx_queues = info.max_rx_queues;
     out->max_tx_queues = info.max_tx_queues;
+    out->hashes_udp_ports = (info.flow_type_rss_offloads & RTE_ETH_RSS_NONFRAG_IPV4_UDP) != 0;
     static const uint32_t gbps[] = { 1, 5, 10, 20, 25, 40, 50, 56, 100, 200, 400 };
     for (size_t i = 0; i < RTE_DIM(gbps); i++)
         if (info.speed_capa & rte_eth_speed_bitflag(gbps[i] * 1000, RTE_ETH_LINK_FULL_DUPLEX))
@@ -275,8 +282,19 @@ EXPORT int rum_dpdk_adjust(uint16_t port, struct port_setup *setup)
     return rte_eth_dev_adjust_nb_rx_tx_desc(port, &setup->rx_descriptors, &setup->tx_descriptors);
 }
 
+/* Null if the driver keeps its own. Some drivers read it again later, so each port has its own copy. */
+static struct rss_key *rss_key_for(uint16_t port, const struct port_setup *setup, const struct rte_eth_dev_info *info)
+{
+    enum { USUAL_BYTES = 40 };
+    static struct rss_key keys[RTE_MAX_ETHPORTS];
+    if (!setup->rss_key_bit) return NULL;
+    keys[port] = (struct rss_key){ .length = info->hash_key_size ? info->hash_key_size : USUAL_BYTES };
+    keys[port].bytes[setup->rss_key_bit / 8] = 0x80 >> setup->rss_key_bit % 8;
+    return &keys[port];
+}
+
 /* An isolated port receives only what a flow rule gives it, and the kernel keeps the rest. */
-static int claim_packets(uint16_t port, const struct port_setup *setup, bool replies)
+static int claim_packets(uint16_t port, const struct port_setup *setup, const struct rss_key *key, bool replies)
 {
     const rte_be16_t type = rte_cpu_to_be_16(setup->address ? RTE_ETHER_TYPE_IPV4 : setup->ether_type);
     const struct rte_flow_item_eth ether = { .hdr.ether_type = setup->vlan ? RTE_BE16(RTE_ETHER_TYPE_VLAN) : type },
@@ -304,7 +322,8 @@ static int claim_packets(uint16_t port, const struct port_setup *setup, bool rep
     uint16_t queues[RTE_MAX_QUEUES_PER_PORT];
     for (uint16_t i = 0; i < setup->queues; i++) queues[i] = i;
     const struct rte_flow_action_rss rss = {
-        .types = RTE_ETH_RSS_NONFRAG_IPV4_UDP, .queue_num = setup->queues, .queue = queues
+        .types = RTE_ETH_RSS_NONFRAG_IPV4_UDP, .queue_num = setup->queues, .queue = queues,
+        .key = key ? key->bytes : NULL, .key_len = key ? key->length : 0
     };
     struct rte_flow_action actions[] = { { RTE_FLOW_ACTION_TYPE_QUEUE, &queue }, { RTE_FLOW_ACTION_TYPE_END, NULL } };
     const struct rte_flow_attr ingress = { .ingress = 1 };
@@ -333,7 +352,10 @@ EXPORT int rum_dpdk_configure(uint16_t port, const struct port_setup *setup, str
     conf.intr_conf.rxq = setup->interrupts;
     conf.intr_conf.lsc = info.dev_flags && (*info.dev_flags & RTE_ETH_DEV_INTR_LSC);
     conf.intr_conf.rmv = info.dev_flags && (*info.dev_flags & RTE_ETH_DEV_INTR_RMV);
+    struct rss_key *key = rss_key_for(port, setup, &info);
     if (setup->queues > 1) {
+        conf.rx_adv_conf.rss_conf.rss_key = key ? key->bytes : NULL;
+        conf.rx_adv_conf.rss_conf.rss_key_len = key ? key->length : 0;
         conf.rxmode.mq_mode = RTE_ETH_MQ_RX_RSS;
         conf.rx_adv_conf.rss_conf.rss_hf =
             info.flow_type_rss_offloads & (RTE_ETH_RSS_IP | RTE_ETH_RSS_UDP | RTE_ETH_RSS_L2_PAYLOAD);
@@ -355,9 +377,9 @@ EXPORT int rum_dpdk_configure(uint16_t port, const struct port_setup *setup, str
     if (setup->mtu && !info.if_index) (void)rte_eth_dev_set_mtu(port, setup->mtu);
     error = rte_eth_dev_start(port);
     if (error) return error;
-    if (setup->isolated) error = claim_packets(port, setup, false);
+    if (setup->isolated) error = claim_packets(port, setup, key, false);
     else if (setup->rx_offloads & RTE_ETH_RX_OFFLOAD_VLAN_FILTER) error = rte_eth_dev_vlan_filter(port, setup->vlan, 1);
-    if (!error && setup->isolated && setup->address) error = claim_packets(port, setup, true);
+    if (!error && setup->isolated && setup->address) error = claim_packets(port, setup, key, true);
     if (error) rte_eth_dev_stop(port);
     return error;
 }

@@ -13,6 +13,14 @@ public sealed class LauncherTests(NativePrograms programs) : IClassFixture<Nativ
     }
 
     [Fact]
+    public void With_statistics_it_starts_the_same_way_and_prints_them_once()
+    {
+        string[] withoutDotNet = ["env", "DOTNET_STARTUP_HOOKS=/none", .. RumRun[..^1], "--stats", "--"];
+        string output = Passes(programs.Machines, withoutDotNet);
+        Assert.Single(output.Split('\n'), static line => line.Contains("pages_fetched"));
+    }
+
+    [Fact]
     public void It_says_when_no_silo_answers()
     {
         string machines = Path.Combine(Path.GetDirectoryName(programs.Machines)!, "unanswered.csv");

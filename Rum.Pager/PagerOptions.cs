@@ -71,7 +71,10 @@ public sealed record PagerOptions
     /// <summary>The engines that start at once. The others start when the load asks for them.</summary>
     internal int EnginesAtStart { get; init; } = 1;
 
-    /// <summary>Opens the channel of one more engine. It stays the caller's to dispose, after the pager.</summary>
+    /// <summary>The first engine's workers. They need <see cref="OpenChannel"/> and a pager thread for faults.</summary>
+    internal WorkerCount Workers { get; init; }
+
+    /// <summary>Opens the channel of one more engine or worker. The caller disposes of it, after the pager.</summary>
     internal Func<FastPath.Client.IPageChannel>? OpenChannel { get; init; }
 
     /// <summary>A planted defect for RUM's own tests. It has no effect in a release, and reads as None.</summary>

@@ -71,8 +71,8 @@ public sealed record PagerStatistics
     /// <summary>Pager engines that are running.</summary>
     internal int Engines { get; init; } = 1;
 
-    /// <summary>The workers that a job has started; null in the library.</summary>
-    internal int? Workers { get; init; }
+    /// <summary>Workers that have started.</summary>
+    internal int Workers { get; init; }
 
     /// <summary>The figures of two engines together. Both report the limit and the pins of the whole cache.</summary>
     internal PagerStatistics Add(PagerStatistics other) =>

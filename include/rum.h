@@ -29,7 +29,8 @@
  * silos want one: docs/operating/security.md), RUM_METRICS (the port at which Prometheus finds the program's counters:
  * docs/reference/metrics.md), RUM_OTLP (a collector of OpenTelemetry for counters and traces, http://host:port:
  * docs/reference/metrics.md), RUM_SHARE_CPU (auto, on, off: whether the pager shares the CPU of a thread that faults,
- * see docs/reference/settings.md), RUM_PAGERS (threads that resolve faults, 1 to 16; auto starts them on load).
+ * see docs/reference/settings.md), RUM_PAGERS (threads that resolve faults, 1 to 16; auto starts them on load),
+ * RUM_WORKERS (threads that write back and read ahead, 0 to 8; auto starts them on load).
  *
  * RUM_FAULT=inline: the faulting thread fetches its page itself, out of SIGBUS, instead of waiting for a thread of the
  * library. Faster, and no privilege is needed; in return system calls on remote memory that isn't pinned (rum_pin) fail

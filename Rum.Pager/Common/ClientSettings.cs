@@ -73,6 +73,9 @@ internal sealed record ClientSettings
     /// <summary>RUM_PAGERS: the pager engines; 0: as many as the load asks for.</summary>
     public int Pagers { get; private init; }
 
+    /// <summary>RUM_WORKERS: the pager's workers; null: as many as the load asks for.</summary>
+    public int? Workers { get; private init; }
+
     /// <summary>RUM_FAULT: handler or inline.</summary>
     public FaultMode Faults { get; private init; }
 
@@ -131,6 +134,7 @@ internal sealed record ClientSettings
             KeyFile = variable(ProcessKeys.Variable) ?? "",
             Pager = OneOf(variable, "RUM_PAGER", "auto", "move", "copy"),
             Pagers = PagersOf(variable("RUM_PAGERS")),
+            Workers = WorkersOf(variable("RUM_WORKERS")),
             Faults = Enum.Parse<FaultMode>(OneOf(variable, "RUM_FAULT", "handler", "inline"), ignoreCase: true),
             FaultTimeout = Time(variable, "RUM_FAULT_TIMEOUT"),
             StartTimeout =
@@ -172,6 +176,11 @@ internal sealed record ClientSettings
         string.IsNullOrEmpty(text) || text.Equals("auto", StringComparison.OrdinalIgnoreCase) ? 0
         : int.TryParse(text, out int pagers) && pagers is >= 1 and <= WriteSequence.ClientsMax ? pagers
         : throw Wrong("RUM_PAGERS", text, $"auto, or 1 to {WriteSequence.ClientsMax}");
+
+    private static int? WorkersOf(string? text) =>
+        string.IsNullOrEmpty(text) || IsAuto(text) ? null
+        : int.TryParse(text, out int workers) && workers is >= 0 and <= WorkerCount.Max ? workers
+        : throw Wrong("RUM_WORKERS", text, $"auto, or 0 to {WorkerCount.Max}");
 
     private static byte CopiesOf(string? text)
     {

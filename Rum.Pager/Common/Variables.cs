@@ -19,6 +19,7 @@ internal static class Variables
         "RUM_UDP_OFFLOAD",
         "RUM_PAGER",
         "RUM_PAGERS",
+        "RUM_WORKERS",
         "RUM_FAULT",
         "RUM_FAULT_TIMEOUT",
         "RUM_START_TIMEOUT",

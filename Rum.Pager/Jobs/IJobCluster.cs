@@ -21,8 +21,7 @@ internal interface IJobCluster
     ICouncilSession Connect();
 
     /// <summary>
-    /// Once it is connected: another channel, or null if pages go through DPDK or the agent. Throws
-    /// <see cref="CallException"/>.
+    /// Once it is connected: another channel, or null if the job has a DPDK port. Throws <see cref="CallException"/>.
     /// </summary>
     IPageChannel? OpenChannel();
 

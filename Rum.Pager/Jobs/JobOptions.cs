@@ -1,4 +1,5 @@
 using Rum.Core.Cache;
+using Rum.Pager.Paging;
 
 namespace Rum.Pager.Jobs;
 

@@ -26,7 +26,7 @@ internal sealed class JobPager : IDisposable
     private readonly RoomWait _roomWait;
     private readonly JobMembers _members;
     private readonly JobWaiter _waiter;
-    private readonly JobWorkers? _workers;
+    private readonly WorkerThreads? _workers;
     private long _checkNs;
     private long _advancedNs;
 
@@ -52,7 +52,7 @@ internal sealed class JobPager : IDisposable
         var adopter = new MappingAdopter(process => ReadMessages(process, MonotonicClock.NowNs));
         _members = new(listener, _processes, _engine, _budget, adopter, Reports);
         _members.WakeOn(orders.Done.Descriptor);
-        _workers = JobWorkers.Open(_engine, cluster, options.Workers, Reports.Say);
+        _workers = WorkerThreads.Open(_engine.Workers, options.Workers, cluster.OpenChannel, Reports.Say);
         if (_workers is not null)
             _members.WakeOn(_workers.Descriptor);
         // This process never changes its user, so it keeps the right to leave the idle class.
@@ -80,7 +80,7 @@ internal sealed class JobPager : IDisposable
         {
             ResidentBytes = paged.ResidentBytes + unwatched,
             CacheBytes = paged.CacheBytes + unwatched,
-            Workers = _engine.Workers.All.Length,
+            Workers = _engine.Workers.Count,
         };
     }
 
@@ -177,7 +177,7 @@ internal sealed class JobPager : IDisposable
         _budget.Check(nowNs);
         _members.Check();
         _engine.Check();
-        _workers?.Check(nowNs);
+        _workers?.Check(_engine.Core.Counts, _engine.Room.Size, nowNs);
         if (!_engine.Room.IsBulk && _engine.Room.Trim() is (var start, > 0 and var bytes))
             PagerNative.Madvise(start, (nuint)bytes, PagerNative.MadvDontNeed);
         _capacity.Check(nowNs);

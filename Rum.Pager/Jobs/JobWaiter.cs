@@ -9,7 +9,7 @@ namespace Rum.Pager.Jobs;
 /// briefly before it blocks, unless other threads have work for its CPU.
 /// </summary>
 /// <param name="placement">Null: the pager never moves to the CPU of a thread that faults.</param>
-internal sealed class JobWaiter(JobEngine engine, JobMembers members, JobWorkers? workers, CpuPlacement? placement)
+internal sealed class JobWaiter(JobEngine engine, JobMembers members, WorkerThreads? workers, CpuPlacement? placement)
     : IDisposable
 {
     // It polls so long for a silo or a mover, and yields its CPU only after the first part of that.

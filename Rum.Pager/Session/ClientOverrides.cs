@@ -31,6 +31,6 @@ internal static class ClientOverrides
     public static string? Read(string name) =>
         Values.TryGetValue(name, out string? value) ? value
         // A program that asks for inline faults, as rum-kvs and rum-s3 do, has chosen one pager.
-        : name == "RUM_PAGERS" && Values.GetValueOrDefault("RUM_FAULT") == "inline" ? null
+        : name is "RUM_PAGERS" or "RUM_WORKERS" && Values.GetValueOrDefault("RUM_FAULT") == "inline" ? null
         : Environment.GetEnvironmentVariable(name);
 }

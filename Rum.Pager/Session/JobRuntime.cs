@@ -45,7 +45,7 @@ internal static class JobRuntime
             MaxStall = ReadMaxStall(),
             SharesCpu = settings.ShareCpu ?? !ProcessRights.IsFiltered(),
             RequiresCapacity = IsOn("RUM_RUN_REQUIRE"),
-            Workers = new(ReadWorkers(), Environment.ProcessorCount),
+            Workers = new(settings.Workers, Environment.ProcessorCount),
             Copies = settings.Copies,
             FaultTimeout = settings.FaultTimeout,
             PageTrace = SiloConnection.OpenPageTrace(settings),
@@ -105,16 +105,6 @@ internal static class JobRuntime
         : throw new CallException(
             RumError.BadConfiguration,
             $"the environment variable {JobStall.Variable} is '{text}'; expected {JobStall.Expected}."
-        );
-
-    private static int? ReadWorkers() =>
-        ClientOverrides.Read(WorkerCount.Variable) is not { Length: > 0 } text ? null
-        : text.Equals("auto", StringComparison.OrdinalIgnoreCase) ? null
-        : int.TryParse(text, out int workers) && workers is >= 0 and <= WorkerPool.WorkersMax ? workers
-        : throw new CallException(
-            RumError.BadConfiguration,
-            $"the environment variable {WorkerCount.Variable} is '{text}'; "
-                + $"expected auto, or 0 to {WorkerPool.WorkersMax}."
         );
 
     private static long ReadMemory()

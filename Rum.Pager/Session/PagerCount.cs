@@ -1,10 +1,12 @@
 using Rum.Core;
 using Rum.Core.Configuration;
+using Rum.FastPath.Drivers.Dpdk;
 using Rum.Pager.Common;
+using Rum.Pager.Paging;
 
 namespace Rum.Pager.Session;
 
-/// <summary>How many pager engines a program may have (RUM_PAGERS).</summary>
+/// <summary>How many pager engines and workers a program may have (RUM_PAGERS, RUM_WORKERS).</summary>
 internal static class PagerCount
 {
     private const int AutomaticMax = 8;
@@ -17,16 +19,11 @@ internal static class PagerCount
     private const long CacheBytesMin = 4 << 20;
 
     /// <summary>
-    /// The most engines. <paramref name="bypasses"/>: pages go through DPDK or the agent. Throws
-    /// <see cref="CallException"/> if the settings ask for more than are possible.
+    /// The most engines. Throws <see cref="CallException"/> if the settings ask for more than are possible.
     /// </summary>
-    internal static int Choose(ClientSettings settings, bool bypasses, int cpus)
+    internal static int Choose(ClientSettings settings, int cpus)
     {
-        string? single =
-            settings.Faults == FaultMode.Inline ? "RUM_FAULT=inline"
-            : settings.PageTrace.Length > 0 ? "RUM_PAGE_TRACE"
-            : bypasses ? "DPDK or the agent"
-            : null;
+        string? single = WhySingle(settings);
         if (settings.Pagers == 0)
             return single is null
                 ? (int)Math.Clamp(Math.Min(cpus / CpusEach, settings.CacheBytes / AutomaticCacheBytes), 1, AutomaticMax)
@@ -45,12 +42,28 @@ internal static class PagerCount
         return settings.Pagers;
     }
 
-    /// <summary>Null unless there are more engines than CPUs.</summary>
+    /// <summary>The workers of the first engine.</summary>
+    internal static WorkerCount Workers(ClientSettings settings, int cpus) =>
+        new(WhyNoWorkers(settings) is null ? settings.Workers : 0, cpus);
+
+    /// <summary>Null unless there are more engines than CPUs, or the workers that were asked for cannot serve.</summary>
     internal static string? Warning(ClientSettings settings, int cpus) =>
         settings.Pagers > cpus
             ? $"rum: RUM_PAGERS is {settings.Pagers}, but this process may use only {cpus} CPU"
                 + $"{(cpus == 1 ? "" : "s")}; more pagers than CPUs make faults slower"
-            : null;
+        : settings.Workers > 0 && WhyNoWorkers(settings) is { } why
+            ? $"rum: RUM_WORKERS is {settings.Workers}, but with {why} a program has no workers"
+        : null;
+
+    private static string? WhySingle(ClientSettings settings) =>
+        settings.Faults == FaultMode.Inline ? "RUM_FAULT=inline"
+        : settings.PageTrace.Length > 0 ? "RUM_PAGE_TRACE"
+        : settings.Transport == DpdkDriver.Name ? "a DPDK port of its own"
+        : null;
+
+    // A writer has at most 16 page clients, and engines may take them all.
+    private static string? WhyNoWorkers(ClientSettings settings) =>
+        settings.Pagers > 1 ? $"RUM_PAGERS={settings.Pagers}" : WhySingle(settings);
 
     private static CallException Refusal(ClientSettings settings, string why) =>
         new(RumError.BadConfiguration, $"RUM_PAGERS is {settings.Pagers}, but {why}.");

@@ -57,8 +57,9 @@ internal sealed partial class RumRuntime
                 ShouldReport = silos.ShouldReport,
                 Describe = silos.Describe,
                 TitleOf = id => runtime?.Segments.TitleOf(id),
-                EnginesMax = PagerCount.Choose(settings, silos.Bypasses, Environment.ProcessorCount),
+                EnginesMax = PagerCount.Choose(settings, Environment.ProcessorCount),
                 EnginesAtStart = Math.Max(settings.Pagers, 1),
+                Workers = PagerCount.Workers(settings, Environment.ProcessorCount),
                 OpenChannel = silos.OpenChannel,
             };
             RumError error = Paging.Pager.Start(silos.Channel, options, out pager, out string why);

@@ -136,8 +136,7 @@ internal sealed class SessionStatistics(
     {
         text.Begin("pager");
         text.Add("engines", pager.Engines);
-        if (pager.Workers is { } workers)
-            text.Add("workers", workers);
+        text.Add("workers", pager.Workers);
         text.Add("faults", pager.Faults);
         text.Add("zero_fills", pager.ZeroFills);
         text.Add("pages_fetched", pager.PagesFetched);

@@ -1,9 +1,11 @@
+using System.Collections.Concurrent;
 using System.Net;
 using Rum.Core;
 using Rum.Core.Cache;
 using Rum.Core.Configuration;
 using Rum.Core.Council;
 using Rum.FastPath.Client;
+using Rum.FastPath.Drivers.Dpdk;
 using Rum.FastPath.Drivers.Udp;
 using Rum.FastPath.Keys;
 using Rum.FastPath.Linux;
@@ -21,7 +23,9 @@ internal sealed class SiloConnection : IDisposable
 {
     private const long FloorBytes = 1L << 40;
 
-    private readonly BypassRoutes? _bypass;
+    // One for each page client, if pages may go through DPDK or the agent.
+    private readonly ConcurrentQueue<BypassRoutes> _bypasses = new();
+    private readonly BypassOptions _bypassOptions;
     private readonly FloorStore? _floor;
     private readonly OtlpReporter? _reporter;
     private readonly Action<string> _warn;
@@ -35,16 +39,15 @@ internal sealed class SiloConnection : IDisposable
         long relayed = 0,
             relayedBefore = 0;
         Action<string> warn = settings.Log >= LogLevel.Warn ? Host.Say : static _ => { };
-        BypassRoutes? bypass = BypassPorts.Open(
-            settings,
-            new BypassOptions
-            {
-                Mandatory = !settings.DpdkFallback,
-                StartTimeout = settings.StartTimeout,
-                Warn = warn,
-                RoutesAreStale = () => session?.ViewIsStale(),
-            },
-            out StageTrace? trace
+        _bypassOptions = new BypassOptions
+        {
+            Mandatory = !settings.DpdkFallback,
+            StartTimeout = settings.StartTimeout,
+            RoutesAreStale = () => session?.ViewIsStale(),
+        };
+        // The first client reports a path that fails, for all.
+        BypassRoutes? bypass = Keep(
+            BypassPorts.Open(settings, _bypassOptions with { Warn = warn }, out StageTrace? trace)
         );
         var transports = new Transports(settings.Transport, settings.UdpPayload, bypass);
         _reporter = settings.Otlp is { } collector ? new OtlpReporter(collector, warn) : null;
@@ -59,13 +62,12 @@ internal sealed class SiloConnection : IDisposable
             },
         };
         var clients = new PageClients(settings.Relay ? silos : silos with { RelayAfter = 0 }, transports);
-        (Settings, Transports, Clients, ClientOptions, Trace, _bypass, _warn) = (
+        (Settings, Transports, Clients, ClientOptions, Trace, _warn) = (
             settings,
             transports,
             clients,
             silos,
             trace,
-            bypass,
             warn
         );
         try
@@ -136,8 +138,8 @@ internal sealed class SiloConnection : IDisposable
 
     internal PageClients Clients { get; }
 
-    /// <summary>Whether pages may go through DPDK or the agent.</summary>
-    internal bool Bypasses => _bypass is not null;
+    /// <summary>Whether this process has a DPDK port, which only one page client can use.</summary>
+    internal bool OwnsPort => Settings.Transport == DpdkDriver.Name;
 
     internal PageClientOptions ClientOptions { get; }
 
@@ -177,10 +179,13 @@ internal sealed class SiloConnection : IDisposable
         ProcessKeys.Policy is null && NearbyKeys.Find(silos.Current) is not null;
 
     /// <inheritdoc cref="PagerOptions.OpenChannel"/>
-    internal IPageChannel OpenChannel() =>
-        _floor is null
-            ? Clients.Add(new Transports(Settings.Transport, Settings.UdpPayload), mustMatch: Settings.Pagers == 0)
-            : new FloorChannel(_floor);
+    internal IPageChannel OpenChannel()
+    {
+        if (_floor is not null)
+            return new FloorChannel(_floor);
+        BypassRoutes? agent = _bypasses.IsEmpty ? null : Keep(BypassPorts.OpenAgent(Settings, _bypassOptions));
+        return Clients.Add(new(Settings.Transport, Settings.UdpPayload, agent), mustMatch: Settings.Pagers == 0);
+    }
 
     /// <inheritdoc cref="PagerOptions.ShouldReport"/>
     internal bool ShouldReport(PageTrouble trouble) =>
@@ -228,11 +233,20 @@ internal sealed class SiloConnection : IDisposable
 
     private void Close(CouncilSession? session)
     {
-        _bypass?.Stop();
+        foreach (BypassRoutes bypass in _bypasses)
+            bypass.Stop();
         session?.Close();
         session?.Dispose();
         Clients.Dispose();
-        _bypass?.Dispose();
+        foreach (BypassRoutes bypass in _bypasses)
+            bypass.Dispose();
+    }
+
+    private BypassRoutes? Keep(BypassRoutes? bypass)
+    {
+        if (bypass is not null)
+            _bypasses.Enqueue(bypass);
+        return bypass;
     }
 
     /// <summary>

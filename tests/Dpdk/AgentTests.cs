@@ -16,18 +16,19 @@ public sealed class AgentTests : IDisposable
     {
         await using DpdkCluster cluster = await StartAsync(Way.Of("sealed af_packet-9000"));
         using RumProcess first = await StartAgentAsync(cluster);
+        cluster.Variables["RUM_WORKERS"] = "2";
         using DpdkClient web = cluster.Start(Program, "1");
-        cluster.Tenant = "shop";
+        (cluster.Tenant, cluster.Variables["RUM_WORKERS"]) = ("shop", "0");
         using DpdkClient shop = cluster.Start(Program, "2");
         await GoOverAsync("agent", "shared", web, shop);
-        // Each has a connection for its faults and one for its files.
-        await first.WaitForErrorAsync("connections: 4 open");
+        // Each has a connection for its faults and one for its files, and each worker has one.
+        await first.WaitForErrorAsync("connections: 6 open");
         Assert.DoesNotContain("librte_", File.ReadAllText($"/proc/{web.Id}/maps"));
 
         shop.Say("udp never");
         await shop.KillAsync();
         await Eventually.Async(
-            () => File.ReadLines($"/proc/{first.Id}/maps").Count(static line => line.Contains("rum-rings")) == 2,
+            () => File.ReadLines($"/proc/{first.Id}/maps").Count(static line => line.Contains("rum-rings")) == 4,
             "the agent has unmapped the rings of the killed program"
         );
 

@@ -224,7 +224,7 @@ public sealed partial class JobTests(NativePrograms programs) : IClassFixture<Na
         [
             Statistics,
             ("RUM_PAGER", pager),
-            ("RUM_RUN_WORKERS", $"{workers}"),
+            ("RUM_WORKERS", $"{workers}"),
             ("RUM_TRANSPORT", workers > 1 ? "udp" : "auto"),
         ];
 

@@ -1,6 +1,6 @@
 namespace Rum.Native.Tests;
 
-/// <summary>The programs of pagers.c: several pager engines, each with its own connection to a real silo.</summary>
+/// <summary>The programs of pagers.c: several engines or workers, each with its own connection to a silo.</summary>
 public sealed class PagerTests(NativePrograms programs) : IClassFixture<NativePrograms>
 {
     [Fact]
@@ -20,6 +20,13 @@ public sealed class PagerTests(NativePrograms programs) : IClassFixture<NativePr
     [Trait("kind", "long")]
     public void With_four_engines(string test, string transport, string pager) =>
         Run(test, ("RUM_CACHE", "16M"), ("RUM_PAGERS", "4"), ("RUM_TRANSPORT", transport), ("RUM_PAGER", pager));
+
+    [Theory]
+    [InlineData("the_next_writer_finds_what_all_engines_wrote", "udp", 4)]
+    [InlineData("a_clone_has_the_stores_of_all_engines", "shm", 1)]
+    [Trait("kind", "long")]
+    public void With_workers(string test, string transport, int workers) =>
+        Run(test, ("RUM_CACHE", "16M"), ("RUM_WORKERS", $"{workers}"), ("RUM_TRANSPORT", transport));
 
     private void Run(string test, params (string, string)[] settings)
     {

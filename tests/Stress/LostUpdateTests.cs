@@ -15,10 +15,9 @@ public sealed class LostUpdateTests
     private const int PagesMin = 1000;
 
     [Theory]
-    [InlineData(PagerMode.Move, 0)]
-    [InlineData(PagerMode.Move, 60)]
-    [InlineData(PagerMode.Copy, 60)]
-    public void No_update_is_lost(PagerMode mode, long delayUs)
+    [InlineData(PagerMode.Move, 0, 0), InlineData(PagerMode.Move, 60, 0), InlineData(PagerMode.Copy, 60, 0)]
+    [InlineData(PagerMode.Copy, 0, 1), InlineData(PagerMode.Move, 60, 4)]
+    public void No_update_is_lost(PagerMode mode, long delayUs, int workers)
     {
         using LostUpdateStress stress = new(
             new StressOptions
@@ -26,6 +25,7 @@ public sealed class LostUpdateTests
                 Seconds = Soak.Or(2, 20),
                 Mode = mode,
                 DelayUs = delayUs,
+                Workers = workers,
                 Seed = 42,
                 PagesMin = PagesMin,
             }
@@ -33,8 +33,9 @@ public sealed class LostUpdateTests
         PagerFixture.Require(mode);
         Assert.True(stress.Run() == RumError.None, stress.Skipped);
         Assert.Null(stress.Violation);
+        Assert.Equal(workers, stress.Statistics!.Workers);
         Assert.True(
-            stress.Statistics!.Evictions > PagesMin,
+            stress.Statistics.Evictions > PagesMin,
             $"only {stress.Statistics.Evictions} evictions: the run proves nothing"
         );
         Assert.True(
@@ -86,6 +87,7 @@ public sealed class LostUpdateTests
                 Mode = mode,
                 Engines = engines,
                 EnginesFirst = first,
+                Workers = first ? 0 : 2,
                 Lends = 32,
                 Seed = 44,
                 PagesMin = PagesMin,

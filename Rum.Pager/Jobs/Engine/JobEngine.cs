@@ -72,14 +72,6 @@ internal sealed class JobEngine : IDisposable
         return _spaces[^1];
     }
 
-    /// <summary>Only once there is a channel.</summary>
-    internal void Add(Worker worker)
-    {
-        if (Workers.All.IsEmpty)
-            Core.Channel = new WorkerChannel(Core.Channel!, Workers);
-        Workers.Add(worker);
-    }
-
     internal void Remove(AddressSpace space)
     {
         _spaces.Remove(space);
@@ -121,6 +113,8 @@ internal sealed class JobEngine : IDisposable
     /// <inheritdoc cref="PagerCore.Step"/>
     internal bool Step(long nowNs)
     {
+        if (!Workers.All.IsEmpty && Core.Channel is { } own and not WorkerChannel)
+            Core.Channel = new WorkerChannel(own, Workers);
         Room.IsBulk = Core.Counts.BroughtAhead - _scanned.Before >= BulkPages;
         return Core.Step(nowNs) | Sweeper.Step(nowNs) | _retired.Step();
     }

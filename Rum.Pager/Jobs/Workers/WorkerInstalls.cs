@@ -27,7 +27,7 @@ internal sealed unsafe class WorkerInstalls(WorkerPool workers, IInstallTarget t
     // A fault waits for so many pages at most.
     private const int PiecePages = 32;
 
-    private const int RunsMax = 4 * WorkerPool.WorkersMax;
+    private const int RunsMax = 4 * WorkerCount.Max;
 
     private readonly InstallTask?[] _runs = new InstallTask?[RunsMax];
     private ulong _begun;

@@ -22,13 +22,16 @@ internal sealed partial class PagerThread : IDisposable
     private readonly PagerEngine _engine;
     private readonly Thread _thread;
     private readonly SemaphoreSlim _resume = new(0);
+    private readonly WorkerPool _pool = new();
+    private WorkerThreads? _workers;
     private CpuPlacement? _placement;
     private long _managedBytes;
     private bool _resumed;
 
     internal PagerThread(EngineContext context, LaneSet lanes, IPageChannel channel)
     {
-        (_context, _options, _lanes, _channel) = (context, context.Options, lanes, channel);
+        (_context, _options, _lanes) = (context, context.Options, lanes);
+        _channel = lanes.Home == 0 && _options.Workers.Most > 0 ? new WorkerChannel(channel, _pool) : channel;
         _faults = context.Inline?.Faults;
         _commandUffd = context.Inline?.Commands ?? context.Descriptors[lanes.Home];
         bool startsOnLoad = _options.EnginesAtStart < lanes.Count;
@@ -41,7 +44,7 @@ internal sealed partial class PagerThread : IDisposable
             _reports = new PagerReports(context, _commands);
             _engine = new PagerEngine(
                 _mapper,
-                channel,
+                _channel,
                 _reports,
                 new PagerEngineOptions
                 {
@@ -83,7 +86,10 @@ internal sealed partial class PagerThread : IDisposable
     internal EngineLoad? Load { get; }
 
     internal PagerStatistics Measure(long[]? faultTimes) =>
-        _engine.Statistics(Volatile.Read(ref _managedBytes), faultTimes);
+        _engine.Statistics(Volatile.Read(ref _managedBytes), faultTimes) with
+        {
+            Workers = _pool.Count,
+        };
 
     /// <summary>Starts the threads, which can fail. The engine waits for <see cref="Resume"/>.</summary>
     internal void Start()
@@ -100,6 +106,9 @@ internal sealed partial class PagerThread : IDisposable
                 _placement = new CpuPlacement(idle);
         }
 
+        if (_channel is WorkerChannel)
+            _workers = WorkerThreads.Open(_pool, _options.Workers, _options.OpenChannel!, _context.Log);
+        _workers?.Want(_options.Workers.Chosen ?? 0);
         _thread.Start();
     }
 
@@ -155,6 +164,7 @@ internal sealed partial class PagerThread : IDisposable
             _resume.Release();
         if (_thread.IsAlive)
             _thread.Join();
+        _workers?.Dispose();
         _placement?.Dispose();
     }
 

@@ -26,7 +26,10 @@ internal sealed partial class PagerThread
     // For so many waits after a taken yield the CPU counts as shared, and is given away at once.
     private const int SharedWaits = 64;
 
+    private const long CheckWorkersEveryNs = 100_000_000;
+
     private readonly FaultPolling _polling = new();
+    private long _checkWorkersNs;
     private bool _stop;
     private volatile bool _retires;
     private int _shared;
@@ -34,7 +37,7 @@ internal sealed partial class PagerThread
     private unsafe void Run()
     {
         UserfaultfdAbi.Message* messages = stackalloc UserfaultfdAbi.Message[MessageBatch];
-        PagerNative.PollDescriptor* polls = stackalloc PagerNative.PollDescriptor[WaitDescriptorsMax + 1];
+        PagerNative.PollDescriptor* polls = stackalloc PagerNative.PollDescriptor[WaitDescriptorsMax + 2];
         long start = GC.GetAllocatedBytesForCurrentThread();
         int sinceCount = 0;
         while (!_stop && !_retires)
@@ -59,7 +62,7 @@ internal sealed partial class PagerThread
         for (int n = 1; !_stop && !_retires; n++)
         {
             long now = _mapper.NowNs;
-            if (_engine.Step(now))
+            if (Step(now))
             {
                 idleSince = now;
                 CountWork(now, isBatch: false);
@@ -145,18 +148,32 @@ internal sealed partial class PagerThread
             wait = 0;
         }
 
-        if (!_channel.PrepareWait() || !_reader.PreparePoll(out int faults))
+        WorkerThreads? workers = _pool.Count > 0 ? _workers : null;
+        if (_channel.PrepareWait() && workers?.PrepareWait() != false && _reader.PreparePoll(out int faults))
         {
-            _channel.FinishWait();
-            return;
+            // The kernel ignores a negative descriptor.
+            polls[0] = new() { Descriptor = faults, Events = PagerNative.PollIn };
+            polls[1] = new() { Descriptor = workers?.Descriptor ?? -1, Events = PagerNative.PollIn };
+            for (int i = 0; i < count; i++)
+                polls[i + 2] = new() { Descriptor = descriptors[i], Events = PagerNative.PollIn };
+            PagerNative.TimeSpec timeout = new() { Seconds = wait / 1_000_000_000, Nanoseconds = wait % 1_000_000_000 };
+            PagerNative.Ppoll(polls, (ulong)(count + 2), wait < 0 ? null : &timeout, null);
         }
 
-        polls[0] = new() { Descriptor = faults, Events = PagerNative.PollIn };
-        for (int i = 0; i < count; i++)
-            polls[i + 1] = new() { Descriptor = descriptors[i], Events = PagerNative.PollIn };
-        PagerNative.TimeSpec timeout = new() { Seconds = wait / 1_000_000_000, Nanoseconds = wait % 1_000_000_000 };
-        PagerNative.Ppoll(polls, (ulong)(count + 1), wait < 0 ? null : &timeout, null);
+        workers?.FinishWait();
         _channel.FinishWait();
+    }
+
+    private bool Step(long nowNs)
+    {
+        if (_workers is not null && nowNs >= _checkWorkersNs)
+        {
+            _checkWorkersNs = nowNs + CheckWorkersEveryNs;
+            _workers.Check(_engine.Counts, _engine.Share.Usage.Share, nowNs);
+        }
+
+        _workers?.TakeNews();
+        return _engine.Step(nowNs);
     }
 
     private unsafe void Handle(UserfaultfdAbi.Message* messages, int count)
@@ -176,7 +193,7 @@ internal sealed partial class PagerThread
                 _engine.OnFault(address, (messages[i].Flags & UserfaultfdAbi.PagefaultFlagWp) != 0, now);
         }
 
-        _engine.Step(now);
+        Step(now);
         CountWork(now, isBatch: true);
     }
 

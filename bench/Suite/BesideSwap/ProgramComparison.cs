@@ -38,7 +38,7 @@ internal static class ProgramComparison
         (Variants.Dpdk, "DPDK"),
     ];
 
-    /// <summary>The link to the chart, and the table; null if no program was measured, or only across the link.</summary>
+    /// <summary>The chart's link and the table; null if no program was measured, or only across the link.</summary>
     public static string? Markdown(IReadOnlyList<Figure> figures) =>
         Results(figures, Columns).Any(static one => one.Variant != Variants.Network)
             ? $"![{Title}]({ChartFile})\n\n{Table(figures, Columns)}"

@@ -43,7 +43,7 @@ internal static class WorkerSteps
             JsonElement printed = context.RunProgram(
                 "env",
                 ["-C", directory, .. silo.RumRun, "--require", "--cache", "512M", "--", .. Scan.Command],
-                ("RUM_RUN_WORKERS", "4")
+                ("RUM_WORKERS", "4")
             )[^1];
             foreach (string threads in Threads)
                 samples[$"{Group}.{threads}{suffix}"] = new() { P50Us = printed.GetProperty(threads).GetDouble() };

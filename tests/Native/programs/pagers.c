@@ -32,7 +32,16 @@ static void *update(void *number)
     return NULL;
 }
 
-/* Runs the threads until there are so many engines, and they have written back some more pages. */
+/* Whether there are so many engines, or else the workers that the test has asked for. */
+static int has_started(long long engines)
+{
+    const char *workers = getenv("RUM_WORKERS");
+    if (workers != NULL && getenv("RUM_PAGERS") == NULL)
+        return stat_of("pager", "workers") == strtoll(workers, NULL, 10);
+    return stat_of("pager", "engines") >= engines;
+}
+
+/* Runs the threads until those have started, and they have written back some more pages. */
 static void update_until(long long engines)
 {
     pthread_t threads[THREADS];
@@ -41,7 +50,7 @@ static void update_until(long long engines)
     double end = now_s() + PATIENCE_S;
     for (long long goal = -1; goal < 0 || stat_of("pager", "write_backs") < goal; usleep(10000)) {
         CHECK(now_s() < end, "%lld engines", stat_of("pager", "engines"));
-        if (goal < 0 && stat_of("pager", "engines") >= engines) goal = stat_of("pager", "write_backs") + 2LL * USED;
+        if (goal < 0 && has_started(engines)) goal = stat_of("pager", "write_backs") + 2LL * USED;
     }
     stop = 1;
     for (size_t i = 0; i < THREADS; i++) pthread_join(threads[i], NULL);

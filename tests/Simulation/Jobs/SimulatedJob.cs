@@ -41,7 +41,7 @@ internal sealed class SimulatedJob : IDisposable
 
     public void AddWorker()
     {
-        Engine.Add(new Worker(new SimulatedSlots(_random, Silos), static () => { }));
+        Engine.Workers.Add(new Worker(new SimulatedSlots(_random, Silos), static () => { }));
         Engine.Workers.Wanted++;
     }
 

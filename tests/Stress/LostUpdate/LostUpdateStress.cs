@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using System.Diagnostics;
 using System.Numerics;
 using Rum.Core;
@@ -23,7 +24,7 @@ public sealed partial class LostUpdateStress : IDisposable
 
     private readonly StressOptions _options;
     private readonly FloorStore _store = new();
-    private readonly List<LendingChannel> _lending = [];
+    private readonly ConcurrentQueue<LendingChannel> _lending = new();
     private readonly SegmentHandle _segment = new(new SegmentId(1), 1, new ShardId(0), SegmentFlags.None);
     private readonly uint[][] _stored = new uint[Writers][];
     private PagerOfProcess _pager = null!;
@@ -70,6 +71,7 @@ public sealed partial class LostUpdateStress : IDisposable
             Defect = _options.Defect,
             EnginesMax = _options.Engines,
             EnginesAtStart = _options.EnginesFirst ? _options.Engines : 1,
+            Workers = new(_options.Workers, Environment.ProcessorCount),
             OpenChannel = OpenChannel,
         };
         RumError error = PagerOfProcess.Start(OpenChannel(), options, out PagerOfProcess? pager, out string why);
@@ -152,7 +154,7 @@ public sealed partial class LostUpdateStress : IDisposable
         {
             PagerStatistics now = _pager.Statistics;
             return Math.Min(now.Evictions, now.WriteBacks) > _options.PagesMin
-                && now.Engines == _options.Engines
+                && (now.Engines, now.Workers) == (_options.Engines, _options.Workers)
                 && (_options.Lends == 0 || Landed > _options.PagesMin);
         }
     }
@@ -162,8 +164,9 @@ public sealed partial class LostUpdateStress : IDisposable
         var floor = new FloorChannel(_store, 256, _options.DelayUs * 1000, _options.Seed);
         if (_options.Lends == 0)
             return floor;
-        _lending.Add(new LendingChannel(floor, _options.Lends, _options.Seed));
-        return _lending[^1];
+        var lending = new LendingChannel(floor, _options.Lends, _options.Seed);
+        _lending.Enqueue(lending);
+        return lending;
     }
 
     // Halves the engine with the most lanes, while all threads go on.

@@ -32,6 +32,9 @@ internal static class Program
                 case "--engines" when int.TryParse(value, out int engines) && engines is >= 1 and <= LaneSet.Max:
                     options = options with { Engines = engines };
                     break;
+                case "--workers" when int.TryParse(value, out int workers) && workers is >= 0 and <= WorkerCount.Max:
+                    options = options with { Workers = workers };
+                    break;
                 case "--delay-us" when long.TryParse(value, out long delay):
                     options = options with { DelayUs = delay };
                     break;
@@ -41,7 +44,8 @@ internal static class Program
                 default:
                     Console.Error.WriteLine(
                         "usage: lost-update [--seconds N] [--seed N] [--mode auto|move|copy] "
-                            + "[--delay-us N] [--lends N] [--engines N] [--defect AbsentAtMoveOut|ShortHash]"
+                            + "[--delay-us N] [--lends N] [--engines N] [--workers N] "
+                            + "[--defect AbsentAtMoveOut|ShortHash]"
                     );
                     return 2;
             }

@@ -36,6 +36,9 @@ public sealed record StressOptions
     /// <summary>All engines start before the memory is mapped, so that no fault is forwarded.</summary>
     public bool EnginesFirst { get; init; }
 
+    /// <summary>The workers of the first engine.</summary>
+    public int Workers { get; init; }
+
     /// <summary>Says what is going on.</summary>
     public bool Verbose { get; init; }
 }

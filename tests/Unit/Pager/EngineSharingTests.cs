@@ -109,18 +109,19 @@ public sealed class EngineSharingTests
     [InlineData("RUM_CACHE=1G RUM_FAULT=inline", 64, 1)]
     [InlineData("RUM_PAGERS=16", 2, 16)]
     public void The_most_engines_follow_from_cpus_and_cache(string variables, int cpus, int engines) =>
-        Assert.Equal(engines, PagerCount.Choose(Settings(variables), bypasses: false, cpus));
+        Assert.Equal(engines, PagerCount.Choose(Settings(variables), cpus));
 
     [Theory]
-    [InlineData("RUM_PAGERS=17", false, "expected auto, or 1 to 16")]
-    [InlineData("RUM_PAGERS=0", false, "expected auto, or 1 to 16")]
-    [InlineData("RUM_PAGERS=4 RUM_CACHE=9M", false, "allows at most 2; lower it, or set RUM_CACHE to 16")]
-    [InlineData("RUM_PAGERS=2 RUM_FAULT=inline", false, "with RUM_FAULT=inline a program has one pager")]
-    [InlineData("RUM_PAGERS=2", true, "with DPDK or the agent a program has one pager")]
-    public void Too_many_engines_are_refused_with_what_is_possible(string variables, bool bypasses, string message) =>
+    [InlineData("RUM_PAGERS=17", "expected auto, or 1 to 16")]
+    [InlineData("RUM_PAGERS=0", "expected auto, or 1 to 16")]
+    [InlineData("RUM_PAGERS=4 RUM_CACHE=9M", "allows at most 2; lower it, or set RUM_CACHE to 16")]
+    [InlineData("RUM_PAGERS=2 RUM_FAULT=inline", "with RUM_FAULT=inline a program has one pager")]
+    [InlineData("RUM_PAGERS=2 RUM_TRANSPORT=dpdk", "with a DPDK port of its own a program has one pager")]
+    [InlineData("RUM_WORKERS=9", "expected auto, or 0 to 8")]
+    public void Too_many_engines_are_refused_with_what_is_possible(string variables, string message) =>
         Assert.Contains(
             message,
-            Assert.Throws<CallException>(() => PagerCount.Choose(Settings(variables), bypasses, 64)).Message
+            Assert.Throws<CallException>(() => PagerCount.Choose(Settings(variables), 64)).Message
         );
 
     [Fact]
@@ -129,6 +130,19 @@ public sealed class EngineSharingTests
         Assert.Null(PagerCount.Warning(Settings("RUM_PAGERS=2"), 2));
         Assert.Contains("only 2 CPUs", PagerCount.Warning(Settings("RUM_PAGERS=3"), 2));
     }
+
+    [Theory]
+    [InlineData("", 2, 0), InlineData("", 8, 3), InlineData("", 64, 8), InlineData("RUM_WORKERS=4", 2, 4)]
+    [InlineData("RUM_PAGERS=1", 8, 3), InlineData("RUM_PAGERS=2", 8, 0), InlineData("RUM_FAULT=inline", 8, 0)]
+    public void The_most_workers_follow_from_cpus_and_settings(string variables, int cpus, int workers) =>
+        Assert.Equal(workers, PagerCount.Workers(Settings(variables), cpus).Most);
+
+    [Fact]
+    public void Workers_that_cannot_serve_give_a_warning() =>
+        Assert.EndsWith(
+            "with a DPDK port of its own a program has no workers",
+            PagerCount.Warning(Settings("RUM_WORKERS=1 RUM_TRANSPORT=dpdk"), 2)
+        );
 
     private static ClientSettings Settings(string variables) =>
         ClientSettings.Read(name =>

@@ -1,9 +1,9 @@
 using Rum.FastPath.Client;
 
-namespace Rum.Pager.Jobs;
+namespace Rum.Pager.Paging;
 
 /// <summary>The tasks and transfers of one worker. A <see cref="WorkerThread"/> steps it, or the simulator.</summary>
-/// <param name="channel">Null where the job has only one port, as with DPDK.</param>
+/// <param name="channel">Null where the process has only one port, as with DPDK.</param>
 /// <param name="wake">Has it stepped.</param>
 internal sealed class Worker(IPageChannel? channel, Action wake)
 {

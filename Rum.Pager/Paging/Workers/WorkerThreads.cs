@@ -1,41 +1,47 @@
+using Rum.FastPath.Client;
 using Rum.FastPath.Drivers.Engines;
-using Rum.Pager.Paging;
+using Rum.FastPath.Linux;
 
-namespace Rum.Pager.Jobs;
+namespace Rum.Pager.Paging;
 
-/// <summary>Starts a job's workers as its load asks for them, and lets them wake the pager.</summary>
-internal sealed class JobWorkers : IDisposable
+/// <summary>Starts a pager's workers as its load asks for them, and lets them wake it.</summary>
+internal sealed class WorkerThreads : IDisposable
 {
     private const int StackBytes = 256 << 10;
 
-    private readonly WorkQueue<WorkerThread> _started = new(WorkerPool.WorkersMax);
-    private readonly List<WorkerThread> _threads = new(WorkerPool.WorkersMax);
+    private readonly WorkQueue<WorkerThread> _started = new(WorkerCount.Max);
+    private readonly List<WorkerThread> _threads = new(WorkerCount.Max);
     private readonly SemaphoreSlim _orders = new(0);
     private readonly Doorbell _bell = new();
-    private readonly JobEngine _engine;
+    private readonly WorkerPool _pool;
     private readonly WorkerCount _count;
     private readonly Thread _starter;
     private volatile bool _stops;
     private (long Pages, long Ns) _checked;
     private int _ordered;
 
-    private JobWorkers(JobEngine engine, IJobCluster cluster, WorkerCount count, Action<string> say)
+    private WorkerThreads(WorkerPool pool, WorkerCount count, Func<IPageChannel?> openChannel, Action<string> say)
     {
-        (_engine, _count) = (engine, count);
+        (_pool, _count) = (pool, count);
         // Connecting takes long, and a thread that the pager started would inherit its CPU and its scheduling class.
-        _starter = new(() => Start(cluster, say), StackBytes) { IsBackground = true, Name = "rum-starter" };
+        _starter = new(() => Start(openChannel, say), StackBytes) { IsBackground = true, Name = "rum-starter" };
         _starter.Start();
     }
 
     /// <summary>Written to when a worker wakes the pager.</summary>
     internal int Descriptor => _bell.Descriptor;
 
-    /// <summary>Null if the job can have none.</summary>
-    internal static JobWorkers? Open(JobEngine engine, IJobCluster cluster, WorkerCount count, Action<string> say)
+    /// <summary>Null if the pager can have none.</summary>
+    internal static WorkerThreads? Open(
+        WorkerPool pool,
+        WorkerCount count,
+        Func<IPageChannel?> openChannel,
+        Action<string> say
+    )
     {
         try
         {
-            return count.Most == 0 ? null : new(engine, cluster, count, say);
+            return count.Most == 0 ? null : new(pool, count, openChannel, say);
         }
         catch (OutOfMemoryException) when (count.Chosen is null)
         {
@@ -51,7 +57,7 @@ internal sealed class JobWorkers : IDisposable
         for (; _started.Count > 0; _started.RemoveFirst())
         {
             _threads.Add(_started.First);
-            _engine.Add(_started.First.Worker);
+            _pool.Add(_started.First.Worker);
         }
         return true;
     }
@@ -60,18 +66,26 @@ internal sealed class JobWorkers : IDisposable
     internal bool PrepareWait() =>
         _bell.PrepareWait() && !_threads.Exists(static thread => thread.Worker.Transfers is { HasCompletions: true });
 
+    /// <summary>After that, for a pager that watches <see cref="Descriptor"/> by level and not by edge.</summary>
+    internal void FinishWait() => _bell.FinishWait();
+
     /// <summary>Called now and then.</summary>
-    internal void Check(long nowNs)
+    internal void Check(PagerCounts counts, long cachePages, long nowNs)
     {
-        PagerCounts counts = _engine.Core.Counts;
         long pages = counts.Fetched + counts.WriteBacks,
             perSecond = (long)(1e9 * (pages - _checked.Pages) / (nowNs - _checked.Ns));
         _checked = (pages, nowNs);
-        _engine.Workers.Wanted = _count.After(_engine.Workers.Wanted, perSecond, _engine.Room.Size);
-        for (; _ordered < _engine.Workers.Wanted; _ordered++)
+        Want(_count.After(_pool.Wanted, perSecond, cachePages));
+    }
+
+    /// <summary>Lets so many workers get new work, and starts those that are missing.</summary>
+    internal void Want(int workers)
+    {
+        for (_pool.Wanted = workers; _ordered < workers; _ordered++)
             _orders.Release();
     }
 
+    /// <summary>After the pager's last step. No worker touches a frame afterwards.</summary>
     public void Dispose()
     {
         _stops = true;
@@ -83,22 +97,20 @@ internal sealed class JobWorkers : IDisposable
         _bell.Dispose();
     }
 
-    private void Start(IJobCluster cluster, Action<string> say)
+    private void Start(Func<IPageChannel?> openChannel, Action<string> say)
     {
         try
         {
             for (_orders.Wait(); !_stops; _orders.Wait())
             {
-                _started.Add(new WorkerThread(cluster.OpenChannel(), _bell));
+                _started.Add(new WorkerThread(openChannel(), _bell));
                 _bell.Ring(0, 0);
             }
         }
-        catch (Exception failure) when (failure is CallException or IOException or OutOfMemoryException)
+        // Only the preparation runs on this thread, and the pager does whatever no worker takes.
+        catch (Exception failure)
         {
-            string why =
-                failure is OutOfMemoryException
-                    ? "the operating system refused a thread (ulimit -u, pids.max)"
-                    : failure.Message;
+            string why = ResourceLimits.Explain(failure) ?? failure.Message;
             say($"rum: paging may be slower, because another worker cannot be started: {why}");
         }
     }

@@ -1,8 +1,7 @@
 using Rum.Core;
 using Rum.FastPath.Client;
-using Rum.Pager.Paging;
 
-namespace Rum.Pager.Jobs;
+namespace Rum.Pager.Paging;
 
 /// <summary>A read into adjacent frames, or a write from them.</summary>
 internal readonly record struct Transfer(
@@ -26,7 +25,7 @@ internal sealed unsafe class WorkerTransfers(IPageChannel channel)
     private readonly WorkQueue<Transfer> _orders = new(Capacity);
     private readonly WorkQueue<PageCompletion> _completions = new(Capacity);
 
-    // Guards the channel, the transfers that it has, and the removal of orders. Only Cancel contends for it.
+    // Guards the channel, the transfers that it has, and the removal of orders. The pager rarely takes it.
     private readonly Lock _lock = new();
     private readonly (Transfer Order, int Left)[] _begun = new (Transfer, int)[Capacity];
     private readonly Stack<int> _unused = new(Enumerable.Range(0, Capacity));
@@ -36,7 +35,8 @@ internal sealed unsafe class WorkerTransfers(IPageChannel channel)
         _pathPages,
         _writePages = 1;
 
-    internal int Outstanding => _added - _ended;
+    /// <summary>It is 0 only when the pager has taken all completions too.</summary>
+    internal int Outstanding => _added - _ended + (HasCompletions ? 1 : 0);
 
     internal bool HasCompletions => _completions.Count > 0;
 
@@ -83,6 +83,13 @@ internal sealed unsafe class WorkerTransfers(IPageChannel channel)
             }
             return count;
         }
+    }
+
+    /// <summary>The pager's thread.</summary>
+    internal void Settle(in SegmentHandle segment)
+    {
+        lock (_lock)
+            channel.Settle(segment);
     }
 
     /// <summary>The worker sends and receives. Returns how many completions it has added.</summary>

@@ -1,4 +1,4 @@
-namespace Rum.Pager.Jobs;
+namespace Rum.Pager.Paging;
 
 /// <summary>Work on pages that touches no table. Its fields belong to a worker while it is pending.</summary>
 internal abstract class WorkerTask

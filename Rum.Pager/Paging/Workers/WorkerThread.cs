@@ -2,9 +2,9 @@ using Rum.FastPath.Client;
 using Rum.FastPath.Drivers.Engines;
 using Rum.FastPath.Linux;
 
-namespace Rum.Pager.Jobs;
+namespace Rum.Pager.Paging;
 
-/// <summary>Steps a <see cref="Jobs.Worker"/>, and sleeps while that has nothing to do.</summary>
+/// <summary>Steps a <see cref="Paging.Worker"/>, and sleeps while that has nothing to do.</summary>
 internal sealed class WorkerThread : IDisposable
 {
     private const int StackBytes = 256 << 10;

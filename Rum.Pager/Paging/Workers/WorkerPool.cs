@@ -1,17 +1,14 @@
 using System.Runtime.InteropServices;
-using Rum.Pager.Paging;
 
-namespace Rum.Pager.Jobs;
+namespace Rum.Pager.Paging;
 
-/// <summary>Hands work to a job's workers. The pager's thread owns it, and does whatever they do not take.</summary>
+/// <summary>Hands work to a pager's workers. Its thread owns it, and does whatever they do not take.</summary>
 internal sealed class WorkerPool
 {
-    internal const int WorkersMax = 8;
-
     /// <summary>Fewer pages do not pay for waking a worker.</summary>
     internal const int PagesMin = 16;
 
-    private readonly List<Worker> _all = new(WorkersMax);
+    private readonly List<Worker> _all = new(WorkerCount.Max);
 
     // A bit for each worker that has new work.
     private ulong _toWake;
@@ -20,6 +17,9 @@ internal sealed class WorkerPool
         _pagesInTurn;
 
     internal ReadOnlySpan<Worker> All => CollectionsMarshal.AsSpan(_all);
+
+    /// <summary>Any thread.</summary>
+    internal int Count => _all.Count;
 
     /// <summary>How many may get new work.</summary>
     internal int Wanted { get; set; }

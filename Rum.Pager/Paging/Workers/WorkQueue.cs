@@ -1,7 +1,7 @@
 using System.Numerics;
 using Rum.Core;
 
-namespace Rum.Pager.Jobs;
+namespace Rum.Pager.Paging;
 
 /// <summary>A bounded queue from one thread to another, without locks.</summary>
 internal sealed class WorkQueue<T>(int capacity)

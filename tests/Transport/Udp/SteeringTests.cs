@@ -59,6 +59,23 @@ public sealed unsafe class SteeringTests
     }
 
     [Fact]
+    public void A_frame_at_another_engines_queue_is_counted_and_passed_on()
+    {
+        using var links = new EngineLinks(2);
+        using UdpDriver first = UdpDriver.Bind(new IPEndPoint(IPAddress.Loopback, 0)),
+            second = UdpDriver.Bind(new IPEndPoint(IPAddress.Loopback, 0)),
+            client = UdpDriver.Toward([first.LocalEndPoint]);
+        IDriver[] engines = links.Steer([first, second]);
+        using var link = new FrameLink(client);
+        link.Begin(FrameType.Read);
+        link.Add(UdpPeer.From(first.LocalEndPoint) with { Engine = 1 }, null);
+        Assert.True(link.Flush());
+        Polling.WaitReadable([first.WaitDescriptor], 60_000_000_000, out _);
+        Assert.Equal([0, 1], engines.Select(static engine => engine.Receive(new RxFrame[1])).ToArray());
+        Assert.Equal([1, 0], engines.Select(static engine => engine.Counters.FramesMisdirected));
+    }
+
+    [Fact]
     public void The_kernel_steers_by_the_same_rule_as_the_engines()
     {
         using var first = UdpDriver.Bind(new IPEndPoint(IPAddress.Loopback, 0));

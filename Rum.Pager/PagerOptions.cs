@@ -71,7 +71,7 @@ public sealed record PagerOptions
     /// <summary>The engines that start at once. The others start when the load asks for them.</summary>
     internal int EnginesAtStart { get; init; } = 1;
 
-    /// <summary>The first engine's workers. They need <see cref="OpenChannel"/> and a pager thread for faults.</summary>
+    /// <summary>Those of the first engine. They need <see cref="OpenChannel"/> and a pager thread.</summary>
     internal WorkerCount Workers { get; init; }
 
     /// <summary>Opens the channel of one more engine or worker. The caller disposes of it, after the pager.</summary>

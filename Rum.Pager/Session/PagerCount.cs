@@ -46,7 +46,7 @@ internal static class PagerCount
     internal static WorkerCount Workers(ClientSettings settings, int cpus) =>
         new(WhyNoWorkers(settings) is null ? settings.Workers : 0, cpus);
 
-    /// <summary>Null unless there are more engines than CPUs, or the workers that were asked for cannot serve.</summary>
+    /// <summary>Null unless there are more engines than CPUs, or RUM_WORKERS cannot be followed.</summary>
     internal static string? Warning(ClientSettings settings, int cpus) =>
         settings.Pagers > cpus
             ? $"rum: RUM_PAGERS is {settings.Pagers}, but this process may use only {cpus} CPU"

@@ -3,7 +3,7 @@ using Rum.FastPath.Drivers.Dpdk;
 
 namespace Rum.Transport.Tests.Dpdk;
 
-/// <summary>The key against a model of RSS: the Toeplitz hash, and a redirection table that names queues in turn.</summary>
+/// <summary>The key against a model of RSS: the Toeplitz hash, and a table that names the queues in turn.</summary>
 public sealed class FlowSteeringTests
 {
     // The first IPv4 example of Microsoft's "Verifying the RSS hash calculation".

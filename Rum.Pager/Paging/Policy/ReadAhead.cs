@@ -25,8 +25,8 @@ internal sealed unsafe class ReadAhead(EvictionPolicy policy, ScanTable scans, b
     private const double Dense = 0.12,
         Sparse = 0.5;
 
-    // A block that is mostly remote and faults again, but not within one burst, is returning to the working set. Its
-    // order rises twice as fast.
+    // A block that is mostly remote and faults again, not within one burst but before its earlier pages have left, is
+    // returning to the working set. Its order rises twice as fast.
     private const int ReturningPagesMin = 52,
         BurstFaults = 8;
 
@@ -191,7 +191,10 @@ internal sealed unsafe class ReadAhead(EvictionPolicy policy, ScanTable scans, b
         if (AgeOf(block) >= ForgetFaults || refaults > Sparse)
             return 0;
         bool returns =
-            remote >= ReturningPagesMin && AgeOf(block) >= BurstFaults && refaults < (block->Order > 0 ? 2 : 1) * Dense;
+            remote >= ReturningPagesMin
+            && block->Resident != 0
+            && AgeOf(block) >= BurstFaults
+            && refaults < (block->Order > 0 ? 2 : 1) * Dense;
         int change =
             returns ? 2
             : refaults < Dense ? 1

@@ -38,9 +38,9 @@ internal static class ProgramComparison
         (Variants.Dpdk, "DPDK"),
     ];
 
-    /// <summary>The chart's link and the table; null if no program was measured, or only across the link.</summary>
+    /// <summary>The chart's link and the table; null if no program was measured, or only for the links.</summary>
     public static string? Markdown(IReadOnlyList<Figure> figures) =>
-        Results(figures, Columns).Any(static one => one.Variant != Variants.Network)
+        Results(figures, Columns).Any(one => one.Variant != Variants.Network || Links(figures) is null)
             ? $"![{Title}]({ChartFile})\n\n{Table(figures, Columns)}"
             : null;
 

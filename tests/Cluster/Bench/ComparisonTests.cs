@@ -65,6 +65,14 @@ public sealed class ComparisonTests
     }
 
     [Fact]
+    public void FiguresOfTheLinksLeaveTheComparisonWithSwap()
+    {
+        string filled = Fill($"{Page}\n<!-- links -->\n<!-- end -->", Sort("network", 4), Sort("network-1g", 6));
+        Assert.Contains("older programs", filled);
+        Assert.Contains("| 4.00 s | not measured | 6.00 s |", filled);
+    }
+
+    [Fact]
     public void AKilledProgramHasALabelAndNoBar()
     {
         Figure killed = Sort("swap", 0);

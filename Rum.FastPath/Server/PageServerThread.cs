@@ -30,10 +30,10 @@ public sealed class PageServerThread : IDisposable
     public const long YieldsWithinNs = 20_000_000;
 
     /// <summary>
-    /// A yield that took longer let somebody run who may be waiting for this server; then every idle poll is followed
-    /// by one. Nanoseconds.
+    /// A yield takes at least so many nanoseconds if it lets somebody run who may be waiting for this server. Every
+    /// idle poll is then followed by one.
     /// </summary>
-    public const long YieldTakenNs = 1_000;
+    public const long YieldTakenNs = CpuYields.TakenNsMin;
 
     /// <summary>The shortest time without spinning after that, nanoseconds.</summary>
     public const long HoldOffNsMin = 2_000_000;
@@ -144,6 +144,7 @@ public sealed class PageServerThread : IDisposable
         long longYieldNs = -YieldsWithinNs;
         int polls = 0,
             pollsPerYield = PollsPerYield;
+        var yields = new CpuYields();
         int nice = Scheduling.Nice;
         bool urgent = false;
         while (!_stop)
@@ -176,10 +177,8 @@ public sealed class PageServerThread : IDisposable
             if (++polls < pollsPerYield)
                 continue;
             polls = 0;
-            long before = MonotonicClock.NowNs;
-            _ = Scheduling.sched_yield();
-            long taken = MonotonicClock.NowNs - before;
-            pollsPerYield = taken > YieldTakenNs ? 1 : Math.Min(pollsPerYield + 1, PollsPerYield);
+            long taken = yields.Yield();
+            pollsPerYield = yields.WasTaken ? 1 : Math.Min(pollsPerYield + 1, PollsPerYield);
             if (taken <= YieldNsMax)
                 continue;
             // One may be a passer-by, and blocking for that would cost every request of the next milliseconds a

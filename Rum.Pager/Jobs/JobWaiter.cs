@@ -14,23 +14,40 @@ internal sealed class JobWaiter(JobEngine engine, JobMembers members, WorkerThre
 {
     // It polls so long for a silo or a mover, and yields its CPU only after the first part of that.
     private const long SpinNs = 150_000,
-        AloneNs = 15_000;
+        AloneNs = 40_000;
 
-    // A yield that took the first time let a silo run. One that took the second met a thread that computes.
-    private const long YieldTakenNs = 5_000,
-        YieldLongNs = 400_000,
+    // A yield that took so long met a thread that computes.
+    private const long YieldLongNs = 400_000,
         HoldOffNs = 4_000_000;
     private const int YieldsAfterTaken = 4,
-        PollsPerLook = 4;
+        PollsPerLook = 4,
+        GuessesInRowMax = 8;
 
     private readonly FaultPolling _polling = new();
+    private readonly CpuYields _cpu = new();
     private long _holdOffUntilNs;
     private int _yields;
 
+    // The process that faulted last, and how many faults had been resolved then.
+    private (JobProcess? Process, long Resolved) _last;
+    private int _guesses;
+
     internal bool IsIdle => engine.IsIdle && members.IsIdle;
 
-    internal void Faulted(JobProcess process, int thread, long nowNs) =>
+    internal void Faulted(JobProcess process, int thread, long nowNs)
+    {
+        if (_guesses > 0)
+            placement?.SawTogether(nowNs);
+        _last = (process, engine.Core.Counts.Faults);
         placement?.Faulted([process.Faults.Descriptor], thread, engine.Core.Counts.BroughtAhead, nowNs);
+    }
+
+    /// <summary>Finds out, without waiting, which processes have something.</summary>
+    internal void Look()
+    {
+        if (!TryGuess())
+            members.Poll(0);
+    }
 
     /// <summary>Polls for a moment. Returns whether there is more to do.</summary>
     internal bool Spin()
@@ -61,7 +78,7 @@ internal sealed class JobWaiter(JobEngine engine, JobMembers members, WorkerThre
     /// <summary>Sleeps until a process or a silo has something, or until a time.</summary>
     internal void Block(long untilNs)
     {
-        if (!members.PrepareWait() || workers?.PrepareWait() == false)
+        if (TryGuess() || !members.PrepareWait() || workers?.PrepareWait() == false)
             return;
         long nowNs = MonotonicClock.NowNs;
         IPageChannel? channel = engine.Core.Channel is { Outstanding: > 0 } busy ? busy : null;
@@ -89,16 +106,32 @@ internal sealed class JobWaiter(JobEngine engine, JobMembers members, WorkerThre
 
     public void Dispose() => placement?.Dispose();
 
+    // A thread that shares the CPU takes it when its fault is resolved, and usually gives it back by its next fault.
+    // Reading that at once saves a system call.
+    private bool TryGuess()
+    {
+        if (
+            _last.Process is not { } process
+            || _last.Resolved == engine.Core.Counts.Faults
+            || placement is not { Shares: true }
+            || _guesses == GuessesInRowMax
+        )
+        {
+            _guesses = 0;
+            return false;
+        }
+        (process.Messages.IsReadable, _last, _guesses) = (true, default, _guesses + 1);
+        return true;
+    }
+
     // Returns how long it took.
     private long Yield()
     {
-        long beforeNs = MonotonicClock.NowNs;
-        _ = Scheduling.sched_yield();
-        long tookNs = MonotonicClock.NowNs - beforeNs;
-        _yields = tookNs > YieldTakenNs ? YieldsAfterTaken : Math.Max(_yields - 1, 0);
+        long tookNs = _cpu.Yield();
+        _yields = _cpu.WasTaken ? YieldsAfterTaken : Math.Max(_yields - 1, 0);
         // A mover's batch may take that long too, but not a whole time slice.
         if (tookNs > (engine.Evictor.Moving == 0 ? YieldLongNs : HoldOffNs / 2))
-            _holdOffUntilNs = beforeNs + tookNs + Math.Max(HoldOffNs, Math.Min(8 * tookNs, 16 * HoldOffNs));
+            _holdOffUntilNs = MonotonicClock.NowNs + Math.Max(HoldOffNs, Math.Min(8 * tookNs, 16 * HoldOffNs));
         return tookNs;
     }
 

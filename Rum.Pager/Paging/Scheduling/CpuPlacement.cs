@@ -44,6 +44,9 @@ internal sealed unsafe class CpuPlacement(IdleClass idle) : IDisposable
         }
     }
 
+    /// <summary>A thread has faulted again before the pager could go on, so the two have the same CPU.</summary>
+    internal void SawTogether(long nowNs) => _nextLookNs = nowNs + TogetherNs;
+
     /// <summary>The program wants pages fetched while it goes on: a pager on its CPU would wait for it.</summary>
     internal void Announced()
     {

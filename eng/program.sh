@@ -5,7 +5,11 @@ name=$(basename "$own")
 # Starting .NET takes 0.3 s. A job without options runs whether or not its cluster answers, so it needs only the library.
 # --stats only observes a job, so it does not change how that starts.
 is_plain_job() {
-    if [ "$1 $2" = "run --stats" ]; then shift 2 && set -- run "$@"; fi
+    start='exec "$@"' words=2
+    if [ "$1 $2" = "run --stats" ]; then
+        start="export RUM_RUN_STATS=on; $start" words=3
+        shift 2 && set -- run "$@"
+    fi
     case "$name $1 $2 $RUM_MACHINES" in "rum run -- /"*) ;; *) return 1 ;; esac
     case $RUM_KEY_FILE in "" | /*) ;; *) return 1 ;; esac
     [ -z "$LD_PRELOAD$RUM_CACHE" ] && ! env | grep -q ^RUM_RUN_ && [ -r "$RUM_MACHINES" ] && [ -r "$preload" ] &&
@@ -13,9 +17,7 @@ is_plain_job() {
 }
 preload=${own%/*/*}/lib/rum/librum-preload.so
 if is_plain_job "$@"; then
-    start='exec "$@"'
-    [ "$2" = -- ] || { start="export RUM_RUN_STATS=on; $start"; shift; }
-    shift 2
+    shift "$words"
     # Through a shell that has the library, which brings it into a static program and reports one that cannot be paged.
     LD_PRELOAD=$preload RUM_RUN_WAIT=warn exec /bin/sh -c "$start" rum "$@"
 fi

@@ -39,14 +39,19 @@ internal static class ProgramComparison
     ];
 
     /// <summary>The chart's link and the table; null if no program was measured, or only for the links.</summary>
-    public static string? Markdown(IReadOnlyList<Figure> figures) =>
-        Results(figures, Columns).Any(one => one.Variant != Variants.Network || Links(figures) is null)
+    public static string? Markdown(IReadOnlyList<Figure> figures)
+    {
+        bool hasLinks = HasLinks(figures);
+        return Results(figures, Columns).Any(one => one.Variant != Variants.Network || !hasLinks)
             ? $"![{Title}]({ChartFile})\n\n{Table(figures, Columns)}"
             : null;
+    }
 
     /// <summary>The table of the other links; null if no program was measured on any.</summary>
     public static string? Links(IReadOnlyList<Figure> figures) =>
-        Results(figures, LinkColumns[1..]).Length > 0 ? Table(figures, LinkColumns) : null;
+        HasLinks(figures) ? Table(figures, LinkColumns) : null;
+
+    private static bool HasLinks(IReadOnlyList<Figure> figures) => Results(figures, LinkColumns[1..]).Length > 0;
 
     private static string Table(IReadOnlyList<Figure> figures, (string Variant, string Label)[] columns)
     {

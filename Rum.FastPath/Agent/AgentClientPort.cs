@@ -36,6 +36,8 @@ internal sealed class AgentClientPort(string socket) : IBypassPort
         }
     }
 
+    public IBypassPort Another() => new AgentClientPort(socket);
+
     // Programs may not broadcast, so silos are found by the addresses that they publish.
     public Dictionary<ulong, PeerAddress> Discover(int silos) => [];
 

@@ -1,6 +1,7 @@
 using Rum.Core;
 using Rum.FastPath.Drivers;
 using Rum.FastPath.Drivers.SharedMemory;
+using Rum.FastPath.Drivers.Sharing;
 using Rum.FastPath.Linux;
 using Rum.FastPath.Memory;
 

@@ -1,5 +1,6 @@
 using System.Runtime.InteropServices;
 using Rum.FastPath.Drivers;
+using Rum.FastPath.Drivers.Sharing;
 
 namespace Rum.FastPath.Agent;
 

@@ -1,5 +1,6 @@
 using Rum.Core;
 using Rum.FastPath.Drivers.SharedMemory;
+using Rum.FastPath.Drivers.Sharing;
 using Rum.FastPath.Linux;
 
 namespace Rum.FastPath.Agent;

@@ -1,5 +1,6 @@
 using Rum.FastPath.Drivers;
 using Rum.FastPath.Drivers.SharedMemory;
+using Rum.FastPath.Drivers.Sharing;
 using Rum.FastPath.Frames;
 
 namespace Rum.FastPath.Agent;
@@ -23,22 +24,15 @@ internal sealed unsafe class AgentReplies(AgentPrograms programs, IDriver port)
     public bool TryDeliver(in RxFrame frame, long nowNs)
     {
         var header = (FrameHeader*)frame.Header;
-        if (header->Magic != FrameHeader.MagicValue)
-            return false;
-        if (header->Type == FrameType.KeysAnswer && frame.PayloadLength == 0)
+        if (AgentTag.IsNotice(frame))
         {
             DeliverNotice(frame);
             return false;
         }
-        bool encrypted = (header->Flags & FrameFlags.Encrypted) != 0;
-        int tag = AgentTag.In(
-            encrypted ? ((EncryptedFrame*)header)->KeyId
-            : header->Type == FrameType.KeysAnswer ? ((KeysFrame*)header)->KeyId
-            : ((AnyReply*)header)->RequestSlot
-        );
-        if (tag < 0 || (!encrypted && (header->Type & FrameType.Answer) == 0))
+        int tag = AgentTag.OfReply(header);
+        if (tag < 0)
             return false;
-        if (programs.WithTag(tag) is { } program && (encrypted || TryRestore(frame)))
+        if (programs.WithTag(tag) is { } program && AgentTag.TryUnlabel(frame, _checksummed))
         {
             program.Received(header, nowNs);
             // Programs probe their paths by Hello. Only for a silo that answers: the question starts MTU discovery.
@@ -63,21 +57,6 @@ internal sealed unsafe class AgentReplies(AgentPrograms programs, IDriver port)
                 program.Connection.Wake();
         }
         _unpublished.Clear();
-    }
-
-    /// <summary>Takes the tag out of a plain reply. False: it is damaged.</summary>
-    private bool TryRestore(in RxFrame frame)
-    {
-        var header = (FrameHeader*)frame.Header;
-        // The slot of a handshake's response is the key id that the program chose.
-        if (header->Type == FrameType.KeysAnswer)
-            return true;
-        var plain = (PlainFrame*)header;
-        if (_checksummed && plain->Checksum != FrameCodec.Checksum(frame.Header, frame.Payload, frame.PayloadLength))
-            return false;
-        var reply = (AnyReply*)header;
-        (reply->RequestSlot, plain->Checksum) = (AgentTag.TakeFrom(reply->RequestSlot), 0);
-        return true;
     }
 
     // It repeats the key id of a frame, or the start of an initiation.

@@ -3,6 +3,7 @@ using Rum.FastPath.Drivers;
 using Rum.FastPath.Drivers.Dpdk;
 using Rum.FastPath.Drivers.Engines;
 using Rum.FastPath.Drivers.SharedMemory;
+using Rum.FastPath.Drivers.Sharing;
 using Rum.FastPath.Frames;
 using Rum.FastPath.Keys;
 using Rum.FastPath.Memory;
@@ -162,12 +163,7 @@ internal sealed unsafe class AgentRequests(AgentPrograms programs, AgentPort por
         {
             program.ExpectNotice(((EncryptedFrame*)header)->KeyId);
         }
-        else
-        {
-            var request = (AnyRequest*)header;
-            request->RequestSlot = AgentTag.PutInto(request->RequestSlot, program.Tag);
-            FrameCodec.Seal(header, frame.Payload, _traits.Checksummed);
-        }
+        AgentTag.Label(header, frame.Payload, program.Tag, _traits.Checksummed);
     }
 
     // A copy: the silo reads a handshake more than once, and the program could change it in between.

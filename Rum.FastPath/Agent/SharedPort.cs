@@ -2,6 +2,7 @@ using Rum.Core;
 using Rum.FastPath.Drivers;
 using Rum.FastPath.Drivers.Dpdk;
 using Rum.FastPath.Drivers.SharedMemory;
+using Rum.FastPath.Drivers.Sharing;
 using Rum.FastPath.Frames;
 using Rum.FastPath.Linux;
 using Rum.FastPath.Memory;
@@ -15,10 +16,7 @@ namespace Rum.FastPath.Agent;
 internal sealed unsafe class SharedPort : IDriver, IBufferedDriver, IFrameWriter, IKeyNumberRange
 {
     private readonly NativeRegion _reply = new(FrameHeader.Size + Layout.PageSize);
-    private readonly FileDescriptor _epoll = new(
-        Polling.epoll_create1(Polling.EPOLL_CLOEXEC),
-        nameof(Polling.epoll_create1)
-    );
+    private readonly FileDescriptor? _epoll;
 
     // The silo's writer, and where the run that the port is sending begins among the silo's frames.
     private IFrameWriter? _writer;
@@ -29,10 +27,7 @@ internal sealed unsafe class SharedPort : IDriver, IBufferedDriver, IFrameWriter
     {
         Port = port;
         Agent = new PortAgent(AgentPort.Of(port) with { Silo = port.Address }, listener);
-        if (port.WaitDescriptor < 0)
-            return;
-        Watch(port.WaitDescriptor);
-        Watch(Agent.WaitDescriptor);
+        _epoll = port.WaitDescriptor < 0 ? null : Polling.WatchAll([port.WaitDescriptor, Agent.WaitDescriptor]);
     }
 
     public DpdkDriver Port { get; }
@@ -41,7 +36,7 @@ internal sealed unsafe class SharedPort : IDriver, IBufferedDriver, IFrameWriter
 
     public DriverTraits Traits => Port.Traits;
 
-    public int WaitDescriptor => Port.WaitDescriptor < 0 ? -1 : _epoll.Value;
+    public int WaitDescriptor => _epoll?.Value ?? -1;
 
     public DriverCounters Counters => Port.Counters;
 
@@ -103,7 +98,7 @@ internal sealed unsafe class SharedPort : IDriver, IBufferedDriver, IFrameWriter
     {
         Agent.Dispose();
         Port.Dispose();
-        _epoll.Dispose();
+        _epoll?.Dispose();
         _reply.Dispose();
     }
 
@@ -121,14 +116,5 @@ internal sealed unsafe class SharedPort : IDriver, IBufferedDriver, IFrameWriter
         else
             Write(0, reply.Header);
         Agent.Deliver(reply, MonotonicClock.NowNs);
-    }
-
-    private void Watch(int descriptor)
-    {
-        var wanted = new epoll_event { events = Polling.EPOLLIN };
-        ErrnoException.Check(
-            Polling.epoll_ctl(_epoll.Value, Polling.EPOLL_CTL_ADD, descriptor, &wanted),
-            nameof(Polling.epoll_ctl)
-        );
     }
 }

@@ -20,6 +20,9 @@ public unsafe interface IPageChannel
     /// <summary>The rate at which pages have lately arrived, times the round trip without queueing.</summary>
     internal int PathPages => 0;
 
+    /// <summary>Whether routes wait for a <see cref="Poll"/>, which is needed then even without requests.</summary>
+    internal bool HasNewRoutes => false;
+
     /// <summary>
     /// Asks for <paramref name="count"/> consecutive pages of one extent. Each page completes on its own, with the same
     /// cookie.

@@ -20,6 +20,9 @@ internal interface IBypassPort
     /// </summary>
     IDriver? Open();
 
+    /// <summary>The same port for one more thread, which uses it at the same time. Any thread.</summary>
+    IBypassPort Another();
+
     /// <summary>
     /// Asks the link for up to <paramref name="silos"/> silos, and returns their addresses by incarnation. Blocks for
     /// less than a second. Only while nothing else uses the driver.

@@ -56,6 +56,16 @@ public static unsafe partial class Polling
     [LibraryImport("libc", SetLastError = true)]
     public static partial int epoll_wait(int epfd, epoll_event* events, int maxevents, int timeout);
 
+    /// <summary>A descriptor that is readable while any of these is.</summary>
+    internal static FileDescriptor WatchAll(ReadOnlySpan<int> descriptors)
+    {
+        var all = new FileDescriptor(epoll_create1(EPOLL_CLOEXEC), nameof(epoll_create1));
+        var wanted = new epoll_event { events = EPOLLIN };
+        foreach (int descriptor in descriptors)
+            ErrnoException.Check(epoll_ctl(all.Value, EPOLL_CTL_ADD, descriptor, &wanted), nameof(epoll_ctl));
+        return all;
+    }
+
     /// <summary>
     /// Waits until one of <paramref name="descriptors"/> is readable (or hung up) or <paramref name="timeoutNs"/> have
     /// passed; negative waits for ever. Returns how many are ready; 0 after the time or a signal. At most 64

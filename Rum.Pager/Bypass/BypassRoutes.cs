@@ -55,6 +55,10 @@ internal sealed class BypassRoutes : IDisposable
     /// <summary>Silos whose path has failed. Any thread.</summary>
     public int FailedPaths => _failed.Length;
 
+    /// <summary>Routes over the same ports for one more page client. Any thread.</summary>
+    public BypassRoutes Another(BypassOptions options) =>
+        new(_ports.Select(static port => port.Port.Another()), options);
+
     /// <summary>
     /// Waits for the first probes to these silos. Returns why the program must not start, where the paths are mandatory
     /// and a silo has no port or none is reached; else null.

@@ -49,6 +49,9 @@ internal sealed record ClientSettings
     /// <summary>RUM_TRANSPORT: auto, shm, udp, dpdk or <see cref="Floor"/>.</summary>
     public string Transport { get; private init; } = "auto";
 
+    /// <summary>Whether the process drives a DPDK port itself.</summary>
+    public bool OwnsPort => Transport == "dpdk";
+
     /// <summary>RUM_DPDK: EAL arguments and, behind "--", the driver's own.</summary>
     public string Dpdk { get; private init; } = "";
 
@@ -173,7 +176,7 @@ internal sealed record ClientSettings
         : throw Wrong("RUM_AGENT", text, AgentSocket.Expected);
 
     private static int PagersOf(string? text) =>
-        string.IsNullOrEmpty(text) || text.Equals("auto", StringComparison.OrdinalIgnoreCase) ? 0
+        string.IsNullOrEmpty(text) || IsAuto(text) ? 0
         : int.TryParse(text, out int pagers) && pagers is >= 1 and <= WriteSequence.ClientsMax ? pagers
         : throw Wrong("RUM_PAGERS", text, $"auto, or 1 to {WriteSequence.ClientsMax}");
 

@@ -20,10 +20,8 @@ internal interface IJobCluster
     /// <summary>Connects unless it is connected. One thread at a time. Throws <see cref="CallException"/>.</summary>
     ICouncilSession Connect();
 
-    /// <summary>
-    /// Once it is connected: another channel, or null if the job has a DPDK port. Throws <see cref="CallException"/>.
-    /// </summary>
-    IPageChannel? OpenChannel();
+    /// <summary>Once it is connected: another channel. Throws <see cref="CallException"/>.</summary>
+    IPageChannel OpenChannel();
 
     /// <summary>The text for --stats.</summary>
     string DescribeStatistics();

@@ -8,7 +8,7 @@ namespace Rum.Pager.Jobs;
 /// Keeps the job's slots a little ahead of its need. It grows by adding a segment, which the council places wherever
 /// there is capacity. A segment that is lost or no longer needed is emptied and freed.
 /// </summary>
-internal sealed class JobCapacity(IJobCluster cluster, SegmentOrders orders, JobEngine engine)
+internal sealed class JobCapacity(IJobCluster cluster, SegmentOrders orders, JobEngine engine, bool mayHaveWorkers)
 {
     private const int StepPagesMin = 8192,
         StepPart = 8,
@@ -84,7 +84,8 @@ internal sealed class JobCapacity(IJobCluster cluster, SegmentOrders orders, Job
 
     private void Accept(SegmentOrders.Outcome outcome, long nowNs)
     {
-        engine.Core.Channel ??= cluster.Channel;
+        if (engine.Core.Channel is null && cluster.Channel is { } channel)
+            engine.Connect(channel, mayHaveWorkers);
         engine.Core.Counts.Samples = cluster.FaultSamples;
         if (outcome.Pages > 0)
             _slots.Add(outcome.Segment, outcome.Pages);

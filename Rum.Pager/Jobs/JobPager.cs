@@ -36,7 +36,7 @@ internal sealed class JobPager : IDisposable
         (_cluster, _options) = (cluster, options);
         _engine = new(PageHash.CreateRandom(), static () => MonotonicClock.NowNs, options.PageTrace);
         var orders = new SegmentOrders(cluster, options.Copies);
-        _capacity = new(cluster, orders, _engine);
+        _capacity = new(cluster, orders, _engine, options.Workers.Most > 0);
         if (cluster.Council is not null)
             _capacity.Start(options.RequiresCapacity);
         _budget = new(
@@ -95,7 +95,7 @@ internal sealed class JobPager : IDisposable
         {
             // The thread whose fault was just resolved may be waiting for this CPU.
             while (_members.Ending is null && (Step(MonotonicClock.NowNs) && !_waiter.IsIdle || _waiter.Spin()))
-                _members.Poll(0);
+                _waiter.Look();
             if (!_members.Any || _cluster.IsRevoked || _members.Ending is not null)
                 return _members.Ending;
             _waiter.Block(NextStepNs());
@@ -115,6 +115,7 @@ internal sealed class JobPager : IDisposable
     private bool Step(long nowNs)
     {
         _capacity.Supply(_members.IsWatched, nowNs);
+        _workers?.Check(_engine.Core.Counts, _engine.Room.Size, nowNs);
         _workers?.TakeNews();
         if (_engine.Workers.Active > 0)
             _processes.ForEach(static process => process.HashBatch());
@@ -177,7 +178,6 @@ internal sealed class JobPager : IDisposable
         _budget.Check(nowNs);
         _members.Check();
         _engine.Check();
-        _workers?.Check(_engine.Core.Counts, _engine.Room.Size, nowNs);
         if (!_engine.Room.IsBulk && _engine.Room.Trim() is (var start, > 0 and var bytes))
             PagerNative.Madvise(start, (nuint)bytes, PagerNative.MadvDontNeed);
         _capacity.Check(nowNs);

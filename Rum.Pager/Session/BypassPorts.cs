@@ -14,12 +14,12 @@ internal static class BypassPorts
     public static BypassRoutes? Open(ClientSettings settings, BypassOptions options, out StageTrace? trace)
     {
         trace = null;
-        if (settings.Transport != DpdkDriver.Name)
+        if (!settings.OwnsPort)
             return OpenAgent(settings, options);
         try
         {
             DpdkOptions dpdk = DpdkOptions.Parse(settings.Dpdk);
-            var ways = new DpdkWays(dpdk);
+            var ways = new DpdkWays(dpdk, isShared: PagerCount.MayHaveWorkers(settings));
             trace = ways.Trace;
             var routes = new BypassRoutes(ways.Ports, options);
             if (EalArguments.SetsLogLevel(dpdk.Eal))

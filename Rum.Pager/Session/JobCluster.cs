@@ -33,7 +33,7 @@ internal sealed class JobCluster(ClientSettings settings, Func<long[]?, PagerSta
         return _silos.Session;
     }
 
-    public IPageChannel? OpenChannel() => _silos!.OwnsPort ? null : _silos.OpenChannel();
+    public IPageChannel OpenChannel() => _silos!.OpenChannel();
 
     public string DescribeStatistics() =>
         (_silos is { } silos ? StatisticsOf(silos).Describe(json: false) : SessionStatistics.Describe(paging(null)))

@@ -53,7 +53,7 @@ internal static class JobRuntime
         using var cluster = new JobCluster(settings, faultTimes => pager?.Measure(faultTimes) ?? new());
         bool warns = ClientOverrides.Read("RUM_RUN_WAIT") == "warn";
         // DPDK starts only once in a process, and its paths need their time.
-        bool waits = (warns || IsOn("RUM_RUN_WAIT")) && settings is { Transport: not "dpdk", DpdkFallback: true };
+        bool waits = (warns || IsOn("RUM_RUN_WAIT")) && settings is { OwnsPort: false, DpdkFallback: true };
         try
         {
             cluster.Connect(waits ? ConnectTimeout : settings.StartTimeout);

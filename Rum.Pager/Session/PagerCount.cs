@@ -1,6 +1,5 @@
 using Rum.Core;
 using Rum.Core.Configuration;
-using Rum.FastPath.Drivers.Dpdk;
 using Rum.Pager.Common;
 using Rum.Pager.Paging;
 
@@ -46,6 +45,10 @@ internal static class PagerCount
     internal static WorkerCount Workers(ClientSettings settings, int cpus) =>
         new(WhyNoWorkers(settings) is null ? settings.Workers : 0, cpus);
 
+    /// <summary>Whether a job or a program with these settings can get any.</summary>
+    internal static bool MayHaveWorkers(ClientSettings settings) =>
+        new WorkerCount(settings.Workers, Environment.ProcessorCount).Most > 0;
+
     /// <summary>Null unless there are more engines than CPUs, or RUM_WORKERS cannot be followed.</summary>
     internal static string? Warning(ClientSettings settings, int cpus) =>
         settings.Pagers > cpus
@@ -55,15 +58,17 @@ internal static class PagerCount
             ? $"rum: RUM_WORKERS is {settings.Workers}, but with {why} a program has no workers"
         : null;
 
-    private static string? WhySingle(ClientSettings settings) =>
+    private static string? WhyOneThread(ClientSettings settings) =>
         settings.Faults == FaultMode.Inline ? "RUM_FAULT=inline"
         : settings.PageTrace.Length > 0 ? "RUM_PAGE_TRACE"
-        : settings.Transport == DpdkDriver.Name ? "a DPDK port of its own"
         : null;
+
+    private static string? WhySingle(ClientSettings settings) =>
+        WhyOneThread(settings) ?? (settings.OwnsPort ? "a DPDK port of its own" : null);
 
     // A writer has at most 16 page clients, and engines may take them all.
     private static string? WhyNoWorkers(ClientSettings settings) =>
-        settings.Pagers > 1 ? $"RUM_PAGERS={settings.Pagers}" : WhySingle(settings);
+        settings.Pagers > 1 ? $"RUM_PAGERS={settings.Pagers}" : WhyOneThread(settings);
 
     private static CallException Refusal(ClientSettings settings, string why) =>
         new(RumError.BadConfiguration, $"RUM_PAGERS is {settings.Pagers}, but {why}.");

@@ -5,7 +5,6 @@ using Rum.Core.Cache;
 using Rum.Core.Configuration;
 using Rum.Core.Council;
 using Rum.FastPath.Client;
-using Rum.FastPath.Drivers.Dpdk;
 using Rum.FastPath.Drivers.Udp;
 using Rum.FastPath.Keys;
 using Rum.FastPath.Linux;
@@ -138,9 +137,6 @@ internal sealed class SiloConnection : IDisposable
 
     internal PageClients Clients { get; }
 
-    /// <summary>Whether this process has a DPDK port, which only one page client can use.</summary>
-    internal bool OwnsPort => Settings.Transport == DpdkDriver.Name;
-
     internal PageClientOptions ClientOptions { get; }
 
     /// <summary>What a pager uses: the client, or the baseline without silos.</summary>
@@ -183,8 +179,8 @@ internal sealed class SiloConnection : IDisposable
     {
         if (_floor is not null)
             return new FloorChannel(_floor);
-        BypassRoutes? agent = _bypasses.IsEmpty ? null : Keep(BypassPorts.OpenAgent(Settings, _bypassOptions));
-        return Clients.Add(new(Settings.Transport, Settings.UdpPayload, agent), mustMatch: Settings.Pagers == 0);
+        BypassRoutes? bypass = Keep(_bypasses.TryPeek(out BypassRoutes? first) ? first.Another(_bypassOptions) : null);
+        return Clients.Add(new(Settings.Transport, Settings.UdpPayload, bypass), mustMatch: Settings.Pagers == 0);
     }
 
     /// <inheritdoc cref="PagerOptions.ShouldReport"/>

@@ -49,9 +49,12 @@ public sealed class AgentTests : IDisposable
     {
         await using DpdkCluster cluster = await StartAsync(Way.Of("af_packet-1500"));
         using RumProcess agent = await StartAgentAsync(cluster);
-        using DpdkClient one = cluster.Start(Program, "1"),
-            other = cluster.Start(Program, "2");
+        using DpdkClient one = cluster.Start(Program, "1");
+        (cluster.Variables["RUM_PAGERS"], cluster.Variables["RUM_CACHE"]) = ("2", "8M");
+        using DpdkClient other = cluster.Start(Program, "2");
         await GoOverAsync("agent", "shared", one, other);
+        // Each pager has a connection, and so have each program's files.
+        await agent.WaitForErrorAsync("connections: 5 open");
     }
 
     [Fact]

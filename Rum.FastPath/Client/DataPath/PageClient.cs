@@ -28,6 +28,8 @@ public sealed unsafe partial class PageClient : IPageChannel, IDisposable
     /// <inheritdoc/>
     public int LandingBuffers => _landing.Wanted;
 
+    bool IPageChannel.HasNewRoutes => _offers.Any;
+
     int IPageChannel.PathPages
     {
         get

@@ -1,11 +1,13 @@
 using Rum.FastPath.Drivers;
 using Rum.FastPath.Drivers.Dpdk;
+using Rum.FastPath.Drivers.Sharing;
 using Rum.FastPath.Keys;
 
 namespace Rum.FastPath.Client;
 
 /// <summary>A DPDK port that a client owns. One whose peer hung up is made anew.</summary>
-internal sealed class DpdkClientPort(PortGroup group, DpdkOptions options) : IBypassPort
+/// <param name="isShared">Whether further threads may use it, which costs a copy of each frame.</param>
+internal sealed class DpdkClientPort(PortGroup group, DpdkOptions options, bool isShared) : IBypassPort
 {
     private const long DiscoveryNs = 200_000_000;
 
@@ -13,6 +15,7 @@ internal sealed class DpdkClientPort(PortGroup group, DpdkOptions options) : IBy
     private DpdkPort? _port = group.Ports[0];
     private DpdkDriver? _driver;
     private IDriver? _outer; // the same, sealed where there are keys
+    private volatile PortMultiplexer? _multiplexer;
     private bool _tried;
     private volatile string _failure = "";
 
@@ -53,21 +56,49 @@ internal sealed class DpdkClientPort(PortGroup group, DpdkOptions options) : IBy
         }
         _failure = "";
         _driver.JoinLink();
-        return _outer = ProcessKeys.Seal(_driver);
+        _driver.IsMultiplexed = isShared;
+        _multiplexer = isShared ? new PortMultiplexer(_driver) : null;
+        return _outer = ProcessKeys.Seal((IDriver?)_multiplexer?.Owner ?? _driver);
     }
+
+    public IBypassPort Another() => isShared ? new Share(this) : throw new InvalidOperationException("not shared");
 
     public Dictionary<ulong, PeerAddress> Discover(int silos)
     {
-        var found = new Dictionary<ulong, PeerAddress>();
-        int wanted = _first.PointToPoint ? 1 : silos;
-        if (_outer is SealedDriver keyed)
-            SealedDiscovery.Ask(keyed, _driver!.Everybody, wanted, DiscoveryNs, found);
-        else
-            DpdkDiscovery.Ask(_driver!, wanted, DiscoveryNs, found);
+        Dictionary<ulong, PeerAddress> found = Discover(_outer!, silos);
         _driver!.HandOver();
         return found;
     }
 
     public PeerAddress? AddressOf(string published) =>
         !_first.PointToPoint && DpdkPeer.TryParse(published, out PeerAddress address) ? address : null;
+
+    private Dictionary<ulong, PeerAddress> Discover(IDriver driver, int silos)
+    {
+        var found = new Dictionary<ulong, PeerAddress>();
+        int wanted = _first.PointToPoint ? 1 : silos;
+        if (driver is SealedDriver keyed)
+            SealedDiscovery.Ask(keyed, _driver!.Everybody, wanted, DiscoveryNs, found);
+        else
+            SiloDiscovery.Ask(driver, _driver!.Everybody, wanted, DiscoveryNs, found);
+        return found;
+    }
+
+    /// <summary>The port for a further thread. It is unavailable while its owner has not opened it.</summary>
+    private sealed class Share(DpdkClientPort owner) : IBypassPort
+    {
+        private IDriver? _driver;
+
+        public string Trouble => owner.Trouble;
+
+        public bool SendCostsSystemCall => owner.SendCostsSystemCall;
+
+        public IDriver? Open() => _driver = owner._multiplexer?.Join() is { } joined ? ProcessKeys.Seal(joined) : null;
+
+        public IBypassPort Another() => owner.Another();
+
+        public Dictionary<ulong, PeerAddress> Discover(int silos) => owner.Discover(_driver!, silos);
+
+        public PeerAddress? AddressOf(string published) => owner.AddressOf(published);
+    }
 }

@@ -23,13 +23,17 @@ public sealed class DpdkWays
 
     /// <summary>Starts DPDK and looks at its ports. Throws <see cref="DpdkException"/>.</summary>
     public DpdkWays(DpdkOptions options)
+        : this(options, isShared: false) { }
+
+    /// <summary>The same, and several threads may share each of <see cref="Ports"/>.</summary>
+    internal DpdkWays(DpdkOptions options, bool isShared)
     {
         if (Array.Exists(BondDevice.In(options.Eal), static bond => bond.Mode == BondMode.Lacp))
             throw new DpdkException(
                 "an idle program would not answer LACP. Give the bond to rum agent, or use mode=1."
             );
         Trace = options.OpenTrace();
-        _ways = [.. PortGroup.Find(options).Select(group => new Way(new DpdkClientPort(group, options)))];
+        _ways = [.. PortGroup.Find(options).Select(group => new Way(new DpdkClientPort(group, options, isShared)))];
     }
 
     /// <summary>Where the moments of a fault are noted, or null.</summary>

@@ -83,6 +83,9 @@ public sealed class DpdkDriver : IDriver, IBufferedDriver
     /// <summary>Everybody on the link.</summary>
     public PeerAddress Everybody => _framing.Broadcast;
 
+    /// <summary>Whether many threads take turns with it. Their caches would hold more buffers than it has.</summary>
+    internal bool IsMultiplexed { get; set; }
+
     /// <summary>Whether it is disposed. Any thread.</summary>
     internal bool IsDisposed => _disposed;
 
@@ -232,7 +235,7 @@ public sealed class DpdkDriver : IDriver, IBufferedDriver
     /// <summary>Whether the port may still be used. A thread that DPDK knows has a cache of buffers.</summary>
     private bool Enter()
     {
-        if (_thread != Environment.CurrentManagedThreadId)
+        if (!IsMultiplexed && _thread != Environment.CurrentManagedThreadId)
         {
             _thread = Environment.CurrentManagedThreadId;
             _ = NativeMethods.rum_dpdk_register_thread();

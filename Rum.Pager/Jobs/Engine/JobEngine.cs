@@ -1,5 +1,6 @@
 using Rum.Core;
 using Rum.Core.Cache;
+using Rum.FastPath.Client;
 using Rum.Pager.Paging;
 
 namespace Rum.Pager.Jobs;
@@ -58,6 +59,10 @@ internal sealed class JobEngine : IDisposable
 
     internal bool IsFreeingSlots => Sweeper.IsSweeping || !_retired.IsEmpty;
 
+    /// <summary>Once, when the first slots come.</summary>
+    internal void Connect(IPageChannel channel, bool mayHaveWorkers) =>
+        Core.Channel = mayHaveWorkers ? new WorkerChannel(channel, Workers) : channel;
+
     /// <summary>An empty address space, or the child of one that has no batch. Both are then forking.</summary>
     internal AddressSpace Add(AddressSpace? parent = null)
     {
@@ -113,8 +118,6 @@ internal sealed class JobEngine : IDisposable
     /// <inheritdoc cref="PagerCore.Step"/>
     internal bool Step(long nowNs)
     {
-        if (!Workers.All.IsEmpty && Core.Channel is { } own and not WorkerChannel)
-            Core.Channel = new WorkerChannel(own, Workers);
         Room.IsBulk = Core.Counts.BroughtAhead - _scanned.Before >= BulkPages;
         return Core.Step(nowNs) | Sweeper.Step(nowNs) | _retired.Step();
     }

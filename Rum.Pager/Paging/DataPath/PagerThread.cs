@@ -20,16 +20,11 @@ internal sealed partial class PagerThread
     // very CPU.
     private const long SpinAloneNs = 4_000;
 
-    // A sched_yield that took longer let somebody else run.
-    private const long YieldTakenNs = 1_000;
-
     // For so many waits after a taken yield the CPU counts as shared, and is given away at once.
     private const int SharedWaits = 64;
 
-    private const long CheckWorkersEveryNs = 100_000_000;
-
     private readonly FaultPolling _polling = new();
-    private long _checkWorkersNs;
+    private readonly CpuYields _yields = new();
     private bool _stop;
     private volatile bool _retires;
     private int _shared;
@@ -125,9 +120,8 @@ internal sealed partial class PagerThread
     /// <summary>Lets a silo on the same CPU run, and learns whether there is one.</summary>
     private void Yield()
     {
-        long before = _mapper.NowNs;
-        _ = Scheduling.sched_yield();
-        if (_mapper.NowNs - before > YieldTakenNs)
+        _yields.Yield();
+        if (_yields.WasTaken)
             _shared = SharedWaits;
         else if (_shared > 0)
             _shared--;
@@ -166,12 +160,7 @@ internal sealed partial class PagerThread
 
     private bool Step(long nowNs)
     {
-        if (_workers is not null && nowNs >= _checkWorkersNs)
-        {
-            _checkWorkersNs = nowNs + CheckWorkersEveryNs;
-            _workers.Check(_engine.Counts, _engine.Share.Usage.Share, nowNs);
-        }
-
+        _workers?.Check(_engine.Counts, _engine.Share.Share, nowNs);
         _workers?.TakeNews();
         return _engine.Step(nowNs);
     }

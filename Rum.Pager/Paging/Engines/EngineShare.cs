@@ -38,7 +38,8 @@ internal sealed class EngineShare(
     /// <inheritdoc cref="CacheMemory.Unbacked"/>
     internal int Unbacked => cache.Unbacked;
 
-    private int Share => (int)cache.Size;
+    /// <summary>The size of its cache, in pages.</summary>
+    internal int Share => (int)cache.Size;
 
     private int Unused => (int)cache.Free - evictor.Target;
 

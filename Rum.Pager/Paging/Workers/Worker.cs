@@ -3,15 +3,14 @@ using Rum.FastPath.Client;
 namespace Rum.Pager.Paging;
 
 /// <summary>The tasks and transfers of one worker. A <see cref="WorkerThread"/> steps it, or the simulator.</summary>
-/// <param name="channel">Null where the process has only one port, as with DPDK.</param>
 /// <param name="wake">Has it stepped.</param>
-internal sealed class Worker(IPageChannel? channel, Action wake)
+internal sealed class Worker(IPageChannel channel, Action wake)
 {
     private const int TasksMax = 16;
 
     private readonly WorkQueue<WorkerTask> _tasks = new(TasksMax);
 
-    internal WorkerTransfers? Transfers { get; } = channel is null ? null : new(channel);
+    internal WorkerTransfers Transfers { get; } = new(channel);
 
     internal int Tasks => _tasks.Count;
 
@@ -30,8 +29,7 @@ internal sealed class Worker(IPageChannel? channel, Action wake)
     /// <param name="hasEnded">Whether a whole task or transfer has ended.</param>
     internal bool Step(long nowNs, out bool hasEnded)
     {
-        hasEnded = false;
-        bool received = Transfers?.Step(nowNs, out hasEnded) > 0;
+        bool received = Transfers.Step(nowNs, out hasEnded) > 0;
         if (_tasks.Count == 0 || !_tasks.First.Run())
             return received;
         _tasks.RemoveFirst();

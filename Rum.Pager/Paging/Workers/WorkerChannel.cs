@@ -12,10 +12,6 @@ namespace Rum.Pager.Paging;
 /// </remarks>
 internal sealed unsafe class WorkerChannel(IPageChannel own, WorkerPool workers) : IPageChannel
 {
-    // A client without requests is polled only so often, to follow the view.
-    private const long IdlePollNs = 1_000_000;
-
-    private long _polledNs;
     private int _turn;
 
     // Writes that workers have, and trims and clones that are under way.
@@ -33,7 +29,7 @@ internal sealed unsafe class WorkerChannel(IPageChannel own, WorkerPool workers)
         {
             int requests = own.Outstanding;
             foreach (Worker worker in workers.All)
-                requests += worker.Transfers?.Outstanding ?? 0;
+                requests += worker.Transfers.Outstanding;
             return requests;
         }
     }
@@ -45,7 +41,7 @@ internal sealed unsafe class WorkerChannel(IPageChannel own, WorkerPool workers)
         {
             int pages = own.PathPages;
             foreach (Worker worker in workers.All[..workers.Active])
-                pages += PageBlock.Pages + (worker.Transfers?.PathPages ?? 0);
+                pages += PageBlock.Pages + worker.Transfers.PathPages;
             return pages;
         }
     }
@@ -109,7 +105,7 @@ internal sealed unsafe class WorkerChannel(IPageChannel own, WorkerPool workers)
     {
         own.Settle(segment);
         foreach (Worker worker in workers.All)
-            worker.Transfers?.Settle(segment);
+            worker.Transfers.Settle(segment);
     }
 
     public int Cancel(ulong cookie)
@@ -117,7 +113,7 @@ internal sealed unsafe class WorkerChannel(IPageChannel own, WorkerPool workers)
         int count = own.Cancel(cookie);
         foreach (Worker worker in workers.All)
         {
-            count += worker.Transfers?.Cancel(cookie) ?? 0;
+            count += worker.Transfers.Cancel(cookie);
             worker.Wake();
         }
         return count;
@@ -131,9 +127,7 @@ internal sealed unsafe class WorkerChannel(IPageChannel own, WorkerPool workers)
 
     public int Poll(long nowNs, Span<PageCompletion> completions)
     {
-        int count = 0;
-        if (own.Outstanding > 0 || workers.Active == 0 || nowNs - _polledNs >= IdlePollNs)
-            (count, _polledNs) = (own.Poll(nowNs, completions), nowNs);
+        int count = own.Outstanding > 0 || workers.Active == 0 || own.HasNewRoutes ? own.Poll(nowNs, completions) : 0;
         for (int i = 0; i < count && _trims > 0; i++)
             if (completions[i].Operation == PageOperation.Trim && --_trims == 0)
                 _isCloning = false;
@@ -141,7 +135,7 @@ internal sealed unsafe class WorkerChannel(IPageChannel own, WorkerPool workers)
         for (int left = workers.All.Length; left > 0 && count < completions.Length; left--)
         {
             _turn = (_turn + 1) % workers.All.Length;
-            count += workers.All[_turn].Transfers?.TakeCompletions(completions[count..]) ?? 0;
+            count += workers.All[_turn].Transfers.TakeCompletions(completions[count..]);
         }
         foreach (ref readonly PageCompletion completion in completions[owned..count])
             _workerWrites -= completion.Operation == PageOperation.Write ? 1 : 0;

@@ -50,7 +50,7 @@ internal sealed class WorkerPool
             return false;
         if ((_pagesInTurn += transfer.Count) > PageBlock.Pages)
             (_transferTurn, _pagesInTurn) = ((_transferTurn + 1) % Active, transfer.Count);
-        if (NextTransfers?.TryAdd(transfer) != true)
+        if (!NextTransfers!.TryAdd(transfer))
             return false;
         _toWake |= 1UL << (_transferTurn % Active);
         return HasUnsubmittedTransfers = true;

@@ -17,7 +17,7 @@ internal sealed class WorkerThread : IDisposable
     private readonly Thread _thread;
     private volatile bool _stops;
 
-    internal WorkerThread(IPageChannel? channel, Doorbell pager)
+    internal WorkerThread(IPageChannel channel, Doorbell pager)
     {
         (Worker, _pager) = (new(channel, () => _bell.Ring(0, 0)), pager);
         _thread = new(Run, StackBytes) { IsBackground = true, Name = "rum-worker" };
@@ -57,8 +57,7 @@ internal sealed class WorkerThread : IDisposable
     {
         Span<int> descriptors = stackalloc int[17];
         descriptors[0] = _bell.Descriptor;
-        long untilNs = long.MaxValue;
-        int count = Worker.Transfers?.PrepareWait(descriptors[1..], out untilNs) ?? 0;
+        int count = Worker.Transfers.PrepareWait(descriptors[1..], out long untilNs);
         if (count >= 0 && _bell.PrepareWait())
         {
             untilNs = Math.Min(untilNs, reportNs);
@@ -68,6 +67,6 @@ internal sealed class WorkerThread : IDisposable
         else if (count < 0)
             _ = Scheduling.sched_yield();
         _bell.FinishWait();
-        Worker.Transfers?.FinishWait();
+        Worker.Transfers.FinishWait();
     }
 }

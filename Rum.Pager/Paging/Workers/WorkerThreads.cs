@@ -8,6 +8,7 @@ namespace Rum.Pager.Paging;
 internal sealed class WorkerThreads : IDisposable
 {
     private const int StackBytes = 256 << 10;
+    private const long CheckEveryNs = 100_000_000;
 
     private readonly WorkQueue<WorkerThread> _started = new(WorkerCount.Max);
     private readonly List<WorkerThread> _threads = new(WorkerCount.Max);
@@ -20,7 +21,7 @@ internal sealed class WorkerThreads : IDisposable
     private (long Pages, long Ns) _checked;
     private int _ordered;
 
-    private WorkerThreads(WorkerPool pool, WorkerCount count, Func<IPageChannel?> openChannel, Action<string> say)
+    private WorkerThreads(WorkerPool pool, WorkerCount count, Func<IPageChannel> openChannel, Action<string> say)
     {
         (_pool, _count) = (pool, count);
         // Connecting takes long, and a thread that the pager started would inherit its CPU and its scheduling class.
@@ -35,7 +36,7 @@ internal sealed class WorkerThreads : IDisposable
     internal static WorkerThreads? Open(
         WorkerPool pool,
         WorkerCount count,
-        Func<IPageChannel?> openChannel,
+        Func<IPageChannel> openChannel,
         Action<string> say
     )
     {
@@ -64,14 +65,16 @@ internal sealed class WorkerThreads : IDisposable
 
     /// <summary>Before the pager sleeps. False: there is more to do.</summary>
     internal bool PrepareWait() =>
-        _bell.PrepareWait() && !_threads.Exists(static thread => thread.Worker.Transfers is { HasCompletions: true });
+        _bell.PrepareWait() && !_threads.Exists(static thread => thread.Worker.Transfers.HasCompletions);
 
     /// <summary>After that, for a pager that watches <see cref="Descriptor"/> by level and not by edge.</summary>
     internal void FinishWait() => _bell.FinishWait();
 
-    /// <summary>Called now and then.</summary>
+    /// <summary>Called in each step. Now and then it lets the number of workers follow the load.</summary>
     internal void Check(PagerCounts counts, long cachePages, long nowNs)
     {
+        if (nowNs - _checked.Ns < CheckEveryNs)
+            return;
         long pages = counts.Fetched + counts.WriteBacks,
             perSecond = (long)(1e9 * (pages - _checked.Pages) / (nowNs - _checked.Ns));
         _checked = (pages, nowNs);
@@ -97,7 +100,7 @@ internal sealed class WorkerThreads : IDisposable
         _bell.Dispose();
     }
 
-    private void Start(Func<IPageChannel?> openChannel, Action<string> say)
+    private void Start(Func<IPageChannel> openChannel, Action<string> say)
     {
         try
         {

@@ -1,6 +1,7 @@
 /*
  * Rewrites and verifies 12 MiB of remote memory and a remote file, with contents that depend on its argument. Each line
  * of input is "DRIVER MARK": it goes on until both have gone over that driver alone for a whole pass, and prints MARK.
+ * The line "workers N" goes on until N workers have started and the memory has gone over DPDK alone.
  */
 #include <stdint.h>
 #include <stdio.h>
@@ -71,6 +72,18 @@ static int went_over_driver(struct received before, struct received after, long 
     return bytes >= pages * 4096 && bytes == after.all - before.all;
 }
 
+static void run_with_workers(int workers)
+{
+    static char json[8192];
+    do {
+        pass();
+        rum_stats_json(json, sizeof json);
+    } while (atoi(strchr(strstr(json, "\"workers\""), ':') + 1) != workers);
+    struct received before = received("\"network\"", "dpdk");
+    pass();
+    if (!went_over_driver(before, received("\"network\"", "dpdk"), Pages / 4)) fail("pages did not go over DPDK");
+}
+
 int main(int count, char **arguments)
 {
     if (count != 2) return 2;
@@ -81,7 +94,9 @@ int main(int count, char **arguments)
     if (!file) fail(rum_last_error());
     pass();
     for (char driver[16], mark[32]; scanf("%15s %31s", driver, mark) == 2;) {
-        for (int done = 0; !done;) {
+        int done = strcmp(driver, "workers") == 0;
+        if (done) run_with_workers(atoi(mark));
+        while (!done) {
             struct received pager = received("\"network\"", driver), files = received("\"files\"", driver);
             pass();
             done = went_over_driver(pager, received("\"network\"", driver), Pages / 4) &&

@@ -20,7 +20,8 @@ internal sealed class SimulatedJob : IDisposable
         (_random, CachePages, _defect) = (random, cachePages, defect);
         Silos = new(random) { IgnoresRewrites = defect == JobDefect.IgnoredRewrite };
         var hash = new PageHash(1, mask: defect == JobDefect.ShortHash ? 0xFF : ulong.MaxValue);
-        Engine = new(hash, () => _nowNs) { Core = { Channel = Silos } };
+        Engine = new(hash, () => _nowNs);
+        Engine.Connect(Silos, mayHaveWorkers: true);
     }
 
     public JobEngine Engine { get; }

@@ -1,6 +1,7 @@
 using Rum.FastPath.Agent;
 using Rum.FastPath.Drivers;
 using Rum.FastPath.Drivers.SharedMemory;
+using Rum.FastPath.Drivers.Sharing;
 using Rum.FastPath.Frames;
 using Rum.Transport.Tests.Keys;
 using static Rum.Transport.Tests.Agent.AgentBed;

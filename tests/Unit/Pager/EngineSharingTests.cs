@@ -134,14 +134,15 @@ public sealed class EngineSharingTests
     [Theory]
     [InlineData("", 2, 0), InlineData("", 8, 3), InlineData("", 64, 8), InlineData("RUM_WORKERS=4", 2, 4)]
     [InlineData("RUM_PAGERS=1", 8, 3), InlineData("RUM_PAGERS=2", 8, 0), InlineData("RUM_FAULT=inline", 8, 0)]
+    [InlineData("RUM_TRANSPORT=dpdk", 8, 3)]
     public void The_most_workers_follow_from_cpus_and_settings(string variables, int cpus, int workers) =>
         Assert.Equal(workers, PagerCount.Workers(Settings(variables), cpus).Most);
 
     [Fact]
     public void Workers_that_cannot_serve_give_a_warning() =>
         Assert.EndsWith(
-            "with a DPDK port of its own a program has no workers",
-            PagerCount.Warning(Settings("RUM_WORKERS=1 RUM_TRANSPORT=dpdk"), 2)
+            "with RUM_FAULT=inline a program has no workers",
+            PagerCount.Warning(Settings("RUM_WORKERS=1 RUM_FAULT=inline"), 2)
         );
 
     private static ClientSettings Settings(string variables) =>

@@ -24,7 +24,7 @@ carries() { await "traffic on cable $1" has_received "$1" $(($(received "$1") + 
 cable() { printf 'set_link nic%s %s\n' "$1" "$2" $(($1 + 2)) "$2" > /dev/ttyS2; }
 is_logged() { grep "port 0000:0$(($1 + 1)):00.0" /run/agent.log | tail -n 1 | grep -q "$2"; }
 
-# pull_each_cable NAME MODE
+# pull_each_cable NAME MODE WORKERS
 pull_each_cable() {
     local agent input number
     out/bin/rum agent --dpdk "--vdev=net_bonding0,mode=$2,member=01:00.0,member=02:00.0 -- --ip 10.3.0.2/24 --mtu 1500" \
@@ -32,7 +32,7 @@ pull_each_cable() {
     agent=$!
     await "the agent's start" grep -qs 'sharing DPDK port net_bonding0' /run/agent.log
     RUM_MACHINES=$place/bonded.csv RUM_KEY_FILE=$place/bonded.key RUM_DPDK_FALLBACK=off RUM_CACHE=2M \
-        RUM_START_TIMEOUT=120s RUM_FAULT_TIMEOUT=60s "$place/load" > /run/load.log 2>&1 < /run/input &
+        RUM_WORKERS=$3 RUM_START_TIMEOUT=120s RUM_FAULT_TIMEOUT=60s "$place/load" > /run/load.log 2>&1 < /run/input &
     exec {input}> /run/input
     await "the first rounds" has_rounds 2
     for number in 0 1; do
@@ -74,7 +74,7 @@ link set eth0 master switch
 link set eth1 master switch up
 link set eth2 master switch up
 END
-pull_each_cable active-backup 1
+pull_each_cable active-backup 1 4
 
 ip -batch - << 'END'
 link set eth1 nomaster down
@@ -83,4 +83,4 @@ link set eth1 master bond0
 link set eth2 master bond0
 link set bond0 master switch up
 END
-pull_each_cable LACP 4
+pull_each_cable LACP 4 0

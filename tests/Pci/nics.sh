@@ -31,7 +31,7 @@ carries() {
     if demo "${@:2}" && grep -q "^result $((MIB << 20)) 0$" /run/said && [ "$(counter udp_bytes_sent)" = 0 ] &&
         [ "$(counter dpdk_bytes_received)" -gt $(((MIB - 2) << 20)) ]; then
         echo "ok: $1: $(counter dpdk_bytes_sent) bytes sent and $(counter dpdk_bytes_received) received over DPDK," \
-            "$(counter resends) retransmissions"
+            "$(counter resends) retransmissions, workers: $(counter workers)"
     else
         failed "$1"
     fi
@@ -77,8 +77,10 @@ number=0
 for model in "$@"; do
     number=$((number + 1))
     nic=$(printf 0000:%02x:00.0 $number)
-    carries "$model, raw Ethernet" raw "-a $nic"
-    carries "$model, IPv4 in a VLAN" routed "-a $nic -- --ip 10.1.0.$((number + 1))/24 --vlan 7"
+    for workers in 0 1; do
+        RUM_WORKERS=$workers carries "$model, raw Ethernet" raw "-a $nic"
+    done
+    RUM_WORKERS=4 carries "$model, IPv4 in a VLAN" routed "-a $nic -- --ip 10.1.0.$((number + 1))/24 --vlan 7"
     [ $number != 1 ] || test_permissions "$nic"
     [ "$model" != igb ] || test_virtual_function "$nic"
 done

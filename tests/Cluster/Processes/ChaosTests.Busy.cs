@@ -16,6 +16,7 @@ public sealed partial class ChaosTests
     [Fact]
     public async Task A_machine_at_its_limits_misses_nobody()
     {
+        const int Clients = 3;
         if (_seconds == 0 || !_busy)
             Assert.Skip("it is run by make chaos BUSY=yes");
         Say(

@@ -26,12 +26,15 @@ public sealed partial class ChaosTests
         };
         await cluster.StartAllAsync();
         using LimitedGroup first = new(JobLimitBytes),
-            second = new(JobLimitBytes);
-        using NativeProgram one = StartJob(first),
-            other = StartJob(second);
-        List<NativeProgram> jobs = [one, other];
-        await one.WaitForAsync("filled");
-        await other.WaitForAsync("filled");
+            second = new(JobLimitBytes),
+            third = new(JobLimitBytes);
+        using NativeProgram alone = StartJob(first, workers: 0),
+            withOne = StartJob(second, workers: 1),
+            withFour = StartJob(third, workers: 4);
+        LimitedGroup[] groups = [first, second, third];
+        List<NativeProgram> jobs = [alone, withOne, withFour];
+        foreach (NativeProgram job in jobs)
+            await job.WaitForAsync("filled");
         await HealedAsync(cluster, jobs);
 
         int faults = 0;
@@ -41,7 +44,7 @@ public sealed partial class ChaosTests
                 random.Next(5) switch
                 {
                     0 => StopAllAsync(cluster, random.Next(1000, 40_000)),
-                    1 => SuspendAsync(random.Next(2) == 0 ? first : second),
+                    1 => SuspendAsync(groups[random.Next(groups.Length)]),
                     _ => SiloFaultAsync(),
                 }
             );
@@ -65,7 +68,7 @@ public sealed partial class ChaosTests
                 await Task.WhenAll(Task.Delay(suspended), SiloFaultAsync());
         }
 
-        NativeProgram StartJob(LimitedGroup group) =>
+        NativeProgram StartJob(LimitedGroup group, int workers) =>
             NativeProgram.Start(
                 "/bin/sh",
                 new()
@@ -73,6 +76,7 @@ public sealed partial class ChaosTests
                     ["RUM_MACHINES"] = cluster.Machines,
                     ["RUM_KEY_FILE"] = own,
                     ["RUM_COPIES"] = "2",
+                    ["RUM_WORKERS"] = $"{workers}",
                     ["RUM_LEASE"] = "2h",
                     ["RUM_RUN_WAIT"] = "on",
                 },

@@ -6,14 +6,16 @@ using Rum.Silo.Reporting;
 namespace Rum.Cluster.Tests.Processes;
 
 /// <summary>
-/// <c>make chaos</c>: five silos and three programs as processes, and for a bounded time one fault after the other:
+/// <c>make chaos</c>: five silos and four programs as processes, and for a bounded time one fault after the other:
 /// kill -9 of any silo and of the one that leads the council, SIGSTOP, drains, joins, and silos that nobody hears where
 /// the network is our own. A fault that can take a copy waits until all copies are there.
 /// </summary>
 public sealed partial class ChaosTests
 {
-    private const int Silos = 5,
-        Clients = 3;
+    private const int Silos = 5;
+
+    // Only a program with one pager has workers.
+    private static readonly (int Pagers, int Workers)[] Programs = [(1, 1), (1, 4), (2, 0), (4, 0)];
 
     private readonly int _seconds = int.TryParse(
         Environment.GetEnvironmentVariable("RUM_CHAOS_SECONDS"),
@@ -35,7 +37,7 @@ public sealed partial class ChaosTests
             Assert.Skip("it is run by make chaos");
         var random = new Random(_seed);
         Say(
-            $"seed {_seed}, {_seconds} s, {Silos} silos, {Clients} programs with keys and 2 copies of each "
+            $"seed {_seed}, {_seconds} s, {Silos} silos, {Programs.Length} programs with keys and 2 copies of each "
                 + $"page{(OwnNetwork.Inside ? ", partitions by nftables" : ", no partitions: the network is not ours")}"
         );
         using var directory = new TemporaryDirectory();
@@ -59,17 +61,18 @@ public sealed partial class ChaosTests
         int faults = 0;
         try
         {
-            for (int client = 0; client < Clients; client++)
+            foreach ((int pagers, int workers) in Programs)
             {
                 var environment = new Dictionary<string, string>
                 {
                     ["RUM_MACHINES"] = cluster.Machines,
-                    ["RUM_PAGERS"] = $"{1 << client}",
-                    ["RUM_CACHE"] = $"{4 << client}M",
+                    ["RUM_PAGERS"] = $"{pagers}",
+                    ["RUM_WORKERS"] = $"{workers}",
+                    ["RUM_CACHE"] = $"{4 * pagers}M",
                     ["RUM_COPIES"] = "2",
                     ["RUM_KEY_FILE"] = own,
                 };
-                clients.Add(NativeProgram.Start(program, environment, $"{_seed + client}"));
+                clients.Add(NativeProgram.Start(program, environment, $"{_seed + clients.Count}"));
             }
             foreach (NativeProgram client in clients)
                 await client.WaitForAsync("filled");
@@ -82,7 +85,7 @@ public sealed partial class ChaosTests
                 faults++;
                 await HealedAsync(cluster, clients);
                 if (faults % 3 == 0)
-                    clients[random.Next(Clients)].Say("flush");
+                    clients[random.Next(clients.Count)].Say("flush");
             }
             Say("calm; the programs look through everything");
             foreach (NativeProgram client in clients)
@@ -217,7 +220,7 @@ public sealed partial class ChaosTests
                 break;
             default:
                 int apart = random.Next(100, 5000),
-                    client = random.Next(Clients);
+                    client = random.Next(clients.Count);
                 Say($"program {client} and silo {silo} don't reach each other for {apart} ms");
                 OwnNetwork.Cut(clients[client].Id, cluster.Address(silo).Port);
                 await Task.Delay(apart);

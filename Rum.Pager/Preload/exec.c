@@ -14,16 +14,18 @@
 #include "settings.h"
 #include "text.h"
 
-enum { EXIT_NOT_PAGED = 1 };
+static void go_on_locally(const char *path, const char *why, int is_first)
+{
+    if (settings.requires && is_first) report_and_exit(path, why);
+    report_about(path, KERNEL(getpid, 0), STARTS_LOCALLY, why);
+}
 
 static void go_on_untraced(const char *path)
 {
-    long process = KERNEL(getpid, 0);
-    int exits = settings.requires && settings.first == process;
-    report_about(path, process, exits ? "exiting because the program cannot be paged: " : STARTS_LOCALLY,
-                 "it is linked statically, and ptrace is not permitted at its start; check kernel.yama.ptrace_scope, "
-                 "the seccomp filter and debuggers, or use rum swap");
-    if (exits) KERNEL(exit_group, EXIT_NOT_PAGED);
+    go_on_locally(path,
+                  "it is linked statically, and ptrace is not permitted at its start; check kernel.yama.ptrace_scope, "
+                  "the seccomp filter and debuggers, or use rum swap",
+                  settings.first == KERNEL(getpid, 0));
 }
 
 static const char *why_not_paged(enum program_kind kind, char *const environment[])
@@ -44,7 +46,7 @@ long exec_prepare(const char *path, char *const environment[])
     const char *why = why_not_paged(kind, environment);
     if (why == NULL && kind == PROGRAM_DYNAMIC) return 0;
     long attachment = why != NULL || sandbox_has_filter() ? 0 : attach_begin(path);
-    if (why != NULL) report_about(path, KERNEL(getpid, 0), STARTS_LOCALLY, why);
+    if (why != NULL) go_on_locally(path, why, settings.is_starter);
     else if (attachment == 0) go_on_untraced(path);
     return attachment;
 }

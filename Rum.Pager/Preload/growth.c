@@ -35,6 +35,8 @@ int growth_is_watched(void)
     return control != NULL && control->watched;
 }
 
+void growth_stay_local(void) { given_up = 1; }
+
 void growth_give_up(const char *why)
 {
     given_up = 1;
@@ -49,7 +51,8 @@ void growth_give_up(const char *why)
 
 void growth_exempt(const char *why)
 {
-    if (settings.first != KERNEL(getpid, 0)) settings.requires = 0;
+    if (settings.requires && settings.first == KERNEL(getpid, 0)) report_and_exit(settings.name, sandbox_explain(why));
+    settings.requires = 0;
     growth_give_up(why);
 }
 

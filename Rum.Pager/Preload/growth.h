@@ -18,6 +18,9 @@ void growth_add(size_t bytes);
 /* The same for memory that is not paged: waits until the job's pager, if any, has made room. 0: it cannot. */
 int growth_add_local(size_t bytes);
 
+/* The process never joins the pager. */
+void growth_stay_local(void);
+
 /* The process goes on with local memory and says so, or exits if remote memory is required. */
 void growth_give_up(const char *why);
 int growth_has_given_up(void);

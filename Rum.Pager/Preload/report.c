@@ -8,7 +8,7 @@
 #include "settings.h"
 #include "text.h"
 
-enum { TEXTS_MAX = 8 };
+enum { TEXTS_MAX = 8, EXIT_NOT_PAGED = 1 };
 
 static void write_texts(int file, const char *const texts[TEXTS_MAX])
 {
@@ -35,6 +35,12 @@ void report_about(const char *program, long process, const char *what, const cha
     char id[NUMBER_BYTES];
     text_put_number(id, (uint64_t)process);
     write_texts(STDERR_FILENO, (const char *[TEXTS_MAX]){"rum: ", what, why, " (", program, ", process ", id, ")\n"});
+}
+
+void report_and_exit(const char *program, const char *why)
+{
+    report_about(program, KERNEL(getpid, 0), "exiting because the program cannot be paged: ", why);
+    KERNEL(exit_group, EXIT_NOT_PAGED);
 }
 
 void report_own(const char *what, const char *why) { report_about(settings.name, KERNEL(getpid, 0), what, why); }

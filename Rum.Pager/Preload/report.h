@@ -11,6 +11,9 @@ void report(int file, const char *what, const char *why);
 void report_about(const char *program, long process, const char *what, const char *why);
 void report_own(const char *what, const char *why);
 
+/* Ends a job that requires remote memory, and whose program cannot be paged. */
+void report_and_exit(const char *program, const char *why);
+
 void report_invalid(const char *variable, const char *value, const char *expected);
 
 #endif

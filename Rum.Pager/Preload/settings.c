@@ -125,6 +125,7 @@ const char *settings_read(char **environment, const char *program, const char *p
     settings.maps = is_set("RUM_RUN_MMAP", "on");
     settings.statistics = is_set("RUM_RUN_STATS", "on");
     settings.requires = is_set("RUM_RUN_REQUIRE", "on");
+    settings.is_starter = is_set("RUM_RUN_STARTER", "on");
     settings.copies = is_set("RUM_PAGER", "copy");
     cpus_remember();
     read_sizes();
@@ -132,7 +133,7 @@ const char *settings_read(char **environment, const char *program, const char *p
         return "librum-preload.so cannot find its own file, or has no memory";
     settings.ends_container = KERNEL(getpid, 0) == 1 || KERNEL(getppid, 0) == 1;
     char *list = text_variable(environment, "LD_PRELOAD"), *own = list ? strstr(list, "librum-preload.so") : NULL;
-    settings.children = own != NULL && !is_set("RUM_RUN_CHILDREN", "off");
+    settings.children = own != NULL && (settings.is_starter || !is_set("RUM_RUN_CHILDREN", "off"));
     if (own != NULL && !settings.children) leave_children_alone(list, own);
     return NULL;
 }

@@ -1,6 +1,6 @@
 namespace Rum.Native.Tests;
 
-/// <summary>The script out/bin/rum, which starts a job without options by itself.</summary>
+/// <summary>The script out/bin/rum, which starts a job without options before .NET would start.</summary>
 public sealed class LauncherTests(NativePrograms programs) : IClassFixture<NativePrograms>
 {
     private static readonly string[] RumRun = [Path.Combine(NativePrograms.Root, "out/bin/rum"), "run", "--"];
@@ -27,6 +27,52 @@ public sealed class LauncherTests(NativePrograms programs) : IClassFixture<Nativ
         File.WriteAllText(machines, $"127.0.0.1:{Ports.Free()}\n");
         Assert.Contains("only local memory until the silos answer", Passes(machines, RumRun));
     }
+
+    [Theory, InlineData("--stats"), InlineData("--require")]
+    public void The_job_has_the_program_s_name_and_the_caller_s_variables(string option)
+    {
+        const string Script = "echo \"$name $files$RUM_RUN_STARTER\"; LD_PRELOAD= \"$0\" session list --json; :";
+        (int code, string output) = Run([
+            "env",
+            "name=a",
+            "files=b",
+            .. RumRun[..^1],
+            option,
+            "--",
+            "bash",
+            "-c",
+            Script,
+            RumRun[0],
+        ]);
+        Assert.True(code == 0 && output.StartsWith("a b\n", StringComparison.Ordinal), output);
+        Assert.Matches("\"bash:\\d+\"", output);
+    }
+
+    [Theory]
+    [InlineData("--stats", "a program starts without remote memory: it is a 32-bit")]
+    [InlineData("--require", "exiting because the program cannot be paged: it is a 32-bit")]
+    public void A_program_that_cannot_be_paged_is_reported_once(string option, string message)
+    {
+        // Only the header of one, which the kernel refuses.
+        using var directory = new TemporaryDirectory();
+        string program = directory.File("old");
+        File.WriteAllBytes(program, [0x7F, .. "ELF"u8, 1, .. new byte[47]]);
+        (int code, string output) = Run([
+            "sh",
+            "-c",
+            "chmod +x \"$0\" && exec \"$@\"",
+            program,
+            .. RumRun[..^1],
+            option,
+            "--",
+            program,
+        ]);
+        Assert.Single(output.Split('\n'), line => line.Contains(message));
+        Assert.Equal(option == "--require", code == 1);
+    }
+
+    private (int Code, string Output) Run(string[] words) =>
+        programs.Run([("RUM_MACHINES", programs.Machines), ("RUM_START_TIMEOUT", "60s")], words, "job");
 
     private string Passes(string machines, string[] starter)
     {

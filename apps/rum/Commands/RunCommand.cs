@@ -7,10 +7,11 @@ using Command = System.CommandLine.Command;
 
 namespace Rum.Cli.Commands;
 
-/// <summary><c>rum run</c>: any program on remote memory, by librum-preload.so (Rum.Pager/Preload/).</summary>
+/// <summary><c>rum run</c>: turns its options into variables, asks the cluster, and runs start-job.sh.</summary>
 internal static class RunCommand
 {
-    private const string Library = "librum-preload.so";
+    private const string Library = "librum-preload.so",
+        Starter = "start-job.sh";
 
     public static Command Build()
     {
@@ -120,8 +121,6 @@ internal static class RunCommand
                         static it => TimeSpanText.TryParse(it, out _),
                         "a time of at most 24h, such as 90m"
                     ),
-                    // Empty: the program starts a job of its own, also under another rum run.
-                    ["RUM_RUN_JOB"] = "",
                     ["RUM_RUN_AT_LEAST"] = parsed.GetValue(all) ? "0" : Size(parsed, atLeast),
                     ["RUM_RUN_MMAP"] = Switch(parsed, maps),
                     ["RUM_COPIES"] = parsed.GetValue(copies)?.ToString(CultureInfo.InvariantCulture),
@@ -132,14 +131,10 @@ internal static class RunCommand
                     ["RUM_RUN_WAIT"] = Environment.GetEnvironmentVariable("RUM_RUN_WAIT") ?? "on",
                     ["RUM_RUN_CHILDREN"] = parsed.GetValue(alone) ? "off" : null,
                     ["RUM_RUN_HEAP_SIZING"] = parsed.GetValue(ownHeaps) ? "off" : null,
-                    ["LD_PRELOAD"] = Environment.GetEnvironmentVariable("LD_PRELOAD") is { Length: > 0 } others
-                        ? $"{preload}:{others}"
-                        : preload,
                 };
                 string[] words = parsed.GetValue(program)!;
                 // Here, so that it is said once and not by each process that the program starts.
-                CommandFailedException? unpaged = WhyNotPaged(words[0], out bool isStatic);
-                if ((unpaged ?? await WhyNoneAsync(cluster, parsed, cancellation)) is { } failure)
+                if (await WhyNoneAsync(cluster, parsed, cancellation) is { } failure)
                 {
                     if (parsed.GetValue(require))
                         throw failure;
@@ -147,9 +142,9 @@ internal static class RunCommand
                     if (failure.ExitCode == ExitCode.NoSilo && WaitsForCluster(variables))
                         Console.Error.WriteLine("rum: if local memory runs out, the job waits for the silos");
                     else
-                        variables.Clear();
+                        Become(words, []);
                 }
-                Become(isStatic && variables.Count > 0 ? ThroughShell(words, variables) : words, variables);
+                Become(["/bin/sh", Path.Combine(AppContext.BaseDirectory, Starter), .. words], variables);
             }
         );
         return command;
@@ -163,20 +158,6 @@ internal static class RunCommand
             ? wait == "warn" || wait.Equals("on", StringComparison.OrdinalIgnoreCase)
             : Has("RUM_MACHINES") && !Has("RUM_CACHE") && !Has(JobMemory.Variable);
     }
-
-    // The shell must pass the library on even if the program should not.
-    private static string[] ThroughShell(string[] words, Dictionary<string, string?> variables)
-    {
-        const string children = "RUM_RUN_CHILDREN";
-        string value = variables[children] ?? Environment.GetEnvironmentVariable(children) ?? "on";
-        variables[children] = "on";
-        return ["/bin/sh", "-c", $"{children}=$1; shift; exec \"$@\"", "rum", value, .. words];
-    }
-
-    private static CommandFailedException? WhyNotPaged(string program, out bool isStatic) =>
-        ProgramFile.WhyNotPaged(program, out isStatic) is { } why
-            ? new(ExitCode.Failed, $"{why}, so rum run cannot page it. Use rum swap instead")
-            : null;
 
     private static async Task<CommandFailedException?> WhyNoneAsync(
         ClusterOptions cluster,

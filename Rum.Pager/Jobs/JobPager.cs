@@ -115,7 +115,7 @@ internal sealed class JobPager : IDisposable
     private bool Step(long nowNs)
     {
         _capacity.Supply(_members.IsWatched, nowNs);
-        _workers?.Check(_engine.Core.Counts, _engine.Room.Size, nowNs);
+        _workers?.Check(_engine.Core.Counts, _engine.Room.Size, nowNs, hasRoom: _engine.Room.Free >= 0);
         _workers?.TakeNews();
         if (_engine.Workers.Active > 0)
             _processes.ForEach(static process => process.HashBatch());

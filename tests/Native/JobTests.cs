@@ -82,6 +82,13 @@ public sealed partial class JobTests(NativePrograms programs) : IClassFixture<Na
         Passes(EveryKind, [], group);
     }
 
+    [Fact]
+    public void The_cache_makes_room_for_each_worker_before_the_next_one_starts()
+    {
+        using var group = new LimitedGroup(LimitBytes);
+        Assert.InRange(Figure(Passes(EveryKind, Paging("auto", workers: 8), group), "workers"), 1, 8);
+    }
+
     [Theory, InlineData("loads_static_arrays"), InlineData("loads_static_arrays_while_paging")]
     public void The_static_arrays_of_a_library_are_paged_from_its_constructor_on(string test)
     {

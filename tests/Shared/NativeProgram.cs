@@ -67,6 +67,6 @@ internal sealed class NativeProgram : TestProcess
             await ExitAsync();
             Needs.Userfaultfd();
         }
-        Assert.Contains(text, Output);
+        Assert.True(Output.Contains(text), $"It ended before '{text}':\n{Output}");
     }
 }

@@ -108,7 +108,7 @@ internal sealed partial class PagerThread : IDisposable
 
         if (_channel is WorkerChannel)
             _workers = WorkerThreads.Open(_pool, _options.Workers, _options.OpenChannel!, _context.Log);
-        _workers?.Want(_options.Workers.Chosen ?? 0);
+        _workers?.StartChosen();
         _thread.Start();
     }
 

@@ -10,6 +10,9 @@ internal sealed class WorkerThreads : IDisposable
     private const int StackBytes = 256 << 10;
     private const long CheckEveryNs = 100_000_000;
 
+    // After so long, a job's measurement includes the memory of its newest worker.
+    private const long MeasuredNs = 5_000_000;
+
     private readonly WorkQueue<WorkerThread> _started = new(WorkerCount.Max);
     private readonly List<WorkerThread> _threads = new(WorkerCount.Max);
     private readonly SemaphoreSlim _orders = new(0);
@@ -19,6 +22,7 @@ internal sealed class WorkerThreads : IDisposable
     private readonly Thread _starter;
     private volatile bool _stops;
     private (long Pages, long Ns) _checked;
+    private long _startingNs;
     private int _ordered;
 
     private WorkerThreads(WorkerPool pool, WorkerCount count, Func<IPageChannel> openChannel, Action<string> say)
@@ -70,22 +74,29 @@ internal sealed class WorkerThreads : IDisposable
     /// <summary>After that, for a pager that watches <see cref="Descriptor"/> by level and not by edge.</summary>
     internal void FinishWait() => _bell.FinishWait();
 
-    /// <summary>Called in each step. Now and then it lets the number of workers follow the load.</summary>
-    internal void Check(PagerCounts counts, long cachePages, long nowNs)
+    /// <summary>Called in each step: lets the number of workers follow the load.</summary>
+    /// <param name="hasRoom">Whether the memory for one more is free.</param>
+    internal void Check(PagerCounts counts, long cachePages, long nowNs, bool hasRoom = true)
     {
-        if (nowNs - _checked.Ns < CheckEveryNs)
-            return;
-        long pages = counts.Fetched + counts.WriteBacks,
-            perSecond = (long)(1e9 * (pages - _checked.Pages) / (nowNs - _checked.Ns));
-        _checked = (pages, nowNs);
-        Want(_count.After(_pool.Wanted, perSecond, cachePages));
+        if (nowNs - _checked.Ns >= CheckEveryNs)
+        {
+            long pages = counts.Fetched + counts.WriteBacks,
+                perSecond = (long)(1e9 * (pages - _checked.Pages) / (nowNs - _checked.Ns));
+            _checked = (pages, nowNs);
+            _pool.Wanted = _count.After(_pool.Wanted, perSecond, cachePages);
+        }
+        // Each takes over a megabyte at once, so several together would use up a job's reserve.
+        if (_ordered > _threads.Count)
+            _startingNs = nowNs;
+        else if (_ordered < _pool.Wanted && nowNs - _startingNs >= MeasuredNs && hasRoom)
+            Order();
     }
 
-    /// <summary>Lets so many workers get new work, and starts those that are missing.</summary>
-    internal void Want(int workers)
+    /// <summary>Starts all workers that the user has chosen, without waiting for load.</summary>
+    internal void StartChosen()
     {
-        for (_pool.Wanted = workers; _ordered < workers; _ordered++)
-            _orders.Release();
+        for (_pool.Wanted = _count.Chosen ?? 0; _ordered < _pool.Wanted; )
+            Order();
     }
 
     /// <summary>After the pager's last step. No worker touches a frame afterwards.</summary>
@@ -98,6 +109,12 @@ internal sealed class WorkerThreads : IDisposable
         _threads.ForEach(static thread => thread.Dispose());
         _orders.Dispose();
         _bell.Dispose();
+    }
+
+    private void Order()
+    {
+        _ordered++;
+        _orders.Release();
     }
 
     private void Start(Func<IPageChannel> openChannel, Action<string> say)

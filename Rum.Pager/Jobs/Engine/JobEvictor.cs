@@ -8,6 +8,9 @@ internal sealed unsafe class JobEvictor(EvictorParts parts) : BatchEvictor(parts
     // Those that have a batch.
     private readonly List<AddressSpace> _busy = [];
 
+    // A batch has just ended, or blocks have had their turns, so the next step tries for a batch.
+    private bool _goesOn;
+
     // Room comes in large batches, and waiting for one costs less than many small fetches.
     internal override bool IsWorthAwaiting => ExpectsRoom;
 
@@ -37,7 +40,7 @@ internal sealed unsafe class JobEvictor(EvictorParts parts) : BatchEvictor(parts
         }
     }
 
-    private protected override bool CanBeginSoon => !Writer.IsIdle;
+    private protected override bool CanBeginSoon => !Writer.IsIdle || _goesOn && !IsStuck;
 
     /// <summary>Files the pages of the batches that are done. Returns whether there were any.</summary>
     internal bool Finish(long nowNs)
@@ -50,6 +53,7 @@ internal sealed unsafe class JobEvictor(EvictorParts parts) : BatchEvictor(parts
                 continue;
             File(space, space.BatchPages, nowNs);
             Forget(space);
+            _goesOn = true;
         }
 
         return _busy.Count < before;
@@ -65,6 +69,7 @@ internal sealed unsafe class JobEvictor(EvictorParts parts) : BatchEvictor(parts
     // A mover is woken for each batch, so a batch has the pages of several blocks.
     internal override bool TryBegin(bool isUrgent, long nowNs)
     {
+        _goesOn = false;
         int wanted = Math.Min(Room.BatchPages, Backing.Free - Moving),
             turns = 0;
         if (Writer.Unused - Expected < wanted)
@@ -101,7 +106,7 @@ internal sealed unsafe class JobEvictor(EvictorParts parts) : BatchEvictor(parts
             space.Memory.BeginBatch(space.Batch.AsSpan(0, space.BatchPages));
         }
 
-        return advanced;
+        return _goesOn = advanced;
     }
 
     // A page without a slot is nearly always written, so one pass hashes it and copies it from its process.

@@ -20,7 +20,8 @@ internal sealed unsafe class FaultHandler(
         SharedPagesAtOnce = 16,
         CachePart = 32;
 
-    // A fault waits no longer for its scan to go on: an unresponsive silo may hold all that the scan needs.
+    // A fault waits no longer for its scan while no other waiting scan goes on either: an unresponsive silo may hold
+    // all that the scans need.
     private const long ScanWaitNs = 20_000_000;
 
     private readonly ReadAhead _readAhead = new(policy, scans, options.Neighbors);
@@ -29,6 +30,9 @@ internal sealed unsafe class FaultHandler(
 
     // Pages brought ahead of scans, weighted by the pager's own work for them.
     private long _effort;
+
+    // When a scan last brought a block that a thread waited for.
+    private long _caughtUpNs;
 
     /// <summary>Faults that wait for room, or for a change of the mappings or a batch to end.</summary>
     internal int Waiting => _waiting.Count;
@@ -114,7 +118,7 @@ internal sealed unsafe class FaultHandler(
     internal bool TryBring(AddressSpace space, PageSet pages, bool continues, long sinceNs, long nowNs)
     {
         bool isScan = continues || scans.Covers(space, pages.First);
-        if (isScan && !TryScan(space, pages, nowNs) && nowNs - sinceNs < ScanWaitNs)
+        if (isScan && !TryScan(space, pages, nowNs) && MayWaitForScan(sinceNs, nowNs))
             return false;
         PageSet unused = space.Find(pages, PagePlace.None),
             filled = TakeFront(unused, room.Free);
@@ -137,7 +141,7 @@ internal sealed unsafe class FaultHandler(
     // Treats the pages of a pin as faults in their order, which start a scan or keep it going.
     private bool TryScan(AddressSpace space, PageSet pages, long nowNs)
     {
-        if (!TryCatchUp(space, pages.First))
+        if (!TryCatchUp(space, pages.First, nowNs))
             return false;
         foreach (long page in space.Find(pages, PagePlace.Remote))
             if (space.IsRemote(page) && reader.HasSpareFetch && !TryFetch(new(space, page, nowNs), touches: false))
@@ -157,15 +161,18 @@ internal sealed unsafe class FaultHandler(
         return pages;
     }
 
-    private bool TryBringBlock()
+    // A marker that is already waited for comes with its block. Mapped first, it would only lead to another fault.
+    private bool TryBringBlock((AddressSpace Space, long Page) awaited = default)
     {
         if (reader.PagesMax < PageBlock.Pages)
             return false;
         PageSet pages = scans.Take(out AddressSpace space, out PagePlace place, out long marker);
+        bool isAwaited = place == PagePlace.Remote && (space, marker) == awaited && space.IsRemote(marker);
+        pages = isAwaited ? pages with { Bits = pages.Bits | PageSet.Of(marker).Bits } : pages;
         if (place == PagePlace.Remote && pages.Bits != 0)
         {
             reader.Begin(space, pages);
-            counts.Prefetched += pages.Count;
+            counts.Prefetched += pages.Count - (isAwaited ? 1 : 0);
         }
 
         if (marker >= 0 && space.IsRemote(marker) && reader.HasSpareFetch)
@@ -178,6 +185,8 @@ internal sealed unsafe class FaultHandler(
         _effort += place == PagePlace.None && space.Memory.FillsBlocks ? pages.Count / 4 : pages.Count;
         if (space.Table.BlockOf(pages.First) is var block && block != null)
             policy.ScanReached(block, place == PagePlace.Remote ? pages.Count : 0);
+        if (isAwaited)
+            _readAhead.Follows(space, marker);
         return true;
     }
 
@@ -192,7 +201,7 @@ internal sealed unsafe class FaultHandler(
 
         if (fault.IsProtected)
             return !space.IsMoving && TryUnprotect(space, page);
-        if (nowNs - fault.SinceNs < ScanWaitNs && !TryCatchUp(space, page))
+        if (MayWaitForScan(fault.SinceNs, nowNs) && !TryCatchUp(space, page, nowNs))
             return false;
 
         PagePlace place = space.Table[page].Place;
@@ -210,15 +219,18 @@ internal sealed unsafe class FaultHandler(
         return taken;
     }
 
+    private bool MayWaitForScan(long sinceNs, long nowNs) => nowNs - Math.Max(sinceNs, _caughtUpNs) < ScanWaitNs;
+
     // A program that overtook its scan would take a fault for each page from then on. False: the fault should wait.
-    private bool TryCatchUp(AddressSpace space, long page)
+    private bool TryCatchUp(AddressSpace space, long page, long nowNs)
     {
         while (scans.Hurry(space, page))
         {
             if (room.Available < PageBlock.Pages)
                 return !evictor.ExpectsRoom;
-            if (!TryBringBlock())
+            if (!TryBringBlock((space, page)))
                 return false;
+            _caughtUpNs = nowNs;
         }
         return true;
     }

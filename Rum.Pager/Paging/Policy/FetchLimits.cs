@@ -33,8 +33,11 @@ internal sealed class FetchLimits(CacheRoom room)
     /// <summary>How many scans are followed.</summary>
     internal int Scans => Math.Clamp(2 * _threads, ScansMin, ScansMax);
 
+    /// <summary>Whether more threads fault at a time than the smallest limits serve.</summary>
+    internal bool HasManyThreads => Scans > ScansMin;
+
     /// <summary>How many of their markers may wait in frames.</summary>
-    internal int Markers => Scans == ScansMin ? MarkersMin : Scans;
+    internal int Markers => HasManyThreads ? Scans : MarkersMin;
 
     /// <summary>The blocks that the windows of all scans together need to keep the link busy.</summary>
     internal int PathBlocks => Math.Min(2 * PathPages, Ahead) / PageBlock.Pages;

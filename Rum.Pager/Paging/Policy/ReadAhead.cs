@@ -58,7 +58,9 @@ internal sealed unsafe class ReadAhead(EvictionPolicy policy, ScanTable scans, b
         else if (order >= WholeOrder && most >= PageBlock.Pages)
         {
             policy.ScanReached(block, BitOperations.PopCount(remote));
-            if (order == WholeOrder || !scans.TryStart(space, page, step, PagePlace.Remote))
+            bool isFollowed = order > WholeOrder && scans.TryStart(space, page, step, PagePlace.Remote);
+            // One of many threads may not finish its block before that would leave, and would start over.
+            if (!isFollowed && !scans.HasManyThreads)
                 policy.ScanPassed(block);
             return Note(block, alone with { Bits = remote }, 0, PageBlock.Pages, order);
         }

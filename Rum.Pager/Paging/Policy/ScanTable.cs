@@ -34,6 +34,9 @@ internal sealed unsafe class ScanTable(EvictionPolicy policy, CacheRoom room, Fe
 
     internal bool HasDue => _due != 0;
 
+    /// <inheritdoc cref="FetchLimits.HasManyThreads"/>
+    internal bool HasManyThreads => limits.HasManyThreads;
+
     // A scan counts as running for so many faults of others.
     private int RunningFaults => 2 * limits.Scans;
 

@@ -6,14 +6,14 @@ rum_name=$(basename "$rum_own")
 # Starting .NET takes 0.3 s. It only reads options and asks the cluster, and a job without options runs whatever the answer.
 # --stats only observes a job, so it does not change how that starts.
 start_plain_job() {
-    rum_stats='' rum_lib=${rum_own%/*/*}/lib/rum
+    rum_stats='' rum_preload=${rum_own%/*/*}/lib/rum/librum-preload.so
     if [ "$1 $2" = "run --stats" ]; then rum_stats=on && shift 2 && set -- run "$@"; fi
     case "$rum_name $1 $2 $RUM_MACHINES" in "rum run -- /"*) shift 2 ;; *) return ;; esac
     case $RUM_KEY_FILE in "" | /*) ;; *) return ;; esac
-    [ $# != 0 ] && [ -z "$RUM_CACHE" ] && [ -r "$RUM_MACHINES" ] && [ -r "$rum_lib/librum-preload.so" ] || return
+    [ $# != 0 ] && [ -z "$RUM_CACHE" ] && [ -r "$RUM_MACHINES" ] && [ -r "$rum_preload" ] || return
     ! env | grep -q ^RUM_RUN_ || return
     [ -z "$rum_stats" ] || export RUM_RUN_STATS=on
-    RUM_RUN_WAIT=warn exec /bin/sh "$rum_lib/start-job.sh" "$@"
+    RUM_RUN_WAIT=warn exec /lib64/ld-linux-x86-64.so.2 "$rum_preload" "$@"
 }
 start_plain_job "$@"
 rum_dotnet=${rum_own%/*/*}/lib/rum/dotnet/dotnet

@@ -1,4 +1,7 @@
-/* The entry point of rum-pager: the loader runs this library as a program, which hands over to librum.so. */
+/*
+ * The loader can run this library as a program. Without arguments it is rum-pager, and hands over to librum.so. With a
+ * program and its arguments it starts a job.
+ */
 #define _GNU_SOURCE
 #include <dlfcn.h>
 #include <errno.h>
@@ -12,6 +15,7 @@
 #include <unistd.h>
 
 #include "connection.h"
+#include "starter.h"
 
 static void *open_library(void)
 {
@@ -34,7 +38,7 @@ static void refuse_all(const char *why)
 }
 
 /* Signals stay blocked, as they are in the mover: the pager must outlast a program that is asked to terminate. */
-__attribute__((force_align_arg_pointer, noreturn, used)) void pager_main(void)
+static _Noreturn void serve_job(void)
 {
     struct rlimit files;
     sigset_t runtime;
@@ -52,3 +56,12 @@ __attribute__((force_align_arg_pointer, noreturn, used)) void pager_main(void)
     if (why != NULL) refuse_all(why);
     _exit(why != NULL);
 }
+
+/* The stack begins with the number of arguments, and then has those. */
+__attribute__((used)) static void run(char **stack)
+{
+    if (stack[2] != NULL) starter_run(stack[1], stack + 2);
+    serve_job();
+}
+
+__attribute__((naked, used)) void pager_main(void) { __asm__("mov %rsp, %rdi; and $-16, %rsp; call run"); }

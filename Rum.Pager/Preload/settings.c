@@ -125,7 +125,6 @@ const char *settings_read(char **environment, const char *program, const char *p
     settings.maps = is_set("RUM_RUN_MMAP", "on");
     settings.statistics = is_set("RUM_RUN_STATS", "on");
     settings.requires = is_set("RUM_RUN_REQUIRE", "on");
-    settings.is_starter = is_set("RUM_RUN_STARTER", "on");
     settings.copies = is_set("RUM_PAGER", "copy");
     cpus_remember();
     read_sizes();

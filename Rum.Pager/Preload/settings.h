@@ -17,7 +17,7 @@ extern struct settings {
     int copies;         /* RUM_PAGER=copy */
     int statistics;     /* print them on exit */
     int requires;       /* exit if there is no remote memory */
-    int is_starter;     /* the shell of start-job.sh, which only starts the program */
+    int is_starter;     /* this process only starts the job (starter.h) */
     int children;       /* programs that it starts should be paged too */
     int first;          /* the id of the job's first process */
     int ends_container; /* this process or its parent is the first of a PID namespace */

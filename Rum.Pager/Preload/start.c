@@ -57,11 +57,8 @@ __attribute__((constructor)) static void begin(void)
     dl_iterate_phdr(callers_add, NULL);
     if (why == NULL && !settings.musl) why = patch_library();
     if (why == NULL) why = direct_callers_redirect();
-    if (settings.is_starter) growth_stay_local();
-    else if (why != NULL) growth_give_up(why);
-    else {
-        growth_begin();
-        runtimes_begin();
-    }
+    if (why != NULL) growth_give_up(why);
+    else growth_begin();
+    if (why == NULL) runtimes_begin();
     errno = error;
 }

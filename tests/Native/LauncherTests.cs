@@ -31,7 +31,7 @@ public sealed class LauncherTests(NativePrograms programs) : IClassFixture<Nativ
     [Theory, InlineData("--stats"), InlineData("--require")]
     public void The_job_has_the_program_s_name_and_the_caller_s_variables(string option)
     {
-        const string Script = "echo \"$name $files$RUM_RUN_STARTER\"; LD_PRELOAD= \"$0\" session list --json; :";
+        const string Script = "echo \"$name $files\"; LD_PRELOAD= \"$0\" session list --json; :";
         (int code, string output) = Run([
             "env",
             "name=a",

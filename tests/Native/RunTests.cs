@@ -186,6 +186,17 @@ public sealed partial class RunTests(NativePrograms programs) : IClassFixture<Na
         Assert.True(code == 0 && Evictions().Match(output).Groups[1].Value.Length > 3, output);
     }
 
+    // A shell on the way would drop it.
+    [Fact]
+    public async Task A_variable_whose_name_is_no_identifier_reaches_the_program()
+    {
+        using RumProcess run = RumProcess.Start(
+            new Dictionary<string, string> { ["a.b"] = "kept", ["RUM_START_TIMEOUT"] = "60s" },
+            ["run", "--machines", programs.Machines, "--require", "--", "printenv", "a.b"]
+        );
+        Assert.True(await run.ExitAsync() == 0 && run.Said.Contains("kept"), run.Said);
+    }
+
     [Fact]
     public async Task A_program_that_isnt_there_is_named()
     {

@@ -7,11 +7,11 @@ using Command = System.CommandLine.Command;
 
 namespace Rum.Cli.Commands;
 
-/// <summary><c>rum run</c>: turns its options into variables, asks the cluster, and runs start-job.sh.</summary>
+/// <summary><c>rum run</c>: turns options into variables and asks the cluster. The library starts the job.</summary>
 internal static class RunCommand
 {
     private const string Library = "librum-preload.so",
-        Starter = "start-job.sh";
+        Loader = "/lib64/ld-linux-x86-64.so.2";
 
     public static Command Build()
     {
@@ -144,7 +144,7 @@ internal static class RunCommand
                     else
                         Become(words, []);
                 }
-                Become(["/bin/sh", Path.Combine(AppContext.BaseDirectory, Starter), .. words], variables);
+                Become([Loader, preload, .. words], variables);
             }
         );
         return command;

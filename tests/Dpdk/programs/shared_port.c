@@ -72,13 +72,13 @@ static int went_over_driver(struct received before, struct received after, long 
     return bytes >= pages * 4096 && bytes == after.all - before.all;
 }
 
-static void run_with_workers(int workers)
+static void run_with_workers(long workers)
 {
     static char json[8192];
     do {
         pass();
         rum_stats_json(json, sizeof json);
-    } while (atoi(strchr(strstr(json, "\"workers\""), ':') + 1) != workers);
+    } while (strtol(strchr(strstr(json, "\"workers\""), ':') + 1, NULL, 10) != workers);
     struct received before = received("\"network\"", "dpdk");
     pass();
     if (!went_over_driver(before, received("\"network\"", "dpdk"), Pages / 4)) fail("pages did not go over DPDK");
@@ -95,7 +95,7 @@ int main(int count, char **arguments)
     pass();
     for (char driver[16], mark[32]; scanf("%15s %31s", driver, mark) == 2;) {
         int done = strcmp(driver, "workers") == 0;
-        if (done) run_with_workers(atoi(mark));
+        if (done) run_with_workers(strtol(mark, NULL, 10));
         while (!done) {
             struct received pager = received("\"network\"", driver), files = received("\"files\"", driver);
             pass();

@@ -28,4 +28,23 @@ public static class PageTraceReader
         // A program that was killed may have left half a number.
         return uses;
     }
+
+    /// <summary>
+    /// Shortens the unused ranges between a trace's pages. A job's heap and its mappings are terabytes apart, and the
+    /// replay has a table entry for each page from the first to the last.
+    /// </summary>
+    public static List<PageUse> CloseGaps(List<PageUse> uses)
+    {
+        const int RangeShift = 18;
+        var places = new Dictionary<long, long>();
+        long place = 0;
+        foreach (long range in uses.Select(static use => use.Page >> RangeShift).Distinct().Order())
+            places[range] = place += places.ContainsKey(range - 1) ? 1 : 2;
+        return uses.ConvertAll(use =>
+            use with
+            {
+                Page = places[use.Page >> RangeShift] << RangeShift | use.Page & (1 << RangeShift) - 1,
+            }
+        );
+    }
 }

@@ -22,7 +22,7 @@ Print("trace", "cache", ["fifo", "lru", "clock", "s3-fifo", "optimum", "rum", "p
 var rows = new List<(double ToOnline, double ToOptimum, double AllToOnline, double AllToOptimum, double Used)>();
 foreach (string path in traces)
 {
-    List<PageUse> uses = PageTraceReader.Read(File.ReadAllBytes(path));
+    List<PageUse> uses = PageTraceReader.CloseGaps(PageTraceReader.Read(File.ReadAllBytes(path)));
     // A process that used no remote memory.
     if (uses.Count == 0)
         continue;

@@ -37,6 +37,17 @@ public sealed class PageCacheTests
     }
 
     [Fact]
+    public void A_replay_keeps_near_pages_in_place_and_closes_wide_gaps()
+    {
+        const long Range = 1 << 18,
+            Far = 1L << 35;
+
+        List<PageUse> uses = PageTraceReader.CloseGaps([new(Far + 7), new(Range - 1), new(Range, 1, 2)]);
+
+        Assert.Equal([new((5 * Range) + 7), new((3 * Range) - 1), new(3 * Range, 1, 2)], uses);
+    }
+
+    [Fact]
     public void Neighbours_come_along_where_they_are_used()
     {
         var neighbours = new Neighbourhoods(Neighbourhoods.OrderMax);

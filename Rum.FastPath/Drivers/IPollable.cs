@@ -9,6 +9,9 @@ internal interface IPollable : IDisposable
     /// <summary>Of those, frames that a program waits for.</summary>
     long ClientFrames { get; }
 
+    /// <summary>Pages that programs have read, where it knows that.</summary>
+    long PagesRead => 0;
+
     /// <summary>One step; returns how much there was to do.</summary>
     int Poll(long nowNs);
 

@@ -145,6 +145,7 @@ public sealed class PageServerThread : IDisposable
         int polls = 0,
             pollsPerYield = PollsPerYield;
         var yields = new CpuYields();
+        var bulk = new BulkContention();
         int nice = Scheduling.Nice;
         bool urgent = false;
         while (!_stop)
@@ -153,6 +154,7 @@ public sealed class PageServerThread : IDisposable
             int done = server.Poll(now);
             if (done > 0)
             {
+                bulk.Polled(server.PagesRead);
                 // Heartbeats and errands come alone; only who asks for pages is likely to ask again at once.
                 if (server.PageFrames != pageFrames)
                     (spinNs, lastTraffic) = (SpinAfter(spinNs, now - lastTraffic), now);
@@ -169,7 +171,10 @@ public sealed class PageServerThread : IDisposable
             // A spinner gives way by its yields, one that blocks must be let in between those who compute.
             if (urgent != now < holdOffUntil)
                 Scheduling.TrySetUrgent(urgent = !urgent, nice);
-            if (mayBlock && (now < holdOffUntil || now - lastTraffic > spinNs))
+            if (
+                mayBlock
+                && (now < holdOffUntil || now - lastTraffic > (bulk.IsOn(now) ? BulkContention.SpinNs : spinNs))
+            )
             {
                 Block(server, descriptors[..watched]);
                 continue;
@@ -179,6 +184,7 @@ public sealed class PageServerThread : IDisposable
             polls = 0;
             long taken = yields.Yield();
             pollsPerYield = yields.WasTaken ? 1 : Math.Min(pollsPerYield + 1, PollsPerYield);
+            bulk.Yielded(taken, now);
             if (taken <= YieldNsMax)
                 continue;
             // One may be a passer-by, and blocking for that would cost every request of the next milliseconds a

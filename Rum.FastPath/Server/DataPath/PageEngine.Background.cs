@@ -13,6 +13,8 @@ internal sealed partial class PageEngine
 
     long IPollable.ClientFrames => ClientFrames + ForOthers;
 
+    long IPollable.PagesRead => _state.Counters.PagesRead;
+
     // Frames that only passed through, for local programs or for other engines.
     private long ForOthers => _forwardedFrames + (_handoff?.RepliesSent ?? 0);
 

@@ -36,8 +36,8 @@ internal sealed class JobWaiter(JobEngine engine, JobMembers members, WorkerThre
 
     internal void Faulted(JobProcess process, int thread, long nowNs)
     {
-        if (_guesses > 0)
-            placement?.SawTogether(nowNs);
+        if (_guesses > 0 && placement is { Shares: true })
+            placement.SawTogether(nowNs);
         _last = (process, engine.Core.Counts.Faults);
         placement?.Faulted([process.Faults.Descriptor], thread, engine.Core.Counts.BroughtAhead, nowNs);
     }
@@ -106,14 +106,13 @@ internal sealed class JobWaiter(JobEngine engine, JobMembers members, WorkerThre
 
     public void Dispose() => placement?.Dispose();
 
-    // A thread that shares the CPU takes it when its fault is resolved, and usually gives it back by its next fault.
+    // A thread on the same CPU takes it when its fault is resolved, and usually gives it back by its next fault.
     // Reading that at once saves a system call.
     private bool TryGuess()
     {
         if (
             _last.Process is not { } process
             || _last.Resolved == engine.Core.Counts.Faults
-            || placement is not { Shares: true }
             || _guesses == GuessesInRowMax
         )
         {

@@ -9,8 +9,8 @@ namespace Rum.Pager.Paging;
 /// </summary>
 /// <remarks>
 /// A block that a scan has passed leaves first if the time between its uses is much longer than the oldest block has
-/// been idle, as in LIRS. A loop that is larger than the cache thus keeps a fixed part, and a new working set still
-/// replaces an old one. Time is counted in pages that became local.
+/// been idle, as in LIRS, but not before its <see cref="ScanStay"/> is over. A loop that is larger than the cache thus
+/// keeps a fixed part, and a new working set still replaces an old one. Time is counted in pages that became local.
 /// </remarks>
 internal sealed unsafe class EvictionPolicy(BlockQueues queues, CacheRoom room)
 {
@@ -25,7 +25,7 @@ internal sealed unsafe class EvictionPolicy(BlockQueues queues, CacheRoom room)
         FilledLives = 2,
         ProbeLives = 1,
         DemandLives = 6,
-        LivesPerHeat = 3;
+        LivesPerHeat = 8;
 
     // Each probe in a row that faults doubles the turns until the next, so many times.
     private const int HitsMax = 4;
@@ -43,14 +43,8 @@ internal sealed unsafe class EvictionPolicy(BlockQueues queues, CacheRoom room)
     // Of the pages that fault in a predictable order, one in so many stays for long, and the others pass through.
     private const int LoopKeptEvery = 8;
 
-    // After so many signs within one cache of time that scans look back, no block leaves early for so many caches.
-    private const int LookBacksMax = 4,
-        LookBackCaches = 8;
-
+    private readonly ScanStay _scanStay = new(room);
     private int _looped;
-    private uint _lastPeriod;
-    private (int Count, long Since) _lookBacks;
-    private long _keepsScansUntil;
     private int _fruitlessTurns;
     private long _tickPart;
 
@@ -85,12 +79,15 @@ internal sealed unsafe class EvictionPolicy(BlockQueues queues, CacheRoom room)
         }
         long age = queues.Now - recent->QueuedAt,
             stay = room.Size / RecentPart / Math.Min(Regret.Tightness, 2);
+        if (recent->Period > 0)
+            stay = Math.Max(stay, _scanStay.Time);
         if (age <= stay)
             return oldest;
+        // A scan that looks back fetches runs, which costs less than the single faults of a tight cache.
         // Writing a block makes its eviction twice as expensive. One that came while there was room stays.
         if (
-            queues.Now >= _keepsScansUntil
-            && age < room.Size / 8
+            (queues.Now >= _scanStay.LooksBackUntil || Regret.Tightness > 1)
+            && age < room.Size / 8 + _scanStay.Time
             && recent->Period * (recent->WasDirty ? 1L : 2L)
                 > Math.Max(queues.Now - oldest->QueuedAt, (queues.Now - oldest->UsedAt) / 2)
         )
@@ -122,6 +119,7 @@ internal sealed unsafe class EvictionPolicy(BlockQueues queues, CacheRoom room)
             Leave(table, victims[count++] = page, _tick);
             resident &= ~(1UL << (int)page);
             (block->Order, block->Probe, block->Hits) = (0, 0, 0);
+            block->LeftEarly = block == queues.OldestRecent;
         }
         foreach (long page in new PageSet(block->First, resident))
         {
@@ -142,17 +140,18 @@ internal sealed unsafe class EvictionPolicy(BlockQueues queues, CacheRoom room)
     internal void Skip(PageBlock* block) => queues.MoveToMain(block);
 
     /// <summary>A remote page has faulted outside any scan, and the others of the set come with it.</summary>
-    internal void Demanded(PageTable table, long page, PageSet pages)
+    /// <param name="continues">They follow the last fetch, so they are probably used only once.</param>
+    internal void Demanded(PageTable table, long page, PageSet pages, bool continues)
     {
         PageEntry entry = table[page];
-        int away = AgeOf(entry.Tick),
-            heat = Math.Clamp(entry.Heat + (away < SoonTicks ? 1 : -1), 0, PageEntry.HeatMax),
-            lives = DemandLives + heat * LivesPerHeat;
-        Regret.Faulted(away);
-        foreach (long other in pages)
-            table[other] = table[other].WithLives(pages.Count <= 2 ? lives : ClusterLives + table[other].Heat);
-        table[page] = entry.WithHeat(heat).WithLives(lives);
         PageBlock* block = table.BlockOf(page);
+        int away = AgeOf(entry.Tick),
+            heat = Math.Clamp(entry.Heat + (away < SoonTicks ? 1 : -1), 0, PageEntry.HeatMax);
+        Regret.Faulted(away);
+        _scanStay.Faulted(away, block->LeftEarly);
+        foreach (long other in pages)
+            table[other] = table[other].WithLives((continues ? 0 : ClusterLives) + table[other].Heat);
+        table[page] = entry.WithHeat(heat).WithLives(Math.Min(DemandLives + heat * LivesPerHeat, PageEntry.LivesMax));
         (block->UsedAt, block->Period) = (queues.Now, 0);
         // The neighbors of a page that returned soon get a whole round of the queue to be used.
         if (block->Next == null || pages.Count > 1 && away < SoonTicks)
@@ -189,7 +188,7 @@ internal sealed unsafe class EvictionPolicy(BlockQueues queues, CacheRoom room)
         uint before = block->Period;
         block->Period = fetched < ProbedPagesMin ? 0 : (uint)Math.Min(queues.Now - block->UsedAt, uint.MaxValue);
         if (block->Period > 0)
-            NotePeriod(block->Period, before);
+            _scanStay.Scanned(block->Period, before, queues.Now);
         (block->UsedAt, block->Probe) = (queues.Now, 0);
         queues.MoveToMain(block);
     }
@@ -216,19 +215,6 @@ internal sealed unsafe class EvictionPolicy(BlockQueues queues, CacheRoom room)
     }
 
     private int AgeOf(int tick) => (_tick - tick) & PageEntry.TickMask;
-
-    // A scan looks back if it needs a block much sooner than before, while other blocks still have long periods.
-    private void NotePeriod(uint period, uint before)
-    {
-        bool looksBack = period < 2 * room.Size && period < Math.Min(before, _lastPeriod) / 2;
-        _lastPeriod = period;
-        if (!looksBack)
-            return;
-        _lookBacks =
-            queues.Now - _lookBacks.Since > room.Size ? (1, queues.Now) : (_lookBacks.Count + 1, _lookBacks.Since);
-        if (_lookBacks.Count >= Math.Max(LookBacksMax, room.Size / (16 * PageBlock.Pages)))
-            _keepsScansUntil = queues.Now + LookBackCaches * room.Size;
-    }
 
     private void Keep(PageTable table, PageSet pages, int lives)
     {
@@ -260,5 +246,6 @@ internal sealed unsafe class EvictionPolicy(BlockQueues queues, CacheRoom room)
         (_tickPart, _tick) = (0, _tick + 1);
         Distances.Tick();
         Regret.Tick();
+        _scanStay.Tick();
     }
 }

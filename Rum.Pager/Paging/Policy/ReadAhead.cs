@@ -4,7 +4,7 @@ using Rum.Core.Cache;
 namespace Rum.Pager.Paging;
 
 /// <summary>
-/// Decides which pages of its block come with a faulting page. The number doubles with each fault that continues the
+/// Decides which pages of its block come with a faulting page. The number grows with each fault that continues the
 /// last fetch, or that comes much sooner than a refault of the pages which the others would displace. It falls to one
 /// where access is random. Faults that continue through whole blocks start a scan (<see cref="ScanTable"/>).
 /// </summary>
@@ -22,13 +22,20 @@ internal sealed unsafe class ReadAhead(EvictionPolicy policy, ScanTable scans, b
 
     // Refaults that the displaced pages would have had since the block's last fault: below the first number the order
     // rises, and above the second it is reset.
-    private const double Dense = 0.12,
+    private const double Dense = 0.06,
         Sparse = 0.5;
 
     // A block that is mostly remote and faults again, not within one burst but before its earlier pages have left, is
     // returning to the working set. Its order rises twice as fast.
-    private const int ReturningPagesMin = 52,
-        BurstFaults = 8;
+    private const int MostlyRemotePages = 48,
+        BurstFaults = 4;
+
+    // The order rises by so much with each fault that continues a fetch.
+    private const int ContinueOrders = 3;
+
+    // A block that is mostly remote starts one below the order of an active block nearby, and at most at this one.
+    private const int NearBlocks = 4,
+        NearOrderMax = 4;
 
     // So many first touches of a block have cost as much as filling all of it.
     private const int TouchedPagesMin = 3;
@@ -36,6 +43,9 @@ internal sealed unsafe class ReadAhead(EvictionPolicy policy, ScanTable scans, b
     private readonly RunGuess _next = new(1),
         _previous = new(-1);
     private uint _faults = ForgetFaults;
+
+    // A block is active for so many faults after its last. In a small cache, faults are soon adjacent by chance.
+    private long ActiveFaults => ProbeFaults / 2 + policy.CachePages / PageTable.LeafPages;
 
     /// <summary>The pages to fetch for a fault on a remote page; no more than <paramref name="most"/>.</summary>
     /// <param name="isScattered">Whether the fault continues no scan and no fetch.</param>
@@ -54,7 +64,7 @@ internal sealed unsafe class ReadAhead(EvictionPolicy policy, ScanTable scans, b
         int order = Continue(table, page, out int step);
         isScattered = order <= 1;
         if (step == 0)
-            order = neighbors ? OrderByDensity(block, BitOperations.PopCount(remote)) : 0;
+            order = neighbors ? OrderOfScattered(table, block, BitOperations.PopCount(remote)) : 0;
         else if (order >= WholeOrder && most >= PageBlock.Pages)
         {
             policy.ScanReached(block, BitOperations.PopCount(remote));
@@ -90,7 +100,7 @@ internal sealed unsafe class ReadAhead(EvictionPolicy policy, ScanTable scans, b
         }
         ulong probe = block->Probe == 0 ? 0 : 1UL << (block->Probe - 1);
         PageSet pages = alone with { Bits = remote & ~probe & PageSet.Run(low, high - low) };
-        policy.Demanded(table, page, pages);
+        policy.Demanded(table, page, pages, continues: step != 0);
         return Note(block, pages, low, high, order);
     }
 
@@ -168,21 +178,37 @@ internal sealed unsafe class ReadAhead(EvictionPolicy policy, ScanTable scans, b
     private int Continue(PageTable table, long page, out int step)
     {
         int order = step = 0;
-        // In a small cache, a fault is soon beside a recent one by chance.
-        long faults = ProbeFaults / 2 + policy.CachePages / PageTable.LeafPages;
         for (long near = page - PageBlock.Pages; near <= page + PageBlock.Pages; near += PageBlock.Pages)
         {
             PageBlock* block = table.BlockOf(near);
             if (
                 block == null
-                || AgeOf(block) > Math.Min(ContinueFaults, faults << block->Order)
+                || AgeOf(block) > Math.Min(ContinueFaults, ActiveFaults << block->Order)
                 || block->Order < order
             )
                 continue;
             ulong reach = (ulong)Math.Max((block->High - block->Low) / 16, 1);
             long offset = page - block->First;
             if ((ulong)(offset - block->High) < reach || (ulong)(block->Low - 1 - offset) < reach)
-                (order, step) = (Math.Min(block->Order + 1, OrderMax), offset < block->Low ? -1 : 1);
+                (order, step) = (OrderAfter(block->Order), offset < block->Low ? -1 : 1);
+        }
+        return order;
+    }
+
+    // A single page may be continued by chance, and only a whole block that is continued starts a scan.
+    private static int OrderAfter(int order) =>
+        order == 0 ? 1
+        : order < WholeOrder ? Math.Min(order + ContinueOrders, WholeOrder)
+        : OrderMax;
+
+    private int OrderOfScattered(PageTable table, PageBlock* block, int remote)
+    {
+        int order = OrderByDensity(block, remote);
+        for (int distance = -NearBlocks; distance <= NearBlocks && remote >= MostlyRemotePages; distance++)
+        {
+            PageBlock* near = table.BlockOf(block->First + distance * PageBlock.Pages);
+            if (near != block && AgeOf(near) < Math.Min(ActiveFaults, ContinueFaults))
+                order = Math.Max(order, Math.Min(near->Order - 1, NearOrderMax));
         }
         return order;
     }
@@ -193,7 +219,7 @@ internal sealed unsafe class ReadAhead(EvictionPolicy policy, ScanTable scans, b
         if (AgeOf(block) >= ForgetFaults || refaults > Sparse)
             return 0;
         bool returns =
-            remote >= ReturningPagesMin
+            remote >= MostlyRemotePages
             && block->Resident != 0
             && AgeOf(block) >= BurstFaults
             && refaults < (block->Order > 0 ? 2 : 1) * Dense;

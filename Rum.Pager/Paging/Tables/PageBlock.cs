@@ -44,6 +44,9 @@ internal unsafe struct PageBlock
     /// <summary>Whether the page that last left it had to be written.</summary>
     internal bool WasDirty;
 
+    /// <summary>Whether that page left from the recent queue, soon after a scan had passed it.</summary>
+    internal bool LeftEarly;
+
     /// <summary>The tick in which a page of zeros last left it; 0: none did.</summary>
     internal ushort ZerosTick;
 

@@ -65,6 +65,42 @@ public sealed partial class PagerEngineTests
     }
 
     [Fact]
+    public void Blocks_stay_longer_behind_a_scan_when_scattered_faults_need_them_again()
+    {
+        const int Pages = 6 * ScanCache,
+            Back = ScanCache / 8;
+        nint at = StartFilled(ScanCache, Pages);
+        var random = new Random(1);
+
+        TouchAll(
+            at,
+            Enumerable.Range(0, Pages).SelectMany(page => new[] { page, Math.Max(page - random.Next(Back), 0) }),
+            out long faults
+        );
+
+        Assert.InRange(faults, 0, Pages / 64);
+    }
+
+    [Fact]
+    public void Blocks_beside_a_busy_one_come_in_few_faults()
+    {
+        const int Blocks = ScanCache / 64,
+            Stride = 3 * 64;
+        nint at = StartFilled(ScanCache, Blocks * Stride, neighbours: true);
+        var random = new Random(1);
+
+        TouchAll(
+            at,
+            Enumerable
+                .Range(0, Blocks)
+                .SelectMany(block => Enumerable.Range(block * Stride, 64).OrderBy(_ => random.Next())),
+            out long faults
+        );
+
+        Assert.InRange(faults, Blocks, 5 * Blocks);
+    }
+
+    [Fact]
     public void A_loop_that_fits_into_a_full_cache_ends_up_all_there()
     {
         const int Loop = ScanCache * 9 / 10;

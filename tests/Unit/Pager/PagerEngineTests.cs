@@ -326,9 +326,9 @@ public sealed unsafe partial class PagerEngineTests : IPagerEvents, IDisposable
     }
 
     /// <summary>Every page is at the silo only, and comes without neighbours.</summary>
-    private nint StartFilled(int cachePages, int pages)
+    private nint StartFilled(int cachePages, int pages, bool neighbours = false)
     {
-        nint at = Start(cachePages, pages, neighbours: false);
+        nint at = Start(cachePages, pages, neighbours: neighbours);
         for (int page = 0; page < pages; page++)
             Store(at, page);
         Carry(new PagerCommand { Kind = PagerCommandKind.FlushAndDrop });

@@ -1,6 +1,8 @@
-#!/bin/sh
+#!/bin/bash -p
 # Starts the .NET program of this name with the archive's own dotnet, else that of the PATH, else of DOTNET_ROOT; exec, so that signals and the process id are the program's own.
 # Its variables have a prefix, because a job inherits any of them that the caller has exported.
+# dash would drop variables whose names are no identifiers, such as exported functions. -p keeps bash from running those and BASH_ENV.
+set +p
 rum_own=$(readlink -f "$0")
 rum_name=$(basename "$rum_own")
 # Starting .NET takes 0.3 s. It only reads options and asks the cluster, and a job without options runs whatever the answer.

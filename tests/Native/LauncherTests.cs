@@ -48,6 +48,23 @@ public sealed class LauncherTests(NativePrograms programs) : IClassFixture<Nativ
         Assert.Matches("\"bash:\\d+\"", output);
     }
 
+    [Theory, InlineData("--stats"), InlineData("--require")]
+    public void Exported_functions_and_names_with_dots_reach_the_job_but_not_the_script(string option)
+    {
+        (int code, string output) = Run([
+            "env",
+            "a.b=kept",
+            "BASH_FUNC_readlink%%=() { echo function; }",
+            .. RumRun[..^1],
+            option,
+            "--",
+            "bash",
+            "-c",
+            "readlink; printenv a.b",
+        ]);
+        Assert.True(code == 0 && output.StartsWith("function\nkept\n", StringComparison.Ordinal), output);
+    }
+
     [Theory]
     [InlineData("--stats", "a program starts without remote memory: it is a 32-bit")]
     [InlineData("--require", "exiting because the program cannot be paged: it is a 32-bit")]

@@ -4,6 +4,7 @@ namespace Rum.Pager.Linux;
 internal static class PageMapBits
 {
     internal const ulong PresentOrSwapped = 3UL << 62,
+        Swapped = 1UL << 62,
         Shared = 1UL << 61,
         WriteProtected = 1UL << 57;
 }

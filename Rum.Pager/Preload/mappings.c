@@ -170,7 +170,10 @@ long mappings_madvise(void *address, size_t length, int advice)
      * The pager has forgotten freed pages, so it could never evict them if they stayed. Guards discard pages without
      * telling it, and outlast this call.
      */
-    if (result == 0 && (advice == MADV_FREE || advice == GUARD_INSTALL) && growth_is_watched())
+    if (result != 0 || (advice != MADV_FREE && advice != GUARD_INSTALL) || !growth_is_watched()) return result;
+    change(SYS_madvise, (long)address, (long)length, MADV_DONTNEED, 0, 0);
+    /* On some kernels, a page that was on its way until then has replaced its guard. */
+    if (advice == GUARD_INSTALL && (result = change(SYS_madvise, (long)address, (long)length, advice, 0, 0)) == 0)
         change(SYS_madvise, (long)address, (long)length, MADV_DONTNEED, 0, 0);
     return result;
 }

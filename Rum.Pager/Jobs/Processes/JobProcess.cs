@@ -209,6 +209,8 @@ internal sealed unsafe class JobProcess : IProcessMemory, IDisposable
     {
         if (count < WorkerPool.PagesMin || Space.IsForking || Space.IsDraining || IsChanging)
             return false;
+        if (images == null && GuardPages.CountUnguarded(PageMap, page, count) < count)
+            return false;
         int node = Nodes?.NodeFor(page) ?? -1;
         // Relatives share most of their pages, so evicting frees too little to pay for the mover's buffers in each.
         bool hasBuffers = !Space.HasRelatives && Table.Local >= InstallQueue.ProcessPagesMin;
@@ -224,6 +226,11 @@ internal sealed unsafe class JobProcess : IProcessMemory, IDisposable
         long bytes = Faults.CopyPages(AddressOf(page), images, (long)count << Layout.PageShift);
         return (int)(bytes < 0 ? bytes : bytes >> Layout.PageShift);
     }
+
+    public int FillZeros(long page, int count) =>
+        IsChanging ? -PagerNative.Eagain
+        : GuardPages.CountUnguarded(PageMap, page, count) is > 0 and var run ? Install(page, IProcessMemory.Zeros, run)
+        : -PagerNative.Eexist;
 
     // The kernel checks the destination before it reads the source.
     public bool IsOneMapping(long page, long count) =>

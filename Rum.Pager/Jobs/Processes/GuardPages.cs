@@ -3,7 +3,7 @@ using Rum.FastPath.Linux;
 using Rum.Pager.Paging;
 using static Rum.Pager.Linux.PageMapBits;
 
-namespace Rum.Pager.Linux;
+namespace Rum.Pager.Jobs;
 
 /// <summary>
 /// Finds the guards of MADV_GUARD_INSTALL (Linux 6.13). Some kernels, such as 6.18, let UFFDIO_COPY replace a guard, so

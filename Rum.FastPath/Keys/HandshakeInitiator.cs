@@ -13,7 +13,7 @@ internal sealed class HandshakeInitiator(
     SealPolicy policy,
     KeyTable table,
     HandshakeRandom random,
-    bool? offersAegis = null
+    KeyFeatures? ciphers = null
 ) : IDisposable
 {
     private const long RetryNs = 20_000_000,
@@ -29,8 +29,15 @@ internal sealed class HandshakeInitiator(
     /// <summary>Handshakes that gave a key.</summary>
     public long Completed { get; private set; }
 
-    // With wider AES instructions, AES-GCM is as fast or faster.
-    private bool OffersAegis => offersAegis ?? SealLibrary.rum_seal_vector_bits() == 128;
+    // Those that are faster than AES-GCM on this processor.
+    private KeyFeatures Ciphers =>
+        ciphers
+        ?? SealLibrary.rum_seal_vector_bits() switch
+        {
+            128 => KeyFeatures.Aegis,
+            256 => KeyFeatures.Aegis | KeyFeatures.AegisX2,
+            _ => KeyFeatures.None,
+        };
 
     /// <summary>How long an initiator waits after so many earlier tries.</summary>
     public static long BackOffNs(int tries) => RetryNs << Math.Min(tries, DoublingsMax);
@@ -68,8 +75,7 @@ internal sealed class HandshakeInitiator(
         if (!_byNumber.TryGetValue(number, out Attempt? attempt))
             return SealFault.UnknownKey;
         accepted &= attempt.Offered;
-        if (accepted.HasFlag(KeyFeatures.Aegis))
-            attempt.Noise.UseAegis();
+        attempt.Noise.ChooseCipher(accepted);
         Span<byte> theirs = stackalloc byte[sizeof(uint)];
         FrameKey? key = attempt.Noise.ReadSecond(response, theirs)
             ? new FrameKey(attempt.Noise, number, MemoryMarshal.Read<uint>(theirs), initiated: true, default, nowNs)
@@ -119,8 +125,7 @@ internal sealed class HandshakeInitiator(
         do number = random.NextKeyNumber(driver as IKeyNumberRange);
         while (table.FindKey(number) is not null || _byNumber.ContainsKey(number));
         ClusterKeys keys = policy.Keys;
-        KeyFeatures offered =
-            (OffersAegis ? KeyFeatures.Aegis : 0) | (FramePieces.AreNeeded(driver, peer) ? KeyFeatures.Pieces : 0);
+        KeyFeatures offered = Ciphers | (FramePieces.AreNeeded(driver, peer) ? KeyFeatures.Pieces : 0);
         var attempt = new Attempt(peer, number, keys, HandshakeFrames.Start(keys.Secret, keys.Card), offered);
         keys.Card.CopyTo(attempt.Initiation);
         Span<byte> ephemeral = stackalloc byte[Noise.KeySize];

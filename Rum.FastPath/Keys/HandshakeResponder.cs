@@ -37,6 +37,7 @@ internal sealed class HandshakeResponder(IDriver driver, SealPolicy policy, KeyT
 
     private KeyFeatures Supported =>
         (SealLibrary.rum_seal_vector_bits() != 0 ? KeyFeatures.Aegis : 0)
+        | (SealLibrary.rum_seal_vector_bits() >= 256 ? KeyFeatures.AegisX2 : 0)
         | (driver.Traits.CarriesPieces ? KeyFeatures.Pieces : 0);
 
     /// <summary>
@@ -84,8 +85,7 @@ internal sealed class HandshakeResponder(IDriver driver, SealPolicy policy, KeyT
         _queuedByOwner[owner] = queued + 1;
         _history.Add(id);
         KeyFeatures accepted = offered & Supported;
-        if (accepted.HasFlag(KeyFeatures.Aegis))
-            noise.UseAegis();
+        noise.ChooseCipher(accepted);
         worker.Post(
             new IncomingHandshake(noise, nowNs)
             {

@@ -1,5 +1,6 @@
 using System.Buffers.Binary;
 using Rum.Core;
+using Rum.FastPath.Frames;
 
 namespace Rum.FastPath.Keys;
 
@@ -44,8 +45,8 @@ internal sealed unsafe class Noise : IDisposable
         start.Hash.CopyTo(Hash);
     }
 
-    /// <summary>Whether the frames to come use AEGIS-256 instead of AES-256-GCM.</summary>
-    public bool UsesAegis { get; private set; }
+    /// <summary>The cipher of the frames to come: 0 for AES-256-GCM, 1 for AEGIS-256, 2 for AEGIS-256X2.</summary>
+    public uint AegisLanes { get; private set; }
 
     private Span<byte> Chain => new(_memory, KeySize);
 
@@ -69,10 +70,14 @@ internal sealed unsafe class Noise : IDisposable
     public bool ReadFirst(ReadOnlySpan<byte> message, Span<byte> payload) => Read(message, payload, second: false);
 
     /// <summary>Between the two messages, so that the second one authenticates the choice.</summary>
-    public void UseAegis()
+    public void ChooseCipher(KeyFeatures agreed)
     {
-        MixHash("AEGIS-256"u8);
-        UsesAegis = true;
+        AegisLanes =
+            agreed.HasFlag(KeyFeatures.AegisX2) ? 2u
+            : agreed.HasFlag(KeyFeatures.Aegis) ? 1u
+            : 0;
+        if (AegisLanes > 0)
+            MixHash(AegisLanes == 2 ? "AEGIS-256X2"u8 : "AEGIS-256"u8);
     }
 
     /// <summary>Who answers: writes the second message. False: the other side's point is none to agree with.</summary>
@@ -94,10 +99,8 @@ internal sealed unsafe class Noise : IDisposable
             SealLibrary.rum_seal_prepare(second, secret);
         one.Clear();
         two.Clear();
-        if (!UsesAegis)
-            return;
-        SealLibrary.rum_seal_use_aegis(first);
-        SealLibrary.rum_seal_use_aegis(second);
+        SealLibrary.rum_seal_use_aegis(first, AegisLanes);
+        SealLibrary.rum_seal_use_aegis(second, AegisLanes);
     }
 
     public void Dispose()

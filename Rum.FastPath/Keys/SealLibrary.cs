@@ -36,7 +36,7 @@ internal static unsafe partial class SealLibrary
     public static partial uint rum_seal_vector_bits();
 
     [LibraryImport(Name)]
-    public static partial void rum_seal_use_aegis(byte* key);
+    public static partial void rum_seal_use_aegis(byte* key, uint lanes);
 
     [LibraryImport(Name)]
     [SuppressGCTransition]

@@ -50,7 +50,7 @@ public sealed unsafe class SealedDriver : IDriver
         Traits = inner.Traits with { Checksummed = false, UsesLanding = !_options.Private };
         _policy = _options.Policy ?? new SealPolicy(keys, _options.Rule);
         var random = new HandshakeRandom(keys, _options.Random);
-        _initiator = new HandshakeInitiator(inner, _policy, _table, random, _options.OffersAegis);
+        _initiator = new HandshakeInitiator(inner, _policy, _table, random, _options.Ciphers);
         // Beside a system call nobody would notice the gain.
         if (inner is IBufferedDriver && !inner.Traits.SendCostsSystemCall)
             (_sendAhead, _receiveAhead) = (new Keystream(sending: true), new Keystream(sending: false));

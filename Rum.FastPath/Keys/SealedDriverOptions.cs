@@ -1,4 +1,5 @@
 using Rum.Core;
+using Rum.FastPath.Frames;
 
 namespace Rum.FastPath.Keys;
 
@@ -52,8 +53,8 @@ public sealed record SealedDriverOptions
     /// <summary>Fills keys with random bytes; null: by the kernel.</summary>
     public RandomBytes? Random { get; init; }
 
-    /// <summary>Whether its handshakes ask for AEGIS-256; null: if that is faster on this processor.</summary>
-    internal bool? OffersAegis { get; init; }
+    /// <summary>What its handshakes offer instead of AES-GCM; null: what is faster on this processor.</summary>
+    internal KeyFeatures? Ciphers { get; init; }
 
     /// <summary>A planted defect for RUM's own tests. It has no effect in a release, and reads as None.</summary>
     public SealDefect Defect

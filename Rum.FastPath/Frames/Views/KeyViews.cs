@@ -13,6 +13,9 @@ internal enum KeyFeatures : ulong
 
     /// <summary>Frames with more than <see cref="FrameCodec.ShortPayload"/> bytes of payload go in pieces.</summary>
     Pieces = 2,
+
+    /// <summary>AEGIS-256X2 instead of either cipher.</summary>
+    AegisX2 = 4,
 }
 
 /// <summary>A message of a handshake, a notice or a refusal.</summary>

@@ -16,7 +16,7 @@ struct rum_seal_key {
     __m128i round[ROUNDS + 1];
     __m128i power[RUM_SEAL_POWERS]; /* of the hash's key, the highest first */
     uint64_t vector_bits; /* 128, 256 or 512: the widest AES instructions of this processor; 0 without AVX */
-    uint64_t is_aegis;    /* then only the first two round keys are used, which are the secret itself */
+    uint64_t aegis_lanes; /* 0 for AES-GCM. AEGIS uses only the first two round keys, which are the secret itself */
 };
 
 _Static_assert(sizeof(struct rum_seal_key) <= RUM_SEAL_KEY_BYTES, "callers make the room");
@@ -74,15 +74,16 @@ typedef void gcm_keystream(const struct rum_seal_key *key, __m128i first, uint32
 typedef __m128i gcm_apply(const struct rum_seal_key *key, const uint8_t *keystream, __m128i sum, const uint8_t *from,
                           uint8_t *to, size_t bytes, int opens);
 
+/* Encrypts or decrypts, and returns the tag. */
+typedef __m128i aegis_pass(const __m128i key[2], __m128i nonce, const void *beside, size_t beside_bytes,
+                           const void *from, void *to, size_t bytes, int opens);
+
 #pragma GCC visibility push(hidden)
 
 gcm_pass gcm_seal_128, gcm_open_128, gcm_seal_256, gcm_open_256, gcm_seal_512, gcm_open_512;
 gcm_keystream gcm_keystream_128, gcm_keystream_256, gcm_keystream_512;
 gcm_apply gcm_apply_128, gcm_apply_256, gcm_apply_512;
-
-/* Encrypts or decrypts with AEGIS-256, and returns the tag. Needs AVX. */
-__m128i aegis_run(const __m128i key[2], __m128i nonce, const void *beside, size_t beside_bytes, const void *from,
-                  void *to, size_t bytes, int opens);
+aegis_pass aegis_run, aegis_x2_run;
 
 #pragma GCC visibility pop
 

@@ -80,7 +80,7 @@ NARROW void rum_seal_prepare(struct rum_seal_key *key, const uint8_t secret[32])
     key->vector_bits = rum_seal_vector_bits();
 }
 
-void rum_seal_use_aegis(struct rum_seal_key *key) { key->is_aegis = 1; }
+void rum_seal_use_aegis(struct rum_seal_key *key, unsigned lanes) { key->aegis_lanes = lanes; }
 
 /* Up to sixteen whole blocks. */
 NARROW INLINE __m128i hash_blocks(const struct rum_seal_key *key, __m128i sum, const uint8_t *at, size_t blocks)
@@ -167,7 +167,7 @@ NARROW INLINE __m128i nonce_block(const uint8_t nonce[12])
 
 NARROW int rum_seal_keystream(const struct rum_seal_key *key, const uint8_t nonce[12], void *to, size_t bytes)
 {
-    if (key->is_aegis || key->vector_bits == 0 || bytes % SIXTEEN != 0) return 0;
+    if (key->aegis_lanes != 0 || key->vector_bits == 0 || bytes % SIXTEEN != 0) return 0;
     WIDEST(key, gcm_keystream)(key, nonce_block(nonce), 2, to, bytes);
     return 1;
 }
@@ -176,7 +176,10 @@ NARROW INLINE __m128i run(const struct rum_seal_key *key, const uint8_t nonce[12
                           size_t beside_bytes, const uint8_t *from, uint8_t *to, size_t bytes,
                           const void *keystream, int opens)
 {
-    if (key->is_aegis) return aegis_run(key->round, nonce_block(nonce), beside, beside_bytes, from, to, bytes, opens);
+    if (key->aegis_lanes != 0) {
+        aegis_pass *aegis = key->aegis_lanes == 2 ? aegis_x2_run : aegis_run;
+        return aegis(key->round, nonce_block(nonce), beside, beside_bytes, from, to, bytes, opens);
+    }
     __m128i first = nonce_block(nonce), mask = encrypt(key, counter(first, 1));
     __m128i lengths = _mm_set_epi64x((long long)beside_bytes * 8, (long long)bytes * 8);
     if (bytes == 0 && beside_bytes == HEADER) return _mm_xor_si128(reversed(hash_header(key, beside, lengths)), mask);

@@ -21,8 +21,11 @@ void rum_seal_prepare(struct rum_seal_key *key, const uint8_t secret[32]);
 /* The width of this processor's AES instructions; 0 without AVX. */
 unsigned rum_seal_vector_bits(void);
 
-/* Makes a prepared key that is still unused one for AEGIS-256. Needs AVX. */
-void rum_seal_use_aegis(struct rum_seal_key *key);
+/*
+ * Makes a prepared key that is still unused one for AEGIS-256 (1 lane), AEGIS-256X2 (2) or AES-256-GCM (0). Each lane
+ * needs 128 vector bits.
+ */
+void rum_seal_use_aegis(struct rum_seal_key *key, unsigned lanes);
 
 /*
  * Computes ahead of time the `keystream` for a call below with the same key, nonce and length; it is NULL otherwise.

@@ -1,4 +1,5 @@
 using System.Security.Cryptography;
+using Rum.FastPath.Frames;
 using Rum.FastPath.Keys;
 
 namespace Rum.Transport.Tests.Keys;
@@ -6,6 +7,15 @@ namespace Rum.Transport.Tests.Keys;
 public sealed class AegisTests
 {
     private static readonly int[] Lengths = [.. Enumerable.Range(0, 300), 4096];
+
+    private static readonly KeyFeatures[] Choices =
+    [
+        KeyFeatures.Pieces,
+        KeyFeatures.Aegis,
+        KeyFeatures.Aegis | KeyFeatures.AegisX2,
+    ];
+
+    public static MatrixTheoryData<int, int> PairsOfChoices => new([0, 1, 2], [0, 1, 2]);
 
     [Theory]
     [InlineData(16, "754fc3d8c973246dcc6d741412a4b236" + "3fe91994768b332ed7f570a19ec5896e")]
@@ -17,28 +27,59 @@ public sealed class AegisTests
         Assert.Equal(expected, Convert.ToHexStringLower([.. text, .. tag]));
     }
 
-    // The digest is of libsodium's crypto_aead_aegis256 for these inputs. The halves of its tag add up to ours.
-    [Fact]
-    public void It_encrypts_each_length_as_libsodium_does()
+    // RUM's nonces are shorter than that of these vectors.
+    [Theory]
+    [InlineData(0, 0, "62cdbab084c83dacdb945bb446f049c8")]
+    [InlineData(8, 120, "1cba3b8f25910b42" + "635d391828520bf1512763f0c8f5cdbd")]
+    public void The_model_gives_the_vectors_of_RFC_10032_for_two_lanes(int besideBytes, int bytes, string end)
+    {
+        byte[] counted = [.. Enumerable.Range(0, 48).Select(static i => (byte)i)],
+            beside = [.. Enumerable.Range(0, besideBytes).Select(static i => (byte)(1 + (i % 4)))],
+            text = [.. Enumerable.Range(0, bytes).Select(static i => (byte)(4 + (i % 4)))];
+        Assert.EndsWith(end, Convert.ToHexStringLower(AegisModel.Seal(2, counted[..32], counted[16..], beside, text)));
+    }
+
+    [Theory]
+    [InlineData(1)]
+    [InlineData(2)]
+    public void It_encrypts_random_inputs_as_the_model_does(int lanes)
+    {
+        var random = new Random(lanes);
+        foreach (int n in Lengths)
+        {
+            (byte[] key, byte[] nonce, byte[] header, byte[] plain) = (Some(32), Some(12), Some(n % 131), Some(n));
+            using var cipher = Cipher.Aegis(key, lanes);
+            (byte[] text, byte[] tag) = cipher.Seal(nonce, header, plain);
+            Assert.Equal(AegisModel.Seal(lanes, key, nonce, header, plain), text.Concat(tag));
+        }
+
+        byte[] Some(int count) => [.. Enumerable.Range(0, count).Select(_ => (byte)random.Next())];
+    }
+
+    // The first digest is of libsodium's crypto_aead_aegis256, where the halves of the tag add up to ours. The second
+    // is of the specification's reference implementation.
+    [Theory]
+    [InlineData(1, "6ec4650819ff7e2ff295bb987f08b3165d75c9015ceaece45336b72d33888a46")]
+    [InlineData(2, "a51fb70372394da39f75d2b21a41ed5aec78d7ef78827bba91d363e11146786b")]
+    public void It_encrypts_each_length_as_another_implementation_does(int lanes, string digest)
     {
         using var all = IncrementalHash.CreateHash(HashAlgorithmName.SHA256);
         foreach (int n in Lengths)
         {
-            using var cipher = Cipher.Aegis(Bytes(32, n));
+            using var cipher = Cipher.Aegis(Bytes(32, n), lanes);
             (byte[] text, byte[] tag) = cipher.Seal(Bytes(12, n + 1), Bytes(n % 131, 3), Bytes(n, 4));
             all.AppendData([.. text, .. tag]);
         }
-        Assert.Equal(
-            "6ec4650819ff7e2ff295bb987f08b3165d75c9015ceaece45336b72d33888a46",
-            Convert.ToHexStringLower(all.GetCurrentHash())
-        );
+        Assert.Equal(digest, Convert.ToHexStringLower(all.GetCurrentHash()));
     }
 
-    [Fact]
-    public void It_decrypts_each_length_and_refuses_a_changed_bit()
+    [Theory]
+    [InlineData(1)]
+    [InlineData(2)]
+    public void It_decrypts_each_length_and_refuses_a_changed_bit(int lanes)
     {
         var random = new Random(1);
-        using var cipher = Cipher.Aegis(Bytes(32, 0));
+        using var cipher = Cipher.Aegis(Bytes(32, 0), lanes);
         foreach (int n in Lengths)
         {
             (byte[] nonce, byte[] header) = (Bytes(12, n), Bytes(n % 131, 3));
@@ -55,20 +96,17 @@ public sealed class AegisTests
     }
 
     [Theory]
-    [InlineData(true, true)]
-    [InlineData(true, false)]
-    [InlineData(false, true)]
-    public void A_handshake_ends_only_if_both_sides_chose_the_same_cipher(bool initiatorUses, bool responderUses)
+    [MemberData(nameof(PairsOfChoices))]
+    public void A_handshake_ends_only_if_both_sides_chose_the_same_cipher(int initiatorUses, int responderUses)
     {
         using Noise initiator = new(Bytes(32, 0), []),
             responder = new(Bytes(32, 0), []);
         byte[] message = new byte[Noise.Overhead];
         initiator.WriteFirst(Bytes(32, 1), [], message);
         Assert.True(responder.ReadFirst(message, []));
-        if (responderUses)
-            responder.UseAegis();
-        if (initiatorUses)
-            initiator.UseAegis();
+        responder.ChooseCipher(Choices[responderUses]);
+        initiator.ChooseCipher(Choices[initiatorUses]);
+        Assert.Equal(initiatorUses, (int)initiator.AegisLanes);
         Assert.True(responder.WriteSecond(Bytes(32, 2), [], message));
         Assert.Equal(initiatorUses == responderUses, initiator.ReadSecond(message, []));
     }

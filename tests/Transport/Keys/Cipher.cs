@@ -31,10 +31,11 @@ internal sealed unsafe class Cipher : IDisposable
         (*bits, _ahead) = (Math.Min(*bits, path.Bits), path.Ahead);
     }
 
-    public static Cipher Aegis(byte[] secret)
+    public static Cipher Aegis(byte[] secret, int lanes = 1)
     {
+        Assert.SkipUnless(SealLibrary.rum_seal_vector_bits() >= 128 * lanes, "This CPU's AES vectors are too narrow.");
         var cipher = new Cipher(secret, (128, true));
-        SealLibrary.rum_seal_use_aegis(cipher._key);
+        SealLibrary.rum_seal_use_aegis(cipher._key, (uint)lanes);
         return cipher;
     }
 

@@ -2,6 +2,7 @@ using System.Diagnostics;
 using System.Net;
 using Rum.FastPath.Drivers;
 using Rum.FastPath.Drivers.Simulated;
+using Rum.FastPath.Frames;
 using Rum.FastPath.Keys;
 using Rum.Transport.Tests.Conformance;
 using Rum.Transport.Tests.Simulated;
@@ -15,11 +16,11 @@ internal sealed class SealedPair : DriverPair
     private readonly SealedDriver _client,
         _server;
 
-    public SealedPair(DriverPair plain, bool aside, bool aegis = false, bool isReleased = false)
+    public SealedPair(DriverPair plain, bool aside, KeyFeatures ciphers = KeyFeatures.None, bool isReleased = false)
     {
         Plain = plain;
         // Their frames are of no type that a program may send.
-        _client = new SealedDriver(plain.Client, TestKeys.Root, new SealedDriverOptions { OffersAegis = aegis });
+        _client = new SealedDriver(plain.Client, TestKeys.Root, new SealedDriverOptions { Ciphers = ciphers });
         _server = new SealedDriver(
             isReleased ? new ReleasedDriver(plain.Server) : plain.Server,
             TestKeys.Root,
@@ -70,7 +71,17 @@ public sealed class SealedUdpConformance : DatagramConformance
 
 public sealed class AegisUdpConformance : DatagramConformance
 {
-    protected override DriverPair Create() => new SealedPair(new UdpPair(IPAddress.Loopback), aside: true, aegis: true);
+    protected override DriverPair Create() =>
+        new SealedPair(new UdpPair(IPAddress.Loopback), aside: true, KeyFeatures.Aegis);
+
+    protected override void InjectGarbage(DriverPair pair, int length) =>
+        ((UdpPair)((SealedPair)pair).Plain).Inject(length);
+}
+
+public sealed class AegisX2UdpConformance : DatagramConformance
+{
+    protected override DriverPair Create() =>
+        new SealedPair(new UdpPair(IPAddress.Loopback), aside: true, KeyFeatures.Aegis | KeyFeatures.AegisX2);
 
     protected override void InjectGarbage(DriverPair pair, int length) =>
         ((UdpPair)((SealedPair)pair).Plain).Inject(length);

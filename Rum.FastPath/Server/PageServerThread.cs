@@ -44,10 +44,6 @@ public sealed class PageServerThread : IDisposable
     // A bound on what a wake-up costs that a kernel or a driver loses. Each look without a reason costs some 100 us on
     // an idle machine: a second's would be more than all heartbeats of a client.
     private const long BlockNsMax = 30_000_000_000;
-    private const int PollsPerYield = 16;
-
-    // A wake-up adds only a few percent to a longer pause of a program.
-    private const long SpinNsMax = 1_500_000;
 
     private readonly IDisposable _owner;
     private readonly (IPollable Server, Thread Thread)[] _threads;
@@ -111,12 +107,6 @@ public sealed class PageServerThread : IDisposable
         _owner.Dispose();
     }
 
-    /// <summary>How long it spins from now on: longer if that would have bridged the last pause, else less.</summary>
-    internal static long SpinAfter(long spinNs, long pauseNs) =>
-        pauseNs <= spinNs ? spinNs
-        : pauseNs <= SpinNsMax ? Math.Min(2 * pauseNs, SpinNsMax)
-        : Math.Max(spinNs - spinNs / 4, SpinNs);
-
     private void Run(IPollable server, int[] cpus)
     {
         try
@@ -135,66 +125,24 @@ public sealed class PageServerThread : IDisposable
     {
         Span<int> descriptors = stackalloc int[64];
         int watched = server.WaitDescriptors(descriptors);
-        long lastTraffic = MonotonicClock.NowNs,
-            spinNs = SpinNs,
-            holdOffUntil = 0,
-            holdOff = HoldOffNsMin;
-        long pageFrames = 0,
-            clientFrames = 0;
-        long longYieldNs = -YieldsWithinNs;
-        int polls = 0,
-            pollsPerYield = PollsPerYield;
-        var yields = new CpuYields();
-        var bulk = new BulkContention();
+        var spin = new SpinControl(server, MonotonicClock.NowNs);
         int nice = Scheduling.Nice;
         bool urgent = false;
         while (!_stop)
         {
             long now = MonotonicClock.NowNs;
             int done = server.Poll(now);
-            if (done > 0)
-            {
-                bulk.Polled(server.PagesRead);
-                // Heartbeats and errands come alone; only who asks for pages is likely to ask again at once.
-                if (server.PageFrames != pageFrames)
-                    (spinNs, lastTraffic) = (SpinAfter(spinNs, now - lastTraffic), now);
-                // One request of somebody on this CPU: there is nothing new before that one runs. And copies let
-                // everybody pass.
-                bool onlyCopies = server.PageFrames != pageFrames && server.ClientFrames == clientFrames;
-                (pageFrames, clientFrames) = (server.PageFrames, server.ClientFrames);
-                if ((done > 1 && !onlyCopies) || pollsPerYield > 1 || now < holdOffUntil)
-                    continue;
-            }
+            if (done > 0 && spin.GoesOn(done, now))
+                continue;
+            // A spinner gives way by its yields, one that blocks must be let in between those who compute.
+            if (urgent != spin.HoldsOff(now))
+                Scheduling.TrySetUrgent(urgent = !urgent, nice);
             // What was done may have left more to do that nobody wakes it for (frames to be freed): only after a look
             // that found nothing may it block.
-            bool mayBlock = watched > 0 && done == 0;
-            // A spinner gives way by its yields, one that blocks must be let in between those who compute.
-            if (urgent != now < holdOffUntil)
-                Scheduling.TrySetUrgent(urgent = !urgent, nice);
-            if (
-                mayBlock
-                && (now < holdOffUntil || now - lastTraffic > (bulk.IsOn(now) ? BulkContention.SpinNs : spinNs))
-            )
-            {
+            if (watched > 0 && done == 0 && spin.ShouldBlock(now))
                 Block(server, descriptors[..watched]);
-                continue;
-            }
-            if (++polls < pollsPerYield)
-                continue;
-            polls = 0;
-            long taken = yields.Yield();
-            pollsPerYield = yields.WasTaken ? 1 : Math.Min(pollsPerYield + 1, PollsPerYield);
-            bulk.Yielded(taken, now);
-            if (taken <= YieldNsMax)
-                continue;
-            // One may be a passer-by, and blocking for that would cost every request of the next milliseconds a
-            // wake-up.
-            bool again = now - longYieldNs <= YieldsWithinNs;
-            longYieldNs = now + taken;
-            if (!again)
-                continue;
-            holdOff = now < holdOffUntil + HoldOffNsMax ? Math.Min(holdOff * 2, HoldOffNsMax) : HoldOffNsMin;
-            holdOffUntil = now + taken + holdOff;
+            else
+                spin.Pause(now);
         }
     }
 

@@ -22,10 +22,10 @@ public sealed class PageServerThreadTests
     {
         long spinNs = PageServerThread.SpinNs;
         for (int request = 0; request < 10; request++)
-            spinNs = PageServerThread.SpinAfter(spinNs, pauseUs * 1000L);
+            spinNs = SpinControl.SpinAfter(spinNs, pauseUs * 1000L);
         Assert.Equal(spinUs * 1000L, spinNs);
         for (int request = 0; request < 10; request++)
-            spinNs = PageServerThread.SpinAfter(spinNs, 1_000_000_000);
+            spinNs = SpinControl.SpinAfter(spinNs, 1_000_000_000);
         Assert.Equal(PageServerThread.SpinNs, spinNs);
     }
 

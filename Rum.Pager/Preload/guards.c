@@ -35,6 +35,21 @@ static int has_paged_guards(long smaps)
 
 static long open_own(const char *path) { return KERNEL(openat, AT_FDCWD, path, O_RDONLY | O_CLOEXEC); }
 
+/* The page map shows a guard like a page in swap. */
+int guards_cover(uintptr_t start, size_t bytes)
+{
+    enum { ENTRIES = 64, SWAPPED_BIT = 62 };
+    uint64_t entries[ENTRIES] = {0}, page = start / PAGE, end = (start + bytes + PAGE - 1) / PAGE;
+    long pagemap = open_own("/proc/thread-self/pagemap");
+    for (int goes_on = 1; goes_on && page < end;) {
+        size_t count = end - page < ENTRIES ? end - page : ENTRIES, size = count * sizeof *entries;
+        goes_on = KERNEL(pread64, pagemap, entries, size, page * sizeof *entries) == (long)size;
+        for (size_t i = 0; goes_on && i < count; i++) page += goes_on = (int)(entries[i] >> SWAPPED_BIT & 1);
+    }
+    KERNEL(close, pagemap);
+    return page == end;
+}
+
 static int has_trace(void)
 {
     long smaps = open_own("/proc/thread-self/smaps");

@@ -6,10 +6,16 @@
 #ifndef RUM_PRELOAD_GUARDS_H
 #define RUM_PRELOAD_GUARDS_H
 
+#include <stddef.h>
+#include <stdint.h>
+
 enum { GUARD_INSTALL = 102 };
 
 /* The program installs its guards through this library. */
 void guards_note_seen(void);
+
+/* Whether the page map shows a guard at each page of a range. */
+int guards_cover(uintptr_t start, size_t bytes);
 
 /* Reports others on stderr, before the process exits or runs another program. */
 void guards_report(void);

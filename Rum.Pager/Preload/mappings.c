@@ -159,6 +159,9 @@ static int would_mark(uintptr_t start, size_t length, int advice)
         && anonymous_range(start, start + length);
 }
 
+/* Where the page map cannot be read, guards are installed so many more times. */
+enum { GUARD_REPEATS = 8 };
+
 long mappings_madvise(void *address, size_t length, int advice)
 {
     if (would_mark((uintptr_t)address, length, advice)) return 0;
@@ -172,9 +175,15 @@ long mappings_madvise(void *address, size_t length, int advice)
      */
     if (result != 0 || (advice != MADV_FREE && advice != GUARD_INSTALL) || !growth_is_watched()) return result;
     change(SYS_madvise, (long)address, (long)length, MADV_DONTNEED, 0, 0);
-    /* On some kernels, a page that was on its way until then has replaced its guard. */
-    if (advice == GUARD_INSTALL && (result = change(SYS_madvise, (long)address, (long)length, advice, 0, 0)) == 0)
+    /*
+     * On some kernels, a page that was on its way until then has replaced its guard. Guards that are in place after the
+     * discard are safe: it ends all such installs, and the pager looks for guards before it begins another.
+     */
+    for (int left = GUARD_REPEATS; advice == GUARD_INSTALL && result == 0 && left > 0; left--) {
+        if (guards_cover((uintptr_t)address, length)) break;
+        result = change(SYS_madvise, (long)address, (long)length, advice, 0, 0);
         change(SYS_madvise, (long)address, (long)length, MADV_DONTNEED, 0, 0);
+    }
     return result;
 }
 

@@ -259,7 +259,7 @@ internal sealed unsafe class FaultHandler(
             }
         }
 
-        if (count > pages.Count && pages.Count <= 2 && space.Table[fault.Page].Heat == 0)
+        if (count > pages.Count && pages.Count <= 2)
             policy.Predicted(space.Table, pages);
         counts.Prefetched += count - 1;
         evictor.Expect(count);

@@ -60,6 +60,9 @@ internal sealed unsafe class PagerCore : IDisposable
     /// <summary>Pages that have become local, and those of them that faulted soon after their eviction.</summary>
     internal (long All, long Soon) Arrivals => (_queues.Now, _policy.Regret.SoonFaults);
 
+    /// <inheritdoc cref="EvictionRegret.IsTight"/>
+    internal bool IsTight => _policy.Regret.IsTight;
+
     /// <summary>Faults and pins that have no page yet. Any thread.</summary>
     internal int Waiting => Faults.Waiting + Reader.Waiting;
 

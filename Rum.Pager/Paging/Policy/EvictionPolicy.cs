@@ -5,7 +5,7 @@ namespace Rum.Pager.Paging;
 /// <summary>
 /// Chooses the pages that leave. The pager sees faults but no hits, so it evicts one page of a block early, as a probe.
 /// A fault on the probe shows that the block is in use. Otherwise the block reaches the head of the main queue, and its
-/// cold pages leave together. Pages that faulted by themselves cost more to fetch, and survive several such turns.
+/// cold pages leave together. A page that faulted survives more such turns if it had been away only briefly.
 /// </summary>
 /// <remarks>
 /// A block that a scan has passed leaves first if the time between its uses is much longer than the oldest block has
@@ -23,16 +23,19 @@ internal sealed unsafe class EvictionPolicy(BlockQueues queues, CacheRoom room)
 
     private const int ClusterLives = 1,
         FilledLives = 2,
-        ProbeLives = 1,
-        DemandLives = 6,
-        LivesPerHeat = 8;
+        ProbeLives = 1;
+
+    // A page that faults after an absence of so many ticks gets one life, and after half as many two.
+    private const int TicksPerLife = 56;
 
     // Each probe in a row that faults doubles the turns until the next, so many times.
     private const int HitsMax = 4;
 
-    // Evictions are dated in ticks. A page that returns within SoonTicks gains heat.
-    private const int TicksPerCache = EvictionRegret.TicksPerCache,
-        SoonTicks = EvictionRegret.SoonTicks;
+    // Evictions are dated in ticks.
+    private const int TicksPerCache = EvictionRegret.TicksPerCache;
+
+    // A fault on a page that returns within so many ticks gives its block a whole round of the queue.
+    private const int RequeueTicks = 40;
 
     // After a long time without evictions the recent queue is long, and probes alone make little room.
     private const int ProbesInRowMax = 32;
@@ -43,8 +46,12 @@ internal sealed unsafe class EvictionPolicy(BlockQueues queues, CacheRoom room)
     // Of the pages that fault in a predictable order, one in so many stays for long, and the others pass through.
     private const int LoopKeptEvery = 8;
 
+    // Such a loop is taken to go on for so many faults. Those that were not predicted stay for long too.
+    private const int LoopFaults = 8;
+
     private readonly ScanStay _scanStay = new(room);
-    private int _looped;
+    private int _looped,
+        _loopFaults;
     private int _fruitlessTurns;
     private long _tickPart;
 
@@ -61,6 +68,11 @@ internal sealed unsafe class EvictionPolicy(BlockQueues queues, CacheRoom room)
     }
 
     internal EvictionRegret Regret { get; } = new(room);
+
+    internal NeighborUse Neighbors { get; } = new();
+
+    /// <summary>Whether pages have lately faulted in an order that repeats.</summary>
+    internal bool Loops => _loopFaults > 0;
 
     internal long CachePages => room.Size;
 
@@ -83,11 +95,9 @@ internal sealed unsafe class EvictionPolicy(BlockQueues queues, CacheRoom room)
             stay = Math.Max(stay, _scanStay.Time);
         if (age <= stay)
             return oldest;
-        // A scan that looks back fetches runs, which costs less than the single faults of a tight cache.
-        // Writing a block makes its eviction twice as expensive. One that came while there was room stays.
+        // Writing a block makes its eviction twice as expensive.
         if (
-            (queues.Now >= _scanStay.LooksBackUntil || Regret.Tightness > 1)
-            && age < room.Size / 8 + _scanStay.Time
+            _scanStay.LetsLeave(age, queues.Now, Regret.IsTight)
             && recent->Period * (recent->WasDirty ? 1L : 2L)
                 > Math.Max(queues.Now - oldest->QueuedAt, (queues.Now - oldest->UsedAt) / 2)
         )
@@ -119,6 +129,7 @@ internal sealed unsafe class EvictionPolicy(BlockQueues queues, CacheRoom room)
             Leave(table, victims[count++] = page, _tick);
             resident &= ~(1UL << (int)page);
             (block->Order, block->Probe, block->Hits) = (0, 0, 0);
+            Neighbors.Evicted(block);
             block->LeftEarly = block == queues.OldestRecent;
         }
         foreach (long page in new PageSet(block->First, resident))
@@ -145,22 +156,24 @@ internal sealed unsafe class EvictionPolicy(BlockQueues queues, CacheRoom room)
     {
         PageEntry entry = table[page];
         PageBlock* block = table.BlockOf(page);
-        int away = AgeOf(entry.Tick),
-            heat = Math.Clamp(entry.Heat + (away < SoonTicks ? 1 : -1), 0, PageEntry.HeatMax);
+        int away = AgeOf(entry.Tick);
         Regret.Faulted(away);
         _scanStay.Faulted(away, block->LeftEarly);
         foreach (long other in pages)
-            table[other] = table[other].WithLives((continues ? 0 : ClusterLives) + table[other].Heat);
-        table[page] = entry.WithHeat(heat).WithLives(Math.Min(DemandLives + heat * LivesPerHeat, PageEntry.LivesMax));
+            table[other] = table[other].WithLives(continues ? 0 : ClusterLives);
+        int lives = Loops ? PageEntry.LivesMax : Math.Clamp(TicksPerLife / (away + 1), 1, PageEntry.LivesMax);
+        (table[page], _loopFaults) = (entry.WithLives(lives), Math.Max(_loopFaults - 1, 0));
         (block->UsedAt, block->Period) = (queues.Now, 0);
-        // The neighbors of a page that returned soon get a whole round of the queue to be used.
-        if (block->Next == null || pages.Count > 1 && away < SoonTicks)
+        if (block->Next == null || away < RequeueTicks)
             queues.MoveToMain(block);
     }
 
     /// <summary>Pages come in an order that repeats. Only a fixed part of such a loop can have hits.</summary>
-    internal void Predicted(PageTable table, PageSet pages) =>
+    internal void Predicted(PageTable table, PageSet pages)
+    {
+        _loopFaults = LoopFaults;
         Keep(table, pages, ++_looped % LoopKeptEvery == 0 ? PageEntry.LivesMax : 0);
+    }
 
     /// <summary>The program has announced its use of remote pages, so the last must not displace the first.</summary>
     internal void Announced(PageTable table, PageSet pages) => Keep(table, pages, PageEntry.LivesMax);
@@ -189,7 +202,7 @@ internal sealed unsafe class EvictionPolicy(BlockQueues queues, CacheRoom room)
         block->Period = fetched < ProbedPagesMin ? 0 : (uint)Math.Min(queues.Now - block->UsedAt, uint.MaxValue);
         if (block->Period > 0)
             _scanStay.Scanned(block->Period, before, queues.Now);
-        (block->UsedAt, block->Probe) = (queues.Now, 0);
+        (block->UsedAt, block->Probe, block->Withheld) = (queues.Now, 0, 0);
         queues.MoveToMain(block);
     }
 
@@ -247,5 +260,6 @@ internal sealed unsafe class EvictionPolicy(BlockQueues queues, CacheRoom room)
         Distances.Tick();
         Regret.Tick();
         _scanStay.Tick();
+        Neighbors.Tick();
     }
 }

@@ -35,6 +35,9 @@ internal sealed class EvictionRegret(CacheRoom room)
     /// <summary>1 while evicted pages stay away. Scans get so many times less of the cache.</summary>
     internal int Tightness => 1 + (int)_percent;
 
+    /// <summary>Whether at least 1% of the evicted pages soon fault.</summary>
+    internal bool IsTight => Tightness > 1;
+
     /// <summary>A page has faulted outside any scan, so many ticks after it left.</summary>
     internal void Faulted(int away)
     {

@@ -6,14 +6,17 @@ namespace Rum.Pager.Paging;
 /// <summary>
 /// Decides which pages of its block come with a faulting page. The number grows with each fault that continues the
 /// last fetch, or that comes much sooner than a refault of the pages which the others would displace. It falls to one
-/// where access is random. Faults that continue through whole blocks start a scan (<see cref="ScanTable"/>).
+/// where access is random. It grows faster if most such pages are used (<see cref="NeighborUse"/>). Faults that
+/// continue through whole blocks start a scan (<see cref="ScanTable"/>).
 /// </summary>
 /// <param name="neighbors">False: only faults that continue a fetch bring more than their object.</param>
 internal sealed unsafe class ReadAhead(EvictionPolicy policy, ScanTable scans, bool neighbors)
 {
-    // From this order on, a fault that continues a fetch takes the whole block. The next one starts a scan.
+    // From this order on, a fault that continues a fetch takes the whole block. The next one starts a scan, unless
+    // neighbors are often fetched in vain: the order then goes on to count blocks.
     private const int WholeOrder = 5,
-        OrderMax = 6;
+        OrderMax = 6,
+        DoubtedScanOrder = OrderMax + 6;
 
     // A fetch is continued within so many faults, and a scan meets the next probe within so many.
     private const uint ContinueFaults = 512,
@@ -21,21 +24,24 @@ internal sealed unsafe class ReadAhead(EvictionPolicy policy, ScanTable scans, b
         ForgetFaults = 8192;
 
     // Refaults that the displaced pages would have had since the block's last fault: below the first number the order
-    // rises, and above the second it is reset.
-    private const double Dense = 0.06,
-        Sparse = 0.5;
+    // rises, and above the second it is reset. Eagerness multiplies or divides the first by up to the third.
+    private const double NeutralDense = 0.05,
+        Sparse = 0.5,
+        DenseFactor = 8;
 
     // A block that is mostly remote and faults again, not within one burst but before its earlier pages have left, is
     // returning to the working set. Its order rises twice as fast.
-    private const int MostlyRemotePages = 48,
+    private const int MostlyRemotePages = 55,
         BurstFaults = 4;
-
-    // The order rises by so much with each fault that continues a fetch.
-    private const int ContinueOrders = 3;
 
     // A block that is mostly remote starts one below the order of an active block nearby, and at most at this one.
     private const int NearBlocks = 4,
         NearOrderMax = 4;
+
+    // With eagerness, so many more or fewer of its pages may be local for that.
+    private const int NearEagerPages = 12;
+
+    private const int PagesPerActiveFault = 768;
 
     // So many first touches of a block have cost as much as filling all of it.
     private const int TouchedPagesMin = 3;
@@ -45,7 +51,18 @@ internal sealed unsafe class ReadAhead(EvictionPolicy policy, ScanTable scans, b
     private uint _faults = ForgetFaults;
 
     // A block is active for so many faults after its last. In a small cache, faults are soon adjacent by chance.
-    private long ActiveFaults => ProbeFaults / 2 + policy.CachePages / PageTable.LeafPages;
+    private long ActiveFaults => ProbeFaults / 2 + policy.CachePages / PagesPerActiveFault;
+
+    private int ScanOrder => policy.Neighbors.Eagerness < 0 ? DoubtedScanOrder : OrderMax;
+
+    // The order rises by so much with each fault that continues a fetch.
+    private int ContinueOrders =>
+        policy.Neighbors.Eagerness switch
+        {
+            > 0.75 => 3,
+            > 0 => 2,
+            _ => 1,
+        };
 
     /// <summary>The pages to fetch for a fault on a remote page; no more than <paramref name="most"/>.</summary>
     /// <param name="isScattered">Whether the fault continues no scan and no fetch.</param>
@@ -58,6 +75,11 @@ internal sealed unsafe class ReadAhead(EvictionPolicy policy, ScanTable scans, b
             return alone;
         if (block->IsProbe(page))
             return Note(block, alone, 0, PageBlock.Pages, ProbeFaulted(space, block, most));
+        if (policy.Neighbors.Faulted(block, page, policy.Loops))
+        {
+            policy.Demanded(table, page, alone, continues: false);
+            return alone;
+        }
         _next.Faulted(page);
         _previous.Faulted(page);
         ulong remote = space.Find(page, PagePlace.Remote);
@@ -68,7 +90,7 @@ internal sealed unsafe class ReadAhead(EvictionPolicy policy, ScanTable scans, b
         else if (order >= WholeOrder && most >= PageBlock.Pages)
         {
             policy.ScanReached(block, BitOperations.PopCount(remote));
-            bool isFollowed = order > WholeOrder && scans.TryStart(space, page, step, PagePlace.Remote);
+            bool isFollowed = order >= ScanOrder && scans.TryStart(space, page, step, PagePlace.Remote);
             // One of many threads may not finish its block before that would leave, and would start over.
             if (!isFollowed && !scans.HasManyThreads)
                 policy.ScanPassed(block);
@@ -100,6 +122,9 @@ internal sealed unsafe class ReadAhead(EvictionPolicy policy, ScanTable scans, b
         }
         ulong probe = block->Probe == 0 ? 0 : 1UL << (block->Probe - 1);
         PageSet pages = alone with { Bits = remote & ~probe & PageSet.Run(low, high - low) };
+        // The pages of an object are certain to be used.
+        if (use.Before + use.After == 0)
+            pages = policy.Neighbors.Sample(block, pages, page);
         policy.Demanded(table, page, pages, continues: step != 0);
         return Note(block, pages, low, high, order);
     }
@@ -196,15 +221,16 @@ internal sealed unsafe class ReadAhead(EvictionPolicy policy, ScanTable scans, b
     }
 
     // A single page may be continued by chance, and only a whole block that is continued starts a scan.
-    private static int OrderAfter(int order) =>
+    private int OrderAfter(int order) =>
         order == 0 ? 1
         : order < WholeOrder ? Math.Min(order + ContinueOrders, WholeOrder)
-        : OrderMax;
+        : Math.Min(order + 1, DoubtedScanOrder);
 
     private int OrderOfScattered(PageTable table, PageBlock* block, int remote)
     {
         int order = OrderByDensity(block, remote);
-        for (int distance = -NearBlocks; distance <= NearBlocks && remote >= MostlyRemotePages; distance++)
+        bool isMostlyRemote = remote >= MostlyRemotePages - NearEagerPages * policy.Neighbors.Eagerness;
+        for (int distance = -NearBlocks; distance <= NearBlocks && isMostlyRemote; distance++)
         {
             PageBlock* near = table.BlockOf(block->First + distance * PageBlock.Pages);
             if (near != block && AgeOf(near) < Math.Min(ActiveFaults, ContinueFaults))
@@ -218,14 +244,15 @@ internal sealed unsafe class ReadAhead(EvictionPolicy policy, ScanTable scans, b
         double refaults = policy.Regret.RefaultChance * AgeOf(block) * remote;
         if (AgeOf(block) >= ForgetFaults || refaults > Sparse)
             return 0;
+        double dense = NeutralDense * Math.Pow(DenseFactor, policy.Neighbors.Eagerness);
         bool returns =
             remote >= MostlyRemotePages
             && block->Resident != 0
             && AgeOf(block) >= BurstFaults
-            && refaults < (block->Order > 0 ? 2 : 1) * Dense;
+            && refaults < (block->Order > 0 ? 2 : 1) * dense;
         int change =
             returns ? 2
-            : refaults < Dense ? 1
+            : refaults < dense ? 1
             : -1;
         return Math.Clamp(block->Order + change, 0, OrderMax);
     }

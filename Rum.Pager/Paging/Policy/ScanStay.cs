@@ -24,10 +24,17 @@ internal sealed class ScanStay(CacheRoom room)
     private uint _lastPeriod;
     private (int Count, long Since) _lookBacks;
 
+    // Until then scans are taken to look back, so their blocks are better kept.
+    private long _looksBackUntil;
+
     internal long Time { get; private set; }
 
-    /// <summary>Until then scans are taken to look back, so their blocks are better kept.</summary>
-    internal long LooksBackUntil { get; private set; }
+    /// <summary>
+    /// Whether a block that was passed so long ago may leave first. One that came while there was room stays. A scan
+    /// that looks back fetches runs, which costs less than the single faults of a tight cache.
+    /// </summary>
+    internal bool LetsLeave(long age, long now, bool isTight) =>
+        (now >= _looksBackUntil || isTight) && age < room.Size / 8 + Time;
 
     /// <summary>A page has faulted outside any scan, so many ticks after it left.</summary>
     internal void Faulted(int away, bool leftEarly)
@@ -48,7 +55,7 @@ internal sealed class ScanStay(CacheRoom room)
             return;
         _lookBacks = now - _lookBacks.Since > room.Size ? (1, now) : (_lookBacks.Count + 1, _lookBacks.Since);
         if (_lookBacks.Count >= Math.Max(LookBacksMin, room.Size / (16 * PageBlock.Pages)))
-            LooksBackUntil = now + LookBackCaches * room.Size;
+            _looksBackUntil = now + LookBackCaches * room.Size;
     }
 
     internal void Tick() => Time -= (Time + DecayPart - 1) / DecayPart;

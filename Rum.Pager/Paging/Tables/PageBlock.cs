@@ -38,6 +38,9 @@ internal unsafe struct PageBlock
     /// <summary>One more than the offset of the page that was evicted to detect its next use; 0: none.</summary>
     internal byte Probe;
 
+    /// <summary>The same for a page that a fetch has left out (<see cref="NeighborUse"/>).</summary>
+    internal byte Withheld;
+
     /// <summary>How many of its probes in a row have faulted outside a scan.</summary>
     internal byte Hits;
 

@@ -24,7 +24,7 @@ internal enum PagePlace
 /// <summary>What the pager knows of one page of a process.</summary>
 /// <remarks>
 /// <code>
-/// | 63..54 fetch | 53..41 tick | 40..39 heat | 38..35 lives | 34..32 place | 31..0 slot + 1 |
+/// | 63..54 fetch | 53..41 tick | 40..39 unused | 38..35 lives | 34..32 place | 31..0 slot + 1 |
 /// </code>
 /// </remarks>
 internal readonly record struct PageEntry(ulong Bits)
@@ -34,8 +34,7 @@ internal readonly record struct PageEntry(ulong Bits)
     /// <summary>In place of a slot: the page is at its fixed place in a segment.</summary>
     internal const int Home = -2;
 
-    internal const int HeatMax = 3,
-        LivesMax = 15,
+    internal const int LivesMax = 15,
         FetchBits = 10;
     internal const int TickMask = (1 << 13) - 1;
 
@@ -48,9 +47,6 @@ internal readonly record struct PageEntry(ulong Bits)
 
     /// <summary>How many evictions of its block it survives.</summary>
     internal int Lives => Field(35, 4);
-
-    /// <summary>Rises each time that it faults soon after its eviction.</summary>
-    internal int Heat => Field(39, 2);
 
     /// <summary>When it was last evicted.</summary>
     internal int Tick => Field(41, 13);
@@ -71,8 +67,6 @@ internal readonly record struct PageEntry(ulong Bits)
     internal PageEntry WithSlot(int slot) => With(0, 32, slot + 1);
 
     internal PageEntry WithLives(int lives) => With(35, 4, lives);
-
-    internal PageEntry WithHeat(int heat) => With(39, 2, heat);
 
     internal PageEntry WithTick(int tick) => With(41, 13, tick);
 

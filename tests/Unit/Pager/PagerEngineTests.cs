@@ -325,7 +325,7 @@ public sealed unsafe partial class PagerEngineTests : IPagerEvents, IDisposable
         return map.ResultAddress;
     }
 
-    /// <summary>Every page is at the silo only, and comes without neighbours.</summary>
+    /// <summary>Every page is at the silo only. By default it comes without neighbors.</summary>
     private nint StartFilled(int cachePages, int pages, bool neighbours = false)
     {
         nint at = Start(cachePages, pages, neighbours: neighbours);

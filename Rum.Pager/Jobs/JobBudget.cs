@@ -114,7 +114,7 @@ internal sealed class JobBudget(
     internal void Follow(JobProcess process)
     {
         free.FollowNodes(process.Id);
-        if (!_groups.Contains(process.ReadGroups()))
+        if (!_groups.Contains(process.Status.ReadGroups()))
             FollowGroups();
     }
 
@@ -124,7 +124,7 @@ internal sealed class JobBudget(
         (_groups, _groupsBefore) = (_groupsBefore, _groups);
         _groups.Clear();
         foreach (JobProcess process in processes)
-            _groups.Add(process.ReadGroups());
+            _groups.Add(process.Status.ReadGroups());
         if (!_groups.SetEquals(_groupsBefore))
             free.Follow(processes.Select(static process => process.Id));
     }

@@ -119,7 +119,9 @@ internal sealed class JobPager : IDisposable
         _workers?.TakeNews();
         if (_engine.Workers.Active > 0)
             _processes.ForEach(static process => process.HashBatch());
-        bool advanced = _engine.Evictor.Finish(nowNs);
+        // A single thread's next fault comes first, so that its round trip hides some of the filing.
+        bool filesFirst = _engine.Room.IsBulk || _engine.Core.Waiting > 0,
+            advanced = filesFirst && _engine.Evictor.Finish(nowNs);
         foreach (JobProcess process in _processes)
         {
             advanced |= process.Installs.Finish(_engine.Core.Reader);
@@ -140,6 +142,7 @@ internal sealed class JobPager : IDisposable
         {
             // Measuring comes last: a fault's request is on its way meanwhile.
             advanced |= _engine.Step(nowNs) | _roomWait.Step(nowNs);
+            advanced |= !filesFirst && _engine.Evictor.Finish(nowNs);
             _members.Submit();
             _advancedNs = advanced ? nowNs : _advancedNs;
             advanced |= _budget.MeasureIfDue(nowNs) && _engine.Evictor.IsDue;
@@ -154,7 +157,8 @@ internal sealed class JobPager : IDisposable
     {
         if (!process.WorkerInstalls.TryPause())
             return false;
-        ReadOnlySpan<UserfaultfdAbi.Message> messages = process.Messages.Read(process.IsMoverBusy);
+        bool waits = !_engine.Room.IsBulk || _engine.Core.Waiting == 0;
+        ReadOnlySpan<UserfaultfdAbi.Message> messages = process.Messages.Read(process.IsMoverBusy, waits);
         process.WorkerInstalls.Resume(closed: process.IsChanging);
         foreach (ref readonly UserfaultfdAbi.Message message in messages)
         {

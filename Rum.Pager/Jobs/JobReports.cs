@@ -78,7 +78,7 @@ internal sealed class JobReports(
     {
         SayOnce(process, process.Pins.Cause);
         SayOnce(process, process.Pins.Doubt);
-        if (process.Moves.TakeDoubt() && !_said.Contains(UnknownOrder) && process.HasThreads)
+        if (process.Moves.TakeDoubt() && !_said.Contains(UnknownOrder) && process.Status.HasThreads)
             SayOnce(process, UnknownOrder);
         if (process.IsMoverStuck)
             SayOnce(process, StuckMover);

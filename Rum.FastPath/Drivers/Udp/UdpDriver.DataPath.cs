@@ -20,7 +20,7 @@ public sealed unsafe partial class UdpDriver
     // After a long message, so many reads take only a few. The buffers then stay in the CPU's cache, and most of them
     // never take memory.
     private const int LongMessageBytes = 16 << 10,
-        LongMessagesMax = 6,
+        LongMessagesMax = 2,
         ReadsAfterLong = 64;
 
     // Ancillary data: the size of a segment, padded, and the local address.

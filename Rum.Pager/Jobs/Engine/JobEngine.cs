@@ -11,7 +11,8 @@ namespace Rum.Pager.Jobs;
 /// </summary>
 internal sealed class JobEngine : IDisposable
 {
-    // Scans that bring so many pages within two checks are bulk transfers.
+    // Scans that bring so many pages within two checks are bulk transfers, unless the cache is tight: the megabytes of
+    // their buffers then save more time as cache.
     private const int BulkPages = 6144;
 
     private readonly List<AddressSpace> _spaces = [];
@@ -118,7 +119,7 @@ internal sealed class JobEngine : IDisposable
     /// <inheritdoc cref="PagerCore.Step"/>
     internal bool Step(long nowNs)
     {
-        Room.IsBulk = Core.Counts.BroughtAhead - _scanned.Before >= BulkPages;
+        Room.IsBulk = Core.Counts.BroughtAhead - _scanned.Before >= BulkPages && !Core.IsTight;
         return Core.Step(nowNs) | Sweeper.Step(nowNs) | _retired.Step();
     }
 

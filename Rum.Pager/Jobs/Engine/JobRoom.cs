@@ -19,7 +19,8 @@ internal sealed unsafe class JobRoom()
         (Writes + FetchLimits.LoadingMax + FetchTable.Capacity + 3 * FrameSet.Run) & -FrameSet.Run;
 
     // So many batches of pages are kept free.
-    private const int BatchesAhead = 3;
+    private const int BatchesAhead = 2,
+        BulkBatchesAhead = 3;
 
     private readonly FrameSet _free = new(Frames, isFull: true);
     private long _overdraft;
@@ -37,7 +38,7 @@ internal sealed unsafe class JobRoom()
 
     internal override int BatchPages => IsBulk ? base.BatchPages : Math.Min(base.BatchPages, PageBlock.Pages);
 
-    internal override int Reserve => BatchesAhead * BatchPages;
+    internal override int Reserve => (IsBulk ? BulkBatchesAhead : BatchesAhead) * BatchPages;
 
     // Answers are decrypted straight into the frames of their fetches.
     internal override int LoansMax => 0;

@@ -130,10 +130,11 @@ internal sealed unsafe partial class ControlArea : IDisposable
     internal void AskForReport() => Interlocked.Exchange(ref _header->PagerSleeps, 1);
 
     /// <summary>Keeps the mover from entering, until <see cref="LeaveGate"/>. False: it is inside already.</summary>
-    internal bool EnterGate()
+    /// <param name="waits">Whether to give the mover time to leave.</param>
+    internal bool EnterGate(bool waits)
     {
         Interlocked.Or(ref _header->Gate, ControlHeader.GatePager);
-        for (int tries = 0; tries < GateTries && Landing == 0; tries++, Thread.SpinWait(1))
+        for (int tries = 0; tries < (waits ? GateTries : 1) && Landing == 0; tries++, Thread.SpinWait(1))
             if (!IsMoverInGate)
                 return true;
         return false;

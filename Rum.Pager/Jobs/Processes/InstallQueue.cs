@@ -23,17 +23,16 @@ internal sealed unsafe class InstallQueue(ControlArea control, JobRoom room)
 
     internal bool HasFinished => !IsEmpty && control.InstallsDone != _ended;
 
-    /// <inheritdoc cref="IProcessMemory.TryBeginInstall"/>
-    internal bool TryBegin(long page, byte* images, int count, int ticket, int node)
+    /// <summary>Whether a run of so many pages can begin now.</summary>
+    internal bool Takes(int count) =>
+        count >= PagesMin && room.IsBulk && control.CanMove && _begun - _ended < _runs.Length;
+
+    /// <summary>As <see cref="IProcessMemory.TryBeginInstall"/>, for a run that it <see cref="Takes"/>.</summary>
+    internal void Begin(long page, byte* images, int count, int ticket, int node)
     {
-        if (count < PagesMin || !room.IsBulk || !control.CanMove)
-            return false;
         _checksLeft = IdleChecks;
-        if (_begun - _ended == _runs.Length)
-            return false;
         _runs[_begun % _runs.Length] = (ticket, count);
         control.BeginInstall(_begun++, page, images, count, node);
-        return true;
     }
 
     /// <summary>Reports the runs that are done. Returns whether there were any.</summary>

@@ -18,8 +18,6 @@ internal sealed unsafe class JobProcess : IProcessMemory, IDisposable
     );
 
     private readonly int _statm;
-    private readonly int _status;
-    private readonly int _groups;
     private readonly NodePolicy? _policy;
     private readonly BatchHashes _hashes;
     private int _checksInGate;
@@ -45,8 +43,7 @@ internal sealed unsafe class JobProcess : IProcessMemory, IDisposable
         // The link reads /proc/PID/task/TID/statm.
         string[] path = (new FileInfo($"/proc/self/fd/{_statm}").LinkTarget ?? "").Split('/');
         Id = path is ["", "proc", var id, ..] ? id : "?";
-        _groups = ProcFile.Open($"/proc/{Id}/cgroup");
-        _status = ProcFile.Open($"/proc/{Id}/status");
+        Status = new(Id);
         Stderr = new(files.Length > (int)JoinFile.Stderr ? files[(int)JoinFile.Stderr] : -1, Id, stderr);
         if (flags.HasFlag(JoinFlags.NoPageMap))
         {
@@ -56,7 +53,7 @@ internal sealed unsafe class JobProcess : IProcessMemory, IDisposable
         (Copies, Installs) = (new(control, Faults, PageMap), new(control, engine.Room));
         WorkerInstalls = new(engine.Workers, new InstallTarget(Faults));
         _hashes = new(engine.Workers, engine.Hash, this);
-        Pins = new(Id, _status, control.CanMove);
+        Pins = new(Id, Status.Descriptor, control.CanMove);
         Changes = new(space.Table, change =>
         {
             engine.Follow(space, change);
@@ -76,6 +73,8 @@ internal sealed unsafe class JobProcess : IProcessMemory, IDisposable
     internal AddressSpace Space { get; }
 
     internal PageTable Table => Space.Table;
+
+    internal ProcessStatus Status { get; }
 
     internal ProcessStderr Stderr { get; }
 
@@ -140,15 +139,10 @@ internal sealed unsafe class JobProcess : IProcessMemory, IDisposable
     internal bool IsStopped { get; private set; }
 
     /// <summary>Whether the kernel is writing a core dump of it, for which it waits for no remote page.</summary>
-    internal bool DumpsIncompleteCore =>
-        Table.Used > Table.Local && ProcFile.Read(_status, stackalloc byte[2048]).IndexOf("\nCoreDumping:\t1"u8) >= 0;
+    internal bool DumpsIncompleteCore => Table.Used > Table.Local && Status.DumpsCore;
 
     /// <summary>Whether the mover has spent about ten seconds in the kernel for one batch.</summary>
     internal bool IsMoverStuck => _checksInGate > 100;
-
-    /// <summary>Whether it has several threads besides the mover.</summary>
-    internal bool HasThreads =>
-        ProcFile.NumberAfter(ProcFile.Read(_status, stackalloc byte[8192]), "\nThreads:\t"u8) > 2;
 
     /// <summary>Called ten times a second.</summary>
     internal void Check()
@@ -172,14 +166,6 @@ internal sealed unsafe class JobProcess : IProcessMemory, IDisposable
     {
         if (Moves.Any && !Faults.HasUnreadChange())
             Moves.Settle();
-    }
-
-    /// <summary>A hash of the names of its cgroups.</summary>
-    internal int ReadGroups()
-    {
-        var hash = new HashCode();
-        hash.AddBytes(ProcFile.Read(_groups, stackalloc byte[Layout.PageSize]));
-        return hash.ToHashCode();
     }
 
     /// <summary>Has the table follow the changes that were read, as far as it can. The mover must be idle.</summary>
@@ -209,13 +195,18 @@ internal sealed unsafe class JobProcess : IProcessMemory, IDisposable
     {
         if (count < WorkerPool.PagesMin || Space.IsForking || Space.IsDraining || IsChanging)
             return false;
+        // Relatives share most of their pages, so evicting frees too little to pay for the mover's buffers in each.
+        bool byMover = !Space.HasRelatives && Table.Local >= InstallQueue.ProcessPagesMin && Installs.Takes(count);
+        if (!byMover && !WorkerInstalls.HasWorkers)
+            return false;
         if (images == null && GuardPages.CountUnguarded(PageMap, page, count) < count)
             return false;
         int node = Nodes?.NodeFor(page) ?? -1;
-        // Relatives share most of their pages, so evicting frees too little to pay for the mover's buffers in each.
-        bool hasBuffers = !Space.HasRelatives && Table.Local >= InstallQueue.ProcessPagesMin;
-        return WorkerInstalls.TryBegin(page, images, count, ticket, node)
-            || hasBuffers && Installs.TryBegin(page, images, count, ticket, node);
+        if (WorkerInstalls.TryBegin(page, images, count, ticket, node))
+            return true;
+        if (byMover)
+            Installs.Begin(page, images, count, ticket, node);
+        return byMover;
     }
 
     public int Install(long page, byte* images, int count)
@@ -287,15 +278,14 @@ internal sealed unsafe class JobProcess : IProcessMemory, IDisposable
         PagerNative.Close(PageMap);
         PagerNative.Close(Smaps);
         PagerNative.Close(_statm);
-        PagerNative.Close(_status);
-        PagerNative.Close(_groups);
+        Status.Dispose();
     }
 
     private void CheckStopped()
     {
         if (IsStopped || !Space.IsSlow || !Space.IsMoving || HasMoved)
             return;
-        IsStopped = ProcFile.Read(_status, stackalloc byte[256]).IndexOf("\nState:\tT"u8) >= 0;
+        IsStopped = Status.IsStopped;
         if (IsStopped)
             Table.SetEvictable(false);
     }

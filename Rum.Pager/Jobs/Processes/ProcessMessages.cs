@@ -21,11 +21,12 @@ internal sealed unsafe class ProcessMessages(
     internal bool IsReadable { get; set; }
 
     /// <summary>Queues the changes among them. The result is valid until the next call.</summary>
-    internal ReadOnlySpan<UserfaultfdAbi.Message> Read(bool isMoverBusy)
+    /// <param name="waits">False: the pager has other work until the mover is between two steps.</param>
+    internal ReadOnlySpan<UserfaultfdAbi.Message> Read(bool isMoverBusy, bool waits)
     {
         if (!isMoverBusy)
             return ReadNow(landing: 0);
-        bool mayRead = changes.IsEmpty && control.EnterGate();
+        bool mayRead = changes.IsEmpty && control.EnterGate(waits);
         // A mover whose run has landed stays in the gate until its own message is read.
         long landing = mayRead ? 0 : copies.FindLanded();
         ReadOnlySpan<UserfaultfdAbi.Message> messages = mayRead || landing != 0 ? ReadNow(landing) : [];

@@ -35,6 +35,8 @@ internal sealed unsafe class WorkerInstalls(WorkerPool workers, IInstallTarget t
 
     internal bool IsEmpty => _begun == 0;
 
+    internal bool HasWorkers => workers.Active > 0;
+
     /// <summary>Whether a worker may still use the process's descriptor.</summary>
     internal bool IsPending => Array.Exists(_runs, static run => run is { IsPending: true });
 
@@ -42,7 +44,7 @@ internal sealed unsafe class WorkerInstalls(WorkerPool workers, IInstallTarget t
     internal bool TryBegin(long page, byte* images, int count, int ticket, int node)
     {
         int index = (int)ulong.TrailingZeroCount(~_begun);
-        if (count < WorkerPool.PagesMin || index == RunsMax || workers.Active == 0)
+        if (count < WorkerPool.PagesMin || index == RunsMax || !HasWorkers)
             return false;
         if (IsEmpty)
             _gate = 0;

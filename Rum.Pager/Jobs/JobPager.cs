@@ -124,7 +124,6 @@ internal sealed class JobPager : IDisposable
             advanced = filesFirst && _engine.Evictor.Finish(nowNs);
         foreach (JobProcess process in _processes)
         {
-            advanced |= process.Installs.Finish(_engine.Core.Reader);
             advanced |= process.WorkerInstalls.Finish(_engine.Core.Reader);
             if (process.AsksForPins)
                 process.AnswerPins(nowNs);

@@ -1,7 +1,6 @@
 #define _GNU_SOURCE
 #include "batch.h"
 
-#include <linux/mempolicy.h>
 #include <string.h>
 #include <sys/mman.h>
 
@@ -118,30 +117,4 @@ int batch_move(const struct batch_tools *tools)
     faults_unregister(tools->faults, (uintptr_t)tools->staging, STAGING_BYTES);
     clear_staging(tools);
     return goes_on;
-}
-
-static void prefer_node(const struct batch_tools *tools, int32_t node)
-{
-    enum { NODES = 64 };
-    if (!tools->chooses_nodes || node < 0 || node >= NODES) return;
-    uint64_t mask = (uint64_t)1 << node;
-    KERNEL(set_mempolicy, MPOL_PREFERRED, &mask, NODES + 1);
-}
-
-void batch_install(const struct batch_tools *tools)
-{
-    struct control *control = tools->control;
-    uint32_t index = control->installs_done % INSTALLS;
-    uint64_t address = control->install_addresses[index], bytes = (uint64_t)control->install_pages[index] * PAGE;
-    const char *images = control->installs_zeros[index] ? tools->zeros : control->install_images[index];
-    long done = 0;
-    prefer_node(tools, control->install_nodes[index]);
-    if (gate_enter(control)) {
-        done = faults_copy(tools->faults, address, (uintptr_t)images, bytes);
-        gate_leave(control);
-    }
-    control->install_pages[index] = done > 0 ? (uint32_t)(done / PAGE) : 0;
-    control->installs_done++;
-    /* Last, because the thread may take this CPU. */
-    if (done > 0) faults_wake(tools->faults, address, (uint64_t)done);
 }

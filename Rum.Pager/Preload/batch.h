@@ -1,6 +1,6 @@
 /*
- * Takes the pages of a batch away from the program, and installs others. Runs on the mover. A physical page that the
- * program has had is never written or reused, because a socket or a pipe may still refer to it.
+ * Takes the pages of a batch away from the program. Runs on the mover. A physical page that the program has had is
+ * never written or reused, because a socket or a pipe may still refer to it.
  */
 #ifndef RUM_PRELOAD_BATCH_H
 #define RUM_PRELOAD_BATCH_H
@@ -12,13 +12,11 @@ enum { PAGE_PENDING = PAGE_COPIED + 1 };
 
 struct batch_tools {
     struct control *control;
-    char *staging;     /* BATCH_PAGES of private memory */
-    const char *zeros; /* INSTALL_PAGES */
+    char *staging;         /* BATCH_PAGES of private memory */
     _Atomic uint64_t kept; /* a page that never leaves */
     int faults;
     int memory, pagemap; /* of /proc/self; negative after a change of user */
     int moves, filtered;
-    int chooses_nodes; /* the process has no NUMA policy of its own */
 };
 
 /* Moves the pending pages, except those that have to be copied. Returns 0 if it had to stop early. */
@@ -26,8 +24,5 @@ int batch_move(const struct batch_tools *tools);
 
 /* How many pages from the first on are neighbours with the same outcome. */
 uint32_t batch_run_at(const struct control *control, uint32_t first);
-
-/* Carries out the next install. The pager does what is left of it. */
-void batch_install(const struct batch_tools *tools);
 
 #endif

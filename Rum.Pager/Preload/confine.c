@@ -29,7 +29,6 @@ void confine_mover(void)
         ALLOW_CALL(mremap),
         ALLOW_CALL(munlock),
         ALLOW_CALL(munmap),
-        ALLOW_CALL(set_mempolicy),
         ALLOW_CALL(getpid),
         ALLOW_CALL(pread64),
         ALLOW_CALL(write),

@@ -73,16 +73,3 @@ long faults_move(int file, uint64_t to, uint64_t from, uint64_t bytes)
     long result = KERNEL(ioctl, file, IOCTL_MOVE, &move);
     return move.moved > 0 ? move.moved : result;
 }
-
-long faults_copy(int file, uint64_t to, uint64_t from, uint64_t bytes)
-{
-    struct uffdio_copy copy = {.dst = to, .src = from, .len = bytes, .mode = UFFDIO_COPY_MODE_DONTWAKE};
-    long result = KERNEL(ioctl, file, UFFDIO_COPY, &copy);
-    return copy.copy > 0 ? copy.copy : result;
-}
-
-void faults_wake(int file, uint64_t start, uint64_t bytes)
-{
-    struct uffdio_range range = {start, bytes};
-    KERNEL(ioctl, file, UFFDIO_WAKE, &range);
-}

@@ -17,10 +17,4 @@ long faults_protect(int file, uint64_t start, uint64_t bytes, int on);
 /* Returns the bytes that were moved, if there were any. */
 long faults_move(int file, uint64_t to, uint64_t from, uint64_t bytes);
 
-/* The same into new physical pages. */
-long faults_copy(int file, uint64_t to, uint64_t from, uint64_t bytes);
-
-/* Neither of them wakes the threads that wait for its pages. */
-void faults_wake(int file, uint64_t start, uint64_t bytes);
-
 #endif

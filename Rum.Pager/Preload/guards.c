@@ -36,18 +36,24 @@ static int has_paged_guards(long smaps)
 static long open_own(const char *path) { return KERNEL(openat, AT_FDCWD, path, O_RDONLY | O_CLOEXEC); }
 
 /* The page map shows a guard like a page in swap. */
-int guards_cover(uintptr_t start, size_t bytes)
+static int are_guards(long pagemap, uint64_t page, uint64_t end)
 {
     enum { ENTRIES = 64, SWAPPED_BIT = 62 };
-    uint64_t entries[ENTRIES] = {0}, page = start / PAGE, end = (start + bytes + PAGE - 1) / PAGE;
-    long pagemap = open_own("/proc/thread-self/pagemap");
-    for (int goes_on = 1; goes_on && page < end;) {
+    for (uint64_t entries[ENTRIES] = {0}; page < end; page += ENTRIES) {
         size_t count = end - page < ENTRIES ? end - page : ENTRIES, size = count * sizeof *entries;
-        goes_on = KERNEL(pread64, pagemap, entries, size, page * sizeof *entries) == (long)size;
-        for (size_t i = 0; goes_on && i < count; i++) page += goes_on = (int)(entries[i] >> SWAPPED_BIT & 1);
+        if (KERNEL(pread64, pagemap, entries, size, page * sizeof *entries) != (long)size) return 0;
+        for (size_t i = 0; i < count; i++)
+            if (!(entries[i] >> SWAPPED_BIT & 1)) return 0;
     }
+    return 1;
+}
+
+int guards_cover(uintptr_t start, size_t bytes)
+{
+    long pagemap = open_own("/proc/thread-self/pagemap");
+    int covered = are_guards(pagemap, start / PAGE, (start + bytes + PAGE - 1) / PAGE);
     KERNEL(close, pagemap);
-    return page == end;
+    return covered;
 }
 
 static int has_trace(void)

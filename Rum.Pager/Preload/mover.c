@@ -20,7 +20,7 @@
 #include "turns.h"
 #include "witness.h"
 
-enum { STACK_BYTES = 64 << 10, OWN_BYTES = STACK_BYTES + (BATCH_PAGES + INSTALL_PAGES) * PAGE };
+enum { STACK_BYTES = 64 << 10, OWN_BYTES = STACK_BYTES + BATCH_PAGES * PAGE };
 enum { JOIN_TRIES = 3, WAKES_PER_CHECK = 16 };
 enum { STOPPED, STARTING, RUNNING };
 
@@ -117,8 +117,6 @@ static const char *join(void)
     uint64_t flags = files[FILE_PAGEMAP] == -EACCES ? JOIN_NO_PAGEMAP : 0;
     if (flags != 0) files[FILE_PAGEMAP] = (int)KERNEL(dup, files[FILE_STATM]);
     tools.filtered = is_filtered();
-    int policy = 0;
-    tools.chooses_nodes = !tools.filtered && KERNEL(get_mempolicy, &policy) == 0 && policy == 0;
     for (int i = 0; i < FILES; i++)
         if (files[i] < 0 || (tools.memory < 0 && !tools.moves))
             return "/proc/self is not readable (as after a change of user), or the limit on open files is too low "
@@ -153,11 +151,6 @@ static int serve(struct control *control)
         if (control->batch == BATCH_ASKED) {
             witness_arm();
             if (!eviction_run(&tools, pager)) return 0;
-            continue;
-        }
-        if (control->installs_done != control->installs_begun) {
-            batch_install(&tools);
-            turns_report(pager, control);
             continue;
         }
         control->mover_sleeps = 1;
@@ -223,7 +216,6 @@ const char *mover_start(int socket, int evicted)
     /* A forked child starts no pager. Any other process may fork one on this stack while it joins. */
     if (socket >= 0) KERNEL(madvise, own, OWN_BYTES, MADV_DONTFORK);
     tools.staging = (char *)own + STACK_BYTES;
-    tools.zeros = tools.staging + (size_t)BATCH_PAGES * PAGE;
     pager = socket;
     owner = KERNEL(getpid, 0);
     inherits_remote = evicted;

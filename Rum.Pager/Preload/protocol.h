@@ -6,7 +6,7 @@
 #include <stddef.h>
 #include <stdint.h>
 
-enum { PROTOCOL_VERSION = 5, BATCH_PAGES = 128, INSTALLS = 4, INSTALL_PAGES = 64, REASON_BYTES = 1000 };
+enum { PROTOCOL_VERSION = 6, BATCH_PAGES = 128, REASON_BYTES = 1000 };
 
 /* Messages on the socket. JOIN carries the descriptors below; the pager replies to all but LOOK. */
 enum { MESSAGE_JOIN = 1, MESSAGE_FORK, MESSAGE_LOOK, MESSAGE_ROOM, MESSAGE_UNPAGED, MESSAGE_END };
@@ -70,7 +70,7 @@ struct control {
     uint64_t start, bytes;
     uint64_t addresses[BATCH_PAGES];
     uint8_t outcomes[BATCH_PAGES];
-    uint32_t moves; /* whether the kernel can move pages, without which the pager installs all of them itself */
+    uint32_t moves; /* whether the kernel can move pages */
     _Atomic uint32_t gate;
     _Atomic uint32_t pager_sleeps, mover_sleeps; /* whether it must be woken for finished or new work */
     _Atomic uint64_t landing; /* where mremap is taking a run; once it has, the pager reads despite the gate */
@@ -78,13 +78,7 @@ struct control {
     uint32_t doubtful_first, doubtful_end; /* a batch's last one, if the mappings may have changed just before it */
     _Atomic uint32_t io;
     _Atomic uint32_t checks_moves; /* the batch needs that answer before its moves; reset when it has come */
-    _Atomic uint32_t installs_begun, installs_done;
-    uint32_t install_pages[INSTALLS]; /* those to install, and then those that were */
-    uint64_t install_addresses[INSTALLS];
-    uint8_t installs_zeros[INSTALLS]; /* the install has no images */
-    int32_t install_nodes[INSTALLS];  /* the NUMA node for its pages, or -1 */
     _Alignas(4096) char pages[BATCH_PAGES][4096];
-    char install_images[INSTALLS][INSTALL_PAGES * 4096];
 };
 
 _Static_assert(offsetof(struct control, addresses) == 48 && offsetof(struct control, pages) == 4096, "JobProtocol.cs");

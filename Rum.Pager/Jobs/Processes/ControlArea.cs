@@ -12,19 +12,16 @@ namespace Rum.Pager.Jobs;
 /// </summary>
 internal sealed unsafe partial class ControlArea : IDisposable
 {
-    private const int InstallsAt = (ControlHeader.BatchPagesMax + 1) * Layout.PageSize,
-        InstallBytes = PageBlock.Pages * Layout.PageSize,
-        Bytes = InstallsAt + ControlHeader.InstallsMax * InstallBytes;
+    private const int Bytes = (ControlHeader.BatchPagesMax + 1) * Layout.PageSize;
 
     // About as long as a move takes.
     private const int GateTries = 400;
 
     private const int SyscallFutex = 202,
-        FutexWake = 1,
-        MadvRemove = 9;
+        FutexWake = 1;
 
     private readonly ControlHeader* _header;
-    private bool _hasOrders;
+    private bool _hasNewBatch;
 
     private ControlArea(ControlHeader* header)
     {
@@ -41,8 +38,7 @@ internal sealed unsafe partial class ControlArea : IDisposable
     internal ref long GrowthBytes => ref _header->Bytes;
 
     /// <summary>When a child joins: the text of its smaps, if it has copied that here.</summary>
-    internal ReadOnlySpan<byte> Smaps =>
-        new(ImageOf(0), (int)Math.Clamp(_header->Bytes, 0, InstallsAt - Layout.PageSize));
+    internal ReadOnlySpan<byte> Smaps => new(ImageOf(0), (int)Math.Clamp(_header->Bytes, 0, Bytes - Layout.PageSize));
 
     internal BatchState Batch => _header->Batch;
 
@@ -60,8 +56,6 @@ internal sealed unsafe partial class ControlArea : IDisposable
     internal uint Runs => _header->Runs;
 
     internal bool CanMove => _header->Moves != 0;
-
-    internal uint InstallsDone => _header->InstallsDone;
 
     /// <summary>Null unless the file is large enough and cannot shrink, which would crash the pager.</summary>
     internal static ControlArea? Map(int file)
@@ -96,35 +90,19 @@ internal sealed unsafe partial class ControlArea : IDisposable
             _header->Addresses[i] = pages[i] << Layout.PageShift;
         _header->BatchPages = (uint)pages.Length;
         _header->Batch = BatchState.Asked;
-        _hasOrders = true;
+        _hasNewBatch = true;
     }
 
-    internal void BeginInstall(uint number, long page, byte* images, int count, int node)
-    {
-        uint index = number % ControlHeader.InstallsMax;
-        byte* buffer = (byte*)_header + InstallsAt + index * InstallBytes;
-        if (images != null)
-            Buffer.MemoryCopy(images, buffer, InstallBytes, count << Layout.PageShift);
-        _header->InstallsZeros[index] = images == null;
-        _header->InstallNodes[index] = node;
-        _header->InstallAddresses[index] = page << Layout.PageShift;
-        _header->InstallPages[index] = (uint)count;
-        _header->InstallsBegun = number + 1;
-        _hasOrders = true;
-    }
-
-    /// <summary>Wakes the mover once for all batches and installs since the last call.</summary>
+    /// <summary>Wakes the mover if a batch has begun since the last call.</summary>
     internal void Submit()
     {
-        if (_hasOrders)
-            WakeMover();
-        _hasOrders = false;
+        if (!_hasNewBatch)
+            return;
+        _hasNewBatch = false;
+        Interlocked.Increment(ref _header->Bell);
+        if (Interlocked.Exchange(ref _header->MoverSleeps, 0) != 0)
+            Wake(&_header->Bell);
     }
-
-    internal uint InstalledBy(uint number) => _header->InstallPages[number % ControlHeader.InstallsMax];
-
-    /// <summary>No install may be under way.</summary>
-    internal void FreeInstallBuffers() => Madvise((nint)_header + InstallsAt, Bytes - InstallsAt, MadvRemove);
 
     /// <summary>Has the mover send a message when it next finishes something. A full barrier.</summary>
     internal void AskForReport() => Interlocked.Exchange(ref _header->PagerSleeps, 1);
@@ -172,13 +150,6 @@ internal sealed unsafe partial class ControlArea : IDisposable
     internal void EndBatch() => _header->Batch = BatchState.Idle;
 
     public void Dispose() => Munmap((nint)_header, Bytes);
-
-    private void WakeMover()
-    {
-        Interlocked.Increment(ref _header->Bell);
-        if (Interlocked.Exchange(ref _header->MoverSleeps, 0) != 0)
-            Wake(&_header->Bell);
-    }
 
     private static void Wake(uint* word) => futex(SyscallFutex, word, FutexWake, 1);
 

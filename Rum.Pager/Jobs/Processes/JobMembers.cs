@@ -63,10 +63,9 @@ internal sealed unsafe class JobMembers
     /// <summary>Whether no request and no message is known to wait.</summary>
     internal bool IsIdle => !_looks && !_processes.Exists(static process => process.Messages.IsReadable);
 
-    /// <summary>Whether a mover has finished a batch or an install, or waits for an answer.</summary>
+    /// <summary>Whether a mover has finished a batch, or waits for an answer.</summary>
     internal bool HasFinished =>
-        _engine.Evictor.HasFinished
-        || _processes.Exists(static process => process.Installs.HasFinished || process.AsksForPins);
+        _engine.Evictor.HasFinished || _processes.Exists(static process => process.AsksForPins);
 
     /// <inheritdoc cref="ControlArea.Submit"/>
     internal void Submit()

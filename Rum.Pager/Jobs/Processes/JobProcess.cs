@@ -50,7 +50,7 @@ internal sealed unsafe class JobProcess : IProcessMemory, IDisposable
             PagerNative.Close(PageMap);
             PageMap = ProcFile.Open($"/proc/{Id}/pagemap");
         }
-        (Copies, Installs) = (new(control, Faults, PageMap), new(control, engine.Room));
+        Copies = new(control, Faults, PageMap);
         WorkerInstalls = new(engine.Workers, new InstallTarget(Faults));
         _hashes = new(engine.Workers, engine.Hash, this);
         Pins = new(Id, Status.Descriptor, control.CanMove);
@@ -115,12 +115,10 @@ internal sealed unsafe class JobProcess : IProcessMemory, IDisposable
 
     internal PinCheck Pins { get; }
 
-    internal InstallQueue Installs { get; }
-
     internal WorkerInstalls WorkerInstalls { get; }
 
     /// <summary>Whether the mover or a worker has work whose results the page table lacks.</summary>
-    internal bool IsMoverBusy => Space.IsMoving || !Installs.IsEmpty || !WorkerInstalls.IsEmpty;
+    internal bool IsMoverBusy => Space.IsMoving || !WorkerInstalls.IsEmpty;
 
     /// <summary>Whether a worker may still use its descriptor or its control area.</summary>
     internal bool HasTasks => WorkerInstalls.IsPending || _hashes.IsPending;
@@ -133,7 +131,7 @@ internal sealed unsafe class JobProcess : IProcessMemory, IDisposable
 
     public bool HasMoved => Control.Batch == BatchState.Moved && !_hashes.IsPending;
 
-    public bool FillsBlocks => true;
+    public bool HasWorkers => WorkerInstalls.HasWorkers;
 
     /// <summary>Whether a batch waits because a signal has stopped the process, and with it the mover.</summary>
     internal bool IsStopped { get; private set; }
@@ -147,7 +145,6 @@ internal sealed unsafe class JobProcess : IProcessMemory, IDisposable
     /// <summary>Called ten times a second.</summary>
     internal void Check()
     {
-        Installs.Check();
         CheckStopped();
         SettleMoves();
         _checksInGate = Space.IsMoving && Control.IsMoverInGate && !IsStopped ? _checksInGate + 1 : 0;
@@ -193,20 +190,10 @@ internal sealed unsafe class JobProcess : IProcessMemory, IDisposable
 
     public bool TryBeginInstall(long page, byte* images, int count, int ticket)
     {
-        if (count < WorkerPool.PagesMin || Space.IsForking || Space.IsDraining || IsChanging)
+        if (count < WorkerPool.PagesMin || !HasWorkers || Space.IsForking || Space.IsDraining || IsChanging)
             return false;
-        // Relatives share most of their pages, so evicting frees too little to pay for the mover's buffers in each.
-        bool byMover = !Space.HasRelatives && Table.Local >= InstallQueue.ProcessPagesMin && Installs.Takes(count);
-        if (!byMover && !WorkerInstalls.HasWorkers)
-            return false;
-        if (images == null && GuardPages.CountUnguarded(PageMap, page, count) < count)
-            return false;
-        int node = Nodes?.NodeFor(page) ?? -1;
-        if (WorkerInstalls.TryBegin(page, images, count, ticket, node))
-            return true;
-        if (byMover)
-            Installs.Begin(page, images, count, ticket, node);
-        return byMover;
+        return (images != null || GuardPages.CountUnguarded(PageMap, page, count) == count)
+            && WorkerInstalls.TryBegin(page, images, count, ticket, Nodes?.NodeFor(page) ?? -1);
     }
 
     public int Install(long page, byte* images, int count)

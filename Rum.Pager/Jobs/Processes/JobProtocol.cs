@@ -67,19 +67,18 @@ internal enum IoKinds : uint
 [StructLayout(LayoutKind.Sequential)]
 internal struct JobMessage
 {
-    internal const uint CurrentVersion = 5;
+    internal const uint CurrentVersion = 6;
 
     internal uint Version;
     internal MessageKind Kind;
     internal ulong Argument;
 }
 
-/// <summary>The first page of struct control; the pages of a batch and of the installs follow it.</summary>
+/// <summary>The first page of struct control; the pages of a batch follow it.</summary>
 [StructLayout(LayoutKind.Sequential)]
 internal unsafe struct ControlHeader
 {
-    internal const int BatchPagesMax = IProcessMemory.BatchPagesMax,
-        InstallsMax = 4;
+    internal const int BatchPagesMax = IProcessMemory.BatchPagesMax;
     internal const uint GateMover = 1,
         GatePager = 2,
         GateClosed = 4,
@@ -106,10 +105,4 @@ internal unsafe struct ControlHeader
     internal uint DoubtfulEnd;
     internal volatile IoKinds Io;
     internal volatile uint ChecksMoves;
-    internal volatile uint InstallsBegun;
-    internal volatile uint InstallsDone;
-    internal fixed uint InstallPages[InstallsMax];
-    internal fixed long InstallAddresses[InstallsMax];
-    internal fixed bool InstallsZeros[InstallsMax];
-    internal fixed int InstallNodes[InstallsMax];
 }

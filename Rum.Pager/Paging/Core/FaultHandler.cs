@@ -181,8 +181,8 @@ internal sealed unsafe class FaultHandler(
         if (place == PagePlace.None && !space.IsForking)
             FillAhead(space, pages);
         counts.BroughtAhead += pages.Count;
-        // Another process fills new blocks itself, and is woken once for two of them.
-        _effort += place == PagePlace.None && space.Memory.FillsBlocks ? pages.Count / 4 : pages.Count;
+        // A worker fills new blocks, and is woken once for two of them.
+        _effort += place == PagePlace.None && space.Memory.HasWorkers ? pages.Count / 4 : pages.Count;
         if (space.Table.BlockOf(pages.First) is var block && block != null)
             policy.ScanReached(block, place == PagePlace.Remote ? pages.Count : 0);
         if (isAwaited)
@@ -311,12 +311,12 @@ internal sealed unsafe class FaultHandler(
         }
     }
 
-    // While pages are evicted, the pager is busy, so another process fills new blocks by itself.
+    // While pages are evicted, the pager is busy, so workers fill new blocks.
     private void FillAhead(AddressSpace space, PageSet pages)
     {
-        // Until then it takes every second block, so that two CPUs allocate pages.
+        // Until then they take every second block, so that two CPUs allocate pages.
         bool isOwnTurn = room.Free > 2 * evictor.Target && (pages.First & PageBlock.Pages) == 0;
-        if (!space.Memory.FillsBlocks || pages.Bits == 0 || isOwnTurn || reader.Channel is null)
+        if (!space.Memory.HasWorkers || pages.Bits == 0 || isOwnTurn || reader.Channel is null)
         {
             FillZeros(space, pages);
             return;

@@ -18,15 +18,15 @@ internal unsafe interface IProcessMemory
     /// <summary>Whether the outcomes of the batch are there.</summary>
     bool HasMoved { get; }
 
-    /// <summary>Whether the process can fill new blocks itself, by <see cref="TryBeginInstall"/>.</summary>
-    bool FillsBlocks => false;
+    /// <summary>Whether <see cref="TryBeginInstall"/> is worth trying.</summary>
+    bool HasWorkers => false;
 
     /// <summary>Maps frames at missing pages of one mapping, and wakes their threads. Returns how many.</summary>
     int Install(long page, byte* images, int count);
 
     /// <summary>
-    /// Has a worker or the process do that, if that is cheaper. <see cref="PageReader.EndInstall"/> gets the ticket
-    /// later, but before any change of the mappings that followed the install. Null images stand for zeros.
+    /// Has a worker do that, if that is cheaper. <see cref="PageReader.EndInstall"/> gets the ticket later, but
+    /// before any change of the mappings that followed the install. Null images stand for zeros.
     /// </summary>
     bool TryBeginInstall(long page, byte* images, int count, int ticket) => false;
 

@@ -6,13 +6,12 @@ namespace Rum.Pager.Paging;
 // Pages that have arrived.
 internal sealed unsafe partial class PageReader
 {
-    /// <summary>A process has installed so many pages at the front of a run. The pager installs the others.</summary>
+    /// <summary>A worker has installed so many pages at the front of a run. The pager installs the others.</summary>
     internal void EndInstall(int ticket, int installed)
     {
         (int index, int first, int count) = (ticket >> 16, (byte)(ticket >> 8), (byte)ticket);
         ref BlockFetch fetch = ref _fetches[index];
         fetch.Installing &= ~PageSet.Run(first, count);
-        // The process may report anything, and a wrong report must harm only itself.
         int current = 0;
         while (current < installed && IsCurrent(fetch, index, first + current))
             current++;

@@ -107,7 +107,7 @@ internal sealed unsafe class PagerCore : IDisposable
         {
             advanced = true;
             channel.Submit();
-            // New blocks need no answer, and go to their process together with the next batch.
+            // New blocks need no answer, and go to a worker at once.
             Reader.Advance(nowNs);
         }
 

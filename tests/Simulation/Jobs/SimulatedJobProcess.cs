@@ -22,8 +22,6 @@ internal sealed unsafe class SimulatedJobProcess : IProcessMemory, IInstallTarge
     private readonly JobEngine _engine;
     private readonly ulong?[] _memory;
     private readonly ulong[] _expected;
-    private readonly Queue<(long Page, nint Images, int Count, int Ticket)> _installs = [];
-    private readonly Queue<(int Ticket, int Pages)> _installed = [];
     private readonly BatchHashes _hashes;
     private Action? _change;
     private bool _isChangeRead;
@@ -50,11 +48,11 @@ internal sealed unsafe class SimulatedJobProcess : IProcessMemory, IInstallTarge
 
     public int Resident => _memory.Count(static value => value is not null);
 
-    public bool IsMoverBusy => Space.IsMoving || _installs.Count + _installed.Count > 0 || !WorkerInstalls.IsEmpty;
+    public bool IsMoverBusy => Space.IsMoving || !WorkerInstalls.IsEmpty;
 
     public bool HasMoved => _hasMoved && !_hashes.IsPending;
 
-    public bool FillsBlocks => true;
+    public bool HasWorkers => WorkerInstalls.HasWorkers;
 
     public WorkerInstalls WorkerInstalls { get; }
 
@@ -100,8 +98,6 @@ internal sealed unsafe class SimulatedJobProcess : IProcessMemory, IInstallTarge
     /// <summary>The pager reads the messages.</summary>
     public void Report(long nowNs)
     {
-        while (_installed.TryDequeue(out var done))
-            _engine.Core.Reader.EndInstall(done.Ticket, done.Pages);
         WorkerInstalls.Finish(_engine.Core.Reader);
         WorkerInstalls.Resume(closed: IsChanging && !LeavesGateOpen);
         Space.IsDraining = _isChangeRead = IsChanging && IsMoverBusy;
@@ -116,16 +112,6 @@ internal sealed unsafe class SimulatedJobProcess : IProcessMemory, IInstallTarge
     /// <summary>The mover runs. Some pages are pinned.</summary>
     public void Move(Random random)
     {
-        while (_installs.TryDequeue(out var run))
-        {
-            int count = random.Next(10) == 0 ? random.Next(run.Count) + 1 : run.Count;
-            int installed =
-                run.Images == 0
-                    ? ((IProcessMemory)this).FillZeros(run.Page, count)
-                    : Install(run.Page, (byte*)run.Images, count);
-            _installed.Enqueue((run.Ticket, Math.Max(installed, 0)));
-        }
-
         if (_batch is null)
             return;
         foreach ((int i, long page) in _batch.Index())
@@ -141,15 +127,8 @@ internal sealed unsafe class SimulatedJobProcess : IProcessMemory, IInstallTarge
         (_batch, _hasMoved) = (null, true);
     }
 
-    public bool TryBeginInstall(long page, byte* images, int count, int ticket)
-    {
-        if (!Space.IsDraining && WorkerInstalls.TryBegin(page, images, count, ticket, node: -1))
-            return true;
-        if (count < 4 || Space.IsDraining || _installs.Count == 4)
-            return false;
-        _installs.Enqueue((page, (nint)images, count, ticket));
-        return true;
-    }
+    public bool TryBeginInstall(long page, byte* images, int count, int ticket) =>
+        !Space.IsDraining && WorkerInstalls.TryBegin(page, images, count, ticket, node: -1);
 
     public int Install(long page, byte* images, int count)
     {

@@ -50,6 +50,7 @@ internal sealed unsafe class EvictionPolicy(BlockQueues queues, CacheRoom room)
     private const int LoopFaults = 8;
 
     private readonly ScanStay _scanStay = new(room);
+    private readonly PagePicker _picker = new();
     private int _looped,
         _loopFaults;
     private int _fruitlessTurns;
@@ -58,7 +59,6 @@ internal sealed unsafe class EvictionPolicy(BlockQueues queues, CacheRoom room)
     // A page that never left has tick 0.
     private int _tick = 2 * TicksPerCache;
     private int _probesInRow;
-    private uint _random = 1;
 
     /// <summary>What happens to a block.</summary>
     internal enum Turn
@@ -239,13 +239,9 @@ internal sealed unsafe class EvictionPolicy(BlockQueues queues, CacheRoom room)
             queues.MoveToMain(block);
     }
 
-    // At random, so that no pattern of access always meets or misses it.
     private long ChooseProbe(PageBlock* block, ulong cold)
     {
-        _random = _random * 1664525 + 1013904223;
-        int start = (int)(_random >> 26),
-            offset =
-                (start + BitOperations.TrailingZeroCount(BitOperations.RotateRight(cold, start))) % PageBlock.Pages;
+        int offset = _picker.Pick(cold);
         block->Probe = (byte)(offset + 1);
         return block->First + offset;
     }

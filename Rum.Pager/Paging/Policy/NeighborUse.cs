@@ -1,5 +1,3 @@
-using System.Numerics;
-
 namespace Rum.Pager.Paging;
 
 /// <summary>
@@ -23,24 +21,25 @@ internal sealed unsafe class NeighborUse
     private const int SampleWeight = 48,
         TickWeight = 16 * EvictionRegret.TicksPerCache;
 
-    private double _share = FirstShare;
+    private const double FactorMax = 8;
+
+    private readonly PagePicker _picker = new();
+    private double _share;
     private int _fetches;
-    private uint _random = 1;
+
+    internal NeighborUse() => SetShare(FirstShare);
 
     /// <summary>From -1, where neighbors are often fetched in vain, to 1, where nearly all are used.</summary>
-    internal double Eagerness => Math.Clamp((_share - Neutral) / (High - Neutral), -1, 1);
+    internal double Eagerness { get; private set; }
+
+    /// <summary>The same as a factor, which is 1 where eagerness is 0.</summary>
+    internal double Factor { get; private set; }
 
     /// <summary>Those of the pages of a block that are fetched for a fault on one of them.</summary>
     internal PageSet Sample(PageBlock* block, PageSet pages, long page)
     {
         if (block->Withheld == 0 && pages.Count >= PagesMin && ++_fetches >= SampleEvery)
-        {
-            (_fetches, _random) = (0, _random * 1664525 + 1013904223);
-            ulong others = pages.Bits & ~PageSet.Of(page).Bits;
-            for (long skipped = (_random >> 8) % (pages.Count - 1); skipped > 0; skipped--)
-                others &= others - 1;
-            block->Withheld = (byte)(BitOperations.TrailingZeroCount(others) + 1);
-        }
+            (_fetches, block->Withheld) = (0, (byte)(_picker.Pick(pages.Bits & ~PageSet.Of(page).Bits) + 1));
         return block->Withheld == 0 ? pages : pages with { Bits = pages.Bits & ~(1UL << (block->Withheld - 1)) };
     }
 
@@ -61,11 +60,18 @@ internal sealed unsafe class NeighborUse
             Judge(block, 0);
     }
 
-    internal void Tick() => _share += (Neutral - _share) / TickWeight;
+    internal void Tick() => SetShare(_share + (Neutral - _share) / TickWeight);
 
     private void Judge(PageBlock* block, int used)
     {
-        _share += (used - _share) / SampleWeight;
+        SetShare(_share + (used - _share) / SampleWeight);
         block->Withheld = 0;
+    }
+
+    private void SetShare(double share)
+    {
+        _share = share;
+        Eagerness = Math.Clamp((share - Neutral) / (High - Neutral), -1, 1);
+        Factor = Math.Pow(FactorMax, Eagerness);
     }
 }

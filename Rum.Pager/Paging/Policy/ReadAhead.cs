@@ -24,10 +24,9 @@ internal sealed unsafe class ReadAhead(EvictionPolicy policy, ScanTable scans, b
         ForgetFaults = 8192;
 
     // Refaults that the displaced pages would have had since the block's last fault: below the first number the order
-    // rises, and above the second it is reset. Eagerness multiplies or divides the first by up to the third.
+    // rises, and above the second it is reset. Eagerness scales the first.
     private const double NeutralDense = 0.05,
-        Sparse = 0.5,
-        DenseFactor = 8;
+        Sparse = 0.5;
 
     // A block that is mostly remote and faults again, not within one burst but before its earlier pages have left, is
     // returning to the working set. Its order rises twice as fast.
@@ -244,7 +243,7 @@ internal sealed unsafe class ReadAhead(EvictionPolicy policy, ScanTable scans, b
         double refaults = policy.Regret.RefaultChance * AgeOf(block) * remote;
         if (AgeOf(block) >= ForgetFaults || refaults > Sparse)
             return 0;
-        double dense = NeutralDense * Math.Pow(DenseFactor, policy.Neighbors.Eagerness);
+        double dense = NeutralDense * policy.Neighbors.Factor;
         bool returns =
             remote >= MostlyRemotePages
             && block->Resident != 0

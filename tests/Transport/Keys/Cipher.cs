@@ -32,13 +32,18 @@ internal sealed unsafe class Cipher : IDisposable
         (*bits, _ahead) = (Math.Min(*bits, path.Bits), path.Ahead);
     }
 
-    public static Cipher Aegis(byte[] secret, int lanes = 1)
+    public static void RequireAegis(int lanes)
     {
         // The CPU is asked, not the library, so that a wrong answer of the library fails the test.
         const int VaesBit = 1 << 9;
         bool hasWideAes = Avx2.IsSupported && Pclmulqdq.V256.IsSupported && (X86Base.CpuId(7, 0).Ecx & VaesBit) != 0;
         Assert.SkipUnless(lanes == 1 || hasWideAes, "This CPU has no VAES.");
         Assert.InRange(SealLibrary.rum_seal_vector_bits(), 128u * (uint)lanes, 512u);
+    }
+
+    public static Cipher Aegis(byte[] secret, int lanes = 1)
+    {
+        RequireAegis(lanes);
         var cipher = new Cipher(secret, (128, true));
         SealLibrary.rum_seal_use_aegis(cipher._key, (uint)lanes);
         return cipher;

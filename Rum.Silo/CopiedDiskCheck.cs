@@ -25,6 +25,14 @@ internal static class CopiedDiskCheck
     private static readonly TimeSpan InPlaceTimeout = TimeSpan.FromMilliseconds(250);
     private static readonly TimeSpan MovedTimeout = TimeSpan.FromSeconds(2);
 
+    /// <summary>What shows that another process has the directory's voter.</summary>
+    internal enum Evidence
+    {
+        None,
+        HeardLately,
+        Running,
+    }
+
     /// <summary>Blocks for a few seconds at most. Throws <see cref="SiloStartException"/>.</summary>
     public static void Run(CouncilStore store, SiloSettings settings)
     {
@@ -35,6 +43,17 @@ internal static class CopiedDiskCheck
                 + "running. To add a silo, start it with an empty data directory, its own --name and no --init. "
                 + "To move that silo, stop it first."
         );
+    }
+
+    /// <summary>What the leader's status says of a voter at another silo.</summary>
+    /// <param name="answers">Whether that silo's present incarnation has just answered this process.</param>
+    internal static Evidence Judge(SeatStatus voter, bool answers)
+    {
+        // A candidate is listed only with the incarnation that offered it. After a restart, the leader may not hear it
+        // for a second. A voter stays listed with its silo even if that returns without its disk.
+        if (!voter.Seat.Seated && answers)
+            return Evidence.Running;
+        return voter is { Decree: > 0, SilentMs: < AnsweringMs } ? Evidence.HeardLately : Evidence.None;
     }
 
     private static string? FindOriginal(CouncilStore store, SiloSettings settings)
@@ -61,11 +80,14 @@ internal static class CopiedDiskCheck
                 return null;
             // The original may have restarted or moved since the copy was made.
             using var council = new RemoteCouncil([.. running.Values.Select(UdpPeer.ToEndPoint)], timeout);
-            if (FindVoter(council, store.Seat, settings) is null)
-                return null;
-            // The leader may have heard this directory's previous process just before it exited.
-            Thread.Sleep(AnsweringMs);
-            return FindVoter(council, store.Seat, settings);
+            (Evidence evidence, string? address) = FindVoter(council, store.Seat, settings, running);
+            if (evidence == Evidence.HeardLately)
+            {
+                // The leader may have heard this directory's previous process just before it exited.
+                Thread.Sleep(AnsweringMs);
+                (evidence, address) = FindVoter(council, store.Seat, settings, running);
+            }
+            return evidence == Evidence.None ? null : address;
         }
         catch (IOException)
         {
@@ -89,11 +111,17 @@ internal static class CopiedDiskCheck
         return running;
     }
 
-    // The address of another process that answers the leader as this voter.
-    private static string? FindVoter(RemoteCouncil council, ulong seat, SiloSettings settings) =>
+    // The address of another silo that the leader lists with this voter.
+    private static (Evidence, string?) FindVoter(
+        RemoteCouncil council,
+        ulong seat,
+        SiloSettings settings,
+        Dictionary<ulong, PeerAddress> running
+    ) =>
         council.Ask(new Describe { WithDetails = false }, default) is StatusAnswer { Status: var status }
-        && status.Council.FirstOrDefault(it => it.Seat.Seat == seat) is { Decree: > 0, SilentMs: < AnsweringMs } voter
-        && status.Members.Any(it => it.Member.Id == voter.Seat.Silo && !IsHere(it.Member, settings))
-            ? voter.Seat.Endpoint
-            : null;
+        && status.Council.FirstOrDefault(it => it.Seat.Seat == seat) is { } voter
+        && status.Members.FirstOrDefault(it => it.Member.Id == voter.Seat.Silo) is { Member: var silo }
+        && !IsHere(silo, settings)
+            ? (Judge(voter, running.ContainsKey(silo.Incarnation.Value)), voter.Seat.Endpoint)
+            : default;
 }

@@ -139,7 +139,7 @@ fi
 count() { awk -v what="$1:" '/^Running tests from / { ended = 0 } /^Test run summary: / { ended = 1 } ended && $1 == what { all += $2 } END { print all + 0 }' "$2"; }
 
 run_part() {
-    dotnet test --test-modules "$@" --no-ansi --output Detailed --no-progress 2>&1
+    dotnet test --test-modules "$@" --no-ansi --output Detailed --no-progress --print-max-string-length 800 2>&1
     echo $? >> "artifacts/test/$module.code"
 }
 
@@ -178,10 +178,10 @@ failed=$((failed + $(count failed "$log")))
 skipped=$((skipped + $(count skipped "$log")))
 # "skipped NAME", then indented lines: where it is from, and the reason.
 awk '/^skipped /{ name = $2; next } name != "" && /^  from /{ next } name != "" && /^  /{ sub(/^ +/, ""); print name ": " $0 } { name = "" }' "$log" >> "$skips"
-# "failed NAME (time)", or the exit code of tests that didn't end by themselves; then indented lines. Of ten failures six lines each, of 200 characters.
+# "failed NAME (time)", or the exit code of tests that didn't end by themselves; then indented lines. Of ten failures six lines each, of 1,000 characters.
 awk '/^   \.\.\. / || /^  from / { next }
     /^failed / || (/^Exit code: / && $3 != 2) { lines = 0; if (++n <= 10) print substr(/^E/ ? last ": " $0 : substr($0, 8), 1, 200); next }
-    n > 0 && lines >= 0 && /^  / { if (n <= 10 && ++lines <= 6) print substr($0, 1, 200); next }
+    n > 0 && lines >= 0 && /^  / { if (n <= 10 && ++lines <= 6) print substr($0, 1, 1000); next }
     { lines = -1; last = $0 }
     END { if (n > 10) print "and " n - 10 " more: " FILENAME }' "$log" >> "$failures"
 # Tests that passed may have crashed a program on purpose. A fixture's process belongs to no single test.

@@ -39,17 +39,18 @@ public sealed class CopiedSiloTests
         await StartAsync(cluster, silos);
         await AllVoteAsync(cluster, silos);
         Directory.CreateDirectory(cluster.DataOf(copy));
-        foreach (string file in (string[])["checkpoint", "log"])
-            File.Copy(Path.Combine(cluster.DataOf(original), file), Path.Combine(cluster.DataOf(copy), file));
+        // As a disk snapshot would, this takes both files at one moment.
+        using (cluster.Silo(original).Stall())
+        {
+            foreach (string file in (string[])["checkpoint", "log"])
+                File.Copy(Path.Combine(cluster.DataOf(original), file), Path.Combine(cluster.DataOf(copy), file));
+        }
         if (restarts)
             await cluster.RestartAsync(original, "--name", $"s{original}");
 
         cluster.Start(copy, "--name", name);
         Assert.Equal(1, await cluster.Silo(copy).ExitAsync());
-        Assert.Contains(
-            $"of the silo at {cluster.Address(original)}, which is still running",
-            cluster.Silo(copy).Errors
-        );
+        await cluster.Silo(copy).SaysAsync($"of the silo at {cluster.Address(original)}, which is still running");
         await AllVoteAsync(cluster, silos);
 
         // As a pod returns: with its name and disk, at a new address.

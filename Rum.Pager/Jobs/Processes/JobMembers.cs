@@ -78,7 +78,7 @@ internal sealed unsafe class JobMembers
     internal bool PrepareWait()
     {
         foreach (JobProcess process in _processes)
-            if (process.IsMoverBusy)
+            if (process.Space.IsMoving)
                 process.Control.AskForReport();
         return !HasFinished;
     }

@@ -118,7 +118,7 @@ internal sealed unsafe class JobProcess : IProcessMemory, IDisposable
     internal WorkerInstalls WorkerInstalls { get; }
 
     /// <summary>Whether the mover or a worker has work whose results the page table lacks.</summary>
-    internal bool IsMoverBusy => Space.IsMoving || !WorkerInstalls.IsEmpty;
+    internal bool HasWorkOut => Space.IsMoving || !WorkerInstalls.IsEmpty;
 
     /// <summary>Whether a worker may still use its descriptor or its control area.</summary>
     internal bool HasTasks => WorkerInstalls.IsPending || _hashes.IsPending;
@@ -185,8 +185,8 @@ internal sealed unsafe class JobProcess : IProcessMemory, IDisposable
             _ = PagerNative.Kill(id, signal);
     }
 
-    /// <summary>Whether the mover is idle. If not, it gets no more work until it has been.</summary>
-    internal bool TryDrain() => !(Space.IsDraining = IsMoverBusy || IsChanging);
+    /// <summary>Whether no work is out. If some is, the process gets no more until it has returned.</summary>
+    internal bool TryDrain() => !(Space.IsDraining = HasWorkOut || IsChanging);
 
     public bool TryBeginInstall(long page, byte* images, int count, int ticket)
     {

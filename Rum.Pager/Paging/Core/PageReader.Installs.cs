@@ -1,4 +1,5 @@
 using System.Numerics;
+using Rum.Core;
 using Rum.Pager.Linux;
 
 namespace Rum.Pager.Paging;
@@ -12,10 +13,10 @@ internal sealed unsafe partial class PageReader
         (int index, int first, int count) = (ticket >> 16, (byte)(ticket >> 8), (byte)ticket);
         ref BlockFetch fetch = ref _fetches[index];
         fetch.Installing &= ~PageSet.Run(first, count);
-        int current = 0;
-        while (current < installed && IsCurrent(fetch, index, first + current))
-            current++;
-        Installed(ref fetch, first, current);
+        // The table follows changes of the mappings only while no worker has a run.
+        for (int i = first; i < first + installed; i++)
+            Invariant.Check(IsCurrent(fetch, index, i));
+        Installed(ref fetch, first, installed);
         _fetches.MakeDue(index);
     }
 

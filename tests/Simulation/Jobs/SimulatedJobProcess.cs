@@ -19,6 +19,7 @@ internal sealed unsafe class SimulatedJobProcess : IProcessMemory, IInstallTarge
     private readonly PageOutcome[] _outcomes = new PageOutcome[IProcessMemory.BatchPagesMax];
     private readonly HashSet<long> _awaited = [];
     private readonly Queue<long> _faults = [];
+    private readonly Random _stops = new(1);
     private readonly JobEngine _engine;
     private readonly ulong?[] _memory;
     private readonly ulong[] _expected;
@@ -48,7 +49,7 @@ internal sealed unsafe class SimulatedJobProcess : IProcessMemory, IInstallTarge
 
     public int Resident => _memory.Count(static value => value is not null);
 
-    public bool IsMoverBusy => Space.IsMoving || !WorkerInstalls.IsEmpty;
+    public bool HasWorkOut => Space.IsMoving || !WorkerInstalls.IsEmpty;
 
     public bool HasMoved => _hasMoved && !_hashes.IsPending;
 
@@ -100,7 +101,7 @@ internal sealed unsafe class SimulatedJobProcess : IProcessMemory, IInstallTarge
     {
         WorkerInstalls.Finish(_engine.Core.Reader);
         WorkerInstalls.Resume(closed: IsChanging && !LeavesGateOpen);
-        Space.IsDraining = _isChangeRead = IsChanging && IsMoverBusy;
+        Space.IsDraining = _isChangeRead = IsChanging && HasWorkOut;
         if (Space.IsDraining)
             return;
         while (_faults.TryDequeue(out long page))
@@ -132,13 +133,17 @@ internal sealed unsafe class SimulatedJobProcess : IProcessMemory, IInstallTarge
 
     public int Install(long page, byte* images, int count)
     {
-        int installed = IsChanging ? -PagerNative.Eagain : InstallQuietly(page, images, count, node: -1);
+        int installed = IsChanging ? -PagerNative.Eagain : Copy(page, images, count);
         Wake(page, installed);
         return installed;
     }
 
+    // The kernel may stop a worker anywhere, for example when it is short of memory.
+    public int InstallQuietly(long page, byte* images, int count, int node) =>
+        Copy(page, images, _stops.Next(10) == 0 ? _stops.Next(count) + 1 : count);
+
     // The kernel refuses only until the change has been read.
-    public int InstallQuietly(long page, byte* images, int count, int node)
+    private int Copy(long page, byte* images, int count)
     {
         if (IsChanging && !_isChangeRead)
             return -PagerNative.Eagain;

@@ -38,6 +38,7 @@ internal sealed class HandshakeResponder(IDriver driver, SealPolicy policy, KeyT
     private KeyFeatures Supported =>
         (SealLibrary.rum_seal_vector_bits() != 0 ? KeyFeatures.Aegis : 0)
         | (SealLibrary.rum_seal_vector_bits() >= 256 ? KeyFeatures.AegisX2 : 0)
+        | (SealLibrary.rum_seal_vector_bits() >= 512 ? KeyFeatures.AegisX4 : 0)
         | (driver.Traits.CarriesPieces ? KeyFeatures.Pieces : 0);
 
     /// <summary>

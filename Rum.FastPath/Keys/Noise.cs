@@ -45,7 +45,7 @@ internal sealed unsafe class Noise : IDisposable
         start.Hash.CopyTo(Hash);
     }
 
-    /// <summary>The cipher of the frames to come: 0 for AES-256-GCM, 1 for AEGIS-256, 2 for AEGIS-256X2.</summary>
+    /// <summary>The cipher of the frames to come: 0 for AES-256-GCM, or AEGIS-256 with 1, 2 or 4 lanes.</summary>
     public uint AegisLanes { get; private set; }
 
     private Span<byte> Chain => new(_memory, KeySize);
@@ -72,12 +72,12 @@ internal sealed unsafe class Noise : IDisposable
     /// <summary>Between the two messages, so that the second one authenticates the choice.</summary>
     public void ChooseCipher(KeyFeatures agreed)
     {
-        AegisLanes =
-            agreed.HasFlag(KeyFeatures.AegisX2) ? 2u
-            : agreed.HasFlag(KeyFeatures.Aegis) ? 1u
-            : 0;
-        if (AegisLanes > 0)
-            MixHash(AegisLanes == 2 ? "AEGIS-256X2"u8 : "AEGIS-256"u8);
+        if (agreed.HasFlag(KeyFeatures.AegisX4))
+            UseAegis(4, "AEGIS-256X4"u8);
+        else if (agreed.HasFlag(KeyFeatures.AegisX2))
+            UseAegis(2, "AEGIS-256X2"u8);
+        else if (agreed.HasFlag(KeyFeatures.Aegis))
+            UseAegis(1, "AEGIS-256"u8);
     }
 
     /// <summary>Who answers: writes the second message. False: the other side's point is none to agree with.</summary>
@@ -186,6 +186,12 @@ internal sealed unsafe class Noise : IDisposable
         }
         SetKey(key);
         return true;
+    }
+
+    private void UseAegis(uint lanes, ReadOnlySpan<byte> name)
+    {
+        AegisLanes = lanes;
+        MixHash(name);
     }
 
     private void MixHash(ReadOnlySpan<byte> data)

@@ -16,6 +16,9 @@ internal enum KeyFeatures : ulong
 
     /// <summary>AEGIS-256X2 instead of either cipher.</summary>
     AegisX2 = 4,
+
+    /// <summary>AEGIS-256X4 instead of any other cipher.</summary>
+    AegisX4 = 8,
 }
 
 /// <summary>A message of a handshake, a notice or a refusal.</summary>

@@ -1,6 +1,6 @@
 /*
- * AEGIS-256 and AEGIS-256X2 (RFC 10032) with a tag of 128 bits. aegis.c and aegis_x2.c define a vector with a block for
- * each lane, and include this. Neither a branch nor an address depends on a secret.
+ * AEGIS-256, AEGIS-256X2 and AEGIS-256X4 (RFC 10032) with a tag of 128 bits. The file of each defines a vector with a
+ * block for each lane, and includes this. Neither a branch nor an address depends on a secret.
  */
 #include <string.h>
 
@@ -56,9 +56,11 @@ TARGET INLINE __m128i run(const __m128i key[2], __m128i nonce, const uint8_t *be
 {
     vector state[WORDS], tags = {0};
     size_t at = 0;
+    /* A silo's page is in no cache, and can arrive while the state is set up. */
+    for (size_t line = 0; line < bytes && line < AHEAD; line += LINE) __builtin_prefetch(from + line);
     start(state, key, nonce);
     for (; beside_bytes - at >= VECTOR; at += VECTOR) update(state, *(const unaligned *)(beside + at));
-    /* A frame's header ends with half a vector, and padding that through memory would stall the load. */
+    /* With two lanes, a frame's header ends with one block, and padding that in memory would stall the load. */
     if (beside_bytes - at == BLOCK) update(state, widened(load(beside + at)));
     else if (at < beside_bytes) update(state, load_padded(beside + at, beside_bytes - at));
     for (at = 0; bytes - at >= LINE; at += LINE) {

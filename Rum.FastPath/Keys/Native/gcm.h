@@ -83,7 +83,7 @@ typedef __m128i aegis_pass(const __m128i key[2], __m128i nonce, const void *besi
 gcm_pass gcm_seal_128, gcm_open_128, gcm_seal_256, gcm_open_256, gcm_seal_512, gcm_open_512;
 gcm_keystream gcm_keystream_128, gcm_keystream_256, gcm_keystream_512;
 gcm_apply gcm_apply_128, gcm_apply_256, gcm_apply_512;
-aegis_pass aegis_run, aegis_x2_run;
+aegis_pass aegis_run, aegis_x2_run, aegis_x4_run;
 
 #pragma GCC visibility pop
 

@@ -1,7 +1,5 @@
 /* The bulk of AES-256-GCM with AVX-512. */
-#include "gcm.h"
-
-#define WIDE __attribute__((target("avx512f,avx512dq,avx512vl,avx512bw,vaes,vpclmulqdq,aes,pclmul,sse4.1")))
+#include "vector512.h"
 
 enum { VECTOR = 4 * BLOCK, VECTORS = SIXTEEN / VECTOR, XOR_OF_THREE = 0x96 };
 
@@ -10,24 +8,18 @@ struct powers {
     __m512i whole[VECTORS], halves[VECTORS];
 };
 
-WIDE INLINE __m512i reversed_four(__m512i blocks)
+TARGET INLINE __m512i reversed_four(__m512i blocks)
 {
     return _mm512_shuffle_epi8(blocks, _mm512_broadcast_i32x4(_mm_set_epi64x(0x0001020304050607, 0x08090A0B0C0D0E0F)));
 }
 
-WIDE INLINE __m512i sum_of_halves(__m512i blocks) { return blocks ^ _mm512_shuffle_epi32(blocks, 0x4E); }
-
-WIDE INLINE __m128i folded(__m512i four)
-{
-    __m256i two = _mm512_castsi512_si256(four) ^ _mm512_extracti64x4_epi64(four, 1);
-    return _mm256_castsi256_si128(two) ^ _mm256_extracti128_si256(two, 1);
-}
+TARGET INLINE __m512i sum_of_halves(__m512i blocks) { return blocks ^ _mm512_shuffle_epi32(blocks, 0x4E); }
 
 /*
  * Each of the four lanes has a sum of its own, so that nothing crosses lanes between groups: until the last group all
  * take the power of the first lane, and that group gives each lane what it still lacks.
  */
-WIDE INLINE struct powers powers_of(const struct rum_seal_key *key, int last)
+TARGET INLINE struct powers powers_of(const struct rum_seal_key *key, int last)
 {
     struct powers h;
     UNROLLED for (int i = 0; i < VECTORS; i++) {
@@ -38,14 +30,14 @@ WIDE INLINE struct powers powers_of(const struct rum_seal_key *key, int last)
 }
 
 /* Four counter blocks, reversed so that they can be counted up. */
-WIDE INLINE __m512i counters_from(__m128i first, uint32_t number)
+TARGET INLINE __m512i counters_from(__m128i first, uint32_t number)
 {
     return _mm512_add_epi32(_mm512_broadcast_i32x4(_mm_insert_epi32(reversed(first), (int)number, 0)),
                             _mm512_setr_epi64(0, 0, 1, 0, 2, 0, 3, 0));
 }
 
 /* Half of what reduce() does, in each lane: divides `lower` by x^64 and adds it to `upper`. */
-WIDE INLINE __m512i carried(__m512i lower, __m512i upper)
+TARGET INLINE __m512i carried(__m512i lower, __m512i upper)
 {
     const __m512i polynomial = _mm512_set1_epi64((long long)0xC200000000000000ull);
     return _mm512_ternarylogic_epi64(upper, _mm512_shuffle_epi32(lower, 0x4E),
@@ -53,7 +45,7 @@ WIDE INLINE __m512i carried(__m512i lower, __m512i upper)
 }
 
 /* By Karatsuba's three products. The first vector waits for the sums before, so it comes last. */
-WIDE INLINE __m512i hash_group(const struct powers *h, const __m512i *ciphertext, __m512i sums)
+TARGET INLINE __m512i hash_group(const struct powers *h, const __m512i *ciphertext, __m512i sums)
 {
     __m512i low = {0}, cross = {0}, high = {0};
     UNROLLED for (int i = VECTORS - 1; i >= 0; i--) {
@@ -66,14 +58,14 @@ WIDE INLINE __m512i hash_group(const struct powers *h, const __m512i *ciphertext
     return carried(carried(low, _mm512_ternarylogic_epi64(cross, low, high, XOR_OF_THREE)), high);
 }
 
-WIDE INLINE __m128i hash_last_group(const struct rum_seal_key *key, const __m512i *ciphertext, __m512i sums)
+TARGET INLINE __m128i hash_last_group(const struct rum_seal_key *key, const __m512i *ciphertext, __m512i sums)
 {
     const struct powers h = powers_of(key, 1);
     return folded(hash_group(&h, ciphertext, sums));
 }
 
 /* The keystream of the next group. */
-WIDE INLINE void encrypt_group(const struct rum_seal_key *key, __m512i *counters, __m512i *block)
+TARGET INLINE void encrypt_group(const struct rum_seal_key *key, __m512i *counters, __m512i *block)
 {
     UNROLLED for (int i = 0; i < VECTORS; i++) {
         block[i] = reversed_four(*counters) ^ _mm512_broadcast_i32x4(key->round[0]);
@@ -87,7 +79,7 @@ WIDE INLINE void encrypt_group(const struct rum_seal_key *key, __m512i *counters
 }
 
 /* Adds a group's keystream to its text, and leaves the ciphertext in its place. */
-WIDE INLINE void apply_group(__m512i *block, const uint8_t *from, uint8_t *to, int opens)
+TARGET INLINE void apply_group(__m512i *block, const uint8_t *from, uint8_t *to, int opens)
 {
     UNROLLED for (int i = 0; i < VECTORS; i++) {
         __m512i in = _mm512_loadu_si512(from + i * VECTOR), out = in ^ block[i];
@@ -97,7 +89,7 @@ WIDE INLINE void apply_group(__m512i *block, const uint8_t *from, uint8_t *to, i
 }
 
 /* The hash is one group behind, so that it waits for none of the rounds beside it. */
-WIDE INLINE size_t pass(const struct rum_seal_key *key, __m128i first, uint32_t number, __m128i *total,
+TARGET INLINE size_t pass(const struct rum_seal_key *key, __m128i first, uint32_t number, __m128i *total,
                         const uint8_t *from, uint8_t *to, size_t bytes, int opens)
 {
     const struct powers h = powers_of(key, 0);
@@ -116,19 +108,19 @@ WIDE INLINE size_t pass(const struct rum_seal_key *key, __m128i first, uint32_t 
     return done;
 }
 
-WIDE size_t gcm_seal_512(const struct rum_seal_key *key, __m128i first, uint32_t number, __m128i *sum,
+TARGET size_t gcm_seal_512(const struct rum_seal_key *key, __m128i first, uint32_t number, __m128i *sum,
                          const uint8_t *from, uint8_t *to, size_t bytes)
 {
     return pass(key, first, number, sum, from, to, bytes, 0);
 }
 
-WIDE size_t gcm_open_512(const struct rum_seal_key *key, __m128i first, uint32_t number, __m128i *sum,
+TARGET size_t gcm_open_512(const struct rum_seal_key *key, __m128i first, uint32_t number, __m128i *sum,
                          const uint8_t *from, uint8_t *to, size_t bytes)
 {
     return pass(key, first, number, sum, from, to, bytes, 1);
 }
 
-WIDE void gcm_keystream_512(const struct rum_seal_key *key, __m128i first, uint32_t number, uint8_t *to, size_t bytes)
+TARGET void gcm_keystream_512(const struct rum_seal_key *key, __m128i first, uint32_t number, uint8_t *to, size_t bytes)
 {
     __m512i counters = counters_from(first, number), block[VECTORS];
     for (size_t done = 0; done < bytes; done += SIXTEEN) {
@@ -137,7 +129,7 @@ WIDE void gcm_keystream_512(const struct rum_seal_key *key, __m128i first, uint3
     }
 }
 
-WIDE INLINE __m128i apply(const struct rum_seal_key *key, const uint8_t *keystream, __m128i sum, const uint8_t *from,
+TARGET INLINE __m128i apply(const struct rum_seal_key *key, const uint8_t *keystream, __m128i sum, const uint8_t *from,
                           uint8_t *to, size_t bytes, int opens)
 {
     const struct powers h = powers_of(key, 0);
@@ -152,7 +144,7 @@ WIDE INLINE __m128i apply(const struct rum_seal_key *key, const uint8_t *keystre
     return sum;
 }
 
-WIDE __m128i gcm_apply_512(const struct rum_seal_key *key, const uint8_t *keystream, __m128i sum, const uint8_t *from,
+TARGET __m128i gcm_apply_512(const struct rum_seal_key *key, const uint8_t *keystream, __m128i sum, const uint8_t *from,
                            uint8_t *to, size_t bytes, int opens)
 {
     return opens ? apply(key, keystream, sum, from, to, bytes, 1) : apply(key, keystream, sum, from, to, bytes, 0);

@@ -177,7 +177,7 @@ NARROW INLINE __m128i run(const struct rum_seal_key *key, const uint8_t nonce[12
                           const void *keystream, int opens)
 {
     if (key->aegis_lanes != 0) {
-        aegis_pass *aegis = key->aegis_lanes == 2 ? aegis_x2_run : aegis_run;
+        aegis_pass *aegis = key->aegis_lanes == 4 ? aegis_x4_run : key->aegis_lanes == 2 ? aegis_x2_run : aegis_run;
         return aegis(key->round, nonce_block(nonce), beside, beside_bytes, from, to, bytes, opens);
     }
     __m128i first = nonce_block(nonce), mask = encrypt(key, counter(first, 1));

@@ -22,8 +22,8 @@ void rum_seal_prepare(struct rum_seal_key *key, const uint8_t secret[32]);
 unsigned rum_seal_vector_bits(void);
 
 /*
- * Makes a prepared key that is still unused one for AEGIS-256 (1 lane), AEGIS-256X2 (2) or AES-256-GCM (0). Each lane
- * needs 128 vector bits.
+ * Makes a prepared key that is still unused one for AEGIS-256 with 1, 2 or 4 lanes, or for AES-256-GCM with 0. Each
+ * lane needs 128 vector bits.
  */
 void rum_seal_use_aegis(struct rum_seal_key *key, unsigned lanes);
 

@@ -8,14 +8,7 @@ public sealed class AegisTests
 {
     private static readonly int[] Lengths = [.. Enumerable.Range(0, 300), 4096];
 
-    private static readonly KeyFeatures[] Choices =
-    [
-        KeyFeatures.Pieces,
-        KeyFeatures.Aegis,
-        KeyFeatures.Aegis | KeyFeatures.AegisX2,
-    ];
-
-    public static MatrixTheoryData<int, int> PairsOfChoices => new([0, 1, 2], [0, 1, 2]);
+    public static MatrixTheoryData<int, int> PairsOfChoices => new([0, 1, 2, 4], [0, 1, 2, 4]);
 
     [Theory]
     [InlineData(16, "754fc3d8c973246dcc6d741412a4b236" + "3fe91994768b332ed7f570a19ec5896e")]
@@ -29,19 +22,25 @@ public sealed class AegisTests
 
     // RUM's nonces are shorter than that of these vectors.
     [Theory]
-    [InlineData(0, 0, "62cdbab084c83dacdb945bb446f049c8")]
-    [InlineData(8, 120, "1cba3b8f25910b42" + "635d391828520bf1512763f0c8f5cdbd")]
-    public void The_model_gives_the_vectors_of_RFC_10032_for_two_lanes(int besideBytes, int bytes, string end)
+    [InlineData(2, 0, 0, "62cdbab084c83dacdb945bb446f049c8")]
+    [InlineData(2, 8, 120, "1cba3b8f25910b42" + "635d391828520bf1512763f0c8f5cdbd")]
+    [InlineData(4, 0, 0, "3b7fee6cee7bf17888ad11ed2397beb4")]
+    [InlineData(4, 8, 120, "dd656465fed61f09" + "b63b611b13975e2f3dc3cb6c2397bfcd")]
+    public void The_model_gives_the_vectors_of_RFC_10032(int lanes, int besideBytes, int bytes, string end)
     {
         byte[] counted = [.. Enumerable.Range(0, 48).Select(static i => (byte)i)],
             beside = [.. Enumerable.Range(0, besideBytes).Select(static i => (byte)(1 + (i % 4)))],
             text = [.. Enumerable.Range(0, bytes).Select(static i => (byte)(4 + (i % 4)))];
-        Assert.EndsWith(end, Convert.ToHexStringLower(AegisModel.Seal(2, counted[..32], counted[16..], beside, text)));
+        Assert.EndsWith(
+            end,
+            Convert.ToHexStringLower(AegisModel.Seal(lanes, counted[..32], counted[16..], beside, text))
+        );
     }
 
     [Theory]
     [InlineData(1)]
     [InlineData(2)]
+    [InlineData(4)]
     public void It_encrypts_random_inputs_as_the_model_does(int lanes)
     {
         var random = new Random(lanes);
@@ -56,11 +55,12 @@ public sealed class AegisTests
         byte[] Some(int count) => [.. Enumerable.Range(0, count).Select(_ => (byte)random.Next())];
     }
 
-    // The first digest is of libsodium's crypto_aead_aegis256, where the halves of the tag add up to ours. The second
-    // is of the specification's reference implementation.
+    // The first digest is of libsodium's crypto_aead_aegis256, where the halves of the tag add up to ours. The others
+    // are of the specification's reference implementation.
     [Theory]
     [InlineData(1, "6ec4650819ff7e2ff295bb987f08b3165d75c9015ceaece45336b72d33888a46")]
     [InlineData(2, "a51fb70372394da39f75d2b21a41ed5aec78d7ef78827bba91d363e11146786b")]
+    [InlineData(4, "1ac4da27291f741780939c03b66e6425cb6c041b11c49a1960ef8f90e6653770")]
     public void It_encrypts_each_length_as_another_implementation_does(int lanes, string digest)
     {
         using var all = IncrementalHash.CreateHash(HashAlgorithmName.SHA256);
@@ -76,6 +76,7 @@ public sealed class AegisTests
     [Theory]
     [InlineData(1)]
     [InlineData(2)]
+    [InlineData(4)]
     public void It_decrypts_each_length_and_refuses_a_changed_bit(int lanes)
     {
         var random = new Random(1);
@@ -104,8 +105,8 @@ public sealed class AegisTests
         byte[] message = new byte[Noise.Overhead];
         initiator.WriteFirst(Bytes(32, 1), [], message);
         Assert.True(responder.ReadFirst(message, []));
-        responder.ChooseCipher(Choices[responderUses]);
-        initiator.ChooseCipher(Choices[initiatorUses]);
+        responder.ChooseCipher(Cipher.UpTo(responderUses) | KeyFeatures.Pieces);
+        initiator.ChooseCipher(Cipher.UpTo(initiatorUses));
         Assert.Equal(initiatorUses, (int)initiator.AegisLanes);
         Assert.True(responder.WriteSecond(Bytes(32, 2), [], message));
         Assert.Equal(initiatorUses == responderUses, initiator.ReadSecond(message, []));

@@ -1,4 +1,5 @@
 using System.Runtime.Intrinsics.X86;
+using Rum.FastPath.Frames;
 using Rum.FastPath.Keys;
 
 namespace Rum.Transport.Tests.Keys;
@@ -32,12 +33,20 @@ internal sealed unsafe class Cipher : IDisposable
         (*bits, _ahead) = (Math.Min(*bits, path.Bits), path.Ahead);
     }
 
+    /// <summary>All kinds of AEGIS with at most so many lanes.</summary>
+    public static KeyFeatures UpTo(int lanes) =>
+        (lanes >= 1 ? KeyFeatures.Aegis : 0)
+        | (lanes >= 2 ? KeyFeatures.AegisX2 : 0)
+        | (lanes >= 4 ? KeyFeatures.AegisX4 : 0);
+
     public static void RequireAegis(int lanes)
     {
         // The CPU is asked, not the library, so that a wrong answer of the library fails the test.
-        const int VaesBit = 1 << 9;
+        const int VaesBit = 1 << 9,
+            Avx512Bit = 1 << 16;
         bool hasWideAes = Avx2.IsSupported && Pclmulqdq.V256.IsSupported && (X86Base.CpuId(7, 0).Ecx & VaesBit) != 0;
         Assert.SkipUnless(lanes == 1 || hasWideAes, "This CPU has no VAES.");
+        Assert.SkipUnless(lanes < 4 || (X86Base.CpuId(7, 0).Ebx & Avx512Bit) != 0, "This CPU has no AVX-512.");
         Assert.InRange(SealLibrary.rum_seal_vector_bits(), 128u * (uint)lanes, 512u);
     }
 

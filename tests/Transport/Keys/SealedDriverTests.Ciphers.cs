@@ -10,12 +10,11 @@ public sealed unsafe partial class SealedDriverTests
     [InlineData(0)]
     [InlineData(1)]
     [InlineData(2)]
+    [InlineData(4)]
     public void A_silo_accepts_the_ciphers_that_a_program_offers(int aegisLanes)
     {
         Cipher.RequireAegis(Math.Max(aegisLanes, 1));
-        KeyFeatures offered =
-            (aegisLanes > 0 ? KeyFeatures.Aegis : KeyFeatures.None)
-            | (aegisLanes > 1 ? KeyFeatures.AegisX2 : KeyFeatures.None);
+        KeyFeatures offered = Cipher.UpTo(aegisLanes);
         SimulatedDriver wire = _network.CreateEndpoint();
         using var program = new SealedDriver(
             wire,

@@ -78,10 +78,10 @@ public sealed class AegisUdpConformance : DatagramConformance
         ((UdpPair)((SealedPair)pair).Plain).Inject(length);
 }
 
-public sealed class AegisX2UdpConformance : DatagramConformance
+public sealed class WidestAegisUdpConformance : DatagramConformance
 {
     protected override DriverPair Create() =>
-        new SealedPair(new UdpPair(IPAddress.Loopback), aside: true, KeyFeatures.Aegis | KeyFeatures.AegisX2);
+        new SealedPair(new UdpPair(IPAddress.Loopback), aside: true, Cipher.UpTo(4));
 
     protected override void InjectGarbage(DriverPair pair, int length) =>
         ((UdpPair)((SealedPair)pair).Plain).Inject(length);

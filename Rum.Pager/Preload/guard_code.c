@@ -10,7 +10,7 @@ enum { LOAD = 0xb8, LOAD_BYTES = 5, CALL = 0xe8, JUMP = 0xe9, RAX = 0, RCX = 1, 
 enum { COPY = 0x89, TO_RAX = 0xc0, PREFIX = 0x41 };
 
 /* Arguments are loaded within NEAR bytes of each other, and a wrapper makes its call within WRAPPER bytes. */
-enum { NEAR = 48, WRAPPER = 128, ENTRIES = 64 };
+enum { NEAR = 48, WRAPPER = 128, ENTRIES = 64, WORD = 8 };
 
 static int has(const unsigned char *code, size_t bytes, const void *part, size_t part_bytes)
 {
@@ -70,17 +70,32 @@ static int hides_advice(long memory, uintptr_t address, int in)
     return in == RDI && !loads_advice(around, NEAR, RCX) && calls_wrapper(memory, after, address);
 }
 
-static int is_in_page(long memory, uintptr_t page)
+static int begins_call(long memory, const unsigned char *code, uintptr_t address)
 {
     typedef uint32_t __attribute__((aligned(1), may_alias)) constant;
+    uint32_t value = *(const constant *)(code + 1);
+    int in = code[0] - LOAD;
+    if (value == GUARD_INSTALL) return (in == RCX || in == RDX) && passes_advice(memory, address + LOAD_BYTES, in);
+    return value == SYS_madvise && in >= 0 && in < REGISTERS && hides_advice(memory, address + LOAD_BYTES, in);
+}
+
+/* Whether one of WORD instructions may load the byte: it follows the opcode, and a zero follows it. */
+static int may_load(const unsigned char *code, uint64_t byte)
+{
+    typedef uint64_t __attribute__((aligned(1), may_alias)) word;
+    const uint64_t each = UINT64_MAX / 0xff;
+    uint64_t differences = (*(const word *)(code + 1) ^ byte * each) | *(const word *)(code + 2);
+    return ((differences - each) & ~differences & each << 7) != 0;
+}
+
+static int is_in_page(long memory, uintptr_t page)
+{
     unsigned char code[PAGE + LOAD_BYTES - 1] = {0};
     KERNEL(pread64, memory, code, sizeof code, page);
-    for (size_t at = 0; at < PAGE; at++) {
-        uint32_t value = *(constant *)(code + at + 1);
-        int in = code[at] - LOAD;
-        uintptr_t next = page + at + LOAD_BYTES;
-        if (value == GUARD_INSTALL && (in == RCX || in == RDX) && passes_advice(memory, next, in)) return 1;
-        if (value == SYS_madvise && in >= 0 && in < REGISTERS && hides_advice(memory, next, in)) return 1;
+    for (size_t first = 0; first < PAGE; first += WORD) {
+        if (!may_load(code + first, GUARD_INSTALL) && !may_load(code + first, SYS_madvise)) continue;
+        for (size_t at = first; at < first + WORD; at++)
+            if (begins_call(memory, code + at, page + at)) return 1;
     }
     return 0;
 }

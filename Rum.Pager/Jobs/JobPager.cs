@@ -17,7 +17,7 @@ internal sealed class JobPager : IDisposable
 
     private readonly List<JobProcess> _processes = [];
     private readonly FreeMemory _free = new();
-    private readonly IdleCollector _collector = new();
+    private readonly GarbageSchedule _garbage = new();
     private readonly IJobCluster _cluster;
     private readonly JobOptions _options;
     private readonly JobEngine _engine;
@@ -188,8 +188,9 @@ internal sealed class JobPager : IDisposable
         Reports.Outage = null;
         ReportWait(_engine.Core.Reader.Check(TimeoutNs, nowNs));
         ReportWait(_engine.Core.Writer.Oldest(nowNs));
-        if (_members.IsWatched && _collector.IsDue(nowNs - _advancedNs, GC.GetTotalAllocatedBytes()))
-            GC.Collect();
+        // Only this mode returns the freed memory to the kernel.
+        if (_members.IsWatched && _garbage.IsDue(GC.GetTotalAllocatedBytes(), nowNs))
+            GC.Collect(GC.MaxGeneration, GCCollectionMode.Aggressive, blocking: true, compacting: true);
     }
 
     private void ReportWait(PageTrouble? oldest)

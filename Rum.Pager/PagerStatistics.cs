@@ -27,7 +27,7 @@ public sealed record PagerStatistics
     /// <summary>Evicted pages that were dirty and were written back.</summary>
     public long WriteBacks { get; init; }
 
-    /// <summary>Faults on pages that were just being evicted, resolved from the local copy.</summary>
+    /// <summary>Pages that were needed just after their eviction, and came from a local copy.</summary>
     public long Rescues { get; init; }
 
     /// <summary>Pages dropped by discards.</summary>

@@ -31,6 +31,7 @@ internal sealed class JobEngine : IDisposable
             Writes = JobRoom.Writes,
             WritesPerSilo = JobRoom.Writes,
             Successors = 1 << 15,
+            Probes = 256,
             NewEvictor = parts => evictor = new(parts),
             WindowPages = trace is null ? PageBlock.Pages : 0,
             Trace = trace,

@@ -12,6 +12,7 @@ internal abstract unsafe class BatchEvictor(EvictorParts parts)
     private protected const int KeptLives = 3;
 
     private readonly PagerCounts _counts = parts.Counts;
+    private readonly ProbeImages _probes = parts.Probes;
     private long _keptSinceEviction;
 
     // Pages that should leave although there is room; negative if a batch has taken more.
@@ -138,9 +139,12 @@ internal abstract unsafe class BatchEvictor(EvictorParts parts)
         Room.Left(1);
         int slot = outcome == PageOutcome.Unchanged ? entry.Slot : PageEntry.NoSlot;
         bool isStored = outcome is PageOutcome.Missing or PageOutcome.Unchanged;
+        PageBlock* block = table.BlockOf(page);
         if (!isStored)
         {
             byte* image = space.Memory.ImageOf(index);
+            if (block->IsProbe(page))
+                _probes.Add(image);
             hash = space.Memory.HashOf(index) ?? HashImage(image, entry, ref frame);
             isStored = Backing.IsStored(space, page, hash, Writer.IsZero(image, hash), out slot);
             if (isStored && frame >= 0)
@@ -149,7 +153,6 @@ internal abstract unsafe class BatchEvictor(EvictorParts parts)
                 frame = Room.Keep(image);
         }
 
-        PageBlock* block = table.BlockOf(page);
         Policy.Evicted(entry, block, isBlank: isStored && slot == PageEntry.NoSlot);
         block->WasDirty = !isStored && entry.Slot != PageEntry.NoSlot;
         if (isStored)
@@ -165,6 +168,7 @@ internal sealed record EvictorParts(
     CacheRoom Room,
     Backing Backing,
     PageWriter Writer,
+    ProbeImages Probes,
     PagerCounts Counts,
     CoreOptions Options
 );

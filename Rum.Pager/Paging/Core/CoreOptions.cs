@@ -18,6 +18,9 @@ internal sealed record CoreOptions
     /// <summary>How many pages the prefetcher remembers a successor for; a power of two.</summary>
     internal required int Successors { get; init; }
 
+    /// <summary>The most pages of <see cref="ProbeImages"/>.</summary>
+    internal int Probes { get; init; }
+
     internal required Func<EvictorParts, BatchEvictor> NewEvictor { get; init; }
 
     /// <inheritdoc cref="PagerEngineOptions.WindowPages"/>

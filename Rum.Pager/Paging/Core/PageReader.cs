@@ -11,6 +11,7 @@ internal sealed unsafe partial class PageReader(
     CacheRoom room,
     FetchLimits limits,
     PageWriter writer,
+    ProbeImages probes,
     PagerCounts counts,
     long goneTimeoutNs
 )
@@ -70,7 +71,7 @@ internal sealed unsafe partial class PageReader(
             int slot = fetch.IsBlank ? PageEntry.NoSlot : backing.Open(space, page);
             space.Table[page] = space.Table[page].WithSlot(slot).Loading(index);
             backing.Share(slot);
-            byte* image = fetch.IsBlank ? null : writer.ImageOf(slot);
+            byte* image = fetch.IsBlank ? null : LocalImageOf(slot, isAlone: pages.Count == 1);
             if (image != null)
                 CacheRoom.Copy(room.AddressOf(frame), image);
             else if (!fetch.IsBlank)
@@ -163,6 +164,13 @@ internal sealed unsafe partial class PageReader(
     // | 62..32 use | 31..24 low bits of the request's first page in its segment | 23..8 fetch | 7..0 its offset |
     private static ulong CookieOf(in BlockFetch fetch, int index, int head, long page) =>
         (ulong)fetch.Use << 32 | (uint)((byte)page << 24 | index << 8 | head);
+
+    // Pages that come together wait for a silo anyway.
+    private byte* LocalImageOf(int slot, bool isAlone)
+    {
+        byte* kept = isAlone ? probes.Take(backing[slot].Hash) : null;
+        return kept != null ? kept : writer.ImageOf(slot);
+    }
 
     private bool IsSmall(int index) => BitOperations.PopCount(_fetches[index].Pages) <= SmallPages;
 

@@ -17,6 +17,7 @@ internal sealed unsafe class PagerCore : IDisposable
     private readonly EvictionPolicy _policy;
     private readonly FetchLimits _limits;
     private readonly ScanTable _scans;
+    private readonly ProbeImages _probes;
 
     internal PagerCore(CacheRoom room, Backing backing, CoreOptions options)
     {
@@ -24,10 +25,11 @@ internal sealed unsafe class PagerCore : IDisposable
         _policy = new(_queues, room);
         _limits = new(room);
         _scans = new(_policy, room, _limits);
+        _probes = new(options.Probes, options.Hash, room);
         Counts = new(options.ClockNs, _policy.Distances);
         Writer = new(backing, room, options);
-        Reader = new(_policy, backing, room, _limits, Writer, Counts, options.GoneTimeoutNs);
-        Evictor = options.NewEvictor(new(_policy, room, backing, Writer, Counts, options));
+        Reader = new(_policy, backing, room, _limits, Writer, _probes, Counts, options.GoneTimeoutNs);
+        Evictor = options.NewEvictor(new(_policy, room, backing, Writer, _probes, Counts, options));
         Faults = new(room, _policy, _scans, _limits, Reader, Evictor, Counts, options);
     }
 
@@ -159,5 +161,9 @@ internal sealed unsafe class PagerCore : IDisposable
     }
 
     /// <summary>After all address spaces were removed. The channel must not be polled afterwards.</summary>
-    public void Dispose() => _queues.Dispose();
+    public void Dispose()
+    {
+        _queues.Dispose();
+        _probes.Dispose();
+    }
 }

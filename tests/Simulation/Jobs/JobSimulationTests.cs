@@ -131,6 +131,19 @@ public sealed class JobSimulationTests : IDisposable
     }
 
     [Fact]
+    public void The_probes_of_a_working_set_return_without_a_silo()
+    {
+        const int Hot = Cache / 8;
+        SimulatedJobProcess process = Filled();
+        // Afterwards no page has to be written, so no fault finds its page in a write.
+        _job.Touch(process, Range(0, Pages).Concat(Range(0, Pages)).Concat(AtRandom(Hot, 10 * Hot)));
+        _job.Settle();
+        long before = _job.Engine.Core.Counts.Rescues;
+        _job.Touch(process, AtRandom(Pages, 2 * Cache).SelectMany(page => AtRandom(Hot, 8).Append(page)));
+        Assert.InRange(_job.Engine.Core.Counts.Rescues - before, Hot / 64, Hot);
+    }
+
+    [Fact]
     public void Forked_readers_store_each_page_once()
     {
         SimulatedJobProcess parent = Filled();

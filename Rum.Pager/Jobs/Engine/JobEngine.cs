@@ -121,6 +121,7 @@ internal sealed class JobEngine : IDisposable
     internal bool Step(long nowNs)
     {
         Room.IsBulk = Core.Counts.BroughtAhead - _scanned.Before >= BulkPages && !Core.IsTight;
+        Room.HasWorkers = Workers.Active > 0;
         return Core.Step(nowNs) | Sweeper.Step(nowNs) | _retired.Step();
     }
 

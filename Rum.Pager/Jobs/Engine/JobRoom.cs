@@ -12,7 +12,7 @@ internal sealed unsafe class JobRoom()
     : CacheRoom((byte*)NativeMemory.AlignedAlloc(Frames * Layout.PageSize, Layout.PageSize)),
         IDisposable
 {
-    internal const int Writes = 3 * IProcessMemory.BatchPagesMax;
+    internal const int Writes = 2 * IProcessMemory.BatchPagesMax;
 
     // Enough for all that can be under way. The lowest are taken first, so most are never touched.
     private const int Frames =
@@ -32,16 +32,24 @@ internal sealed unsafe class JobRoom()
     /// <summary>Whether scans move so many pages that large batches and their buffers are worth their memory.</summary>
     internal bool IsBulk { get; set; }
 
+    internal bool HasWorkers { private get; set; }
+
     internal override long Free => Size - Local - Loading;
 
     internal override long Available => Math.Max(Free, Math.Max(_overdraft - Loading, 0));
 
-    internal override int BatchPages => IsBulk ? base.BatchPages : Math.Min(base.BatchPages, PageBlock.Pages);
+    // Waking a worker costs as much as the pager's own work for a block.
+    internal override int AheadBlocks => HasWorkers ? BatchPagesMax / PageBlock.Pages : 1;
 
     internal override int Reserve => (IsBulk ? BulkBatchesAhead : BatchesAhead) * BatchPages;
 
     // Answers are decrypted straight into the frames of their fetches.
     internal override int LoansMax => 0;
+
+    private protected override int BatchPagesMax =>
+        !IsBulk ? PageBlock.Pages
+        : HasWorkers ? IProcessMemory.BatchPagesMax
+        : base.BatchPagesMax;
 
     /// <summary>The result of a measurement.</summary>
     internal void Set(long local, long free) => (Local, Size) = (local, local + free);

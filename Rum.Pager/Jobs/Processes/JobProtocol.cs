@@ -67,7 +67,7 @@ internal enum IoKinds : uint
 [StructLayout(LayoutKind.Sequential)]
 internal struct JobMessage
 {
-    internal const uint CurrentVersion = 6;
+    internal const uint CurrentVersion = 7;
 
     internal uint Version;
     internal MessageKind Kind;

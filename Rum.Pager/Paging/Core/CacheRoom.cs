@@ -27,10 +27,15 @@ internal abstract unsafe class CacheRoom(byte* frames)
     internal abstract int Reserve { get; }
 
     /// <summary>So many pages are evicted at once.</summary>
-    internal virtual int BatchPages => (int)Math.Clamp(Size / 32, 4, IProcessMemory.BatchPagesMax);
+    internal int BatchPages => (int)Math.Clamp(Size / 32, 4, BatchPagesMax);
+
+    /// <summary>So many blocks are brought ahead of scans at once, and faults wait meanwhile.</summary>
+    internal virtual int AheadBlocks => 1;
 
     /// <summary>How many frames the channel may borrow for answers.</summary>
     internal abstract int LoansMax { get; }
+
+    private protected virtual int BatchPagesMax => 2 * PageBlock.Pages;
 
     internal static void Copy(byte* to, byte* from) =>
         new ReadOnlySpan<byte>(from, Layout.PageSize).CopyTo(new Span<byte>(to, Layout.PageSize));

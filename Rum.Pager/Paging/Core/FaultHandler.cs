@@ -82,7 +82,7 @@ internal sealed unsafe class FaultHandler(
         return _waiting.Count < before;
     }
 
-    /// <summary>Brings about a block of pages ahead of scans, if that leaves room for a fault.</summary>
+    /// <summary>Brings the next blocks of scans, if that leaves room for a fault.</summary>
     internal bool WorkAhead()
     {
         if (!scans.HasDue)
@@ -90,7 +90,11 @@ internal sealed unsafe class FaultHandler(
         evictor.Expect(PageBlock.Pages);
         // Blocks that lack only their probes are requested together.
         int blocks = 0;
-        for (long end = _effort + PageBlock.Pages / 2; _effort < end && scans.HasDue; blocks++)
+        for (
+            long end = _effort + room.AheadBlocks * PageBlock.Pages - PageBlock.Pages / 2;
+            _effort < end && scans.HasDue;
+            blocks++
+        )
             if (
                 room.Free <= PageBlock.Pages + room.Reserve / 6
                 || reader.AheadPagesMax < PageBlock.Pages

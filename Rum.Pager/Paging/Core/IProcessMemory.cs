@@ -11,7 +11,7 @@ namespace Rum.Pager.Paging;
 /// </summary>
 internal unsafe interface IProcessMemory
 {
-    const int BatchPagesMax = 128;
+    const int BatchPagesMax = 256;
 
     static readonly byte* Zeros = (byte*)NativeMemory.AllocZeroed(PageBlock.Pages * Layout.PageSize);
 

@@ -34,14 +34,14 @@ internal sealed unsafe class WorkerChannel(IPageChannel own, WorkerPool workers)
         }
     }
 
-    // Each worker has a block in hand.
+    // Each worker has two blocks in hand.
     int IPageChannel.PathPages
     {
         get
         {
             int pages = own.PathPages;
             foreach (Worker worker in workers.All[..workers.Active])
-                pages += PageBlock.Pages + worker.Transfers.PathPages;
+                pages += 2 * PageBlock.Pages + worker.Transfers.PathPages;
             return pages;
         }
     }

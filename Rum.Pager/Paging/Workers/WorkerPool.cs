@@ -8,6 +8,9 @@ internal sealed class WorkerPool
     /// <summary>Fewer pages do not pay for waking a worker.</summary>
     internal const int PagesMin = 16;
 
+    // One wake-up serves up to so many tasks, or blocks of transfers.
+    private const int TogetherMax = 4;
+
     private readonly List<Worker> _all = new(WorkerCount.Max);
 
     // A bit for each worker that has new work.
@@ -38,17 +41,20 @@ internal sealed class WorkerPool
     {
         if (Active == 0)
             return false;
+        foreach (int index in new PageSet(0, _toWake))
+            if (index < Active && _all[index].Tasks < TogetherMax)
+                return _all[index].TryAdd(task);
         _taskTurn = (_taskTurn + 1) % Active;
         _toWake |= 1UL << _taskTurn;
         return _all[_taskTurn].TryAdd(task);
     }
 
-    /// <summary>A worker gets a block's worth of pages in a row, so that it sends them together.</summary>
+    /// <summary>A worker gets at least a block's worth of pages in a row, so that it sends them together.</summary>
     internal bool TryBegin(in Transfer transfer)
     {
         if (Active == 0)
             return false;
-        if ((_pagesInTurn += transfer.Count) > PageBlock.Pages)
+        if ((_pagesInTurn += transfer.Count) > (HasUnsubmittedTransfers ? TogetherMax : 1) * PageBlock.Pages)
             (_transferTurn, _pagesInTurn) = ((_transferTurn + 1) % Active, transfer.Count);
         if (!NextTransfers!.TryAdd(transfer))
             return false;

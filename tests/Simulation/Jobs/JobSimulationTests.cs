@@ -62,6 +62,23 @@ public sealed class JobSimulationTests : IDisposable
         Assert.InRange(Faults - before, 1, Pages / 40);
     }
 
+    [Theory]
+    [InlineData(0, 128)]
+    [InlineData(4, 256)]
+    public void Only_with_workers_does_a_scan_evict_in_the_largest_batches(int workers, int batchPages)
+    {
+        for (int i = 0; i < workers; i++)
+            _job.AddWorker();
+        SimulatedJobProcess process = Filled();
+        int largest = 0;
+        foreach (int page in Range(0, Pages).Concat(Range(0, Pages)))
+        {
+            _job.Touch(process, [page], stores: page % 3 == 0);
+            largest = Math.Max(largest, process.Space.BatchPages);
+        }
+        Assert.InRange(largest, batchPages - 64, batchPages);
+    }
+
     [Fact]
     public void Threads_that_are_faster_than_their_scans_still_get_whole_blocks()
     {

@@ -54,6 +54,26 @@ public sealed unsafe class WorkerChannelTests
         Assert.Equal(["settle", "settle"], _own.Requests.Concat(_theirs.Requests));
     }
 
+    [Theory]
+    [InlineData(true, 8)]
+    [InlineData(false, 2)]
+    public void Blocks_that_are_submitted_together_wake_few_workers_and_others_go_by_turns(bool singly, int wakes)
+    {
+        List<int> woken = [];
+        var pool = new WorkerPool { Wanted = 4 };
+        foreach (int index in Enumerable.Range(0, 4))
+            pool.Add(new(new RecordingChannel(), () => woken.Add(index)));
+        for (int block = 0; block < 8; block++)
+        {
+            Assert.True(pool.TryBegin(new Transfer(PageOperation.Read, Segment, block * 64, 64, 0, 0)));
+            Assert.True(pool.TryBegin(new EmptyTask()));
+            if (singly)
+                pool.Submit();
+        }
+        pool.Submit();
+        Assert.Equal(Enumerable.Range(0, wakes).Select(static it => it % 4), woken);
+    }
+
     private void Write(long page) => Assert.True(_channel.TryWrite(Segment, page, null, (ulong)page));
 
     private bool TryClone() => _channel.TryClone(Segment, new SegmentId(2), 0, 8, 0);
@@ -62,6 +82,11 @@ public sealed unsafe class WorkerChannelTests
     {
         _worker.Step(0, out _);
         _channel.Poll(0, new PageCompletion[8]);
+    }
+
+    private sealed class EmptyTask : WorkerTask
+    {
+        private protected override bool TryFinish() => true;
     }
 
     private sealed class RecordingChannel : IPageChannel

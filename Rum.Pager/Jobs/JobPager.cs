@@ -136,7 +136,9 @@ internal sealed class JobPager : IDisposable
         }
 
         _members.Serve(nowNs);
-        advanced |= _processes.Exists(static process => process is { UnprotectedFrom: not null, HasWorkOut: false });
+        advanced |= _processes.Exists(static process =>
+            process is { UnprotectedFrom: not null, HasPendingWork: false }
+        );
         if (_members.IsWatched)
         {
             // Measuring comes last: a fault's request is on its way meanwhile.
@@ -157,7 +159,7 @@ internal sealed class JobPager : IDisposable
         if (!process.WorkerInstalls.TryPause())
             return false;
         bool waits = !_engine.Room.IsBulk || _engine.Core.Waiting == 0;
-        ReadOnlySpan<UserfaultfdAbi.Message> messages = process.Messages.Read(process.HasWorkOut, waits);
+        ReadOnlySpan<UserfaultfdAbi.Message> messages = process.Messages.Read(process.HasPendingWork, waits);
         process.WorkerInstalls.Resume(closed: process.IsChanging);
         foreach (ref readonly UserfaultfdAbi.Message message in messages)
         {
@@ -169,7 +171,7 @@ internal sealed class JobPager : IDisposable
             process.Nodes?.Faulted((int)message.Thread, page, nowNs);
             _engine.OnFault(process.Space, page, isProtected, nowNs);
         }
-        if (!process.IsChanging || process.HasWorkOut)
+        if (!process.IsChanging || process.HasPendingWork)
             return !messages.IsEmpty;
         process.FollowChanges();
         return !messages.IsEmpty || !process.IsChanging;

@@ -118,7 +118,7 @@ internal sealed unsafe class JobProcess : IProcessMemory, IDisposable
     internal WorkerInstalls WorkerInstalls { get; }
 
     /// <summary>Whether the mover or a worker has work whose results the page table lacks.</summary>
-    internal bool HasWorkOut => Space.IsMoving || !WorkerInstalls.IsEmpty;
+    internal bool HasPendingWork => Space.IsMoving || !WorkerInstalls.IsEmpty;
 
     /// <summary>Whether a worker may still use its descriptor or its control area.</summary>
     internal bool HasTasks => WorkerInstalls.IsPending || _hashes.IsPending;
@@ -185,8 +185,8 @@ internal sealed unsafe class JobProcess : IProcessMemory, IDisposable
             _ = PagerNative.Kill(id, signal);
     }
 
-    /// <summary>Whether no work is out. If some is, the process gets no more until it has returned.</summary>
-    internal bool TryDrain() => !(Space.IsDraining = HasWorkOut || IsChanging);
+    /// <summary>Whether no work is pending. If some is, the process gets no more until that has ended.</summary>
+    internal bool TryDrain() => !(Space.IsDraining = HasPendingWork || IsChanging);
 
     public bool TryBeginInstall(long page, byte* images, int count, int ticket)
     {

@@ -21,11 +21,11 @@ internal sealed unsafe class ProcessMessages(
     internal bool IsReadable { get; set; }
 
     /// <summary>Queues the changes among them. The result is valid until the next call.</summary>
-    /// <param name="hasWorkOut">The table cannot follow a change yet, so nothing is read after one.</param>
+    /// <param name="hasPendingWork">The table cannot follow a change yet, so nothing is read after one.</param>
     /// <param name="waits">False: the pager has other work until the mover is between two steps.</param>
-    internal ReadOnlySpan<UserfaultfdAbi.Message> Read(bool hasWorkOut, bool waits)
+    internal ReadOnlySpan<UserfaultfdAbi.Message> Read(bool hasPendingWork, bool waits)
     {
-        if (!hasWorkOut)
+        if (!hasPendingWork)
             return ReadNow(landing: 0);
         bool mayRead = changes.IsEmpty && control.EnterGate(waits);
         // A mover whose run has landed stays in the gate until its own message is read.

@@ -102,7 +102,7 @@ internal sealed class JobScenario : IDisposable
         (int from, int to) = _random.Next(2) == 0 ? (low, high) : (high, low);
         switch (_random.Next(10))
         {
-            case 0 or 1 when process is { IsChanging: false, HasWorkOut: false } && _job.Processes.Count < 4:
+            case 0 or 1 when process is { IsChanging: false, HasPendingWork: false } && _job.Processes.Count < 4:
                 _job.Start(Pages, process);
                 break;
             case 2 when _job.Processes.Count > 1:

@@ -49,7 +49,7 @@ internal sealed unsafe class SimulatedJobProcess : IProcessMemory, IInstallTarge
 
     public int Resident => _memory.Count(static value => value is not null);
 
-    public bool HasWorkOut => Space.IsMoving || !WorkerInstalls.IsEmpty;
+    public bool HasPendingWork => Space.IsMoving || !WorkerInstalls.IsEmpty;
 
     public bool HasMoved => _hasMoved && !_hashes.IsPending;
 
@@ -101,7 +101,7 @@ internal sealed unsafe class SimulatedJobProcess : IProcessMemory, IInstallTarge
     {
         WorkerInstalls.Finish(_engine.Core.Reader);
         WorkerInstalls.Resume(closed: IsChanging && !LeavesGateOpen);
-        Space.IsDraining = _isChangeRead = IsChanging && HasWorkOut;
+        Space.IsDraining = _isChangeRead = IsChanging && HasPendingWork;
         if (Space.IsDraining)
             return;
         while (_faults.TryDequeue(out long page))

@@ -3,8 +3,8 @@ using Rum.Core.Ring;
 namespace Rum.Core.Council.Machine;
 
 /// <summary>
-/// Decides which silo copies each shard of a snapshot that has too few copies. The plan follows from the state, so an
-/// interrupted repair needs no cleanup in the council. Changes nothing.
+/// Decides which silo copies each shard of a snapshot that has too few copies, or a bad one. The plan follows from the
+/// state, so an interrupted repair needs no cleanup in the council. Changes nothing.
 /// </summary>
 internal sealed class RepairPlanner(
     DecreeCounter decrees,
@@ -75,7 +75,7 @@ internal sealed class RepairPlanner(
             .FirstOrDefault(static it => it.Length > 0, []);
 
         IEnumerable<DutySource> Work(SnapshotRecord snapshot) =>
-            from shard in copies.HealthOf(snapshot).Short
+            from shard in copies.HealthOf(snapshot).Short.Union(Mendable(snapshot, silo))
             where
                 urgent
                     ? snapshot
@@ -89,6 +89,10 @@ internal sealed class RepairPlanner(
                 SiloSet.Of([.. copies.Sources(snapshot, shard)])
             );
     }
+
+    // Even where the other copies are enough: the silo stays a saver, so every verification would fail.
+    private IEnumerable<ushort> Mendable(SnapshotRecord snapshot, SiloId silo) =>
+        snapshot.Bad.GetValueOrDefault(silo.Value)?.Shards.Where(it => copies.Sources(snapshot, it).Any()) ?? [];
 
     // Best is the silo whose copy is bad, then another machine and rack, then where the pages belong. 0 for none.
     private SiloId TargetOf(SnapshotRecord snapshot, ushort shard)

@@ -92,6 +92,21 @@ public sealed class SnapshotUpkeepTests
     }
 
     [Fact]
+    public void A_bad_copy_is_repaired_although_the_other_copies_are_enough()
+    {
+        // Two silos repair the same shard if the first one's disk recovers meanwhile.
+        ShardId shard = Assert.Single(Duty(1).Holdings[0].Shards);
+        Say(new ReportSnapshotCopies(1, Life(3), [shard], ""));
+        Say(new ReportSnapshotCopies(1, Life(1), [shard], "the file is missing"));
+        Assert.True(Duty(1).IsUrgent);
+        Assert.Equal(new SiloSet(new(2), new(3)), Assert.Single(Duty(1).Repair).Silos);
+        Assert.Empty(Duty(2).Repair.Concat(Duty(3).Repair));
+
+        Say(new ReportSnapshotCopies(1, Life(1), [shard], ""));
+        Assert.Empty(Duty(1).Repair);
+    }
+
+    [Fact]
     public void A_voter_without_the_schedule_and_the_limit_of_snapshots_are_problems()
     {
         Say(new ReportSnapshotDisk(Life(1), new("", HasSchedule: true)));

@@ -50,7 +50,10 @@ public sealed class CopiedSiloTests
 
         cluster.Start(copy, "--name", name);
         Assert.Equal(1, await cluster.Silo(copy).ExitAsync());
-        await cluster.Silo(copy).SaysAsync($"of the silo at {cluster.Address(original)}, which is still running");
+        Assert.Contains(
+            $"of the silo at {cluster.Address(original)}, which is still running",
+            cluster.Silo(copy).Errors
+        );
         await AllVoteAsync(cluster, silos);
 
         // As a pod returns: with its name and disk, at a new address.

@@ -57,7 +57,7 @@ TARGET INLINE __m128i run(const __m128i key[2], __m128i nonce, const uint8_t *be
     vector state[WORDS], tags = {0};
     size_t at = 0;
     /* A silo's page is in no cache, and can arrive while the state is set up. */
-    for (size_t line = 0; line < bytes && line < AHEAD; line += LINE) __builtin_prefetch(from + line);
+    prefetch_text(from, 0, bytes);
     start(state, key, nonce);
     for (; beside_bytes - at >= VECTOR; at += VECTOR) update(state, *(const unaligned *)(beside + at));
     /* With two lanes, a frame's header ends with one block, and padding that in memory would stall the load. */

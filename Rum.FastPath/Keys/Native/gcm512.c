@@ -10,7 +10,7 @@ struct powers {
 
 TARGET INLINE __m512i reversed_four(__m512i blocks)
 {
-    return _mm512_shuffle_epi8(blocks, _mm512_broadcast_i32x4(_mm_set_epi64x(0x0001020304050607, 0x08090A0B0C0D0E0F)));
+    return _mm512_shuffle_epi8(blocks, repeated(_mm_set_epi64x(0x0001020304050607, 0x08090A0B0C0D0E0F)));
 }
 
 TARGET INLINE __m512i sum_of_halves(__m512i blocks) { return blocks ^ _mm512_shuffle_epi32(blocks, 0x4E); }
@@ -23,7 +23,7 @@ TARGET INLINE struct powers powers_of(const struct rum_seal_key *key, int last)
 {
     struct powers h;
     UNROLLED for (int i = 0; i < VECTORS; i++) {
-        h.whole[i] = last ? _mm512_loadu_si512(key->power + 4 * i) : _mm512_broadcast_i32x4(key->power[4 * i]);
+        h.whole[i] = last ? _mm512_loadu_si512(key->power + 4 * i) : repeated(key->power[4 * i]);
         h.halves[i] = sum_of_halves(h.whole[i]);
     }
     return h;
@@ -32,7 +32,7 @@ TARGET INLINE struct powers powers_of(const struct rum_seal_key *key, int last)
 /* Four counter blocks, reversed so that they can be counted up. */
 TARGET INLINE __m512i counters_from(__m128i first, uint32_t number)
 {
-    return _mm512_add_epi32(_mm512_broadcast_i32x4(_mm_insert_epi32(reversed(first), (int)number, 0)),
+    return _mm512_add_epi32(repeated(_mm_insert_epi32(reversed(first), (int)number, 0)),
                             _mm512_setr_epi64(0, 0, 1, 0, 2, 0, 3, 0));
 }
 
@@ -68,14 +68,14 @@ TARGET INLINE __m128i hash_last_group(const struct rum_seal_key *key, const __m5
 TARGET INLINE void encrypt_group(const struct rum_seal_key *key, __m512i *counters, __m512i *block)
 {
     UNROLLED for (int i = 0; i < VECTORS; i++) {
-        block[i] = reversed_four(*counters) ^ _mm512_broadcast_i32x4(key->round[0]);
+        block[i] = reversed_four(*counters) ^ repeated(key->round[0]);
         *counters = _mm512_add_epi32(*counters, _mm512_setr_epi64(4, 0, 4, 0, 4, 0, 4, 0));
     }
     UNROLLED for (int k = 1; k < ROUNDS; k++)
         UNROLLED for (int i = 0; i < VECTORS; i++)
-            block[i] = _mm512_aesenc_epi128(block[i], _mm512_broadcast_i32x4(key->round[k]));
+            block[i] = _mm512_aesenc_epi128(block[i], repeated(key->round[k]));
     UNROLLED for (int i = 0; i < VECTORS; i++)
-        block[i] = _mm512_aesenclast_epi128(block[i], _mm512_broadcast_i32x4(key->round[ROUNDS]));
+        block[i] = _mm512_aesenclast_epi128(block[i], repeated(key->round[ROUNDS]));
 }
 
 /* Adds a group's keystream to its text, and leaves the ciphertext in its place. */
@@ -94,7 +94,7 @@ TARGET INLINE size_t pass(const struct rum_seal_key *key, __m128i first, uint32_
 {
     const struct powers h = powers_of(key, 0);
     __m512i counters = counters_from(first, number), behind[VECTORS], block[VECTORS];
-    __m512i sums = _mm512_zextsi128_si512(*total);
+    __m512i sums = widened(*total);
     encrypt_group(key, &counters, behind);
     apply_group(behind, from, to, opens);
     size_t done = SIXTEEN;
@@ -133,7 +133,7 @@ TARGET INLINE __m128i apply(const struct rum_seal_key *key, const uint8_t *keyst
                           uint8_t *to, size_t bytes, int opens)
 {
     const struct powers h = powers_of(key, 0);
-    __m512i sums = _mm512_zextsi128_si512(sum), block[VECTORS];
+    __m512i sums = widened(sum), block[VECTORS];
     for (size_t done = 0; done < bytes; done += SIXTEEN) {
         prefetch_text(from, done, bytes);
         UNROLLED for (int i = 0; i < VECTORS; i++) block[i] = _mm512_loadu_si512(keystream + done + i * VECTOR);

@@ -78,6 +78,15 @@ public sealed class AegisUdpConformance : DatagramConformance
         ((UdpPair)((SealedPair)pair).Plain).Inject(length);
 }
 
+public sealed class AegisX2UdpConformance : DatagramConformance
+{
+    protected override DriverPair Create() =>
+        new SealedPair(new UdpPair(IPAddress.Loopback), aside: true, Cipher.UpTo(2));
+
+    protected override void InjectGarbage(DriverPair pair, int length) =>
+        ((UdpPair)((SealedPair)pair).Plain).Inject(length);
+}
+
 public sealed class WidestAegisUdpConformance : DatagramConformance
 {
     protected override DriverPair Create() =>

@@ -36,6 +36,7 @@ internal sealed class JobEngine : IDisposable
             WindowPages = trace is null ? PageBlock.Pages : 0,
             Trace = trace,
         };
+        Room = new(Workers);
         (Core, Hash) = (new(Room, Slots, options), hash);
         Evictor = evictor!;
         _retired = new(Slots);
@@ -46,7 +47,7 @@ internal sealed class JobEngine : IDisposable
 
     internal JobEvictor Evictor { get; }
 
-    internal JobRoom Room { get; } = new();
+    internal JobRoom Room { get; }
 
     internal SlotTable Slots { get; } = new();
 
@@ -121,7 +122,6 @@ internal sealed class JobEngine : IDisposable
     internal bool Step(long nowNs)
     {
         Room.IsBulk = Core.Counts.BroughtAhead - _scanned.Before >= BulkPages && !Core.IsTight;
-        Room.HasWorkers = Workers.Active > 0;
         return Core.Step(nowNs) | Sweeper.Step(nowNs) | _retired.Step();
     }
 

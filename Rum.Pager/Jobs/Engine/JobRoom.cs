@@ -8,7 +8,7 @@ namespace Rum.Pager.Jobs;
 /// How many more pages a job may have locally: measured now and then, and counted in between. Frames are the pager's
 /// own memory, which pages are copied to and from.
 /// </summary>
-internal sealed unsafe class JobRoom()
+internal sealed unsafe class JobRoom(WorkerPool workers)
     : CacheRoom((byte*)NativeMemory.AlignedAlloc(Frames * Layout.PageSize, Layout.PageSize)),
         IDisposable
 {
@@ -32,14 +32,12 @@ internal sealed unsafe class JobRoom()
     /// <summary>Whether scans move so many pages that large batches and their buffers are worth their memory.</summary>
     internal bool IsBulk { get; set; }
 
-    internal bool HasWorkers { private get; set; }
-
     internal override long Free => Size - Local - Loading;
 
     internal override long Available => Math.Max(Free, Math.Max(_overdraft - Loading, 0));
 
     // Waking a worker costs as much as the pager's own work for a block.
-    internal override int AheadBlocks => HasWorkers ? BatchPagesMax / PageBlock.Pages : 1;
+    internal override int AheadBlocks => IsBulk && workers.Active > 0 ? WorkerPool.TogetherMax : 1;
 
     internal override int Reserve => (IsBulk ? BulkBatchesAhead : BatchesAhead) * BatchPages;
 
@@ -48,7 +46,7 @@ internal sealed unsafe class JobRoom()
 
     private protected override int BatchPagesMax =>
         !IsBulk ? PageBlock.Pages
-        : HasWorkers ? IProcessMemory.BatchPagesMax
+        : workers.Active > 0 ? IProcessMemory.BatchPagesMax
         : base.BatchPagesMax;
 
     /// <summary>The result of a measurement.</summary>

@@ -8,8 +8,8 @@ internal sealed class WorkerPool
     /// <summary>Fewer pages do not pay for waking a worker.</summary>
     internal const int PagesMin = 16;
 
-    // One wake-up serves up to so many tasks, or blocks of transfers.
-    private const int TogetherMax = 4;
+    /// <summary>One wake-up serves up to so many tasks, or blocks of transfers.</summary>
+    internal const int TogetherMax = 4;
 
     private readonly List<Worker> _all = new(WorkerCount.Max);
 

@@ -42,7 +42,7 @@ public sealed class FastLinkTests(ITestOutputHelper output)
         client.SetRoutes(new ClientRoutes(new(ViewOf(silo)), [new(silo.Incarnation, atJob, atSilo.Address)]));
         using var engine = new JobEngine(new PageHash(1), () => network.NowNs) { Core = { Channel = client } };
         engine.Slots.Add(new(new(1), 1, default, default), 2 * Pages);
-        var process = new SimulatedJobProcess(engine, Pages);
+        var process = new SimulatedJobProcess(engine, new Random(1), Pages);
         var random = new Random(1);
 
         Touch(0, Pages, stores: true);

@@ -36,7 +36,7 @@ internal sealed class SimulatedJob : IDisposable
 
     public SimulatedJobProcess Start(int pages, SimulatedJobProcess? parent = null)
     {
-        Processes.Add(new(Engine, pages, parent) { LeavesGateOpen = _defect == JobDefect.OpenGate });
+        Processes.Add(new(Engine, _random, pages, parent) { LeavesGateOpen = _defect == JobDefect.OpenGate });
         return Processes[^1];
     }
 

@@ -19,7 +19,7 @@ internal sealed unsafe class SimulatedJobProcess : IProcessMemory, IInstallTarge
     private readonly PageOutcome[] _outcomes = new PageOutcome[IProcessMemory.BatchPagesMax];
     private readonly HashSet<long> _awaited = [];
     private readonly Queue<long> _faults = [];
-    private readonly Random _stops = new(1);
+    private readonly Random _stops;
     private readonly JobEngine _engine;
     private readonly ulong?[] _memory;
     private readonly ulong[] _expected;
@@ -29,9 +29,9 @@ internal sealed unsafe class SimulatedJobProcess : IProcessMemory, IInstallTarge
     private bool _hasMoved;
     private long[]? _batch;
 
-    public SimulatedJobProcess(JobEngine engine, int pages, SimulatedJobProcess? parent = null)
+    public SimulatedJobProcess(JobEngine engine, Random random, int pages, SimulatedJobProcess? parent = null)
     {
-        (_engine, Space) = (engine, engine.Add(parent?.Space));
+        (_engine, _stops, Space) = (engine, random, engine.Add(parent?.Space));
         _memory = parent is null ? new ulong?[First + pages] : [.. parent._memory];
         _expected = parent is null ? new ulong[First + pages] : [.. parent._expected];
         (Space.Memory, Space.IsForking) = (this, false);

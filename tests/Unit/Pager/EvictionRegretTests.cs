@@ -8,7 +8,7 @@ public sealed class EvictionRegretTests : IDisposable
 {
     private const int PagesPerTick = 1000;
 
-    private readonly JobRoom _room = new();
+    private readonly JobRoom _room = new(new());
     private readonly EvictionRegret _regret;
 
     public EvictionRegretTests()

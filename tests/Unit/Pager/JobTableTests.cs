@@ -92,7 +92,7 @@ public sealed class JobTableTests
         using var slots = new SlotTable();
         using var queues = new BlockQueues();
         using var space = new AddressSpace(slots, queues, new SparseLeaves());
-        using var room = new JobRoom();
+        using var room = new JobRoom(new());
         var policy = new EvictionPolicy(queues, room);
         for (long page = 0; page < Blocks * PageBlock.Pages; page += PageBlock.Pages)
         {

@@ -9,7 +9,7 @@ public sealed unsafe class ProbeImagesTests : IDisposable
     private const int Capacity = 8;
 
     private readonly PageHash _hash = new(1);
-    private readonly JobRoom _room = new();
+    private readonly JobRoom _room = new(new());
     private readonly ProbeImages _images;
 
     public ProbeImagesTests()

@@ -8,15 +8,8 @@ internal sealed class RumProcess : TestProcess
     // Of what a silo says when it has joined, the part that the council's leader doesn't say of others, too.
     private const string Joined = " under the name ";
 
-    // Otherwise a silo's capacity would depend on what else the machine runs.
-    private static readonly KeyValuePair<string, string> FixedCapacity = new("RUM_SILO_OVERCOMMIT", "on");
-
     private RumProcess(IEnumerable<string> arguments, IEnumerable<KeyValuePair<string, string>> environment)
-        : base(
-            "dotnet",
-            [Path.Combine(AppContext.BaseDirectory, "rum.dll"), .. arguments],
-            [FixedCapacity, .. environment]
-        ) { }
+        : base("dotnet", [Path.Combine(AppContext.BaseDirectory, "rum.dll"), .. arguments], environment) { }
 
     private RumProcess(string directory, string size, IEnumerable<string> arguments)
         : base(
@@ -31,7 +24,7 @@ internal sealed class RumProcess : TestProcess
                 Path.Combine(AppContext.BaseDirectory, "rum.dll"),
                 .. arguments,
             ],
-            [FixedCapacity]
+            []
         ) { }
 
     public string Output => StandardOutput;

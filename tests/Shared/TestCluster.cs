@@ -2,6 +2,7 @@ using System.Net;
 using System.Text.Json;
 using System.Text.Json.Serialization.Metadata;
 using Rum.Core;
+using Rum.Core.Configuration;
 using Rum.Core.Council;
 using Rum.Silo.Council;
 using Rum.Silo.Reporting;
@@ -74,6 +75,7 @@ internal sealed class TestCluster : IDisposable
             silo < Witnesses ? "0"
             : silo == 0 ? CouncilMemory
             : Memory;
+        memory = Sizes?[silo] ?? memory;
         string[] arguments =
         [
             "silo",
@@ -83,12 +85,15 @@ internal sealed class TestCluster : IDisposable
             "--self",
             Address(silo).ToString(),
             "--memory",
-            Sizes?[silo] ?? memory,
+            memory,
             "--transport",
             Transport,
             .. _more,
             .. own,
         ];
+        // Large silos stay mostly unwritten, and the machine need not have that much to spare.
+        if (ByteSize.TryParse(memory, out long bytes) && bytes > 1L << 30)
+            arguments = [.. arguments, "--overcommit", "on"];
         if (KeyFile is not null)
             arguments = [.. arguments, "--key-file", KeyFile];
         if (silo == 0)

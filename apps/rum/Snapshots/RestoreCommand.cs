@@ -207,7 +207,7 @@ internal sealed class RestoreCommand
         Console.WriteLine(
             $"Restored snapshot {report.Snapshot} of {Report.LocalTime(restorer.Source.Header.TimeMs)}: "
                 + $"{SnapshotWork.Count(report.Segments, "named segment")} ({ByteSize.Format(report.SegmentBytes)}), "
-                + $"{report.Pages} pages"
+                + SnapshotWork.Count(report.Pages, "page")
                 + (
                     restorer.Tenants == 0
                         ? "."

@@ -173,6 +173,7 @@ public sealed class ClusteringTests
             ).Result;
             Assert.True(freed.Error == RumError.None, freed.Message);
         }
+        await Eventually.Async(async () => await born.ActiveAsync(0) >= 2, "the first silo sees the second");
         Assert.Equal((2, 1), (await born.ActiveAsync(0), await before.ActiveAsync(0)));
     }
 

@@ -19,9 +19,7 @@ public sealed class NativePrograms : IAsyncLifetime
 
     private static readonly string Libraries = Path.Combine(Root, "artifacts/native/linux-x64");
 
-    private readonly string _folder = Directory.CreateTempSubdirectory("rum-native-").FullName;
     private readonly TestCluster _silo = new(1) { Transport = "auto" };
-    private readonly Lock _compiling = new();
 
     /// <summary>Where the file with the silo's address stands.</summary>
     public string Machines => _silo.Machines;
@@ -33,33 +31,24 @@ public sealed class NativePrograms : IAsyncLifetime
     public static string Source(string file) => Path.Combine(Root, "tests/Native", file);
 
     /// <summary>Compiles a program once and returns its path. An extension names one of <see cref="Builds"/>.</summary>
-    public string Compile(string name)
-    {
-        lock (_compiling)
+    public string Compile(string name) => BuiltFiles.Once(name, program =>
         {
-            string program = Path.Combine(_folder, name);
-            if (File.Exists(program))
-                return program;
             string source = Source($"programs/{Path.GetFileNameWithoutExtension(name)}");
             if (Builds.CommandFor(source, program) is [var compiler, .. var arguments])
             {
                 (int code, string output) = Run(null, Patience, compiler, arguments);
                 Assert.True(code == 0, $"{name} doesn't compile:\n{output}");
-                return program;
+                return;
             }
             bool cpp = File.Exists(source + ".cpp");
             Compile(program, cpp, source + (cpp ? ".cpp" : ".c"), "-lpthread");
-            return program;
-        }
-    }
+        });
 
-    /// <summary>Compiles a shared library for LD_PRELOAD and returns its path.</summary>
-    public string CompileLibrary(string name)
-    {
-        string library = Path.Combine(_folder, $"lib{name}.so");
-        Compile(library, false, "-shared", "-fPIC", Source($"programs/{name}.c"));
-        return library;
-    }
+    /// <summary>Compiles a shared library for LD_PRELOAD once and returns its path.</summary>
+    public string CompileLibrary(string name) =>
+        BuiltFiles.Once($"lib{name}.so", library =>
+            Compile(library, false, "-shared", "-fPIC", Source($"programs/{name}.c"))
+        );
 
     /// <summary>Compiles rum-lua once and returns its path; skips the test where that can't be.</summary>
     public string CompileLua()
@@ -68,22 +57,20 @@ public sealed class NativePrograms : IAsyncLifetime
             File.Exists("/usr/bin/lua5.4") && File.Exists("/usr/include/lua5.4/lua.h"),
             "lua5.4 or liblua5.4-dev"
         );
-        string program = Path.Combine(_folder, "rum-lua");
         string[] sources = Directory.GetFiles(Path.Combine(Root, "apps/lua"), "*.c");
-        if (!File.Exists(program))
-            Compile(program, false, ["-I/usr/include/lua5.4", .. sources, "-llua5.4"]);
-        return program;
+        return BuiltFiles.Once("rum-lua", program =>
+            Compile(program, false, ["-I/usr/include/lua5.4", .. sources, "-llua5.4"])
+        );
     }
 
     /// <summary>Compiles SQLite's extension once and returns its path; skips the test where that can't be.</summary>
     public string CompileSqlite()
     {
         Needs.Program("sqlite3");
-        string library = Path.Combine(_folder, "librum_sqlite.so");
         string[] sources = Directory.GetFiles(Path.Combine(Root, "Rum.Sqlite"), "*.c", SearchOption.AllDirectories);
-        if (!File.Exists(library))
-            Compile(library, false, ["-shared", "-fPIC", "-fvisibility=hidden", .. sources]);
-        return library;
+        return BuiltFiles.Once("librum_sqlite.so", library =>
+            Compile(library, false, ["-shared", "-fPIC", "-fvisibility=hidden", .. sources])
+        );
     }
 
     /// <summary>Runs a script of scripts/ against the silo.</summary>
@@ -129,15 +116,12 @@ public sealed class NativePrograms : IAsyncLifetime
     {
         // That user must be able to read program and library, also where this checkout is nobody else's to read.
         string own = Compile(program);
-        // Overwriting a library would crash the last program's pager, which may still be closing its session.
         foreach (string library in (string[])["librum.so", "librum-preload.so"])
-            if (!File.Exists(Path.Combine(_folder, library)))
-                File.Copy(Path.Combine(Libraries, library), Path.Combine(_folder, library));
-        File.SetUnixFileMode(_folder, (UnixFileMode)0x1ED);
+            BuiltFiles.Once(library, copy => File.Copy(Path.Combine(Libraries, library), copy));
         foreach ((_, string machines) in settings.Where(static setting => setting.Name == "RUM_MACHINES"))
             File.SetUnixFileMode(Path.GetDirectoryName(machines)!, (UnixFileMode)0x1ED);
         return Run(
-            [.. settings, ("LD_LIBRARY_PATH", _folder)],
+            [.. settings, ("LD_LIBRARY_PATH", BuiltFiles.Folder)],
             Patience,
             starter[0],
             [.. starter[1..], own, .. arguments]
@@ -185,7 +169,6 @@ public sealed class NativePrograms : IAsyncLifetime
     public ValueTask DisposeAsync()
     {
         _silo.Dispose();
-        Directory.Delete(_folder, recursive: true);
         return ValueTask.CompletedTask;
     }
 

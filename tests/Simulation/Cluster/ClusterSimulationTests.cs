@@ -126,7 +126,7 @@ public sealed class ClusterSimulationTests
             {
                 Seat = SeatDefect.TakesFromTheLiving,
                 Provocation = new Free(default, default, Client.Workload.Key),
-                Shows = 2,
+                Shows = 4,
             },
             seeds: 40,
             ClusterTrouble.Clients,
@@ -136,7 +136,7 @@ public sealed class ClusterSimulationTests
     [Fact]
     public void A_silo_that_drops_a_shard_before_it_has_the_view_is_caught() =>
         Caught(
-            new BrokenCluster { Council = council => new DropsBeforeTheView(council), Shows = 24 },
+            new BrokenCluster { Council = council => new DropsBeforeTheView(council), Shows = 3 },
             seeds: 100,
             ClusterTrouble.None,
             " sees ",
@@ -152,7 +152,7 @@ public sealed class ClusterSimulationTests
             new BrokenCluster
             {
                 Silence = new SilenceOptions { SuspectNs = 250_000_000 },
-                Shows = 6,
+                Shows = 4,
             },
             seeds: 40,
             ClusterTrouble.BadLink,

@@ -32,7 +32,8 @@ lint() {
 
 # shellcheck disable=SC2317 # called through lint
 tidy() {
-    clang-tidy --quiet --config-file=.clang-tidy "$@" -- -D_GNU_SOURCE= -Iinclude -I/usr/include/lua5.4
+    printf '%s\n' "$@" | xargs -P "$(nproc)" -I{} \
+        clang-tidy --quiet --config-file=.clang-tidy {} -- -D_GNU_SOURCE= -Iinclude -I/usr/include/lua5.4
 }
 
 # shellcheck disable=SC2317

@@ -7,16 +7,13 @@ cd "$(dirname "$0")/.." || exit
 
 place=$PWD/artifacts/sanitized
 rm -rf "$place"
-mkdir -p "$place"/{path,reports}
+mkdir -p "$place/path"
 # The tests that compile C themselves find this one too.
 printf '#!/bin/sh\nunset LD_PRELOAD\nexec %s -fsanitize=address,undefined -fno-sanitize-recover=all "$@"\n' \
     "$(command -v gcc)" > "$place/path/gcc"
 chmod +x "$place/path/gcc"
 runtime=$(gcc -print-file-name=libasan.so)
 PATH=$place/path:$PATH
-# .NET and librum.so handle these signals, and keep memory until the process exits.
-export ASAN_OPTIONS=detect_leaks=0:handle_segv=0:handle_sigbus=0:use_sigaltstack=0:log_path=$place/reports/asan
-export UBSAN_OPTIONS=print_stacktrace=1:log_path=$place/reports/ubsan
 compile=(gcc -std=gnu11 -D_GNU_SOURCE -O1 -g)
 
 built() { echo "artifacts/bin/Rum.$1.Tests/release"; }
@@ -44,16 +41,25 @@ sqlite() { LD_PRELOAD=$runtime dotnet "$(built Native)/Rum.Native.Tests.dll" -cl
 
 # A report fails the part even if no test noticed that a process died.
 check() {
+    local folder=$place/reports/$1
+    mkdir -p "$folder"
+    # .NET and librum.so handle these signals, and keep memory until the process exits.
+    export ASAN_OPTIONS=detect_leaks=0:handle_segv=0:handle_sigbus=0:use_sigaltstack=0:log_path=$folder/asan
+    export UBSAN_OPTIONS=print_stacktrace=1:log_path=$folder/ubsan
     "$1" | tee "$place/$1.log"
     local code=$? reports
-    reports=$(find "$place/reports" -type f -exec cat {} + -delete)
+    reports=$(find "$folder" -type f -exec cat {} +)
     echo "$reports"
     [[ $code == 0 && -z $reports ]] && grep -q 'Total: [1-9]' "$place/$1.log"
 }
 
-passed=0 failed=0
+passed=0 failed=0 parts=()
 for part in ciphers disks lua sqlite; do
-    if logged "Sanitized-$part" check $part; then passed=$((passed + 1)); else failed=$((failed + 1)); fi
+    logged "Sanitized-$part" check $part &
+    parts+=($!)
+done
+for part in "${parts[@]}"; do
+    if wait "$part"; then passed=$((passed + 1)); else failed=$((failed + 1)); fi
 done
 echo "RESULT: $passed passed, $failed failed, 0 skipped" | tee artifacts/test/result.txt
 [ $failed = 0 ]

@@ -15,8 +15,10 @@ case $tier in
     *) echo "usage: eng/test.sh short|long|soak" >&2; exit 2 ;;
 esac
 
-# Those that take longest begin, so that none runs alone in the end. What nobody has put here comes last.
-modules=$({ printf '%s\n' Cluster Native Kvs Simulation Orleans Client S3 Dpdk Unit; ls tests/*/Rum.*.Tests.csproj | sed 's|.*/Rum\.\(.*\)\.Tests\.csproj|\1|'; } | awk '!seen[$0]++')
+# The longest begin, with those that run one test at a time and mostly wait. The short ones that keep all processors busy
+# come last, and after them any that is not listed here.
+order=(Cluster Native Orleans Client Web Kvs S3 Dpdk Stress Simulation Unit)
+modules=$({ printf '%s\n' "${order[@]}"; ls tests/*/Rum.*.Tests.csproj | sed 's|.*/Rum\.\(.*\)\.Tests\.csproj|\1|'; } | awk '!seen[$0]++')
 for module in ${MODULES:-}; do
     grep -qxF -e "$module" <<< "$modules" && continue
     echo "MODULES: there is no module $module. Choose from: ${modules//$'\n'/ }" >&2
@@ -104,11 +106,20 @@ PATH=$PATH:$PWD/artifacts/kubectl/bin
 if [ "${INSTALL:-yes}" = no ]; then exec eng/install.sh $packages; fi
 logged Packages eng/install.sh $packages || { fail "packages"; finish; }
 
+# The upgrade tests would build it themselves, but take the CPUs from the tests that run meanwhile.
+newest=$(sed -n 's/.* Newest = "\(.*\)";/\1/p' tests/Cluster/Released/ReleaseBuilds.cs) release=
+if [[ $tier != short && $modules == *Cluster* ]] && git cat-file -e "$newest" 2> /dev/null; then
+    logged Release eng/build-release.sh "$newest" &
+    release=$!
+fi
+
 # The solution without the test modules that will not run. The analyzers are left to make lint.
 projects=$(grep -o '"[^"]*\.csproj"' Rum.slnx | awk -v wanted="/Rum[.](${modules//$'\n'/|})[.]Tests" '!/Tests\.csproj/ || $0 ~ wanted' | paste -sd,)
 echo "{ \"solution\": { \"path\": \"../../Rum.slnx\", \"projects\": [$projects] } }" > artifacts/test/Selected.slnf
 logged Build env RunAnalyzers="${RunAnalyzers:-false}" make --no-print-directory -j "$(nproc)" all SOLUTION=artifacts/test/Selected.slnf ||
-    { fail "build"; finish; }
+    fail "build"
+[ -z "$release" ] || wait "$release" || fail "build of release $newest"
+[ "$failed" -eq 0 ] || finish
 
 if [ "$tier" != long ]; then
     # From 2.38 on, glibc's headers replace strtol and scanf with new symbols in every program.
@@ -119,12 +130,6 @@ if [ "$tier" != long ]; then
     else
         fail "symbol versions: a native file needs a newer glibc than 2.34"
     fi
-fi
-
-# The upgrade tests would build it themselves, but take the CPUs from the tests that run meanwhile.
-newest=$(sed -n 's/.* Newest = "\(.*\)";/\1/p' tests/Cluster/Released/ReleaseBuilds.cs)
-if [[ $tier != short && $modules == *Cluster* ]] && git cat-file -e "$newest" 2> /dev/null; then
-    logged Release eng/build-release.sh "$newest" || { fail "build of release $newest"; finish; }
 fi
 
 if [ -n "${RUM_SOAK:-}" ] && [ -z "${MODULES:-}" ]; then
@@ -139,7 +144,10 @@ fi
 count() { awk -v what="$1:" '/^Running tests from / { ended = 0 } /^Test run summary: / { ended = 1 } ended && $1 == what { all += $2 } END { print all + 0 }' "$2"; }
 
 run_part() {
-    dotnet test --test-modules "$@" --no-ansi --output Detailed --no-progress --print-max-string-length 800 2>&1
+    # Cluster would otherwise run alone in the end. Many of its tests wait for a timeout.
+    local threads=1x
+    [ "$tier $module" != "long Cluster" ] || threads=1.5x
+    dotnet test --test-modules "$@" --max-threads $threads --no-ansi --output Detailed --no-progress --print-max-string-length 800 2>&1
     echo $? >> "artifacts/test/$module.code"
 }
 
@@ -151,10 +159,13 @@ run_module() {
 }
 export -f count each_part run_part run_module
 
-# Three at a time on two processors: most tests wait for processes. The long forms of one module keep all processors
+# Several modules at a time, since most tests wait for processes. The long forms of one module keep all processors
 # busy, and beside two others a request that passes several threads takes tens of milliseconds.
-together=3
-[ -z "${RUM_SOAK:-}" ] || together=1
+case $tier in
+    short) together=3 ;;
+    long) together=4 ;;
+    soak) together=1 ;;
+esac
 export RUM_TEST_CORES=$PWD/artifacts/test/cores
 rm -rf artifacts/test/*.code "$RUM_TEST_CORES"
 STEP_SECONDS=60 STEP_TITLE=${modules//$'\n'/ } step "Tests" xargs -P $together -I{} bash -c 'run_module {}' <<< "$modules"

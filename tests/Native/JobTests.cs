@@ -26,11 +26,9 @@ public sealed partial class JobTests(NativePrograms programs) : IClassFixture<Na
         int workers
     )
     {
-        // A copying pager searches the descriptors of these builds before each batch, which makes their steps slow.
-        int steps = pager == "copy" && program != "mappings" ? Soak.Or(50, 150) : 150;
         for (int seed = firstSeed; seed <= Soak.Or(2, program == "mappings" ? 200 : 50); seed += 2)
         {
-            string[] words = [$"{seed}", $"{steps}"];
+            string[] words = [seed.ToString(CultureInfo.InvariantCulture), "150"];
             (int code, string expected) = programs.Run([], program, words);
             Assert.True(code == 0, expected);
             (code, string output) = Run([TinyCache, .. Paging(pager, workers)], null, program, words);

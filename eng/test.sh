@@ -154,6 +154,9 @@ run_part() {
 # run_module NAME: its tests, with the whole output and the exit codes in artifacts/test. Failures are shown at once.
 run_module() {
     local module=$1 log=artifacts/test/$1.log
+    # Most servers of these modules end before optimizing their code again has paid: a tenth of their processor time.
+    # Counting calls therefore begins after 2 s without new code (hexadecimal), instead of 0.1 s.
+    [[ $tier != long || ! $module =~ ^(Cluster|Native|Orleans|Web|Kvs|S3|Dpdk)$ ]] || export DOTNET_TC_CallCountingDelayMs=7D0
     each_part "$module" run_part | tee "$log" | sed -un '/^[^ ]/h; G; s/\nfailed .*//p'
     echo "$module: $(count succeeded "$log") passed, $(count failed "$log") failed, $(count skipped "$log") skipped in $SECONDS s"
 }

@@ -106,13 +106,14 @@ internal sealed partial class RumRuntime
         {
             yield return "rum: userfaultfd is permitted here for user mode only: loads and stores work, "
                 + "but system calls (read, write, send) on remote memory that is not resident fail with EFAULT; "
-                + "rum_pin it first, or permit /dev/userfaultfd (setfacl -m u:$USER:rw /dev/userfaultfd)";
+                + "pin it first (rum_pin, or PinAsync in .NET), or permit /dev/userfaultfd "
+                + "(setfacl -m u:$USER:rw /dev/userfaultfd)";
         }
         if (!moves)
         {
             yield return "rum: pages are copied, not moved (RUM_PAGER=copy, or a kernel that cannot move them "
                 + "safely; see 'rum doctor'): slower, and direct I/O (O_DIRECT, io_uring, RDMA) on remote memory is "
-                + "only safe while it is pinned (rum_pin)";
+                + "only safe while it is pinned (rum_pin, or PinAsync in .NET)";
         }
     }
 }

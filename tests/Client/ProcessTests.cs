@@ -101,7 +101,8 @@ public class ProcessTests(Silo silo)
         Assert.Contains("lost: SessionExpiredException", child.Said);
         Assert.Matches("refused: the session ended.*Dispose the client", child.Said);
         Assert.Matches("(?m)^again$", child.Said);
-        Assert.DoesNotContain("rum_", child.Said);
+        // A notice about the machine's limits names the calls of both languages.
+        Assert.DoesNotContain(child.Said.Split('\n'), static it => it.Contains("rum_") && !it.Contains("in .NET"));
     }
 
     [Fact]

@@ -17,7 +17,7 @@ public class TestSiloTests
         };
         using var child = new Child(foreign, "test-silos");
         Assert.True(await child.ExitAsync(300) == 0, child.Said);
-        Assert.Contains("visit 1\nvisit 1\nrestored other.csv\nThe silo exited at its start", child.Said);
+        Assert.Contains("visit 1\nvisit 1\nrestored other.csv\nThe silo exited at its start", child.Output);
         Assert.Contains("at most 64T", child.Said);
         string silo = Assert.Single(Regex.Matches(child.Said, @"abandoned Silos=(\S+)")).Groups[1].Value;
         await Eventually.Async(

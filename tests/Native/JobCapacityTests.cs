@@ -3,6 +3,7 @@ using Rum.Silo.Reporting;
 namespace Rum.Native.Tests;
 
 /// <summary>Jobs under <c>rum run</c> on silos that are small, full, unresponsive or restarted.</summary>
+[NeedsFaultsInSystemCalls]
 public sealed class JobCapacityTests(NativePrograms programs) : IClassFixture<NativePrograms>
 {
     private const long Mib = 1 << 20;

@@ -1,6 +1,7 @@
 namespace Rum.Native.Tests;
 
 /// <summary>Jobs that are static, use musl or Go, exceed the machine, or consist of small processes.</summary>
+[NeedsFaultsInSystemCalls]
 public sealed class JobKindTests(NativePrograms programs) : IClassFixture<NativePrograms>
 {
     private static readonly (string, string) SmallCache = ("RUM_CACHE", "16M");
@@ -86,7 +87,6 @@ public sealed class JobKindTests(NativePrograms programs) : IClassFixture<Native
     [Trait("kind", "long")]
     public void Slow_reads_from_FUSE_survive_eviction(string pager, string build, string test, string? message)
     {
-        Needs.FaultsInSystemCalls();
         string[] alone = ["/usr/bin/unshare", "--mount"];
         (int code, string output) = programs.Run([], alone, $"fuse.{build}", "mounts");
         Assert.SkipUnless(code == 0, $"this user cannot mount FUSE: {output}");
@@ -120,7 +120,6 @@ public sealed class JobKindTests(NativePrograms programs) : IClassFixture<Native
     // The second env has the library, as a shell under rum run does.
     private (int, string) Run((string, string)[] settings, string[] launcher, string program, params string[] words)
     {
-        Needs.FaultsInSystemCalls();
         return programs.Run(
             [("RUM_MACHINES", programs.Machines), ("RUM_START_TIMEOUT", "60s"), .. settings],
             [.. launcher, .. OtherUser.WithFaultDevice(), "/usr/bin/env", "LD_PRELOAD=librum-preload.so", "env"],

@@ -1,6 +1,7 @@
 namespace Rum.Native.Tests;
 
 /// <summary>Each way to get private memory, or to confine a process, works or gets a message.</summary>
+[NeedsFaultsInSystemCalls]
 public sealed class JobMessageTests(NativePrograms programs) : IClassFixture<NativePrograms>
 {
     [Theory]

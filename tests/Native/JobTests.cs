@@ -4,6 +4,7 @@ using System.Text.RegularExpressions;
 namespace Rum.Native.Tests;
 
 /// <summary>Jobs under <c>rum run</c>, of an ordinary user who has only /dev/userfaultfd.</summary>
+[NeedsFaultsInSystemCalls]
 public sealed partial class JobTests(NativePrograms programs) : IClassFixture<NativePrograms>
 {
     private const string EveryKind = "uses_memory_of_every_kind",

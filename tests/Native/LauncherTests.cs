@@ -1,9 +1,18 @@
 namespace Rum.Native.Tests;
 
 /// <summary>The script out/bin/rum, which starts a job without options before .NET would start.</summary>
+[NeedsFaultsInSystemCalls]
 public sealed class LauncherTests(NativePrograms programs) : IClassFixture<NativePrograms>
 {
-    private static readonly string[] RumRun = [Path.Combine(NativePrograms.Root, "out/bin/rum"), "run", "--"];
+    private static string[] RumRun
+    {
+        get
+        {
+            string rum = Path.Combine(NativePrograms.Root, "out/bin/rum");
+            Needs.Installed(File.Exists(rum), "out/bin/rum (run make)");
+            return [rum, "run", "--"];
+        }
+    }
 
     [Fact]
     public void A_job_without_options_is_paged()

@@ -285,6 +285,9 @@ public sealed class NativeTests(NativePrograms programs) : IClassFixture<NativeP
 
     private void Pass(string program, string test, params (string Name, string Value)[] settings)
     {
+        if (test == "passes_remote_pointers_to_system_calls")
+            Needs.FaultsInSystemCalls();
+        Assert.SkipWhen(test.EndsWith("_is_locked") && !Environment.IsPrivilegedProcess, "locking so much needs root");
         (int code, string output) = programs.RunTest(program, test, settings);
         Assert.True(code == 0 && output.Contains($"ok {test}"), $"{program} {test} ended with {code}:\n{output}");
     }

@@ -30,6 +30,8 @@ public sealed class PagerTests(NativePrograms programs) : IClassFixture<NativePr
 
     private void Run(string test, params (string, string)[] settings)
     {
+        if (test.StartsWith("system_calls_"))
+            Needs.FaultsInSystemCalls();
         (int code, string output) = programs.RunTest("pagers", test, settings);
         Assert.True(code == 0 && output.Contains($"ok {test}"), $"{test} ended with {code}:\n{output}");
     }

@@ -8,6 +8,7 @@ namespace Rum.Native.Tests;
 /// Programs of the system under <c>rum run</c>, whose cache is a fifth of what they need: they say what they say on
 /// local memory.
 /// </summary>
+[NeedsFaultsInSystemCalls]
 public sealed partial class RunTests(NativePrograms programs) : IClassFixture<NativePrograms>
 {
     // Of programs that need the silo: on a busy machine it may answer late.

@@ -13,8 +13,10 @@ internal static class ClientProgram
         params (string Name, string Value)[] environment
     )
     {
+        Needs.Program("python3");
         // Debian's python has Debian's boto3.
-        foreach (string python in (string[])["/usr/bin/python3", "python3"])
+        const string Debian = "/usr/bin/python3";
+        foreach (string python in File.Exists(Debian) ? [Debian, "python3"] : (string[])["python3"])
         {
             using var look = Process.Start(
                 new ProcessStartInfo(python, ["-c", "import boto3"]) { RedirectStandardError = true }

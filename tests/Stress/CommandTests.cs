@@ -181,6 +181,7 @@ public sealed unsafe class CommandTests
     [Fact]
     public void A_revoked_pager_refuses_and_its_pages_are_gone_and_waiting_faults_end()
     {
+        Needs.FaultsInSystemCalls();
         using PagerFixture rum = new(PagerMode.Move);
         nint at = rum.Map(10 * Page, fresh: false);
         rum.Channel.Stalled = true;
@@ -224,6 +225,7 @@ public sealed unsafe class CommandTests
     [Fact]
     public void A_page_that_cannot_be_had_is_named_each_second_and_given_up_after_the_fault_timeout()
     {
+        Needs.FaultsInSystemCalls();
         PagerOptions options = new()
         {
             FaultTimeout = TimeSpan.FromSeconds(3),
@@ -248,6 +250,7 @@ public sealed unsafe class CommandTests
     [MemberData(nameof(Modes))]
     public void A_lost_page_fails_at_once_by_name_also_in_a_pin_and_a_flush(PagerMode mode)
     {
+        Needs.FaultsInSystemCalls();
         using PagerFixture rum = new(mode);
         // Far enough from those that are lost: it brings its neighbours.
         const int Last = 31;
@@ -351,6 +354,7 @@ public sealed unsafe class CommandTests
     [Fact]
     public void A_page_of_a_freed_segment_is_given_up_when_no_session_ended_over_it()
     {
+        Needs.FaultsInSystemCalls();
         using PagerFixture rum = new(
             PagerMode.Move,
             options: new PagerOptions { GoneTimeout = TimeSpan.FromSeconds(2) }
@@ -370,6 +374,7 @@ public sealed unsafe class CommandTests
     [MemberData(nameof(Modes))]
     public void Where_changed_pages_of_lost_shards_fill_the_cache_whoever_needs_room_is_told_so_in_time(PagerMode mode)
     {
+        Needs.FaultsInSystemCalls();
         using PagerFixture rum = new(mode, options: new PagerOptions { GoneTimeout = TimeSpan.FromSeconds(2) });
         nint at = rum.Map(1000 * Page),
             other = rum.Map(10 * Page);

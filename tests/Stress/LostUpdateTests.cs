@@ -9,6 +9,7 @@ namespace Rum.Stress.Tests;
 /// A short run of the stress in each mode, and the proof that it would notice. The program itself runs for any length:
 /// <c>dotnet run --project tests/Stress/LostUpdate -- --seconds 30</c>.
 /// </summary>
+[NeedsFaultsInSystemCalls]
 public sealed class LostUpdateTests
 {
     // Fewer would prove nothing.

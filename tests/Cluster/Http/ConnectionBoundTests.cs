@@ -26,6 +26,7 @@ public sealed class ConnectionBoundTests
     [Fact]
     public async Task The_metrics_port_of_a_program_answers_beside_idle_connections()
     {
+        Needs.FaultsInSystemCalls();
         using var cluster = new TestCluster(1);
         await cluster.StartAllAsync();
         int port = Ports.Free();

@@ -49,8 +49,11 @@ static void outgrows_the_cache(void)
 static void receives_pages_where_they_stay(void)
 {
     /* While pages are noted each comes by itself, without neighbours, which are copied. */
-    setenv("RUM_PAGE_TRACE", "/dev/null", 1);
+    setenv("RUM_PAGE_TRACE", "/tmp/rum-trace", 1);
     begin();
+    char trace[64];
+    snprintf(trace, sizeof trace, "/tmp/rum-trace.%d", getpid());
+    CHECK(unlink(trace) == 0, "%s", strerror(errno));
     enum { PAGES = 8192, STEP = 37 };
     char *p = rum_alloc((size_t)PAGES * PAGE);
     CHECK(p != NULL, "rum_alloc");

@@ -30,10 +30,15 @@ internal sealed class RedisServer : TestProcess
 
     public int Port { get; }
 
+    public static bool IsInstalled => File.Exists(Program);
+
+    /// <summary>Skips the test where there is none.</summary>
+    public static void Require() => Needs.Installed(IsInstalled, "redis-server");
+
     /// <summary>Starts one, or skips the test where there is none.</summary>
     public static async Task<RedisServer> StartAsync(string directory, params string[] more)
     {
-        Needs.Installed(File.Exists(Program), "redis-server");
+        Require();
         var server = new RedisServer(Ports.Free(), directory, more);
         await server.SaysAsync("Ready to accept connections");
         return server;

@@ -187,6 +187,8 @@ public sealed class ClusterTests(NativePrograms programs, SharedSilos shared)
     [InlineData("udp", "move", "inline")]
     public async Task No_update_is_lost_over_real_silos(string transport, string pager, string fault)
     {
+        if ((pager, fault) == ("move", "handler"))
+            Needs.FaultsInSystemCalls();
         SiloGroup silos = await shared.GetAsync();
         (int code, string output) = programs.Run(
             [
@@ -213,6 +215,8 @@ public sealed class ClusterTests(NativePrograms programs, SharedSilos shared)
     [InlineData("inline")]
     public async Task The_stress_catches_a_broken_evictor(string fault)
     {
+        if (fault == "handler")
+            Needs.FaultsInSystemCalls();
         Needs.PageMoves();
         string defect = programs.CompileLibrary("broken_evictor");
         SiloGroup silos = await shared.GetAsync();

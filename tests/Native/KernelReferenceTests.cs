@@ -16,6 +16,8 @@ public sealed class KernelReferenceTests(NativePrograms programs) : IClassFixtur
     [MemberData(nameof(Cases))]
     public void Eviction_changes_no_transfer(string test, string pager)
     {
+        if ((test, pager) == ("transfers_directly", "move"))
+            Needs.FaultsInSystemCalls();
         (int code, string output) = programs.RunTest("references", test, ("RUM_PAGER", pager));
         SkipIfUnsupported(programs, test, code);
         Assert.True(code == 0 && output.Contains($"ok {test}"), output);

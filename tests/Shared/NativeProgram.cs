@@ -14,6 +14,9 @@ internal sealed class NativeProgram : TestProcess
 
     public string[] Lines => [.. SaidLines];
 
+    /// <summary>The lines of stdout alone. The library's notices on stderr depend on the machine.</summary>
+    public string[] PrintedLines => StandardOutput.Split('\n', StringSplitOptions.RemoveEmptyEntries);
+
     /// <summary>Compiles a source into a program. Skips the test where there is no compiler.</summary>
     public static string Compile(string source, TemporaryDirectory directory)
     {

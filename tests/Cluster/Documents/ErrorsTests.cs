@@ -105,8 +105,8 @@ public sealed partial class ErrorsTests
         Assert.True(exit is 0 or 77, forbidden.Output);
         string[] said =
         [
-            .. errors.Lines,
-            .. exit == 77 ? ["13 UserfaultfdUnavailable (seccomp is not to be had here)"] : forbidden.Lines,
+            .. errors.PrintedLines,
+            .. exit == 77 ? ["13 UserfaultfdUnavailable (seccomp is not to be had here)"] : forbidden.PrintedLines,
         ];
 
         Assert.Equal(

@@ -100,26 +100,37 @@ public sealed class ComparisonTests(ComparisonTests.Servers servers) : IClassFix
     public class Servers(SharedSilo silo) : IAsyncLifetime
     {
         private readonly TemporaryDirectory _directory = new();
+        private RedisServer? _redis;
+        private KvsProcess? _ours;
 
-        internal RedisServer Redis { get; private set; } = null!;
+        internal RedisServer Redis => Started(_redis);
 
-        internal KvsProcess Ours { get; private set; } = null!;
+        internal KvsProcess Ours => Started(_ours);
 
         protected virtual string[] RedisOptions => [];
 
         public async ValueTask InitializeAsync()
         {
-            Redis = await RedisServer.StartAsync(_directory.Path, RedisOptions);
-            Ours = await silo.ServeAsync($"compared {Guid.NewGuid()}");
+            if (!RedisServer.IsInstalled)
+                return;
+            _redis = await RedisServer.StartAsync(_directory.Path, RedisOptions);
+            _ours = await silo.ServeAsync($"compared {Guid.NewGuid()}");
         }
 
         public ValueTask DisposeAsync()
         {
-            Ours?.Dispose();
-            Redis?.Dispose();
+            _ours?.Dispose();
+            _redis?.Dispose();
             _directory.Dispose();
             GC.SuppressFinalize(this);
             return ValueTask.CompletedTask;
+        }
+
+        // Only a test can skip. In a fixture's start, a skip is a failure.
+        private static T Started<T>(T? server)
+        {
+            RedisServer.Require();
+            return server!;
         }
     }
 }

@@ -91,15 +91,15 @@ public sealed class ProgramTests(ThreeSilos shared)
 
     private static async Task AskAsync(NativeProgram program, string line, string answer)
     {
-        int from = program.Lines.Length;
+        int from = program.PrintedLines.Length;
         program.Say(line);
         await Eventually.Async(
-            () => program.Lines.Skip(from).Any() || program.HasExited,
+            () => program.PrintedLines.Skip(from).Any() || program.HasExited,
             $"an answer to '{line}'",
             () => program.Output
         );
         await Eventually.Async(
-            () => program.Lines.Skip(from).FirstOrDefault() == answer,
+            () => program.PrintedLines.Skip(from).FirstOrDefault() == answer,
             $"'{answer}' to '{line}'",
             () => program.Output
         );

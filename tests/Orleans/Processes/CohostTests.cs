@@ -22,6 +22,9 @@ public sealed class CohostTests(ThreeSilos shared)
     [Trait("kind", "long")]
     public async Task A_silo_whose_threads_all_wait_five_seconds_for_a_page_is_not_declared_dead()
     {
+#if DEBUG
+        Assert.Skip("in a Debug build, the fault holds up no collection: dotnet test -c Release");
+#endif
         OrleansProcesses silos = shared.Processes;
         var fatal = new Fatal();
         using IHost cohost = Cohost(silos.Cluster.Address(0), fatal);

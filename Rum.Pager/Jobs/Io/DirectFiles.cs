@@ -33,21 +33,40 @@ internal sealed unsafe partial class DirectFiles(string processId) : IDisposable
     private const int LengthAt = 16,
         NameAt = 19;
 
+    // The name of the descriptor that ended the last search, with its final zero.
+    private readonly byte[] _last = new byte[16];
     private int _folder = -1,
         _links = -1;
 
-    internal FileKinds Find(MountTable mounts)
+    /// <summary>
+    /// The search ends at a file of one of the kinds in <paramref name="enough"/>. The next search begins with that
+    /// file, because each batch asks again while it is open.
+    /// </summary>
+    internal FileKinds Find(MountTable mounts, FileKinds enough = 0)
     {
         const int capacity = 4096;
+        fixed (byte* last = _last)
+            if (*last != 0 && IsFileOrRing(last) && KindOf(last, mounts) is var kinds && (kinds & enough) != 0)
+                return kinds;
+        Array.Clear(_last);
         if (_folder < 0)
             (_folder, _links) = (ProcFile.Open($"/proc/{processId}/fdinfo"), ProcFile.Open($"/proc/{processId}/fd"));
         _ = Descriptors.lseek(_folder, 0, 0);
         byte* entries = stackalloc byte[capacity];
         FileKinds found = 0;
         while (getdents64(_folder, entries, capacity) is > 0 and var bytes)
+        {
             for (byte* entry = entries; entry < entries + bytes; entry += *(ushort*)(entry + LengthAt))
-                if (IsFileOrRing(entry + NameAt))
-                    found |= KindOf(entry + NameAt, mounts);
+            {
+                byte* name = entry + NameAt;
+                if (IsFileOrRing(name))
+                    found |= KindOf(name, mounts);
+                if ((found & enough) == 0)
+                    continue;
+                MemoryMarshal.CreateReadOnlySpanFromNullTerminated(name).CopyTo(_last);
+                return found;
+            }
+        }
         return found;
     }
 

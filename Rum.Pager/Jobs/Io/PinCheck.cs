@@ -107,11 +107,15 @@ internal sealed class PinCheck(string processId, int statusFile, bool canMove) :
 
     private string? FindReads(IoKinds io, bool moves)
     {
-        FileKinds open = ReadsUnseen(io) || _mounts.Table.HasUncached ? _files.Find(_mounts.Table) : 0;
+        if (!ReadsUnseen(io) && !_mounts.Table.HasUncached)
+            return null;
+        FileKinds unsafeKinds = FileKinds.Uncached;
+        if (ReadsUnseen(io))
+            unsafeKinds |= moves ? FileKinds.Unpinned : FileKinds.Unpinned | FileKinds.Direct;
+        FileKinds open = _files.Find(_mounts.Table, unsafeKinds) & unsafeKinds;
         return (open & FileKinds.Uncached) != 0 ? Uncached
-            : !ReadsUnseen(io) ? null
             : (open & FileKinds.Unpinned) != 0 ? Unpinned
-            : (open & FileKinds.Direct) != 0 && !moves ? $"{StaysLocal}it has a file open with O_DIRECT{WhenCopying}"
+            : (open & FileKinds.Direct) != 0 ? $"{StaysLocal}it has a file open with O_DIRECT{WhenCopying}"
             : null;
     }
 

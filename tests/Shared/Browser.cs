@@ -1,3 +1,4 @@
+using System.Text.RegularExpressions;
 using Microsoft.Playwright;
 
 namespace Rum.Tests.Web;
@@ -68,7 +69,11 @@ internal sealed class Browser : IAsyncDisposable
         context.SetDefaultTimeout((float)Eventually.Patience.TotalMilliseconds);
         IPage page = context.Pages.Count > 0 ? context.Pages[0] : await context.NewPageAsync();
         var browser = new Browser(playwright, context, user, page);
-        page.PageError += (_, error) => browser.Complain(error);
+        page.PageError += (_, error) =>
+        {
+            if (!IsDrawnTooEarly(error))
+                browser.Complain(error);
+        };
         page.Request += (_, request) =>
         {
             if (
@@ -101,6 +106,14 @@ internal sealed class Browser : IAsyncDisposable
         _playwright.Dispose();
         _user.Delete(recursive: true);
     }
+
+    // A page of Orleans' own dashboard throws if its other answers arrive before the first counters. It is drawn again
+    // when those arrive, which DashboardTests checks.
+    private static bool IsDrawnTooEarly(string error) =>
+        Regex.IsMatch(
+            error,
+            @"^TypeError: Cannot read properties of undefined .*\s+at \w+\.render \(\S+/dashboard/index\.min\.js:"
+        );
 
     private void Complain(string what)
     {

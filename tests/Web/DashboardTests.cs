@@ -96,8 +96,21 @@ public sealed class DashboardTests
             "/rum leads to the grain"
         );
         await page.ClickAsync("#rum-link");
+        // The counters arrive after Orleans has failed to draw its overview without them.
+        var failed = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+        await page.Locator("#dashboard").WaitForAsync();
+        page.PageError += (_, _) => failed.TrySetResult();
+        await page.RouteAsync("**/DashboardCounters*", async route =>
+        {
+            await failed.Task;
+            await route.ContinueAsync();
+        });
         await page.ClickAsync("#dashboard");
-        await page.Locator("#rum-silos").WaitForAsync();
+        await browser.UntilAsync(
+            "#content",
+            text => text.Contains("TOTAL ACTIVATIONS") && text.Contains("Remote memory by silo"),
+            "the overview is drawn when its counters arrive"
+        );
         Assert.Empty(browser.Complaints);
     }
 

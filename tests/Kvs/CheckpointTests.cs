@@ -1,18 +1,15 @@
 namespace Rum.Tests;
 
 /// <summary>Checkpoints that are made while clients write.</summary>
-public sealed class CheckpointTests
+public sealed class CheckpointTests(SharedSilo silo)
 {
     // Garnet can't start again from a checkpoint that holds a collection beside what was written while it began.
     [Fact]
     [Trait("kind", "long")]
-    [Trait("plane", "static")]
     public async Task What_is_written_while_checkpoints_begin_is_there_after_each_start()
     {
         const int writers = 4;
-        using var cluster = new TestCluster(1) { CouncilMemory = "1G" };
-        await cluster.StartAllAsync();
-        KvsProcess server = await KvsProcess.ServeAsync(cluster);
+        KvsProcess server = await silo.ServeAsync("checkpoint writers");
         try
         {
             int[] written = new int[writers];
@@ -52,13 +49,10 @@ public sealed class CheckpointTests
                 }
                 Assert.Equal(0, await server.StopAsync());
                 server.Dispose();
-                server = await KvsProcess.ServeAsync(cluster);
+                server = await silo.ServeAsync("checkpoint writers");
                 using var reader = new RespConnection(server.Port);
                 for (int writer = 0; writer < writers; writer++)
-                {
-                    for (int i = checkFrom[writer]; i < written[writer]; i++)
-                        Check(reader, writer, i);
-                }
+                    Check(reader, writer, checkFrom[writer], written[writer]);
             }
         }
         finally
@@ -73,11 +67,9 @@ public sealed class CheckpointTests
     public async Task Checkpoints_begin_while_clients_wait_for_elements()
     {
         const int queues = 3;
-        using var cluster = new TestCluster(1) { CouncilMemory = "1G" };
-        await cluster.StartAllAsync();
         int[] pushed = new int[queues],
             popped = new int[queues];
-        using (KvsProcess server = await KvsProcess.ServeAsync(cluster))
+        using (KvsProcess server = await silo.ServeAsync("checkpoint queues"))
         {
             bool ends = false;
             Task[] pushing =
@@ -128,7 +120,7 @@ public sealed class CheckpointTests
             await Task.WhenAll(popping);
             Assert.Equal(0, await server.StopAsync());
         }
-        using KvsProcess again = await KvsProcess.ServeAsync(cluster);
+        using KvsProcess again = await silo.ServeAsync("checkpoint queues");
         using var reader = new RespConnection(again.Port);
         for (int queue = 0; queue < queues; queue++)
         {
@@ -157,17 +149,22 @@ public sealed class CheckpointTests
         }
     }
 
-    private static void Check(RespConnection client, int writer, int i)
+    private static void Check(RespConnection client, int writer, int from, int until)
     {
-        string key = $"{writer}:{i}",
-            value = Value(writer, i);
-        string found = (i % 3) switch
+        IEnumerable<int> numbers = Enumerable.Range(from, until - from);
+        foreach ((int i, string found) in numbers.Zip(client.AskAll(numbers.Select(Read))))
         {
-            0 => client.Ask("HGET", key, "field"),
-            1 => client.Ask("LINDEX", key, "0"),
-            _ => client.Ask("GET", key),
-        };
-        Assert.Equal($"${value.Length}\n{value}\n", found);
+            string value = Value(writer, i);
+            Assert.Equal($"${value.Length}\n{value}\n", found);
+        }
+
+        string[] Read(int i) =>
+            (i % 3) switch
+            {
+                0 => ["HGET", $"{writer}:{i}", "field"],
+                1 => ["LINDEX", $"{writer}:{i}", "0"],
+                _ => ["GET", $"{writer}:{i}"],
+            };
     }
 
     private static string Value(int writer, int i) =>

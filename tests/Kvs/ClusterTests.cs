@@ -4,22 +4,21 @@ using System.Net.Sockets;
 namespace Rum.Tests;
 
 /// <summary>Servers that share the keys, put together by the real redis-cli.</summary>
-public sealed class ClusterTests
+public sealed class ClusterTests(SharedSilo silo)
 {
     private const string Expiry = "4000000000600";
 
+    private readonly Guid _run = Guid.NewGuid();
+
     [Fact]
     [Trait("kind", "long")]
-    [Trait("plane", "static")]
     public async Task A_spare_takes_over_what_a_dead_server_had()
     {
-        using var cluster = new TestCluster(1) { CouncilMemory = "1G" };
-        await cluster.StartAllAsync();
-        using KvsProcess first = await ServeAsync(cluster, "one"),
-            second = await ServeAsync(cluster, "two"),
-            third = await ServeAsync(cluster, "three");
+        using KvsProcess first = await ServeAsync("one"),
+            second = await ServeAsync("two"),
+            third = await ServeAsync("three");
         await RunCliAsync("create", $"127.0.0.1:{first.Port}", $"127.0.0.1:{second.Port}", $"127.0.0.1:{third.Port}");
-        using KvsProcess spare = KvsProcess.Start([.. Arguments(cluster, "two"), "--standby"]);
+        using KvsProcess spare = KvsProcess.Start([.. Arguments("two"), "--standby"]);
         await spare.SaysAsync("standing by");
 
         // One client that goes where it is sent, and says again what wasn't acknowledged.
@@ -57,11 +56,9 @@ public sealed class ClusterTests
     public async Task Slots_move_with_their_keys()
     {
         const int slots = 8;
-        using var cluster = new TestCluster(1) { CouncilMemory = "1G" };
-        await cluster.StartAllAsync();
-        using KvsProcess first = await ServeAsync(cluster, "one"),
-            second = await ServeAsync(cluster, "two"),
-            third = await ServeAsync(cluster, "three");
+        using KvsProcess first = await ServeAsync("one"),
+            second = await ServeAsync("two"),
+            third = await ServeAsync("three");
         await RunCliAsync("create", $"127.0.0.1:{first.Port}", $"127.0.0.1:{second.Port}", $"127.0.0.1:{third.Port}");
         string[] keys =
         [
@@ -103,7 +100,7 @@ public sealed class ClusterTests
 
         // What came with them is stored.
         await second.KillAsync();
-        using KvsProcess again = KvsProcess.Start(Arguments(cluster, "two"));
+        using KvsProcess again = KvsProcess.Start(Arguments("two"));
         await again.SaysAsync("serves at");
         Check(again.Port);
 
@@ -191,12 +188,12 @@ public sealed class ClusterTests
         return crc % 16384;
     }
 
-    private static string[] Arguments(TestCluster cluster, string name) =>
-        ["--machines", cluster.Machines, "--memory", "32M", "--cluster", "--name", name, "--commit", "each"];
+    private string[] Arguments(string name) =>
+        ["--machines", silo.Machines, "--memory", "32M", "--cluster", "--name", $"{name} {_run}", "--commit", "each"];
 
-    private static async Task<KvsProcess> ServeAsync(TestCluster cluster, string name)
+    private async Task<KvsProcess> ServeAsync(string name)
     {
-        KvsProcess server = KvsProcess.Start(Arguments(cluster, name));
+        KvsProcess server = KvsProcess.Start(Arguments(name));
         await server.SaysAsync("serves at");
         return server;
     }

@@ -4,7 +4,7 @@ using System.Text;
 namespace Rum.Tests;
 
 /// <summary>Data of all sizes and kinds, with more of it than the server's memory.</summary>
-public sealed class DataTests
+public sealed class DataTests(SharedSilo silo)
 {
     // The least that a server takes: what is larger than its memory is smaller then.
     private const int Memory = 32 << 20;
@@ -12,12 +12,9 @@ public sealed class DataTests
 
     [Fact]
     [Trait("kind", "long")]
-    [Trait("plane", "static")]
     public async Task Values_have_from_nothing_to_512_MiB()
     {
-        using var cluster = new TestCluster(1) { CouncilMemory = "3G" };
-        await cluster.StartAllAsync();
-        using KvsProcess server = await KvsProcess.ServeAsync(cluster);
+        using KvsProcess server = await silo.ServeAsync("value sizes");
         using var client = new RespConnection(server.Port);
         Assert.Equal("+OK\n", client.Ask("SET", "empty", ""));
         Assert.Equal("+OK\n", client.Ask("SET", "one", "1"));
@@ -31,7 +28,7 @@ public sealed class DataTests
         Assert.Equal(":0\n", client.Ask("WAIT", "0", "0"));
         await server.KillAsync();
 
-        using KvsProcess again = await KvsProcess.ServeAsync(cluster);
+        using KvsProcess again = await silo.ServeAsync("value sizes");
         using var after = new RespConnection(again.Port);
         Assert.Equal("$0\n\n", after.Ask("GET", "empty"));
         Assert.Equal("$1\n1\n", after.Ask("GET", "one"));
@@ -49,9 +46,7 @@ public sealed class DataTests
     [Trait("kind", "long")]
     public async Task A_cold_value_is_read_with_little_beside_it()
     {
-        using var cluster = new TestCluster(1) { CouncilMemory = "1G" };
-        await cluster.StartAllAsync();
-        using KvsProcess server = await KvsProcess.ServeAsync(cluster, "--memory", LeastMemory);
+        using KvsProcess server = await silo.ServeAsync("cold value", "--memory", LeastMemory);
         using var client = new RespConnection(server.Port);
         const int Keys = 25_000,
             Reads = 500;
@@ -75,9 +70,7 @@ public sealed class DataTests
     [Trait("kind", "long")]
     public async Task Keys_expire_whether_they_are_in_memory_or_not()
     {
-        using var cluster = new TestCluster(1) { CouncilMemory = $"{Soak.Or(1, 3)}G" };
-        await cluster.StartAllAsync();
-        using KvsProcess server = await KvsProcess.ServeAsync(cluster, "--memory", LeastMemory);
+        using KvsProcess server = await silo.ServeAsync("expiring", "--memory", LeastMemory);
         using var client = new RespConnection(server.Port);
         int count = Soak.Or(60_000, 1_000_000);
         string value = new('v', 900);
@@ -105,19 +98,17 @@ public sealed class DataTests
     [Fact]
     public async Task Collections_may_be_larger_than_memory()
     {
-        using var cluster = new TestCluster(1) { CouncilMemory = $"{Soak.Or(1, 6)}G" };
-        await cluster.StartAllAsync();
         int keys = (int)(Soak.Or(2, 64) * (long)Memory / (100 * 400)),
             each = 100;
         string text = new('x', 350);
-        using (KvsProcess server = await KvsProcess.ServeAsync(cluster, "--memory", LeastMemory))
+        using (KvsProcess server = await silo.ServeAsync("large collections", "--memory", LeastMemory))
         {
             using var client = new RespConnection(server.Port);
             await FillAsync(client, keys, i => Command(i, each, text), $":{each}\n");
             Check(client, keys, each, text);
             Assert.Equal(0, await server.StopAsync());
         }
-        using KvsProcess again = await KvsProcess.ServeAsync(cluster, "--memory", LeastMemory);
+        using KvsProcess again = await silo.ServeAsync("large collections", "--memory", LeastMemory);
         using var after = new RespConnection(again.Port);
         Check(after, keys, each, text);
     }

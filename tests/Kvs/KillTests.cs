@@ -3,7 +3,7 @@ using System.Diagnostics;
 namespace Rum.Tests;
 
 /// <summary>Servers and silos that are killed under load.</summary>
-public sealed class KillTests(ITestOutputHelper output)
+public sealed class KillTests(SharedSilo silo, ITestOutputHelper output)
 {
     private const int Clients = 8;
 
@@ -65,14 +65,11 @@ public sealed class KillTests(ITestOutputHelper output)
 
     [Fact]
     [Trait("kind", "long")]
-    [Trait("plane", "static")]
     public async Task A_database_with_fewer_checkpoints_than_the_first_has_its_writes_once()
     {
-        using var cluster = new TestCluster(1);
-        await cluster.StartAllAsync();
         for (int start = 1; start <= 3; start++)
         {
-            using KvsProcess server = await KvsProcess.ServeAsync(cluster, "--commit", "each");
+            using KvsProcess server = await silo.ServeAsync("fewer checkpoints", "--commit", "each");
             using var client = new RespConnection(server.Port);
             Assert.Equal($":{start}\n", client.Ask("INCR", "starts"));
             if (start == 1)

@@ -167,9 +167,12 @@ public sealed class RoomTests(ITestOutputHelper output)
     private static void Check(KvsProcess server, int from, int until, int bytes = ValueBytes, params string[] field)
     {
         using var client = new RespConnection(server.Port);
-        for (int key = from; key < until; key++)
+        IEnumerable<int> keys = Enumerable.Range(from, until - from);
+        IEnumerable<string[]> reads = keys.Select(key =>
+            (string[])[field.Length > 0 ? "HGET" : "GET", $"k{key}", .. field]
+        );
+        foreach ((int key, string got) in keys.Zip(client.AskAll(reads)))
         {
-            string got = client.Ask([field.Length > 0 ? "HGET" : "GET", $"k{key}", .. field]);
             if (got != $"${bytes}\n{Value(key, bytes)}\n")
                 Assert.Fail($"k{key} is {got[..Math.Min(got.Length, 30)]}. {server.Said}");
         }

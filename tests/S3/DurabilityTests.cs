@@ -8,7 +8,7 @@ namespace Rum.Tests;
 
 /// <summary>What was acknowledged is there, whole, after any end of the server; what wasn't takes no room.</summary>
 [Collection("session of the test process")]
-public sealed class DurabilityTests
+public sealed class DurabilityTests(SharedSilo silo)
 {
     // What 100 uploads may have under way, half a MiB each and as much in the connections' buffers, and what .NET and
     // SQLite take.
@@ -79,10 +79,9 @@ public sealed class DurabilityTests
     [Fact]
     public async Task The_first_key_is_printed_once_and_kept()
     {
-        using var cluster = new TestCluster(1);
-        await cluster.StartAllAsync();
+        string[] store = ["--machines", silo.Machines, "--name", "first-key"];
         string[] words;
-        using (S3Process server = S3Process.Start("--machines", cluster.Machines))
+        using (S3Process server = S3Process.Start(store))
         {
             await server.SaysAsync("serves at");
             // On the other stream, which is read separately.
@@ -96,14 +95,13 @@ public sealed class DurabilityTests
         using var directory = new TemporaryDirectory();
         await WriteCertificateAsync(directory.File("cert"), directory.File("key"));
         using (
-            S3Process server = S3Process.Start(
-                "--machines",
-                cluster.Machines,
+            S3Process server = S3Process.Start([
+                .. store,
                 "--tls-cert",
                 directory.File("cert"),
                 "--tls-key",
-                directory.File("key")
-            )
+                directory.File("key"),
+            ])
         )
         {
             await server.SaysAsync("serves at");

@@ -10,19 +10,17 @@ namespace Rum.Tests;
 
 /// <summary>Lifecycles delete what is due, and nothing else.</summary>
 [Collection("session of the test process")]
-public sealed class ExpiryTests
+public sealed class ExpiryTests(SharedSilo silo)
 {
     private static readonly DateTimeOffset Begun = new(2026, 1, 10, 15, 0, 0, TimeSpan.Zero);
 
     [Fact]
     public async Task What_is_due_is_deleted_at_the_midnight_after()
     {
-        using var cluster = new TestCluster(1);
-        await cluster.StartAllAsync();
         await using RumClient client = await RumClient.ConnectAsync(
-            new RumClientOptions { Machines = cluster.Machines, CacheBytes = RumClientOptions.MinCacheBytes }
+            new RumClientOptions { Machines = silo.Machines, CacheBytes = RumClientOptions.MinCacheBytes }
         );
-        await using RumDirectory directory = await client.OpenDirectoryAsync("s3/s3");
+        await using RumDirectory directory = await client.OpenDirectoryAsync("s3/due");
         await using Pulse pulse = await Pulse.StartAsync(directory, TimeSpan.FromSeconds(10), static _ => { });
         await using ObjectStore store = await ObjectStore.OpenAsync(directory, pulse, null, NullLogger.Instance);
         await store.CommitAsync(change =>
@@ -63,12 +61,10 @@ public sealed class ExpiryTests
     [Fact]
     public async Task Kept_and_locked_versions_and_objects_outside_the_prefix_stay()
     {
-        using var cluster = new TestCluster(1);
-        await cluster.StartAllAsync();
         await using RumClient client = await RumClient.ConnectAsync(
-            new RumClientOptions { Machines = cluster.Machines, CacheBytes = RumClientOptions.MinCacheBytes }
+            new RumClientOptions { Machines = silo.Machines, CacheBytes = RumClientOptions.MinCacheBytes }
         );
-        await using RumDirectory directory = await client.OpenDirectoryAsync("s3/s3");
+        await using RumDirectory directory = await client.OpenDirectoryAsync("s3/kept");
         await using Pulse pulse = await Pulse.StartAsync(directory, TimeSpan.FromSeconds(10), static _ => { });
         await using ObjectStore store = await ObjectStore.OpenAsync(directory, pulse, null, NullLogger.Instance);
         const string keepThree =

@@ -10,26 +10,29 @@ public sealed class PageTests(ServerFixture fixture) : IClassFixture<ServerFixtu
 {
     private const string Name = "a <b> & 'ü'+.txt";
 
-    [Theory]
-    [InlineData(1200, ColorScheme.Light)]
-    [InlineData(360, ColorScheme.Dark)]
-    public async Task People_upload_read_share_and_delete(int width, ColorScheme scheme)
+    private string _shared = "";
+
+    [Fact]
+    public async Task People_upload_read_share_and_delete()
     {
         Browser.Require();
-        await using Browser browser = await Browser.OpenAsync(
-            new Uri(fixture.Server.Url + "/_/"),
-            width,
-            800,
-            scheme,
-            "#enter"
-        );
-        IPage page = browser.Page;
-        string shared = "";
-        page.Dialog += async (_, dialog) =>
+        await using Browser browser = await Browser.OpenAsync(new Uri(fixture.Server.Url + "/_/"), ready: "#enter");
+        browser.Page.Dialog += async (_, dialog) =>
         {
-            shared = dialog.Type == DialogType.Prompt ? dialog.DefaultValue : shared;
+            _shared = dialog.Type == DialogType.Prompt ? dialog.DefaultValue : _shared;
             await dialog.AcceptAsync();
         };
+        await UseAsync(browser, 1200, ColorScheme.Light);
+        await UseAsync(browser, 360, ColorScheme.Dark);
+    }
+
+    private async Task UseAsync(Browser browser, int width, ColorScheme scheme)
+    {
+        IPage page = browser.Page;
+        await page.SetViewportSizeAsync(width, 800);
+        await page.EmulateMediaAsync(new() { ColorScheme = scheme });
+        await page.GotoAsync(fixture.Server.Url + "/_/");
+        _shared = "";
         await page.FillAsync("#key", S3Process.Key);
         await page.FillAsync("#secret", "wrong");
         await page.ClickAsync("#enter button");
@@ -62,9 +65,9 @@ public sealed class PageTests(ServerFixture fixture) : IClassFixture<ServerFixtu
         IDownload download = await page.RunAndWaitForDownloadAsync(() => page.ClickAsync("#list .name"));
         Assert.Equal("hello", await File.ReadAllTextAsync(await download.PathAsync()));
         await page.ClickAsync("#list button:text-is('Share')");
-        await Eventually.Async(() => shared.Length > 0, "a link is shown");
+        await Eventually.Async(() => _shared.Length > 0, "a link is shown");
         using var anybody = new HttpClient();
-        Assert.Equal("hello", await anybody.GetStringAsync(shared));
+        Assert.Equal("hello", await anybody.GetStringAsync(_shared));
         Assert.True(
             await page.EvaluateAsync<bool>("document.documentElement.scrollWidth <= innerWidth"),
             "it is wider than the window"

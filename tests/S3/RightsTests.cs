@@ -7,23 +7,22 @@ using Rum.S3.Signing;
 namespace Rum.Tests;
 
 /// <summary>Keys of a file may do what it says, and the server tells how it is.</summary>
-public sealed class RightsTests
+public sealed class RightsTests(SharedSilo silo)
 {
     [Fact]
     public async Task The_first_key_is_told_also_by_a_server_that_cant_serve()
     {
-        using var cluster = new TestCluster(1);
-        await cluster.StartAllAsync();
+        string[] store = ["--machines", silo.Machines, "--name", "cannot-serve"];
         using var taken = new TcpListener(IPAddress.Loopback, 0);
         taken.Start();
         var there = (IPEndPoint)taken.LocalEndpoint;
 
         // Without its port it makes nothing, without its pages it has made the store.
-        using S3Process without = S3Process.StartAt(there.Port, "--machines", cluster.Machines, "--http", "off");
+        using S3Process without = S3Process.StartAt(there.Port, [.. store, "--http", "off"]);
         Assert.Equal(1, await without.ExitAsync());
         Assert.Contains($"cannot listen on {there}", without.Errors);
         Assert.Empty(without.Output);
-        using S3Process first = S3Process.Start("--machines", cluster.Machines, "--http", $"{there}");
+        using S3Process first = S3Process.Start([.. store, "--http", $"{there}"]);
         Assert.Equal(1, await first.ExitAsync());
         Assert.Contains($"cannot listen on HTTP address {there}", first.Errors);
         Assert.Contains("access key ", first.Output);
@@ -33,14 +32,12 @@ public sealed class RightsTests
     [Trait("dumps", "own")]
     public async Task Keys_may_do_what_their_file_says()
     {
-        using var cluster = new TestCluster(1);
-        await cluster.StartAllAsync();
         using var directory = new TemporaryDirectory();
         await File.WriteAllTextAsync(
             directory.File("keys"),
             "# who\nreader secret123 mine=read\nwriter secret456 mine=write other=read\n"
         );
-        using S3Process server = await S3Process.ServeAsync(cluster, "--keys", directory.File("keys"));
+        using S3Process server = await silo.ServeAsync("key-file", "--keys", directory.File("keys"));
         using AmazonS3Client owner = server.Client(),
             reader = server.Client("reader", "secret123"),
             writer = server.Client("writer", "secret456");

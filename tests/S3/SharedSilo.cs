@@ -7,6 +7,8 @@ public sealed class SharedSilo : IAsyncLifetime
 {
     private readonly TestCluster _cluster = new(1) { CouncilMemory = "4G" };
 
+    public string Machines => _cluster.Machines;
+
     public async ValueTask InitializeAsync() => await _cluster.StartAllAsync();
 
     public ValueTask DisposeAsync()

@@ -6,7 +6,7 @@ using Amazon.S3.Model;
 namespace Rum.Tests;
 
 /// <summary>A server that stands by has everything when the first one ends, whatever its clients are at.</summary>
-public sealed class StandbyTests
+public sealed class StandbyTests(SharedSilo silo)
 {
     private const int Clients = 16;
 
@@ -14,10 +14,8 @@ public sealed class StandbyTests
     [Trait("kind", "long")]
     public async Task A_spare_takes_over_amid_uploads_and_has_what_was_acknowledged()
     {
-        using var cluster = new TestCluster(1) { CouncilMemory = "512M" };
-        await cluster.StartAllAsync();
-        using S3Process first = await S3Process.ServeAsync(cluster);
-        using S3Process spare = S3Process.Start("--machines", cluster.Machines, "--standby");
+        using S3Process first = await silo.ServeAsync("spare");
+        using S3Process spare = S3Process.Start("--machines", silo.Machines, "--name", "spare", "--standby");
         await spare.SaysAsync("standing by");
         Task serves = spare.SaysAsync("serves at");
         using AmazonS3Client client = first.Client(),

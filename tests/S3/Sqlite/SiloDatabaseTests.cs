@@ -8,17 +8,15 @@ namespace Rum.Tests.Sqlite;
 
 /// <summary>Databases on real silos.</summary>
 [Collection("session of the test process")]
-public sealed class SiloDatabaseTests
+public sealed class SiloDatabaseTests(SharedSilo silo)
 {
     [Fact]
     public async Task Many_connections_use_a_database_in_the_silos_and_find_it_again()
     {
-        using var cluster = new TestCluster(1);
-        await cluster.StartAllAsync();
         for (int round = 0; round < 2; round++)
         {
             await using RumClient client = await RumClient.ConnectAsync(
-                new RumClientOptions { Machines = cluster.Machines, CacheBytes = RumClientOptions.MinCacheBytes }
+                new RumClientOptions { Machines = silo.Machines, CacheBytes = RumClientOptions.MinCacheBytes }
             );
             await using RumDirectory directory = await client.OpenDirectoryAsync("databases");
             using RumSqlite sqlite = RumSqlite.Register(directory);

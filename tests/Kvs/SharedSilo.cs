@@ -5,7 +5,7 @@ namespace Rum.Tests;
 /// <summary>One silo for all tests that need no more than room: each has stores of names of its own there.</summary>
 public sealed class SharedSilo : IAsyncLifetime
 {
-    private readonly TestCluster _cluster = new(1) { CouncilMemory = $"{Soak.Or(3, 16)}G" };
+    private readonly TestCluster _cluster = new(1) { CouncilMemory = $"{Soak.Or(4, 16)}G" };
 
     /// <summary>The machines file that names it.</summary>
     public string Machines => _cluster.Machines;

@@ -89,18 +89,26 @@ public sealed class PageTests
         Assert.Empty(browser.Complaints);
     }
 
-    [Theory]
-    [InlineData(390, 844, ColorScheme.Light)]
-    [InlineData(390, 844, ColorScheme.Dark)]
-    [InlineData(1440, 900, ColorScheme.Dark)]
+    [Fact]
     [Trait("kind", "long")]
-    public async Task FitsTheScreenInBothSchemesAndWorksByKeyboard(int width, int height, ColorScheme scheme)
+    public async Task FitsTheScreenInBothSchemesAndWorksByKeyboard()
     {
         Browser.Require();
         await using var site = new Site();
         await site.InitializeAsync();
-        await using Browser browser = await Browser.OpenAsync(site.Page, width, height, scheme);
+        await using Browser browser = await Browser.OpenAsync(site.Page);
+        await FitsAndWorksAsync(browser, site.Page, 390, 844, ColorScheme.Light);
+        await FitsAndWorksAsync(browser, site.Page, 390, 844, ColorScheme.Dark);
+        await FitsAndWorksAsync(browser, site.Page, 1440, 900, ColorScheme.Dark);
+    }
+
+    private static async Task FitsAndWorksAsync(Browser browser, Uri address, int width, int height, ColorScheme scheme)
+    {
         IPage page = browser.Page;
+        await page.SetViewportSizeAsync(width, height);
+        await page.EmulateMediaAsync(new() { ColorScheme = scheme });
+        await page.GotoAsync(address.ToString());
+        await page.Locator("#link[data-state=live]").WaitForAsync();
         await browser.UntilAsync("#segments .usage", text => text.Contains(Site.SegmentName), "the segment is listed");
         await browser.UntilAsync("#shard-list", text => text.Contains("silo-b"), "the shards are counted");
 

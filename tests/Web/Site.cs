@@ -6,6 +6,7 @@ public sealed class Site(params string[] options) : IAsyncLifetime
 {
     public const string SegmentName = "web-test";
     public const int Bytes = 16 << 20;
+    private const int CacheBytes = 2 << 20;
 
     // Over UDP: silos don't count what a program reads out of their memory.
     private readonly TestCluster _silos = new(2, options);
@@ -26,21 +27,21 @@ public sealed class Site(params string[] options) : IAsyncLifetime
         for (int i = 0; i < 2; i++)
             await _silos.ReadyAsync(i);
         _client = await RumClient.ConnectAsync(
-            new RumClientOptions { Machines = _silos.Machines, CacheBytes = 2 << 20 }
+            new RumClientOptions { Machines = _silos.Machines, CacheBytes = CacheBytes }
         );
         // So large that each silo has some of it.
         _segment = await _client.AllocateAsync(4L << 30, RumAllocation.Named(SegmentName) with { Sparse = true });
-        Touch();
+        Touch(Bytes);
     }
 
     /// <summary>Writes and reads the first pages of the segment: most of them are not in the cache.</summary>
-    public void Touch()
+    public void Touch(int bytes = 3 * CacheBytes)
     {
         byte[] page = new byte[4096];
         Random.Shared.NextBytes(page);
-        for (long at = 0; at < Bytes; at += page.Length)
+        for (long at = 0; at < bytes; at += page.Length)
             _segment!.Write(at, page);
-        for (long at = 0; at < Bytes; at += page.Length)
+        for (long at = 0; at < bytes; at += page.Length)
             _segment!.Read(at, page);
     }
 

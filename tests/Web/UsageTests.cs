@@ -10,7 +10,10 @@ namespace Rum.Tests.Web;
 public sealed class UsageTests : IDisposable
 {
     private const string Forgotten = "<img src=x onerror=fail()> \"orders\"";
-    private const string Thrash = "vec($m, rand(40 << 20), 8)++ while 1";
+
+    // It pauses to leave the processors to the silos, and still waits several times the 5% that count as noticeable.
+    private const string Thrash =
+        "while (1) { vec($m, rand(40 << 20), 8)++ for 1..100; select undef, undef, undef, 0.01 }";
 
     private readonly TemporaryDirectory _keys = new();
     private readonly TestCluster _silos;

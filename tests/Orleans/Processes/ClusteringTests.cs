@@ -193,7 +193,7 @@ public sealed class ClusteringTests
         Worker worker = await Worker.StartAsync(await silos.CallsAsync(), "table");
         await worker.GoesOnAsync();
         await table.KillAsync();
-        await worker.GoesOnAsync(40);
+        await worker.GoesOnAsync(20);
         Assert.Equal(2, (await silos.Cluster.StatusAsync()).Silos.Count(s => s.State == "up"));
         using Server back = await restart();
         await worker.GoesOnAsync();

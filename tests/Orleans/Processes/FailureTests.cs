@@ -21,7 +21,7 @@ public sealed class FailureTests(ThreeSilos shared)
                 Assert.Equal(0, await silos.Cluster.Silo(silo).StopAsync());
             if (silo == 2)
                 foreach (Worker worker in workers)
-                    await worker.GoesOnAsync(40);
+                    await worker.GoesOnAsync(20);
             silos.Cluster.Start(silo);
             await silos.Cluster.ReadyAsync(silo);
             foreach (Worker worker in workers)

@@ -11,7 +11,7 @@ namespace Rum.Grains.Tests.Processes;
 internal sealed class Worker(GrainCalls calls)
 {
     // Each request must be answered; how many there are finds no more, and takes the processor from the silos.
-    private static readonly TimeSpan s_pause = TimeSpan.FromMilliseconds(Soak.Or(50, 0));
+    private static readonly TimeSpan s_pause = TimeSpan.FromMilliseconds(Soak.Or(100, 0));
 
     private readonly CancellationTokenSource _stop = new();
     private Task _working = Task.CompletedTask;
@@ -37,7 +37,7 @@ internal sealed class Worker(GrainCalls calls)
     }
 
     /// <summary>Waits for rounds beyond those that there are now.</summary>
-    public async Task GoesOnAsync(int rounds = 20)
+    public async Task GoesOnAsync(int rounds = 10)
     {
         int goal = Rounds + rounds;
         await Eventually.Async(

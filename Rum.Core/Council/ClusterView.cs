@@ -32,6 +32,9 @@ public sealed record ClusterView(
     /// </summary>
     public uint FrameGeneration => FrameGenerationOf(ClusterId, Generation, Restores);
 
+    /// <summary>Null if this view does not have the shard. LINQ's ElementAt would walk the list up to it.</summary>
+    internal ShardView? FindShard(int number) => number < Shards.Count ? Shards[number] : null;
+
     internal static uint FrameGenerationOf(Guid cluster, uint generation, uint restores)
     {
         Span<byte> id = stackalloc byte[16];

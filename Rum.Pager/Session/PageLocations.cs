@@ -47,7 +47,7 @@ internal static class PageLocations
 
     /// <summary>Null if the view does not know the page's shard yet.</summary>
     public static ShardView? Find(ClusterView view, SegmentHandle segment, long page) =>
-        view.Shards.ElementAtOrDefault(ShardOf(view, segment, page).Value);
+        view.FindShard(ShardOf(view, segment, page).Value);
 
     private static ShardId ShardOf(ClusterView view, SegmentHandle segment, long page) =>
         SegmentLayout.ShardOf(

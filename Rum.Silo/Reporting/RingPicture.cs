@@ -58,7 +58,7 @@ internal sealed record RingPicture(
     private static bool IsPinned(SegmentDetails segment) => segment.Info.Flags.HasFlag(SegmentFlags.Pinned);
 
     private static int[] SilosOf(ClusterView view, int shard) =>
-        view.Shards.ElementAtOrDefault(shard) switch
+        view.FindShard(shard) switch
         {
             { State: ShardState.Lost } => [-1],
             { State: ShardState.Served } served => [.. served.Replicas.Select(static it => (int)it.Silo.Value)],

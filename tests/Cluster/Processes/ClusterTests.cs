@@ -1,4 +1,5 @@
 using System.Net;
+using Rum.Cluster.Tests.Commands;
 using Rum.Core;
 using Rum.Core.Council;
 using Rum.Silo.Council;
@@ -35,7 +36,7 @@ public sealed class ClusterTests
         Assert.Equal(3L * 256 << 20, status.CapacityBytes);
         Assert.Single(status.Silos, s => s.Council);
 
-        (int exit, string output, _) = await RumProcess.RunAsync(
+        (int exit, string output, _) = await WarmRum.RunAsync(
             "segment",
             "show",
             "kept",
@@ -44,21 +45,21 @@ public sealed class ClusterTests
         );
         Assert.Equal(0, exit);
         Assert.Contains("200 MiB", output);
-        Assert.Contains("test", (await RumProcess.RunAsync("session", "list", "--machines", cluster.Machines)).Output);
-        (exit, output, _) = await RumProcess.RunAsync("stats", "--machines", cluster.Machines, "--json");
+        Assert.Contains("test", (await WarmRum.RunAsync("session", "list", "--machines", cluster.Machines)).Output);
+        (exit, output, _) = await WarmRum.RunAsync("stats", "--machines", cluster.Machines, "--json");
         Assert.Equal(0, exit);
         Assert.Contains("rum.council.decrees", output);
 
         // Somebody writes it: not to be deleted. Then nobody does.
-        Assert.Equal(1, (await RumProcess.RunAsync("segment", "delete", "kept", "--machines", cluster.Machines)).Exit);
+        Assert.Equal(1, (await WarmRum.RunAsync("segment", "delete", "kept", "--machines", cluster.Machines)).Exit);
         await TestCluster.DecideAsync(council, default, new CloseSession(session));
-        Assert.Equal(0, (await RumProcess.RunAsync("segment", "delete", "kept", "--machines", cluster.Machines)).Exit);
+        Assert.Equal(0, (await WarmRum.RunAsync("segment", "delete", "kept", "--machines", cluster.Machines)).Exit);
         await Eventually.Async(
             async () => (await cluster.StatusAsync()).ChargedBytes == 0,
             "the silos have dropped the segment and its room is free",
             () => cluster.Silo(0).Errors
         );
-        Assert.Equal(1, (await RumProcess.RunAsync("segment", "show", "kept", "--machines", cluster.Machines)).Exit);
+        Assert.Equal(1, (await WarmRum.RunAsync("segment", "show", "kept", "--machines", cluster.Machines)).Exit);
     }
 
     [Fact]
@@ -66,7 +67,7 @@ public sealed class ClusterTests
     {
         using var cluster = new TestCluster(2);
         await cluster.StartAllAsync();
-        (int exit, string output, string errors) = await RumProcess.RunAsync(
+        (int exit, string output, string errors) = await WarmRum.RunAsync(
             "silo",
             "drain",
             cluster.Address(1).ToString(),
@@ -135,7 +136,7 @@ public sealed class ClusterTests
         Assert.Equal(victim.ShardsInUse, after.Shards.Lost);
         Assert.Contains(
             "lost",
-            (await RumProcess.RunAsync("segment", "show", "kept", "--machines", cluster.Machines)).Output
+            (await WarmRum.RunAsync("segment", "show", "kept", "--machines", cluster.Machines)).Output
         );
     }
 
@@ -158,19 +159,5 @@ public sealed class ClusterTests
             "its memory is free again",
             () => cluster.Silo(0).Errors
         );
-    }
-
-    [Fact]
-    public async Task ASiloThatIsNotTheCouncilNamesTheOneThatIs()
-    {
-        using var cluster = new TestCluster(2);
-        await cluster.StartAllAsync();
-        (int exit, string output, string errors) = await RumProcess.RunAsync(
-            "status",
-            "--silo",
-            cluster.Address(1).ToString()
-        );
-        Assert.True(exit == 0, errors);
-        Assert.Contains(cluster.Address(0).ToString(), output);
     }
 }

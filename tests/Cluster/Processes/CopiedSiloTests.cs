@@ -1,3 +1,4 @@
+using Rum.Cluster.Tests.Commands;
 using Rum.Silo.Reporting;
 
 namespace Rum.Cluster.Tests.Processes;
@@ -33,7 +34,7 @@ public sealed class CopiedSiloTests
     private static async Task CopyAndThenMoveAsync(int silos, string name, bool restarts)
     {
         using var keys = new TemporaryDirectory();
-        Assert.Equal(0, (await RumProcess.RunAsync("key", "init", keys.File("key"))).Exit);
+        Assert.Equal(0, (await WarmRum.RunAsync("key", "init", keys.File("key"))).Exit);
         using var cluster = new TestCluster(silos + 1) { Seats = true, KeyFile = keys.File("key") };
         (int original, int copy) = (silos - 1, silos);
         await StartAsync(cluster, silos);
@@ -77,7 +78,7 @@ public sealed class CopiedSiloTests
         Eventually.Async(
             async () =>
             {
-                ClusterReport status = await cluster.StatusAsync();
+                ClusterReport status = await cluster.KeyedStatusAsync();
                 return status.Silos.Count(static it => it.State == "up") == silos
                     && status.Council.Count(static it => it is { Behind: 0, AnsweredMs: < 1000 }) == silos
                     && status.Council.Count(static it => it.Role == "candidate") == (silos == 2 ? 1 : 0);

@@ -1,3 +1,4 @@
+using Rum.Cluster.Tests.Commands;
 using Rum.Core;
 using Rum.Core.Council;
 using Rum.Silo.Council;
@@ -191,7 +192,7 @@ public sealed class CouncilTests
         await Eventually.Async(
             async () =>
             {
-                (int exit, string output, string errors) = await RumProcess.RunAsync(
+                (int exit, string output, string errors) = await WarmRum.RunAsync(
                     "status",
                     "--machines",
                     cluster.Machines,

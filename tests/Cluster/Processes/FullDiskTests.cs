@@ -1,3 +1,4 @@
+using Rum.Cluster.Tests.Commands;
 using Rum.Core;
 using Rum.Core.Council;
 using Rum.Silo.Council;
@@ -51,7 +52,7 @@ public sealed class FullDiskTests
         Assert.Contains(cluster.Data, seat!.Trouble);
         Assert.Equal("ready\n", (await cluster.GetAsync(0, "/health/ready")).Text);
         Assert.Contains("No space left on device", (await cluster.GetAsync(0, "/health")).Text);
-        Assert.Contains("not voting", (await RumProcess.RunAsync("status", "--machines", cluster.Machines)).Output);
+        Assert.Contains("not voting", (await WarmRum.RunAsync("status", "--machines", cluster.Machines)).Output);
 
         File.Delete(ballast);
         await cluster.Silo(0).WaitForErrorAsync("votes again");
@@ -107,7 +108,7 @@ public sealed class FullDiskTests
         );
         await writer.WaitForAsync("goes on");
 
-        (int exit, _, string errors) = await RumProcess.RunAsync(
+        (int exit, _, string errors) = await WarmRum.RunAsync(
             "snapshot",
             "create",
             "large",

@@ -1,4 +1,5 @@
 using System.Text.RegularExpressions;
+using Rum.Cluster.Tests.Commands;
 using Rum.Cluster.Tests.Released;
 
 namespace Rum.Cluster.Tests.Processes;
@@ -93,10 +94,5 @@ public sealed class GrowingFileTests : IDisposable
         Assert.True(await program.ExitAsync() == 0, program.Output);
     }
 
-    private async Task<string> RumAsync(params string[] command)
-    {
-        using var rum = RumProcess.Start([.. command, "--machines", _cluster!.Machines]);
-        Assert.True(await rum.ExitAsync() == 0, rum.Said);
-        return rum.Output;
-    }
+    private async Task<string> RumAsync(params string[] command) => (await _cluster!.RumAsync(command)).Succeeded();
 }

@@ -1,4 +1,5 @@
 using System.Globalization;
+using Rum.Cluster.Tests.Commands;
 
 namespace Rum.Cluster.Tests.Processes;
 
@@ -45,11 +46,11 @@ public sealed partial class KeyTests
             Assert.True(await stranger.ExitAsync() != 0, stranger.Output);
             Assert.DoesNotContain("filled", stranger.Output);
         }
-        (int exit, _, string errors) = await RumProcess.RunAsync("status", "--machines", cluster.Machines);
+        (int exit, _, string errors) = await WarmRum.RunAsync("status", "--machines", cluster.Machines);
         Assert.Equal(3, exit);
         Assert.Contains("RUM_KEY_FILE", errors);
         await Eventually.Async(
-            async () => (await cluster.StatusAsync()).Silos.Count(static silo => silo.State == "up") == 3,
+            async () => (await cluster.KeyedStatusAsync()).Silos.Count(static silo => silo.State == "up") == 3,
             "all silos are up, and say so to who has the root key"
         );
     }
@@ -207,6 +208,9 @@ public sealed partial class KeyTests
 
         await MakeAsync(directory.File("other.key"), "web", young);
         File.AppendAllLines(root, File.ReadLines(directory.File("other.key")));
+        // An idle leader checks its key file only every 30 s, which the test of rotation waits for. A free wakes it.
+        using (NativeProgram waker = Start(cluster, small, web, "", "fill", "4"))
+            Assert.True(await waker.ExitAsync() == 0, waker.Output);
         for (int silo = 0; silo < 3; silo++)
             await cluster.Silo(silo).WaitForErrorAsync("was read again: all root keys in it are accepted");
         using (NativeProgram next = Start(cluster, small, young, "", "fill", "4"))
@@ -217,7 +221,7 @@ public sealed partial class KeyTests
 
         Task RuleAsync(string rule) =>
             Eventually.Async(
-                async () => (await cluster.StatusAsync()).Silos.All(silo => silo.Security == rule),
+                async () => (await cluster.KeyedStatusAsync()).Silos.All(silo => silo.Security == rule),
                 $"all silos say {rule}",
                 () => string.Join('\n', Enumerable.Range(0, 3).Select(silo => cluster.Silo(silo).Errors))
             );
@@ -234,11 +238,8 @@ public sealed partial class KeyTests
         await Eventually.Async(
             async () =>
             {
-                using var process = RumProcess.Start(
-                    new Dictionary<string, string> { ["RUM_KEY_FILE"] = key },
-                    [.. command, "--machines", cluster.Machines]
-                );
-                ended = (await process.ExitAsync(), process.Output + process.Errors);
+                CommandResult result = await cluster.RumWithKeyAsync(key, command);
+                ended = (result.Exit, result.Said);
                 return ended.Exit != NoSilo;
             },
             $"a silo answers rum {string.Join(' ', command)}",
@@ -249,7 +250,7 @@ public sealed partial class KeyTests
 
     private static async Task<string> KeyAsync(params string[] command)
     {
-        (int exit, string key, string errors) = await RumProcess.RunAsync(["key", .. command]);
+        (int exit, string key, string errors) = await WarmRum.RunAsync(["key", .. command]);
         Assert.True(exit == 0, errors);
         return key;
     }
@@ -276,7 +277,7 @@ public sealed partial class KeyTests
 
     private static async Task MakeAsync(string root, string tenant, string file)
     {
-        (int exit, _, string errors) = await RumProcess.RunAsync("key", "init", root);
+        (int exit, _, string errors) = await WarmRum.RunAsync("key", "init", root);
         Assert.True(exit == 0, errors);
         await File.WriteAllTextAsync(file, await KeyAsync("tenant", tenant, "--key-file", root));
     }

@@ -1,5 +1,6 @@
 using System.Diagnostics;
 using System.Text.Json;
+using Rum.Cluster.Tests.Commands;
 using Rum.Core;
 using Rum.Core.Council;
 using Rum.Silo.Council;
@@ -42,7 +43,7 @@ public sealed class OperationsTests
         )!;
         Assert.True(health.Ready);
         Assert.Equal(cluster.Address(1).ToString(), Assert.Single(health.Silent).Name);
-        (_, string table, _) = await RumProcess.RunAsync("status", "--machines", cluster.Machines);
+        (_, string table, _) = await WarmRum.RunAsync("status", "--machines", cluster.Machines);
         Assert.Matches(@"silent for \d+ s", table);
         Assert.Contains("is already unresponsive", table);
 

@@ -1,4 +1,5 @@
 using System.Text.Json;
+using Rum.Cluster.Tests.Commands;
 using Rum.Silo.Reporting;
 
 namespace Rum.Cluster.Tests.Processes;
@@ -24,7 +25,7 @@ public sealed class RecallTests
         using NativeProgram writer = NativeProgram.Start(program, environment, "write");
         await writer.WaitForAsync("goes on");
         await HealedAsync(cluster);
-        (int exit, _, string errors) = await RumProcess.RunAsync(
+        (int exit, _, string errors) = await WarmRum.RunAsync(
             "snapshot",
             "create",
             "kept",

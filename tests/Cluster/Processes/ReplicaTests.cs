@@ -1,3 +1,4 @@
+using Rum.Cluster.Tests.Commands;
 using Rum.Silo.Reporting;
 
 namespace Rum.Cluster.Tests.Processes;
@@ -27,7 +28,7 @@ public sealed class ReplicaTests
         cluster.Start(1);
         await cluster.ReadyAsync(1);
         await HealedAsync(cluster);
-        (int exit, string output, string errors) = await RumProcess.RunAsync(
+        (int exit, string output, string errors) = await WarmRum.RunAsync(
             "silo",
             "drain",
             cluster.Address(3).ToString(),

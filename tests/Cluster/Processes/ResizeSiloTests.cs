@@ -1,3 +1,4 @@
+using Rum.Cluster.Tests.Commands;
 using Rum.Silo.Reporting;
 
 namespace Rum.Cluster.Tests.Processes;
@@ -64,7 +65,7 @@ public sealed class ResizeSiloTests
 
         async Task<string> RunAsync(int expected, params string[] command)
         {
-            (int exit, string output, string errors) = await RumProcess.RunAsync([
+            (int exit, string output, string errors) = await WarmRum.RunAsync([
                 .. command,
                 "--machines",
                 cluster.Machines,

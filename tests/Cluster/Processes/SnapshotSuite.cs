@@ -1,4 +1,5 @@
 using System.Text.Json;
+using Rum.Cluster.Tests.Commands;
 using Rum.Core;
 using Rum.Core.Snapshots;
 using Rum.Silo.Reporting;
@@ -26,7 +27,7 @@ public abstract class SnapshotSuite
             await cluster.StartAllAsync();
             using NativeProgram writer = NativeProgram.Start(program, Environment(cluster), "write");
             await writer.WaitForAsync("goes on");
-            (int exit, string output, string errors) = await RumProcess.RunAsync(
+            (int exit, string output, string errors) = await WarmRum.RunAsync(
                 "snapshot",
                 "create",
                 "kept",
@@ -38,9 +39,9 @@ public abstract class SnapshotSuite
             TestContext.Current.TestOutputHelper?.WriteLine(output + errors);
 
             // The same name is refused; a second one is listed and deleted, its files go.
-            (exit, _, errors) = await RumProcess.RunAsync("snapshot", "create", "kept", "--machines", cluster.Machines);
+            (exit, _, errors) = await WarmRum.RunAsync("snapshot", "create", "kept", "--machines", cluster.Machines);
             Assert.True(exit == 1 && errors.Contains("snapshot kept already exists"), errors);
-            (exit, output, errors) = await RumProcess.RunAsync(
+            (exit, output, errors) = await WarmRum.RunAsync(
                 "snapshot",
                 "create",
                 "other",
@@ -53,7 +54,7 @@ public abstract class SnapshotSuite
             Assert.Equal(("complete", 2, 0), (other.State, other.Segments, other.LostShards));
             Assert.All(other.Parts, part => Assert.True(part.Saved && part.Bytes > 0));
             Assert.Equal(2 * other.Parts.Count, Files(cluster).Length);
-            (exit, output, errors) = await RumProcess.RunAsync(
+            (exit, output, errors) = await WarmRum.RunAsync(
                 "snapshot",
                 "delete",
                 "other",
@@ -86,7 +87,7 @@ public abstract class SnapshotSuite
 
         using var two = new TestCluster(2, [.. Plane, "--lease", "5s"]);
         await two.StartAllAsync();
-        (int restored, string said, string wrong) = await RumProcess.RunAsync([
+        (int restored, string said, string wrong) = await WarmRum.RunAsync([
             "snapshot",
             "restore",
             "--machines",
@@ -105,7 +106,7 @@ public abstract class SnapshotSuite
         );
 
         // Not over what is there, unless told.
-        (restored, _, wrong) = await RumProcess.RunAsync([
+        (restored, _, wrong) = await WarmRum.RunAsync([
             "snapshot",
             "restore",
             "--machines",
@@ -114,7 +115,7 @@ public abstract class SnapshotSuite
             .. files,
         ]);
         Assert.True(restored == 1 && wrong.Contains("already") && wrong.Contains("--replace"), wrong);
-        (restored, _, wrong) = await RumProcess.RunAsync([
+        (restored, _, wrong) = await WarmRum.RunAsync([
             "snapshot",
             "restore",
             "--machines",
@@ -139,7 +140,7 @@ public abstract class SnapshotSuite
         using NativeProgram writer = NativeProgram.Start(
             NativeProgram.CompileOwn("ordered", directory),
             Environment(cluster),
-            "write"
+            "trickle"
         );
         await writer.WaitForAsync("goes on");
         SnapshotReport[] listed = [];
@@ -186,7 +187,7 @@ public abstract class SnapshotSuite
 
         using var other = new TestCluster(1, Plane);
         await other.StartAllAsync();
-        (int exit, _, string errors) = await RumProcess.RunAsync(
+        (int exit, _, string errors) = await WarmRum.RunAsync(
             "snapshot",
             "restore",
             "--machines",
@@ -207,7 +208,7 @@ public abstract class SnapshotSuite
 
     private protected static async Task<SnapshotReport[]> ListAsync(TestCluster cluster)
     {
-        (int exit, string output, string errors) = await RumProcess.RunAsync(
+        (int exit, string output, string errors) = await WarmRum.RunAsync(
             "snapshot",
             "list",
             "--machines",
@@ -246,7 +247,7 @@ public abstract class SnapshotSuite
             File.WriteAllBytes(path, bytes);
         }
         Assert.NotNull(alone);
-        (int exit, string output, string errors) = await RumProcess.RunAsync([
+        (int exit, string output, string errors) = await WarmRum.RunAsync([
             "snapshot",
             "restore",
             "--machines",
@@ -262,7 +263,7 @@ public abstract class SnapshotSuite
             "ordered: 20480 pages right, 0 wrong, 0 lost",
             "single: 1024 pages right, 0 wrong, 0 lost"
         );
-        (exit, output, errors) = await RumProcess.RunAsync([
+        (exit, output, errors) = await WarmRum.RunAsync([
             "snapshot",
             "restore",
             "--machines",

@@ -1,3 +1,4 @@
+using Rum.Cluster.Tests.Commands;
 using Rum.Core.Council;
 using Rum.Silo.Council;
 using Rum.Silo.Reporting;
@@ -47,7 +48,7 @@ public sealed class SnapshotTests : SnapshotSuite
                     "no part of it is left",
                     () => string.Join('\n', Files(cluster))
                 );
-                (exit, _, string errors) = await RumProcess.RunAsync(
+                (exit, _, string errors) = await WarmRum.RunAsync(
                     "snapshot",
                     "create",
                     "again",
@@ -61,9 +62,9 @@ public sealed class SnapshotTests : SnapshotSuite
             writer.Say("enough");
             Assert.Equal(0, await writer.EndAsync());
         }
-        using var other = new TestCluster(2);
+        using var other = new TestCluster(1);
         await other.StartAllAsync();
-        (int restored, _, string wrong) = await RumProcess.RunAsync([
+        (int restored, _, string wrong) = await WarmRum.RunAsync([
             "snapshot",
             "restore",
             "--machines",
@@ -95,7 +96,7 @@ public sealed class SnapshotTests : SnapshotSuite
             writer.Say("enough");
             Assert.Equal(0, await writer.EndAsync());
         }
-        (int exit, _, string errors) = await RumProcess.RunAsync(
+        (int exit, _, string errors) = await WarmRum.RunAsync(
             "snapshot",
             "create",
             "kept",
@@ -105,7 +106,7 @@ public sealed class SnapshotTests : SnapshotSuite
         Assert.True(exit == 0, errors + Logs(cluster, 2));
         string[] files = Files(cluster, 2);
         string export = directory.File("export");
-        (exit, _, errors) = await RumProcess.RunAsync("snapshot", "export", export, "--machines", cluster.Machines);
+        (exit, _, errors) = await WarmRum.RunAsync("snapshot", "export", export, "--machines", cluster.Machines);
         Assert.True(exit == 0, errors);
         string[] whole =
         [
@@ -121,7 +122,7 @@ public sealed class SnapshotTests : SnapshotSuite
             await killed.KillAsync();
         }
         await VerifyAsync(program, cluster, whole);
-        (exit, _, errors) = await RumProcess.RunAsync([
+        (exit, _, errors) = await WarmRum.RunAsync([
             "snapshot",
             "restore",
             "--machines",
@@ -135,10 +136,7 @@ public sealed class SnapshotTests : SnapshotSuite
 
         // Into an empty cluster.
         foreach (string name in (string[])["ordered", "single"])
-            Assert.Equal(
-                0,
-                (await RumProcess.RunAsync("segment", "delete", name, "--machines", cluster.Machines)).Exit
-            );
+            Assert.Equal(0, (await WarmRum.RunAsync("segment", "delete", name, "--machines", cluster.Machines)).Exit);
         using (RumProcess killed = await BeginAsync(cluster, export))
         {
             await VerifyAsync(
@@ -163,7 +161,7 @@ public sealed class SnapshotTests : SnapshotSuite
                 ]
         )
         {
-            (exit, _, errors) = await RumProcess.RunAsync([
+            (exit, _, errors) = await WarmRum.RunAsync([
                 "snapshot",
                 "restore",
                 "--machines",

@@ -1,7 +1,8 @@
 /*
  * Named memory for snapshots. "write": fills two named segments, then goes on to write a page and, when that is
  * flushed, a page in another extent, until its input ends: so no cut may hold the second without the first. "verify":
- * opens them and looks. Pages that are lost are counted.
+ * opens them and looks. Pages that are lost are counted. "trickle" is "write" with a pause before each pair, for tests
+ * that need a writer but do not check the order.
  */
 #include <poll.h>
 #include <setjmp.h>
@@ -100,10 +101,14 @@ int main(int count, char **arguments)
     fill(single, SingleBytes);
     if (rum_flush_cache() != 0) return failed("rum_flush_cache");
     printf("filled\n");
+    int ms = count > 1 && strcmp(arguments[1], "trickle") == 0 ? 10 : 0;
     for (uint64_t round = 1;; round++) {
         for (int pair = 0; pair < Pairs; pair++) {
             struct pollfd in = {0, POLLIN, 0};
-            if (poll(&in, 1, 0) > 0) { printf("stopped in round %llu\n", (unsigned long long)round); return rum_end(); }
+            if (poll(&in, 1, ms) > 0) {
+                printf("stopped in round %llu\n", (unsigned long long)round);
+                return rum_end();
+            }
             *first_of(memory, pair) = round;
             if (rum_flush((const void *)first_of(memory, pair), 8) != 0) return failed("rum_flush");
             *second_of(memory, pair) = round;

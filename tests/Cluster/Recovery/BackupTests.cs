@@ -1,3 +1,4 @@
+using Rum.Cluster.Tests.Commands;
 using Rum.Core;
 using Rum.Core.Council;
 using Rum.Silo.Council;
@@ -21,7 +22,7 @@ public sealed class BackupTests : IDisposable
             revoked = _directory.File("revoked.key"),
             web = _directory.File("web.key"),
             export = _directory.File("backup.rumsnap");
-        await RumProcess.RunAsync("key", "init", root);
+        await WarmRum.RunAsync("key", "init", root);
         await WriteKeyAsync(revoked, "0");
         await WriteKeyAsync(web, "1");
         using (var cluster = new TestCluster(2) { Seats = true, KeyFile = root })
@@ -34,13 +35,7 @@ public sealed class BackupTests : IDisposable
             await source.RumAsync(0, "snapshot", "create", "full");
             await source.WriteAsync("orders", 10);
             await source.RumAsync(0, "snapshot", "create", "changes");
-            var asTenant = new Dictionary<string, string>
-            {
-                ["RUM_MACHINES"] = cluster.Machines,
-                ["RUM_KEY_FILE"] = web,
-            };
-            using (RumProcess forbidden = RumProcess.Start(asTenant, "snapshot", "export", export))
-                Assert.Equal(1, await forbidden.ExitAsync());
+            Assert.Equal(1, (await cluster.RumWithKeyAsync(web, "snapshot", "export", export)).Exit);
             Assert.False(File.Exists(export));
             Assert.Contains("Exported snapshot changes", await source.RumAsync(0, "snapshot", "export", export));
         }
@@ -57,7 +52,7 @@ public sealed class BackupTests : IDisposable
         }
 
         Assert.Equal(Moments.First + 10, await target.VerifyAsync("orders"));
-        TenantReport tenant = Assert.Single((await other.StatusAsync()).Tenants);
+        TenantReport tenant = Assert.Single((await other.KeyedStatusAsync()).Tenants);
         Assert.Equal(("web", 1L << 30), (tenant.Tenant, tenant.Limits.Bytes));
         using NativeProgram refused = new Moments(program, other, revoked).Start("verify", "orders");
         Assert.Equal(1, await refused.ExitAsync());
@@ -66,9 +61,7 @@ public sealed class BackupTests : IDisposable
         async Task WriteKeyAsync(string path, string generation) =>
             await File.WriteAllTextAsync(
                 path,
-                (
-                    await RumProcess.RunAsync("key", "tenant", "web", "--generation", generation, "--key-file", root)
-                ).Output
+                (await WarmRum.RunAsync("key", "tenant", "web", "--generation", generation, "--key-file", root)).Output
             );
     }
 

@@ -1,3 +1,4 @@
+using Rum.Cluster.Tests.Commands;
 using Rum.Core;
 using Rum.Core.Council;
 using Rum.Silo.Council;
@@ -46,9 +47,9 @@ internal sealed class DiskFaultRun(int silos, Random random) : IDisposable
         await Eventually.Async(
             async () =>
             {
-                using RumProcess verify = _moments.StartRum("snapshot", "verify");
-                (int exit, said) = (await verify.ExitAsync(), verify.Said);
-                return exit == 0;
+                CommandResult verify = await _cluster.RumAsync("snapshot", "verify");
+                said = verify.Said;
+                return verify.Exit == 0;
             },
             "all snapshots are repaired",
             () => said
@@ -72,8 +73,7 @@ internal sealed class DiskFaultRun(int silos, Random random) : IDisposable
             file.LastWriteTimeUtc = date;
         }
         // The silo may find the damage first, so either exit code is right.
-        using RumProcess verify = _moments.StartRum("snapshot", "verify");
-        await verify.ExitAsync();
+        await _cluster.RumAsync("snapshot", "verify");
         await _cluster.Silo(silo).SaysAsync("from other silos");
     }
 
@@ -129,7 +129,7 @@ internal sealed class DiskFaultRun(int silos, Random random) : IDisposable
 
         // Those taken after others had stopped have one copy for five minutes, so the next fault may destroy them.
         await SnapshotAsync();
-        IReadOnlyList<SnapshotReport> all = await _cluster.AskAsync(
+        IReadOnlyList<SnapshotReport> all = await _cluster.ReportAsync(
             ReportJson.Default.IReadOnlyListSnapshotReport,
             "snapshot",
             "list"

@@ -1,4 +1,5 @@
 using System.Globalization;
+using Rum.Cluster.Tests.Commands;
 
 namespace Rum.Cluster.Tests.Recovery;
 
@@ -53,8 +54,8 @@ internal sealed class Moments(string program, TestCluster cluster, string keyFil
     /// </summary>
     public async Task<string> RumAsync(int exit, params string[] arguments)
     {
-        using RumProcess run = StartRum(arguments);
-        Assert.True(await run.ExitAsync() == exit, $"rum {string.Join(' ', arguments)}:\n{run.Said}");
+        CommandResult run = await cluster.RumAsync(arguments);
+        Assert.True(run.Exit == exit, $"rum {string.Join(' ', arguments)}:\n{run.Said}");
         return run.Said;
     }
 

@@ -1,3 +1,4 @@
+using Rum.Cluster.Tests.Commands;
 using Rum.Core;
 using Rum.Silo.Reporting;
 
@@ -49,10 +50,10 @@ public sealed class RecoveryTests : IDisposable
     {
         string root = _directory.File("root.key"),
             program = NativeProgram.CompileOwn("moments", _directory);
-        await RumProcess.RunAsync("key", "init", root);
+        await WarmRum.RunAsync("key", "init", root);
         foreach (string tenant in (string[])["web", "shop"])
         {
-            (_, string key, _) = await RumProcess.RunAsync("key", "tenant", tenant, "--key-file", root);
+            (_, string key, _) = await WarmRum.RunAsync("key", "tenant", tenant, "--key-file", root);
             await File.WriteAllTextAsync(_directory.File(tenant), key, TestContext.Current.CancellationToken);
         }
         using var cluster = new TestCluster(1) { KeyFile = root, CouncilMemory = "512M" };
@@ -90,8 +91,7 @@ public sealed class RecoveryTests : IDisposable
         await cluster.RestartAsync(1);
 
         await StateAsync(cluster, "waits_for_operator");
-        using (RumProcess status = moments.StartRum("status"))
-            await status.SaysAsync("rum snapshot recover");
+        Assert.Contains("rum snapshot recover", (await cluster.RumAsync("status")).Said);
         Assert.Contains("--force", await moments.RumAsync(1, "snapshot", "delete", "kept"));
         Assert.Contains("Leave out --name", await moments.RumAsync(1, "snapshot", "recover", name, "--name", "empty"));
         Assert.Contains("went back to snapshot kept", await moments.RumAsync(0, "snapshot", "recover"));
@@ -119,7 +119,8 @@ public sealed class RecoveryTests : IDisposable
         await moments.RumAsync(0, "segment", "delete", "freed");
         await Eventually.Async(
             async () =>
-                (await cluster.AskAsync(ReportJson.Default.IReadOnlyListSnapshotReport, "snapshot", "list")).Count == 1,
+                (await cluster.ReportAsync(ReportJson.Default.IReadOnlyListSnapshotReport, "snapshot", "list")).Count
+                == 1,
             "only the newest snapshot is left"
         );
     }

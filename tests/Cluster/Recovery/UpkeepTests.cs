@@ -1,3 +1,4 @@
+using Rum.Cluster.Tests.Commands;
 using Rum.Silo.Reporting;
 
 namespace Rum.Cluster.Tests.Recovery;
@@ -39,8 +40,7 @@ public sealed class UpkeepTests
         await moments.CreateAsync("orders", copies: 2);
         await moments.RumAsync(0, "snapshot", "create", "monday");
         Files(0).Single().Delete();
-        using (RumProcess verify = moments.StartRum("snapshot", "verify"))
-            await verify.ExitAsync();
+        await cluster.RumAsync("snapshot", "verify");
         await Eventually.Async(() => Files(0).Length == 1, "the repair file is written");
         await Eventually.Async(
             async () => (await cluster.StatusAsync()).Recovery!.SnapshotProblems.Count == 0,
@@ -84,7 +84,7 @@ public sealed class UpkeepTests
         Assert.Equal(all, await PagesAsync("--full"));
 
         async Task<long> PagesAsync(params string[] options) =>
-            (await cluster.AskAsync(ReportJson.Default.SnapshotReport, ["snapshot", "create", .. options]))
+            (await cluster.ReportAsync(ReportJson.Default.SnapshotReport, ["snapshot", "create", .. options]))
                 .Parts.Single(static it => it.Saved)
                 .Pages;
     }

@@ -1,5 +1,6 @@
 using System.Formats.Tar;
 using System.IO.Compression;
+using Rum.Cluster.Tests.Commands;
 
 namespace Rum.Cluster.Tests.Released;
 
@@ -75,7 +76,7 @@ public sealed class ReleasedTests : IDisposable
         // No root key was kept, so a cluster that required keys gets a new one.
         string? key = File.Exists(Path.Combine(Data, "secured")) ? _directory.File("root.key") : null;
         if (key is not null)
-            Assert.Equal(0, (await RumProcess.RunAsync("key", "init", key)).Exit);
+            Assert.Equal(0, (await WarmRum.RunAsync("key", "init", key)).Exit);
         var cluster = new TestCluster(1, key is null ? [] : ["--name", "released"])
         {
             Transport = "auto",
@@ -86,10 +87,10 @@ public sealed class ReleasedTests : IDisposable
         return cluster;
     }
 
-    private async Task SnapshotAsync(TestCluster cluster, params string[] arguments)
+    private static async Task SnapshotAsync(TestCluster cluster, params string[] arguments)
     {
-        using RumProcess rum = RumProcess.Start(_environment, ["snapshot", .. arguments]);
-        Assert.True(await rum.ExitAsync() == 0, $"{rum.Said}\n{cluster.Silo(0).Said}");
+        CommandResult rum = await cluster.RumAsync(["snapshot", .. arguments]);
+        Assert.True(rum.Exit == 0, $"{rum.Said}\n{cluster.Silo(0).Said}");
     }
 
     private async Task CheckSegmentsAsync(string release, params string[] arguments)

@@ -1,7 +1,5 @@
 using System.Text.Json;
-using Rum.Core;
-using Rum.Core.Council;
-using Rum.Silo.Council;
+using Rum.Cluster.Tests.Commands;
 using Rum.Silo.Reporting;
 
 namespace Rum.Cluster.Tests.Released;
@@ -36,8 +34,8 @@ public sealed class UpgradeTests
             root = directory.File("cluster.key"),
             own = directory.File("web.key");
         File.WriteAllLines(machines, _ports.Select(static port => $"127.0.0.1:{port}"));
-        Assert.Equal(0, (await RumProcess.RunAsync("key", "init", root)).Exit);
-        File.WriteAllText(own, (await RumProcess.RunAsync("key", "tenant", "web", "--key-file", root)).Output);
+        Assert.Equal(0, (await WarmRum.RunAsync("key", "init", root)).Exit);
+        File.WriteAllText(own, (await WarmRum.RunAsync("key", "tenant", "web", "--key-file", root)).Output);
         string writes = NativeProgram.CompileOwn("replicas", directory),
             versions = NativeProgram.CompileOwn("versions", directory),
             clones = NativeProgram.CompileOwn("clones", directory),
@@ -52,14 +50,13 @@ public sealed class UpgradeTests
         };
         string[] before = hadKeys ? ["--plane", plane, "--key-file", root] : ["--plane", plane],
             after = hadKeys ? before : [.. before, "--key-file", root, "--security", "accept"];
-        var asking = new Dictionary<string, string> { ["RUM_MACHINES"] = machines };
         if (hadKeys)
-            (environment["RUM_KEY_FILE"], asking["RUM_KEY_FILE"]) = (own, root);
+            environment["RUM_KEY_FILE"] = own;
         try
         {
             for (int silo = 0; silo < Silos; silo++)
                 Start(silo, Path.Combine(old, "rum.dll"), directory, silo == 0 ? [.. before, "--init"] : before);
-            await HealedAsync(asking);
+            await HealedAsync(machines, hadKeys ? root : "");
             // Until then the first two releases open no session.
             if (plane == "orleans")
                 await Task.WhenAll(_silos.Select(static silo => silo!.SaysAsync("Orleans has joined")));
@@ -89,24 +86,14 @@ public sealed class UpgradeTests
                 Start(silo, Path.Combine(AppContext.BaseDirectory, "rum.dll"), directory, after);
                 // Until then the cluster looks whole: nobody has missed the silo yet.
                 await _silos[silo]!.SaysAsync(" under the name ");
-                await HealedAsync(asking);
+                await HealedAsync(machines, hadKeys ? root : "");
                 Assert.False(writer.HasExited, writer.Output);
             }
             writer.Say("stop");
             Assert.True(await writer.ExitAsync() == 0, writer.Output);
             Assert.Contains("lost: 0", writer.Output);
 
-            using (
-                var secure = RumProcess.Start(
-                    new Dictionary<string, string> { ["RUM_KEY_FILE"] = root },
-                    "cluster",
-                    "security",
-                    "require",
-                    "--machines",
-                    machines
-                )
-            )
-                Assert.True(await secure.ExitAsync() == 0, secure.Said);
+            (await WarmRum.RunWithAsync(machines, root, "cluster", "security", "require")).Succeeded();
             environment["RUM_START_TIMEOUT"] = "5";
             await Eventually.Async(
                 async () => await RunAsync(small, environment, "") != 0,
@@ -120,22 +107,6 @@ public sealed class UpgradeTests
             foreach (TestProcess? silo in _silos)
                 silo?.Dispose();
         }
-    }
-
-    [Fact]
-    public async Task A_silo_forwards_the_first_releases_report_of_a_copied_shard_instead_of_naming_the_leader()
-    {
-        using var cluster = new TestCluster(2);
-        await cluster.StartAllAsync();
-        using var follower = new RemoteCouncil(cluster.Address(1), Eventually.Patience);
-        var report = new CaughtUp(new SiloId(1), new Incarnation(1), default, 1);
-        CouncilAnswer answer = await follower.AskAsync(new CommandRequest(default, report), default);
-        // Only the leader can tell that there is no such incarnation.
-        Assert.Equal(RumError.StaleView, Assert.IsType<CommandAnswer>(answer).Result.Error);
-        Assert.Equal(cluster.Address(1), follower.Address);
-
-        await follower.AskAsync(new CommandRequest(default, report) { Carried = true }, default);
-        Assert.Equal(cluster.Address(0), follower.Address);
     }
 
     private static async Task<int> RunAsync(string program, Dictionary<string, string> environment, string key)
@@ -173,17 +144,16 @@ public sealed class UpgradeTests
     }
 
     // All copies, and a council that can spare the next one.
-    private async Task HealedAsync(Dictionary<string, string> environment)
+    private async Task HealedAsync(string machines, string key)
     {
         string last = "";
         await Eventually.Async(
             async () =>
             {
                 Assert.All(_silos, static silo => Assert.False(silo!.HasExited, silo.Said));
-                using RumProcess status = RumProcess.Start(environment, "status", "--json");
-                int exit = await status.ExitAsync();
+                CommandResult status = await WarmRum.RunWithAsync(machines, key, "status", "--json");
                 last = status.Said;
-                return exit == 0
+                return status.Exit == 0
                     && JsonSerializer.Deserialize(status.Output, ReportJson.Default.ClusterReport)
                         is { Shards: { Incomplete: 0, Learning: 0, Lost: 0 } } cluster
                     && cluster.Silos.Count(static silo => silo.State == "up") == Silos

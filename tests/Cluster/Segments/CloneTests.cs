@@ -1,3 +1,5 @@
+using Rum.Cluster.Tests.Commands;
+
 namespace Rum.Cluster.Tests.Segments;
 
 /// <summary>A C program clones segments while real silos fill up, fail, drain and recover.</summary>
@@ -47,8 +49,8 @@ public sealed class CloneTests
         string program = NativeProgram.CompileOwn("clones", directory),
             root = directory.File("cluster.key"),
             tenant = directory.File("web.key");
-        Assert.Equal(0, (await RumProcess.RunAsync("key", "init", root)).Exit);
-        File.WriteAllText(tenant, (await RumProcess.RunAsync("key", "tenant", "web", "--key-file", root)).Output);
+        Assert.Equal(0, (await WarmRum.RunAsync("key", "init", root)).Exit);
+        File.WriteAllText(tenant, (await WarmRum.RunAsync("key", "tenant", "web", "--key-file", root)).Output);
         using var cluster = new TestCluster(4, "--plane", plane)
         {
             KeyFile = root,
@@ -69,14 +71,7 @@ public sealed class CloneTests
             for (int silo = 0; silo < silos; silo++)
                 await cluster.ReadyAsync(silo);
         }
-        async Task RunAsync(params string[] command)
-        {
-            using var rum = RumProcess.Start(
-                new Dictionary<string, string>(environment) { ["RUM_KEY_FILE"] = root },
-                command
-            );
-            Assert.True(await rum.ExitAsync() == 0, rum.Said);
-        }
+        async Task RunAsync(params string[] command) => (await cluster.RumAsync(command)).Succeeded();
 
         await StartAsync(4);
         using NativeProgram maker = NativeProgram.Start(program, environment, "make");

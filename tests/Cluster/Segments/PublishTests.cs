@@ -1,4 +1,5 @@
 using System.Text.Json;
+using Rum.Cluster.Tests.Commands;
 using Rum.Cluster.Tests.Documents;
 using Rum.Cluster.Tests.Programs;
 using Rum.Cluster.Tests.Released;
@@ -58,7 +59,7 @@ public sealed class PublishTests : IDisposable
             );
 
         async Task<IEnumerable<string?>> VersionsAsync() =>
-            from segment in await cluster.AskAsync(ReportJson.Default.IReadOnlyListSegmentReport, "segment", "list")
+            from segment in await cluster.ReportAsync(ReportJson.Default.IReadOnlyListSegmentReport, "segment", "list")
             where segment.Name == "prices"
             select segment.Version;
 
@@ -121,12 +122,7 @@ public sealed class PublishTests : IDisposable
 
         Assert.Equal(await PublishAsync(programs.Start("writer"), 0), await programs.ReadAsync());
 
-        async Task<string> RunAsync(params string[] command)
-        {
-            using var rum = RumProcess.Start(programs.Environment, command);
-            Assert.True(await rum.ExitAsync() == 0, rum.Said);
-            return rum.Output;
-        }
+        async Task<string> RunAsync(params string[] command) => (await cluster.RumAsync(command)).Succeeded();
     }
 
     [Fact]

@@ -1,0 +1,97 @@
+using System.Collections.Concurrent;
+using System.Diagnostics;
+using System.Text.Json;
+using System.Text.Json.Serialization.Metadata;
+using Rum.Silo.Reporting;
+
+namespace Rum.Cluster.Tests.Commands;
+
+/// <summary>
+/// Runs commands of <c>rum</c> in processes that are reused, because starting the runtime is most of a command's CPU
+/// time. They cannot run in the test process: keys, environment and console belong to a whole process.
+/// </summary>
+/// <remarks>
+/// For commands that only talk to the silos and use files. Use <see cref="RumProcess"/> for one that runs a silo, loads
+/// the client library, reads standard input or gets a signal, and where the process itself is the subject.
+/// </remarks>
+internal static class WarmRum
+{
+    // Each exits when its input closes, which it does when the test process exits.
+    private static readonly ConcurrentStack<Process> s_idle = [];
+
+    /// <summary>Runs a command without a key.</summary>
+    public static Task<CommandResult> RunAsync(params string[] arguments) => RunWithAsync("", "", arguments);
+
+    /// <summary>Runs a command against a cluster, with its root key if it has one.</summary>
+    public static Task<CommandResult> RumAsync(this TestCluster cluster, params string[] arguments) =>
+        cluster.RumWithKeyAsync(cluster.KeyFile ?? "", arguments);
+
+    /// <summary>Runs a command against a cluster with the key in a file, or with none for an empty name.</summary>
+    public static Task<CommandResult> RumWithKeyAsync(
+        this TestCluster cluster,
+        string key,
+        params string[] arguments
+    ) => RunWithAsync(cluster.Machines, key, arguments);
+
+    /// <summary>The JSON output of a command, which must succeed.</summary>
+    public static async Task<T> ReportAsync<T>(
+        this TestCluster cluster,
+        JsonTypeInfo<T> type,
+        params string[] command
+    ) => JsonSerializer.Deserialize((await cluster.RumAsync([.. command, "--json"])).Succeeded(), type)!;
+
+    /// <summary>For a cluster with keys, where <see cref="TestCluster.StatusAsync"/> starts a process.</summary>
+    public static Task<ClusterReport> KeyedStatusAsync(this TestCluster cluster) =>
+        cluster.ReportAsync(ReportJson.Default.ClusterReport, "status");
+
+    /// <summary>Runs a command with these values of RUM_MACHINES and RUM_KEY_FILE; empty leaves one unset.</summary>
+    public static async Task<CommandResult> RunWithAsync(string machines, string key, params string[] arguments)
+    {
+        Process rum = s_idle.TryPop(out Process? idle) ? idle : Start();
+        await rum.StandardInput.WriteLineAsync(JsonSerializer.Serialize<string[]>([machines, key, .. arguments]));
+        Task<(int? Exit, string Text)> output = ReadAsync(rum.StandardOutput),
+            errors = ReadAsync(rum.StandardError);
+        try
+        {
+            await Task.WhenAll(output, errors).WaitAsync(Eventually.Patience);
+        }
+        catch (TimeoutException)
+        {
+            rum.Kill();
+        }
+        var result = new CommandResult((await output).Exit ?? -1, (await output).Text, (await errors).Text);
+        if (!rum.HasExited && (await output).Exit is not null && (await errors).Exit is not null)
+        {
+            s_idle.Push(rum);
+            return result;
+        }
+        rum.Dispose();
+        throw new InvalidOperationException($"rum {string.Join(' ', arguments)} crashed or hung:\n{result.Said}");
+    }
+
+    private static Process Start()
+    {
+        var start = new ProcessStartInfo("dotnet", [Path.Combine(AppContext.BaseDirectory, "rum.dll")])
+        {
+            RedirectStandardInput = true,
+            RedirectStandardOutput = true,
+            RedirectStandardError = true,
+        };
+        start.Environment[StartupHook.Variable] = typeof(StartupHook).Assembly.Location;
+        start.Environment["DOTNET_DbgEnableMiniDump"] = "0";
+        return CrashDumps.Start(start);
+    }
+
+    // The exit code is null if the stream closed before the command ended.
+    private static async Task<(int? Exit, string Text)> ReadAsync(StreamReader stream)
+    {
+        var lines = new List<string>();
+        while (await stream.ReadLineAsync() is { } line)
+        {
+            if (line.Split(StartupHook.End) is [string last, string exit])
+                return (int.Parse(exit, null), string.Join('\n', last.Length > 0 ? [.. lines, last] : lines));
+            lines.Add(line);
+        }
+        return (null, string.Join('\n', lines));
+    }
+}

@@ -1,6 +1,6 @@
 namespace Rum.Native.Tests;
 
-public sealed class AutoCacheTests(NativePrograms programs) : IClassFixture<NativePrograms>
+public sealed class AutoCacheTests(NativePrograms programs)
 {
     [Fact]
     public void The_cache_takes_the_free_memory_and_gives_it_back()

@@ -16,7 +16,8 @@ internal static class Builds
             ".musl" => C("musl-gcc"),
             ".musl-static" => C("musl-gcc", "-static"),
             ".go-static" => Go("exe"),
-            ".go-pie" => Go("pie"),
+            // Go compiles its standard library again for this mode, which is faster without debug information.
+            ".go-pie" => Go("pie", "-gcflags=all=-dwarf=false"),
             ".pascal-static" => Pascal("STATIC"),
             ".pascal-dynamic" => Pascal("DYNAMIC"),
             var other => throw new ArgumentException($"there is no build named {other}"),
@@ -43,11 +44,11 @@ internal static class Builds
             ];
         }
 
-        string[] Go(string mode)
+        string[] Go(string mode, params string[] options)
         {
             Needs.Program("go");
             string[] go = ["env", "CGO_ENABLED=0", $"GOCACHE={NativePrograms.Root}/artifacts/go-cache", "go"];
-            return [.. go, "build", $"-buildmode={mode}", "-o", result, source + ".go"];
+            return [.. go, "build", $"-buildmode={mode}", .. options, "-o", result, source + ".go"];
         }
     }
 }

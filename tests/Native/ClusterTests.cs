@@ -3,9 +3,7 @@ namespace Rum.Native.Tests;
 /// <summary>The programs of programs/cluster.c and the lost-update stress, against three real silos.</summary>
 /// <param name="programs">Compiles and runs them.</param>
 /// <param name="shared">The silos of those tests that stop, stall and restart none.</param>
-public sealed class ClusterTests(NativePrograms programs, SharedSilos shared)
-    : IClassFixture<NativePrograms>,
-        IClassFixture<SharedSilos>
+public sealed class ClusterTests(NativePrograms programs, SharedSilos shared) : IClassFixture<SharedSilos>
 {
     [Fact]
     [Trait("kind", "long")]
@@ -18,82 +16,87 @@ public sealed class ClusterTests(NativePrograms programs, SharedSilos shared)
         );
     }
 
-    [Theory]
-    [InlineData("auto", "handler")]
-    [InlineData("udp", "handler")]
-    [InlineData("auto", "inline")]
-    [InlineData("udp", "inline")]
+    [Fact]
     [Trait("kind", "long")]
-    public async Task A_page_of_a_stalled_silo_is_named_and_given_up_after_the_fault_timeout(
-        string transport,
-        string fault
-    )
+    public async Task A_page_of_a_stalled_silo_is_named_and_given_up_after_the_fault_timeout()
     {
         await using SiloGroup silos = await SiloGroup.StartAsync();
-        (int code, string output) = programs.Run(
+        IDisposable? stall = null;
+        string[] outputs = await PassTogetherAsync(
+            "gives_up_after_the_fault_timeout",
+            [.. silos.Settings, ("RUM_CACHE", "8M"), ("RUM_FAULT_TIMEOUT", "4500ms")],
             [
-                .. silos.Settings,
-                ("RUM_CACHE", "8M"),
-                ("RUM_FAULT_TIMEOUT", "4500ms"),
-                ("RUM_TRANSPORT", transport),
-                ("RUM_FAULT", fault),
+                [("RUM_TRANSPORT", "auto"), ("RUM_FAULT", "handler")],
+                [("RUM_TRANSPORT", "udp"), ("RUM_FAULT", "handler")],
+                [("RUM_TRANSPORT", "auto"), ("RUM_FAULT", "inline")],
+                [("RUM_TRANSPORT", "udp"), ("RUM_FAULT", "inline")],
             ],
-            "cluster",
-            "gives_up_after_the_fault_timeout"
+            () =>
+            {
+                stall = silos.Stall(1);
+                return Task.CompletedTask;
+            },
+            () =>
+            {
+                stall!.Dispose();
+                return Task.CompletedTask;
+            }
         );
-        Passed("gives_up_after_the_fault_timeout", (code, output));
-        // A busy machine may make a page of another silo wait for a second, too; each line is whole, and those of the
-        // stalled silo come after one, two and four seconds.
-        string[] waiting = [.. output.Split('\n').Where(line => line.Contains("is unavailable since"))];
-        Assert.All(waiting, line =>
+        Assert.All(outputs, output =>
+        {
+            // A busy machine may make a page of another silo wait for a second, too; each line is whole, and those of
+            // the stalled silo come after one, two and four seconds.
+            string[] waiting = [.. output.Split('\n').Where(line => line.Contains("is unavailable since"))];
+            Assert.All(waiting, line =>
+                Assert.Matches(
+                    @"^rum: page \d+ of segment \d+ \(shard \d+ \(Served\) on [\d.:]+\) is unavailable since \d",
+                    line
+                )
+            );
+            Assert.True(waiting.Count(line => line.Contains($"on {silos.Address(1)})")) >= 2, output);
             Assert.Matches(
-                @"^rum: page \d+ of segment \d+ \(shard \d+ \(Served\) on [\d.:]+\) is unavailable since \d",
-                line
+                $@"rum: page 5 of segment \d+ \(shard \d+ \(Served\) on {silos.Address(1)}\) "
+                    + @"was not available within \d+\.\d s .*SIGBUS",
+                output
+            );
+        });
+    }
+
+    [Fact]
+    [Trait("kind", "long")]
+    public async Task Pages_of_a_silo_that_restarted_are_lost_by_name_and_never_zeros()
+    {
+        await using SiloGroup silos = await SiloGroup.StartAsync();
+        string[] outputs = await PassTogetherAsync(
+            "loses_no_byte_silently",
+            [.. silos.Settings, ("RUM_CACHE", "8M")],
+            [
+                [("RUM_FAULT", "handler")],
+                [("RUM_FAULT", "inline")],
+            ],
+            () => silos.RestartAsync(1)
+        );
+        Assert.All(outputs, output =>
+            Assert.Matches(
+                @"rum: page 0 of segment \d+ \(shard \d+ \(Lost\) on .*\) was not available .*\(Lost\).*SIGBUS",
+                output
             )
         );
-        Assert.True(waiting.Count(line => line.Contains($"on {silos.Address(1)})")) >= 2, output);
-        Assert.Matches(
-            $@"rum: page 5 of segment \d+ \(shard \d+ \(Served\) on {silos.Address(1)}\) "
-                + @"was not available within \d+\.\d s .*SIGBUS",
-            output
-        );
     }
 
-    [Theory]
-    [InlineData("handler")]
-    [InlineData("inline")]
+    [Fact]
     [Trait("kind", "long")]
-    public async Task Pages_of_a_silo_that_restarted_are_lost_by_name_and_never_zeros(string fault)
+    public async Task A_silo_that_hung_up_is_connected_anew_without_waiting_for_a_heartbeat()
     {
         await using SiloGroup silos = await SiloGroup.StartAsync();
-        (int code, string output) = await programs.RunWithPausesAsync(
-            [.. silos.Settings, ("RUM_CACHE", "8M"), ("RUM_FAULT", fault)],
-            () => silos.RestartAsync(1),
-            "cluster",
-            "loses_no_byte_silently"
-        );
-        Passed("loses_no_byte_silently", (code, output));
-        Assert.Matches(
-            @"rum: page 0 of segment \d+ \(shard \d+ \(Lost\) on .*\) was not available .*\(Lost\).*SIGBUS",
-            output
-        );
-    }
-
-    [Theory]
-    [InlineData("shm")]
-    [InlineData("auto")]
-    [Trait("kind", "long")]
-    public async Task A_silo_that_hung_up_is_connected_anew_without_waiting_for_a_heartbeat(string transport)
-    {
-        await using SiloGroup silos = await SiloGroup.StartAsync();
-        Passed(
+        await PassTogetherAsync(
             "connects_anew",
-            await programs.RunWithPausesAsync(
-                [.. silos.Settings, ("RUM_CACHE", "8M"), ("RUM_LEASE", "600"), ("RUM_TRANSPORT", transport)],
-                () => silos.RestartAsync(1),
-                "cluster",
-                "connects_anew"
-            )
+            [.. silos.Settings, ("RUM_CACHE", "8M"), ("RUM_LEASE", "600")],
+            [
+                [("RUM_TRANSPORT", "shm")],
+                [("RUM_TRANSPORT", "auto")],
+            ],
+            () => silos.RestartAsync(1)
         );
     }
 
@@ -229,6 +232,52 @@ public sealed class ClusterTests(NativePrograms programs, SharedSilos shared)
             "42"
         );
         Assert.True(code == 1 && output.Contains("VIOLATION"), output);
+    }
+
+    /// <summary>
+    /// Runs a program once per variant of its settings, all at the same time, and returns their outputs. Each step
+    /// runs when all have reached their next pause, so that they share one cluster and one outage.
+    /// </summary>
+    private async Task<string[]> PassTogetherAsync(
+        string test,
+        (string, string)[] settings,
+        (string, string)[][] variants,
+        params Func<Task>[] steps
+    )
+    {
+        string program = programs.Compile("cluster");
+        NativeProgram[] runs =
+        [
+            .. variants.Select(variant => NativeProgram.Start(program, settings.Concat(variant).ToDictionary(), test)),
+        ];
+        try
+        {
+            foreach ((int step, Func<Task> act) in steps.Index())
+            {
+                foreach (NativeProgram run in runs)
+                    await Eventually.Async(
+                        () => run.HasExited || run.PrintedLines.Count(static line => line == "next") > step,
+                        $"{test} pauses",
+                        () => run.Output
+                    );
+                for (int i = 0; i < runs.Length; i++)
+                    if (runs[i].HasExited)
+                        Assert.Fail(await DescribeExitAsync(i));
+                await act();
+                Array.ForEach(runs, static run => run.Say(""));
+            }
+            for (int i = 0; i < runs.Length; i++)
+                if (await runs[i].ExitAsync() != 0 || !runs[i].Output.Contains($"ok {test}"))
+                    Assert.Fail(await DescribeExitAsync(i));
+            return [.. runs.Select(static run => run.Output)];
+        }
+        finally
+        {
+            Array.ForEach(runs, static run => run.Dispose());
+        }
+
+        async Task<string> DescribeExitAsync(int i) =>
+            $"{test} {string.Join(' ', variants[i])} exited with {await runs[i].ExitAsync()}:\n{runs[i].Output}";
     }
 
     private static void Passed(string test, (int Code, string Output) run) =>

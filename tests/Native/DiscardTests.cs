@@ -1,7 +1,7 @@
 namespace Rum.Native.Tests;
 
 /// <summary>The programs of programs/discard.c.</summary>
-public sealed class DiscardTests(NativePrograms programs) : IClassFixture<NativePrograms>
+public sealed class DiscardTests(NativePrograms programs)
 {
     [Theory]
     [InlineData("drops_what_is_here_and_what_is_not", "handler")]

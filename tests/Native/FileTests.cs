@@ -1,7 +1,7 @@
 namespace Rum.Native.Tests;
 
 /// <summary>The programs of programs/files.c.</summary>
-public sealed class FileTests(NativePrograms programs) : IClassFixture<NativePrograms>
+public sealed class FileTests(NativePrograms programs)
 {
     private static readonly (string Name, string Value)[][] Ways =
     [

@@ -1,7 +1,7 @@
 namespace Rum.Native.Tests;
 
 /// <summary>The programs of guest.c and sharing.c: what librum.so does to the process that it lives in.</summary>
-public sealed class GuestTests(NativePrograms programs) : IClassFixture<NativePrograms>
+public sealed class GuestTests(NativePrograms programs)
 {
     [Fact]
     public void A_program_finds_itself_as_if_alone()

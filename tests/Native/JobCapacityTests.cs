@@ -4,7 +4,7 @@ namespace Rum.Native.Tests;
 
 /// <summary>Jobs under <c>rum run</c> on silos that are small, full, unresponsive or restarted.</summary>
 [NeedsFaultsInSystemCalls]
-public sealed class JobCapacityTests(NativePrograms programs) : IClassFixture<NativePrograms>
+public sealed class JobCapacityTests(NativePrograms programs, JobSilo shared) : IClassFixture<JobSilo>
 {
     private const long Mib = 1 << 20;
     private const string Waits = "rum: the program waits";
@@ -15,7 +15,7 @@ public sealed class JobCapacityTests(NativePrograms programs) : IClassFixture<Na
     public Task A_job_needs_capacity_only_for_what_is_not_local(string test, int localMib, string remote) =>
         PassesAsync(test, localMib, remote);
 
-    // The readers fetch 14 GiB, which takes minutes beside other tests.
+    // In make soak the readers fetch 14 GiB, which takes minutes beside other tests.
     [Theory]
     [Trait("kind", "long")]
     [InlineData("reads_a_gibibyte", "448M")]
@@ -25,19 +25,17 @@ public sealed class JobCapacityTests(NativePrograms programs) : IClassFixture<Na
 
     [Fact]
     public Task A_fork_does_not_halve_the_cache_while_room_is_claimed() =>
-        PassesAsync("forks_while_room_is_claimed", 160, "256M");
+        PassesAsync("forks_while_room_is_claimed", 160, shared.Cluster);
 
     [Fact]
     public Task A_claim_does_not_forget_memory_that_is_not_paged_yet() =>
-        PassesAsync("claims_room_before_it_is_paged", 160, "256M");
+        PassesAsync("claims_room_before_it_is_paged", 160, shared.Cluster);
 
     [Fact]
     public async Task A_stopped_process_does_not_hold_up_the_others()
     {
         using var group = new LimitedGroup(128 * Mib);
-        using var cluster = new TestCluster(1) { CouncilMemory = "512M" };
-        await cluster.StartAllAsync();
-        using RumProcess job = Start(cluster, group, "goes_on_beside_a_stopped_process");
+        using RumProcess job = Start(shared.Cluster, group, "goes_on_beside_a_stopped_process");
         await job.SaysAsync("the pages of a stopped process cannot leave");
         job.Say("");
         await PassesAsync(job);
@@ -57,18 +55,17 @@ public sealed class JobCapacityTests(NativePrograms programs) : IClassFixture<Na
     }
 
     [Fact]
-    public Task Recycled_pages_read_as_zeros() => PassesAsync("finds_zeros_in_new_memory", 80, "512M");
+    public Task Recycled_pages_read_as_zeros() => PassesAsync("finds_zeros_in_new_memory", 80, shared.Cluster);
 
     [Fact]
     public Task The_break_moves_exactly_as_asked_although_more_is_mapped() =>
-        PassesAsync("moves_its_break", 64, "256M");
+        PassesAsync("moves_its_break", 64, shared.Cluster);
 
     [Fact]
     public async Task Freed_memory_returns_its_capacity()
     {
         using var group = new LimitedGroup(48 * Mib);
-        using var cluster = new TestCluster(1);
-        await cluster.StartAllAsync();
+        TestCluster cluster = shared.Cluster;
         using RumProcess job = Start(cluster, group, "frees_most_and_pauses");
         await job.SaysAsync("paused");
         await Eventually.Async(async () => (await cluster.StatusAsync()).ChargedBytes < 80 * Mib, "capacity returns");
@@ -84,8 +81,7 @@ public sealed class JobCapacityTests(NativePrograms programs) : IClassFixture<Na
     public async Task The_exit_of_a_container_returns_its_capacity(string init, string first, int exit)
     {
         using var group = new LimitedGroup(64 * Mib);
-        using var cluster = new TestCluster(1);
-        await cluster.StartAllAsync();
+        TestCluster cluster = shared.Cluster;
         string[] container = ["unshare", "--pid", "--fork", "--mount-proc", "sh", "-c", init, "-"];
         // The outer rum run only sets the variables, so that the job starts inside the container.
         using var job = RumProcess.Start(
@@ -174,9 +170,14 @@ public sealed class JobCapacityTests(NativePrograms programs) : IClassFixture<Na
 
     private async Task PassesAsync(string test, int localMib, string remote, int secondsMax = 180)
     {
-        using var group = new LimitedGroup(localMib * Mib);
         using var cluster = new TestCluster(1) { CouncilMemory = remote };
         await cluster.StartAllAsync();
+        await PassesAsync(test, localMib, cluster, secondsMax);
+    }
+
+    private async Task PassesAsync(string test, int localMib, TestCluster cluster, int secondsMax = 180)
+    {
+        using var group = new LimitedGroup(localMib * Mib);
         using RumProcess job = Start(cluster, group, test);
         await job.ExitAsync(secondsMax);
         await PassesAsync(job);

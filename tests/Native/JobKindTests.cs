@@ -2,7 +2,7 @@ namespace Rum.Native.Tests;
 
 /// <summary>Jobs that are static, use musl or Go, exceed the machine, or consist of small processes.</summary>
 [NeedsFaultsInSystemCalls]
-public sealed class JobKindTests(NativePrograms programs) : IClassFixture<NativePrograms>
+public sealed class JobKindTests(NativePrograms programs)
 {
     private static readonly (string, string) SmallCache = ("RUM_CACHE", "16M");
 

@@ -2,7 +2,7 @@ namespace Rum.Native.Tests;
 
 /// <summary>Each way to get private memory, or to confine a process, works or gets a message.</summary>
 [NeedsFaultsInSystemCalls]
-public sealed class JobMessageTests(NativePrograms programs) : IClassFixture<NativePrograms>
+public sealed class JobMessageTests(NativePrograms programs)
 {
     [Theory]
     [InlineData("maps_dev_zero"), InlineData("advises_random_access"), InlineData("becomes_a_daemon")]

@@ -5,7 +5,7 @@ namespace Rum.Native.Tests;
 
 /// <summary>Jobs under <c>rum run</c>, of an ordinary user who has only /dev/userfaultfd.</summary>
 [NeedsFaultsInSystemCalls]
-public sealed partial class JobTests(NativePrograms programs) : IClassFixture<NativePrograms>
+public sealed partial class JobTests(ProgramsWithOwnSilo programs) : IClassFixture<ProgramsWithOwnSilo>
 {
     private const string EveryKind = "uses_memory_of_every_kind",
         UnknownOrder = "whose order the kernel does not report";

@@ -1,7 +1,7 @@
 namespace Rum.Native.Tests;
 
 /// <summary>The programs of programs/references.c.</summary>
-public sealed class KernelReferenceTests(NativePrograms programs) : IClassFixture<NativePrograms>
+public sealed class KernelReferenceTests(NativePrograms programs)
 {
     // The program's probe of the kernel has failed.
     private const int Unsupported = 77;

@@ -2,7 +2,7 @@ namespace Rum.Native.Tests;
 
 /// <summary>The script out/bin/rum, which starts a job without options before .NET would start.</summary>
 [NeedsFaultsInSystemCalls]
-public sealed class LauncherTests(NativePrograms programs) : IClassFixture<NativePrograms>
+public sealed class LauncherTests(NativePrograms programs)
 {
     private static string[] RumRun
     {

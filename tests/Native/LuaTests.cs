@@ -3,7 +3,7 @@ using Rum.Native.Tests.Applications;
 namespace Rum.Native.Tests;
 
 /// <summary>rum-lua (apps/lua) beside Debian's lua5.4.</summary>
-public sealed class LuaTests(NativePrograms programs) : IClassFixture<NativePrograms>
+public sealed class LuaTests(NativePrograms programs)
 {
     [Fact]
     public void Lua_with_remote_memory_answers_as_lua_does() => Assert.Equal("38 compared\n", Run("lua"));

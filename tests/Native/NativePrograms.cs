@@ -1,13 +1,16 @@
 using System.Diagnostics;
 using System.Reflection;
+using Rum.Native.Tests;
+
+[assembly: AssemblyFixture(typeof(NativePrograms))]
 
 namespace Rum.Native.Tests;
 
 /// <summary>
 /// One silo for all native programs, and the programs, compiled as a user would: against include/ and librum.so,
-/// warnings as errors.
+/// warnings as errors. Test classes use the silo at the same time, so their segment names must differ.
 /// </summary>
-public sealed class NativePrograms : IAsyncLifetime
+public class NativePrograms : IAsyncLifetime
 {
     /// <summary>Ends what hangs; a loaded machine needs a part of it.</summary>
     private static readonly TimeSpan Patience = TimeSpan.FromMinutes(3);
@@ -19,7 +22,14 @@ public sealed class NativePrograms : IAsyncLifetime
 
     private static readonly string Libraries = Path.Combine(Root, "artifacts/native/linux-x64");
 
-    private readonly TestCluster _silo = new(1) { Transport = "auto" };
+    private readonly TestCluster _silo;
+
+    /// <summary>With enough capacity for all classes at once.</summary>
+    public NativePrograms()
+        : this("4G") { }
+
+    /// <summary>With a silo that offers so much memory.</summary>
+    protected NativePrograms(string memory) => _silo = new(1) { Transport = "auto", CouncilMemory = memory };
 
     /// <summary>Where the file with the silo's address stands.</summary>
     public string Machines => _silo.Machines;
@@ -169,6 +179,7 @@ public sealed class NativePrograms : IAsyncLifetime
     public ValueTask DisposeAsync()
     {
         _silo.Dispose();
+        GC.SuppressFinalize(this);
         return ValueTask.CompletedTask;
     }
 

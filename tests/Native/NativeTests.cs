@@ -6,7 +6,7 @@ namespace Rum.Native.Tests;
 /// <summary>
 /// The C and C++ programs of programs/, each test of theirs in a process of its own against a real silo.
 /// </summary>
-public sealed class NativeTests(NativePrograms programs) : IClassFixture<NativePrograms>
+public sealed class NativeTests(ProgramsWithOwnSilo programs) : IClassFixture<ProgramsWithOwnSilo>
 {
     private const int Killed = 128 + 9;
 

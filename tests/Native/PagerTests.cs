@@ -1,7 +1,7 @@
 namespace Rum.Native.Tests;
 
 /// <summary>The programs of pagers.c: several engines or workers, each with its own connection to a silo.</summary>
-public sealed class PagerTests(NativePrograms programs) : IClassFixture<NativePrograms>
+public sealed class PagerTests(NativePrograms programs)
 {
     [Fact]
     public void One_thread_keeps_one_engine_and_more_threads_start_another() =>

@@ -9,7 +9,7 @@ namespace Rum.Native.Tests;
 /// local memory.
 /// </summary>
 [NeedsFaultsInSystemCalls]
-public sealed partial class RunTests(NativePrograms programs) : IClassFixture<NativePrograms>
+public sealed partial class RunTests(NativePrograms programs)
 {
     // Of programs that need the silo: on a busy machine it may answer late.
     private static readonly Dictionary<string, string> Patient = new() { ["RUM_START_TIMEOUT"] = "60s" };

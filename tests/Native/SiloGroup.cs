@@ -38,6 +38,9 @@ public sealed class SiloGroup : IAsyncDisposable
     /// <summary>A silo's ip:port.</summary>
     public string Address(int silo) => _silos.Address(silo).ToString();
 
+    /// <summary>Stops a silo until the result is disposed.</summary>
+    public IDisposable Stall(int silo) => _silos.Silo(silo).Stall();
+
     /// <summary>Kills a silo and starts it again: it has forgotten its pages.</summary>
     public Task RestartAsync(int silo) => _silos.RestartAsync(silo, Own(silo));
 

@@ -1,7 +1,7 @@
 namespace Rum.Native.Tests;
 
 /// <summary>SQLite's extension (Rum.Sqlite/Extension/) in Debian's sqlite3 and Python.</summary>
-public sealed class SqliteTests(NativePrograms programs) : IClassFixture<NativePrograms>
+public sealed class SqliteTests(NativePrograms programs)
 {
     [Fact]
     public void The_sqlite3_shell_keeps_databases_in_the_silos()

@@ -4,7 +4,7 @@ using System.Text.Json;
 namespace Rum.Native.Tests.Applications;
 
 /// <summary>How every application takes settings, logs, shows its health, stands by and stops.</summary>
-public abstract class ApplicationConformance(string program, NativePrograms programs) : IClassFixture<NativePrograms>
+public abstract class ApplicationConformance(string program, NativePrograms programs)
 {
     private const string Runs = "\"event\":\"Serves\"",
         StandsBy = "standing by until the other ";

@@ -151,14 +151,17 @@ static void goes_on_beside_a_stalled_silo(void)
     finish();
 }
 
-/* RUM_FAULT_TIMEOUT=4.5: the lower bound is what is promised, the upper one only says that it ends. */
+/*
+ * The owner stalls the second silo at the first pause, and resumes it at the second. RUM_FAULT_TIMEOUT=4.5: the lower
+ * bound is what is promised, the upper one only says that it ends.
+ */
 static void gives_up_after_the_fault_timeout(void)
 {
     expect_bus_errors();
     begin();
     allocate_parts();
     CHECK(rum_flush_cache() == 0, "rum_flush_cache");
-    stall(pid_of(1));
+    next();
     double start = now_s();
     char value = 0;
     int faulted = bus_error(parts[1] + 5 * PAGE, &value);
@@ -167,7 +170,7 @@ static void gives_up_after_the_fault_timeout(void)
     int code = rum_pin(parts[1] + 9 * PAGE, PAGE);
     double pinned = now_s() - start;
     verify(parts[0], PART, 1);
-    CHECK(kill(pid_of(1), SIGCONT) == 0, "%s", strerror(errno));
+    next();
     CHECK(faulted, "a page of a stalled silo was read as %d", value);
     CHECK(waited > 4.3 && waited < 60, "it took %.1f s", waited);
     CHECK_ERROR(code, "Timeout");

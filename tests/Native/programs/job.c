@@ -153,22 +153,26 @@ static void reads_its_memory_twice(void)
     for (int pass = 0; pass < 2; pass++) verify(memory, 2L * LARGE, 1);
 }
 
-static void fork_readers(int readers, size_t bytes)
+/* Of every so many stripes, each reader reads one. */
+static void fork_readers(int readers, size_t bytes, int stripes)
 {
+    const size_t stripe = 16L * MIB;
     char *memory = filled(bytes, 1);
     for (int i = 0; i < readers; i++) {
         if (fork() != 0) continue;
-        verify(memory, bytes, 1);
+        for (size_t at = (size_t)(i % stripes) * stripe; at < bytes; at += (size_t)stripes * stripe)
+            verify(memory + at, stripe, 1 + at / sizeof(uint64_t));
         _exit(0);
     }
     for (int i = 0, status = -1; i < readers; i++) CHECK(wait(&status) > 0 && status == 0, "a reader's status");
 }
 
-static void has_forked_readers(void) { fork_readers(4, LARGE); }
+static void has_forked_readers(void) { fork_readers(4, LARGE, 1); }
 
 static void reads_a_gibibyte(void) { verify(filled(1024L * MIB, 1), 1024L * MIB, 1); }
 
-static void has_sixteen_readers_of_a_gibibyte(void) { fork_readers(16, 1024L * MIB); }
+/* The page tables of the forks must fit. A quarter for each reader still adds up to five times the local memory. */
+static void has_sixteen_readers_of_a_gibibyte(void) { fork_readers(16, 1024L * MIB, times(4, 1)); }
 
 /* A shared mapping waits until the cache has shrunk to its new size. */
 static void claim_room(void)

@@ -50,7 +50,7 @@ static void update_until(long long engines)
     double end = now_s() + PATIENCE_S;
     for (long long goal = -1; goal < 0 || stat_of("pager", "write_backs") < goal; usleep(10000)) {
         CHECK(now_s() < end, "%lld engines", stat_of("pager", "engines"));
-        if (goal < 0 && has_started(engines)) goal = stat_of("pager", "write_backs") + 2LL * USED;
+        if (goal < 0 && has_started(engines)) goal = stat_of("pager", "write_backs") + (long long)times(1, 2) * USED;
     }
     stop = 1;
     for (size_t i = 0; i < THREADS; i++) pthread_join(threads[i], NULL);

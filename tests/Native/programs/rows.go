@@ -3,7 +3,6 @@ package main
 
 import (
 	"bytes"
-	"fmt"
 	"os"
 	"os/exec"
 	"sync"
@@ -44,5 +43,5 @@ func main() {
 	var usage syscall.Rusage
 	require(syscall.Getrusage(syscall.RUSAGE_SELF, &usage) == nil, "getrusage")
 	require(len(os.Args) == 1 || usage.Maxrss<<10 < workers*rowsEach*rowBytes, "the memory stayed local")
-	fmt.Println("ok rows")
+	os.Stdout.WriteString("ok rows\n")
 }

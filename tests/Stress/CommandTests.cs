@@ -11,6 +11,9 @@ public sealed unsafe class CommandTests
     private const int Page = Layout.PageSize;
     private const int Fault = 14;
 
+    // For tests that wait for a timeout: on a channel without any delay, the pager polls instead of sleeping.
+    private const long LeastDelayNs = 1;
+
     public static TheoryData<PagerMode> Modes => [PagerMode.Move, PagerMode.Copy];
 
     [Fact]
@@ -231,7 +234,7 @@ public sealed unsafe class CommandTests
             FaultTimeout = TimeSpan.FromSeconds(3),
             Describe = (_, _) => "shard 3 on silo 7",
         };
-        using PagerFixture rum = new(PagerMode.Move, options: options);
+        using PagerFixture rum = new(PagerMode.Move, delayNs: LeastDelayNs, options: options);
         nint at = rum.Map(10 * Page, fresh: false);
         rum.Channel.Refuse = PageStatus.NotReady;
         Assert.Equal(-Fault, ReadInto(at + 5 * Page));
@@ -357,6 +360,7 @@ public sealed unsafe class CommandTests
         Needs.FaultsInSystemCalls();
         using PagerFixture rum = new(
             PagerMode.Move,
+            delayNs: LeastDelayNs,
             options: new PagerOptions { GoneTimeout = TimeSpan.FromSeconds(2) }
         );
         nint at = rum.Map(10 * Page, fresh: false);
@@ -375,7 +379,11 @@ public sealed unsafe class CommandTests
     public void Where_changed_pages_of_lost_shards_fill_the_cache_whoever_needs_room_is_told_so_in_time(PagerMode mode)
     {
         Needs.FaultsInSystemCalls();
-        using PagerFixture rum = new(mode, options: new PagerOptions { GoneTimeout = TimeSpan.FromSeconds(2) });
+        using PagerFixture rum = new(
+            mode,
+            delayNs: LeastDelayNs,
+            options: new PagerOptions { GoneTimeout = TimeSpan.FromSeconds(2) }
+        );
         nint at = rum.Map(1000 * Page),
             other = rum.Map(10 * Page);
         rum.Channel.Refuse = PageStatus.Lost;

@@ -30,18 +30,21 @@ if [ "$tier" = short ]; then
         { echo "make test has no test of $MODULES. Run: make test-long MODULES=\"$MODULES\"" >&2; exit 2; }
 fi
 
+# parts_of MODULE: the filters cannot say "long, or not listed", so the long tier runs a listed module in two parts.
+parts_of() { if [ "$tier" = long ] && grep -q "^$1 " tests/short.txt; then echo 2; else echo 1; fi; }
+
 # each_part MODULE COMMAND: calls COMMAND ASSEMBLY FILTER... for each part of the module that is in this tier.
 each_part() {
     local assembly=artifacts/bin/Rum.$1.Tests/${CONFIGURATION,,}/Rum.$1.Tests.dll short
     mapfile -t short < <(awk -v module="$1" '$1 == module { print $2 }' tests/short.txt)
-    case $tier in
-        short) "$2" "$assembly" --filter-not-trait kind=long --filter-method "${short[@]}" ;;
-        long)
+    case $tier/$(parts_of "$1") in
+        short/1) "$2" "$assembly" --filter-not-trait kind=long --filter-method "${short[@]}" ;;
+        long/2)
             # 8: the module has no such test.
-            "$2" "$assembly" --ignore-exit-code 8 --filter-not-trait kind=long ${short:+--filter-not-method} "${short[@]}"
+            "$2" "$assembly" --ignore-exit-code 8 --filter-not-trait kind=long --filter-not-method "${short[@]}"
             "$2" "$assembly" --ignore-exit-code 8 --filter-trait kind=long
             ;;
-        soak) "$2" "$assembly" ;;
+        *) "$2" "$assembly" ;;
     esac
 }
 
@@ -160,7 +163,7 @@ run_module() {
     each_part "$module" run_part | tee "$log" | sed -un '/^[^ ]/h; G; s/\nfailed .*//p'
     echo "$module: $(count succeeded "$log") passed, $(count failed "$log") failed, $(count skipped "$log") skipped in $SECONDS s"
 }
-export -f count each_part run_part run_module
+export -f count parts_of each_part run_part run_module
 
 # Several modules at a time, since most tests wait for processes. The long forms of one module keep all processors
 # busy, and beside two others a request that passes several threads takes tens of milliseconds.
@@ -174,9 +177,8 @@ rm -rf artifacts/test/*.code "$RUM_TEST_CORES"
 STEP_SECONDS=60 STEP_TITLE=${modules//$'\n'/ } step "Tests" xargs -P $together -I{} bash -c 'run_module {}' <<< "$modules"
 log=artifacts/test/dotnet.log
 : > "$log"
-parts=1
-[ "$tier" != long ] || parts=2
 for module in $modules; do
+    parts=$(parts_of "$module")
     cat "artifacts/test/$module.log" >> "$log"
     # 2: tests have failed, which are counted below.
     code=$(paste -sd" " "artifacts/test/$module.code" 2> /dev/null)

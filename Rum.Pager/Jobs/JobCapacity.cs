@@ -110,7 +110,7 @@ internal sealed class JobCapacity(IJobCluster cluster, SegmentOrders orders, Job
                     extent,
                     view.RingShards
                 );
-                if (shard.Value < view.Shards.Count && view.Shards[shard.Value].State == ShardState.Lost)
+                if (view.FindShard(shard.Value)?.State == ShardState.Lost)
                     _slots.SetUse(segment, SlotUse.Lost);
             }
         }

@@ -10,18 +10,15 @@ internal static class PageLocations
     public static string Describe(ClusterView view, SegmentHandle segment, long page)
     {
         ShardId shard = ShardOf(view, segment, page);
-        return shard.Value >= view.Shards.Count
-            ? $"{shard}, not known yet"
-            : $"{shard} ({view.Shards[shard.Value].State}) on {SilosOf(view, segment, page)}";
+        return view.FindShard(shard.Value) is { } known
+            ? $"{shard} ({known.State}) on {SilosOf(view, segment, page)}"
+            : $"{shard}, not known yet";
     }
 
     public static string SilosOf(ClusterView view, SegmentHandle segment, long page)
     {
-        ShardId shard = ShardOf(view, segment, page);
-        string silos =
-            shard.Value >= view.Shards.Count
-                ? ""
-                : string.Join(", ", view.Shards[shard.Value].Replicas.Select(replica => NameOf(view, replica.Silo)));
+        IReadOnlyList<Replica> replicas = Find(view, segment, page)?.Replicas ?? [];
+        string silos = string.Join(", ", replicas.Select(replica => NameOf(view, replica.Silo)));
         return silos.Length == 0 ? "no silo" : silos;
     }
 

@@ -159,18 +159,16 @@ public sealed class DictionaryTests(Silo silo)
         Assert.Equal(expected, await table.GetManyAsync(keys));
         Assert.Equal(expected[5], await table.TryGetValueAsync(keys[5]));
         long fetched = client.GetStatistics().PagesFetched,
-            collections = GC.CollectionCount(2),
-            allocating = 0;
+            allocated = 0;
         foreach (long key in keys)
         {
             // Which pages the cache keeps depends on timing. Without any, every lookup misses.
             segment.DropCachedPages();
             long before = GC.GetAllocatedBytesForCurrentThread();
             table.ContainsKey(key + 1);
-            allocating += GC.GetAllocatedBytesForCurrentThread() == before ? 0 : 1;
+            allocated += GC.GetAllocatedBytesForCurrentThread() - before;
         }
-        // Each background collection raises the thread's count once, and one may have begun earlier.
-        Assert.InRange(allocating, 0, GC.CollectionCount(2) - collections + 1);
+        Assert.Equal(0, allocated);
         Assert.InRange(client.GetStatistics().PagesFetched - fetched, lookups, lookups * 12 / 10);
     }
 

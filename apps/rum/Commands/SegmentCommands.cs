@@ -118,7 +118,13 @@ internal static class SegmentCommands
                         $"{info.Tag?.Title ?? $"{info.Id}"} is being restored by {info.Owner}; "
                             + "it is freed if that restore is cancelled"
                     );
-                await council.DecideAsync(new Free(default, info.Id, default));
+                // A published version that has readers stays as a superseded one.
+                bool isCurrentVersion =
+                    (info.Flags & VersionFlags.Published) != 0 && (info.Flags & VersionFlags.Superseded) == 0;
+                await council.DecideAsync(
+                    new Free(default, info.Id, default),
+                    accepted: isCurrentVersion ? [RumError.NotFound, RumError.SegmentBusy] : [RumError.NotFound]
+                );
                 string name = $"segment {info.Id.Value}";
                 if (parsed.GetValue(options.Json))
                     Report.Json(new DoneReport("delete", name), ReportJson.Default.DoneReport);

@@ -94,8 +94,11 @@ internal sealed class RollBackCommand(CommandCouncil council, string? name, Canc
         }
         Dictionary<SegmentId, ulong> chosen = await ChooseAsync(segments);
         ulong before = (await StatusAsync()).Recovered is [.., { } last] ? last.Number : 0;
+        foreach (SegmentId segment in chosen.Keys)
+            await RefuseIfHealthyAsync(segment);
+        // A repeat may find the segment recovered.
         foreach ((SegmentId segment, ulong snapshot) in chosen)
-            await council.DecideAsync(new RollBack(segment, snapshot));
+            await council.DecideAsync(new RollBack(segment, snapshot), accepted: RumError.InvalidArgument);
         _progress.Begin("recovering; checked", _progress.Done);
         _progress.Add(_progress.Total);
         for (; ; await Task.Delay(LookEvery, stop))

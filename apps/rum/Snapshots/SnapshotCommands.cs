@@ -1,6 +1,7 @@
 using System.CommandLine;
 using Rum.Cli.Commands;
 using Rum.Cli.Output;
+using Rum.Core;
 using Rum.Core.Configuration;
 using Rum.Core.Council;
 using Rum.Silo.Reporting;
@@ -152,7 +153,7 @@ internal static class SnapshotCommands
                             + "Nothing was changed"
                     );
                 }
-                await council.DecideAsync(new DeleteSnapshot(snapshot.Id));
+                await council.DecideAsync(new DeleteSnapshot(snapshot.Id), accepted: RumError.NotFound);
                 if (parsed.GetValue(options.Json))
                     Report.Json(new DoneReport("delete", $"snapshot {snapshot.Name}"), ReportJson.Default.DoneReport);
                 else

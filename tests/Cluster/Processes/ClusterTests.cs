@@ -53,7 +53,7 @@ public sealed class ClusterTests
         // Somebody writes it: not to be deleted. Then nobody does.
         Assert.Equal(1, (await WarmRum.RunAsync("segment", "delete", "kept", "--machines", cluster.Machines)).Exit);
         await TestCluster.DecideAsync(council, default, new CloseSession(session));
-        Assert.Equal(0, (await WarmRum.RunAsync("segment", "delete", "kept", "--machines", cluster.Machines)).Exit);
+        (await cluster.RumAsync("segment", "delete", "kept")).Succeeded();
         await Eventually.Async(
             async () => (await cluster.StatusAsync()).ChargedBytes == 0,
             "the silos have dropped the segment and its room is free",

@@ -363,6 +363,9 @@ public sealed partial class CouncilMachine
         _recoveryLifecycle.Follow(command, _decrees.ViewChanges != changes);
         if (Level >= FeatureLevel.V03 && recovering && _recoveries.Job is null)
             _upkeep.ForgetReplaced();
+        bool members = _decrees.ViewChanges != changes || command is GiveUpSilo or RaiseLevel;
+        if (Level >= FeatureLevel.V04 && members && _snapshots.ChangedIn == _decrees.Current && _recoveries.Job is null)
+            _upkeep.ForgetDeparted();
         return result;
     }
 

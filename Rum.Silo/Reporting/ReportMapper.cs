@@ -119,9 +119,7 @@ public static class ReportMapper
             info.Writer.Value,
             info.Readers,
             info.Charged * info.Copies,
-            info.FirstShard.Value < view.Shards.Count && view.Shards[info.FirstShard.Value].Replicas is [{ } home, ..]
-                ? home.Silo.Value
-                : 0
+            view.FindShard(info.FirstShard.Value)?.Replicas is [{ } home, ..] ? home.Silo.Value : 0
         )
         {
             Name = info.Tag?.KnownName,

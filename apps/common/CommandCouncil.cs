@@ -142,19 +142,19 @@ internal sealed class CommandCouncil : IDisposable
     }
 
     /// <summary>
-    /// Has a command decided. What it has to wait for is said, and then waited for. The <paramref name="accepted"/>
-    /// error is as good as done.
+    /// Has a command decided. What it has to wait for is said, and then waited for. Without a request id, the council
+    /// decides it again whenever it is resent. <paramref name="accepted"/> names the errors that such a repeat gets.
     /// </summary>
     public async Task<Result> DecideAsync(
         Core.Council.Command command,
         RequestId id = default,
-        RumError accepted = RumError.None
+        params RumError[] accepted
     )
     {
         for (string said = ""; ; await Task.Delay(Pause, _cancellation))
         {
             Result result = (await AskAsync<CommandAnswer>(new CommandRequest(id, command))).Result;
-            if (result.Error == RumError.None || result.Error == accepted)
+            if (result.Error == RumError.None || accepted.Contains(result.Error))
                 return result;
             // A session's request has one answer, however often it is asked for.
             if (result.Error != RumError.Pending || id != default)

@@ -50,21 +50,15 @@ internal sealed class SnapshotUpkeep(
     }
 
     /// <summary>Removes the savers whose copies were replaced while a recovery ran.</summary>
-    public void ForgetReplaced()
-    {
-        foreach (SnapshotRecord snapshot in snapshots.Complete)
-        {
-            SiloId keeper = default;
-            foreach (ushort shard in snapshot.Shards.Keys.ToArray())
-            {
-                SiloId[] keepers = [.. copies.Keepers(snapshot, shard)];
-                if (keepers.Length > 0 && keepers.Length < snapshot.Shards[shard].Count)
-                    AddCopy(snapshot, shard, keeper = keepers[0], recovering: false);
-            }
-            if (keeper != default)
-                CountParts(snapshot, silos[keeper.Value].Member, 0);
-        }
-    }
+    public void ForgetReplaced() => ForgetSurplus(snapshots.Complete);
+
+    /// <summary>Removes the savers whose disks are gone, where the other copies are enough.</summary>
+    public void ForgetDeparted() =>
+        ForgetSurplus(
+            snapshots.Complete.Where(snapshot =>
+                snapshot.Bad.Any(bad => bad.Value.IsGone && !copies.IsRunning(new SiloId(bad.Key)))
+            )
+        );
 
     public void Write(ref SpanWriter to)
     {
@@ -107,6 +101,22 @@ internal sealed class SnapshotUpkeep(
                 );
         }
         return !from.Failed;
+    }
+
+    private void ForgetSurplus(IEnumerable<SnapshotRecord> some)
+    {
+        foreach (SnapshotRecord snapshot in some)
+        {
+            SiloId keeper = default;
+            foreach (ushort shard in snapshot.Shards.Keys.ToArray())
+            {
+                SiloId[] keepers = [.. copies.Keepers(snapshot, shard)];
+                if (keepers.Length > 0 && keepers.Length < snapshot.Shards[shard].Count)
+                    AddCopy(snapshot, shard, keeper = keepers[0], recovering: false);
+            }
+            if (keeper != default)
+                CountParts(snapshot, silos[keeper.Value].Member, 0);
+        }
     }
 
     // Bad, absent and draining savers are forgotten once the others have enough copies, or to make room in the set.

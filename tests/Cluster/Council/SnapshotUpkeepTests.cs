@@ -30,6 +30,9 @@ public sealed class SnapshotUpkeepTests
     private IEnumerable<string> States =>
         ((SnapshotsAnswer)_council.Query(new ListSnapshots())).Snapshots.Select(it => ReportMapper.Report(it).State);
 
+    private IEnumerable<string> Savers =>
+        ((SnapshotsAnswer)_council.Query(new ListSnapshots())).Snapshots[0].Parts.Select(static it => it.Name);
+
     private ulong Risk => _council.Recovery.Describe(new RecoveryRules(true, [], [])).Fallback.Id;
 
     [Fact]
@@ -104,6 +107,37 @@ public sealed class SnapshotUpkeepTests
 
         Say(new ReportSnapshotCopies(1, Life(1), [shard], ""));
         Assert.Empty(Duty(1).Repair);
+    }
+
+    [Theory, InlineData(false), InlineData(true)]
+    public void A_departed_silo_leaves_a_snapshot_that_has_enough_other_copies(bool departsBeforeUpgrade)
+    {
+        Say(new ReportSnapshotCopies(1, Life(3), Duty(1).Holdings[0].Shards, ""));
+        if (!departsBeforeUpgrade)
+            Say(new RaiseLevel(FeatureLevel.V04));
+        Say(new Suspect(new(1), new(1)));
+        Say(new GiveUpSilo(Life(1)));
+        if (departsBeforeUpgrade)
+        {
+            // A voter of 0.3 must come to the same state.
+            Assert.Equal(["s1", "s2", "s3"], Savers);
+            Say(new RaiseLevel(FeatureLevel.V04));
+        }
+        Assert.Equal(["s2", "s3"], Savers);
+        Assert.Equal(["complete"], States);
+    }
+
+    [Fact]
+    public void A_departed_silo_leaves_a_snapshot_when_a_silent_copy_returns()
+    {
+        Say(new RaiseLevel(FeatureLevel.V04));
+        Say(new ReportSnapshotCopies(1, Life(3), Duty(1).Holdings[0].Shards, ""));
+        Say(new Suspect(new(1), new(1)));
+        Say(new Suspect(new(3), new(3)));
+        Say(new GiveUpSilo(Life(1)));
+        Assert.Equal(["s1", "s2", "s3"], Savers);
+        Say(new Resume(new(3), new(3)));
+        Assert.Equal(["s2", "s3"], Savers);
     }
 
     [Fact]

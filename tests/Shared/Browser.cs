@@ -3,10 +3,10 @@ using Microsoft.Playwright;
 
 namespace Rum.Tests.Web;
 
-/// <summary>Debian's chromium with one page.</summary>
+/// <summary>One page in Debian's headless build of Chromium.</summary>
 internal sealed class Browser : IAsyncDisposable
 {
-    private const string Chromium = "/usr/bin/chromium";
+    private const string Chromium = "/usr/bin/chromium-headless-shell";
     private static readonly string[] Flags =
     [
         "--headless",
@@ -19,13 +19,14 @@ internal sealed class Browser : IAsyncDisposable
         "--disable-sync",
     ];
 
-    private readonly IPlaywright _playwright;
+    // The driver is a Node.js process. It exits when its input closes, which it does when the test process exits.
+    private static readonly Lazy<Task<IPlaywright>> s_playwright = new(Playwright.CreateAsync);
+
     private readonly IBrowserContext _context;
     private readonly DirectoryInfo _user;
 
-    private Browser(IPlaywright playwright, IBrowserContext context, DirectoryInfo user, IPage page)
+    private Browser(IBrowserContext context, DirectoryInfo user, IPage page)
     {
-        _playwright = playwright;
         _context = context;
         _user = user;
         Page = page;
@@ -39,7 +40,7 @@ internal sealed class Browser : IAsyncDisposable
     /// <summary>Skips the test where there is no browser.</summary>
     public static void Require()
     {
-        Needs.Installed(File.Exists(Chromium), "chromium");
+        Needs.Installed(File.Exists(Chromium), "chromium-headless-shell");
     }
 
     public static async Task<Browser> OpenAsync(
@@ -52,7 +53,7 @@ internal sealed class Browser : IAsyncDisposable
     )
     {
         DirectoryInfo user = Directory.CreateTempSubdirectory("rum-web-");
-        IPlaywright playwright = await Playwright.CreateAsync();
+        IPlaywright playwright = await s_playwright.Value;
         IBrowserContext context = await playwright.Chromium.LaunchPersistentContextAsync(
             user.FullName,
             new BrowserTypeLaunchPersistentContextOptions
@@ -68,7 +69,7 @@ internal sealed class Browser : IAsyncDisposable
         );
         context.SetDefaultTimeout((float)Eventually.Patience.TotalMilliseconds);
         IPage page = context.Pages.Count > 0 ? context.Pages[0] : await context.NewPageAsync();
-        var browser = new Browser(playwright, context, user, page);
+        var browser = new Browser(context, user, page);
         page.PageError += (_, error) =>
         {
             if (!IsDrawnTooEarly(error))
@@ -103,7 +104,6 @@ internal sealed class Browser : IAsyncDisposable
     public async ValueTask DisposeAsync()
     {
         await _context.CloseAsync();
-        _playwright.Dispose();
         _user.Delete(recursive: true);
     }
 

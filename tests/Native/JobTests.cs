@@ -29,7 +29,7 @@ public sealed partial class JobTests(ProgramsWithOwnSilo programs) : IClassFixtu
     {
         for (int seed = firstSeed; seed <= Soak.Or(2, program == "mappings" ? 200 : 50); seed += 2)
         {
-            string[] words = [seed.ToString(CultureInfo.InvariantCulture), "150"];
+            string[] words = [seed.ToString(CultureInfo.InvariantCulture), $"{Soak.Or(100, 150)}"];
             (int code, string expected) = programs.Run([], program, words);
             Assert.True(code == 0, expected);
             (code, string output) = Run([TinyCache, .. Paging(pager, workers)], null, program, words);

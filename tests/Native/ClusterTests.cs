@@ -106,22 +106,20 @@ public sealed class ClusterTests(NativePrograms programs, SharedSilos shared) : 
     public async Task Copies_on_named_silos_stay_there_and_outlive_each_of_them()
     {
         await using SiloGroup silos = await SiloGroup.StartAsync();
-        int kills = 0;
-        async Task KillNext()
+        async Task RestartAsync(int silo)
         {
             await silos.HoldsOnAsync("two places", 1, 2);
-            await silos.RestartAsync(++kills);
+            await silos.RestartAsync(silo);
         }
-        Passed(
+        await PassTogetherAsync(
             "copies_stay_where_they_are_asked_for",
-            await programs.RunWithPausesAsync(
-                [.. silos.Settings, ("RUM_CACHE", "8M")],
-                KillNext,
-                "cluster",
-                "copies_stay_where_they_are_asked_for"
-            )
+            [.. silos.Settings, ("RUM_CACHE", "8M")],
+            [
+                [],
+            ],
+            () => RestartAsync(1),
+            () => RestartAsync(2)
         );
-        Assert.Equal(2, kills);
     }
 
     [Theory]

@@ -88,16 +88,5 @@ public sealed class TwoSiloTests(TwoSiloTests.Silos silos) : IClassFixture<TwoSi
         Assert.Equal("", Missing(voter, current with { Version = "0.1.0", State = "left" }));
     }
 
-    public sealed class Silos : IAsyncLifetime
-    {
-        internal TestCluster Cluster { get; } = new(2);
-
-        public async ValueTask InitializeAsync() => await Cluster.StartAllAsync();
-
-        public ValueTask DisposeAsync()
-        {
-            Cluster.Dispose();
-            return default;
-        }
-    }
+    public sealed class Silos() : ClusterFixture(new TestCluster(2));
 }

@@ -15,9 +15,9 @@ case $tier in
     *) echo "usage: eng/test.sh short|long|soak" >&2; exit 2 ;;
 esac
 
-# The longest begin, with those that run one test at a time and mostly wait. The short ones that keep all processors busy
-# come last, and after them any that is not listed here.
-order=(Cluster Native Orleans Client Web Kvs S3 Dpdk Stress Simulation Unit)
+# Those that run one test at a time begin, beside Cluster, which uses the CPU time that they leave. The short ones that
+# keep all processors busy come last, and after them any that is not listed here.
+order=(Cluster Orleans Client Web Native Dpdk Kvs S3 Stress Simulation Unit)
 modules=$({ printf '%s\n' "${order[@]}"; ls tests/*/Rum.*.Tests.csproj | sed 's|.*/Rum\.\(.*\)\.Tests\.csproj|\1|'; } | awk '!seen[$0]++')
 for module in ${MODULES:-}; do
     grep -qxF -e "$module" <<< "$modules" && continue
@@ -147,9 +147,9 @@ fi
 count() { awk -v what="$1:" '/^Running tests from / { ended = 0 } /^Test run summary: / { ended = 1 } ended && $1 == what { all += $2 } END { print all + 0 }' "$2"; }
 
 run_part() {
-    # Cluster would otherwise run alone in the end. Many of its tests wait for a timeout.
+    # An upper limit for the modules that have a TestPacer. Many of their tests wait for a timeout.
     local threads=1x
-    [ "$tier $module" != "long Cluster" ] || threads=1.5x
+    [[ $tier != long || ! $module =~ ^(Cluster|Native|Kvs|S3|Dpdk)$ ]] || threads=2.5x
     dotnet test --test-modules "$@" --max-threads $threads --no-ansi --output Detailed --no-progress --print-max-string-length 800 2>&1
     echo $? >> "artifacts/test/$module.code"
 }
@@ -167,11 +167,8 @@ export -f count parts_of each_part run_part run_module
 
 # Several modules at a time, since most tests wait for processes. The long forms of one module keep all processors
 # busy, and beside two others a request that passes several threads takes tens of milliseconds.
-case $tier in
-    short) together=3 ;;
-    long) together=4 ;;
-    soak) together=1 ;;
-esac
+together=3
+[ "$tier" != soak ] || together=1
 export RUM_TEST_CORES=$PWD/artifacts/test/cores
 rm -rf artifacts/test/*.code "$RUM_TEST_CORES"
 STEP_SECONDS=60 STEP_TITLE=${modules//$'\n'/ } step "Tests" xargs -P $together -I{} bash -c 'run_module {}' <<< "$modules"

@@ -3,6 +3,7 @@ using System.Reflection;
 using Rum.Native.Tests;
 
 [assembly: AssemblyFixture(typeof(NativePrograms))]
+[assembly: AssemblyFixture(typeof(TestPacer))]
 
 namespace Rum.Native.Tests;
 
@@ -136,39 +137,6 @@ public class NativePrograms : IAsyncLifetime
             starter[0],
             [.. starter[1..], own, .. arguments]
         );
-    }
-
-    /// <summary>Runs a program that prints "next" where its owner is to do something, and goes on after it.</summary>
-    public async Task<(int Code, string Output)> RunWithPausesAsync(
-        (string Name, string Value)[] settings,
-        Func<Task> atPause,
-        string program,
-        params string[] arguments
-    )
-    {
-        var info = new ProcessStartInfo(Compile(program), arguments)
-        {
-            RedirectStandardInput = true,
-            RedirectStandardOutput = true,
-            RedirectStandardError = true,
-        };
-        foreach ((string name, string value) in settings)
-            info.Environment[name] = value;
-        using Process process = Process.Start(info)!;
-        using var limit = new CancellationTokenSource(Patience);
-        limit.Token.Register(process.Kill);
-        Task<string> errors = process.StandardError.ReadToEndAsync();
-        var output = new StringWriter();
-        while (await process.StandardOutput.ReadLineAsync() is { } line)
-        {
-            output.WriteLine(line);
-            if (line != "next")
-                continue;
-            await atPause();
-            await process.StandardInput.WriteLineAsync();
-        }
-        await process.WaitForExitAsync();
-        return (process.ExitCode, output.ToString() + await errors);
     }
 
     /// <summary>The names of a program's tests.</summary>

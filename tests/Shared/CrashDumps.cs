@@ -15,14 +15,22 @@ internal static partial class CrashDumps
 
     private static readonly string? s_root = Environment.GetEnvironmentVariable("RUM_TEST_CORES");
 
-    public static Process Start(ProcessStartInfo start)
+    /// <summary>The directory for the current test's processes; null if they are left alone.</summary>
+    public static string? CreateFolder()
     {
         if (string.IsNullOrEmpty(s_root) || TestContext.Current.Test?.Traits.ContainsKey("dumps") == true)
-            return Process.Start(start)!;
+            return null;
         string test = TestContext.Current.TestMethod is { } method
             ? $"{method.TestClass.TestClassName}.{method.MethodName}"
             : "fixtures";
-        start.WorkingDirectory = Directory.CreateDirectory(Path.Combine(s_root, test)).FullName;
+        return Directory.CreateDirectory(Path.Combine(s_root, test)).FullName;
+    }
+
+    public static Process Start(ProcessStartInfo start)
+    {
+        if (CreateFolder() is not { } folder)
+            return Process.Start(start)!;
+        start.WorkingDirectory = folder;
         start.Environment["RUM_CORE_DUMPS"] = "on";
         Process process = Process.Start(start)!;
         // Only for this child, because others work in the checkout.

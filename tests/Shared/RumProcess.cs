@@ -1,3 +1,4 @@
+using System.Diagnostics;
 using System.Net;
 
 namespace Rum.Tests;
@@ -8,8 +9,24 @@ internal sealed class RumProcess : TestProcess
     // Of what a silo says when it has joined, the part that the council's leader doesn't say of others, too.
     private const string Joined = " under the name ";
 
+    // A silo that needs longer, as it does without a council, is killed.
+    private static readonly TimeSpan s_stopPatience = TimeSpan.FromSeconds(3);
+
+    // A process that has run the static plane has not loaded Orleans.
+    private static readonly WarmProcesses s_orleansSilos = new(),
+        s_staticSilos = new();
+
+    private WarmProcesses? _pool;
+
+    private RumProcess(WarmProcesses pool, Process rum, string[] arguments)
+        : base(rum, ["dotnet", Program, .. arguments])
+    {
+        _pool = pool;
+        WarmProcesses.Send(rum, arguments, machines: null, key: null, TestPlane.Setting);
+    }
+
     private RumProcess(IEnumerable<string> arguments, IEnumerable<KeyValuePair<string, string>> environment)
-        : base("dotnet", [Path.Combine(AppContext.BaseDirectory, "rum.dll"), .. arguments], environment) { }
+        : base("dotnet", [Program, .. arguments], environment) { }
 
     private RumProcess(string directory, string size, IEnumerable<string> arguments)
         : base(
@@ -21,11 +38,13 @@ internal sealed class RumProcess : TestProcess
                 $"mount -t tmpfs -o size={size} rum \"$0\" && exec \"$@\"",
                 directory,
                 "dotnet",
-                Path.Combine(AppContext.BaseDirectory, "rum.dll"),
+                Program,
                 .. arguments,
             ],
             []
         ) { }
+
+    public static string Program { get; } = Path.Combine(AppContext.BaseDirectory, "rum.dll");
 
     public string Output => StandardOutput;
 
@@ -35,6 +54,21 @@ internal sealed class RumProcess : TestProcess
 
     public static RumProcess Start(IReadOnlyDictionary<string, string> environment, params string[] arguments) =>
         new(arguments, environment);
+
+    /// <summary>
+    /// Starts a silo whose process <see cref="RecycleAsync"/> can keep for a later test. Signals, a kill and the exit
+    /// code work as with <see cref="Start(string[])"/>, which is used instead in make soak, and for a test with
+    /// <c>[Trait("processes", "new")]</c>.
+    /// </summary>
+    /// <param name="isRestart">A restart gets a new process, because the other silos go by its start time.</param>
+    /// <param name="arguments">The command.</param>
+    public static RumProcess StartSilo(bool isRestart, string[] arguments)
+    {
+        if (Soak.Runs || TestContext.Current.Test?.Traits.ContainsKey("processes") == true)
+            return Start(arguments);
+        WarmProcesses pool = TestPlane.Setting == "static" ? s_staticSilos : s_orleansSilos;
+        return new(pool, (isRestart ? null : pool.Take()) ?? WarmProcesses.Start(), arguments);
+    }
 
     /// <summary>
     /// With a disk of its own of some size at a directory, which others reach below /proc/ID/root. It takes the
@@ -100,6 +134,36 @@ internal sealed class RumProcess : TestProcess
         }
     }
 
+    /// <summary>Disposes it. A silo of <see cref="StartSilo"/> is stopped instead, and its process is kept.</summary>
+    public async Task RecycleAsync()
+    {
+        // Only once, because another test may have the process afterwards.
+        if (Interlocked.Exchange(ref _pool, null) is { } pool && await TryStopAsync().ConfigureAwait(false))
+            pool.Give(Release());
+        else
+            Dispose();
+    }
+
     public Task WaitForErrorAsync(string text) =>
         Eventually.Async(() => Errors.Contains(text), $"'{text}' on stderr", () => Errors);
+
+    private async Task<bool> TryStopAsync()
+    {
+        string stopped = $"{StartupHook.End}0";
+        try
+        {
+            Say("stop");
+        }
+        catch (IOException)
+        {
+            return false; // It has exited.
+        }
+        for (long start = Stopwatch.GetTimestamp(); !HasExited && Stopwatch.GetElapsedTime(start) < s_stopPatience; )
+        {
+            if (SaidLines.Count(line => line == stopped) == 2)
+                return true;
+            await Task.Delay(20).ConfigureAwait(false);
+        }
+        return false;
+    }
 }

@@ -101,12 +101,15 @@ internal sealed class TestCluster : IDisposable
         else if (Seats || silo < Witnesses)
             arguments = [.. arguments, "--data", DataOf(silo)];
         _awaitsPlane[silo] = _silos[silo] is null && !own.Contains("--plane");
+        bool isRestart = _silos[silo] is not null;
         _silos[silo]?.Dispose();
         _starting[silo] = true;
         if (silo == 0 && Disk is not null)
             Directory.CreateDirectory(Data);
         _silos[silo] =
-            silo == 0 && Disk is not null ? RumProcess.StartOnDisk(Data, Disk, arguments) : RumProcess.Start(arguments);
+            silo == 0 && Disk is not null
+                ? RumProcess.StartOnDisk(Data, Disk, arguments)
+                : RumProcess.StartSilo(isRestart, arguments);
     }
 
     public async Task StartAllAsync()
@@ -141,10 +144,7 @@ internal sealed class TestCluster : IDisposable
         await ReadyAsync(silo);
     }
 
-    /// <summary>
-    /// What <c>rum status</c> says, but for what silos use of their memory. Not by that command: whoever waits for a
-    /// state asks again and again, and each start of a process takes a fifth of a second of a processor.
-    /// </summary>
+    /// <summary>What <c>rum status</c> says. Without keys, it lacks what silos use of their memory.</summary>
     public async Task<ClusterReport> StatusAsync()
     {
         // This process has no keys of its own.
@@ -156,16 +156,9 @@ internal sealed class TestCluster : IDisposable
         return ReportMapper.Report(((StatusAnswer)answer).Status);
     }
 
-    /// <summary>What a command of <c>rum</c> answers.</summary>
-    public async Task<T> AskAsync<T>(JsonTypeInfo<T> type, params string[] command)
-    {
-        using var process = RumProcess.Start(
-            new Dictionary<string, string> { ["RUM_KEY_FILE"] = KeyFile ?? "" },
-            [.. command, "--machines", Machines, "--json"]
-        );
-        Assert.True(await process.ExitAsync() == 0, process.Errors);
-        return JsonSerializer.Deserialize(process.Output, type)!;
-    }
+    /// <summary>The JSON output of a command of <c>rum</c>, which must succeed.</summary>
+    public async Task<T> AskAsync<T>(JsonTypeInfo<T> type, params string[] command) =>
+        JsonSerializer.Deserialize((await this.RumAsync([.. command, "--json"])).Succeeded(), type)!;
 
     /// <summary>Whether a silo has pages of a named segment. Placement varies with the silos' ports.</summary>
     public async Task<bool> HoldsAsync(int silo, string segment)
@@ -207,8 +200,9 @@ internal sealed class TestCluster : IDisposable
 
     public void Dispose()
     {
-        foreach (RumProcess? silo in _silos)
-            silo?.Dispose();
+        // The first silo stops last, because the others need the council to leave.
+        Task.WaitAll(_silos.Skip(1).Select(static silo => silo?.RecycleAsync() ?? Task.CompletedTask));
+        _silos[0]?.RecycleAsync().Wait();
         _directory.Dispose();
     }
 }

@@ -26,25 +26,15 @@ internal abstract partial class TestProcess : IDisposable
         IEnumerable<string> arguments,
         IEnumerable<KeyValuePair<string, string>> environment
     )
+        : this(CrashDumps.Start(Describe(program, arguments, environment)), [program, .. arguments]) { }
+
+    /// <summary>Takes over a process that runs this command, and whose output nobody is reading.</summary>
+    protected TestProcess(Process process, IEnumerable<string> command)
     {
-        var start = new ProcessStartInfo(program, arguments)
-        {
-            RedirectStandardInput = true,
-            RedirectStandardOutput = true,
-            RedirectStandardError = true,
-        };
-        start.Environment.Remove("RUM_MACHINES");
-        // Ends on purpose must not fill the disk.
-        start.Environment["DOTNET_DbgEnableMiniDump"] = "0";
-        start.Environment.Remove("RUM_SILO_PLANE");
-        if (TestPlane.Setting is { } plane)
-            start.Environment["RUM_SILO_PLANE"] = plane;
-        foreach ((string name, string value) in environment)
-            start.Environment[name] = value;
-        _name = $"{Path.GetFileName(program)} {string.Join(' ', arguments.Select(Path.GetFileName))}";
-        _process = CrashDumps.Start(start);
-        _process.OutputDataReceived += (_, e) => Keep(_output, e.Data);
-        _process.ErrorDataReceived += (_, e) => Keep(_errors, e.Data);
+        _name = string.Join(' ', command.Select(Path.GetFileName));
+        _process = process;
+        _process.OutputDataReceived += KeepOutput;
+        _process.ErrorDataReceived += KeepError;
         _process.BeginOutputReadLine();
         _process.BeginErrorReadLine();
     }
@@ -62,6 +52,30 @@ internal abstract partial class TestProcess : IDisposable
     protected string StandardError => string.Join('\n', _errors);
 
     public bool HasExited => _process.HasExited;
+
+    /// <summary>How tests start a program: with these variables added, and its standard streams taken over.</summary>
+    public static ProcessStartInfo Describe(
+        string program,
+        IEnumerable<string> arguments,
+        IEnumerable<KeyValuePair<string, string>> environment
+    )
+    {
+        var start = new ProcessStartInfo(program, arguments)
+        {
+            RedirectStandardInput = true,
+            RedirectStandardOutput = true,
+            RedirectStandardError = true,
+        };
+        start.Environment.Remove("RUM_MACHINES");
+        // Ends on purpose must not fill the disk.
+        start.Environment["DOTNET_DbgEnableMiniDump"] = "0";
+        start.Environment.Remove("RUM_SILO_PLANE");
+        if (TestPlane.Setting is { } plane)
+            start.Environment["RUM_SILO_PLANE"] = plane;
+        foreach ((string name, string value) in environment)
+            start.Environment[name] = value;
+        return start;
+    }
 
     /// <summary>Waits for its end: the exit code.</summary>
     public async Task<int> ExitAsync(int secondsMax = 180)
@@ -155,6 +169,21 @@ internal abstract partial class TestProcess : IDisposable
         _process.WaitForExit(Eventually.Patience);
         _process.Dispose();
     }
+
+    /// <summary>Gives up the process, which keeps running, in place of <see cref="Dispose"/>.</summary>
+    protected Process Release()
+    {
+        _disposed = true;
+        _process.CancelOutputRead();
+        _process.CancelErrorRead();
+        _process.OutputDataReceived -= KeepOutput;
+        _process.ErrorDataReceived -= KeepError;
+        return _process;
+    }
+
+    private void KeepOutput(object sender, DataReceivedEventArgs line) => Keep(_output, line.Data);
+
+    private void KeepError(object sender, DataReceivedEventArgs line) => Keep(_errors, line.Data);
 
     private void Keep(ConcurrentQueue<string> stream, string? line)
     {

@@ -3,6 +3,7 @@ using System.Net;
 namespace Rum.Cluster.Tests.Http;
 
 /// <summary>Idle connections use up neither a silo's descriptors nor the time of other clients.</summary>
+[Trait("processes", "new")]
 public sealed class ConnectionBoundTests
 {
     [Fact]

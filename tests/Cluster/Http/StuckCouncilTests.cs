@@ -3,6 +3,7 @@ using Rum.Silo.Council;
 
 namespace Rum.Cluster.Tests.Http;
 
+[Trait("processes", "new")]
 public sealed class StuckCouncilTests
 {
     [Fact]

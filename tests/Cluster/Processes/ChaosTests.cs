@@ -10,6 +10,7 @@ namespace Rum.Cluster.Tests.Processes;
 /// kill -9 of any silo and of the one that leads the council, SIGSTOP, drains, joins, and silos that nobody hears where
 /// the network is our own. A fault that can take a copy waits until all copies are there.
 /// </summary>
+[Trait("processes", "new")]
 public sealed partial class ChaosTests
 {
     private const int Silos = 5;

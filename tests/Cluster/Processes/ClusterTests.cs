@@ -1,5 +1,4 @@
 using System.Net;
-using Rum.Cluster.Tests.Commands;
 using Rum.Core;
 using Rum.Core.Council;
 using Rum.Silo.Council;

@@ -1,4 +1,3 @@
-using Rum.Cluster.Tests.Commands;
 using Rum.Silo.Reporting;
 
 namespace Rum.Cluster.Tests.Processes;
@@ -78,7 +77,7 @@ public sealed class CopiedSiloTests
         Eventually.Async(
             async () =>
             {
-                ClusterReport status = await cluster.KeyedStatusAsync();
+                ClusterReport status = await cluster.StatusAsync();
                 return status.Silos.Count(static it => it.State == "up") == silos
                     && status.Council.Count(static it => it is { Behind: 0, AnsweredMs: < 1000 }) == silos
                     && status.Council.Count(static it => it.Role == "candidate") == (silos == 2 ? 1 : 0);

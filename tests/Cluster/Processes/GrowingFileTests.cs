@@ -1,5 +1,4 @@
 using System.Text.RegularExpressions;
-using Rum.Cluster.Tests.Commands;
 using Rum.Cluster.Tests.Released;
 
 namespace Rum.Cluster.Tests.Processes;

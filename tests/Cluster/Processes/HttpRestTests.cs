@@ -1,6 +1,7 @@
 namespace Rum.Cluster.Tests.Processes;
 
 /// <summary>The silo's web server, whose timer looks each second, runs only while somebody asks.</summary>
+[Trait("processes", "new")]
 public sealed class HttpRestTests
 {
     [Fact]

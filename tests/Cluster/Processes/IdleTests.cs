@@ -9,6 +9,7 @@ namespace Rum.Cluster.Tests.Processes;
 /// often the threads went to sleep, that is how often something woke them. On a machine that is too busy to beat in
 /// time there are fewer of both.
 /// </summary>
+[Trait("processes", "new")]
 public sealed class IdleTests
 {
     private const int Beats = 5,

@@ -1,4 +1,3 @@
-using Rum.Cluster.Tests.Commands;
 using Rum.Core;
 
 namespace Rum.Cluster.Tests.Processes;
@@ -101,7 +100,7 @@ public sealed partial class KeyTests
         File.SetLastWriteTimeUtc(root, DateTime.UtcNow.AddMinutes(-11));
         await ReloadedAsync(1);
         await Eventually.Async(
-            async () => (await cluster.KeyedStatusAsync()).OldKeyUsers.Contains("tenant web"),
+            async () => (await cluster.StatusAsync()).OldKeyUsers.Contains("tenant web"),
             "rum status names the tenant"
         );
         File.Move(newWeb, web, overwrite: true);
@@ -111,7 +110,7 @@ public sealed partial class KeyTests
         writer.Say("stop");
         Assert.True(await writer.ExitAsync() == 0, writer.Output);
         Assert.Contains("lost: 0", writer.Output);
-        Assert.Empty((await cluster.KeyedStatusAsync()).OldKeyUsers);
+        Assert.Empty((await cluster.StatusAsync()).OldKeyUsers);
 
         Task ReloadedAsync(int times) =>
             Eventually.Async(

@@ -1,5 +1,4 @@
 using System.Globalization;
-using Rum.Cluster.Tests.Commands;
 
 namespace Rum.Cluster.Tests.Processes;
 
@@ -50,7 +49,7 @@ public sealed partial class KeyTests
         Assert.Equal(3, exit);
         Assert.Contains("RUM_KEY_FILE", errors);
         await Eventually.Async(
-            async () => (await cluster.KeyedStatusAsync()).Silos.Count(static silo => silo.State == "up") == 3,
+            async () => (await cluster.StatusAsync()).Silos.Count(static silo => silo.State == "up") == 3,
             "all silos are up, and say so to who has the root key"
         );
     }
@@ -221,7 +220,7 @@ public sealed partial class KeyTests
 
         Task RuleAsync(string rule) =>
             Eventually.Async(
-                async () => (await cluster.KeyedStatusAsync()).Silos.All(silo => silo.Security == rule),
+                async () => (await cluster.StatusAsync()).Silos.All(silo => silo.Security == rule),
                 $"all silos say {rule}",
                 () => string.Join('\n', Enumerable.Range(0, 3).Select(silo => cluster.Silo(silo).Errors))
             );

@@ -1,6 +1,5 @@
 using System.Diagnostics;
 using System.Text.Json;
-using Rum.Cluster.Tests.Commands;
 using Rum.Core;
 using Rum.Core.Council;
 using Rum.Silo.Council;

@@ -1,5 +1,4 @@
 using System.Text.Json;
-using Rum.Cluster.Tests.Commands;
 using Rum.Silo.Reporting;
 
 namespace Rum.Cluster.Tests.Processes;

@@ -4,6 +4,7 @@ using Rum.Silo.Reporting;
 namespace Rum.Cluster.Tests.Processes;
 
 /// <summary>Signs of life between real silos.</summary>
+[Trait("processes", "new")]
 public sealed class SignTests
 {
     [Fact]

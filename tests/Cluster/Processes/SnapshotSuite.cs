@@ -1,5 +1,4 @@
 using System.Text.Json;
-using Rum.Cluster.Tests.Commands;
 using Rum.Core;
 using Rum.Core.Snapshots;
 using Rum.Silo.Reporting;

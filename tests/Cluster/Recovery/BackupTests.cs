@@ -1,4 +1,3 @@
-using Rum.Cluster.Tests.Commands;
 using Rum.Core;
 using Rum.Core.Council;
 using Rum.Silo.Council;
@@ -52,7 +51,7 @@ public sealed class BackupTests : IDisposable
         }
 
         Assert.Equal(Moments.First + 10, await target.VerifyAsync("orders"));
-        TenantReport tenant = Assert.Single((await other.KeyedStatusAsync()).Tenants);
+        TenantReport tenant = Assert.Single((await other.StatusAsync()).Tenants);
         Assert.Equal(("web", 1L << 30), (tenant.Tenant, tenant.Limits.Bytes));
         using NativeProgram refused = new Moments(program, other, revoked).Start("verify", "orders");
         Assert.Equal(1, await refused.ExitAsync());

@@ -1,4 +1,3 @@
-using Rum.Cluster.Tests.Commands;
 using Rum.Core;
 using Rum.Core.Council;
 using Rum.Silo.Council;
@@ -129,7 +128,7 @@ internal sealed class DiskFaultRun(int silos, Random random) : IDisposable
 
         // Those taken after others had stopped have one copy for five minutes, so the next fault may destroy them.
         await SnapshotAsync();
-        IReadOnlyList<SnapshotReport> all = await _cluster.ReportAsync(
+        IReadOnlyList<SnapshotReport> all = await _cluster.AskAsync(
             ReportJson.Default.IReadOnlyListSnapshotReport,
             "snapshot",
             "list"

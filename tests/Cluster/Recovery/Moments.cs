@@ -1,5 +1,4 @@
 using System.Globalization;
-using Rum.Cluster.Tests.Commands;
 
 namespace Rum.Cluster.Tests.Recovery;
 

@@ -4,6 +4,7 @@ using Rum.Cluster.Tests.Processes;
 namespace Rum.Cluster.Tests.Recovery;
 
 /// <summary>The second half of <c>make chaos</c>, which runs it in a mount namespace: real power cuts.</summary>
+[Trait("processes", "new")]
 public sealed class PowerCutTests
 {
     private readonly Stopwatch _since = Stopwatch.StartNew();

@@ -1,4 +1,3 @@
-using Rum.Cluster.Tests.Commands;
 using Rum.Core;
 using Rum.Silo.Reporting;
 
@@ -119,8 +118,7 @@ public sealed class RecoveryTests : IDisposable
         await moments.RumAsync(0, "segment", "delete", "freed");
         await Eventually.Async(
             async () =>
-                (await cluster.ReportAsync(ReportJson.Default.IReadOnlyListSnapshotReport, "snapshot", "list")).Count
-                == 1,
+                (await cluster.AskAsync(ReportJson.Default.IReadOnlyListSnapshotReport, "snapshot", "list")).Count == 1,
             "only the newest snapshot is left"
         );
     }

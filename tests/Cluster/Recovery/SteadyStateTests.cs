@@ -9,6 +9,7 @@ namespace Rum.Cluster.Tests.Recovery;
 /// Silos leak nothing while programs, segments and snapshots come and go. <c>make soak</c> runs this for 30 minutes,
 /// and RUM_STEADY_MINUTES sets another duration. Otherwise a few rounds check only that nothing is left behind.
 /// </summary>
+[Trait("processes", "new")]
 public sealed class SteadyStateTests
 {
     private const int Silos = 3,

@@ -1,4 +1,3 @@
-using Rum.Cluster.Tests.Commands;
 using Rum.Silo.Reporting;
 
 namespace Rum.Cluster.Tests.Recovery;
@@ -84,7 +83,7 @@ public sealed class UpkeepTests
         Assert.Equal(all, await PagesAsync("--full"));
 
         async Task<long> PagesAsync(params string[] options) =>
-            (await cluster.ReportAsync(ReportJson.Default.SnapshotReport, ["snapshot", "create", .. options]))
+            (await cluster.AskAsync(ReportJson.Default.SnapshotReport, ["snapshot", "create", .. options]))
                 .Parts.Single(static it => it.Saved)
                 .Pages;
     }

@@ -1,6 +1,5 @@
 using System.Formats.Tar;
 using System.IO.Compression;
-using Rum.Cluster.Tests.Commands;
 
 namespace Rum.Cluster.Tests.Released;
 

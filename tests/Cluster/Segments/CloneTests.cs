@@ -1,5 +1,3 @@
-using Rum.Cluster.Tests.Commands;
-
 namespace Rum.Cluster.Tests.Segments;
 
 /// <summary>A C program clones segments while real silos fill up, fail, drain and recover.</summary>

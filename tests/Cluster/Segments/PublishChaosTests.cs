@@ -1,5 +1,4 @@
 using System.Text.Json;
-using Rum.Cluster.Tests.Commands;
 using Rum.Core.Council;
 using Rum.Silo.Council;
 using Rum.Silo.Reporting;
@@ -85,7 +84,7 @@ public sealed class PublishChaosTests(ITestOutputHelper output)
         ulong last = (await PublishAsync(writer, 2)).Version;
         await Task.WhenAll(readers.Select(it => ReachesAsync(it, last)));
         await AwaitStatusAsync(cluster, "one version is left", static it => it is { Sessions: 9, Segments: 9 + 1 });
-        await cluster.ReportAsync(ReportJson.Default.DoneReport, "segment", "delete", "prices");
+        await cluster.AskAsync(ReportJson.Default.DoneReport, "segment", "delete", "prices");
         await Task.WhenAll(readers.Select(KillAsync));
         Assert.Equal(0, await writer.EndAsync());
         await AwaitStatusAsync(cluster, "all capacity is free", static it =>

@@ -1,5 +1,4 @@
 using System.Text.Json;
-using Rum.Cluster.Tests.Commands;
 using Rum.Cluster.Tests.Documents;
 using Rum.Cluster.Tests.Programs;
 using Rum.Cluster.Tests.Released;
@@ -59,7 +58,7 @@ public sealed class PublishTests : IDisposable
             );
 
         async Task<IEnumerable<string?>> VersionsAsync() =>
-            from segment in await cluster.ReportAsync(ReportJson.Default.IReadOnlyListSegmentReport, "segment", "list")
+            from segment in await cluster.AskAsync(ReportJson.Default.IReadOnlyListSegmentReport, "segment", "list")
             where segment.Name == "prices"
             select segment.Version;
 

@@ -7,6 +7,7 @@ using Rum.SharedMap.Wire;
 namespace Rum.Grains.Tests.Maps;
 
 /// <summary>A silo has one bound on what it buffers for all clients of maps.</summary>
+[Trait("processes", "new")]
 public sealed class MapBufferTests
 {
     private const int Clients = 12,

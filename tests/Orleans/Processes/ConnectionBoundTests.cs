@@ -2,6 +2,7 @@ using Rum.Silo.Configuration;
 
 namespace Rum.Grains.Tests.Processes;
 
+[Trait("processes", "new")]
 public sealed class ConnectionBoundTests
 {
     [Fact]

@@ -1,10 +1,6 @@
-using System.Collections.Concurrent;
 using System.Diagnostics;
-using System.Text.Json;
-using System.Text.Json.Serialization.Metadata;
-using Rum.Silo.Reporting;
 
-namespace Rum.Cluster.Tests.Commands;
+namespace Rum.Tests;
 
 /// <summary>
 /// Runs commands of <c>rum</c> in processes that are reused, because starting the runtime is most of a command's CPU
@@ -16,8 +12,7 @@ namespace Rum.Cluster.Tests.Commands;
 /// </remarks>
 internal static class WarmRum
 {
-    // Each exits when its input closes, which it does when the test process exits.
-    private static readonly ConcurrentStack<Process> s_idle = [];
+    private static readonly WarmProcesses s_pool = new();
 
     /// <summary>Runs a command without a key.</summary>
     public static Task<CommandResult> RunAsync(params string[] arguments) => RunWithAsync("", "", arguments);
@@ -33,22 +28,11 @@ internal static class WarmRum
         params string[] arguments
     ) => RunWithAsync(cluster.Machines, key, arguments);
 
-    /// <summary>The JSON output of a command, which must succeed.</summary>
-    public static async Task<T> ReportAsync<T>(
-        this TestCluster cluster,
-        JsonTypeInfo<T> type,
-        params string[] command
-    ) => JsonSerializer.Deserialize((await cluster.RumAsync([.. command, "--json"])).Succeeded(), type)!;
-
-    /// <summary>For a cluster with keys, where <see cref="TestCluster.StatusAsync"/> starts a process.</summary>
-    public static Task<ClusterReport> KeyedStatusAsync(this TestCluster cluster) =>
-        cluster.ReportAsync(ReportJson.Default.ClusterReport, "status");
-
     /// <summary>Runs a command with these values of RUM_MACHINES and RUM_KEY_FILE; empty leaves one unset.</summary>
     public static async Task<CommandResult> RunWithAsync(string machines, string key, params string[] arguments)
     {
-        Process rum = s_idle.TryPop(out Process? idle) ? idle : Start();
-        await rum.StandardInput.WriteLineAsync(JsonSerializer.Serialize<string[]>([machines, key, .. arguments]));
+        Process rum = s_pool.Take() ?? WarmProcesses.Start();
+        WarmProcesses.Send(rum, arguments, machines, key);
         Task<(int? Exit, string Text)> output = ReadAsync(rum.StandardOutput),
             errors = ReadAsync(rum.StandardError);
         try
@@ -62,24 +46,11 @@ internal static class WarmRum
         var result = new CommandResult((await output).Exit ?? -1, (await output).Text, (await errors).Text);
         if (!rum.HasExited && (await output).Exit is not null && (await errors).Exit is not null)
         {
-            s_idle.Push(rum);
+            s_pool.Give(rum);
             return result;
         }
         rum.Dispose();
         throw new InvalidOperationException($"rum {string.Join(' ', arguments)} crashed or hung:\n{result.Said}");
-    }
-
-    private static Process Start()
-    {
-        var start = new ProcessStartInfo("dotnet", [Path.Combine(AppContext.BaseDirectory, "rum.dll")])
-        {
-            RedirectStandardInput = true,
-            RedirectStandardOutput = true,
-            RedirectStandardError = true,
-        };
-        start.Environment[StartupHook.Variable] = typeof(StartupHook).Assembly.Location;
-        start.Environment["DOTNET_DbgEnableMiniDump"] = "0";
-        return CrashDumps.Start(start);
     }
 
     // The exit code is null if the stream closed before the command ended.

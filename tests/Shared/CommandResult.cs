@@ -1,4 +1,4 @@
-namespace Rum.Cluster.Tests.Commands;
+namespace Rum.Tests;
 
 /// <summary>A command's exit code, standard output and standard error.</summary>
 internal sealed record CommandResult(int Exit, string Output, string Errors)

@@ -112,7 +112,8 @@ internal sealed class Browser : IAsyncDisposable
     private static bool IsDrawnTooEarly(string error) =>
         Regex.IsMatch(
             error,
-            @"^TypeError: Cannot read properties of undefined .*\s+at \w+\.render \(\S+/dashboard/index\.min\.js:"
+            @"^TypeError: Cannot read properties of undefined .*"
+                + @"\s+at \w+\.render(Graphs)? \(\S+/dashboard/index\.min\.js:"
         );
 
     private void Complain(string what)

@@ -3,6 +3,10 @@
 set -euo pipefail
 cd "$(dirname "$0")/.."
 built=$PWD/artifacts/released/${1:?usage: eng/build-release.sh COMMIT}
+# A second caller waits for the first. Build servers outlive this script, so they must not inherit the lock.
+mkdir -p artifacts/released
+exec 9> "$built.lock"
+flock 9
 [ ! -d "$built" ] || exit 0
 source=$(mktemp -d)
 trap 'rm -rf "$source"' EXIT
@@ -10,5 +14,5 @@ git archive "$1" | tar -x -C "$source"
 project=$source/apps/rum
 # Where it was before 0.3.0.
 [ -d "$project" ] || project=$source/Rum.Cli
-dotnet publish "$project" -p:RunAnalyzers=false -p:RumReadyToRun=false -o "$built.new"
+dotnet publish "$project" -p:RunAnalyzers=false -p:RumReadyToRun=false -o "$built.new" 9>&-
 mv "$built.new" "$built"

@@ -17,7 +17,7 @@ esac
 
 # Those that run one test at a time begin, beside Cluster, which uses the CPU time that they leave. The short ones that
 # keep all processors busy come last, and after them any that is not listed here.
-order=(Cluster Orleans Client Web Native Dpdk Kvs S3 Stress Simulation Unit)
+order=(Cluster Orleans Client Web Native Dpdk Kvs S3 Simulation Stress Unit)
 modules=$({ printf '%s\n' "${order[@]}"; ls tests/*/Rum.*.Tests.csproj | sed 's|.*/Rum\.\(.*\)\.Tests\.csproj|\1|'; } | awk '!seen[$0]++')
 for module in ${MODULES:-}; do
     grep -qxF -e "$module" <<< "$modules" && continue
@@ -109,7 +109,7 @@ PATH=$PATH:$PWD/artifacts/kubectl/bin
 if [ "${INSTALL:-yes}" = no ]; then exec eng/install.sh $packages; fi
 logged Packages eng/install.sh $packages || { fail "packages"; finish; }
 
-# The upgrade tests would build it themselves, but take the CPUs from the tests that run meanwhile.
+# Built beside the solution and the first tests, which leave CPU time unused. The upgrade tests wait for it.
 newest=$(sed -n 's/.* Newest = "\(.*\)";/\1/p' tests/Cluster/Released/ReleaseBuilds.cs) release=
 if [[ $tier != short && $modules == *Cluster* ]] && git cat-file -e "$newest" 2> /dev/null; then
     logged Release eng/build-release.sh "$newest" &
@@ -121,8 +121,8 @@ projects=$(grep -o '"[^"]*\.csproj"' Rum.slnx | awk -v wanted="/Rum[.](${modules
 echo "{ \"solution\": { \"path\": \"../../Rum.slnx\", \"projects\": [$projects] } }" > artifacts/test/Selected.slnf
 logged Build env RunAnalyzers="${RunAnalyzers:-false}" make --no-print-directory -j "$(nproc)" all SOLUTION=artifacts/test/Selected.slnf ||
     fail "build"
-[ -z "$release" ] || wait "$release" || fail "build of release $newest"
-[ "$failed" -eq 0 ] || finish
+await_release() { [ -z "$release" ] || wait "$release" || fail "build of release $newest"; }
+[ "$failed" -eq 0 ] || { await_release; finish; }
 
 if [ "$tier" != long ]; then
     # From 2.38 on, glibc's headers replace strtol and scanf with new symbols in every program.
@@ -172,6 +172,7 @@ together=3
 export RUM_TEST_CORES=$PWD/artifacts/test/cores
 rm -rf artifacts/test/*.code "$RUM_TEST_CORES"
 STEP_SECONDS=60 STEP_TITLE=${modules//$'\n'/ } step "Tests" xargs -P $together -I{} bash -c 'run_module {}' <<< "$modules"
+await_release
 log=artifacts/test/dotnet.log
 : > "$log"
 for module in $modules; do

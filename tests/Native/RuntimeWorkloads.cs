@@ -20,7 +20,7 @@ public sealed class RuntimeWorkloads : IAsyncLifetime
         string[] rum =
             options.Length == 0
                 ? [$"LD_PRELOAD={Path.Combine(AppContext.BaseDirectory, "librum-preload.so")}"]
-                : ["dotnet", Path.Combine(AppContext.BaseDirectory, "rum.dll"), "run", .. options, "--"];
+                : ["dotnet", RumProcess.Program, "run", .. options, "--"];
         string[] settings = [$"RUM_MACHINES={_silo.Machines}", "RUM_START_TIMEOUT=60s", "RUM_LEASE=2m"];
         return await RunAsync([.. group.Launcher, "env", .. settings, .. rum, "sh", "-c", script]);
     }

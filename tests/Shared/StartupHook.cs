@@ -1,20 +1,18 @@
 using System.Reflection;
-using System.Runtime.InteropServices;
 using System.Text.Json;
 using Rum.FastPath.Keys;
+using Rum.Tests;
 
 /// <summary>
-/// The other end of <see cref="Rum.Tests.WarmProcesses"/>. The runtime finds this class by its name, which must have no
+/// The other end of <see cref="WarmProcesses"/>. The runtime finds this class by its name, which must have no
 /// namespace, and calls it in a <c>rum</c> process before Main.
 /// </summary>
-internal static partial class StartupHook
+internal static class StartupHook
 {
     public const string Variable = "DOTNET_STARTUP_HOOKS";
 
     /// <summary>Ends a command's output on each stream, and is followed by its exit code.</summary>
     public const char End = '\x1e';
-
-    private const int Terminate = 15;
 
     /// <summary>Runs one command for each line of input, which is a <see cref="Request"/> in JSON.</summary>
     public static void Initialize()
@@ -50,12 +48,9 @@ internal static partial class StartupHook
         Task<int> silo = Task.Factory.StartNew(() => Run(arguments), TaskCreationOptions.LongRunning);
         if (Task.WaitAny(silo, Task.Factory.StartNew(Console.ReadLine, TaskCreationOptions.LongRunning)) == 0)
             Environment.Exit(silo.GetAwaiter().GetResult());
-        _ = kill(Environment.ProcessId, Terminate);
+        TestProcess.TerminateSelf();
         return silo.GetAwaiter().GetResult();
     }
-
-    [LibraryImport("libc")]
-    private static partial int kill(int process, int signal);
 
     /// <summary>A command. A variable without a value is removed.</summary>
     internal sealed record Request(string Directory, Dictionary<string, string?> Variables, string[] Arguments);

@@ -100,8 +100,8 @@ internal sealed class TestCluster : IDisposable
             arguments = [.. arguments, "--data", Data, .. (string[])(Directory.Exists(Data) ? [] : ["--init"])];
         else if (Seats || silo < Witnesses)
             arguments = [.. arguments, "--data", DataOf(silo)];
-        _awaitsPlane[silo] = _silos[silo] is null && !own.Contains("--plane");
         bool isRestart = _silos[silo] is not null;
+        _awaitsPlane[silo] = !isRestart && !own.Contains("--plane");
         _silos[silo]?.Dispose();
         _starting[silo] = true;
         if (silo == 0 && Disk is not null)

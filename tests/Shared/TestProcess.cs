@@ -130,6 +130,9 @@ internal abstract partial class TestProcess : IDisposable
         return ExitAsync(secondsMax);
     }
 
+    /// <summary>Sends SIGTERM to the calling process.</summary>
+    public static void TerminateSelf() => _ = Kill(Environment.ProcessId, Terminate);
+
     /// <summary>SIGKILL: no farewell. Its exit code, which is another if it ended by itself.</summary>
     public Task<int> KillAsync()
     {

@@ -66,7 +66,7 @@ public sealed partial class ChaosTests
                 groups[number],
                 [
                     "dotnet",
-                    Path.Combine(AppContext.BaseDirectory, "rum.dll"),
+                    RumProcess.Program,
                     .. $"silo run --self 127.0.0.1:{ports[number]} --name s{number} --memory {LentMib}M".Split(' '),
                     .. (string[])["--machines", machines, "--key-file", root, "--data", directory.File($"{number}")],
                     .. more,

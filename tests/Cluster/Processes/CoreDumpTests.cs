@@ -83,7 +83,7 @@ public sealed class CoreDumpTests : IDisposable
                     "-c",
                     "ulimit -c unlimited && cd \"$0\" && exec dotnet \"$@\"",
                     Allowed(directory),
-                    Path.Combine(AppContext.BaseDirectory, "rum.dll"),
+                    RumProcess.Program,
                     .. arguments,
                 ],
                 environment

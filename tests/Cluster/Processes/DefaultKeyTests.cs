@@ -139,7 +139,7 @@ public sealed class DefaultKeyTests
         using var silo = new Elsewhere(
             $"mkdir -p {folder} && mount -t tmpfs -o mode=777 rum {folder} && cp {planted} {folder}/ && exec \"$@\"",
             "dotnet",
-            Path.Combine(AppContext.BaseDirectory, "rum.dll"),
+            RumProcess.Program,
             "silo",
             "run",
             "--dev",

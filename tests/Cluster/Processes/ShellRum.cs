@@ -4,7 +4,7 @@ namespace Rum.Cluster.Tests.Processes;
 internal sealed class ShellRum(string script, params string[] arguments)
     : TestProcess(
         "bash",
-        ["-c", script, "bash", "dotnet", Path.Combine(AppContext.BaseDirectory, "rum.dll"), .. arguments],
+        ["-c", script, "bash", "dotnet", RumProcess.Program, .. arguments],
         new Dictionary<string, string>()
     )
 {

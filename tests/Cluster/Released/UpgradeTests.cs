@@ -82,7 +82,7 @@ public sealed class UpgradeTests
                 using (NativeProgram namer = NativeProgram.Start(names, environment, "reopen"))
                     Assert.True(await namer.ExitAsync() == 0, WithLogs(namer.Output));
                 await _silos[silo]!.KillAsync();
-                Start(silo, Path.Combine(AppContext.BaseDirectory, "rum.dll"), directory, after);
+                Start(silo, RumProcess.Program, directory, after);
                 // Until then the cluster looks whole: nobody has missed the silo yet.
                 await _silos[silo]!.SaysAsync(" under the name ");
                 await HealedAsync(machines, hadKeys ? root : "");

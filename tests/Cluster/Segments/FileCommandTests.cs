@@ -28,7 +28,7 @@ public sealed class FileCommandTests
             "/bin/sh",
             "-c",
             """{ printf '<'; dotnet "$0" file cat 'app/ä b.db-wal' --machines "$1"; printf '>'; } > "$2" """,
-            Path.Combine(AppContext.BaseDirectory, "rum.dll"),
+            RumProcess.Program,
             cluster.Machines,
             local.File("joined")
         );

@@ -66,9 +66,12 @@ internal sealed class RumProcess : TestProcess
     {
         if (Soak.Runs || TestContext.Current.Test?.Traits.ContainsKey("processes") == true)
             return Start(arguments);
-        WarmProcesses pool = TestPlane.Setting == "static" ? s_staticSilos : s_orleansSilos;
-        return new(pool, (isRestart ? null : pool.Take()) ?? WarmProcesses.Start(), arguments);
+        return StartSilo(TestPlane.Setting == "static" ? s_staticSilos : s_orleansSilos, isRestart, arguments);
     }
+
+    /// <summary>Starts a silo in a process of this pool.</summary>
+    public static RumProcess StartSilo(WarmProcesses pool, bool isRestart, string[] arguments) =>
+        new(pool, (isRestart ? null : pool.Take()) ?? WarmProcesses.Start(), arguments);
 
     /// <summary>
     /// With a disk of its own of some size at a directory, which others reach below /proc/ID/root. It takes the
@@ -134,11 +137,14 @@ internal sealed class RumProcess : TestProcess
         }
     }
 
-    /// <summary>Disposes it. A silo of <see cref="StartSilo"/> is stopped instead, and its process is kept.</summary>
-    public async Task RecycleAsync()
+    /// <summary>Disposes it. A silo from a pool is stopped instead, and its process is kept.</summary>
+    public async Task RecycleAsync(TimeSpan? patience = null)
     {
         // Only once, because another test may have the process afterwards.
-        if (Interlocked.Exchange(ref _pool, null) is { } pool && await TryStopAsync().ConfigureAwait(false))
+        if (
+            Interlocked.Exchange(ref _pool, null) is { } pool
+            && await TryStopAsync(patience ?? s_stopPatience).ConfigureAwait(false)
+        )
             pool.Give(Release());
         else
             Dispose();
@@ -147,23 +153,26 @@ internal sealed class RumProcess : TestProcess
     public Task WaitForErrorAsync(string text) =>
         Eventually.Async(() => Errors.Contains(text), $"'{text}' on stderr", () => Errors);
 
-    private async Task<bool> TryStopAsync()
+    private async Task<bool> TryStopAsync(TimeSpan patience)
     {
-        string stopped = $"{StartupHook.End}0";
+        var stopped = new TaskCompletionSource<bool>(TaskCreationOptions.RunContinuationsAsynchronously);
+        int openStreams = 2;
+        LineRead += line =>
+        {
+            int? exit = line is null ? -1 : WarmProcesses.Parse(line).Exit;
+            if (exit is not null && (exit != 0 || Interlocked.Decrement(ref openStreams) == 0))
+                stopped.TrySetResult(exit == 0);
+        };
+        if (HasExited)
+            return false;
         try
         {
             Say("stop");
+            return await stopped.Task.WaitAsync(patience).ConfigureAwait(false);
         }
-        catch (IOException)
+        catch (Exception e) when (e is IOException or TimeoutException)
         {
-            return false; // It has exited.
+            return false;
         }
-        for (long start = Stopwatch.GetTimestamp(); !HasExited && Stopwatch.GetElapsedTime(start) < s_stopPatience; )
-        {
-            if (SaidLines.Count(line => line == stopped) == 2)
-                return true;
-            await Task.Delay(20).ConfigureAwait(false);
-        }
-        return false;
     }
 }

@@ -39,6 +39,9 @@ internal abstract partial class TestProcess : IDisposable
         _process.BeginErrorReadLine();
     }
 
+    /// <summary>A line of either stream, or null when a stream closes.</summary>
+    protected event Action<string?>? LineRead;
+
     /// <summary>What it said on both streams, as it came.</summary>
     public string Said => string.Join('\n', _all);
 
@@ -190,10 +193,12 @@ internal abstract partial class TestProcess : IDisposable
 
     private void Keep(ConcurrentQueue<string> stream, string? line)
     {
-        if (line is null)
-            return;
-        stream.Enqueue(line);
-        _all.Enqueue(line);
+        if (line is not null)
+        {
+            stream.Enqueue(line);
+            _all.Enqueue(line);
+        }
+        LineRead?.Invoke(line);
     }
 
     private bool HasStopped() =>

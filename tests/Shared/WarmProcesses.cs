@@ -39,8 +39,21 @@ internal sealed class WarmProcesses
         rum.StandardInput.WriteLine(JsonSerializer.Serialize(request));
     }
 
+    /// <summary>Splits a line of output. The exit code is null unless a command's output ends with this line.</summary>
+    public static (string Text, int? Exit) Parse(string line) =>
+        line.Split(StartupHook.End) is [string text, string exit] ? (text, int.Parse(exit, null)) : (line, null);
+
     /// <summary>Null if no process is idle.</summary>
-    public Process? Take() => _idle.TryPop(out Process? rum) ? rum : null;
+    public Process? Take()
+    {
+        while (_idle.TryPop(out Process? rum))
+        {
+            if (!rum.HasExited)
+                return rum;
+            rum.Dispose();
+        }
+        return null;
+    }
 
     /// <summary>Takes over a process whose command has ended.</summary>
     public void Give(Process rum)

@@ -59,8 +59,8 @@ internal static class WarmRum
         var lines = new List<string>();
         while (await stream.ReadLineAsync() is { } line)
         {
-            if (line.Split(StartupHook.End) is [string last, string exit])
-                return (int.Parse(exit, null), string.Join('\n', last.Length > 0 ? [.. lines, last] : lines));
+            if (WarmProcesses.Parse(line) is (string last, int exit))
+                return (exit, string.Join('\n', last.Length > 0 ? [.. lines, last] : lines));
             lines.Add(line);
         }
         return (null, string.Join('\n', lines));

@@ -17,7 +17,7 @@ esac
 
 # Those that run one test at a time begin, beside Cluster, which uses the CPU time that they leave. The short ones that
 # keep all processors busy come last, and after them any that is not listed here.
-order=(Cluster Orleans Client Web Native Dpdk Kvs S3 Simulation Stress Unit)
+order=(Cluster Orleans Client Web Native Dpdk Kvs S3 Simulation Unit Transport Stress)
 modules=$({ printf '%s\n' "${order[@]}"; ls tests/*/Rum.*.Tests.csproj | sed 's|.*/Rum\.\(.*\)\.Tests\.csproj|\1|'; } | awk '!seen[$0]++')
 for module in ${MODULES:-}; do
     grep -qxF -e "$module" <<< "$modules" && continue
@@ -149,7 +149,7 @@ count() { awk -v what="$1:" '/^Running tests from / { ended = 0 } /^Test run sum
 run_part() {
     # An upper limit for the modules that have a TestPacer. Many of their tests wait for a timeout.
     local threads=1x
-    [[ $tier != long || ! $module =~ ^(Cluster|Native|Kvs|S3|Dpdk)$ ]] || threads=2.5x
+    [[ $tier != long || ! $module =~ ^(Cluster|Native|Kvs|S3|Dpdk)$ ]] || threads=4x
     dotnet test --test-modules "$@" --max-threads $threads --no-ansi --output Detailed --no-progress --print-max-string-length 800 2>&1
     echo $? >> "artifacts/test/$module.code"
 }
@@ -171,7 +171,19 @@ together=3
 [ "$tier" != soak ] || together=1
 export RUM_TEST_CORES=$PWD/artifacts/test/cores
 rm -rf artifacts/test/*.code "$RUM_TEST_CORES"
-STEP_SECONDS=60 STEP_TITLE=${modules//$'\n'/ } step "Tests" xargs -P $together -I{} bash -c 'run_module {}' <<< "$modules"
+run_modules() {
+    local queue=$modules simulations=
+    # The simulations have their own clock, so they can live on the CPU time that the others leave.
+    if [[ $tier == long && $modules == *Simulation* ]]; then
+        queue=${modules/Simulation/}
+        # A command in the background would ignore Ctrl+C.
+        env --default-signal=INT nice bash -c 'run_module Simulation' &
+        simulations=$!
+    fi
+    xargs -P $together -I{} bash -c 'run_module {}' <<< "$queue"
+    [ -z "$simulations" ] || wait "$simulations"
+}
+STEP_SECONDS=60 STEP_TITLE=${modules//$'\n'/ } step "Tests" run_modules
 await_release
 log=artifacts/test/dotnet.log
 : > "$log"

@@ -62,7 +62,7 @@ public sealed record PagerStatistics
     /// <summary>The same with twice the cache.</summary>
     internal long FaultsWithTwice { get; init; }
 
-    /// <summary>The cache limit at the last fault on an evicted page; 0 if there was none.</summary>
+    /// <summary>The mean cache limit at the faults on evicted pages; 0 if there were none.</summary>
     internal long RefaultCacheBytes { get; init; }
 
     /// <summary>The sum of the times that faults have taken.</summary>

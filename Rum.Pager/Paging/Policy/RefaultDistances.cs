@@ -13,6 +13,8 @@ internal sealed class RefaultDistances(CacheRoom room)
     // By age in ticks: the pages that are still away, and their distance as of the last tick.
     private readonly long[] _away = new long[Ticks],
         _distances = new long[Ticks];
+    private double _cachePagesSum;
+    private long _faults;
 
     /// <summary>The faults that 1.5 times the cache would have spared.</summary>
     internal double SparedByHalfMore { get; private set; }
@@ -20,7 +22,10 @@ internal sealed class RefaultDistances(CacheRoom room)
     /// <summary>The same for twice the cache.</summary>
     internal double SparedByTwice { get; private set; }
 
-    /// <summary>The cache's size at the last fault on an evicted page, or 0.</summary>
+    /// <summary>
+    /// The cache's mean size at the faults on evicted pages, or 0. A single size can be far off, because a program
+    /// that frees memory gets room before its table follows.
+    /// </summary>
     internal long CachePages { get; private set; }
 
     internal void Left(int age) => _away[Limit(age)]++;
@@ -39,9 +44,9 @@ internal sealed class RefaultDistances(CacheRoom room)
 
     internal void Faulted(int age, bool byScan)
     {
-        CachePages = room.Size;
-        SparedByHalfMore += ChanceOfHit(_distances[Limit(age)], CachePages / 2 + 1, byScan);
-        SparedByTwice += ChanceOfHit(_distances[Limit(age)], CachePages + 1, byScan);
+        CachePages = (long)((_cachePagesSum += room.Size) / ++_faults);
+        SparedByHalfMore += ChanceOfHit(_distances[Limit(age)], room.Size / 2 + 1, byScan);
+        SparedByTwice += ChanceOfHit(_distances[Limit(age)], room.Size + 1, byScan);
     }
 
     private static int Limit(int age) => Math.Min(age, Ticks - 1);

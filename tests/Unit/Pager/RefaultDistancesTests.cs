@@ -41,6 +41,20 @@ public sealed unsafe class RefaultDistancesTests
     }
 
     [Fact]
+    public void A_larger_cache_at_the_last_fault_hardly_changes_the_reported_size()
+    {
+        var room = new FixedRoom();
+        var distances = new RefaultDistances(room);
+        for (int fault = 1; fault < CachePages; fault++)
+            distances.Faulted(0, byScan: false);
+
+        room.Resize(2 * CachePages);
+        distances.Faulted(0, byScan: false);
+
+        Assert.Equal(CachePages + 1, distances.CachePages);
+    }
+
+    [Fact]
     public void The_advice_rounds_the_estimates_and_names_the_memory() =>
         Assert.Equal(
             "The job waited 2.5 s for 41,914 page faults, with a local cache of 190 MiB.\nIt would have had about "
@@ -67,6 +81,8 @@ public sealed unsafe class RefaultDistancesTests
         internal override int Reserve => 0;
 
         internal override int LoansMax => 0;
+
+        internal void Resize(long pages) => Size = pages;
 
         internal override int TakeFrames(int wanted, out int count) => throw new NotSupportedException();
 

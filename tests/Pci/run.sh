@@ -150,6 +150,9 @@ scenario_engines() {
             fail "the program at 10.2.0.$host; see $logs/engines-client.log"
     done
     echo "ok: programs at 16 addresses verified every byte"
+    # The first request starts the silo's web server. On emulated CPUs that can take longer than rum stats waits.
+    curl --silent --show-error --fail --max-time 120 --write-out 'The first HTTP request took %{time_total} s\n' \
+        --output /dev/null http://10.0.0.4:7480/stats
     RUM_KEY_FILE=$shared/operator.key out/bin/rum stats --machines "$shared/machines.csv" --json > "$logs/engines.json"
     jq -er '.. | objects | select(has("rum.silo.dpdk.frames.misdirected"))
         | [.["rum.silo.dpdk.frames.misdirected"], .["rum.silo.dpdk.frames.received"]] | select(100 * .[0] < .[1])

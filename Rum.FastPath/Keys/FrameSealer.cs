@@ -45,6 +45,9 @@ internal sealed unsafe class FrameSealer(
 
     public long BytesSent { get; private set; }
 
+    /// <summary>How many frames have had to wait for a key.</summary>
+    public long FramesHeld => _held?.Added ?? 0;
+
     /// <summary>As <see cref="IDriver.Send"/>. A frame that is offered again gets another packet number.</summary>
     public int Send(ReadOnlySpan<TxFrame> frames, long nowNs)
     {

@@ -25,8 +25,12 @@ internal sealed unsafe class HeldFrames : IDisposable
 
     public int Count { get; private set; }
 
+    /// <summary>How many frames have ever been added.</summary>
+    public long Added { get; private set; }
+
     public void Add(in TxFrame frame)
     {
+        Added++;
         if (Count == Max)
             Remove(0);
         byte* start = _memory.Start + (_frames[Count].Place * Stride);

@@ -108,6 +108,9 @@ public sealed unsafe class SealedDriver : IDriver
     /// <inheritdoc/>
     public DirectReader? Direct => Inner.Direct;
 
+    /// <inheritdoc cref="FrameSealer.FramesHeld"/>
+    internal long FramesHeld => _sealer.FramesHeld;
+
     // The coarse clock: it is read for each burst, and nothing here is due within less than 10 ms.
     private long NowNs => _options.ClockNs is { } clock ? clock() : Environment.TickCount64 * 1_000_000;
 

@@ -110,6 +110,7 @@ public sealed partial class CouncilLeader
 
     private void Begin()
     {
+        _post.Look();
         foreach (PaxosEnvelope letter in _turns.Mail)
         {
             _post.NoteSender(letter);
@@ -252,6 +253,9 @@ public sealed partial class CouncilLeader
     {
         _isStandby = _seat.Core is { Leader: 0, IsMember: false };
         long due = Math.Min(_seat.Core.NextDueNs, _leadership?.DueNs ?? long.MaxValue);
+        // A leader's beats release what waits for a key, and those for a dead voter would keep it looking.
+        if (_leadership is not { Leads: true })
+            due = Math.Min(due, _post.DueNs);
         _turns.Give(Trouble.Length > 0 ? _seat.Disk.RetryAtNs : due, well);
     }
 

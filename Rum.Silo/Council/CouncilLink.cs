@@ -10,7 +10,7 @@ namespace Rum.Silo.Council;
 /// How a council member's messages reach the others: control frames to their silos, from a socket of its own. The
 /// council's thread only.
 /// </summary>
-public sealed class CouncilLink : ICouncilLink
+public sealed class CouncilLink : ICouncilLink, IKeyedLink
 {
     // Room for addresses that are not in the machines file. Beyond it, the table starts again.
     private const int OthersMax = 256;
@@ -20,6 +20,7 @@ public sealed class CouncilLink : ICouncilLink
     private IReadOnlyList<IPEndPoint> _listed = [];
     private string[] _silos = [];
     private ControlSender? _sender;
+    private bool _hasHeld;
 
     /// <summary>A link that knows no other silo yet.</summary>
     public CouncilLink(string own)
@@ -48,7 +49,7 @@ public sealed class CouncilLink : ICouncilLink
         {
             _addresses.Refresh();
             if (!ReferenceEquals(_listed, _addresses.Current))
-                Reset();
+                AddListed();
             return _silos;
         }
     }
@@ -62,10 +63,7 @@ public sealed class CouncilLink : ICouncilLink
                 return;
             if (_peers.Count >= _listed.Count + OthersMax)
                 Reset();
-            _peers[to] = peer;
-            // Another peer, perhaps another route: the payload is that of the narrowest.
-            _sender?.Dispose();
-            _sender = null;
+            AddPeer(to, peer);
         }
         try
         {
@@ -75,20 +73,46 @@ public sealed class CouncilLink : ICouncilLink
         {
             return; // no route at the moment: lost, as any message may be
         }
+        long held = _sender.FramesHeld;
         _sender.Send(UdpPeer.From(peer), message);
+        _hasHeld |= _sender.FramesHeld != held;
     }
+
+    bool IKeyedLink.TakeHeld()
+    {
+        bool hasHeld = _hasHeld;
+        _hasHeld = false;
+        return hasHeld;
+    }
+
+    void IKeyedLink.Look() => _sender?.Look();
 
     /// <inheritdoc/>
     public void Dispose() => _sender?.Dispose();
 
-    // The listed silos are peers from the start: each new one costs a look at all routes.
     private void Reset()
     {
-        _listed = _addresses.Current;
         _peers.Clear();
+        AddListed();
+    }
+
+    // The listed silos are peers from the start: each new one costs a look at all routes. Those that have left the list
+    // stay peers, because a new sender loses the keys and the frames that wait for them.
+    private void AddListed()
+    {
+        _listed = _addresses.Current;
+        if (_peers.Count >= _listed.Count + OthersMax)
+            _peers.Clear();
         foreach (IPEndPoint silo in _listed)
-            _peers[silo.ToString()] = silo;
-        _silos = [.. _peers.Keys.Where(silo => silo != Own)];
+            AddPeer(silo.ToString(), silo);
+        _silos = [.. _listed.Select(static silo => silo.ToString()).Distinct().Where(silo => silo != Own)];
+    }
+
+    private void AddPeer(string name, IPEndPoint peer)
+    {
+        if (!_peers.TryAdd(name, peer))
+            return;
+        // Another peer, perhaps another route: the payload is that of the narrowest.
         _sender?.Dispose();
         _sender = null;
     }

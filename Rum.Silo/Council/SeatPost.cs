@@ -14,10 +14,18 @@ internal sealed class SeatPost(ICouncilLink? link, SeatState seat) : IDisposable
     // A voter that has not been heard for so long may have moved.
     private const long MissingNs = 3_000_000_000;
 
+    // A message that waits for a key is looked after at growing intervals, for as long as its answer can matter.
+    private const long FirstLookNs = 2_000_000,
+        LookingNs = 500_000_000;
+
     private readonly Dictionary<ulong, (string Address, long HeardNs)> _addresses = [];
     private readonly Dictionary<ulong, long> _soughtNs = [];
     private readonly Dictionary<ulong, (string Why, long HeardNs)> _unable = [];
     private readonly byte[] _message = new byte[PaxosCodec.BytesMax];
+    private long _heldNs;
+
+    /// <summary>When <see cref="Look"/> has work.</summary>
+    public long DueNs { get; private set; } = long.MaxValue;
 
     /// <summary>Whether there can be others at all.</summary>
     public bool HasOthers => link is not null;
@@ -44,27 +52,35 @@ internal sealed class SeatPost(ICouncilLink? link, SeatState seat) : IDisposable
             new PaxosEnvelope(seat.ClusterId, seat.Generation, seat.Core.Seat, to, seat.Core.Life, link.Own, message)
         );
         Invariant.Check(length > 0);
+        IReadOnlyList<string> silos = seeks ? link.Silos : [];
         if (address.Length > 0)
             link.Send(address, _message.AsSpan(0, length));
-        foreach (string silo in seeks ? link.Silos : [])
+        // Followers do not write to each other, so the log may know of a move that this seat has not heard of.
+        string logged = seeks ? LoggedAddressOf(to) : address;
+        if (logged.Length > 0 && logged != address)
+            link.Send(logged, _message.AsSpan(0, length));
+        foreach (string silo in silos)
         {
-            if (silo != address)
+            if (silo != address && silo != logged)
                 link.Send(silo, _message.AsSpan(0, length));
         }
+        if (link is IKeyedLink keyed && keyed.TakeHeld())
+            (_heldNs, DueNs) = (seat.NowNs, seat.NowNs + FirstLookNs);
+    }
+
+    /// <summary>Lets messages go whose keys have come. Without a leader, the next Send may be seconds away.</summary>
+    public void Look()
+    {
+        if (DueNs == long.MaxValue || link is not IKeyedLink keyed)
+            return;
+        keyed.Look();
+        long waitedNs = seat.NowNs - _heldNs;
+        DueNs = waitedNs < LookingNs ? seat.NowNs + Math.Max(FirstLookNs, waitedNs / 4) : long.MaxValue;
     }
 
     /// <summary>Where a seat wrote from last, else where its silo is.</summary>
-    public string AddressOf(ulong to)
-    {
-        if (_addresses.TryGetValue(to, out (string Address, long HeardNs) heard))
-            return heard.Address;
-        foreach (CouncilSeat known in seat.Machine.CouncilSeats())
-        {
-            if (known.Seat == to)
-                return known.Endpoint;
-        }
-        return "";
-    }
+    public string AddressOf(ulong to) =>
+        _addresses.TryGetValue(to, out (string Address, long HeardNs) heard) ? heard.Address : LoggedAddressOf(to);
 
     /// <summary>Whether a voter's messages come from an address.</summary>
     public bool WritesFrom(ulong voter, string address) =>
@@ -73,6 +89,16 @@ internal sealed class SeatPost(ICouncilLink? link, SeatState seat) : IDisposable
             : _addresses.GetValueOrDefault(voter).Address == address;
 
     public void Dispose() => link?.Dispose();
+
+    private string LoggedAddressOf(ulong to)
+    {
+        foreach (CouncilSeat known in seat.Machine.CouncilSeats())
+        {
+            if (known.Seat == to)
+                return known.Endpoint;
+        }
+        return "";
+    }
 
     /// <summary>
     /// A seat is a disk, and may be at another address since the last decree. Unless it was heard lately, all silos

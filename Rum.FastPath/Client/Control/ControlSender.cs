@@ -1,5 +1,6 @@
 using Rum.FastPath.Drivers;
 using Rum.FastPath.Frames;
+using Rum.FastPath.Keys;
 
 namespace Rum.FastPath.Client;
 
@@ -18,6 +19,9 @@ public sealed unsafe class ControlSender : IDisposable
         _driver = driver;
         _link = new FrameLink(driver);
     }
+
+    /// <summary>How many frames have had to wait for a key. They leave at a later Send or <see cref="Look"/>.</summary>
+    internal long FramesHeld => _driver is SealedDriver keyed ? keyed.FramesHeld : 0;
 
     /// <summary>Sends a message. What the driver doesn't take is lost, as anything may be.</summary>
     public void Send(PeerAddress to, ReadOnlySpan<byte> message)
@@ -41,4 +45,7 @@ public sealed unsafe class ControlSender : IDisposable
         _link.Dispose();
         _driver.Dispose();
     }
+
+    /// <summary>Takes the responses to handshakes, and sends what has waited for them.</summary>
+    internal void Look() => _driver.Look();
 }

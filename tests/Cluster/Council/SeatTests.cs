@@ -131,11 +131,13 @@ public abstract class SeatTests : IDisposable
     }
 
     /// <summary>A silo's seat with its disk; messages of seats arrive at once.</summary>
-    protected sealed class Place : ICouncilLink
+    protected sealed class Place : ICouncilLink, IKeyedLink
     {
         private readonly TemporaryDirectory _directory = new();
         private readonly StringWriter _log = new();
         private readonly SeatTests _all;
+        private readonly List<(string To, byte[] Message)> _held = [];
+        private bool _hasHeld;
 
         public Place(SeatTests all, int number)
         {
@@ -151,7 +153,13 @@ public abstract class SeatTests : IDisposable
         public string Own => Name;
 
         public IReadOnlyList<string> Silos =>
-            [.. _all._places.Where(place => place != this).Select(static place => place.Name)];
+            KnowsSilos ? [.. _all._places.Where(place => place != this).Select(static place => place.Name)] : [];
+
+        /// <summary>Whether its machines file has the others' current addresses.</summary>
+        public bool KnowsSilos { get; set; } = true;
+
+        /// <summary>Addresses to which the next message waits for a handshake, which ends at the next look.</summary>
+        public HashSet<string> LacksKeys { get; } = [];
 
         public string Directory => _directory.Path;
 
@@ -160,6 +168,8 @@ public abstract class SeatTests : IDisposable
         public CouncilLeader Seat { get; private set; } = null!;
 
         public List<PaxosMessage> Sent { get; } = [];
+
+        public HashSet<string> SentTo { get; } = [];
 
         public bool Away { get; set; }
 
@@ -222,8 +232,28 @@ public abstract class SeatTests : IDisposable
         public void Send(string to, ReadOnlySpan<byte> message)
         {
             Sent.Add(PaxosCodec.Decode(message)!.Message);
-            if (_all._places.Find(place => place.Name == to) is { Away: false } other)
-                other.Seat.Deliver(message);
+            SentTo.Add(to);
+            if (LacksKeys.Contains(to) && !_held.Exists(held => held.To == to))
+            {
+                _held.Add((to, message.ToArray()));
+                _hasHeld = true;
+                return;
+            }
+            if (LacksKeys.Contains(to))
+                Look();
+            Deliver(to, message);
+        }
+
+        public bool TakeHeld() => Interlocked.Exchange(ref _hasHeld, false);
+
+        public void Look()
+        {
+            foreach ((string to, byte[] message) in _held)
+            {
+                LacksKeys.Remove(to);
+                Deliver(to, message);
+            }
+            _held.Clear();
         }
 
         public void End()
@@ -235,6 +265,12 @@ public abstract class SeatTests : IDisposable
         public void Dispose()
         {
             // As the link that its seat has taken over.
+        }
+
+        private void Deliver(string to, ReadOnlySpan<byte> message)
+        {
+            if (_all._places.Find(place => place.Name == to) is { Away: false } other)
+                other.Seat.Deliver(message);
         }
     }
 }

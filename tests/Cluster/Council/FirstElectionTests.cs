@@ -41,14 +41,14 @@ public sealed class FirstElectionTests : SeatTests
         _leader.Away = false;
         Pass(5 * Second);
         (Place next, Place stays) = _second.Seat.LeadsHere ? (_second, _third) : (_third, _second);
+        // The follower misses the canvass with which a seat starts.
+        (stays.KnowsSilos, _leader.CannotReach) = (false, stays.Name);
         _leader.Restart("127.0.0.1:11");
         Pass(30 * Second);
         Offer(next, _leader);
         Pass(5 * Second);
-        stays.KnowsSilos = false;
 
-        // The seat that has moved knows where the other is, so it must stay silent.
-        (next.Away, _leader.Away) = (true, true);
+        next.Away = true;
         stays.SentTo.Clear();
         Until(() => stays.SentTo.Count > 0, "it canvasses");
 

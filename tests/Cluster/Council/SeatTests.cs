@@ -158,6 +158,9 @@ public abstract class SeatTests : IDisposable
         /// <summary>Whether its machines file has the others' current addresses.</summary>
         public bool KnowsSilos { get; set; } = true;
 
+        /// <summary>An address to which its messages are lost.</summary>
+        public string? CannotReach { get; set; }
+
         /// <summary>Addresses to which the next message waits for a handshake, which ends at the next look.</summary>
         public HashSet<string> LacksKeys { get; } = [];
 
@@ -269,7 +272,7 @@ public abstract class SeatTests : IDisposable
 
         private void Deliver(string to, ReadOnlySpan<byte> message)
         {
-            if (_all._places.Find(place => place.Name == to) is { Away: false } other)
+            if (to != CannotReach && _all._places.Find(place => place.Name == to) is { Away: false } other)
                 other.Seat.Deliver(message);
         }
     }

@@ -19,8 +19,8 @@ public sealed class CouncilLink : ICouncilLink, IKeyedLink
     private readonly Dictionary<string, IPEndPoint> _peers = [];
     private IReadOnlyList<IPEndPoint> _listed = [];
     private string[] _silos = [];
+    private UdpDriver? _socket;
     private ControlSender? _sender;
-    private bool _hasHeld;
 
     /// <summary>A link that knows no other silo yet.</summary>
     public CouncilLink(string own)
@@ -35,7 +35,7 @@ public sealed class CouncilLink : ICouncilLink, IKeyedLink
     internal CouncilLink(string own, SiloAddresses silos)
     {
         (Own, _addresses) = (own, silos);
-        Reset();
+        ListSilos();
     }
 
     /// <inheritdoc/>
@@ -49,7 +49,7 @@ public sealed class CouncilLink : ICouncilLink, IKeyedLink
         {
             _addresses.Refresh();
             if (!ReferenceEquals(_listed, _addresses.Current))
-                AddListed();
+                ListSilos();
             return _silos;
         }
     }
@@ -57,63 +57,48 @@ public sealed class CouncilLink : ICouncilLink, IKeyedLink
     /// <inheritdoc/>
     public void Send(string to, ReadOnlySpan<byte> message)
     {
-        if (!_peers.TryGetValue(to, out IPEndPoint? peer))
-        {
-            if (!IPEndPoint.TryParse(to, out peer))
-                return;
-            if (_peers.Count >= _listed.Count + OthersMax)
-                Reset();
-            AddPeer(to, peer);
-        }
-        try
-        {
-            _sender ??= new ControlSender(ProcessKeys.Seal(UdpDriver.Toward([.. _peers.Values])));
-        }
-        catch (IOException)
-        {
-            return; // no route at the moment: lost, as any message may be
-        }
-        long held = _sender.FramesHeld;
-        _sender.Send(UdpPeer.From(peer), message);
-        _hasHeld |= _sender.FramesHeld != held;
+        if ((_peers.GetValueOrDefault(to) ?? AddPeer(to)) is { } peer)
+            _sender!.Send(UdpPeer.From(peer), message);
     }
 
-    bool IKeyedLink.TakeHeld()
-    {
-        bool hasHeld = _hasHeld;
-        _hasHeld = false;
-        return hasHeld;
-    }
+    bool IKeyedLink.TakeHeld() => _sender?.TakeHeld() == true;
 
     void IKeyedLink.Look() => _sender?.Look();
 
     /// <inheritdoc/>
     public void Dispose() => _sender?.Dispose();
 
-    private void Reset()
-    {
-        _peers.Clear();
-        AddListed();
-    }
-
-    // The listed silos are peers from the start: each new one costs a look at all routes. Those that have left the list
-    // stay peers, because a new sender loses the keys and the frames that wait for them.
-    private void AddListed()
+    private void ListSilos()
     {
         _listed = _addresses.Current;
-        if (_peers.Count >= _listed.Count + OthersMax)
-            _peers.Clear();
-        foreach (IPEndPoint silo in _listed)
-            AddPeer(silo.ToString(), silo);
         _silos = [.. _listed.Select(static silo => silo.ToString()).Distinct().Where(silo => silo != Own)];
     }
 
-    private void AddPeer(string name, IPEndPoint peer)
+    // Null if nothing can be sent there now. The message is then lost, as any may be.
+    private IPEndPoint? AddPeer(string name)
     {
-        if (!_peers.TryAdd(name, peer))
-            return;
-        // Another peer, perhaps another route: the payload is that of the narrowest.
+        if (!IPEndPoint.TryParse(name, out IPEndPoint? peer))
+            return null;
+        if (_peers.Count >= _listed.Count + OthersMax)
+            _peers.Clear();
+        try
+        {
+            // A new socket loses the keys, and the frames that wait for them.
+            if (_socket?.Suits([peer]) != true)
+                OpenSocket([.. _peers.Values, peer]);
+        }
+        catch (IOException)
+        {
+            return null;
+        }
+        return _peers[name] = peer;
+    }
+
+    private void OpenSocket(IPEndPoint[] peers)
+    {
+        UdpDriver socket = UdpDriver.Toward(peers);
+        var sender = new ControlSender(ProcessKeys.Seal(socket));
         _sender?.Dispose();
-        _sender = null;
+        (_socket, _sender) = (socket, sender);
     }
 }

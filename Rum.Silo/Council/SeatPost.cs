@@ -52,14 +52,13 @@ internal sealed class SeatPost(ICouncilLink? link, SeatState seat) : IDisposable
             new PaxosEnvelope(seat.ClusterId, seat.Generation, seat.Core.Seat, to, seat.Core.Life, link.Own, message)
         );
         Invariant.Check(length > 0);
-        IReadOnlyList<string> silos = seeks ? link.Silos : [];
         if (address.Length > 0)
             link.Send(address, _message.AsSpan(0, length));
         // Followers do not write to each other, so the log may know of a move that this seat has not heard of.
         string logged = seeks ? LoggedAddressOf(to) : address;
         if (logged.Length > 0 && logged != address)
             link.Send(logged, _message.AsSpan(0, length));
-        foreach (string silo in silos)
+        foreach (string silo in seeks ? link.Silos : [])
         {
             if (silo != address && silo != logged)
                 link.Send(silo, _message.AsSpan(0, length));
@@ -71,7 +70,7 @@ internal sealed class SeatPost(ICouncilLink? link, SeatState seat) : IDisposable
     /// <summary>Lets messages go whose keys have come. Without a leader, the next Send may be seconds away.</summary>
     public void Look()
     {
-        if (DueNs == long.MaxValue || link is not IKeyedLink keyed)
+        if (link is not IKeyedLink keyed || seat.NowNs < DueNs)
             return;
         keyed.Look();
         long waitedNs = seat.NowNs - _heldNs;

@@ -12,6 +12,7 @@ public sealed unsafe class ControlSender : IDisposable
     private readonly IDriver _driver;
     private readonly FrameLink _link;
     private uint _counter;
+    private long _framesHeld;
 
     /// <summary>A sender over a driver that is its own from now on.</summary>
     public ControlSender(IDriver driver)
@@ -19,9 +20,6 @@ public sealed unsafe class ControlSender : IDisposable
         _driver = driver;
         _link = new FrameLink(driver);
     }
-
-    /// <summary>How many frames have had to wait for a key. They leave at a later Send or <see cref="Look"/>.</summary>
-    internal long FramesHeld => _driver is SealedDriver keyed ? keyed.FramesHeld : 0;
 
     /// <summary>Sends a message. What the driver doesn't take is lost, as anything may be.</summary>
     public void Send(PeerAddress to, ReadOnlySpan<byte> message)
@@ -44,6 +42,16 @@ public sealed unsafe class ControlSender : IDisposable
     {
         _link.Dispose();
         _driver.Dispose();
+    }
+
+    /// <summary>
+    /// Whether a frame has had to wait for a key since the last call. It leaves at a later Send or <see cref="Look"/>.
+    /// </summary>
+    internal bool TakeHeld()
+    {
+        long before = _framesHeld;
+        _framesHeld = _driver is SealedDriver keyed ? keyed.FramesHeld : 0;
+        return _framesHeld != before;
     }
 
     /// <summary>Takes the responses to handshakes, and sends what has waited for them.</summary>

@@ -171,19 +171,7 @@ together=3
 [ "$tier" != soak ] || together=1
 export RUM_TEST_CORES=$PWD/artifacts/test/cores
 rm -rf artifacts/test/*.code "$RUM_TEST_CORES"
-run_modules() {
-    local queue=$modules simulations=
-    # The simulations have their own clock, so they can live on the CPU time that the others leave.
-    if [[ $tier == long && $modules == *Simulation* ]]; then
-        queue=${modules/Simulation/}
-        # A command in the background would ignore Ctrl+C.
-        env --default-signal=INT nice bash -c 'run_module Simulation' &
-        simulations=$!
-    fi
-    xargs -P $together -I{} bash -c 'run_module {}' <<< "$queue"
-    [ -z "$simulations" ] || wait "$simulations"
-}
-STEP_SECONDS=60 STEP_TITLE=${modules//$'\n'/ } step "Tests" run_modules
+STEP_SECONDS=60 STEP_TITLE=${modules//$'\n'/ } step "Tests" xargs -P $together -I{} bash -c 'run_module {}' <<< "$modules"
 await_release
 log=artifacts/test/dotnet.log
 : > "$log"

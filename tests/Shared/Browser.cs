@@ -70,10 +70,17 @@ internal sealed class Browser : IAsyncDisposable
         context.SetDefaultTimeout((float)Eventually.Patience.TotalMilliseconds);
         IPage page = context.Pages.Count > 0 ? context.Pages[0] : await context.NewPageAsync();
         var browser = new Browser(context, user, page);
+        // The dashboard's errors do not name the request.
+        string lastFailure = "";
+        page.Response += (_, response) =>
+        {
+            if (response.Status >= 500)
+                lastFailure = $"{response.Status} from {new Uri(response.Url).PathAndQuery}, then: ";
+        };
         page.PageError += (_, error) =>
         {
             if (!IsDrawnTooEarly(error))
-                browser.Complain(error);
+                browser.Complain(lastFailure + error);
         };
         page.Request += (_, request) =>
         {

@@ -20,38 +20,20 @@ internal sealed class NativeProgram : TestProcess
     /// <summary>Compiles a source into a program. Skips the test where there is no compiler.</summary>
     public static string Compile(string source, TemporaryDirectory directory)
     {
-        Needs.Program("gcc");
-        string library = Path.Combine(AppContext.BaseDirectory, "librum.so");
-        Assert.True(File.Exists(library), $"{library} was not built");
         string program = directory.File(Path.GetFileNameWithoutExtension(source));
-        string[] arguments =
-        [
-            "-std=c11",
-            "-D_GNU_SOURCE",
-            "-O1",
-            "-Wall",
-            "-Wextra",
-            "-Werror",
-            "-I",
-            Path.Combine(Repository.Root, "include"),
-            source,
-            "-o",
-            program,
-            // By name, so that LD_LIBRARY_PATH can select the library of a release.
-            $"-L{AppContext.BaseDirectory}",
-            "-lrum",
-            $"-Wl,-rpath,{AppContext.BaseDirectory}",
-        ];
-        using Process gcc = Process.Start(new ProcessStartInfo("gcc", arguments) { RedirectStandardError = true })!;
-        string errors = gcc.StandardError.ReadToEnd();
-        gcc.WaitForExit();
-        Assert.True(gcc.ExitCode == 0, errors);
+        CompileTo(program, source);
         return program;
     }
 
-    /// <summary>Compiles a source of tests/Cluster/Programs.</summary>
-    public static string CompileOwn(string name, TemporaryDirectory directory) =>
-        Compile(Path.Combine(Repository.Root, "tests", "Cluster", "Programs", name + ".c"), directory);
+    /// <summary>Puts a program of tests/Cluster/Programs into a directory. Each is compiled once in a run.</summary>
+    public static string CompileOwn(string name, TemporaryDirectory directory)
+    {
+        string source = Path.Combine(Repository.Root, "tests", "Cluster", "Programs", name + ".c");
+        string compiled = BuiltFiles.Once($"cluster-{name}", program => CompileTo(program, source));
+        // Not File.Copy: a child that another test forks meanwhile would keep the file open, and exec would fail.
+        RunTool("cp", "--force", compiled, directory.File(name));
+        return directory.File(name);
+    }
 
     public static NativeProgram Start(
         string program,
@@ -71,5 +53,39 @@ internal sealed class NativeProgram : TestProcess
             Needs.Userfaultfd();
         }
         Assert.True(Output.Contains(text), $"It ended before '{text}':\n{Output}");
+    }
+
+    private static void CompileTo(string program, string source)
+    {
+        Needs.Program("gcc");
+        string library = Path.Combine(AppContext.BaseDirectory, "librum.so");
+        Assert.True(File.Exists(library), $"{library} was not built");
+        string[] arguments =
+        [
+            "-std=c11",
+            "-D_GNU_SOURCE",
+            "-O1",
+            "-Wall",
+            "-Wextra",
+            "-Werror",
+            "-I",
+            Path.Combine(Repository.Root, "include"),
+            source,
+            "-o",
+            program,
+            // By name, so that LD_LIBRARY_PATH can select the library of a release.
+            $"-L{AppContext.BaseDirectory}",
+            "-lrum",
+            $"-Wl,-rpath,{AppContext.BaseDirectory}",
+        ];
+        RunTool("gcc", arguments);
+    }
+
+    private static void RunTool(string tool, params string[] arguments)
+    {
+        using Process process = Process.Start(new ProcessStartInfo(tool, arguments) { RedirectStandardError = true })!;
+        string errors = process.StandardError.ReadToEnd();
+        process.WaitForExit();
+        Assert.True(process.ExitCode == 0, errors);
     }
 }

@@ -1,5 +1,4 @@
 using System.Reflection;
-using System.Text.Json;
 using Rum.FastPath.Keys;
 using Rum.Tests;
 
@@ -14,17 +13,23 @@ internal static class StartupHook
     /// <summary>Ends a command's output on each stream, and is followed by its exit code.</summary>
     public const char End = '\x1e';
 
-    /// <summary>Runs one command for each line of input, which is a <see cref="Request"/> in JSON.</summary>
+    private static readonly string[] s_variables = ["RUM_MACHINES", "RUM_KEY_FILE", "RUM_SILO_PLANE"];
+
+    /// <summary>The line of input for a command. An empty value leaves its variable unset.</summary>
+    public static string Request(string directory, string machines, string key, string plane, string[] arguments) =>
+        string.Join(' ', new[] { directory, machines, key, plane }.Concat(arguments).Select(Uri.EscapeDataString));
+
+    /// <summary>Runs one command for each line of input, which is a <see cref="Request"/>.</summary>
     public static void Initialize()
     {
         Environment.SetEnvironmentVariable(Variable, null);
         while (Console.ReadLine() is { } line)
         {
-            (string directory, Dictionary<string, string?> variables, string[] arguments) =
-                JsonSerializer.Deserialize<Request>(line)!;
-            Environment.CurrentDirectory = directory;
-            foreach ((string name, string? value) in variables)
-                Environment.SetEnvironmentVariable(name, value is "" ? null : value);
+            string[] words = Array.ConvertAll(line.Split(' '), Uri.UnescapeDataString);
+            Environment.CurrentDirectory = words[0];
+            for (int i = 0; i < s_variables.Length; i++)
+                Environment.SetEnvironmentVariable(s_variables[i], words[1 + i] is "" ? null : words[1 + i]);
+            string[] arguments = words[(1 + s_variables.Length)..];
             int exit = arguments is ["silo", "run", ..] ? RunSilo(arguments) : Run(arguments);
             // As an exit would, this drops the command's key and closes the files that it left open.
             ProcessKeys.Use((string?)null);
@@ -51,7 +56,4 @@ internal static class StartupHook
         TestProcess.TerminateSelf();
         return silo.GetAwaiter().GetResult();
     }
-
-    /// <summary>A command. A variable without a value is removed.</summary>
-    internal sealed record Request(string Directory, Dictionary<string, string?> Variables, string[] Arguments);
 }

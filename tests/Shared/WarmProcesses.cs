@@ -1,6 +1,5 @@
 using System.Collections.Concurrent;
 using System.Diagnostics;
-using System.Text.Json;
 
 namespace Rum.Tests;
 
@@ -26,17 +25,8 @@ internal sealed class WarmProcesses
     /// <summary>Begins a command with these variables; null or empty leaves one unset.</summary>
     public static void Send(Process rum, string[] arguments, string? machines, string? key, string? plane = null)
     {
-        var request = new StartupHook.Request(
-            CrashDumps.CreateFolder() ?? Environment.CurrentDirectory,
-            new()
-            {
-                ["RUM_MACHINES"] = machines,
-                ["RUM_KEY_FILE"] = key,
-                ["RUM_SILO_PLANE"] = plane,
-            },
-            arguments
-        );
-        rum.StandardInput.WriteLine(JsonSerializer.Serialize(request));
+        string directory = CrashDumps.CreateFolder() ?? Environment.CurrentDirectory;
+        rum.StandardInput.WriteLine(StartupHook.Request(directory, machines ?? "", key ?? "", plane ?? "", arguments));
     }
 
     /// <summary>Splits a line of output. The exit code is null unless a command's output ends with this line.</summary>

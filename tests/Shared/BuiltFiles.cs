@@ -1,6 +1,6 @@
 using System.Collections.Concurrent;
 
-namespace Rum.Native.Tests;
+namespace Rum.Tests;
 
 /// <summary>Programs and libraries that the tests of this process share, in a folder that any user can read.</summary>
 internal static class BuiltFiles
@@ -24,7 +24,7 @@ internal static class BuiltFiles
 
     private static string CreateFolder()
     {
-        DirectoryInfo folder = Directory.CreateTempSubdirectory("rum-native-");
+        DirectoryInfo folder = Directory.CreateTempSubdirectory("rum-built-");
         folder.UnixFileMode = (UnixFileMode)0x1ED;
         AppDomain.CurrentDomain.ProcessExit += (_, _) => folder.Delete(recursive: true);
         return folder.FullName;

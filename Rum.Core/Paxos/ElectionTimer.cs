@@ -21,10 +21,14 @@ internal sealed class ElectionTimer(long electionNs, Func<int, int> random, long
     /// <summary>Whether a leader spoke so lately that nobody should replace it.</summary>
     public bool IsLed(long nowNs) => nowNs - _leaderHeardNs < electionNs / 2;
 
-    /// <summary>Waits on if the leader is only busy: its silo was heard at this time, after its last message.</summary>
+    /// <summary>Whether a silent leader is only busy, given the time at which its silo was last heard.</summary>
+    public bool IsLeaderBusy(long siloHeardNs, long nowNs) =>
+        nowNs - siloHeardNs < electionNs && nowNs - _leaderHeardNs < BusySeats.SilenceNsMax;
+
+    /// <summary>Waits on if the leader is only busy.</summary>
     public bool TryPostpone(long siloHeardNs, long nowNs)
     {
-        if (nowNs - siloHeardNs >= electionNs || nowNs - _leaderHeardNs >= BusySeats.SilenceNsMax)
+        if (!IsLeaderBusy(siloHeardNs, nowNs))
             return false;
         Restart(siloHeardNs);
         return true;

@@ -56,7 +56,8 @@ public sealed partial class PaxosMember
 
     private void OnCanvass(ulong from, Canvass canvass)
     {
-        bool led = Role == PaxosRole.Leading || _timer.IsLed(_nowNs);
+        // The asker may have missed a busy leader's heartbeats only because it is short of CPU itself.
+        bool led = Role == PaxosRole.Leading || _timer.IsLed(_nowNs) || _timer.IsLeaderBusy(Busy.LeaderNs, _nowNs);
         // Attempt 0 is a non-voter's. While there is a leader, it chooses which of those get the log.
         if (canvass.Attempt != 0 || !led)
             Send(from, new CanvassAnswer(canvass.Attempt, !led && canvass.Chosen >= Chosen, Chosen), afterSync: false);

@@ -1,8 +1,6 @@
 # shellcheck shell=bash disable=SC2154 # run.sh and the other files that it reads set the variables
 # The load that runs through the scenarios, program.c in a pod and kvs_client.py, and the verdict on their logs.
 
-STALL_MS_MAX=3000
-
 # program_manifest NODE IMAGE: prints the manual's pod, with the program in it.
 program_manifest() {
     manual_blocks yaml | sed "s|YOUR_IMAGE|$2|" | kubectl patch --local -o json -f - -p "spec: {
@@ -78,16 +76,14 @@ expect_nothing_lost() {
     verdict="nothing lost; longest stall $program_stall ms (program), $kvs_stall ms (rum-kvs)"
 }
 
-# report NAME TEXT [STALL...]: a stall above the limit fails the run, but the scenario continues.
+# report NAME TEXT [PROGRAM-MS KVS-MS]: a stall above its limit fails the run, but the scenario continues.
 report() {
-    local stall
-    for stall in "${@:3}"; do
-        [ "$stall" -gt $STALL_MS_MAX ] || continue
-        printf '%-24s FAILED  a stall above %s ms: %s\n' "$1" $STALL_MS_MAX "$2" >&3
+    if [ $# -gt 2 ] && { [ "$program_stall" -gt "$3" ] || [ "$kvs_stall" -gt "$4" ]; }; then
+        printf '%-24s FAILED  a stall above %s ms (program) or %s ms (rum-kvs): %s\n' "$1" "$3" "$4" "$2" >&3
         touch "$place/stalled"
-        return
-    done
-    result "$1" "$2"
+    else
+        result "$1" "$2"
+    fi
 }
 
 # rum-kvs answers from its own memory, so only a restart shows what the silos hold for it.

@@ -1,6 +1,11 @@
 # shellcheck shell=bash disable=SC2154 # run.sh and the other files that it reads set the variables
 # Scenarios on a cluster under load.
 
+STALL_MS_MAX=3000
+# The library of 0.1 may learn of a stopped silo only at its next heartbeat, up to 3.3 s later.
+# It then has to find the new leader.
+RELEASED_STALL_MS_MAX=5000
+
 # start_cluster NAMESPACE [MORE-VALUES]
 start_cluster() {
     enter_namespace "$1"
@@ -15,7 +20,7 @@ step() {
     wait_whole "$2"
     wait_orleans "$2"
     expect_nothing_lost
-    report "$1" "$verdict; one Orleans cluster of $2" ${3:+"$program_stall" "$kvs_stall"}
+    report "$1" "$verdict; one Orleans cluster of $2" ${3:+"$STALL_MS_MAX" "$STALL_MS_MAX"}
 }
 
 restart_silos() {
@@ -204,7 +209,8 @@ scenario_upgrade() {
     status_is 'all(.silos[]; .version != "0.1.0" and .capacity_bytes == 8589934592)'
     [ "$(secrets)" = "$keys" ] || fail "the secrets have changed"
     status_is 'all(.silos[], .; .plane.name == "static")'
-    report helm-upgrade "$verdict, whose own pod is replaced; the plane is still static" "$program_stall" "$kvs_stall"
+    report helm-upgrade "$verdict, whose own pod is replaced; the plane is still static" \
+        "$RELEASED_STALL_MS_MAX" "$STALL_MS_MAX"
 
     mark
     manual 'rum cluster plane orleans'

@@ -51,7 +51,7 @@ install: ## Install the built programs, libraries, headers and services under PR
 	@install -D -m 644 -t $(DESTDIR)$(PREFIX)/share/rum/etc eng/deb/{silo.json,agent.json,machines.csv,swap.env}
 	@install -D -m 644 -t $(DESTDIR)$(PREFIX)/share/rum/dpdk Rum.FastPath/Drivers/Dpdk/Native/*
 	@install -m 755 eng/rebuild-dpdk.sh $(DESTDIR)$(PREFIX)/share/rum/dpdk/rebuild
-	@echo "Installed in $(DESTDIR)$(PREFIX): bin/rum, bin/rum-kvs, bin/rum-s3, bin/rum-demo, lib/librum.so, include/rum.h. rum, rum-kvs and rum-s3 need the ASP.NET Core 10 runtime (dotnet on the PATH)"
+	@echo "Installed in $(DESTDIR)$(PREFIX): bin/rum, bin/rum-kvs, bin/rum-s3, bin/rum-demo, lib/librum.so, include/rum.h. rum, rum-kvs and rum-s3 need the ASP.NET Core 11 runtime (dotnet on the PATH)"
 
 packages: all ## Build the NuGet packages into out/packages, and test them in an empty project
 	$(if $(ONLY_LIST),@:,@eng/install.sh packages && eng/packages.sh)

@@ -14,5 +14,7 @@ git archive "$1" | tar -x -C "$source"
 project=$source/apps/rum
 # Where it was before 0.3.0.
 [ -d "$project" ] || project=$source/Rum.Cli
-dotnet publish "$project" -p:RunAnalyzers=false -p:RumReadyToRun=false -o "$built.new" 9>&-
+# A release keeps its own target framework, but is built with this checkout's SDK and runs on its runtime.
+cp global.json "$source/"
+dotnet publish "$project" -p:RunAnalyzers=false -p:RumReadyToRun=false -p:RollForward=Major -o "$built.new" 9>&-
 mv "$built.new" "$built"

@@ -38,12 +38,12 @@ Section: net
 Priority: optional
 Depends: libc6 (>= $glibc), libssl3t64 | libssl3, libstdc++6, zlib1g, adduser
 Static-Built-Using: $(dpkg-query -W -f='${source:Package} (= ${source:Version}), ' libsodium-dev liblua5.1-0-dev lua-cjson-dev lua-bitop-dev | sed 's/, $//')
-Recommends: aspnetcore-runtime-10.0$(eng/dpdk-packages.sh | sed 's/^/,/; s/,/, /g')
+Recommends: aspnetcore-runtime-11.0$(eng/dpdk-packages.sh | sed 's/^/,/; s/,/, /g')
 Installed-Size: $(du -sk "$stage" | cut -f1)
 Description: remote memory for programs
  Memory servers (silos) store pages that programs allocate through librum.so
  and fetch on page faults. The package includes the servers rum-kvs
- (Redis) and rum-s3. They and the command line need the ASP.NET Core 10 runtime.
+ (Redis) and rum-s3. They and the command line need the ASP.NET Core 11 runtime.
 CONTROL
 find "$stage" -type d -exec chmod 755 {} +
 chmod -R u+rwX,go+rX,go-w "$stage"

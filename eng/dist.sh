@@ -16,7 +16,7 @@ rm -f "$tree/bin/rum-lua"
 dotnet=$(dirname "$(readlink -f "$(command -v dotnet)")") runtime=$tree/lib/rum/dotnet
 for part in host/fxr shared/Microsoft.NETCore.App shared/Microsoft.AspNetCore.App; do
     mkdir -p "$runtime/$part"
-    cp -rL "$(find "$dotnet/$part" -mindepth 1 -maxdepth 1 -name '10.*' | sort -V | tail -1)" "$runtime/$part/"
+    cp -rL "$(find "$dotnet/$part" -mindepth 1 -maxdepth 1 -name '11.*' | sort -V | tail -1)" "$runtime/$part/"
 done
 cp "$dotnet"/{dotnet,LICENSE.txt,ThirdPartyNotices.txt} "$runtime/"
 

@@ -26,7 +26,7 @@ echo 'hosts: files dns' > "$stage/system/etc/nsswitch.conf"
 dotnet=$(dirname "$(readlink -f "$(command -v dotnet)")")
 for part in host/fxr shared/Microsoft.NETCore.App shared/Microsoft.AspNetCore.App; do
     mkdir -p "$stage/system/usr/share/dotnet/$part"
-    cp -r "$(find "$dotnet/$part" -mindepth 1 -maxdepth 1 -name '10.*' | sort -V | tail -1)" "$stage/system/usr/share/dotnet/$part/"
+    cp -r "$(find "$dotnet/$part" -mindepth 1 -maxdepth 1 -name '11.*' | sort -V | tail -1)" "$stage/system/usr/share/dotnet/$part/"
 done
 
 make --no-print-directory install DESTDIR="$stage/rum" PREFIX=/usr > /dev/null

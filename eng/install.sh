@@ -41,12 +41,12 @@ for group in "$@"; do
 done
 
 if ! command -v dotnet > /dev/null; then
-    echo "The .NET 10 SDK is required but is not on the PATH: https://dotnet.microsoft.com/download/dotnet/10.0" >&2
+    echo "The .NET 11 SDK is required but is not on the PATH: https://dotnet.microsoft.com/download/dotnet/11.0" >&2
     exit 1
 fi
 # No pipes into grep -q: it ends at the first hit, and the writer's SIGPIPE would count as a miss.
-if [[ $'\n'$(dotnet --list-sdks) != *$'\n'10.* ]]; then
-    echo "The .NET 10 SDK is needed; dotnet --list-sdks shows: $(dotnet --list-sdks | tr '\n' ' ')" >&2
+if [[ $'\n'$(dotnet --list-sdks) != *$'\n'11.* ]]; then
+    echo "The .NET 11 SDK is needed; dotnet --list-sdks shows: $(dotnet --list-sdks | tr '\n' ' ')" >&2
     exit 1
 fi
 

@@ -20,7 +20,7 @@ start_plain_job() {
 start_plain_job "$@"
 rum_dotnet=${rum_own%/*/*}/lib/rum/dotnet/dotnet
 [ -x "$rum_dotnet" ] || rum_dotnet=$(command -v dotnet) || rum_dotnet=${DOTNET_ROOT:-/usr/share/dotnet}/dotnet
-[ -x "$rum_dotnet" ] || { echo "$rum_name: needs the ASP.NET Core 10 runtime: there is no dotnet on the PATH, nor at $rum_dotnet. Install it (https://dotnet.microsoft.com/download/dotnet/10.0) or set DOTNET_ROOT" >&2; exit 127; }
+[ -x "$rum_dotnet" ] || { echo "$rum_name: needs the ASP.NET Core 11 runtime: there is no dotnet on the PATH, nor at $rum_dotnet. Install it (https://dotnet.microsoft.com/download/dotnet/11.0) or set DOTNET_ROOT" >&2; exit 127; }
 # Under these limits the runtime would fail before the program could name them.
 rum_files=$(ulimit -Hn)
 [ "$rum_files" = unlimited ] || [ "$rum_files" -ge 64 ] || { echo "$rum_name: the limit of open files is too low (ulimit -n, now $rum_files); raise it to 1024 or more" >&2; exit 1; }

@@ -21,11 +21,11 @@ case ${1:-} in
     go) CGO_ENABLED=0 GOCACHE=$PWD/go-cache go build -o records "$sources/records.go" ;;
     dotnet)
         # The compiler alone is several times faster than dotnet build.
-        sdk=$(dotnet --list-sdks | sed -n 's|^\(10\..*\) \[\(.*\)\]|\2/\1|p' | tail -n 1)
-        runtime=$(dotnet --list-runtimes | sed -n 's|.*NETCore.App \(10\..*\) \[\(.*\)\]|\2/\1|p' | tail -n 1)
-        dotnet "${sdk:?the .NET 10 SDK is not installed}/Roslyn/bincore/csc.dll" -nologo -optimize -lib:"$runtime" \
+        sdk=$(dotnet --list-sdks | sed -n 's|^\(11\..*\) \[\(.*\)\]|\2/\1|p' | tail -n 1)
+        runtime=$(dotnet --list-runtimes | sed -n 's|.*NETCore.App \(11\..*\) \[\(.*\)\]|\2/\1|p' | tail -n 1)
+        dotnet "${sdk:?the .NET 11 SDK is not installed}/Roslyn/bincore/csc.dll" -nologo -optimize -lib:"$runtime" \
             -r:System.Private.CoreLib.dll,System.Runtime.dll,System.Console.dll -out:Records.dll "$sources/Records.cs"
-        echo '{"runtimeOptions":{"framework":{"name":"Microsoft.NETCore.App","version":"10.0.0"}}}' \
+        echo '{"runtimeOptions":{"framework":{"name":"Microsoft.NETCore.App","version":"11.0.0"}}}' \
             > Records.runtimeconfig.json
         ;;
     java) javac -d . "$sources/Records.java" ;;

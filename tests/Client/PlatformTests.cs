@@ -39,7 +39,7 @@ public sealed class PlatformTests
         );
         Assert.True(await pack.ExitAsync() == 0, pack.Said);
         await ZipFile.ExtractToDirectoryAsync(Directory.GetFiles(folder, "*.nupkg").Single(), folder);
-        using var assembly = new PEReader(File.OpenRead(Path.Combine(folder, $"lib/net10.0/{name}.dll")));
+        using var assembly = new PEReader(File.OpenRead(Path.Combine(folder, $"lib/net11.0/{name}.dll")));
         Assert.Equal(
             (Machine.I386, CorFlags.ILOnly),
             (assembly.PEHeaders.CoffHeader.Machine, assembly.PEHeaders.CorHeader!.Flags)

@@ -69,7 +69,7 @@ public sealed class ClientTests(SharedServer server, SharedSilo silo) : IClassFi
             "",
             "-c",
             $"command -v npm > /dev/null && npm install --silent --no-audit --no-fund "
-                + $"--prefix {directory.Path} ioredis@5"
+                + $"--prefix {directory.Path} ioredis@6"
         );
         Needs.Installed(code == 0, $"ioredis from npm ({said})");
         await RunWorkloadAsync(port => RunAsync("node", directory.File("node_modules"), Script("ioredis.js"), port));

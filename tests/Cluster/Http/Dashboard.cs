@@ -6,7 +6,7 @@ namespace Rum.Cluster.Tests.Http;
 internal sealed class Dashboard : TestProcess
 {
     private const string Package = "Aspire.Dashboard.Sdk.linux-x64",
-        Version = "13.6.5";
+        Version = "17.0.0";
 
     private readonly HttpClient _http = new() { Timeout = TimeSpan.FromSeconds(20) };
     private readonly string _page;
@@ -36,7 +36,7 @@ internal sealed class Dashboard : TestProcess
             directory.File("dashboard.csproj"),
             $"""
             <Project Sdk="Microsoft.NET.Sdk">
-              <PropertyGroup><TargetFramework>net10.0</TargetFramework></PropertyGroup>
+              <PropertyGroup><TargetFramework>net11.0</TargetFramework></PropertyGroup>
               <ItemGroup><PackageDownload Include="{Package}" Version="[{Version}]" /></ItemGroup>
               <Target Name="Where"><Message Importance="high" Text="folder=$(NuGetPackageRoot)" /></Target>
             </Project>

@@ -12,7 +12,7 @@ internal static class CSharpProgram
         string dotnet = Path.GetFullPath(Path.Combine(runtime, "..", "..", ".."));
         string? compiler = Directory.Exists(Path.Combine(dotnet, "sdk"))
             ? Directory
-                .GetDirectories(Path.Combine(dotnet, "sdk"), "10.*")
+                .GetDirectories(Path.Combine(dotnet, "sdk"), "11.*")
                 .Select(sdk => Path.Combine(sdk, "Roslyn", "bincore", "csc.dll"))
                 .FirstOrDefault(File.Exists)
             : null;
@@ -29,7 +29,7 @@ internal static class CSharpProgram
         // The packages that Rum.Client refers to are in this framework, except System.IO.Hashing.
         File.WriteAllText(
             directory.File("program.runtimeconfig.json"),
-            """{"runtimeOptions":{"framework":{"name":"Microsoft.AspNetCore.App","version":"10.0.0"} } }"""
+            """{"runtimeOptions":{"framework":{"name":"Microsoft.AspNetCore.App","version":"11.0.0"} } }"""
         );
         foreach (
             string file in Directory
@@ -44,7 +44,6 @@ internal static class CSharpProgram
             compiler,
             "-nologo",
             "-warnaserror",
-            "-langversion:14",
             "-noconfig",
             $"@{directory.File("references")}",
             $"-out:{directory.File("program.dll")}",

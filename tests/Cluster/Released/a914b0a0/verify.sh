@@ -36,8 +36,8 @@ bash "$before/verify.sh" "$@" || bad="$bad earlier-formats"
 
 if [ ! -e "$t/app/Keep3.dll" ]; then
     sdk=$(dirname "$(readlink -f "$(command -v dotnet)")") refs=(); cp "$t/app/Keep.runtimeconfig.json" "$t/app/Keep3.runtimeconfig.json"
-    for file in "$sdk"/packs/Microsoft.{NETCore,AspNetCore}.App.Ref/10.*/ref/net10.0/*.dll "$t"/app/Rum.*.dll; do refs+=("-r:$file"); done
-    dotnet "$(ls "$sdk"/sdk/10.*/Roslyn/bincore/csc.dll | tail -n 1)" -nologo -nowarn:1701,1702 -out:"$t/app/Keep3.dll" "${refs[@]}" "$here/Keep.cs.txt" || exit 1
+    for file in "$sdk"/packs/Microsoft.{NETCore,AspNetCore}.App.Ref/11.*/ref/net11.0/*.dll "$t"/app/Rum.*.dll; do refs+=("-r:$file"); done
+    dotnet "$(ls "$sdk"/sdk/11.*/Roslyn/bincore/csc.dll | tail -n 1)" -nologo -nowarn:1701,1702 -out:"$t/app/Keep3.dll" "${refs[@]}" "$here/Keep.cs.txt" || exit 1
 fi
 if [ $action = check ]; then
     as web "$rum" map import imported "$t/map.jsonl" >/dev/null || bad="$bad map-export"

@@ -7,6 +7,9 @@ cd "$(dirname "$0")/.." || exit
 if [ "${INSTALL:-yes}" = no ]; then exec eng/install.sh lint; fi
 logged Packages eng/install.sh lint || exit
 
+# As in eng/test.sh: these two features of the runtime cost short processes more than they gain.
+export DOTNET_EnableWriteXorExecute=0 DOTNET_TieredPGO=0
+
 failed=()
 logged Formatter bash -c 'dotnet tool restore && dotnet csharpier check .' &
 formatter=$!

@@ -14,7 +14,10 @@ git archive "$1" | tar -x -C "$source"
 project=$source/apps/rum
 # Where it was before 0.3.0.
 [ -d "$project" ] || project=$source/Rum.Cli
-# A release keeps its own target framework, but is built with this checkout's SDK and runs on its runtime.
+# A release keeps its sources and packages, but is built for this checkout's .NET, so that one SDK is enough.
+# That SDK has new warnings, and would give the shared library another name than the release expects.
 cp global.json "$source/"
-dotnet publish "$project" -p:RunAnalyzers=false -p:RumReadyToRun=false -p:RollForward=Major -o "$built.new" 9>&-
+sed -i -e "s|<TargetFramework>.*|$(grep -o '<TargetFramework>.*' Directory.Build.props)|" \
+    -e 's|<TreatWarningsAsErrors>.*|<UseNativeLibPrefix>false</UseNativeLibPrefix>|' "$source/Directory.Build.props"
+dotnet publish "$project" -p:RunAnalyzers=false -p:RumReadyToRun=false -o "$built.new" 9>&-
 mv "$built.new" "$built"

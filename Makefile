@@ -22,6 +22,8 @@ HEADERS       := $(patsubst include/%,$(OUT)/include/%,$(wildcard include/*.h))
 
 export DOTNET_CLI_TELEMETRY_OPTOUT := 1
 export DOTNET_NOLOGO := 1
+# eng/install.sh puts Node.js there if the machine has none that is new enough.
+export PATH := $(CURDIR)/artifacts/node/bin:$(PATH)
 
 .PHONY: all install packages dist deb try-deb image try-image try-monitoring try-manifests test-kubernetes helm dotnet native apps benches demo demo-programs demo-kvs demo-s3 demo-power-cut demo-lua test test-long soak test-orleans sim chaos fuzz dpdk-soak bench bench-cache bench-estimate format lint api clean help install-packages
 .DEFAULT_GOAL := all

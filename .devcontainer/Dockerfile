@@ -1,4 +1,4 @@
-# Debian 12 with what eng/install.sh does not install: the .NET SDK, micromamba, and a Node.js that ESLint supports.
+# Debian 12 with Node.js, and with what eng/install.sh does not install: the .NET SDK and micromamba.
 FROM node:26-bookworm
 COPY --from=mambaorg/micromamba:2 /bin/micromamba /usr/local/bin/
 ENV DOTNET_ROOT=/usr/share/dotnet

@@ -17,7 +17,7 @@ for group in "$@"; do
         bench) OPTIONAL+=(redis-server memcached sqlite3 iproute2 ethtool python3-pandas default-jdk-headless golang-go fio nbdkit libssl-dev jq gawk zstd) ;;
         deb) OPTIONAL+=(mmdebstrap systemd-container) ;;
         disk) OPTIONAL+=(qemu-system-x86 busybox-static cpio kmod iproute2 jq nbd-client e2fsprogs golang-go postgresql systemd) ;;
-        helm) OPTIONAL+=(nodejs npm) ;;
+        helm) ;;
         kubernetes) OPTIONAL+=(containerd runc containernetworking-plugins nftables iptables iproute2 jq openssl curl git python3 python3-grpcio mmdebstrap busybox-static procps) ;;
         image) OPTIONAL+=(mmdebstrap umoci runc jq) ;;
         kvs) OPTIONAL+=(redis-tools) ;;
@@ -27,15 +27,15 @@ for group in "$@"; do
         pci) OPTIONAL+=(qemu-system-x86 busybox-static cpio kmod iproute2 pciutils curl jq) ;;
         power-cut) OPTIONAL+=(redis-tools s3cmd sqlite3) ;;
         programs) OPTIONAL+=(sqlite3 python3-pandas default-jdk-headless) ;;
-        queues) OPTIONAL+=(python3-rq python3-celery python3-redis ruby-sidekiq nodejs npm) ;;
-        real-programs) OPTIONAL+=(minimap2 samtools python3-numpy python3-torch r-cran-data.table mold fio postgresql rustc musl-tools golang-go golang-github-evanw-esbuild-dev default-jdk-headless nodejs) ;;
+        queues) OPTIONAL+=(python3-rq python3-celery python3-redis ruby-sidekiq) ;;
+        real-programs) OPTIONAL+=(minimap2 samtools python3-numpy python3-torch r-cran-data.table mold fio postgresql rustc musl-tools golang-go golang-github-evanw-esbuild-dev default-jdk-headless) ;;
         s3) OPTIONAL+=(s3cmd awscli) ;;
         s3-peer) OPTIONAL+=(radosgw ceph-mon ceph-osd python3 curl) ;;
         systems) OPTIONAL+=(mmdebstrap iproute2 systemd udev) ;;
-        lint) OPTIONAL+=(shellcheck clang-tidy flake8 jq nodejs npm liblua5.4-dev) ;;
+        lint) OPTIONAL+=(shellcheck clang-tidy flake8 jq liblua5.4-dev) ;;
         lua) OPTIONAL+=(lua5.4 liblua5.4-dev) ;;
         monitoring) OPTIONAL+=(prometheus jq curl) ;;
-        tests) OPTIONAL+=(default-jdk-headless golang-go fp-compiler musl-tools sqlite3 lua5.4 liblua5.4-dev xz-utils python3 s3cmd awscli python3-boto3 nodejs npm chromium-headless-shell redis-server postgresql libdpdk-dev dpdk iproute2 ethtool nftables python3-redis redis-tools prometheus-redis-exporter curl libnbd-bin qemu-utils fio git python3-cryptography-vectors) ;;
+        tests) OPTIONAL+=(default-jdk-headless golang-go fp-compiler musl-tools sqlite3 lua5.4 liblua5.4-dev xz-utils python3 s3cmd awscli python3-boto3 chromium-headless-shell redis-server postgresql libdpdk-dev dpdk iproute2 ethtool nftables python3-redis redis-tools prometheus-redis-exporter curl libnbd-bin qemu-utils fio git python3-cryptography-vectors) ;;
         *) echo "eng/install.sh: unknown group \"$group\"; the groups are bench, deb, disk, helm, image, jobs, kubernetes, kvs, lint, lua, monitoring, network, packages, pci, power-cut, programs, queues, real-programs, s3, s3-peer, systems, tests" >&2; exit 2 ;;
     esac
 done
@@ -50,10 +50,10 @@ if [[ $'\n'$(dotnet --list-sdks) != *$'\n'11.* ]]; then
     exit 1
 fi
 
-# pkgconf provides pkg-config where a distribution has replaced it; others' nodejs brings npm.
+# pkgconf provides pkg-config where a distribution has replaced it.
 present() {
     case $1 in
-        pkg-config | npm) command -v "$1" > /dev/null ;;
+        pkg-config) command -v "$1" > /dev/null ;;
         libicu) [ -n "${DOTNET_SYSTEM_GLOBALIZATION_INVARIANT:-}" ] || [[ $(/sbin/ldconfig -p) == *libicuuc.so* ]] ;;
         *) [[ $(dpkg-query -W -f='${Status}' "$1" 2> /dev/null) == *"ok installed"* ]] ;;
     esac
@@ -91,6 +91,15 @@ else
 fi
 
 artifacts=$(cd "$(dirname "$0")/.." && pwd)/artifacts
+
+# Debian's Node.js is too old. The Makefile puts this one on the PATH.
+node=$artifacts/node
+node_major() { PATH=$node/bin:$PATH node -p 'parseInt(process.versions.node)' 2> /dev/null || echo 0; }
+if [[ " $* " =~ \ (helm|lint|queues|real-programs|tests)\  && $(node_major) -lt 26 ]]; then
+    echo "From conda-forge, into artifacts/: Node.js 26"
+    [ "${INSTALL:-yes}" = no ] || micromamba create -q -y -p "$node" -c conda-forge nodejs=26 ||
+        echo "Continuing without Node.js 26. Install it (https://nodejs.org), or micromamba." >&2
+fi
 
 # S3's service model. Debian's botocore lacks the newer operations; nothing of this one is run.
 botocore=$artifacts/botocore

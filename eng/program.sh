@@ -24,6 +24,8 @@ rum_dotnet=${rum_own%/*/*}/lib/rum/dotnet/dotnet
 # Under these limits the runtime would fail before the program could name them.
 rum_files=$(ulimit -Hn)
 [ "$rum_files" = unlimited ] || [ "$rum_files" -ge 64 ] || { echo "$rum_name: the limit of open files is too low (ulimit -n, now $rum_files); raise it to 1024 or more" >&2; exit 1; }
+# The runtime does not start with a closed standard input. Reading a write-only one fails in the same way.
+{ true 3<&0; } 2> /dev/null || exec 0> /dev/null
 # The runtime maps its code through a large sparse file.
 [ "$(ulimit -f)" = unlimited ] || export DOTNET_EnableWriteXorExecute=0
 # The runtime aborts when it cannot restart its idle compiler thread, so a server keeps that thread.

@@ -7,7 +7,8 @@ namespace Rum.Cluster.Tests.Processes;
 public sealed class StandardStreamTests
 {
     [Theory]
-    [InlineData("""exec "$@" <&- >&- 2>&-""")]
+    // Only the launcher can start the runtime without a standard input.
+    [InlineData("""shift 2; exec "LAUNCHER" "$@" <&- >&- 2>&-""")]
     [InlineData("""exec "$@" 2>/dev/full""")]
     [InlineData(
         """mkfifo PIPE; exec 7<>PIPE; dd if=/dev/zero of=PIPE oflag=nonblock 2>/dev/null; exec "$@" >PIPE 2>PIPE"""
@@ -17,7 +18,10 @@ public sealed class StandardStreamTests
     {
         using var directory = new TemporaryDirectory();
         int port = Ports.Free();
-        using ShellRum silo = ShellRum.Silo(script.Replace("PIPE", directory.File("pipe")), directory, port);
+        string launcher = Path.Combine(Repository.Root, "out", "bin", "rum");
+        Needs.Installed(!script.Contains("LAUNCHER") || File.Exists(launcher), "out/bin/rum (run make)");
+        string command = script.Replace("PIPE", directory.File("pipe")).Replace("LAUNCHER", launcher);
+        using ShellRum silo = ShellRum.Silo(command, directory, port);
         await silo.ReadyAsync(port);
         // The council's thread logs each new session.
         using (var council = new RemoteCouncil(new IPEndPoint(IPAddress.Loopback, port), Eventually.Patience))

@@ -27,13 +27,15 @@ for scenario in "${scenarios[@]}"; do
 done
 [[ $INSTALLS =~ ^([1-9]|10)$ ]] || fail "INSTALLS must be from 1 to 10"
 
-# Builds the image and the chart of release 5ae6d45e, once.
+# Builds the image and the chart of release 5ae6d45e, once. Its own SDK makes the upgrade cross two versions of .NET.
 build_release() {
     [ ! -e "$released/rum-0.1.0.tgz" ] || return 0
     echo "Building release 5ae6d45e into $released"
     mkdir -p "$place/release" "$released"
     git archive 5ae6d45e | tar -x -C "$place/release"
-    PATH=$K8S_TOOLS/bin:$PATH make -C "$place/release" image helm > "$all_logs/release.log" 2>&1 ||
+    micromamba create -q -y -p "$place/sdk" -c conda-forge dotnet=10 || fail "conda-forge's .NET 10 SDK is needed"
+    local sdk=$place/sdk/lib/dotnet
+    DOTNET_ROOT=$sdk PATH=$sdk:$K8S_TOOLS/bin:$PATH make -C "$place/release" image helm > "$all_logs/release.log" 2>&1 ||
         fail "release 5ae6d45e does not build; see $all_logs/release.log"
     mv "$place"/release/out/packages/{rum_0.1.0_image.tar,rum-0.1.0.tgz} "$released/"
 }

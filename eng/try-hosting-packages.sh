@@ -21,11 +21,14 @@ dotnet test user_tests -nologo > tests.log 2>&1 || true
 grep 'Failed: *0, Passed: *2,' tests.log || { cat tests.log >&2; exit 1; }
 
 cp -r "$root/apps/samples/vector_search" .
-# Also print the link that Aspire's dashboard shows.
-sed -i '/AddRum/a memory.WithUrls(all => all.Urls.ForEach(it => Console.WriteLine($"link {it.Url}")));' \
+# Also record the link that Aspire's dashboard shows.
+sed -i '/AddRum/a memory.WithUrls(all => File.AppendAllLines("'"$PWD"'/links", all.Urls.Select(it => it.Url)));' \
     vector_search/AppHost/Program.cs
+# The SDK's dnx fetches the Aspire CLI, which stores files and trusts a certificate in the home directory.
+PATH=$PATH:$(dirname "$(readlink -f "$(command -v dotnet)")")
+export HOME=$DOTNET_CLI_HOME ASPIRE_CLI_TELEMETRY_OPTOUT=true ASPIRE_DASHBOARD_TELEMETRY_OPTOUT=true
 dotnet build vector_search/AppHost -nologo -v:quiet -clp:NoSummary
-ASPIRE_DASHBOARD_TELEMETRY_OPTOUT=true dotnet run --project vector_search/AppHost --no-build > apphost.log 2>&1 &
+dotnet run --project vector_search/AppHost --no-build > apphost.log 2>&1 &
 apphost=$!
 trap 'kill "$apphost" 2> /dev/null; wait' EXIT
 
@@ -54,6 +57,6 @@ for ((searches = 0; ${#answers[@]} < 4; searches++)); do
     [ "${answers[${BASH_REMATCH[1]}]:=$said}" = "$said" ] || fail "a published version changed: $said"
 done
 
-link=$(sed -n 's/^link //p' apphost.log | tail -n 1)
+link=$(tail -n 1 links)
 [[ $(get "$link") == *rum-dashboard.js* ]] || fail "the link '$link' does not open the dashboard"
 echo "vector_search: $searches searches in ${#answers[@]} versions; the last returned $said"

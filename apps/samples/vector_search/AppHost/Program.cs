@@ -2,9 +2,9 @@ var builder = DistributedApplication.CreateBuilder(args);
 
 var memory = builder.AddRum("memory");
 
-builder.AddProject<Projects.Loader>("loader").WithReference(memory).WaitFor(memory);
+builder.AddDotnetProject("loader", "../Loader/Loader.csproj").WithReference(memory).WaitFor(memory);
 builder
-    .AddProject<Projects.Search>("search")
+    .AddDotnetProject("search", "../Search/Search.csproj")
     .WithReference(memory)
     .WaitFor(memory)
     .WithHttpEndpoint(port: 5080)

@@ -132,6 +132,27 @@ public sealed class JobCapacityTests(NativePrograms programs, JobSilo shared) : 
     }
 
     [Fact]
+    public async Task Forks_during_an_outage_wait_for_room()
+    {
+        using var group = new LimitedGroup(64 * Mib);
+        using var cluster = new TestCluster(1);
+        await cluster.StartAllAsync();
+        using RumProcess job = Start(cluster, group, "forks_after_a_pause");
+        await job.SaysAsync("paused");
+        using (cluster.Silo(0).Stall())
+        {
+            job.Say("");
+            // The third message comes after seconds, in which forks that did not wait would use up the reserve.
+            await Eventually.Async(
+                () => job.HasExited || job.Said.AsSpan().Count("The job waits") >= 3,
+                "the job says three times that it waits",
+                () => job.Said
+            );
+        }
+        await PassesAsync(job);
+    }
+
+    [Fact]
     public async Task A_job_waits_while_the_silos_are_full_and_continues_when_memory_is_freed()
     {
         using LimitedGroup first = new(64 * Mib),

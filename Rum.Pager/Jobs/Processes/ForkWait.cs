@@ -10,7 +10,7 @@ internal sealed class ForkWait : IDisposable
     private const long PagesPerTablePage = 256,
         MoverPages = 256;
 
-    // It goes on when no page has left for so long.
+    // It goes on when no page has left for so long, and none waits for a silo. Writes report their own waits.
     private const long PatienceNs = 200_000_000;
 
     private readonly JobBudget _budget;
@@ -25,9 +25,9 @@ internal sealed class ForkWait : IDisposable
     }
 
     /// <summary>Takes the job's total of evictions. Once it has returned true, it always does.</summary>
-    internal bool IsOver(long evictions, long nowNs)
+    internal bool IsOver(long evictions, bool isWriting, long nowNs)
     {
-        if (evictions != _evictions.Count)
+        if (evictions != _evictions.Count || isWriting)
             _evictions = (evictions, nowNs);
         if (_budget.HasReserve || _budget.IsExhausted || nowNs - _evictions.AtNs >= PatienceNs)
             Dispose();

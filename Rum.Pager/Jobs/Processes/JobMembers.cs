@@ -181,11 +181,12 @@ internal sealed unsafe class JobMembers
 
     private bool TryPrepareFork(Link link, JobProcess parent, long nowNs)
     {
-        if (
-            parent.IsWatched
-            && !(link.Wait ??= new(_budget, parent, nowNs)).IsOver(_engine.Core.Counts.Evictions, nowNs)
-        )
-            return false;
+        if (parent.IsWatched)
+        {
+            link.Wait ??= new(_budget, parent, nowNs);
+            if (!link.Wait.IsOver(_engine.Core.Counts.Evictions, isWriting: !_engine.Core.Writer.IsIdle, nowNs))
+                return false;
+        }
         if (!parent.TryDrain())
             return false;
         link.Inheritance = new(_engine.Add(parent.Space), parent.IsWatched);

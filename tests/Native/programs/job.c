@@ -194,6 +194,21 @@ static void forks_while_room_is_claimed(void)
     CHECK(wait(&status) > 0 && status == 0, "the child's status");
 }
 
+/* The children together need more than the reserve. The first one makes local what a fork touches. */
+static void forks_after_a_pause(void)
+{
+    int parent_alive[2], status = -1;
+    char byte, *memory = filled(2L * LARGE, 1);
+    CHECK(pipe(parent_alive) == 0, "pipe");
+    for (int child = 0; child < 16; child++) {
+        if (fork() == 0) _exit(close(parent_alive[1]) != 0 || read(parent_alive[0], &byte, 1) != 0);
+        if (child == 0) pause_for_the_test();
+    }
+    CHECK(close(parent_alive[1]) == 0, "close");
+    while (wait(&status) > 0) CHECK(status == 0, "a child's status is %d", status);
+    verify(memory, 2L * LARGE, 1);
+}
+
 static void moves_its_break(void)
 {
     enum { STEP = 33 * PAGE, STEPS = 64 };
@@ -350,6 +365,7 @@ static const struct test tests[] = {
     {"has_forked_readers", has_forked_readers},
     {"reads_a_gibibyte", reads_a_gibibyte},
     {"has_sixteen_readers_of_a_gibibyte", has_sixteen_readers_of_a_gibibyte},
+    {"forks_after_a_pause", forks_after_a_pause},
     {"forks_while_room_is_claimed", forks_while_room_is_claimed},
     {"moves_its_break", moves_its_break},
     {"forks_after_changing_its_user", forks_after_changing_its_user},

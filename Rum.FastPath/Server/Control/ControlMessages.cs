@@ -25,6 +25,9 @@ internal sealed unsafe class ControlMessages : IDisposable
     private readonly ControlAssemblies _requests = new();
     private readonly HeldAnswers _held;
     private readonly ConcurrentQueue<OutgoingControl>[] _answers;
+
+    // For each part of a long answer that is in a queue: what is sent in its place. Its lock also guards _longQueued.
+    private readonly Dictionary<(ControlOrigin Origin, ulong Session, int Offset), OutgoingControl> _newestParts = [];
     private int _queued,
         _longQueued;
     private bool _disposed;
@@ -86,7 +89,7 @@ internal sealed unsafe class ControlMessages : IDisposable
         // Who asks for the rest of an answer that is forgotten is answered anew: its request is in the message.
         LongAnswer? answer = control->LongReplyId == 0 ? null : _held.Find(control->LongReplyId, nowNs);
         if (answer != null && control->PartOffset < (ulong)answer.Length)
-            TryQueue(new OutgoingControl(request, answer, (int)control->PartOffset, BytesMax(port.Index)));
+            TryQueuePart(new OutgoingControl(request, answer, (int)control->PartOffset, BytesMax(port.Index)));
         else if (_sink != null && _sink.TryAccept(request))
             counters.ControlRequests++;
         else
@@ -101,17 +104,8 @@ internal sealed unsafe class ControlMessages : IDisposable
     }
 
     /// <summary>The same with one of any length. Any thread.</summary>
-    public bool Answer(ControlRequest request, LongAnswer answer)
-    {
-        // Each may be megabytes that nobody else has.
-        if (
-            Interlocked.Increment(ref _longQueued) <= LongQueuedMax
-            && TryQueue(new OutgoingControl(request, answer, 0, BytesMax(request.Origin.Driver)))
-        )
-            return true;
-        Interlocked.Decrement(ref _longQueued);
-        return false;
-    }
+    public bool Answer(ControlRequest request, LongAnswer answer) =>
+        TryQueuePart(new OutgoingControl(request, answer, 0, BytesMax(request.Origin.Driver)));
 
     /// <summary>
     /// Sends a part of a port's answers. Called with an empty burst only. Returns how much there was.
@@ -123,14 +117,12 @@ internal sealed unsafe class ControlMessages : IDisposable
             if (!_answers[port.Index].TryDequeue(out OutgoingControl? next))
                 return 0;
             Interlocked.Decrement(ref _queued);
-            if (next.Answer != null && next.Offset == 0)
+            if (next.Answer != null)
+                next = TakeNewestPart(next);
+            if (next is { Answer: { } whole, Offset: 0 } && next.Length < whole.Length && !_held.TryHold(whole, nowNs))
             {
-                Interlocked.Decrement(ref _longQueued);
-                if (next.Length < next.Answer.Length && !_held.TryHold(next.Answer, nowNs))
-                {
-                    counters.AnswersDropped++;
-                    return 1;
-                }
+                counters.AnswersDropped++;
+                return 1;
             }
             port.Control = next;
         }
@@ -169,6 +161,35 @@ internal sealed unsafe class ControlMessages : IDisposable
 
     private int BytesMax(int port) =>
         Math.Min(FrameCodec.ControlMessageBytesMax, FrameCodec.FragmentsMax * _ports[port].Traits.MaxPayload);
+
+    // An asker has one request at a time, so its newest answer takes the place of one that waits. Otherwise the answers
+    // to its resends would make the queue so slow that each one arrives after its request has been given up.
+    private bool TryQueuePart(OutgoingControl part)
+    {
+        (ControlOrigin, ulong, int) key = (part.Request.Origin, part.Request.Session, part.Offset);
+        lock (_newestParts)
+        {
+            if (!_newestParts.ContainsKey(key))
+            {
+                // Each first part may hold megabytes that nobody else has.
+                if (part.Offset == 0 && _longQueued == LongQueuedMax || !TryQueue(part))
+                    return false;
+                _longQueued += part.Offset == 0 ? 1 : 0;
+            }
+            _newestParts[key] = part;
+            return true;
+        }
+    }
+
+    private OutgoingControl TakeNewestPart(OutgoingControl queued)
+    {
+        lock (_newestParts)
+        {
+            _longQueued -= queued.Offset == 0 ? 1 : 0;
+            _newestParts.Remove((queued.Request.Origin, queued.Request.Session, queued.Offset), out queued!);
+            return queued;
+        }
+    }
 
     private bool TryQueue(OutgoingControl answer)
     {

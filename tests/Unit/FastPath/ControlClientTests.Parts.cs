@@ -51,6 +51,30 @@ public sealed partial class ControlClientTests
         Assert.Equal([7], client.Call(new SessionId(4), [7], TimeSpan.FromSeconds(100)).Payload);
     }
 
+    [Fact]
+    public void Of_the_long_answers_that_wait_for_one_asker_only_the_newest_is_sent()
+    {
+        const int Calls = 20,
+            Bytes = FrameCodec.ControlMessageBytesMax + 1;
+        var echo = new Echo { Reply = request => (RumError.None, Noise(Bytes, request.Payload[0])) };
+        using var cluster = new Cluster(network: Frames, sink: echo);
+        using ControlClient client = Client(cluster, echo);
+        for (byte call = 1; call <= Calls; call++)
+        {
+            client.Begin(new SessionId(4), [call], TimeSpan.FromSeconds(100));
+            cluster.Network.AdvanceTo(cluster.Network.NextArrivalNs);
+            cluster.Servers[0].Poll(cluster.Network.NowNs);
+        }
+        Assert.Equal(Calls, echo.Seen);
+
+        ControlReply reply;
+        while (!client.TryEnd([Calls], out reply))
+            client.Wait(1_000_000);
+        Assert.Equal(Noise(Bytes, Calls), reply.Payload);
+        // Its two parts.
+        Assert.Equal(2, cluster.Servers[0].Counters.ControlAnswers);
+    }
+
     /// <summary>
     /// A slow wire, or a silo that everybody asks: what came in one call needn't come again, whatever was asked
     /// between.

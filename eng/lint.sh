@@ -1,7 +1,6 @@
 #!/bin/bash
 # Runs shellcheck, clang-tidy, flake8 and ESLint on every source that eng/lint-exempt.txt does not list.
 # usage: eng/lint.sh [FILE...]   With files, it checks those instead. Exit codes: 0 clean, 1 findings, 2 a linter is missing.
-# TIDY=no leaves out clang-tidy, which takes most of the time, and TIDY=only leaves out the others.
 set -uo pipefail
 cd "$(dirname "$0")/.." || exit 2
 ESLINT=10.17.0 ESLINT_RULES=10.0.1
@@ -49,10 +48,8 @@ eslint() {
     "$place/node_modules/.bin/eslint" --config "$place/config.mjs" --max-warnings 0 "$@"
 }
 
-[ "${TIDY:-}" = no ] || lint '\.(c|cpp)$' tidy
-if [ "${TIDY:-}" != only ]; then
-    lint '\.sh$' shellcheck --external-sources
-    lint '\.py$' flake8 --max-line-length 120
-    lint '\.m?js$' eslint
-fi
+lint '\.sh$' shellcheck --external-sources
+lint '\.(c|cpp)$' tidy
+lint '\.py$' flake8 --max-line-length 120
+lint '\.m?js$' eslint
 exit $status

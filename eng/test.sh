@@ -2,8 +2,7 @@
 # usage: eng/test.sh short|long|soak
 # Builds and runs the tests that tests/short.txt lists, all others, or both in their long forms. The last line is
 # "RESULT: N passed, N failed, N skipped"; the exit code is 0 only when something ran and nothing failed.
-# MODULES="Kvs S3" selects folders of tests/. LIST=yes prints the tests of the existing build instead,
-# and BUILD=no runs them without building.
+# MODULES="Kvs S3" selects folders of tests/. LIST=yes prints the tests of the existing build instead.
 set -uo pipefail
 cd "$(dirname "$0")/.."
 . eng/steps.sh
@@ -120,8 +119,7 @@ fi
 # The solution without the test modules that will not run. The analyzers are left to make lint.
 projects=$(grep -o '"[^"]*\.csproj"' Rum.slnx | awk -v wanted="/Rum[.](${modules//$'\n'/|})[.]Tests" '!/Tests\.csproj/ || $0 ~ wanted' | paste -sd,)
 echo "{ \"solution\": { \"path\": \"../../Rum.slnx\", \"projects\": [$projects] } }" > artifacts/test/Selected.slnf
-[ "${BUILD:-yes}" = no ] ||
-    logged Build env RunAnalyzers="${RunAnalyzers:-false}" make --no-print-directory -j "$(nproc)" all SOLUTION=artifacts/test/Selected.slnf ||
+logged Build env RunAnalyzers="${RunAnalyzers:-false}" make --no-print-directory -j "$(nproc)" all SOLUTION=artifacts/test/Selected.slnf ||
     fail "build"
 await_release() { [ -z "$release" ] || wait "$release" || fail "build of release $newest"; }
 [ "$failed" -eq 0 ] || { await_release; finish; }

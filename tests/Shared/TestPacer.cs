@@ -1,4 +1,3 @@
-using System.Diagnostics;
 using System.Globalization;
 using Xunit.v3;
 
@@ -11,19 +10,13 @@ namespace Rum.Tests;
 /// </summary>
 public sealed class TestPacer : INotifyTestLifecycleAsync, IDisposable
 {
-    // A tick is 10 ms of one CPU.
-    private const int SpareTicksMin = 2;
+    private const int SamplesPerDecision = 8;
 
-    private static readonly TimeSpan s_period = TimeSpan.FromMilliseconds(300);
-
-    // Work at a low priority, such as the linters in CI, yields to the tests, unless they have a low priority too.
-    private static readonly bool s_niceIsSpare =
-        Process.GetCurrentProcess().PriorityClass
-        is not (ProcessPriorityClass.BelowNormal or ProcessPriorityClass.Idle);
+    private static readonly TimeSpan s_samplePeriod = TimeSpan.FromMilliseconds(40);
 
     private readonly Lock _gate = new();
     private readonly Queue<TaskCompletionSource> _waiting = new();
-    private readonly PeriodicTimer _timer = new(s_period);
+    private readonly PeriodicTimer _timer = new(s_samplePeriod);
     private int _running,
         _allowed = 1;
 
@@ -52,25 +45,24 @@ public sealed class TestPacer : INotifyTestLifecycleAsync, IDisposable
 
     public void Dispose() => _timer.Dispose();
 
-    // The first line is "cpu user nice system idle iowait ...", in ticks since the boot.
-    private static long SpareTicks()
-    {
-        string[] fields = File.ReadLines("/proc/stat").First().Split(' ', StringSplitOptions.RemoveEmptyEntries);
-        return (s_niceIsSpare ? Ticks(2) : 0) + Ticks(4) + Ticks(5);
-
-        long Ticks(int field) => long.Parse(fields[field], CultureInfo.InvariantCulture);
-    }
+    // The fourth field is "runnable/all", and counts this thread.
+    private static int OtherRunnableThreads() =>
+        int.Parse(File.ReadAllText("/proc/loadavg").Split(' ', '/')[3], CultureInfo.InvariantCulture) - 1;
 
     private async Task FollowLoadAsync()
     {
-        for (long before = SpareTicks(), now; await _timer.WaitForNextTickAsync(); before = now)
+        for (int samples = 1, runnable = 0; await _timer.WaitForNextTickAsync(); samples++)
         {
-            now = SpareTicks();
+            runnable += OtherRunnableThreads();
+            if (samples < SamplesPerDecision)
+                continue;
+            bool hasRoom = runnable < (Environment.ProcessorCount + 1) * samples;
             lock (_gate)
             {
-                _allowed = now - before >= SpareTicksMin ? _running + 1 : Math.Max(1, _running - 1);
+                _allowed = hasRoom ? _running + 1 : Math.Max(1, _running - 1);
                 Admit();
             }
+            (samples, runnable) = (0, 0);
         }
     }
 

@@ -50,7 +50,7 @@ internal sealed class JobPager : IDisposable
         Reports = new(_free, _budget, _engine.Room, _capacity, cluster.DescribeStatistics);
         _roomWait = new(_engine, _budget, _capacity, Reports, TimeoutNs);
         var adopter = new MappingAdopter(process => ReadMessages(process, MonotonicClock.NowNs));
-        _members = new(listener, _processes, _engine, _budget, adopter, Reports);
+        _members = new(listener, _processes, _engine, _budget, _roomWait, adopter, Reports);
         _members.WakeOn(orders.Done.Descriptor);
         _workers = WorkerThreads.Open(_engine.Workers, options.Workers, cluster.OpenChannel, Reports.Say);
         if (_workers is not null)

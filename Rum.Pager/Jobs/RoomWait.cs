@@ -3,8 +3,8 @@ using Rum.Pager.Paging;
 namespace Rum.Pager.Jobs;
 
 /// <summary>
-/// Decides how long faults wait while no page can leave. Letting them through may get the job killed, so that happens
-/// only where waiting cannot help, or where the memory is there.
+/// Decides how long faults, forks and claims wait while no page can leave. Letting them through may get the job killed,
+/// so that happens only where waiting cannot help, or where the memory is there.
 /// </summary>
 internal sealed class RoomWait(
     JobEngine engine,
@@ -24,6 +24,11 @@ internal sealed class RoomWait(
     private long _evictions;
     private long _reportNs = SecondNs;
     private bool _hasGivenUp;
+    private (long Evictions, bool LacksSlots) _progress;
+    private long _progressNs;
+
+    // Writes report their own waits. Those that lack a slot do not.
+    private bool LacksSlots => engine.Slots.Free < Math.Max(engine.Evictor.Moving, 1);
 
     /// <summary>Returns whether it has let faults through.</summary>
     internal bool Step(long nowNs)
@@ -34,8 +39,7 @@ internal sealed class RoomWait(
                 reports.Say("rum: the silos have granted capacity, and the program continues");
             (_reportNs, _hasGivenUp) = (SecondNs, false);
         }
-        // Writes report their own waits. Those that lack a slot do not.
-        bool lacksSlots = engine.Slots.Free < Math.Max(engine.Evictor.Moving, 1),
+        bool lacksSlots = LacksSlots,
             waits =
                 engine.Core.Faults.Waiting > 0 && engine.Room.Available <= 0 || lacksSlots && engine.Evictor.Moving > 0;
         if (!waits || _evictions != engine.Core.Counts.Evictions || !lacksSlots && !engine.Core.Writer.IsIdle)
@@ -50,6 +54,20 @@ internal sealed class RoomWait(
         engine.Evictor.Unstick();
         reports.Overdrawn();
         return helps;
+    }
+
+    /// <summary>
+    /// Whether a fork or a claim that began to wait at <paramref name="sinceNs"/> goes on without room. It does when no
+    /// page has left for <paramref name="patienceNs"/>, but it waits for the silos as long as a fault would.
+    /// </summary>
+    internal bool GivesUp(long sinceNs, long patienceNs, long nowNs)
+    {
+        // New slots count as progress, because no page could leave before they came.
+        (long Evictions, bool LacksSlots) progress = (engine.Core.Counts.Evictions, LacksSlots);
+        if (progress != _progress || !engine.Core.Writer.IsIdle)
+            (_progress, _progressNs) = (progress, nowNs);
+        long waitedNs = nowNs - Math.Max(sinceNs, _progressNs);
+        return waitedNs >= patienceNs && (!progress.LacksSlots || GivesUpOnSilos(waitedNs));
     }
 
     // All pages are pinned, or the processes that have pages are forking or stopped.

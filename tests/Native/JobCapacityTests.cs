@@ -131,24 +131,29 @@ public sealed class JobCapacityTests(NativePrograms programs, JobSilo shared) : 
         await PassesAsync(job);
     }
 
-    [Fact]
-    public async Task Forks_during_an_outage_wait_for_room()
+    [Theory, InlineData("forks_after_a_pause"), InlineData("shares_after_a_pause")]
+    public async Task Forks_and_shared_mappings_wait_while_writes_are_not_answered(string test)
     {
         using var group = new LimitedGroup(64 * Mib);
         using var cluster = new TestCluster(1);
         await cluster.StartAllAsync();
-        using RumProcess job = Start(cluster, group, "forks_after_a_pause");
+        using RumProcess job = Start(cluster, group, test);
         await job.SaysAsync("paused");
         using (cluster.Silo(0).Stall())
-        {
-            job.Say("");
-            // The third message comes after seconds, in which forks that did not wait would use up the reserve.
-            await Eventually.Async(
-                () => job.HasExited || job.Said.AsSpan().Count("The job waits") >= 3,
-                "the job says three times that it waits",
-                () => job.Said
-            );
-        }
+            await KeepsWaitingAsync(job, "The job waits", messages: 3);
+        await PassesAsync(job);
+    }
+
+    [Fact]
+    public async Task A_shared_mapping_waits_while_the_job_has_no_capacity()
+    {
+        using var group = new LimitedGroup(64 * Mib);
+        using var cluster = new TestCluster(1);
+        await cluster.StartAllAsync();
+        IDisposable stall = cluster.Silo(0).Stall();
+        using RumProcess job = Start(cluster, group, "shares_beside_a_heap_that_fits");
+        using (stall)
+            await KeepsWaitingAsync(job, Waits, messages: 2);
         await PassesAsync(job);
     }
 
@@ -202,6 +207,18 @@ public sealed class JobCapacityTests(NativePrograms programs, JobSilo shared) : 
         using RumProcess job = Start(cluster, group, test);
         await job.ExitAsync(secondsMax);
         await PassesAsync(job);
+    }
+
+    // The last message comes after seconds, in which a job that did not wait would use up the reserve.
+    private static async Task KeepsWaitingAsync(RumProcess job, string message, int messages)
+    {
+        job.Say("");
+        await Eventually.Async(
+            () => job.HasExited || job.Said.AsSpan().Count(message) >= messages,
+            $"the job reports {messages} times that it waits",
+            () => job.Said
+        );
+        Assert.False(job.HasExited, job.Said);
     }
 
     private static async Task PassesAsync(RumProcess job) =>

@@ -10,26 +10,23 @@ internal sealed class ForkWait : IDisposable
     private const long PagesPerTablePage = 256,
         MoverPages = 256;
 
-    // It goes on when no page has left for so long, and none waits for a silo. Writes report their own waits.
     private const long PatienceNs = 200_000_000;
 
     private readonly JobBudget _budget;
+    private readonly long _sinceNs;
     private long _pages;
-    private (long Count, long AtNs) _evictions = (-1, 0);
 
     internal ForkWait(JobBudget budget, JobProcess parent, long nowNs)
     {
-        (_budget, _pages) = (budget, parent.Table.Used / PagesPerTablePage + MoverPages);
+        (_budget, _sinceNs, _pages) = (budget, nowNs, parent.Table.Used / PagesPerTablePage + MoverPages);
         budget.ForkPages += _pages;
         budget.Measure(nowNs, thorough: false);
     }
 
-    /// <summary>Takes the job's total of evictions. Once it has returned true, it always does.</summary>
-    internal bool IsOver(long evictions, bool isWriting, long nowNs)
+    /// <summary>Once it has returned true, it always does.</summary>
+    internal bool IsOver(RoomWait roomWait, long nowNs)
     {
-        if (evictions != _evictions.Count || isWriting)
-            _evictions = (evictions, nowNs);
-        if (_budget.HasReserve || _budget.IsExhausted || nowNs - _evictions.AtNs >= PatienceNs)
+        if (_pages == 0 || _budget.HasReserve || _budget.IsExhausted || roomWait.GivesUp(_sinceNs, PatienceNs, nowNs))
             Dispose();
         return _pages == 0;
     }

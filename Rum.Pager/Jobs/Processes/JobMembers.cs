@@ -25,6 +25,7 @@ internal sealed unsafe class JobMembers
     private readonly int _listener;
     private readonly JobEngine _engine;
     private readonly JobBudget _budget;
+    private readonly RoomWait _roomWait;
     private readonly RoomClaims _claims;
     private readonly MappingAdopter _adopter;
     private readonly JobReports _reports;
@@ -36,12 +37,13 @@ internal sealed unsafe class JobMembers
         List<JobProcess> processes,
         JobEngine engine,
         JobBudget budget,
+        RoomWait roomWait,
         MappingAdopter adopter,
         JobReports reports
     )
     {
         (_listener, _processes, _engine, _budget) = (listener, processes, engine, budget);
-        (_claims, _adopter, _reports) = (new(engine, budget), adopter, reports);
+        (_roomWait, _claims, _adopter, _reports) = (roomWait, new(engine, budget, roomWait), adopter, reports);
         if (Descriptor < 0)
             throw new CallException(RumError.BadConfiguration, "the limit on open files is too low (ulimit -n)");
         PagerNative.Fcntl(listener, PagerNative.SetFileFlags, PagerNative.OpenNonBlocking);
@@ -181,12 +183,8 @@ internal sealed unsafe class JobMembers
 
     private bool TryPrepareFork(Link link, JobProcess parent, long nowNs)
     {
-        if (parent.IsWatched)
-        {
-            link.Wait ??= new(_budget, parent, nowNs);
-            if (!link.Wait.IsOver(_engine.Core.Counts.Evictions, isWriting: !_engine.Core.Writer.IsIdle, nowNs))
-                return false;
-        }
+        if (parent.IsWatched && !(link.Wait ??= new(_budget, parent, nowNs)).IsOver(_roomWait, nowNs))
+            return false;
         if (!parent.TryDrain())
             return false;
         link.Inheritance = new(_engine.Add(parent.Space), parent.IsWatched);

@@ -4,21 +4,20 @@ namespace Rum.Pager.Jobs;
 
 /// <summary>
 /// Processes that wait until the cache has made room for memory that is not paged: a shared mapping, or the heap of a
-/// process that is too small to join. They go on when there is room, or when no page has left for a second.
+/// process that is too small to join. They go on when there is room, or when <see cref="RoomWait"/> gives up.
 /// </summary>
-internal sealed class RoomClaims(JobEngine engine, JobBudget budget)
+internal sealed class RoomClaims(JobEngine engine, JobBudget budget, RoomWait roomWait)
 {
     private const long PatienceNs = 1_000_000_000;
 
     private readonly HashSet<JobSocket> _waiting = [];
-    private long _evictions;
-    private long _evictedNs;
+    private long _sinceNs;
 
     internal void Add(JobSocket socket, ulong bytes, long nowNs)
     {
         budget.Claim((long)(bytes >> Layout.PageShift), nowNs);
         if (_waiting.Count == 0)
-            _evictedNs = nowNs;
+            _sinceNs = nowNs;
         _waiting.Add(socket);
     }
 
@@ -28,9 +27,7 @@ internal sealed class RoomClaims(JobEngine engine, JobBudget budget)
     {
         if (_waiting.Count == 0)
             return;
-        if (_evictions != engine.Core.Counts.Evictions)
-            (_evictions, _evictedNs) = (engine.Core.Counts.Evictions, nowNs);
-        if (engine.Room.Free < 0 && nowNs - _evictedNs < PatienceNs)
+        if (engine.Room.Free < 0 && !roomWait.GivesUp(_sinceNs, PatienceNs, nowNs))
         {
             budget.ExtendClaim(nowNs);
             return;

@@ -209,6 +209,18 @@ static void forks_after_a_pause(void)
     verify(memory, 2L * LARGE, 1);
 }
 
+static void share_after_a_pause(size_t heap_bytes)
+{
+    char *memory = filled(heap_bytes, 1);
+    pause_for_the_test();
+    memset(mmap(NULL, LARGE / 3, RW, MAP_SHARED | MAP_ANONYMOUS, -1, 0), 1, LARGE / 3);
+    verify(memory, heap_bytes, 1);
+}
+
+static void shares_after_a_pause(void) { share_after_a_pause(2L * LARGE); }
+
+static void shares_beside_a_heap_that_fits(void) { share_after_a_pause(LARGE / 3); }
+
 static void moves_its_break(void)
 {
     enum { STEP = 33 * PAGE, STEPS = 64 };
@@ -367,6 +379,8 @@ static const struct test tests[] = {
     {"has_sixteen_readers_of_a_gibibyte", has_sixteen_readers_of_a_gibibyte},
     {"forks_after_a_pause", forks_after_a_pause},
     {"forks_while_room_is_claimed", forks_while_room_is_claimed},
+    {"shares_after_a_pause", shares_after_a_pause},
+    {"shares_beside_a_heap_that_fits", shares_beside_a_heap_that_fits},
     {"moves_its_break", moves_its_break},
     {"forks_after_changing_its_user", forks_after_changing_its_user},
     {"pauses_with_its_memory", pauses_with_its_memory},

@@ -73,7 +73,7 @@ internal static class StatusText
             ),
             (
                 "use",
-                $"{cluster.Segments} segments, {cluster.Sessions} sessions"
+                $"{Plural.Of(cluster.Segments, "segment")}, {Plural.Of(cluster.Sessions, "session")}"
                     + (
                         silent.Count == 0
                             ? ""

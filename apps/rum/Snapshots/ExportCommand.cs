@@ -147,16 +147,15 @@ internal static class ExportCommand
         {
             SnapshotWork.Warn(
                 copy.Missing.Count > 0
-                    ? $"{copy.Segment.Title} lacks {SnapshotWork.Count(copy.Missing.Count, "extent")}: "
-                        + copy.WhyMissing
+                    ? $"{copy.Segment.Title} lacks {Plural.Of(copy.Missing.Count, "extent")}: " + copy.WhyMissing
                     : $"{copy.Segment.Title} had already lost "
-                        + $"{SnapshotWork.Count(copy.Lost.Count, "extent")}; "
+                        + $"{Plural.Of(copy.Lost.Count, "extent")}; "
                         + "export an earlier snapshot with --name for a complete copy"
             );
         }
         string done =
             $"Exported snapshot {exporter.Header.Name} of {Report.LocalTime(exporter.Header.TimeMs)}: "
-            + $"{SnapshotWork.Count(exporter.Segments.Count, "named segment")}, {ByteSize.Format(bytes)}.";
+            + $"{Plural.Of(exporter.Segments.Count, "named segment")}, {ByteSize.Format(bytes)}.";
         if (json)
             Report.Json(new DoneReport("export", done), ReportJson.Default.DoneReport);
         else

@@ -94,7 +94,7 @@ internal sealed class RestoreCommand
         Console.Error.WriteLine(
             $"restoring snapshot {header.Name} of cluster {header.ClusterId}: "
                 + (restorer.Scope.IsPartial ? "a selection from " : "")
-                + SnapshotWork.Count(header.Segments.Count, "segment")
+                + Plural.Of(header.Segments.Count, "segment")
         );
         return SnapshotWork.RunAsync(
             () => restorer.RunAsync(replacing, stop),
@@ -206,12 +206,12 @@ internal sealed class RestoreCommand
     {
         Console.WriteLine(
             $"Restored snapshot {report.Snapshot} of {Report.LocalTime(restorer.Source.Header.TimeMs)}: "
-                + $"{SnapshotWork.Count(report.Segments, "named segment")} ({ByteSize.Format(report.SegmentBytes)}), "
-                + SnapshotWork.Count(report.Pages, "page")
+                + $"{Plural.Of(report.Segments, "named segment")} ({ByteSize.Format(report.SegmentBytes)}), "
+                + Plural.Of(report.Pages, "page")
                 + (
                     restorer.Tenants == 0
                         ? "."
-                        : $", {SnapshotWork.Count(restorer.Tenants, "tenant")} with quotas and key revocations "
+                        : $", {Plural.Of(restorer.Tenants, "tenant")} with quotas and key revocations "
                             + "(a quota that is already set stays)."
                 )
         );

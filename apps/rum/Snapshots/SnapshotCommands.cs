@@ -74,9 +74,9 @@ internal static class SnapshotCommands
                 SnapshotReport report = ReportMapper.Report(made);
                 Console.WriteLine(
                     $"Snapshot {made.Name} is complete: "
-                        + $"{SnapshotWork.Count(report.Segments, "named segment")} "
+                        + $"{Plural.Of(report.Segments, "named segment")} "
                         + $"({ByteSize.Format(report.SegmentBytes)}), {ByteSize.Format(report.StoredBytes)} written "
-                        + $"by {SnapshotWork.Count(savers, "silo")}."
+                        + $"by {Plural.Of(savers, "silo")}."
                 );
                 if (made.Reason.Length > 0 || made.LostShards > 0)
                     Console.WriteLine(

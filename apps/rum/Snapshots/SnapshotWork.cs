@@ -75,6 +75,4 @@ internal static class SnapshotWork
                 ? "no snapshot was found there"
                 : $"no snapshot named {name} was found there; rum snapshot list --from lists those that are"
         );
-
-    public static string Count(long count, string noun) => $"{count} {noun}{(count == 1 ? "" : "s")}";
 }

@@ -157,8 +157,8 @@ internal sealed class VerifyCommand
 
     private void Pass(string name, int segments, int files, int lost) =>
         _lines.Add(
-            $"snapshot {name}: intact, {SnapshotWork.Count(segments, "named segment")} in "
-                + SnapshotWork.Count(files, "file")
+            $"snapshot {name}: intact, {Plural.Of(segments, "named segment")} in "
+                + Plural.Of(files, "file")
                 + (lost == 0 ? "" : $"; {lost} of them had already lost pages")
         );
 

@@ -34,7 +34,7 @@ internal static class TopText
                         "silos",
                         $"{states}; {ByteSize.Format(cluster.ChargedBytes)} of "
                             + $"{ByteSize.Format(cluster.CapacityBytes)} allocated, "
-                            + $"{cluster.Segments} segments, {cluster.Sessions} sessions"
+                            + $"{Plural.Of(cluster.Segments, "segment")}, {Plural.Of(cluster.Sessions, "session")}"
                     ),
                     .. Problems.Of(cluster).Take(ProblemsMax).Select(static problem => ("problem", problem)),
                 ],

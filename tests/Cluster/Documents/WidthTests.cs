@@ -43,6 +43,10 @@ public sealed class WidthTests
             null,
             false
         );
+        Assert.Contains(
+            "use      1 segment, 1 session",
+            StatusText.Lines(cluster with { Segments = 1, Sessions = 1 }, [], 80, 10)
+        );
         SegmentReport[] segments =
         [
             new(1, "", 200 * Mib, false, false, 1, 4, 4, 0, 200 * Mib, 1),

@@ -66,7 +66,9 @@ internal sealed class RumProcess : TestProcess
     {
         if (Soak.Runs || TestContext.Current.Test?.Traits.ContainsKey("processes") == true)
             return Start(arguments);
-        return StartSilo(TestPlane.Setting == "static" ? s_staticSilos : s_orleansSilos, isRestart, arguments);
+        int option = Array.LastIndexOf(arguments, "--plane");
+        string? plane = option >= 0 ? arguments[option + 1] : TestPlane.Setting;
+        return StartSilo(plane == "static" ? s_staticSilos : s_orleansSilos, isRestart, arguments);
     }
 
     /// <summary>Starts a silo in a process of this pool.</summary>

@@ -231,7 +231,7 @@ bench-estimate: all ## Compare the faults that rum run --stats estimates for mor
 format: ## Format the C# code
 	dotnet tool restore && dotnet csharpier format .
 
-lint: ## Check formatting, and run the C# analyzers and the linters for shell, C, Python and JavaScript
+lint: ## Check formatting, and run the C# analyzers and the linters for shell, C, Python and JavaScript; CHECKS="formatter linters"
 	@eng/check.sh
 
 api: ## Record new public .NET members in PublicAPI.Unshipped.txt

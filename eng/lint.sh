@@ -1,6 +1,7 @@
 #!/bin/bash
 # Runs shellcheck, clang-tidy, flake8 and ESLint on every source that eng/lint-exempt.txt does not list.
 # usage: eng/lint.sh [FILE...]   With files, it checks those instead. Exit codes: 0 clean, 1 findings, 2 a linter is missing.
+# JOBS=1 limits how many files clang-tidy checks at a time.
 set -uo pipefail
 cd "$(dirname "$0")/.." || exit 2
 ESLINT=10.17.0 ESLINT_RULES=10.0.1
@@ -32,7 +33,7 @@ lint() {
 
 # shellcheck disable=SC2317 # called through lint
 tidy() {
-    printf '%s\n' "$@" | xargs -P "$(nproc)" -I{} \
+    printf '%s\n' "$@" | xargs -P "${JOBS:-$(nproc)}" -I{} \
         clang-tidy --quiet --config-file=.clang-tidy {} -- -D_GNU_SOURCE= -Iinclude -I/usr/include/lua5.4
 }
 

@@ -14,7 +14,8 @@ printf '#!/bin/sh\nunset LD_PRELOAD\nexec %s -fsanitize=address,undefined -fno-s
 chmod +x "$place/path/gcc"
 runtime=$(gcc -print-file-name=libasan.so)
 PATH=$place/path:$PATH
-compile=(gcc -std=gnu11 -D_GNU_SOURCE -O1 -g)
+# Reports need only line numbers. Full debug information makes the ciphers compile almost three times as long.
+compile=(gcc -std=gnu11 -D_GNU_SOURCE -O1 -g1)
 
 built() { echo "artifacts/bin/Rum.$1.Tests/release"; }
 
@@ -61,5 +62,5 @@ done
 for part in "${parts[@]}"; do
     if wait "$part"; then passed=$((passed + 1)); else failed=$((failed + 1)); fi
 done
-echo "RESULT: $passed passed, $failed failed, 0 skipped" | tee artifacts/test/result.txt
+report_result $passed $failed 0
 [ $failed = 0 ]

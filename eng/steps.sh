@@ -26,3 +26,15 @@ logged() {
 }
 
 into_log() { "${@:2}" > "$1" 2>&1 || { cat "$1"; return 1; }; }
+
+# report_result PASSED FAILED SKIPPED: the last line of a target. .ci/run adds up those in the file that RESULTS names.
+report_result() { echo "RESULT: $1 passed, $2 failed, $3 skipped" | tee -a "${RESULTS:-/dev/null}"; }
+
+# Builds and tests start hundreds of .NET processes that end within seconds. Mapping code twice, so that no page can be
+# written and run, and counting how code behaves, so as to compile it once more, are a tenth of their processor time.
+# The other two are settings that rum itself has: a method is optimized after 1,000 calls (hexadecimal here) instead of
+# 30, and idle workers of the thread pool do not spin.
+tune_short_processes() {
+    export DOTNET_EnableWriteXorExecute=0 DOTNET_TieredPGO=0
+    export DOTNET_TC_CallCountThreshold=3E8 DOTNET_ThreadPool_UnfairSemaphoreSpinLimit=0
+}

@@ -2,7 +2,8 @@
 # usage: eng/test.sh short|long|soak
 # Builds and runs the tests that tests/short.txt lists, all others, or both in their long forms. The last line is
 # "RESULT: N passed, N failed, N skipped"; the exit code is 0 only when something ran and nothing failed.
-# MODULES="Kvs S3" selects folders of tests/. LIST=yes prints the tests of the existing build instead.
+# MODULES="Kvs S3" selects folders of tests/. LIST=yes prints the tests of the existing build instead,
+# and BUILD=no runs them without building.
 set -uo pipefail
 cd "$(dirname "$0")/.."
 . eng/steps.sh
@@ -79,15 +80,13 @@ finish() {
         sed 's/^/  /' "$failures"
     fi
     [ $((passed + failed)) -gt 0 ] || { echo "No test ran."; failed=1; }
-    echo "RESULT: $passed passed, $failed failed, $skipped skipped" | tee artifacts/test/result.txt
+    report_result "$passed" "$failed" "$skipped"
     [ "$failed" -eq 0 ] || exit 1
     exit 0
 }
 
-# Hundreds of .NET processes are started that end within seconds. Mapping code twice, so that no page can be written and
-# run, and counting how code behaves, so as to compile it once more, are a tenth of their processor time; make soak has
-# them as users do.
-[ -n "${RUM_SOAK:-}" ] || export DOTNET_EnableWriteXorExecute=0 DOTNET_TieredPGO=0
+# make soak keeps the runtime's defaults, as users do.
+[ -n "${RUM_SOAK:-}" ] || tune_short_processes
 
 fail() {
     echo "FAILED: $1"
@@ -119,7 +118,8 @@ fi
 # The solution without the test modules that will not run. The analyzers are left to make lint.
 projects=$(grep -o '"[^"]*\.csproj"' Rum.slnx | awk -v wanted="/Rum[.](${modules//$'\n'/|})[.]Tests" '!/Tests\.csproj/ || $0 ~ wanted' | paste -sd,)
 echo "{ \"solution\": { \"path\": \"../../Rum.slnx\", \"projects\": [$projects] } }" > artifacts/test/Selected.slnf
-logged Build env RunAnalyzers="${RunAnalyzers:-false}" make --no-print-directory -j "$(nproc)" all SOLUTION=artifacts/test/Selected.slnf ||
+[ "${BUILD:-yes}" = no ] ||
+    logged Build env RunAnalyzers="${RunAnalyzers:-false}" make --no-print-directory -j "$(nproc)" all SOLUTION=artifacts/test/Selected.slnf ||
     fail "build"
 await_release() { [ -z "$release" ] || wait "$release" || fail "build of release $newest"; }
 [ "$failed" -eq 0 ] || { await_release; finish; }
@@ -139,10 +139,6 @@ if [ -n "${RUM_SOAK:-}" ] && [ -z "${MODULES:-}" ]; then
     if step "Packages in an empty project" eng/packages.sh; then passed=$((passed + 1)); else fail "packages in an empty project"; fi
 fi
 
-# The test processes and the servers get the settings that rum itself has: a method is optimized after 1,000 calls
-# (hexadecimal here) instead of 30, and idle workers of the thread pool do not spin. make soak keeps the defaults.
-[ -n "${RUM_SOAK:-}" ] || export DOTNET_TC_CallCountThreshold=3E8 DOTNET_ThreadPool_UnfairSemaphoreSpinLimit=0
-
 # count WHAT LOG: each part of a module ends with a summary of its own.
 count() { awk -v what="$1:" '/^Running tests from / { ended = 0 } /^Test run summary: / { ended = 1 } ended && $1 == what { all += $2 } END { print all + 0 }' "$2"; }
 
@@ -158,8 +154,9 @@ run_part() {
 run_module() {
     local module=$1 log=artifacts/test/$1.log
     # Most servers of these modules end before optimizing their code again has paid: a tenth of their processor time.
-    # Counting calls therefore begins after 2 s without new code (hexadecimal), instead of 0.1 s.
-    [[ $tier != long || ! $module =~ ^(Cluster|Native|Orleans|Web|Kvs|S3|Dpdk)$ ]] || export DOTNET_TC_CallCountingDelayMs=7D0
+    # Counting calls therefore begins after 2 s without new code instead of 0.1 s, and goes to 10,000 (both hexadecimal).
+    [[ $tier != long || ! $module =~ ^(Cluster|Native|Orleans|Web|Kvs|S3|Dpdk)$ ]] ||
+        export DOTNET_TC_CallCountingDelayMs=7D0 DOTNET_TC_CallCountThreshold=2710
     each_part "$module" run_part | tee "$log" | sed -un '/^[^ ]/h; G; s/\nfailed .*//p'
     echo "$module: $(count succeeded "$log") passed, $(count failed "$log") failed, $(count skipped "$log") skipped in $SECONDS s"
 }

@@ -20,8 +20,7 @@ internal sealed class RoomWait(
         FullNs = 60 * SecondNs;
     private const int OverdraftPages = 256;
 
-    private long _sinceNs;
-    private long _evictions;
+    private long _faultsSinceNs;
     private long _reportNs = SecondNs;
     private bool _hasGivenUp;
     private (long Evictions, bool LacksSlots) _progress;
@@ -42,12 +41,10 @@ internal sealed class RoomWait(
         bool lacksSlots = LacksSlots,
             waits =
                 engine.Core.Faults.Waiting > 0 && engine.Room.Available <= 0 || lacksSlots && engine.Evictor.Moving > 0;
-        if (!waits || _evictions != engine.Core.Counts.Evictions || !lacksSlots && !engine.Core.Writer.IsIdle)
-        {
-            (_sinceNs, _evictions) = (nowNs, engine.Core.Counts.Evictions);
-            return false;
-        }
-        if (!(lacksSlots ? GivesUpOnSilos(nowNs - _sinceNs) : GivesUpOnProcesses(nowNs - _sinceNs)))
+        if (!waits)
+            _faultsSinceNs = nowNs;
+        long waitedNs = WithoutProgressNs(_faultsSinceNs, nowNs);
+        if (waitedNs == 0 || !(lacksSlots ? GivesUpOnSilos(waitedNs) : GivesUpOnProcesses(waitedNs)))
             return false;
         bool helps = engine.Room.Available <= 0;
         engine.Room.Overdraw(OverdraftPages);
@@ -62,12 +59,17 @@ internal sealed class RoomWait(
     /// </summary>
     internal bool GivesUp(long sinceNs, long patienceNs, long nowNs)
     {
-        // New slots count as progress, because no page could leave before they came.
+        long waitedNs = WithoutProgressNs(sinceNs, nowNs);
+        return waitedNs >= patienceNs && (!LacksSlots || GivesUpOnSilos(waitedNs));
+    }
+
+    // Progress is an eviction, a write that has its slot, or new slots: no page could leave before they came.
+    private long WithoutProgressNs(long sinceNs, long nowNs)
+    {
         (long Evictions, bool LacksSlots) progress = (engine.Core.Counts.Evictions, LacksSlots);
-        if (progress != _progress || !engine.Core.Writer.IsIdle)
+        if (progress != _progress || !progress.LacksSlots && !engine.Core.Writer.IsIdle)
             (_progress, _progressNs) = (progress, nowNs);
-        long waitedNs = nowNs - Math.Max(sinceNs, _progressNs);
-        return waitedNs >= patienceNs && (!progress.LacksSlots || GivesUpOnSilos(waitedNs));
+        return nowNs - Math.Max(sinceNs, _progressNs);
     }
 
     // All pages are pinned, or the processes that have pages are forking or stopped.

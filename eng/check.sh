@@ -5,7 +5,7 @@ set -uo pipefail
 cd "$(dirname "$0")/.." || exit
 . eng/steps.sh
 
-known="formatter types linters analyzers locks"
+known="formatter types linters analyzers"
 read -ra checks <<< "${CHECKS:-$known}"
 for check in "${checks[@]}"; do
     [[ " $known " == *" $check "* ]] && continue
@@ -32,10 +32,6 @@ if wanted linters; then
     logged Linters eng/lint.sh &
     running[$!]="the linters"
 fi
-if wanted analyzers; then
-    logged Analyzers env RunAnalyzers=true dotnet build Rum.slnx -c "${CONFIGURATION:-Release}" -nologo -v:quiet ||
-        failed+=("the C# analyzers")
-fi
 
 # Another SDK changes the versions of its own packages, which is no mistake.
 packages() { jq 'del(.dependencies[]["Microsoft.NET.ILLink.Tasks", "Microsoft.AspNetCore.App.Internal.Assets"])'; }
@@ -44,13 +40,13 @@ stale_locks() {
         cmp -s <(packages < "$file") <(git show ":$file" | packages) || echo "$file"
     done | paste -sd' '
 }
-if wanted locks; then
-    # The build of the analyzers restores too.
-    if wanted analyzers || logged Restore dotnet restore Rum.slnx -p:Configuration="${CONFIGURATION:-Release}"; then
+if wanted analyzers; then
+    # The build's restore rewrites the lock files that are out of date.
+    if logged Analyzers env RunAnalyzers=true dotnet build Rum.slnx -c "${CONFIGURATION:-Release}" -nologo -v:quiet; then
         stale=$(stale_locks)
         [ -z "$stale" ] || failed+=("the lock files: review and git add $stale")
     else
-        failed+=("the lock files: the packages could not be restored")
+        failed+=("the C# analyzers")
     fi
 fi
 

@@ -66,8 +66,7 @@ internal sealed class RumProcess : TestProcess
     {
         if (Soak.Runs || TestContext.Current.Test?.Traits.ContainsKey("processes") == true)
             return Start(arguments);
-        int option = Array.LastIndexOf(arguments, "--plane");
-        string? plane = option >= 0 ? arguments[option + 1] : TestPlane.Setting;
+        string? plane = TestPlane.NamedIn(arguments) ?? TestPlane.Setting;
         return StartSilo(plane == "static" ? s_staticSilos : s_orleansSilos, isRestart, arguments);
     }
 

@@ -101,7 +101,7 @@ internal sealed class TestCluster : IDisposable
         else if (Seats || silo < Witnesses)
             arguments = [.. arguments, "--data", DataOf(silo)];
         bool isRestart = _silos[silo] is not null;
-        _awaitsPlane[silo] = !isRestart && !own.Contains("--plane");
+        _awaitsPlane[silo] = !isRestart && TestPlane.NamedIn(own) is null;
         _silos[silo]?.Dispose();
         _starting[silo] = true;
         if (silo == 0 && Disk is not null)
@@ -126,7 +126,7 @@ internal sealed class TestCluster : IDisposable
     /// </summary>
     public Task ReadyAsync(int silo)
     {
-        bool starting = _starting[silo] && !_more.Contains("--plane");
+        bool starting = _starting[silo] && TestPlane.NamedIn(_more) is null;
         _starting[silo] = false;
         if (!starting)
             return Silo(silo).ReadyAsync(_ports[silo]);

@@ -12,4 +12,8 @@ internal static class TestPlane
             ?.GetValueOrDefault("plane")
             ?.Single()
         ?? Environment.GetEnvironmentVariable("RUM_TEST_PLANE");
+
+    /// <summary>The value of the last <c>--plane</c> in a silo's arguments, or null.</summary>
+    public static string? NamedIn(string[] arguments) =>
+        Array.LastIndexOf(arguments, "--plane") is >= 0 and var option ? arguments[option + 1] : null;
 }

@@ -150,7 +150,7 @@ internal static class StatusText
                 )
                 .Select(static group => $"{group.Count()} {group.Key}")
         );
-        return racks == 0 ? states : $"{states}, in {racks} {(racks == 1 ? "rack" : "racks")}";
+        return racks == 0 ? states : $"{states}, in {Plural.Of(racks, "rack")}";
     }
 
     // The ring's shards are there once for each kind of copies that segments have asked for, and those of pinned

@@ -188,7 +188,7 @@ passed=$((passed + $(count succeeded "$log")))
 failed=$((failed + $(count failed "$log")))
 skipped=$((skipped + $(count skipped "$log")))
 # "skipped NAME", then indented lines: where it is from, and the reason.
-awk '/^skipped /{ name = $2; next } name != "" && /^  from /{ next } name != "" && /^  /{ sub(/^ +/, ""); print name ": " $0 } { name = "" }' "$log" >> "$skips"
+awk '/^skipped /{ name = substr($0, 9); next } name != "" && /^  from /{ next } name != "" && /^  /{ sub(/^ +/, ""); print name ": " $0 } { name = "" }' "$log" >> "$skips"
 # "failed NAME (time)", or the exit code of tests that didn't end by themselves; then indented lines. Of ten failures six lines each, of 1,000 characters.
 awk '/^   \.\.\. / || /^  from / { next }
     /^failed / || (/^Exit code: / && $3 != 2) { lines = 0; if (++n <= 10) print substr(/^E/ ? last ": " $0 : substr($0, 8), 1, 200); next }

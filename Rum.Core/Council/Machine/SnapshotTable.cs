@@ -265,6 +265,9 @@ internal sealed class SnapshotTable(
     {
         if (!_snapshots.TryGetValue(duty.Snapshot, out SnapshotRecord? snapshot))
             return decrees.Answer(RumError.NotFound, NoSnapshot(duty.Snapshot));
+        // Its list of segments is gone. A silo would take the empty one as the list of later snapshots too.
+        if (snapshot.Info.State == SnapshotState.Failed)
+            return decrees.Answer(RumError.NotFound, snapshot.Info.Reason);
         int after = snapshot.IndexOf(duty.After);
         SnapshotSegment[] behind =
         [

@@ -100,6 +100,21 @@ public sealed class SnapshotTests
         Assert.Empty(((SnapshotsAnswer)_council.Machine.Query(new ListSnapshots())).Snapshots);
     }
 
+    [Fact]
+    public void A_silo_that_asks_late_for_its_part_of_a_failed_snapshot_gets_the_reason_and_no_empty_list()
+    {
+        SiloId silo = _council.Join("a", 1L << 30);
+        _council.Allocate(_council.Session(), 1 << 20, "x");
+        _council.Say(new BeginSnapshot("", 1000));
+        _council.Say(new CutSnapshot(Only.Id, 7, _council.Machine.Decree, _council.Machine.ViewDecree, 4000));
+        _council.Say(new FailSnapshot(Only.Id, "silo b: it has no room"));
+
+        CouncilAnswer answer = _council.Machine.Query(new GetSnapshotDuty(Only.Id, silo, default));
+
+        Assert.IsNotType<SnapshotDutyAnswer>(answer);
+        Assert.Equal((RumError.NotFound, "silo b: it has no room"), (answer.Error, answer.Message));
+    }
+
     // The schedule and every list count with it.
     [Theory]
     [InlineData(long.MinValue)]

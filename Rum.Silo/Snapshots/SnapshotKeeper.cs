@@ -143,6 +143,8 @@ public sealed partial class SnapshotKeeper(
     {
         if (membership.Map is not { } map)
             return BusyPause;
+        // Before the list: a later snapshot point may belong to a snapshot that the list does not have yet.
+        ulong kept = await server.CutAsync();
         IReadOnlyList<SnapshotInfo> all = await ListAsync(stop);
         // A council that was recovered a moment ago lists what the view that is known here knows nothing of.
         if (
@@ -152,7 +154,6 @@ public sealed partial class SnapshotKeeper(
             return BusyPause;
         await TidyAsync(map.View, all, stop);
         bool busy = false;
-        ulong kept = await server.CutAsync();
         foreach (SnapshotInfo snapshot in all)
         {
             if (snapshot.State == SnapshotState.Cutting)

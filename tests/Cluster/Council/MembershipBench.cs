@@ -61,4 +61,24 @@ internal static class MembershipBench
     /// <summary>What every council says to a silo that joins.</summary>
     public static CouncilAnswer Joined { get; } =
         new CommandAnswer(RumError.None, "", 0, 0, new JoinResult(RumError.None, "", 0, new SiloId(1)));
+
+    /// <summary>A cluster in which this silo holds every shard.</summary>
+    public static ClusterView ViewAlone()
+    {
+        var own = new Member(
+            new SiloId(1),
+            "one",
+            new Incarnation(9),
+            "127.0.0.1:1",
+            "",
+            "",
+            "",
+            "",
+            "",
+            1 << 20,
+            false
+        );
+        var shard = new ShardView(1, ShardState.Served, [new Replica(own.Id, own.Incarnation, ReplicaState.InSync)]);
+        return new ClusterView(new Guid(1, 2, 3, new byte[8]), 1, 1, [own], [shard, shard], 2);
+    }
 }

@@ -80,7 +80,7 @@ public sealed class UntoldPartTests
                     CommandRequest { Command: Join } => MembershipBench.Joined,
                     CommandRequest => new CommandAnswer(RumError.None, "", 1, 1, new Result(RumError.None, "", 1)),
                     SiloHeartbeat => new SiloHeartbeatAnswer(RumError.None, "", 1, 1, 0),
-                    GetView => new ViewAnswer(RumError.None, "", 1, 1, View()),
+                    GetView => new ViewAnswer(RumError.None, "", 1, 1, MembershipBench.ViewAlone()),
                     ListSnapshots => new SnapshotsAnswer(RumError.None, "", 1, 1, [snapshot]),
                     GetSnapshotDuty => new SnapshotDutyAnswer(RumError.None, "", 1, 1, [], false, [], []),
                     _ => new CouncilAnswer(RumError.None, "", 1, 1),
@@ -98,29 +98,6 @@ public sealed class UntoldPartTests
             _told = true;
             File.WriteAllText(file, Mark);
             throw new CouncilUnreachableException("no answer");
-        }
-
-        private static ClusterView View()
-        {
-            var own = new Member(
-                new SiloId(1),
-                "one",
-                new Incarnation(9),
-                "127.0.0.1:1",
-                "",
-                "",
-                "",
-                "",
-                "",
-                1 << 20,
-                false
-            );
-            var shard = new ShardView(
-                1,
-                ShardState.Served,
-                [new Replica(own.Id, own.Incarnation, ReplicaState.InSync)]
-            );
-            return new ClusterView(new Guid(1, 2, 3, new byte[8]), 1, 1, [own], [shard, shard], 2);
         }
     }
 }

@@ -31,10 +31,10 @@ job_exit() {
     kubectl get pods -l "job-name=$1" -o json | jq -er ".items[0].status.containerStatuses[0].state.terminated.$2"
 }
 
-# Records the capacity in use, and succeeds once the job has exited.
-sample_job() {
-    status | jq '.charged_bytes / 1048576 | floor' >> "$logs/$1.mib"
-    job_exit "$1" reason
+# Prints how many pages the silos have stored since they started.
+pages_written() {
+    local silo
+    for silo in rum-silo-{0..2}; do get "$silo" /stats; done | jq -es 'map(.counters["rum.silo.pages.written"]) | add'
 }
 
 # expect_oom_kill NAME COMMAND...: runs the Job without the library.
@@ -52,11 +52,12 @@ expect_oom_kill() {
 
 # expect_paged NAME COMMAND...: the Job prints what the command prints on the host, and returns its capacity.
 expect_paged() {
-    local expected before peak finished seconds held
+    local expected before pages written finished seconds held
     expected=$(LC_ALL=C "${@:2}")
     before=$(status | jq -e .charged_bytes)
+    pages=$(pages_written)
     job_manifest "$@" | kubectl create -f -
-    within 180 "exit of $1" sample_job "$1"
+    within 180 "exit of $1" job_exit "$1" reason
     [ "$(job_exit "$1" exitCode)" = 0 ] || fail "$1: $(job_exit "$1" reason), exit code $(job_exit "$1" exitCode)"
     finished=$(date -d "$(job_exit "$1" finishedAt)" +%s)
     (within 30 "return of the capacity of $1" status_is ".charged_bytes <= $before") 2> /dev/null || true
@@ -66,9 +67,9 @@ expect_paged() {
     kubectl logs "job/$1" > "$logs/$1.log"
     grep -qxF "$expected" "$logs/$1.log" || fail "$1 did not print $expected"
     # Each page has two copies.
-    peak=$((($(sort -n "$logs/$1.mib" | tail -n 1) - (before >> 20)) / 2))
-    [ $peak -ge $((2 * JOB_LIMIT_MIB)) ] || fail "$1 had only $peak MiB on the silos"
-    result "$1" "right output with a limit of $JOB_LIMIT_MIB MiB and $peak MiB allocated on the silos"
+    written=$((($(pages_written) - pages) * 4096 / 2 >> 20))
+    [ $written -ge $((2 * JOB_LIMIT_MIB)) ] || fail "$1 wrote only $written MiB to the silos"
+    result "$1" "right output with a limit of $JOB_LIMIT_MIB MiB and $written MiB written to the silos"
     if [ $seconds -le $RELEASE_SECONDS_MAX ]; then
         result "$1-release" "capacity returned within $seconds s"
     else

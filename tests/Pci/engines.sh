@@ -14,7 +14,6 @@ silo=$!
 trap 'cat /run/log' EXIT
 until grep -q 'joined as silo' /run/log; do kill -0 $silo; sleep 1; done
 (umask 077 && out/bin/rum key tenant test --key-file /run/silo/cluster.key > "$shared/test.key")
-(umask 077 && out/bin/rum key operator --key-file /run/silo/cluster.key > "$shared/operator.key")
 touch "$shared/ready"
 until [ -e "$shared/done" ]; do kill -0 $silo; sleep 1; done
 

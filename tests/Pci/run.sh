@@ -150,10 +150,8 @@ scenario_engines() {
             fail "the program at 10.2.0.$host; see $logs/engines-client.log"
     done
     echo "ok: programs at 16 addresses verified every byte"
-    # The first request starts the silo's web server. On emulated CPUs that can take longer than rum stats waits.
-    curl --silent --show-error --fail --max-time 120 --write-out 'The first HTTP request took %{time_total} s\n' \
-        --output /dev/null http://10.0.0.4:7480/stats
-    RUM_KEY_FILE=$shared/operator.key out/bin/rum stats --machines "$shared/machines.csv" --json > "$logs/engines.json"
+    # Not rum stats: on a busy machine, an emulated silo answers later than that command waits.
+    curl --silent --show-error --fail --max-time 120 --output "$logs/engines.json" http://10.0.0.4:7480/stats
     jq -er '.. | objects | select(has("rum.silo.dpdk.frames.misdirected"))
         | [.["rum.silo.dpdk.frames.misdirected"], .["rum.silo.dpdk.frames.received"]] | select(100 * .[0] < .[1])
         | "ok: \(.[0]) of \(.[1]) packets arrived at the wrong queue"' "$logs/engines.json" ||

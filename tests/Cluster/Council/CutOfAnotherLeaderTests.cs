@@ -119,27 +119,9 @@ public sealed class CutOfAnotherLeaderTests
             );
         }
 
-        private ClusterView View()
-        {
-            var other = new Member(
-                new SiloId(2),
-                "two",
-                new Incarnation(2),
-                silent,
-                "",
-                "",
-                "",
-                "",
-                "",
-                1 << 20,
-                false
+        private ClusterView View() =>
+            MembershipBench.ViewOf(
+                new Member(new SiloId(2), "two", new Incarnation(2), silent, "", "", "", "", "", 1 << 20, false)
             );
-            var shard = new ShardView(
-                1,
-                ShardState.Served,
-                [new Replica(other.Id, other.Incarnation, ReplicaState.InSync)]
-            );
-            return new ClusterView(new Guid(1, 2, 3, new byte[8]), 1, 1, [other], [shard, shard], 2);
-        }
     }
 }

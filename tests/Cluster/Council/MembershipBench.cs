@@ -13,6 +13,20 @@ namespace Rum.Cluster.Tests.Council;
 /// <summary>A silo's page server and its place in a cluster, over a council that the test plays.</summary>
 internal static class MembershipBench
 {
+    private static readonly Member s_self = new(
+        default,
+        "one",
+        new Incarnation(9),
+        "127.0.0.1:1",
+        "",
+        "",
+        "",
+        "",
+        "",
+        1 << 20,
+        false
+    );
+
     /// <summary>Runs a test while the silo keeps its place; <paramref name="before"/> comes first.</summary>
     public static async Task RunAsync(
         ICouncil council,
@@ -31,8 +45,7 @@ internal static class MembershipBench
         );
         var server = new PageServer(new Incarnation(9), pool, [UdpDriver.Bind(new IPEndPoint(IPAddress.Loopback, 0))]);
         using var thread = new PageServerThread(server, defect => Assert.Fail(defect.ToString()));
-        var self = new Member(default, "one", new Incarnation(9), "127.0.0.1:1", "", "", "", "", "", 1 << 20, false);
-        var membership = new Membership(self, council, server, NullLogger.Instance)
+        var membership = new Membership(s_self, council, server, NullLogger.Instance)
         {
             Turned = turned,
             PeerOf = static member =>
@@ -63,22 +76,12 @@ internal static class MembershipBench
         new CommandAnswer(RumError.None, "", 0, 0, new JoinResult(RumError.None, "", 0, new SiloId(1)));
 
     /// <summary>A cluster in which this silo holds every shard.</summary>
-    public static ClusterView ViewAlone()
+    public static ClusterView ViewAlone() => ViewOf(s_self with { Id = new SiloId(1) });
+
+    /// <summary>A cluster whose only member holds every shard.</summary>
+    public static ClusterView ViewOf(Member silo)
     {
-        var own = new Member(
-            new SiloId(1),
-            "one",
-            new Incarnation(9),
-            "127.0.0.1:1",
-            "",
-            "",
-            "",
-            "",
-            "",
-            1 << 20,
-            false
-        );
-        var shard = new ShardView(1, ShardState.Served, [new Replica(own.Id, own.Incarnation, ReplicaState.InSync)]);
-        return new ClusterView(new Guid(1, 2, 3, new byte[8]), 1, 1, [own], [shard, shard], 2);
+        var shard = new ShardView(1, ShardState.Served, [new Replica(silo.Id, silo.Incarnation, ReplicaState.InSync)]);
+        return new ClusterView(new Guid(1, 2, 3, new byte[8]), 1, 1, [silo], [shard, shard], 2);
     }
 }

@@ -340,16 +340,14 @@ public sealed partial class SiloNode : IAsyncDisposable
         // The silo serves and says that it lives until the last snapshot is made.
         using var end = new CancellationTokenSource();
         using CancellationTokenRegistration stopped = stop.Register(() => _ = EndAsync(end));
-        Task keeper = Task.WhenAll(
-            ReportFailureAsync(
-                "memory checks",
-                new MemoryWatch(_settings, _server, _membership, _log).RunAsync(end.Token)
-            ),
-            ReportFailureAsync("snapshots", _snapshots.RunAsync(end.Token)),
-            ReportFailureAsync("recovery", _recovery.RunAsync(end.Token)),
-            ReportFailureAsync("notifications", Watchers.Feed.RunAsync(end.Token)),
-            ReportFailureAsync("snapshot repair", _upkeep.RunAsync(end.Token)),
-            ReportFailureAsync("usage reports", _usage.RunAsync(end.Token))
+        Task keeper = BackgroundTasks.WhenAll(
+            _log,
+            ("memory checks", new MemoryWatch(_settings, _server, _membership, _log).RunAsync(end.Token)),
+            ("snapshots", _snapshots.RunAsync(end.Token)),
+            ("recovery", _recovery.RunAsync(end.Token)),
+            ("notifications", Watchers.Feed.RunAsync(end.Token)),
+            ("snapshot repair", _upkeep.RunAsync(end.Token)),
+            ("usage reports", _usage.RunAsync(end.Token))
         );
         Task member = _membership.RunAsync(end.Token);
         Task first = await Task.WhenAny(member, _membership.Serving, _defect.Task);
@@ -366,20 +364,6 @@ public sealed partial class SiloNode : IAsyncDisposable
         LogStopping();
         using var patience = new CancellationTokenSource(LeavePatience);
         await _membership.LeaveAsync(patience.Token);
-    }
-
-    // The silo keeps serving without the task, because its pages may have no other copy.
-    private async Task ReportFailureAsync(string work, Task task)
-    {
-        try
-        {
-            await task;
-        }
-        catch (Exception defect) when (defect is not OperationCanceledException)
-        {
-            LogTaskFailed(work, defect);
-            throw;
-        }
     }
 
     private async Task EndAsync(CancellationTokenSource end)
@@ -519,13 +503,6 @@ public sealed partial class SiloNode : IAsyncDisposable
 
     [LoggerMessage(6, LogLevel.Critical, "the silo is exiting because of an internal error")]
     private partial void LogDefect(Exception defect);
-
-    [LoggerMessage(
-        30,
-        LogLevel.Critical,
-        "an internal error has stopped this silo's task for {Work}; drain the silo, restart it, and report this error"
-    )]
-    private partial void LogTaskFailed(string work, Exception defect);
 
     [LoggerMessage(7, LogLevel.Warning, "no shared memory: {Reason}; clients on this machine use UDP")]
     private partial void LogNoSharedMemory(string reason);

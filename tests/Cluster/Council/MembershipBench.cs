@@ -75,6 +75,23 @@ internal static class MembershipBench
     public static CouncilAnswer Joined { get; } =
         new CommandAnswer(RumError.None, "", 0, 0, new JoinResult(RumError.None, "", 0, new SiloId(1)));
 
+    /// <summary>The answers of a council whose only silo has no segments, and takes part in one snapshot.</summary>
+    public static CouncilAnswer AnswerDuringSnapshot(CouncilRequest request, ulong cut, bool isSaved)
+    {
+        SnapshotPart part = new(new SiloId(1), "one", 1, isSaved, 0, 0);
+        SnapshotInfo snapshot = new(1, "one", 1, SnapshotState.Saving, "", cut, 0, 0, 0, [part]);
+        return request switch
+        {
+            CommandRequest { Command: Join } => Joined,
+            CommandRequest => new CommandAnswer(RumError.None, "", 1, 1, new Result(RumError.None, "", 1)),
+            SiloHeartbeat => new SiloHeartbeatAnswer(RumError.None, "", 1, 1, 0),
+            GetView => new ViewAnswer(RumError.None, "", 1, 1, ViewAlone()),
+            ListSnapshots => new SnapshotsAnswer(RumError.None, "", 1, 1, [snapshot]),
+            GetSnapshotDuty => new SnapshotDutyAnswer(RumError.None, "", 1, 1, [], false, [], []),
+            _ => new CouncilAnswer(RumError.None, "", 1, 1),
+        };
+    }
+
     /// <summary>A cluster in which this silo holds every shard.</summary>
     public static ClusterView ViewAlone() => ViewOf(s_self with { Id = new SiloId(1) });
 

@@ -39,19 +39,6 @@ public sealed class LateSnapshotPointTests
 
     private sealed class Play : ICouncil
     {
-        private static readonly SnapshotInfo s_snapshot = new(
-            1,
-            "one",
-            1,
-            SnapshotState.Saving,
-            "",
-            Cut,
-            0,
-            0,
-            0,
-            [new SnapshotPart(new SiloId(1), "one", 1, false, 0, 0)]
-        );
-
         private volatile Command? _outcome;
         private bool _hasBegun;
 
@@ -69,16 +56,7 @@ public sealed class LateSnapshotPointTests
             }
             if (request is CommandRequest { Command: SavedSnapshot or FailSnapshot } report)
                 _outcome ??= report.Command;
-            return request switch
-            {
-                CommandRequest { Command: Join } => MembershipBench.Joined,
-                CommandRequest => new CommandAnswer(RumError.None, "", 1, 1, new Result(RumError.None, "", 1)),
-                SiloHeartbeat => new SiloHeartbeatAnswer(RumError.None, "", 1, 1, 0),
-                GetView => new ViewAnswer(RumError.None, "", 1, 1, MembershipBench.ViewAlone()),
-                ListSnapshots => new SnapshotsAnswer(RumError.None, "", 1, 1, [s_snapshot]),
-                GetSnapshotDuty => new SnapshotDutyAnswer(RumError.None, "", 1, 1, [], false, [], []),
-                _ => new CouncilAnswer(RumError.None, "", 1, 1),
-            };
+            return MembershipBench.AnswerDuringSnapshot(request, Cut, isSaved: false);
         }
     }
 }

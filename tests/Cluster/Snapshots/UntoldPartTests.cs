@@ -1,6 +1,5 @@
 using Microsoft.Extensions.Logging.Abstractions;
 using Rum.Cluster.Tests.Council;
-using Rum.Core;
 using Rum.Core.Council;
 using Rum.Silo.Council;
 using Rum.Silo.Snapshots;
@@ -62,30 +61,7 @@ public sealed class UntoldPartTests
         {
             if (request is CommandRequest { Command: SavedSnapshot })
                 Take(Assert.Single(Directory.GetFiles(directory)));
-            var snapshot = new SnapshotInfo(
-                1,
-                "one",
-                1,
-                SnapshotState.Saving,
-                "",
-                Cut,
-                0,
-                0,
-                0,
-                [new SnapshotPart(new SiloId(1), "one", 1, _found.Length > 0, 0, 0)]
-            );
-            return Task.FromResult(
-                request switch
-                {
-                    CommandRequest { Command: Join } => MembershipBench.Joined,
-                    CommandRequest => new CommandAnswer(RumError.None, "", 1, 1, new Result(RumError.None, "", 1)),
-                    SiloHeartbeat => new SiloHeartbeatAnswer(RumError.None, "", 1, 1, 0),
-                    GetView => new ViewAnswer(RumError.None, "", 1, 1, MembershipBench.ViewAlone()),
-                    ListSnapshots => new SnapshotsAnswer(RumError.None, "", 1, 1, [snapshot]),
-                    GetSnapshotDuty => new SnapshotDutyAnswer(RumError.None, "", 1, 1, [], false, [], []),
-                    _ => new CouncilAnswer(RumError.None, "", 1, 1),
-                }
-            );
+            return Task.FromResult(MembershipBench.AnswerDuringSnapshot(request, Cut, isSaved: _found.Length > 0));
         }
 
         private void Take(string file)

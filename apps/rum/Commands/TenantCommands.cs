@@ -88,9 +88,9 @@ internal static partial class TenantCommands
         if (limits.Bytes is { } bytes)
             said.Add(ByteSize.Format(bytes));
         if (limits.Sessions is { } sessions)
-            said.Add($"{sessions} sessions");
+            said.Add(Plural.Of(sessions, "session"));
         if (limits.Segments is { } segments)
-            said.Add($"{segments} segments");
+            said.Add(Plural.Of(segments, "segment"));
         return string.Join(", ", said);
     }
 

@@ -245,7 +245,8 @@ internal static class StatusText
             ? string.Create(
                 CultureInfo.InvariantCulture,
                 $"{made.Name} of {Report.LocalTime(made.TimeMs)} "
-                    + $"is complete, {ByteSize.Format(made.StoredBytes)} on {made.Parts.Count(it => it.Saved)} silos; "
+                    + $"is complete, {ByteSize.Format(made.StoredBytes)} "
+                    + $"on {Plural.Of(made.Parts.Count(it => it.Saved), "silo")}; "
                     + $"it held writes for {made.HeldMs:0.0} ms"
             )
             : "none is complete";

@@ -19,6 +19,7 @@ internal sealed class Stranger : IControlSink, IDisposable
     private readonly UdpClient? _other;
     private readonly PageServer? _server;
     private readonly PageServerThread? _thread;
+    private Exception? _defect;
 
     public Stranger(bool ofOtherVersion)
     {
@@ -38,7 +39,7 @@ internal sealed class Stranger : IControlSink, IDisposable
             }
         );
         _server = new PageServer(new Incarnation(9), pool, [UdpDriver.Bind(Address)], this);
-        _thread = new PageServerThread(_server, _ => { });
+        _thread = new PageServerThread(_server, defect => _defect = defect);
     }
 
     public IPEndPoint Address { get; }
@@ -65,6 +66,7 @@ internal sealed class Stranger : IControlSink, IDisposable
     {
         _other?.Dispose();
         _thread?.Dispose();
+        Assert.Null(_defect);
     }
 
     private static async Task TellVersionAsync(UdpClient socket)

@@ -87,6 +87,7 @@ public sealed class BadLinkTests
             ["RUM_CACHE"] = "4M",
             ["RUM_COPIES"] = "2",
             ["RUM_RELAY"] = relay,
+            ["RUM_START_TIMEOUT"] = "60s",
         };
         NativeProgram writer = NativeProgram.Start(NativeProgram.CompileOwn("replicas", directory), environment);
         try

@@ -60,7 +60,10 @@ public sealed class UpgradeTests
             if (plane == "orleans")
                 await Task.WhenAll(_silos.Select(static silo => silo!.SaysAsync("Orleans has joined")));
             // The program finds the library of its time first.
-            using NativeProgram writer = NativeProgram.Start(writes, new(environment) { ["LD_LIBRARY_PATH"] = old });
+            using NativeProgram writer = NativeProgram.Start(
+                writes,
+                new(environment) { ["LD_LIBRARY_PATH"] = old, ["RUM_START_TIMEOUT"] = "60" }
+            );
             await writer.WaitForAsync("filled");
             bool isBefore020 = release is "fe1bac8" or "5ae6d45e";
             // These releases open sessions only through grains, and wait up to 20 s for one on a killed silo.

@@ -1,4 +1,4 @@
-image: localhost/rum:0.4.0
+image: localhost/rum:0.5.0
 imagePullSecrets: []
 
 # The number of silos, and the memory that each offers. An upgrade that leaves too little for the data is refused.

@@ -49,7 +49,7 @@ spec:
         # The server would exit while a new cluster has fewer silos than copies. In an upgrade it follows the silos, so
         # that the pause of its takeover does not add to theirs.
         - name: wait
-          image: localhost/rum:0.4.0
+          image: localhost/rum:0.5.0
           command: [rum, cluster, wait, --upgraded, --machines, /etc/rum/machines.csv]
           env:
             - name: RUM_KEY_FILE
@@ -75,7 +75,7 @@ spec:
               readOnly: true
       containers:
         - name: server
-          image: localhost/rum:0.4.0
+          image: localhost/rum:0.5.0
           command: [rum-s3]
           env:
             - name: RUM_S3_MACHINES

@@ -29,7 +29,7 @@ spec:
           type: RuntimeDefault
       containers:
         - name: agent
-          image: localhost/rum:0.4.0
+          image: localhost/rum:0.5.0
           command: [rum, agent]
           # silos.yaml explains this argument and the capabilities.
           args: ["--dpdk=-a $(PCIDEVICE_RUM_IO_SRIOV) $(RUM_AGENT_DPDK)"]

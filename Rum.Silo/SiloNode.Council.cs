@@ -1,5 +1,6 @@
 using Microsoft.Extensions.Logging;
 using Rum.Core.Council;
+using Rum.Core.Paxos;
 using Rum.Core.Sessions;
 using Rum.FastPath.Linux;
 using Rum.Silo.Council;
@@ -69,7 +70,8 @@ public sealed partial class SiloNode
             return new MemoryCouncilStore(_settings.PlaneSettings?.ForNewCluster);
         if (_settings.DataDirectory is not { } directory)
             return null;
-        if (!CouncilStore.Exists(directory))
+        bool exists = CouncilStore.Exists(directory);
+        if (!exists)
         {
             if (!_settings.Init && !_settings.Dev)
             {
@@ -84,13 +86,33 @@ public sealed partial class SiloNode
                         + $"directory with its log."
                 );
             }
+            if (!_settings.Dev && RunningClusterCheck.FindMember(_settings, takesTurns: true) is { } member)
+            {
+                LogJoinsInstead(member);
+                return null;
+            }
             LogBorn(CouncilStore.Create(directory, _settings.PlaneSettings?.ForNewCluster), directory);
         }
         var store = CouncilStore.Open(directory, message => LogStore(message));
         try
         {
-            if (!_settings.Dev)
-                CopiedDiskCheck.Run(store, _settings);
+            if (_settings.Dev)
+                return store;
+            // Its first start after rum cluster init.
+            if (
+                exists
+                && store.Found is { Decree: 0, State: not null }
+                && !store.Found.Records.OfType<AcceptRecord>().Any()
+                && RunningClusterCheck.FindMember(_settings, takesTurns: false) is { } member
+            )
+            {
+                throw new SiloStartException(
+                    $"{directory} holds a new, empty cluster, but the silo at {member} already belongs to one. To join "
+                        + "that cluster, start with a data directory that holds only its cluster.key, if it has one. "
+                        + "To replace that cluster, stop its silos first."
+                );
+            }
+            CopiedDiskCheck.Run(store, _settings);
             return store;
         }
         catch
@@ -136,6 +158,9 @@ public sealed partial class SiloNode
             + "its council log there. To create a new cluster, run rum cluster init"
     )]
     private partial void LogJoinsOnly(string directory);
+
+    [LoggerMessage(32, LogLevel.Warning, "--init is ignored: the silo at {Member} has a cluster, which this one joins")]
+    private partial void LogJoinsInstead(System.Net.IPEndPoint member);
 
     [LoggerMessage(11, LogLevel.Information, "{Directory} is voter {Seat}: this silo can be a council member")]
     private partial void LogSeat(string directory, string seat);

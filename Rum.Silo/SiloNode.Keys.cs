@@ -154,15 +154,15 @@ public sealed partial class SiloNode
         }
         if (
             rule == SealRule.Require
-            && !_saidSecured
             && !_settings.Dev
             && _settings.DataDirectory is { } data
             && Directory.Exists(data)
+            && !File.Exists(Path.Combine(data, SecuredFileName))
         )
-            _saidSecured = TryMark(data);
+            Mark(data);
     }
 
-    private static bool TryMark(string data)
+    private static void Mark(string data)
     {
         try
         {
@@ -176,7 +176,6 @@ public sealed partial class SiloNode
         {
             // A full disk: what was to be prevented is a mistake, and the silo goes on.
         }
-        return true;
     }
 
     /// <summary>

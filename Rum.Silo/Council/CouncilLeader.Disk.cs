@@ -10,6 +10,10 @@ namespace Rum.Silo.Council;
 /// </content>
 public sealed partial class CouncilLeader
 {
+    private const long FileCheckNs = 1_000_000_000;
+
+    private long _fileCheckDueNs;
+
     private void FallSilent(CouncilStoreException disk)
     {
         int seats = _seat.Machine.Council.Count;
@@ -37,10 +41,31 @@ public sealed partial class CouncilLeader
     /// <summary>Whether the turn may go on. Where it may not, all that came has its answer.</summary>
     private bool HasDisk()
     {
+        if (Trouble.Length == 0)
+            RewriteIfDeleted();
         if (Trouble.Length == 0 || TryReturn())
             return true;
         Follow().TakeInSilence(_turns.Mail, _turns.Round);
         return false;
+    }
+
+    // The voter has its whole state in memory. Even an idle silo's heartbeats cause a turn every 30 s.
+    private void RewriteIfDeleted()
+    {
+        if (_store is not CouncilStore store || _seat.NowNs < _fileCheckDueNs || _seat.Core.Chosen == 0 || _writes)
+            return;
+        _fileCheckDueNs = _seat.NowNs + FileCheckNs;
+        try
+        {
+            if (!store.WasDeleted())
+                return;
+            Checkpoint();
+            _seat.Log.LogRewritten(store.DirectoryPath);
+        }
+        catch (CouncilStoreException disk) when (disk.DiskFailed)
+        {
+            FallSilent(disk);
+        }
     }
 
     private bool TryReturn()

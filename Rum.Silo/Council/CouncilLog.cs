@@ -123,6 +123,16 @@ internal static partial class CouncilLog
     )]
     public static partial void LogNameInUse(this ILogger log, string newcomer, string name, string address);
 
+    [LoggerMessage(
+        135,
+        LogLevel.Warning,
+        "segment {Segment} was requested, and is taken from the unresponsive session {Session}"
+    )]
+    public static partial void LogSegmentRevoked(this ILogger log, ulong segment, ulong session);
+
+    [LoggerMessage(136, LogLevel.Warning, "the council's log in {Directory} was deleted, and has been written again")]
+    public static partial void LogRewritten(this ILogger log, string directory);
+
     [LoggerMessage(106, LogLevel.Critical, "the council member has failed and no longer processes commands")]
     public static partial void LogFailed(this ILogger log, Exception defect);
 }

@@ -26,7 +26,7 @@ public sealed partial class CouncilStore : ICouncilStore
     private const string LogName = "log";
 
     private readonly string _directory;
-    private readonly FileStream _lock;
+    private FileStream _lock;
     private SafeFileHandle _log;
     private long _logEnd;
     private ulong _sequence;
@@ -99,6 +99,11 @@ public sealed partial class CouncilStore : ICouncilStore
     /// <inheritdoc/>
     public ICouncilStore Reopen()
     {
+        // Whatever else is at the path now is not this voter's current state.
+        if (_isDisplaced)
+            RequireInPlace();
+        if (!Exists(_directory))
+            throw Displaced();
         Dispose();
         // That the last record is torn is no news: it is the one that could not be written.
         return Open(_directory, static _ => { });
@@ -184,5 +189,6 @@ public sealed partial class CouncilStore : ICouncilStore
             throw new CouncilStoreException($"cannot open {LogPath}: {e.Message}", e) { DiskFailed = true };
         }
         _logEnd = RandomAccess.GetLength(_log);
+        _openedAt = LocateLog();
     }
 }

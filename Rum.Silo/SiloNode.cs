@@ -35,6 +35,8 @@ public sealed partial class SiloNode : IAsyncDisposable
     private readonly CouncilRouter _council;
     private readonly ControlPlane _control;
     private readonly UsageFeed _usage;
+    private readonly ExitReports _exitReports;
+    private readonly ExitListener _exits;
     private readonly SparseCensus _census;
     private readonly PageServer _server;
     private readonly PageServerThread _thread;
@@ -100,6 +102,8 @@ public sealed partial class SiloNode : IAsyncDisposable
         }
         _council = new CouncilRouter(Whom(settings, seat is not null), TimeSpan.FromSeconds(2)) { Here = seat };
         _usage = new UsageFeed(_council);
+        _exitReports = new ExitReports(_council, TimeProvider.System);
+        _exits = new ExitListener(settings, _exitReports.Add, _log);
         Names = new NameAccess(settings);
         Maps = new MapCensus(_incarnation, _council);
         Watchers = new NameWatchers(new NameFeed(_council.AskForGrainAsync, () => HeardDecree));
@@ -109,6 +113,7 @@ public sealed partial class SiloNode : IAsyncDisposable
             Generation = () => _membership?.Map?.FrameGeneration ?? 0,
             View = () => _membership?.Map?.View,
             Watchers = Watchers,
+            Exits = _exits,
             ReadFile = request => _snapshots?.ReadFile(request) ?? SnapshotKeeper.NotReady,
         };
         if (seat is not null)
@@ -347,6 +352,8 @@ public sealed partial class SiloNode : IAsyncDisposable
             ("recovery", _recovery.RunAsync(end.Token)),
             ("notifications", Watchers.Feed.RunAsync(end.Token)),
             ("snapshot repair", _upkeep.RunAsync(end.Token)),
+            ("exit detection", _exits.RunAsync(end.Token)),
+            ("exit reports", _exitReports.RunAsync(end.Token)),
             ("usage reports", _usage.RunAsync(end.Token))
         );
         Task member = _membership.RunAsync(end.Token);
@@ -412,6 +419,7 @@ public sealed partial class SiloNode : IAsyncDisposable
         _devKey?.Dispose();
         WithdrawKey();
         _control.Dispose();
+        _exits.Dispose();
         _council.Here?.Dispose();
         _council.Dispose();
         _dpdk.Dispose();

@@ -64,7 +64,7 @@ list() { local IFS=,; echo "[$*]"; }
 cat > "$stage/config" << JSON
 {"architecture":"amd64","os":"linux","created":"$(date -u -d "@$created" +%FT%TZ)",
 "config":{"User":"7400:7400","WorkingDir":"/var/lib/rum","Env":["PATH=/usr/bin","DOTNET_EnableDiagnostics=0"],"Cmd":["rum","silo","run"],"StopSignal":"SIGTERM",
-"ExposedPorts":{"7400/udp":{},"7480/tcp":{}},"Healthcheck":{"Test":["CMD","rum","health"],"Interval":30000000000,"Timeout":10000000000,"StartPeriod":60000000000},
+"ExposedPorts":{"7400/udp":{},"7420/tcp":{},"7480/tcp":{}},"Healthcheck":{"Test":["CMD","rum","health"],"Interval":30000000000,"Timeout":10000000000,"StartPeriod":60000000000},
 "Labels":{"org.opencontainers.image.title":"RUM, remote memory","org.opencontainers.image.version":"$version","org.opencontainers.image.licenses":"Apache-2.0 AND ISC"}},
 "rootfs":{"type":"layers","diff_ids":$(list "${diffs[@]}")}}
 JSON

@@ -101,7 +101,13 @@ public sealed record OpenSession(UInt128 Nonce, string Tenant, string ClientName
 }
 
 /// <summary>A client ends its session: its anonymous memory is freed, its tokens released.</summary>
-public sealed record CloseSession(SessionId Session) : Command;
+public sealed record CloseSession(SessionId Session) : Command
+{
+    /// <summary>Whether another client closes it, so that its program may still use its memory.</summary>
+    internal bool IsForced { get; init; }
+
+    internal override int RequiredLevel => IsForced ? FeatureLevel.V05 : FeatureLevel.Released;
+}
 
 /// <summary>
 /// The lease ended, as the lease table saw it at this renewal counter. Proposed by the council's own clock only.

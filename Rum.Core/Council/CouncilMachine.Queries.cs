@@ -106,6 +106,8 @@ public sealed partial class CouncilMachine
             case GetView get:
                 if (get.Session.Value != 0 && !_sessions.IsOpen(get.Session))
                     return _decrees.Answer(RumError.SessionExpired, SessionTable.Ended(get.Session));
+                if (_sessions.RevokedAfter(get.Session, Math.Max(get.IfNewerThan, get.RevokedUpTo)) is [_, ..] revoked)
+                    return new RevokedAnswer(Decree, ViewDecree, revoked);
                 if (get.IfNewerThan >= ViewDecree)
                     return new ViewAnswer(RumError.None, "", Decree, ViewDecree, null);
                 ViewChange? change = get.Changes ? _views.Since(get.IfNewerThan, View) : null;
@@ -234,18 +236,15 @@ public sealed partial class CouncilMachine
     /// <inheritdoc cref="LossQuery.Assess"/>
     internal LossRisks AssessLosses(Absences absent) => LossQuery.Assess(_silos, _shards, absent);
 
-    /// <inheritdoc cref="HolderQueries.EndsForRoom"/>
-    public int EndsForRoom(Command command, IReadOnlyList<SessionId> sessions) =>
-        _holders.EndsForRoom(command, sessions);
+    /// <inheritdoc cref="HolderQueries.Revocation"/>
+    internal RevokeSegment? Revocation(Command command, SessionId holder) =>
+        Level < FeatureLevel.V05 ? null : _holders.Revocation(command, holder);
 
-    /// <inheritdoc cref="HolderQueries.EndForCopies"/>
-    public SessionId EndForCopies(IReadOnlyList<SessionId> sessions) => _holders.EndForCopies(sessions);
+    /// <inheritdoc cref="HolderQueries.HasLostAll"/>
+    internal bool HasLostAll(SessionId session) => _holders.HasLostAll(session);
 
     /// <inheritdoc cref="HolderQueries.AnonymousOf"/>
     public long AnonymousOf(SessionId session) => _holders.AnonymousOf(session);
-
-    /// <summary>Whether a session reads a version that only its readers keep.</summary>
-    internal bool ReadsSuperseded(SessionId session) => _sessions.KeptBy(session).Any(static it => it.IsSuperseded);
 
     /// <inheritdoc cref="Machine.SnapshotProblems"/>
     internal string[] SnapshotProblems() =>

@@ -85,6 +85,11 @@ public sealed partial class CouncilMachine
                 _segments.WriteTags(ref to);
                 _snapshots.WriteTags(ref to);
             }
+            if (Level >= FeatureLevel.V05)
+            {
+                _sessions.WriteRevoked(ref to);
+                _segments.WriteOrigins(ref to);
+            }
         }
         _restores.Write(ref to);
         if (_quotas.HasQuotas)
@@ -166,7 +171,8 @@ public sealed partial class CouncilMachine
         && _silos.ReadReservations(ref from)
         && (Level < FeatureLevel.V04 || _offers.Read(ref from))
         && (Level < FeatureLevel.V03 || (Pause.Read(ref from) && _upkeep.Read(ref from)))
-        && (Level < FeatureLevel.V03 || (_segments.ReadTags(ref from) && _snapshots.ReadTags(ref from)));
+        && (Level < FeatureLevel.V03 || (_segments.ReadTags(ref from) && _snapshots.ReadTags(ref from)))
+        && (Level < FeatureLevel.V05 || (_sessions.ReadRevoked(ref from) && _segments.ReadOrigins(ref from)));
 
     // Computes what wasn't written; false when the tables contradict each other.
     private bool Rebuild()

@@ -90,7 +90,7 @@ public sealed partial class CouncilMachine
         _shards = new ShardTable(_decrees, _policy, _silos, _segments, _drops, ringShards);
         _ledger = new Ledger(_policy, _silos, _drops, _shards);
         var moves = new AllocationMoves(_policy, _silos, _shards, _ledger);
-        _offers = new SiloOffers(_decrees, _silos, _shards);
+        _offers = new SiloOffers(_decrees, _policy, _silos, _shards);
         _relief = new SiloRelief(_decrees, _silos, _shards);
         _placement = new SegmentPlacement(_policy, _silos, _segments, _shards, _ledger, moves);
         _quotas = new TenantQuotas(_decrees, _tenants, _segments, _sessions, _placement);
@@ -133,6 +133,7 @@ public sealed partial class CouncilMachine
             _tenants,
             _segments,
             _sessions,
+            _shards,
             _quotas,
             _restores,
             _segmentLifecycle
@@ -158,7 +159,7 @@ public sealed partial class CouncilMachine
             _sessionLifecycle
         );
         _stops = new StopPermits(_decrees, _silos, _seats, _shards);
-        var assessor = new LossAssessor(_silos, _segments, _shards, _snapshots);
+        var assessor = new LossAssessor(_policy, _silos, _segments, _shards, _snapshots);
         Pause = new WritePause(_decrees, _silos, _seats, _segments, _shards, _snapshots, _copies, assessor);
         var planner = new RecoveryPlanner(_silos, _drops, _shards, _ledger, assessor);
         _recoveryStart = new RecoveryStart(
@@ -199,17 +200,7 @@ public sealed partial class CouncilMachine
             planner,
             _retention
         );
-        _holders = new HolderQueries(
-            _decrees,
-            _silos,
-            _segments,
-            _sessions,
-            _shards,
-            _ledger,
-            moves,
-            _placement,
-            _quotas
-        );
+        _holders = new HolderQueries(_decrees, _segments, _sessions, _shards);
         _segmentQueries = new SegmentQueries(_decrees, _tenants, _segments, _sessions, _shards, _restores);
         Holdings = new HoldingsQuery(_tenants, _silos, _segments, _sessions, _shards, _quotas);
         _status = new StatusQuery(
@@ -345,10 +336,11 @@ public sealed partial class CouncilMachine
     private Result Raise(RaiseLevel raise)
     {
         int before = Level;
-        if (!_policy.TryRaise(raise.Level) || before >= FeatureLevel.V02)
+        if (!_policy.TryRaise(raise.Level) || (before >= FeatureLevel.V02 && Level < FeatureLevel.V05))
             return _decrees.Done();
-        _tenantLifecycle.BindReleased();
-        // From now on copies go to different machines.
+        if (before < FeatureLevel.V02)
+            _tenantLifecycle.BindReleased();
+        // From level 1 on copies go to different machines, and from level 4 on they avoid silos that offer nothing.
         _shards.MembersChanged();
         return _decrees.Done();
     }
@@ -434,6 +426,7 @@ public sealed partial class CouncilMachine
             BeginClone it => _cloneLifecycle.Execute(it),
             CommitClone it => _cloneLifecycle.Execute(it),
             BeginDraft it => _versionLifecycle.Execute(it),
+            OpenToClone it => _versionLifecycle.Execute(it),
             PublishDraft it => _versionLifecycle.Execute(it),
             DiscardDraft it => _versionLifecycle.Execute(it),
             BeginSnapshot it => _snapshots.Execute(it),
@@ -459,7 +452,8 @@ public sealed partial class CouncilMachine
             FreeForRestore it => _restoreLifecycle.Execute(it),
             CommitRestore it => _restoreLifecycle.Execute(it),
             OpenSession it => _sessionLifecycle.Execute(it),
-            CloseSession it => _sessionLifecycle.EndSession(it.Session),
+            RevokeSegment it => _sessionLifecycle.Execute(it),
+            CloseSession it => _sessionLifecycle.EndSession(it.Session, isUnaware: it.IsForced),
             Expire it => _sessionLifecycle.EndSession(it.Session),
             _ => _decrees.Refuse(
                 RumError.InvalidArgument,

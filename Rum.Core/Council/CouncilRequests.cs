@@ -36,6 +36,9 @@ public sealed record GetView(ulong IfNewerThan, SessionId Session = default) : C
 {
     /// <summary>Whether the asker still has that view, so that <see cref="ViewAnswer.Change"/> is enough.</summary>
     public bool Changes { get; init; }
+
+    /// <summary>The log index of the last <see cref="RevokedAnswer"/> that the session has acted on.</summary>
+    internal ulong RevokedUpTo { get; init; }
 }
 
 /// <summary>

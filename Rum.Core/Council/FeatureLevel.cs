@@ -20,8 +20,11 @@ internal static class FeatureLevel
     /// <summary>What version 0.4 added.</summary>
     public const int V04 = 3;
 
+    /// <summary>What version 0.5 added.</summary>
+    public const int V05 = 4;
+
     /// <summary>The highest level that this build supports.</summary>
-    public const int Supported = V04;
+    public const int Supported = V05;
 
     /// <summary>The version of every silo that does not report one.</summary>
     public const string ReleasedVersion = "0.1.0";
@@ -40,7 +43,8 @@ internal static class FeatureLevel
             Released => "0.1",
             V02 => "0.2",
             V03 => "0.3",
-            _ => "0.4",
+            V04 => "0.4",
+            _ => "0.5",
         };
 }
 

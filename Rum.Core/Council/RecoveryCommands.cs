@@ -93,7 +93,7 @@ internal sealed record DutySegment(
     IReadOnlyList<(long First, long End)> Compare
 )
 {
-    /// <summary>The number under which the snapshot has the pages. It differs only for a published version.</summary>
+    /// <summary>The number that the snapshot has for it, which differs if the name had another segment.</summary>
     public SegmentId SavedId { get; init; } = Segment.Id;
 }
 

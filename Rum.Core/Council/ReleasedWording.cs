@@ -11,6 +11,9 @@ internal static class ReleasedWording
 
     public const string ShardsMove = WaitPrefix + "shards are moving from a full silo to others";
 
+    /// <summary>Precedes the name of a segment that another draft is being cloned from.</summary>
+    public const string ClonePrefix = WaitPrefix + "another program is cloning ";
+
     /// <summary>Starts the answer of a silo that cannot decode a request.</summary>
     public const string UnreadablePrefix = "the control request can't be read";
 

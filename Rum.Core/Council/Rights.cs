@@ -33,6 +33,7 @@ public static class Rights
             GetLastWriter get when asker.MayUse(get.Segment) => null,
             ListNames list => OfSession(asker, list.Session),
             WatchName watch => OfSession(asker, watch.Session),
+            WatchExit watch => OfSession(asker, watch.Session),
             _ => $"{WhatOf(request)} is only for operators, and this is a tenant key. "
                 + "Generate an operator key with: rum key operator",
         };

@@ -16,6 +16,9 @@ internal enum SessionStep : byte
     None,
     Suspect,
     Expire,
+
+    /// <summary>Its process has exited, so it gets no grace period. See <see cref="WatchExit"/>.</summary>
+    Exit,
 }
 
 /// <summary>A proposal and the renewal counter that it is based on. Without a step it is a question.</summary>
@@ -53,3 +56,9 @@ internal sealed record StandingsAnswer(
     bool GrainsHost,
     IReadOnlyList<SessionStanding> Standings
 ) : CouncilAnswer(RumError.None, "", Decree, ViewDecree);
+
+/// <summary>
+/// Announces a TCP connection from this port, which the kernel closes when the session's process exits. The silo that
+/// receives the request answers it itself, with the address to connect to as the message.
+/// </summary>
+internal sealed record WatchExit(SessionId Session, ushort Port) : CouncilRequest;

@@ -24,8 +24,8 @@ internal static class SnapshotText
         + (count > Math.Min(keys.Count, NamedMax) ? $" and {count - Math.Min(keys.Count, NamedMax)} more" : "");
 
     /// <summary>The next step for a silo that may never return. Ends a message, so that it can be copied.</summary>
-    public static string GiveUp(string silo) =>
-        $"If its machine is gone for good, run: rum silo remove {silo} --accept-loss";
+    public static string GiveUp(string silo, int id) =>
+        $"If its machine is gone for good, run: {Advice.GiveUp(silo, id)}";
 
     public static string Utc(long timeMs) =>
         DateTimeOffset

@@ -25,6 +25,17 @@ internal sealed record BeginDraft(SessionId Session, UInt128 Key) : VersionComma
 }
 
 /// <summary>
+/// As <see cref="Open"/> with <see cref="OpenMode.WriteElseRead"/>, for a session that only clones the segment and then
+/// closes it. The write token that it gets does not count as a change for other drafts.
+/// </summary>
+internal sealed record OpenToClone(SessionId Session, UInt128 Key) : VersionCommand(Session)
+{
+    internal override UInt128 TaggedKey => Key;
+
+    internal override int RequiredLevel => FeatureLevel.V05;
+}
+
+/// <summary>
 /// Makes a flushed draft the name's segment, if the name is still at <paramref name="Base"/>. It may be repeated under
 /// another request id, which succeeds, or fails with NotFound once the version has been freed.
 /// </summary>

@@ -59,7 +59,8 @@ internal sealed class PartitionSegment(MapStorage storage, PartitionId id) : IMa
         if (KeyOwner.Of(opened.Segment.Value) != id.Owner)
             throw new MapFailure(
                 MapStatus.Forbidden,
-                $"segment {id.SegmentName} has another owner. An operator can remove it with: rum segment delete"
+                $"segment {id.SegmentName} has another owner. An operator can remove it with: "
+                    + $"rum segment delete {opened.Segment.Value}"
             );
         Number = opened.Segment;
         Pages = (int)Math.Min(opened.Size / Layout.PageSize, int.MaxValue);

@@ -127,6 +127,8 @@ internal sealed unsafe class FileEngine : IDisposable
     {
         if (_revoked != PageStatus.Ok)
             operation.Fail(_revoked, -1);
+        else if (operation.File.Directory.IsRevoked)
+            operation.Fail(PageStatus.Fenced, -1);
         if (operation.Status != PageStatus.Ok)
             return FileTurn.Begun;
         if (!operation.Prepared && _preparation.Prepare(operation) is var prepared and not FileTurn.Begun)

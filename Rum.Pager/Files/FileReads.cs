@@ -28,6 +28,7 @@ internal sealed unsafe class FileReads(FileRequestTable requests, IPageChannel c
             || file.Taken
             || file.State == FileState.Deleted
             || file.Directory.Closed
+            || file.Directory.IsRevoked
         )
             return false;
         for (long done = 0; done < bytes; )

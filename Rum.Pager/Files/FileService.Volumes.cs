@@ -50,6 +50,8 @@ internal sealed unsafe partial class FileService
         var handle = new SegmentHandle(segment.Segment, segment.Token, segment.FirstShard, segment.Flags);
         var volume = new RemoteDirectory(name, handle, segment.Size, _news) { IsVolume = true };
         volume.Pages.Length = volume.Pages.Touched = segment.Size;
+        lock (_gate)
+            _volumes.Add(volume);
         _upkeep.MakeWays();
         if (previous.Token != 0)
             _ = _driver.Do(FileAction.TakeOver, volume.Pages, length: Layout.PagesFor(segment.Size)).Result;

@@ -26,6 +26,7 @@ internal sealed partial class FileService : IDisposable
     private readonly DirectoryChanges _changes;
     private readonly object _gate = new();
     private readonly Dictionary<string, RemoteDirectory?> _open = new(StringComparer.Ordinal);
+    private readonly List<RemoteDirectory> _volumes = [];
 
     /// <summary>
     /// Its threads and descriptors are as those of the calling thread. Who calls it has entered
@@ -75,6 +76,16 @@ internal sealed partial class FileService : IDisposable
     /// woken here.
     /// </summary>
     public void Revoke() => _upkeep.Do(_driver.Revoke);
+
+    /// <summary>The council has taken a directory or a volume from this session. Any thread.</summary>
+    public void Revoke(SegmentId segment)
+    {
+        lock (_gate)
+        {
+            foreach (RemoteDirectory directory in Directories().Concat(_volumes))
+                directory.IsRevoked |= directory.Handle.Segment == segment;
+        }
+    }
 
     /// <summary>Stores the lengths of all files, for who exits without closing them.</summary>
     public void Flush()

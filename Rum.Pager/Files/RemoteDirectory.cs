@@ -61,6 +61,9 @@ internal sealed class RemoteDirectory
     /// <summary>It was closed: others may write it now, and nothing is done with its files here any more.</summary>
     public bool Closed { get; set; }
 
+    /// <summary>The council has taken it from this session. Set by another thread, before the newer view.</summary>
+    public bool IsRevoked { get; set; }
+
     /// <summary>Openings that were not closed yet.</summary>
     public int Opens { get; set; } = 1;
 
@@ -93,6 +96,7 @@ internal sealed class RemoteDirectory
             PageStatus.Gone when Closed => $"{what} is no longer usable: the directory was closed.",
             PageStatus.Gone when file.State == FileState.Deleted => $"{what} was deleted.",
             PageStatus.Gone => $"{what} is gone: its segment was freed.",
+            PageStatus.Fenced when IsRevoked && !Writable => $"{what} was deleted while this process was unresponsive.",
             PageStatus.Fenced or PageStatus.Superseded =>
                 $"{what} has another writer now; this process can no longer write to it.",
             PageStatus.SessionExpired => $"{what} is no longer accessible: the session ended.",

@@ -1,4 +1,5 @@
 using Rum.Core;
+using Rum.FastPath.Client;
 
 namespace Rum.Pager.Paging;
 
@@ -71,6 +72,17 @@ public sealed partial class Pager
         }
 
         return result;
+    }
+
+    /// <summary>Gives a segment to a region that was mapped without one, and that has no pages yet.</summary>
+    internal void Bind(nint address, SegmentHandle segment)
+    {
+        using EngineGroup.Call call = _engines.Enter();
+        foreach (PagerThread engine in call.Engines)
+        {
+            if (engine.Engine.Regions.StartingAt(address) is { } region)
+                region.Space.Segment = region.Segment = segment;
+        }
     }
 
     /// <summary>Discards, prefetches or flushes a range.</summary>

@@ -127,7 +127,10 @@ public sealed partial class Pager : IPager, IResidentAccess
         _pins.TryCopy(remote, local, length, write);
 
     /// <inheritdoc/>
-    public void Revoke(RumError why)
+    public void Revoke(RumError why) => Revoke(why, 0);
+
+    /// <summary>The same for only the region at an address, unless that is 0. The other regions go on.</summary>
+    internal void Revoke(RumError why, nint address)
     {
         lock (_ending)
         {
@@ -135,7 +138,7 @@ public sealed partial class Pager : IPager, IResidentAccess
                 return;
             using EngineGroup.Call call = _engines.Enter();
             foreach (PagerThread engine in call.Engines)
-                engine.Revoke(why);
+                engine.Revoke(why, address);
         }
     }
 
@@ -172,8 +175,8 @@ public sealed partial class Pager : IPager, IResidentAccess
     }
 
     /// <summary>
-    /// Waits for a <see cref="Revoke"/> that is under way: its page must not be taken from under it. A session may end
-    /// at any moment, also while its program ends.
+    /// Waits for a <see cref="Revoke(RumError)"/> that is under way: its page must not be taken from under it.
+    /// A session may end at any moment, also while its program ends.
     /// </summary>
     private bool TryEnd()
     {

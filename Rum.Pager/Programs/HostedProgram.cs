@@ -33,6 +33,7 @@ internal sealed class HostedProgram
     public void Serve(RumRuntime runtime)
     {
         runtime.Council.Expiring = EndNow;
+        runtime.Council.SegmentRevoked += _ => EndNow();
         if (_settings.Name.Length > 0)
             TakeName(runtime);
         if (_settings.Http is { } address)

@@ -23,22 +23,25 @@ internal sealed class AnonymousSpace : IHeapSpace
     private static string? t_refusal;
 
     private readonly ICouncilSession _council;
-    private readonly IPager _pager;
-    private readonly SegmentHandle _handle;
+    private readonly Paging.Pager _pager;
+    private readonly byte _copies;
+
+    // None while the cluster has had no capacity for it.
+    private SegmentHandle _handle;
     private long _bytes;
 
-    /// <summary>Creates the segment and maps it. Throws <see cref="CallException"/>.</summary>
-    public AnonymousSpace(ICouncilSession council, IPager pager, byte copies)
+    /// <summary>
+    /// Creates the segment and maps it. A program that only reads named data needs none, so a lack of capacity is
+    /// left to its first allocation. Throws <see cref="CallException"/>.
+    /// </summary>
+    public AnonymousSpace(ICouncilSession council, Paging.Pager pager, byte copies)
     {
-        (_council, _pager) = (council, pager);
+        (_council, _pager, _copies) = (council, pager, copies);
         ReservedBytes = ReservationFor(council.View.Members.Sum(static member => member.Capacity));
-        Result result = council.Execute(
-            new Allocate(council.Session, UInt128.Zero, FirstBytes, copies, SegmentFlags.None, default)
-        );
-        if (result is not SegmentResult { Error: RumError.None } segment)
+        Result result = Create(FirstBytes);
+        if (result.Error is not (RumError.None or RumError.OutOfMemory or RumError.ShardLost))
             throw new CallException(result.Error, result.Message);
-        _handle = new SegmentHandle(segment.Segment, segment.Token, segment.FirstShard, segment.Flags);
-        _bytes = segment.Size;
+        _bytes = result.Error == RumError.None ? FirstBytes : 0;
         var region = new RegionOptions(_handle, ReservedBytes, _bytes, ReadOnly: false, Fresh: true);
         RumError error = pager.Map(region, out nint address);
         if (error != RumError.None && ReservedBytes > ReservedMin)
@@ -74,9 +77,12 @@ internal sealed class AnonymousSpace : IHeapSpace
     {
         if (bytes <= _bytes)
             return RumError.None;
-        RumError error = Ask(new Resize(_council.Session, _handle.Segment, bytes));
+        bool exists = _handle.Segment.Value != 0;
+        RumError error = exists ? Ask(new Resize(_council.Session, _handle.Segment, bytes)) : Ask(() => Create(bytes));
         if (error != RumError.None)
             return error;
+        if (!exists)
+            _pager.Bind(BaseAddress, _handle);
         error = _pager.Resize(BaseAddress, bytes);
         if (error == RumError.None)
             _bytes = bytes;
@@ -94,11 +100,23 @@ internal sealed class AnonymousSpace : IHeapSpace
     /// <inheritdoc/>
     public RumError Discard(nint address, long length) => _pager.Discard(address, length);
 
-    private RumError Ask(Command command)
+    private Result Create(long bytes)
+    {
+        Result result = _council.Execute(
+            new Allocate(_council.Session, UInt128.Zero, bytes, _copies, SegmentFlags.None, default)
+        );
+        if (result is SegmentResult { Error: RumError.None } segment)
+            _handle = new SegmentHandle(segment.Segment, segment.Token, segment.FirstShard, segment.Flags);
+        return result;
+    }
+
+    private RumError Ask(Command command) => Ask(() => _council.Execute(command));
+
+    private static RumError Ask(Func<Result> execute)
     {
         try
         {
-            Result result = _council.Execute(command);
+            Result result = execute();
             t_refusal = result.Error == RumError.None ? null : result.Message;
             return result.Error;
         }

@@ -1,7 +1,9 @@
+using System.Net;
 using Rum.Core;
 using Rum.Core.Council;
 using Rum.Core.Sessions;
 using Rum.FastPath.Client;
+using Rum.FastPath.Drivers;
 using Rum.FastPath.Linux;
 using Rum.Pager.Common;
 
@@ -16,7 +18,13 @@ internal sealed partial class CouncilSession
     private Func<ProgramStatus>? _status;
     private long _statusDueNs;
     private bool _wholeView;
+    private const int AnnounceMsMax = 250;
+
     private long _renewedNs;
+
+    // The last answered heartbeat. It counts once its view is here, because a revocation comes with that.
+    private (long AskedNs, ulong ViewDecree) _answered;
+    private ulong _revokedUpTo;
     private int _probeWanted;
     private bool _wasAnswered;
 
@@ -71,12 +79,11 @@ internal sealed partial class CouncilSession
                 _client.TurnTo(_silos[0]);
             _wasAnswered = answer is not null;
             if (answer is { Error: RumError.None })
-            {
-                Volatile.Write(ref _renewedNs, asked);
-                lock (_viewGate)
-                    Monitor.PulseAll(_viewGate);
-            }
+                _answered = (asked, answer.ViewDecree);
+            CountRenewal();
             JudgeRefusal(answered: answer is not null);
+            if (answer is { Error: RumError.None } && !_stopping)
+                _exit.Keep(_view, Session, asked);
             if (_routesBroken())
                 _viewChanged(_view);
         }
@@ -91,10 +98,33 @@ internal sealed partial class CouncilSession
                 _course.Doubt();
             return;
         }
+        CountRenewal();
+
         // The same view, and yet a way is broken: the silo hung up on us, or was not ready for us. Each report tries
         // again.
         if (ReferenceEquals(before, _view) && _routesBroken())
             _viewChanged(_view);
+    }
+
+    private void CountRenewal()
+    {
+        if (_answered.AskedNs <= _renewedNs || _answered.ViewDecree > _view.Decree)
+            return;
+        Volatile.Write(ref _renewedNs, _answered.AskedNs);
+        lock (_viewGate)
+            Monitor.PulseAll(_viewGate);
+    }
+
+    private IPEndPoint? AnnounceExit(PeerAddress silo, ushort port)
+    {
+        PeerAddress council = _client.Current;
+        _client.TurnTo(silo);
+        TimeSpan timeout = TimeSpan.FromMilliseconds(Math.Min(_leaseMs / 6, AnnounceMsMax));
+        CouncilAnswer? answer = Exchange(_line, new WatchExit(Session, port), timeout, _over.Token, out _);
+        _client.TurnTo(council);
+        return answer is { Error: RumError.None } && IPEndPoint.TryParse(answer.Message, out var address)
+            ? address
+            : null;
     }
 
     private CouncilAnswer? SendHeartbeat(long nowNs)
@@ -127,10 +157,21 @@ internal sealed partial class CouncilSession
     {
         // A change that doesn't fit, which should not be, is no reason to go on with an old view.
         CouncilAnswer? answer = TryAsk(
-            new GetView(_view.Decree, Session) { Changes = _view.Decree != 0 && !_wholeView },
+            new GetView(_view.Decree, Session)
+            {
+                Changes = _view.Decree != 0 && !_wholeView,
+                RevokedUpTo = _revokedUpTo,
+            },
             timeout
         );
-        if (answer is null)
+        if (answer is RevokedAnswer revoked)
+        {
+            foreach (SegmentId segment in revoked.Segments)
+                SegmentRevoked?.Invoke(segment);
+            _revokedUpTo = revoked.Decree;
+        }
+
+        if (answer is null or RevokedAnswer)
             return false;
         if (answer.Error is not RumError.None and not RumError.SessionExpired && Session.Value == 0)
             throw new CallException(answer.Error, answer.Message);

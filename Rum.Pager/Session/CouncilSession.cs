@@ -35,6 +35,7 @@ internal sealed partial class CouncilSession : ICouncilSession, IDisposable
     private readonly ControlClient _client;
     private readonly Func<ControlClient>? _gateway;
     private readonly CommandLines _lines;
+    private readonly ExitConnection _exit;
     private readonly Func<string> _addresses;
     private readonly AutoResetEvent _wake = new(false);
     private readonly CancellationTokenSource _over = new();
@@ -81,6 +82,7 @@ internal sealed partial class CouncilSession : ICouncilSession, IDisposable
         );
         _line = new CommandLines.Line(_client);
         _lines = new CommandLines(gateway ?? council);
+        _exit = new ExitConnection(AnnounceExit);
         Names = new NameWaits(this, council, ThrowIfEnded);
         _view = new ClusterView(default, 0, 0, [], [], 0);
     }
@@ -92,6 +94,12 @@ internal sealed partial class CouncilSession : ICouncilSession, IDisposable
 
     /// <summary>Told that the silos ended it, before its memory is taken away. Any thread.</summary>
     public Action? Expiring { get; set; }
+
+    /// <summary>
+    /// Raised on the control thread for a named segment that was taken from this session, before any newer view is
+    /// used. A handler must not wait for a command.
+    /// </summary>
+    public event Action<SegmentId>? SegmentRevoked;
 
     /// <summary>How long a command waits for a recovery from snapshots; zero for as long as that takes.</summary>
     public TimeSpan RecoveryTimeout { get; set; }
@@ -182,6 +190,7 @@ internal sealed partial class CouncilSession : ICouncilSession, IDisposable
     public void Dispose()
     {
         Stop();
+        _exit.Dispose();
         _lines.Dispose();
         Names.Dispose();
         _client.Dispose();
@@ -191,14 +200,14 @@ internal sealed partial class CouncilSession : ICouncilSession, IDisposable
     private void Begin(string clientName, TimeSpan lease, TimeSpan patience)
     {
         var open = new OpenSession(
-            new UInt128(Linux.KernelRandom.Next(), Linux.KernelRandom.Next()),
+            SessionNonce.Revocable(new UInt128(Linux.KernelRandom.Next(), Linux.KernelRandom.Next())),
             ProcessKeys.Tenant,
             clientName,
             (int)lease.TotalMilliseconds
         );
         long end = MonotonicClock.NowNs + (long)patience.TotalNanoseconds;
         CouncilAnswer answer = AskOnce(open, patience) ?? throw NoAnswer(_incompatible);
-        // Sessions of this tenant's programs that have crashed are being ended for it.
+        // Sessions of this tenant's programs that have exited are being ended.
         for (
             ;
             answer is CommandAnswer { Result.Error: RumError.Pending } && MonotonicClock.NowNs < end;
@@ -220,6 +229,8 @@ internal sealed partial class CouncilSession : ICouncilSession, IDisposable
         _renewedNs = MonotonicClock.NowNs;
         if (_gateway is null)
             _lines.TurnTo(_client.Current);
+        // Before the program can allocate anything.
+        _exit.Keep(_view, Session, _renewedNs);
     }
 
     private void Stop()

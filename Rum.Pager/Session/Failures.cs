@@ -57,6 +57,14 @@ internal static class Failures
             _ => $"{error}.",
         };
 
+    public static CallException Revoked(MappedSegment segment) =>
+        new(
+            RumError.Fenced,
+            $"{segment.Title} was taken over or deleted while this process was unresponsive for longer than its lease"
+                + (segment.Writable ? ", and its changes since the last flush are lost" : "")
+                + ". Close it, and open it again."
+        );
+
     public static CallException BadPointer(nint address) =>
         new(
             RumError.BadPointer,

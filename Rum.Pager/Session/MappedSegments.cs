@@ -22,6 +22,12 @@ internal sealed class MappedSegments
     private readonly Dictionary<UInt128, MappedSegment> _byKey = [];
     private long _reservedBytes;
 
+    // Unmapped, but not yet closed by the program. Replaced as a whole, so that it is read without the lock.
+    private volatile MappedSegment[] _revoked = [];
+
+    /// <summary>The segments that were taken from this session, and that the program has not closed.</summary>
+    public MappedSegment[] Revoked => _revoked;
+
     /// <summary>The addresses for a segment, so that it can grow in place. Fewer once they run short.</summary>
     public long ReservationFor(long bytes)
     {
@@ -121,6 +127,8 @@ internal sealed class MappedSegments
     {
         lock (_lock)
         {
+            // The address of a revoked segment is used again once many others have been closed.
+            Forget(segment.Address);
             _byAddress.Add(segment.Address, segment);
             _byId[segment.Segment] = segment;
             _reservedBytes += segment.ReservedBytes;
@@ -134,11 +142,35 @@ internal sealed class MappedSegments
     {
         lock (_lock)
         {
-            _byAddress.Remove(segment.Address);
+            Forget(segment.Address);
+            if (!_byAddress.Remove(segment.Address))
+                return;
             _byId.Remove(segment.Segment);
             _reservedBytes -= segment.ReservedBytes;
             if (Find(segment.Key) == segment)
                 _byKey.Remove(segment.Key);
+        }
+    }
+
+    /// <summary>Takes a segment out, so that its name can be opened again. Null if it is not mapped.</summary>
+    public MappedSegment? Revoke(SegmentId id)
+    {
+        lock (_lock)
+        {
+            if (!_byId.TryGetValue(id, out MappedSegment? segment))
+                return null;
+            Remove(segment);
+            _revoked = [.. _revoked, segment];
+            return segment;
+        }
+    }
+
+    public void ThrowIfRevoked(nint address)
+    {
+        foreach (MappedSegment segment in _revoked)
+        {
+            if (address >= segment.Address && address - segment.Address < segment.ReservedBytes)
+                throw Failures.Revoked(segment);
         }
     }
 
@@ -147,6 +179,12 @@ internal sealed class MappedSegments
     {
         lock (_lock)
             return [.. _byAddress.Values];
+    }
+
+    private void Forget(nint address)
+    {
+        if (_revoked.Length > 0)
+            _revoked = [.. _revoked.Where(it => it.Address != address)];
     }
 
     private MappedSegment? Find(UInt128 key) => _byKey.GetValueOrDefault(key);

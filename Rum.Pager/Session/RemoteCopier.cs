@@ -3,7 +3,7 @@ using Rum.Core;
 namespace Rum.Pager.Session;
 
 /// <summary>Access to remote memory that ends in an error instead of a fault.</summary>
-internal sealed class RemoteCopier(IResidentAccess resident)
+internal sealed class RemoteCopier(IResidentAccess resident, MappedSegments segments)
 {
     // Pinned at once on behalf of one copy.
     private const long CopyChunk = 64 << 10;
@@ -52,6 +52,8 @@ internal sealed class RemoteCopier(IResidentAccess resident)
 
             if (error == RumError.Pending)
                 continue;
+            if (error == RumError.BadPointer)
+                segments.ThrowIfRevoked(at);
             Failures.Check(error, $"{chunk} bytes at 0x{at:x} cannot be {(write ? "written" : "read")}");
             done += chunk;
             single = false;

@@ -37,6 +37,8 @@ internal sealed partial class RumRuntime
         _files.AddTo(exit);
         foreach (MappedSegment segment in Segments.NamedAndWritable())
             exit.Add(segment.Title, _workers.Post, () => FlushAtExit(segment));
+        if (_revoked.HasLostChanges)
+            exit.Add("a revoked segment", _workers.Post, _revoked.ThrowIfChangesAreLost);
         Array.ForEach(exit.Run(), Host.Say);
         if (!_session.IsEnded)
             _workers.Run(() => Farewell.Prepare(_session), FarewellTimeout);
@@ -93,5 +95,6 @@ internal sealed partial class RumRuntime
         Heap.Dispose();
         if (first is not null)
             throw first;
+        _revoked.ThrowIfChangesAreLost();
     }
 }

@@ -22,6 +22,8 @@ internal sealed partial class RumRuntime
     private readonly Paging.Pager _pager;
     private readonly AnonymousSpace _space;
     private readonly Upkeep _upkeep;
+    private readonly MappedSegments _mapped = new();
+    private readonly RevokedSegments _revoked;
 
     private RumRuntime(SiloConnection silos, Paging.Pager pager, SessionFiles files)
     {
@@ -30,13 +32,15 @@ internal sealed partial class RumRuntime
         _space = new AnonymousSpace(session, pager, settings.Copies);
         Heap = new RemoteHeap(_space);
         Resident = (IResidentAccess)pager;
-        Copier = new RemoteCopier(Resident);
-        var mapped = new MappedSegments();
-        var releases = new SegmentReleases(session, mapped);
-        Segments = new SegmentMapper(session, pager, Copier, mapped, releases, settings.Copies);
+        Copier = new RemoteCopier(Resident, _mapped);
+        var releases = new SegmentReleases(session, _mapped);
+        _revoked = new RevokedSegments(session, pager, _mapped, releases);
+        Segments = new SegmentMapper(session, pager, Copier, _mapped, releases, _revoked, settings.Copies);
         Versions = new SegmentVersions(session, Segments, releases);
         Statistics = new SessionStatistics(silos, () => pager.Statistics, Heap, files);
         _upkeep = new Upkeep(Heap, (Action)Segments.ReportShrinks + releases.Retry);
+        session.SegmentRevoked += _revoked.Add;
+        session.SegmentRevoked += files.Revoke;
     }
 
     /// <summary>The settings it was started with.</summary>
@@ -147,11 +151,13 @@ internal sealed partial class RumRuntime
         OnRange(address, length, "prefetched", (at, bytes) => _pager.Prefetch(at, bytes, pages));
 
     /// <summary>A pin that lasts only as long as a copy; <see cref="IResidentAccess.EndHold"/> ends it.</summary>
-    public void Hold(nint address, long length, nint cancelled) =>
-        Failures.Check(
-            _pager.OnPins(PagerCommandKind.Hold, address, length, cancelled),
-            $"{length} bytes at 0x{address:x} are unavailable"
-        );
+    public void Hold(nint address, long length, nint cancelled)
+    {
+        RumError error = _pager.OnPins(PagerCommandKind.Hold, address, length, cancelled);
+        if (error == RumError.BadPointer)
+            _mapped.ThrowIfRevoked(address);
+        Failures.Check(error, $"{length} bytes at 0x{address:x} are unavailable");
+    }
 
     /// <summary>Makes a range stay local.</summary>
     public void Pin(nint address, nuint length, nint cancelled = 0)
@@ -193,13 +199,13 @@ internal sealed partial class RumRuntime
     public void Flush(nint address, nuint length)
     {
         if (address == 0 && length == 0)
-            Failures.Check(_pager.Flush(0, 0), "the flush failed");
+            CheckFlush(_pager.Flush(0, 0), "the flush failed");
         else
             OnRange(address, length, "flushed", _pager.Flush);
     }
 
     /// <summary>Flushes all but the segments at these sorted addresses.</summary>
-    internal void FlushExcept(nint[] skipped) => Failures.Check(_pager.FlushExcept(skipped), "the flush failed");
+    internal void FlushExcept(nint[] skipped) => CheckFlush(_pager.FlushExcept(skipped), "the flush failed");
 
     /// <summary>Whether a range is remote memory of which a page is not pinned.</summary>
     internal bool MayFault(nint address, long length) => _pager.MayFault(address, length);
@@ -208,7 +214,14 @@ internal sealed partial class RumRuntime
     internal Paging.Region? RegionOf(nint address) => _pager.RegionOf(address, 1);
 
     /// <summary>Flushes all and empties the cache.</summary>
-    public void FlushCache() => Failures.Check(_pager.FlushAndDrop(0, 0), "the cache could not be flushed");
+    public void FlushCache() => CheckFlush(_pager.FlushAndDrop(0, 0), "the cache could not be flushed");
+
+    // The pager no longer has the changes to a revoked segment, so it finds nothing wrong.
+    private void CheckFlush(RumError error, string what)
+    {
+        Failures.Check(error, what);
+        _revoked.ThrowIfChangesAreLost();
+    }
 
     private void OnRange(
         nint address,
@@ -218,6 +231,7 @@ internal sealed partial class RumRuntime
         string? whyInvalid = null
     )
     {
+        _mapped.ThrowIfRevoked(address);
         bool known =
             length <= long.MaxValue
             && (

@@ -33,7 +33,7 @@ internal sealed partial class SegmentMapper
     public (nint Clone, DraftBase Source) CloneNamed(UInt128 key, SegmentTag? tag)
     {
         using MappedSegments.KeyClaim claim = _segments.Claim(key);
-        MappedSegment source = OpenClaimed(key, tag, OpenMode.WriteElseRead);
+        MappedSegment source = OpenClaimed(key, tag, OpenMode.WriteElseRead, toClone: true);
         try
         {
             return source is { IsPublished: true } or { Writable: true, Opens: 1 }
@@ -61,6 +61,20 @@ internal sealed partial class SegmentMapper
             _segments.Remove(draft);
         });
         return error;
+    }
+
+    // Null until every silo has been upgraded.
+    private Result? TryOpenToClone(UInt128 key, SegmentTag? tag)
+    {
+        try
+        {
+            Result result = council.Execute(new OpenToClone(council.Session, key) { Tag = tag });
+            return result.Error == RumError.Incompatible ? null : result;
+        }
+        catch (CallException old) when (old.IsUnreadable)
+        {
+            return null;
+        }
     }
 
     private void CloseUnwritten(MappedSegment segment)

@@ -50,7 +50,7 @@ internal sealed partial class SegmentMapper
         Failures.Check(error, $"{segment.Title} could not be refreshed");
     }
 
-    private MappedSegment OpenClaimed(UInt128 key, SegmentTag? tag, OpenMode mode)
+    private MappedSegment OpenClaimed(UInt128 key, SegmentTag? tag, OpenMode mode, bool toClone = false)
     {
         if (_segments.WithKey(key) is { IsPublished: false } known)
         {
@@ -64,7 +64,10 @@ internal sealed partial class SegmentMapper
             mode = OpenMode.Read;
         }
 
-        SegmentResult opened = Opened(council.Execute(new Open(council.Session, key, mode) { Tag = tag }));
+        SegmentResult opened = Opened(
+            (toClone && mode != OpenMode.Read ? TryOpenToClone(key, tag) : null)
+                ?? council.Execute(new Open(council.Session, key, mode) { Tag = tag })
+        );
         if (_segments.WithId(opened.Segment) is { } mapped)
             return Change(mapped, () => OpenAgain(mapped, opened));
         try

@@ -16,13 +16,18 @@ internal sealed partial class SegmentMapper(
     RemoteCopier copier,
     MappedSegments segments,
     SegmentReleases releases,
+    RevokedSegments revoked,
     byte defaultCopies
 )
 {
     private readonly MappedSegments _segments = segments;
 
     /// <summary>The segment that is mapped at an address.</summary>
-    public MappedSegment At(nint address) => _segments.At(address) ?? throw Failures.BadPointer(address);
+    public MappedSegment At(nint address)
+    {
+        _segments.ThrowIfRevoked(address);
+        return _segments.At(address) ?? throw Failures.BadPointer(address);
+    }
 
     /// <summary>The same, or null.</summary>
     public MappedSegment? Find(nint address) => _segments.At(address);
@@ -83,6 +88,8 @@ internal sealed partial class SegmentMapper(
     /// <summary>Writes a segment back and unmaps it.</summary>
     public void Close(nint address)
     {
+        if (revoked.TryClose(address))
+            return;
         MappedSegment segment = At(address);
         using MappedSegments.KeyClaim claim = _segments.Claim(segment.Key);
         Close(segment);
@@ -91,6 +98,8 @@ internal sealed partial class SegmentMapper(
     /// <summary>Frees a segment; one that is open read-only is closed.</summary>
     public void Free(nint address)
     {
+        if (revoked.TryClose(address))
+            return;
         MappedSegment segment = At(address);
         using MappedSegments.KeyClaim claim = _segments.Claim(segment.Key);
         if (segment.Writable)

@@ -60,6 +60,8 @@ internal sealed class SessionFiles(
 
     public void Revoke() => _service?.Revoke();
 
+    public void Revoke(SegmentId segment) => _service?.Revoke(segment);
+
     /// <summary>Changes with each file that is flushed at exit.</summary>
     public long FlushProgress => _service?.FilesFlushed ?? 0;
 

@@ -55,7 +55,7 @@ public sealed record SiloSetting(string Key, string Argument, string Help)
                 + "another socket (default off)"
         ),
         new("data", "directory", "Directory for the council's log; a silo without one is never a council member"),
-        new("init", "", "Initialize a new cluster if the data directory is empty"),
+        new("init", "", "Initialize a new cluster if the data directory is empty and no other silo has one"),
         new(
             "snapshots",
             "directory",
@@ -120,11 +120,7 @@ public sealed record SiloSetting(string Key, string Argument, string Help)
             "Failure timeout: a silo that sends no heartbeat for this long is marked dead (default 1s)"
         ),
         new("lease", "time", "How long a client may be unresponsive before others can take its segments (default 10s)"),
-        new(
-            "lease-grace",
-            "time",
-            "How much longer its anonymous memory is kept if the capacity is not needed (default 1h)"
-        ),
+        new("lease-grace", "time", "How much longer its anonymous memory is kept, unless it has exited (default 1h)"),
         new("name", "text", "The silo's name in rum status (default: its ip:port)"),
         new("label", "text", "The silo's rack or zone (default: none)"),
         new(

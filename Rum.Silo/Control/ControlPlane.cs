@@ -85,6 +85,9 @@ public sealed partial class ControlPlane : IControlSink, ISeatHolder, IDisposabl
     /// <summary>Takes the subscriptions to names.</summary>
     internal NameWatchers? Watchers { get; init; }
 
+    /// <summary>Takes the announcements of connections that show a program's exit.</summary>
+    internal ExitListener? Exits { get; init; }
+
     /// <summary>Requests that were none.</summary>
     public long Malformed => Interlocked.Read(ref _malformed);
 
@@ -244,6 +247,10 @@ public sealed partial class ControlPlane : IControlSink, ISeatHolder, IDisposabl
                     PassToLeader(decoded);
             });
         }
+        else if (decoded is WatchExit exit && Exits is not null)
+        {
+            Answer(request, Exits.Announce(exit, request.Origin.Peer));
+        }
         else if (decoded is WatchName watch && Watchers is not null)
         {
             Watchers.Take(request.Origin, watch, answer => Answer(request, answer));
@@ -290,7 +297,7 @@ public sealed partial class ControlPlane : IControlSink, ISeatHolder, IDisposabl
             {
                 Carried: false,
                 Command: OpenSession
-                    or CloseSession
+                    or CloseSession { IsForced: false }
                     or Allocate
                     or Open
                     or Close

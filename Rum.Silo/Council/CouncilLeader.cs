@@ -134,7 +134,7 @@ public sealed partial class CouncilLeader : ICouncil, IDisposable
         init => _seat.ExpiryGrace = value;
     }
 
-    /// <summary>How long a session is kept beyond its lease while nobody needs what it has. Zero: not at all.</summary>
+    /// <summary>How long a session is kept beyond its lease unless its process has exited. Zero: not at all.</summary>
     public TimeSpan LeaseGrace
     {
         get => _seat.LeaseGrace;

@@ -41,7 +41,7 @@ internal sealed partial class Leadership(SeatState seat, SiloSigns signs, SeatPo
     private long _sinceNs;
     private bool _leads;
 
-    // An expiry is being decided: nobody is told meanwhile that his heartbeat was in time.
+    // An expiry or a revocation is being decided: nobody is told meanwhile that his heartbeat was in time.
     private bool _expiring;
 
     /// <summary>Whether its first decree is decided, so that its state is the newest. Any thread.</summary>
@@ -290,7 +290,9 @@ internal sealed partial class Leadership(SeatState seat, SiloSigns signs, SeatPo
         _proposedBy = _commands.GetRange(0, asking);
         _commands.RemoveRange(0, asking);
         _proposed = value;
-        _expiring = _proposals.GetRange(0, taken).Exists(static proposal => proposal.Command is Expire);
+        _expiring = _proposals
+            .GetRange(0, taken)
+            .Exists(static proposal => proposal.Command is Expire or RevokeSegment);
         seat.Core.Propose(value, now);
     }
 
@@ -375,8 +377,7 @@ internal sealed partial class Leadership(SeatState seat, SiloSigns signs, SeatPo
             Drain { On: true } drain when _plan.MustGiveUpSeat(drain.Silo) =>
                 $"silo {seat.NameOf(drain.Silo)} is a council member: waiting for another silo with a "
                     + $"data directory to replace it.",
-            Open or Free or BeginDraft or BeginRestore when _sessions.MustEndFor(command) =>
-                "an unresponsive program has it open; its session is being closed.",
+            _ when _sessions.MustTakeOverFor(command) => "it is being taken from an unresponsive program.",
             _ when _names.Delays(command) => "a snapshot point is being taken.",
             _ => null,
         };

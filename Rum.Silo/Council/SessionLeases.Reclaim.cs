@@ -3,16 +3,18 @@ using Rum.Core.Council;
 
 namespace Rum.Silo.Council;
 
-/// <content>Cuts the grace period short for commands that need what unresponsive sessions hold.</content>
+/// <content>
+/// Commands that need what unresponsive sessions hold. Such a program may be alive, so it gives up a named segment that
+/// another one asks for, and never its anonymous memory.
+/// </content>
 internal sealed partial class SessionLeases
 {
-    /// <summary>
-    /// Whether a command waits for silent sessions to end: those that have what it asks for are ended now.
-    /// </summary>
-    public bool MustEndFor(Command command)
+    // Proposed in the round that found their holders unresponsive, so that no heartbeat is answered in between.
+    private readonly HashSet<RevokeSegment> _revocations = [];
+
+    /// <summary>Whether a command waits until its segment has been taken from unresponsive sessions.</summary>
+    public bool MustTakeOverFor(Command command)
     {
-        if (command is not (Open or Free or BeginDraft or BeginRestore))
-            return false;
         IReadOnlyList<SessionId> holders = seat.Machine.HoldersAgainst(command);
         _isAwaited |= holders.Count > 0;
         if (holders.Count == 0 || seat.LeaseGrace <= TimeSpan.Zero)
@@ -29,14 +31,12 @@ internal sealed partial class SessionLeases
         FindUnresponsive(_roundNs);
         if (!holders.All(holder => _stopped.Exists(silent => silent.Session == holder)))
             return false;
-        string why =
-            command is BeginRestore
-                ? "a snapshot was restored"
-                : $"a segment that it had open for writing was requested by {Name(command.Speaker)}";
-        foreach ((SessionId Session, long) silent in _stopped)
+        foreach (SessionId holder in holders.Where(it => !HasExited(it)))
         {
-            if (holders.Contains(silent.Session))
-                End(silent, why);
+            if (seat.Machine.Revocation(command, holder) is { } revocation)
+                _revocations.Add(revocation);
+            else
+                End(holder, $"a segment that it had open for writing was requested by {Name(command.Speaker)}");
         }
         return true;
     }
@@ -45,59 +45,41 @@ internal sealed partial class SessionLeases
     public Result Explain(Command command, Result result) =>
         result.Error switch
         {
-            RumError.OutOfMemory => MakeRoom(command, result),
-            RumError.ShardLost when command is RestoreSegment => ReleaseLostShards(result),
+            RumError.OutOfMemory or RumError.ShardLost => ExplainShortage(command, result),
             RumError.SessionExpired => result with { Message = ends.WhyEnded(command.Speaker, result.Message) },
             _ => result,
         };
 
-    /// <summary>
-    /// The answer to a command: where there was no room for it, but is when silent sessions end, they do, and who asks
-    /// again finds it.
-    /// </summary>
-    private Result MakeRoom(Command command, Result result)
+    private Result ExplainShortage(Command command, Result result)
     {
-        if (seat.LeaseGrace <= TimeSpan.Zero)
-            return result;
-        long now = seat.NowNs;
         FindUnresponsive(ReadClock());
-        // Where a tenant has all that it may have, the ends of others' sessions don't help.
+        // Where a tenant has all that it may have, others' sessions are not in its way.
         if (seat.Machine.IsOverQuota(command))
             _stopped.RemoveAll(one => KeyOwner.Of(one.Session.Value) != CouncilMachine.PayerOf(command));
-        else
-            _stopped.RemoveAll(one =>
-                seat.Machine.AnonymousOf(one.Session) == 0 && !seat.Machine.ReadsSuperseded(one.Session)
-            );
-        SessionId[] silent = [.. _stopped.Select(static one => one.Session)];
-        string who = command is OpenSession open ? $"another program of tenant {open.Tenant}" : Name(command.Speaker);
-        int count = silent.Length == 0 ? 0 : seat.Machine.EndsForRoom(command, silent);
-        for (int i = 0; i < count; i++)
-            End(_stopped[i], $"its capacity was needed by {who}");
-        if (count > 0)
-            _tookNs = now;
-        return now - _tookNs < TookNs
-            ? new Result(
-                RumError.Pending,
-                $"{result.Message} Memory of unresponsive programs is being freed; try again.",
-                result.Decree
-            )
-            : result;
+        // Programs that lost power together with their silos report no exit, and have nothing left to keep.
+        foreach ((SessionId session, _) in _stopped.Where(one => seat.Machine.HasLostAll(one.Session)))
+            End(session, "the silos had lost all of its pages");
+        if (_stopped.Exists(one => _leases.LifeOf(one.Session).GraceNs == 0))
+            return Pending(result, "Memory of programs that have exited is being freed; try again.");
+        if (command is RestoreSegment && result.Error == RumError.ShardLost)
+        {
+            return seat.Machine.Sessions.Any(seat.Machine.HoldsLostShard)
+                ? Pending(result, $"Stop the programs whose memory lost pages, or run: {Advice.CloseDamaged}")
+                : result;
+        }
+        if (_stopped.Count == 0 || result.Error == RumError.ShardLost)
+            return result;
+        string held = ByteText.Format(_stopped.Sum(one => seat.Machine.AnonymousOf(one.Session)));
+        return result with
+        {
+            Message =
+                $"{result.Message} Unresponsive programs hold {held}, which is kept for {Text(seat.LeaseGrace)} "
+                + $"because they may only be paused; {Advice.ListSessions} shows them.",
+        };
     }
 
-    // Programs that crashed together with a silo must not keep a restore from using its shards.
-    private Result ReleaseLostShards(Result result)
-    {
-        FindUnresponsive(ReadClock());
-        foreach ((SessionId, long) silent in _stopped.Where(one => seat.Machine.HoldsLostShard(one.Session)))
-            End(silent, "it had lost pages in shards that a restore needed");
-        return seat.Machine.Sessions.Any(seat.Machine.HoldsLostShard)
-            ? result with
-            {
-                Error = RumError.Pending,
-                Message = $"{result.Message} Stop the programs whose memory lost pages (rum session list).",
-            }
-            : result;
-    }
+    private static Result Pending(Result result, string why) =>
+        new(RumError.Pending, $"{result.Message} {why}", result.Decree);
 
     // A command that needs what such sessions hold does not wait for their grains.
     private void FindUnresponsive(long nowNs)
@@ -106,15 +88,13 @@ internal sealed partial class SessionLeases
         _leases.Silent(nowNs, _stopped);
     }
 
-    private void End((SessionId Session, long SilentNs) silent, string why)
+    // Cuts an unresponsive session's grace period short.
+    private void End(SessionId session, string why)
     {
-        _leases.Release(silent.Session);
+        string time = Text(TimeSpan.FromMilliseconds(_leases.LifeOf(session).StandingAt(ReadClock()).SilentMs));
+        _leases.Release(session);
         _isAwaited = true;
-        string time = Text(TimeSpan.FromMicroseconds(silent.SilentNs / 1000));
-        ends.Note(
-            silent.Session,
-            $"its program sent no heartbeat for {time}, and {why}. Its anonymous memory was freed."
-        );
+        ends.Note(session, $"its program sent no heartbeat for {time}, and {why}. Its anonymous memory was freed.");
     }
 
     private static string Name(SessionId session) => session.Value == 0 ? "an operator" : session.ToString();

@@ -7,27 +7,21 @@ namespace Rum.Silo.Council;
 
 /// <summary>
 /// The leader's record of each session's lifecycle. It checks the steps that grains propose, and takes those itself
-/// that no grain has proposed in time. An unresponsive session ends early when its capacity or a segment that it writes
-/// is needed, the longest silence first. Only the expiry is a log entry, so mixed clusters decide the same.
+/// that no grain has proposed in time. An unresponsive session is kept for the grace period, unless a silo reports that
+/// its process has exited. Only the expiry is a log entry, so mixed clusters decide the same.
 /// </summary>
 internal sealed partial class SessionLeases(SeatState seat, SessionEnds ends)
 {
-    // More than these don't wait: each is some state in every seat.
-    private const int SilentMax = 1024;
-
-    // So long an answer that was made before room was taken may still be asked for again.
-    private const long TookNs = 2_000_000_000;
-
-    // Between two looks whether copies of other memory lack room.
-    private const long CopiesNs = 500_000_000;
+    private const string Exited = "its process had exited";
 
     private readonly LeaseTable _leases = new();
     private readonly LeaseClock _clock = new();
     private readonly List<(SessionId Session, ulong Counter)> _due = [];
     private readonly List<(SessionId Session, long SilentNs)> _stopped = [];
     private readonly HashSet<SessionId> _endedByGrains = [];
-    private long _tookNs = long.MinValue / 2,
-        _copiesAtNs;
+
+    // Sessions whose process has exited, with their renewal counters then. A later renewal disproves the report.
+    private readonly Dictionary<SessionId, ulong> _exits = [];
 
     // A round of proposals has one time. Otherwise a lease that ends during the round would miss its grace period.
     private long _roundNs;
@@ -96,17 +90,20 @@ internal sealed partial class SessionLeases(SeatState seat, SessionEnds ends)
                 if (cameOrWent)
                     seat.Log.LogSessionOpened(opened.Session.Value, ((OpenSession)command).ClientName, opened.LeaseMs);
                 break;
-            case CloseSession close when result.Error == RumError.None && _leases.Remove(close.Session):
+            case CloseSession close when result.Error == RumError.None && Forget(close.Session):
                 seat.Log.LogSessionClosed(close.Session.Value);
                 break;
             case BeginRecovery or CommitRestore or FreeForRestore when result is RecoveryResult recovery:
                 foreach ((SessionId session, string why) in recovery.Closed)
                 {
-                    _leases.Remove(session);
+                    Forget(session);
                     ends.Note(session, why);
                 }
                 break;
-            case Expire expire when _leases.Remove(expire.Session):
+            case RevokeSegment revoke:
+                seat.Log.LogSegmentRevoked(revoke.Segment.Value, revoke.Holder.Value);
+                break;
+            case Expire expire when Forget(expire.Session):
                 seat.Counters.SessionsExpired++;
                 seat.Log.LogSessionExpired(
                     expire.Session.Value,
@@ -124,6 +121,7 @@ internal sealed partial class SessionLeases(SeatState seat, SessionEnds ends)
         _isAwaited = false;
         foreach ((SessionId session, _) in _due)
             TakeStep(session, byGrain: false, proposals);
+        proposals.AddRange(_revocations.Select(static it => new Proposal(default, it)));
     }
 
     /// <summary>
@@ -135,8 +133,10 @@ internal sealed partial class SessionLeases(SeatState seat, SessionEnds ends)
         int before = proposals.Count;
         foreach ((SessionId session, SessionStep step, ulong counter) in claims)
         {
+            if (step == SessionStep.Exit)
+                NoteExit(session, counter);
             if (step != SessionStep.None && _leases.IsDue(session, counter, _roundNs))
-                TakeStep(session, byGrain: true, proposals);
+                TakeStep(session, byGrain: step != SessionStep.Exit, proposals);
             else if (step == SessionStep.Expire && TrustsGrains && seat.Machine.IsOpen(session))
                 proposals.Add(new Proposal(default, new Expire(session, counter)));
         }
@@ -156,22 +156,10 @@ internal sealed partial class SessionLeases(SeatState seat, SessionEnds ends)
     /// <summary>Comes first in each round of proposals.</summary>
     public void BeginRound()
     {
-        long now = _roundNs = ReadClock();
+        _roundNs = ReadClock();
         _endedByGrains.Clear();
-        if (seat.LeaseGrace <= TimeSpan.Zero)
-            return;
-        SuspectDue(now - ExpiryGraceNs);
-        if (_due.Count == 0 && now < _copiesAtNs)
-            return;
-        _copiesAtNs = now + CopiesNs;
-        _leases.Silent(now, _stopped);
-        if (_stopped.Count == 0)
-            return;
-        for (int i = 0; i < _stopped.Count - SilentMax; i++)
-            End(_stopped[i], $"more than {SilentMax} programs were unresponsive");
-        SessionId inTheWay = seat.Machine.EndForCopies([.. _stopped.Select(static one => one.Session)]);
-        if (inTheWay.Value != 0)
-            End(_stopped.Find(one => one.Session == inTheWay), "its capacity was needed for re-replication");
+        _revocations.Clear();
+        SuspectDue(_roundNs - ExpiryGraceNs);
     }
 
     /// <summary>Sessions that are silent and kept.</summary>
@@ -219,7 +207,27 @@ internal sealed partial class SessionLeases(SeatState seat, SessionEnds ends)
         seat.Log.LogSessionSilent(session.Value, Text(seat.LeaseGrace), Proposer(byGrain));
         seat.Journal.Silent(session);
         seat.Journal.Named.Add("session", seat.Machine.Holdings.Find(session), "is unresponsive");
+        if (HasExited(session))
+            End(session, Exited);
         return true;
+    }
+
+    private void NoteExit(SessionId session, ulong counter)
+    {
+        if (counter == 0 || counter != _leases.CounterOf(session))
+            return;
+        _exits[session] = counter;
+        if (_leases.LifeOf(session).Phase == SessionPhase.Unresponsive)
+            End(session, Exited);
+    }
+
+    private bool HasExited(SessionId session) =>
+        _exits.TryGetValue(session, out ulong counter) && counter == _leases.CounterOf(session);
+
+    private bool Forget(SessionId session)
+    {
+        _exits.Remove(session);
+        return _leases.Remove(session);
     }
 
     private void SuspectDue(long nowNs)

@@ -1,3 +1,5 @@
+using Rum.Core.Council;
+
 namespace Rum.Silo.Reporting;
 
 /// <summary>The verdict of <c>rum status</c> and of the dashboards, as /rum/api/health prints it.</summary>
@@ -50,8 +52,9 @@ internal sealed record ClusterHealth(
             yield return $"{(count == 1 ? "1 shard lacks" : $"{count} shards lack")} a copy. "
                 + (
                     shards.Learning > 0 ? "Repair is under way; stop no other silo until it is done."
-                    : cluster.Silos.Any(static it => it.LimitedBy == OfferReports.ByOperator)
-                        ? "To restore the copies, start a silo, free memory, or lift a limit with rum silo resize."
+                    : cluster.Silos.FirstOrDefault(static it => it.LimitedBy == OfferReports.ByOperator) is { } limited
+                        ? "To restore the copies, start a silo, free memory, or lift a limit with: "
+                            + Advice.LiftLimit(limited.Name, limited.Id)
                     : "To restore the copies, start a silo or free memory."
                 );
         HashSet<int> away =

@@ -46,10 +46,10 @@ internal static class OfferReports
         where Stuck(silo) > 0
         select $"silo {silo.Name} cannot give back {ByteSize.Format(Stuck(silo))}: no other silo has the capacity for "
             + "its shards, or they are pinned to it. It keeps every page. Free segments, close unresponsive "
-            + "programs (rum session list), add a silo, or "
+            + $"programs ({Advice.ListSessions}), add a silo, or "
             + (
                 silo.LimitedBy == ByOperator
-                    ? $"lift the limit with rum silo resize {silo.Name} max."
+                    ? $"lift the limit with: {Advice.LiftLimit(silo.Name, silo.Id)}"
                     : "free memory on its machine, where the kernel may otherwise kill it."
             );
 }

@@ -21,8 +21,8 @@ public static class Problems
         if (cluster.Shards.Lost > 0 && cluster.Recovery?.Lost.All(static it => it.Snapshot.Length == 0) != false)
             found.Add(
                 $"{Shards(cluster.Shards.Lost)} lost: the silos that held them have exited. Accesses "
-                    + $"to those pages fail; other pages of their segments remain readable. rum segment show "
-                    + $"SEGMENT lists the lost extents, and rum snapshot restore restores a snapshot."
+                    + $"to those pages fail; other pages of their segments remain readable. Restart the programs "
+                    + $"whose own memory lost pages, or end only those with: {Advice.CloseDamaged}"
             );
         found.AddRange(cluster.Recovery?.SnapshotProblems ?? []);
         found.AddRange(OfferReports.Problems(cluster));
@@ -54,11 +54,11 @@ public static class Problems
         if (silo is { State: "draining", ShardsInUse: 0 })
             return
                 cluster.Recovery?.SnapshotProblems is not [_, ..]
-                && cluster.Silos.Any(static one => one is { State: "up", CapacityBytes: > 0 })
+                && cluster.Silos.Any(static one => one is { State: "up", OfferedBytes: > 0 })
                 ? ""
                 : $"silo {silo.Name} is empty, but its disk is needed until other silos have copied its parts of the "
                     + "snapshots. Fix the snapshot problems in rum status, add a silo, delete those snapshots, or "
-                    + $"cancel the drain with rum silo drain {silo.Name} --undo.";
+                    + $"cancel the drain with: {Advice.UndoDrain(silo.Name, silo.Id)}";
         // While somebody learns it goes on, and what is still to be dropped makes room. But sparse pages are not
         // charged in advance, so a silo can fill up before it has all of them.
         bool Receives(SiloReport one) => one.ShardsLearning > 0 && (silo.SparseBytes == 0 || Free(one) > 0);
@@ -68,7 +68,7 @@ public static class Problems
             || cluster.Silos.Any(one => Receives(one) || (one.State == "up" && one.ToDropBytes > 0))
         )
             return "";
-        SiloReport[] others = [.. cluster.Silos.Where(static one => one.State == "up" && one.CapacityBytes > 0)];
+        SiloReport[] others = [.. cluster.Silos.Where(static one => one.State == "up" && one.OfferedBytes > 0)];
         long size = silo.ChargedBytes - silo.ToDropBytes + silo.SparseBytes,
             shard = size / silo.ShardsInUse,
             free = others.Sum(Free),
@@ -84,8 +84,8 @@ public static class Problems
                 + $"{silo.Name} and stay until they are freed";
         return $"silo {silo.Name} cannot be drained: it still holds {ByteSize.Format(size)} in "
             + $"{(silo.ShardsInUse == 1 ? "1 shard" : $"{silo.ShardsInUse} shards")}, and {why}. Free memory "
-            + $"or start another silo to let the drain continue, or cancel it with rum silo drain "
-            + $"{silo.Name} --undo.";
+            + $"or start another silo to let the drain continue, or cancel it with: "
+            + Advice.UndoDrain(silo.Name, silo.Id);
     }
 
     /// <summary>A warning for the operator who drains a silo; empty if no copy is at stake.</summary>
@@ -137,14 +137,14 @@ public static class Problems
                     + (open.Length > 3 ? $" and {open.Length - 3} more" : "");
         string next = open.Any(static silo => silo.Security == "none")
             ? "Give silos and programs keys (rum key --help)"
-            : "When all programs have keys: rum cluster security require";
+            : $"When all programs have keys: {Advice.RequireKeys}";
         return $"no security: {who} accept clients without a key, which can read, change and free all memory. "
             + $"{next}, or restrict access to that network.";
     }
 
     private static string Slow(SiloReport silo) =>
         $"silo {silo.Name} is slow: it answers {silo.SlowMs} ms late, and writes to its shards wait for it. "
-        + $"Check its network link and CPU load. To let writes go on without it: rum silo drain {silo.Name} --now";
+        + $"Check its network link and CPU load. To let writes go on without it: {Advice.DrainNow(silo.Name, silo.Id)}";
 
     private static string Dpdk(SiloReport silo)
     {
@@ -189,7 +189,8 @@ public static class Problems
         return $"{Shards(OutOfReach(cluster))} unreachable: the only copies are on "
             + $"{(silent.Length == 1 ? "an unresponsive silo" : "unresponsive silos")}, {who}. Programs wait "
             + $"for those pages. Fix the network or restart the silo; if its process has exited, its pages "
-            + $"are lost, and programs get an error once it is back. {SnapshotText.GiveUp(silent[0].Name)}";
+            + "are lost, and programs get an error once it is back. "
+            + SnapshotText.GiveUp(silent[0].Name, silent[0].Id);
     }
 
     private static bool IsSilent(SiloReport silo) => silo.State == "silent";

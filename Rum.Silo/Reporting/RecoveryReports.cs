@@ -10,6 +10,7 @@ internal static class RecoveryReports
     private const long NsPerMs = 1_000_000;
     private const int SeriesMax = 20;
     private const int LinesMax = 3;
+    private const int RecoveredAtOnce = 5;
 
     private static readonly TimeSpan ShownFor = TimeSpan.FromDays(7);
 
@@ -60,14 +61,15 @@ internal static class RecoveryReports
                     LossState.Recovering => $". Recovery from {snapshot} is {report.Percent ?? 0}% done"
                         + (oldest.Detail.Length > 0 ? $"; {oldest.Detail}." : "."),
                     LossState.WaitsForOperator =>
-                        $", and {oldest.Detail}. To go back to {snapshot}, run: rum snapshot recover",
+                        $", and {oldest.Detail}. To go back to {snapshot}, run: {Advice.RecoverWaiting}",
                     LossState.WaitsForSilo => $", and recovery waits: {oldest.Detail}",
                     LossState.NoCapacity => $", and recovery lacks capacity: {oldest.Detail.TrimEnd('.')}. "
                         + "Free memory or add a silo.",
-                    LossState.Unreadable => $", and no snapshot can be read: {oldest.Detail}. Repair the disk and run "
-                        + "rum snapshot recover SEGMENT, or import a backup with rum snapshot import --free-first.",
-                    _ => " and no snapshot on the silos holds them. Import a backup with "
-                        + "rum snapshot import --free-first, or run rum segment delete SEGMENT.",
+                    LossState.Unreadable =>
+                        $", and no snapshot can be read: {oldest.Detail}. Repair the disk, and run: "
+                            + $"{Advice.Recover(listed.Take(RecoveredAtOnce).Select(static it => it.Id))}. "
+                            + Advice.ImportOrDelete,
+                    _ => $" and no snapshot on the silos holds them. {Advice.ImportOrDelete}",
                 };
         }
     }

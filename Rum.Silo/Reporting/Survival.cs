@@ -10,6 +10,7 @@ internal sealed class Survival
 
     private readonly ClusterStatus _status;
     private readonly MemberStatus[] _up;
+    private readonly MemberStatus[] _offering;
     private readonly HashSet<SiloId> _voting;
     private readonly HashSet<SiloId> _critical;
     private readonly int _voters;
@@ -18,6 +19,7 @@ internal sealed class Survival
     {
         _status = status;
         _up = [.. status.Members.Where(static it => it.Member.State != MemberState.Left && !it.IsUnresponsive)];
+        _offering = [.. _up.Where(static it => it is { Member.State: MemberState.Up, Offered: > 0 })];
         _voters = status.Council.Count(static seat => seat.Seat.Seated);
         // A voter whose silo has just left or is stopping has answered recently, but will not answer again.
         _voting =
@@ -45,7 +47,7 @@ internal sealed class Survival
     /// <summary>The claim of <c>rum status</c>.</summary>
     public string Describe()
     {
-        MemberStatus[] spare = [.. _up.Where(silo => CostOfEnd(silo).Length == 0)];
+        MemberStatus[] spare = [.. _up.Where(silo => CostOfEnd(silo).Length == 0 && KeepsMemory([silo]))];
         string stored = spare.Any(static it => it.ShardsInUse > 0)
             ? "its pages have other copies"
             : "it stores nothing";
@@ -85,7 +87,7 @@ internal sealed class Survival
                 + $"drained or replaced: {string.Join(", ", absent.Take(NamesMax))}";
         }
         int colocated = _status.Details?.Risks.ColocatedShards ?? 0;
-        Member[] storing = [.. _up.Select(static it => it.Member).Where(static it => it.Capacity > 0)];
+        Member[] storing = [.. _offering.Select(static it => it.Member)];
         if (storing.Length > 1 && storing.All(it => it.Machine == storing[0].Machine))
         {
             if (colocated > 0 || _status.Copies > 1)
@@ -101,7 +103,9 @@ internal sealed class Survival
 
     private string WhyAllAreNeeded() =>
         _up.All(silo => silo.Alone == 0 && !MayLosePages(silo))
-            ? "every silo is needed for the quorum"
+            ? _up.All(silo => !KeepsQuorum([silo]))
+                ? "every silo is needed for the quorum"
+                : "every silo is the only one that offers memory, or is needed for the quorum"
             : "every silo holds the only copy of some pages, or is needed for the quorum";
 
     // A 0.1 leader counts copies on silos that it misses but has not marked dead yet.
@@ -113,6 +117,11 @@ internal sealed class Survival
 
     private bool KeepsQuorum(IEnumerable<MemberStatus> lost) =>
         _voting.Count - lost.Count(silo => _voting.Contains(silo.Member.Id)) > _voters / 2;
+
+    // Whether new memory can still be allocated, if it can be now.
+    private bool KeepsMemory(MemberStatus[] lost) =>
+        _offering.Length == 0
+        || _offering.Length > lost.Count(static it => it is { Member.State: MemberState.Up, Offered: > 0 });
 
     // About the machines of the silos that can be spared.
     private string Machines(MemberStatus[] spare)
@@ -138,6 +147,7 @@ internal sealed class Survival
     private bool CanBeSpared(MemberStatus[] machine) =>
         machine.All(silo => CostOfEnd(silo).Length == 0)
         && KeepsQuorum(machine)
+        && KeepsMemory(machine)
         && (
             _status.Details is { Risks.Machines: var critical }
                 ? !machine.Any(silo => critical.Contains(silo.Member.Id))
@@ -164,8 +174,9 @@ internal sealed class Survival
             it.Alone > 0 || MayLosePages(it) || _status.Details?.Risks.Racks?.Contains(it.Member.Id) != false
         )
             ? "only copies"
-        : KeepsQuorum(rack) ? ""
-        : "quorum";
+        : !KeepsQuorum(rack) ? "quorum"
+        : KeepsMemory(rack) ? ""
+        : "all offered memory";
 
     // The losses that are survived, but after which copies stay missing.
     private string Capacity()

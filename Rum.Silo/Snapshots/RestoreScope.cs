@@ -26,6 +26,24 @@ internal sealed record RestoreScope(IReadOnlyList<string> Segments, string? Tena
         return Segments.Count == 0 ? all : [.. Segments.SelectMany(which => Find(which, all, header)).Distinct()];
     }
 
+    /// <summary>Selects what a snapshot has under the names and tenants of some of the cluster's segments.</summary>
+    /// <param name="present">The cluster's segments, with their tags.</param>
+    /// <param name="header">The snapshot.</param>
+    /// <param name="absent">Those that it does not have.</param>
+    public RestoreScope Covering(IReadOnlyList<SegmentInfo> present, SnapshotHeader header, out SegmentInfo[] absent)
+    {
+        // Another cluster may have given a tenant another number.
+        Dictionary<string, KeyOwner> numbers = AllTenants(header)
+            .ToDictionary(static it => it.Name, static it => it.Number);
+        ILookup<(KeyOwner, UInt128), SnapshotSegment> saved = SegmentsOf(header)
+            .ToLookup(static it => (OwnerOf(it), it.Key));
+        absent = [.. present.Where(it => !CopiesOf(it).Any())];
+        return this with { Segments = [.. present.SelectMany(CopiesOf).Select(static it => $"{it.Id.Value}")] };
+
+        IEnumerable<SnapshotSegment> CopiesOf(SegmentInfo segment) =>
+            saved[(numbers.GetValueOrDefault(segment.Tenant ?? "", KeyOwner.Of(segment.Id.Value)), segment.Key)];
+    }
+
     /// <summary>The tenants to import, by their numbers in the snapshot.</summary>
     public Dictionary<KeyOwner, TenantEntry> TenantsOf(SnapshotHeader header)
     {

@@ -19,6 +19,9 @@ spec:
       ports:
         - port: pages
           protocol: UDP
+        # Tells a silo that a program has exited, so that its memory is not kept for the grace period.
+        - port: exits
+          protocol: TCP
         # Orleans' gateway, for .NET clients.
         - port: gateway
           protocol: TCP

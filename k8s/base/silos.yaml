@@ -49,7 +49,7 @@ spec:
         # Returns at once if the volume holds a cluster. Otherwise the first pod runs rum cluster init, but only after
         # every replica has reported an empty volume; the others wait for a cluster to join.
         - name: init
-          image: localhost/rum:0.4.0
+          image: localhost/rum:0.5.0
           command: [rum, kubernetes, init, --data, /var/lib/rum, --copies, $(COPIES)]
           env:
             - name: COPIES
@@ -79,7 +79,7 @@ spec:
               mountPath: /var/lib/rum
       containers:
         - name: silo
-          image: localhost/rum:0.4.0
+          image: localhost/rum:0.5.0
           command: [rum, silo, run]
           # Do not set RUM_SILO_PLANE. A new cluster records the Orleans plane in its council, and an older one stays on
           # the static plane until rum cluster plane orleans. The variable would override that record.
@@ -136,6 +136,9 @@ spec:
             - name: pages
               containerPort: 7400
               protocol: UDP
+            - name: exits
+              containerPort: 7420
+              protocol: TCP
             - name: gateway
               containerPort: 7440
               protocol: TCP

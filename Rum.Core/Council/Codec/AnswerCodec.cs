@@ -34,6 +34,7 @@ public static partial class AnswerCodec
         Membership = 26,
         Gateways = 27,
         Standings = 70,
+        Revoked = 71,
         Names = 80,
     }
 
@@ -141,6 +142,9 @@ public static partial class AnswerCodec
             case StandingsAnswer it:
                 SessionCodec.Write(ref to, it);
                 break;
+            case RevokedAnswer it:
+                RecoveryCodec.WriteNumbers(ref to, [.. it.Segments.Select(static id => id.Value)]);
+                break;
             case LeasesAnswer it:
                 to.U32((uint)it.Counters.Count);
                 foreach (ulong counter in it.Counters)
@@ -181,6 +185,7 @@ public static partial class AnswerCodec
             SegmentAnswer => Kind.Segment,
             SessionsAnswer => Kind.Sessions,
             StandingsAnswer => Kind.Standings,
+            RevokedAnswer => Kind.Revoked,
             LeasesAnswer => Kind.Leases,
             SilentAnswer => Kind.Silent,
             SnapshotsAnswer => Kind.Snapshots,
@@ -290,6 +295,8 @@ public static partial class AnswerCodec
                 return from.Remaining > 0 ? duty with { Segments = TagCodec.Read(ref from, duty.Segments) } : duty;
             case Kind.Standings:
                 return SessionCodec.ReadAnswer(decree, view, ref from);
+            case Kind.Revoked:
+                return new RevokedAnswer(decree, view, RecoveryCodec.ReadSegments(ref from));
             case Kind.Leases:
                 ulong[] counters = new ulong[from.Count(8)];
                 for (int i = 0; i < counters.Length; i++)

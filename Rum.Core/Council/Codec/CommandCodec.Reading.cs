@@ -72,6 +72,8 @@ public static partial class CommandCodec
                 Owner = ReadTenant(ref from),
             },
             Kind.CloseSession => new CloseSession(new SessionId(from.U64())),
+            Kind.ForceCloseSession => new CloseSession(new SessionId(from.U64())) { IsForced = true },
+            Kind.RevokeSegment => new RevokeSegment(new SessionId(from.U64()), new SegmentId(from.U64())),
             Kind.Expire => new Expire(new SessionId(from.U64()), from.U64()),
             Kind.Allocate => ReadAllocate(ref from),
             Kind.Open => new Open(

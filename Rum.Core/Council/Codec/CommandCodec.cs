@@ -54,6 +54,8 @@ public static partial class CommandCodec
         OfferMemory = 44,
         RelieveSilo = 46,
         CaughtUpTogether = 47,
+        RevokeSegment = 52,
+        ForceCloseSession = 53,
         DeclineRepairs = 56,
         BypassSilo = 57,
         BeginSnapshot = 60,
@@ -156,8 +158,13 @@ public static partial class CommandCodec
                     to.U32(it.Owner.Value);
                 break;
             case CloseSession it:
-                to.U8((byte)Kind.CloseSession);
+                to.U8((byte)(it.IsForced ? Kind.ForceCloseSession : Kind.CloseSession));
                 to.U64(it.Session.Value);
+                break;
+            case RevokeSegment it:
+                to.U8((byte)Kind.RevokeSegment);
+                to.U64(it.Holder.Value);
+                to.U64(it.Segment.Value);
                 break;
             case Expire it:
                 to.U8((byte)Kind.Expire);

@@ -201,6 +201,16 @@ internal static class RecoveryAnswerCodec
                 to.U64(segment.SavedId.Value);
         }
         to.Bool(duty.More);
+        // Only at feature level 4, so older silos never receive them.
+        if (
+            duty.Segments.Any(static it =>
+                it.SavedId != it.Segment.Id && !it.Segment.Flags.HasFlag(VersionFlags.Published)
+            )
+        )
+        {
+            foreach (DutySegment segment in duty.Segments)
+                to.U64(segment.SavedId.Value);
+        }
     }
 
     private static RecoveryDutyAnswer ReadDuty(ulong decree, ulong view, ref SpanReader from)
@@ -217,7 +227,10 @@ internal static class RecoveryAnswerCodec
             {
                 SavedId = (shapes[i].Flags & VersionFlags.Published) != 0 ? new(from.U64()) : shapes[i].Id,
             };
-        return new RecoveryDutyAnswer(decree, view, job, shards, sources, segments, from.Bool());
+        bool more = from.Bool();
+        for (int i = 0, count = from.Remaining > 0 ? segments.Length : 0; i < count; i++)
+            segments[i] = segments[i] with { SavedId = new SegmentId(from.U64()) };
+        return new RecoveryDutyAnswer(decree, view, job, shards, sources, segments, more);
     }
 
     private static void WriteRuns(ref SpanWriter to, IReadOnlyList<(long First, long End)> runs)

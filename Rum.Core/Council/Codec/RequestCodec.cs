@@ -54,7 +54,7 @@ public static class RequestCodec
                 CommandCodec.WriteId(ref to, it.Id);
                 CommandCodec.Write(ref to, it.Command);
                 break;
-            case GetView it:
+            case GetView { RevokedUpTo: 0 } it:
                 to.U8((byte)(it.Changes ? Kind.GetViewChange : Kind.GetView));
                 to.U64(it.IfNewerThan);
                 to.U64(it.Session.Value);
@@ -195,7 +195,15 @@ public static class RequestCodec
                 RequestId id = CommandCodec.ReadId(ref from);
                 request = CommandCodec.Read(ref from)
                     is { } command
-                        and not (Expire or ChangeCouncil or RaiseLevel or BeginRecovery or ExpireStop or ResumeWrites)
+                        and not (
+                            Expire
+                            or RevokeSegment
+                            or ChangeCouncil
+                            or RaiseLevel
+                            or BeginRecovery
+                            or ExpireStop
+                            or ResumeWrites
+                        )
                     ? new CommandRequest(id, command) { Carried = kind == Kind.CarriedCommand }
                     : null;
                 break;

@@ -15,6 +15,8 @@ internal static class SessionCodec
         CountHeartbeats = 70,
         ReviewSessions = 71,
         ListSegments = 72,
+        GetViewAfterRevocation = 73,
+        WatchExit = 74,
     }
 
     /// <summary>False: it is another request, and nothing was written.</summary>
@@ -45,6 +47,18 @@ internal static class SessionCodec
                 to.U64(it.Session.Value);
                 to.Bool(it.WithTags);
                 return true;
+            case GetView it:
+                to.U8((byte)Kind.GetViewAfterRevocation);
+                to.U64(it.IfNewerThan);
+                to.U64(it.Session.Value);
+                to.Bool(it.Changes);
+                to.U64(it.RevokedUpTo);
+                return true;
+            case WatchExit it:
+                to.U8((byte)Kind.WatchExit);
+                to.U64(it.Session.Value);
+                to.U16(it.Port);
+                return true;
             default:
                 return false;
         }
@@ -63,7 +77,7 @@ internal static class SessionCodec
             case Kind.ReviewSessions:
                 var claims = new SessionClaim[RequestCodec.LeaseCount(ref from, ClaimBytes)];
                 for (int i = 0; i < claims.Length; i++)
-                    claims[i] = new(new(from.U64()), (SessionStep)from.UpTo((byte)SessionStep.Expire), from.U64());
+                    claims[i] = new(new(from.U64()), (SessionStep)from.UpTo((byte)SessionStep.Exit), from.U64());
                 return new ReviewSessions(claims);
             case Kind.ListSegments:
                 var list = new ListSegments(new SegmentId(from.U64()), (int)from.U32())
@@ -74,6 +88,17 @@ internal static class SessionCodec
                 if (list.Session == default)
                     from.Fail();
                 return list;
+            case Kind.GetViewAfterRevocation:
+                var get = new GetView(from.U64(), new SessionId(from.U64()))
+                {
+                    Changes = from.Bool(),
+                    RevokedUpTo = from.U64(),
+                };
+                if (get.RevokedUpTo == 0)
+                    from.Fail();
+                return get;
+            case Kind.WatchExit:
+                return new WatchExit(new SessionId(from.U64()), from.U16());
             default:
                 return null;
         }

@@ -10,6 +10,7 @@ internal static class VersionCodec
         BeginDraft = 48,
         PublishDraft = 49,
         DiscardDraft = 50,
+        OpenToClone = 51,
     }
 
     public static void Write(ref SpanWriter to, VersionCommand command)
@@ -18,6 +19,11 @@ internal static class VersionCodec
         {
             case BeginDraft it:
                 to.U8((byte)Kind.BeginDraft);
+                to.U64(it.Session.Value);
+                to.U128(it.Key);
+                break;
+            case OpenToClone it:
+                to.U8((byte)Kind.OpenToClone);
                 to.U64(it.Session.Value);
                 to.U128(it.Key);
                 break;
@@ -42,6 +48,7 @@ internal static class VersionCodec
         (Kind)kind switch
         {
             Kind.BeginDraft => new BeginDraft(new SessionId(from.U64()), from.U128()),
+            Kind.OpenToClone => new OpenToClone(new SessionId(from.U64()), from.U128()),
             Kind.PublishDraft => new PublishDraft(
                 new SessionId(from.U64()),
                 new SegmentId(from.U64()),

@@ -7,18 +7,10 @@ internal sealed class AllocationMoves(ClusterPolicy policy, SiloTable silos, Sha
 {
     private const int DetoursMax = 8;
 
-    /// <summary>
-    /// As <see cref="Ledger.Plan"/>. If it succeeds, the caller must charge the extents. With <paramref name="spare"/>
-    /// it only tells whether they could fit, and changes nothing.
-    /// </summary>
-    public Refusal? Plan(
-        SegmentRecord segment,
-        List<(long First, long End)> ranges,
-        long size,
-        Dictionary<ushort, long>? spare = null
-    )
+    /// <summary>As <see cref="Ledger.Plan"/>. If it succeeds, the caller must charge the extents.</summary>
+    public Refusal? Plan(SegmentRecord segment, List<(long First, long End)> ranges, long size)
     {
-        Refusal? refusal = ledger.Plan(segment, ranges, size, spare);
+        Refusal? refusal = ledger.Plan(segment, ranges, size);
         if (refusal is not { Error: RumError.OutOfMemory } || policy.Level < FeatureLevel.V03)
             return refusal;
         var needs = new SortedDictionary<int, long>();
@@ -32,13 +24,11 @@ internal sealed class AllocationMoves(ClusterPolicy policy, SiloTable silos, Sha
                 needs[index] = needs.GetValueOrDefault(index) + segment.AddedChargeOf(extent, size);
             }
         }
-        if (Find(needs, silo => silo.Free + (spare?.GetValueOrDefault(silo.Member.Id.Value) ?? 0)) is not { } plan)
+        if (Find(needs, static silo => silo.Free) is not { } plan)
         {
             ContendReservations(needs);
             return refusal;
         }
-        if (spare is not null)
-            return new Refusal(RumError.Pending, ReleasedWording.ShardsMove);
         bool fitsNow = FitsNow(plan, needs);
         plan.Apply(empty: fitsNow);
         return fitsNow ? ledger.Plan(segment, ranges, size) : new Refusal(RumError.Pending, ReleasedWording.ShardsMove);

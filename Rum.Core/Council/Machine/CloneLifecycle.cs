@@ -24,7 +24,7 @@ internal sealed class CloneLifecycle(
                 CheckSource(begin, out SegmentRecord source)
                 ?? segmentLifecycle.CheckKey(begin.Key, KeyOwner.Of(begin.Session.Value), begin.Tag)
                 ?? FindLoss(source, begin.Session)
-                ?? quotas.Check(begin, default)
+                ?? quotas.Check(begin)
             ) is
             { } wrong
         )

@@ -12,12 +12,12 @@ internal sealed class HealthQuery(
     private readonly DataHealth?[] _shards = new DataHealth?[shards.Count];
 
     public static bool HasLostPages(SegmentRecord segment, SegmentTable segments, ShardTable shards) =>
-        IsDamaged(segment, segments) || ShardsOf(segment, shards).Any(it => shards[it].State == ShardState.Lost);
+        IsDamaged(segment, segments) || shards.ShardsOf(segment).Any(it => shards[it].State == ShardState.Lost);
 
     public DataHealth Of(SegmentRecord segment)
     {
         DataHealth worst = IsDamaged(segment, segments) ? DataHealth.Lost : DataHealth.Whole;
-        foreach (int shard in ShardsOf(segment, shards))
+        foreach (int shard in shards.ShardsOf(segment))
         {
             DataHealth health = _shards[shard] ??= OfShard(shard);
             worst = health > worst ? health : worst;
@@ -27,17 +27,6 @@ internal sealed class HealthQuery(
 
     private static bool IsDamaged(SegmentRecord segment, SegmentTable segments) =>
         segments.Losses.GetValueOrDefault(segment.Id.Value) is { IsDamaged: true };
-
-    // A run of extents meets no new shard after one turn around the ring.
-    private static IEnumerable<int> ShardsOf(SegmentRecord segment, ShardTable shards)
-    {
-        for (int run = 0; run < segment.Held.Runs.Count; run++)
-        {
-            (long first, long end) = segment.Held.Runs[run];
-            for (long extent = first; extent < Math.Min(end, first + shards.RingShards); extent++)
-                yield return shards.ShardOf(segment, extent).Value;
-        }
-    }
 
     private DataHealth OfShard(int index)
     {

@@ -10,17 +10,10 @@ internal sealed class Ledger(ClusterPolicy policy, SiloTable silos, DropQueues d
 
     /// <summary>
     /// Whether the extents in <paramref name="ranges"/> can be charged at <paramref name="size"/>, and what that takes
-    /// from each silo. An extent
-    /// that is held already (the last one of a growing segment) costs only the difference. What is
-    /// <paramref name="spare"/> on silos could be free soon. Explaining a lack of capacity visits all silos.
+    /// from each silo. An extent that is held already (the last one of a growing segment) costs only the difference.
+    /// Explaining a lack of capacity visits all silos.
     /// </summary>
-    public Refusal? Plan(
-        SegmentRecord segment,
-        List<(long First, long End)> ranges,
-        long size,
-        Dictionary<ushort, long>? spare = null,
-        bool explains = true
-    )
+    public Refusal? Plan(SegmentRecord segment, List<(long First, long End)> ranges, long size, bool explains = true)
     {
         _need.Clear();
         long total = 0;
@@ -50,7 +43,7 @@ internal sealed class Ledger(ClusterPolicy policy, SiloTable silos, DropQueues d
         foreach ((ushort silo, long bytes) in _need)
         {
             fits &= bytes <= silos[silo].Free;
-            long coming = silos[silo].ToDrop + (spare?.GetValueOrDefault(silo) ?? 0);
+            long coming = silos[silo].ToDrop;
             fitsLater &= bytes <= Math.Max(0, silos[silo].Unallocated - silos[silo].Reserved + coming);
             fitsWithoutSparse &= bytes <= silos[silo].Unallocated + coming;
         }

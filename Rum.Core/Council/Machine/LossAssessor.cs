@@ -14,7 +14,7 @@ internal enum RecoveryStep
     /// <summary>Marks the lost extents after a failed load, so that the rest can be read again.</summary>
     Release,
 
-    /// <summary>Gives a published name a new segment, into which an earlier version is then loaded.</summary>
+    /// <summary>Gives a name a new segment, into which its earlier one is then loaded.</summary>
     Revert,
 }
 
@@ -33,7 +33,13 @@ internal sealed record Assessment(SegmentRecord Segment, ExtentRuns Lost, Extent
 }
 
 /// <summary>Decides for each lost segment to which snapshot it returns, or why it cannot. Changes nothing.</summary>
-internal sealed class LossAssessor(SiloTable silos, SegmentTable segments, ShardTable shards, SnapshotTable snapshots)
+internal sealed class LossAssessor(
+    ClusterPolicy policy,
+    SiloTable silos,
+    SegmentTable segments,
+    ShardTable shards,
+    SnapshotTable snapshots
+)
 {
     /// <summary>Whether any segment may have lost pages.</summary>
     public bool AnyLoss => segments.Losses.Count > 0 || shards.AnyLost;
@@ -84,7 +90,7 @@ internal sealed class LossAssessor(SiloTable silos, SegmentTable segments, Shard
         {
             Id = new SegmentId(KeyOwner.Of(lost.Id.Value).Mark(segments.NextNumber)),
             Key = lost.Key,
-            Tag = lost.Tag,
+            Tag = policy.Level >= FeatureLevel.V05 ? saved.Tag ?? lost.Tag : lost.Tag,
             Copies = saved.Copies,
             Flags = (saved.Flags & ~SegmentName.PerTenant) | (lost.Flags & SegmentName.PerTenant),
             Owner = default,
@@ -156,15 +162,17 @@ internal sealed class LossAssessor(SiloTable silos, SegmentTable segments, Shard
         };
     }
 
-    // Those before the snapshots of this version, back to when the name was deleted or not yet published.
+    // Those before the snapshots of this segment, back to when its name did not exist. Below feature level 4, only a
+    // published version stands in for another.
     private IEnumerable<SnapshotRecord> HoldingEarlier(SegmentRecord segment)
     {
-        if (!segment.IsPublished)
+        SegmentFlags required = policy.Level >= FeatureLevel.V05 ? SegmentFlags.None : VersionFlags.Published;
+        if (!segment.Flags.HasFlag(required))
             return [];
         ulong oldest = snapshots.HoldingWhole(segment.SavedId).LastOrDefault()?.Info.Id ?? ulong.MaxValue;
         return snapshots
             .Complete.Where(it => it.Info.Id < oldest)
-            .TakeWhile(it => it.VersionOf(segment) is not null)
+            .TakeWhile(it => it.VersionOf(segment) is { } saved && saved.Flags.HasFlag(required))
             .Where(it => !it.Missing(shards.RingShards).Contains(it.VersionOf(segment)!.Value.Id.Value));
     }
 
@@ -243,6 +251,6 @@ internal sealed class LossAssessor(SiloTable silos, SegmentTable segments, Shard
             State = LossState.WaitsForSilo,
             Detail =
                 $"silo {silos[silo.Value].Member.Name} holds pages of it and is not available. Start it. "
-                + SnapshotText.GiveUp(silos[silo.Value].Member.Name),
+                + SnapshotText.GiveUp(silos[silo.Value].Member.Name, silo.Value),
         };
 }

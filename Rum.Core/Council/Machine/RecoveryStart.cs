@@ -31,7 +31,7 @@ internal sealed class RecoveryStart(
             return decrees.Refuse(
                 RumError.InvalidArgument,
                 $"{segment.Title} has lost no pages. "
-                    + "To replace it with a saved copy, use rum snapshot restore --replace."
+                    + "To replace it with a saved copy, see rum snapshot import --help."
             );
         }
         if (!assessor.Holding(segment).Any(snapshot => snapshot.Info.Id == command.Snapshot))
@@ -96,6 +96,9 @@ internal sealed class RecoveryStart(
         SegmentRecord replacement = assessor.ReplacementOf(lost, snapshot);
         if (!TryResize(replacement, snapshot.Find(replacement.SavedId)!.Value.Size))
             return;
+        // Only readers can keep a superseded segment.
+        if (lost.Writer.Value != 0)
+            CloseUsers(lost, snapshot, closed);
         segments.Supersede(lost);
         segments.GrantWrite(replacement, default);
         segments.Add(replacement);

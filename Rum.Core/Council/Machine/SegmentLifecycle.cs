@@ -21,7 +21,7 @@ internal sealed class SegmentLifecycle(
             (
                 placement.CheckAllocate(allocate)
                 ?? CheckKey(allocate.Key, KeyOwner.Of(allocate.Session.Value), allocate.Tag)
-                ?? quotas.Check(allocate, default)
+                ?? quotas.Check(allocate)
             ) is
             { } wrong
         )
@@ -63,6 +63,7 @@ internal sealed class SegmentLifecycle(
         {
             if (segment.Writer != session)
                 segments.GrantWrite(segment, session);
+            segment.UnchangedSince = 0;
             segment.Readers.Remove(session.Value);
         }
         else if (segment.Writer != session)
@@ -73,6 +74,7 @@ internal sealed class SegmentLifecycle(
 
     public Result Execute(Close close)
     {
+        sessions[close.Session.Value].Revoked.Remove(close.Segment.Value);
         if (!segments.TryGetValue(close.Segment.Value, out SegmentRecord? segment))
             return decrees.Done();
         if (segment.IsAnonymous)
@@ -103,7 +105,7 @@ internal sealed class SegmentLifecycle(
             if (drops.IsDropping(segment.Id, firstPage, newPages))
                 return decrees.Refuse(RumError.Pending, Dropping(segment.Id));
             List<(long, long)> ranges = [(first, Layout.ExtentsFor(resize.Size))];
-            if ((quotas.Check(resize, default) ?? moves.Plan(segment, ranges, resize.Size)) is { } refusal)
+            if ((quotas.Check(resize) ?? moves.Plan(segment, ranges, resize.Size)) is { } refusal)
                 return decrees.Refuse(refusal);
             ledger.Charge(segment, ranges, resize.Size);
         }
@@ -149,7 +151,7 @@ internal sealed class SegmentLifecycle(
             if (drops.IsDropping(segment.Id, from << Shift, to << Shift))
                 return decrees.Refuse(RumError.Pending, Dropping(segment.Id));
         }
-        if ((quotas.Check(charge, default) ?? moves.Plan(segment, missing, segment.Size)) is { } refusal)
+        if ((quotas.Check(charge) ?? moves.Plan(segment, missing, segment.Size)) is { } refusal)
             return decrees.Refuse(refusal);
         ledger.Charge(segment, missing, segment.Size);
         quotas.Book(segment);

@@ -158,33 +158,13 @@ internal sealed class SegmentPlacement(
         return Spread(segment, first, allocate.Size, ranges);
     }
 
-    // Changes nothing: the shards that it needs are there since it was refused.
-    public Refusal? PlanOf(Allocate allocate, SessionId owner, KeyOwner tenant, Dictionary<ushort, long> spare)
-    {
-        SegmentRecord segment = NewSegment(allocate, owner, tenant);
-        List<(long, long)> ranges = [(0, Layout.ExtentsFor(allocate.Size))];
-        if (allocate.Silos.Count > 0)
-            return shards.FindPinned(allocate.Silos, out segment.FirstShard)
-                ? moves.Plan(segment, ranges, allocate.Size, spare)
-                : new Refusal(RumError.OutOfMemory, "");
-        return shards.FindBlock(segment.Copies, (segment.Flags & SegmentFlags.Racks) != 0, out int first)
-            ? Spread(segment, first, allocate.Size, ranges, spare)
-            : new Refusal(RumError.OutOfMemory, "");
-    }
-
     // A named segment that a session owns is being restored, and returns to the namespace that it had.
     private SegmentFlags NamespaceOf(Allocate allocate, SessionId owner, KeyOwner tenant) =>
         policy.Level == FeatureLevel.Released || !tenant.IsTenant || allocate.Key == UInt128.Zero ? SegmentFlags.None
         : owner.Value == 0 ? SegmentName.PerTenant
         : allocate.Flags & SegmentName.PerTenant;
 
-    private Refusal? Spread(
-        SegmentRecord segment,
-        int first,
-        long size,
-        List<(long, long)> ranges,
-        Dictionary<ushort, long>? spare = null
-    )
+    private Refusal? Spread(SegmentRecord segment, int first, long size, List<(long, long)> ranges)
     {
         ulong hash = segment.IsAnonymous ? StableHash.Mix(segment.Id.Value) : StableHash.Mix(segment.Key);
         long probes = Math.Min(
@@ -196,13 +176,13 @@ internal sealed class SegmentPlacement(
         for (long probe = 0; probe < probes; probe++)
         {
             segment.FirstShard = new ShardId((ushort)((uint)first + ((hash + (ulong)probe) % (uint)shards.RingShards)));
-            if (ledger.Plan(segment, ranges, size, spare, explains: false) is not { } refusal)
+            if (ledger.Plan(segment, ranges, size, explains: false) is not { } refusal)
                 return null;
             if (best is null || Rank(refusal.Error) > Rank(best.Value.Error))
                 (best, bestShard) = (refusal, segment.FirstShard);
         }
         segment.FirstShard = bestShard;
-        return moves.Plan(segment, ranges, size, spare);
+        return moves.Plan(segment, ranges, size);
 
         static int Rank(RumError error) =>
             error switch

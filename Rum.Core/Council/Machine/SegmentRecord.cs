@@ -24,6 +24,8 @@ internal sealed class SegmentRecord
     /// <summary>The last token drawn; it is the writer's while there is one.</summary>
     public ulong Token;
 
+    /// <summary>If not 0, all later tokens went to <see cref="OpenToClone"/>, which changes no page.</summary>
+    public ulong UnchangedSince;
     public SessionId Writer;
 
     public SortedSet<ulong> Readers = [];
@@ -36,7 +38,7 @@ internal sealed class SegmentRecord
     /// <summary>What of it stands in its tenant's books; null: it isn't there yet.</summary>
     public long? Booked;
 
-    /// <summary>The earlier version of its name whose saved pages it is about to get; 0 for none.</summary>
+    /// <summary>The earlier segment of its name whose saved pages it is about to get; 0 for none.</summary>
     public SegmentId RevertsTo;
 
     /// <summary>The number under which snapshots have its pages.</summary>

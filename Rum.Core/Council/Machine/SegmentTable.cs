@@ -95,7 +95,7 @@ internal sealed class SegmentTable(DecreeCounter decrees)
     /// <summary>Makes a session the writer, with a token above all before it.</summary>
     public void GrantWrite(SegmentRecord segment, SessionId writer)
     {
-        (segment.Token, segment.Writer) = (_nextToken++, writer);
+        (segment.Token, segment.Writer, segment.UnchangedSince) = (_nextToken++, writer, 0);
         if (writer.Value != 0)
             LastWriters.Forget(segment);
     }
@@ -222,6 +222,30 @@ internal sealed class SegmentTable(DecreeCounter decrees)
     {
         foreach (SegmentRecord segment in Values)
             segment.Tag = TagCodec.Read(ref from);
+        return !from.Failed;
+    }
+
+    /// <summary>Writes <see cref="SegmentRecord.UnchangedSince"/> and <see cref="SegmentRecord.RevertsTo"/>.</summary>
+    public void WriteOrigins(ref SpanWriter to)
+    {
+        SegmentRecord[] some = [.. Values.Where(static it => it.UnchangedSince != 0 || it.RevertsTo.Value != 0)];
+        to.U32((uint)some.Length);
+        foreach (SegmentRecord segment in some)
+        {
+            to.U64(segment.Id.Value);
+            to.U64(segment.UnchangedSince);
+            to.U64(segment.RevertsTo.Value);
+        }
+    }
+
+    public bool ReadOrigins(ref SpanReader from)
+    {
+        for (int left = from.Count(3 * sizeof(ulong)); left > 0; left--)
+        {
+            if (!TryGetValue(from.U64(), out SegmentRecord? segment))
+                return false;
+            (segment.UnchangedSince, segment.RevertsTo) = (from.U64(), new SegmentId(from.U64()));
+        }
         return !from.Failed;
     }
 

@@ -7,6 +7,7 @@ internal sealed class SessionLifecycle(
     TenantTable tenants,
     SegmentTable segments,
     SessionTable sessions,
+    ShardTable shards,
     TenantQuotas quotas,
     RestoreState restores,
     SegmentLifecycle segmentLifecycle
@@ -41,7 +42,7 @@ internal sealed class SessionLifecycle(
                     0
                 );
             }
-            if (quotas.Check(open, default) is { } over)
+            if (quotas.Check(open) is { } over)
                 return new SessionResult(over.Error, over.Message, decrees.Current, default, 0);
             session = sessions.Add(
                 open,
@@ -52,11 +53,32 @@ internal sealed class SessionLifecycle(
         return new SessionResult(RumError.None, "", decrees.Current, session.Id, session.LeaseMs);
     }
 
-    // A session that isn't there has ended before: asking twice changes nothing.
-    public Result EndSession(SessionId id)
+    public Result Execute(RevokeSegment revoke)
+    {
+        if (
+            !sessions.TryGetValue(revoke.Holder.Value, out SessionRecord? session)
+            || segments.GetValueOrDefault(revoke.Segment.Value) is not { IsNamed: true } segment
+            || !session.Segments.Remove(segment.Id.Value)
+        )
+            return decrees.Done();
+        session.Revoked[segment.Id.Value] = decrees.Current;
+        shards.RaiseEpochs([segment]);
+        decrees.ViewChanged();
+        segmentLifecycle.Release(segment, session.Id);
+        return decrees.Done();
+    }
+
+    /// <summary>A session that isn't there has ended before: asking twice changes nothing.</summary>
+    /// <param name="isUnaware">
+    /// Whether its program may go on. An ended session gets no further view, so new epochs keep it from the shards of
+    /// its segments for good. A silo that has forgotten a freed segment would otherwise answer it with zeros.
+    /// </param>
+    public Result EndSession(SessionId id, bool isUnaware = true)
     {
         if (!sessions.Remove(id.Value, out SessionRecord? session))
             return decrees.Done();
+        if (isUnaware && policy.Level >= FeatureLevel.V05)
+            shards.RaiseEpochs(session.Segments.Select(number => segments[number]));
         quotas.Book(id, -1);
         foreach (ulong number in session.Segments)
         {
@@ -79,10 +101,11 @@ internal sealed class SessionLifecycle(
         return byHash && bound.Name != open.Tenant ? bound.Name : null;
     }
 
+    /// <summary>The caller starts a new generation, which fences all of them.</summary>
     public void EndAll(SessionId except = default)
     {
         foreach (SessionId session in sessions.Ids.ToArray())
             if (session != except)
-                EndSession(session);
+                EndSession(session, isUnaware: false);
     }
 }

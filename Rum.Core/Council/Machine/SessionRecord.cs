@@ -12,6 +12,9 @@ internal sealed class SessionRecord
     /// <summary>Segments that it owns or has open.</summary>
     public SortedSet<ulong> Segments = [];
 
+    /// <summary>The segments that were taken from it and that it has not closed, each with the log index.</summary>
+    public SortedDictionary<ulong, ulong> Revoked = [];
+
     /// <summary>The last request of each slot and its result.</summary>
     public SortedDictionary<uint, (uint Counter, Result Result)> Slots = [];
 

@@ -62,12 +62,11 @@ internal sealed class SessionTable(DecreeCounter decrees, SegmentTable segments)
             ? record.Segments.Select(number => segments[number]).Where(it => it.Owner == session || it.IsSuperseded)
             : [];
 
-    /// <summary>What is freed if all of these sessions end.</summary>
-    public IEnumerable<SegmentRecord> FreedBy(IEnumerable<SessionId> ending)
-    {
-        HashSet<SessionId> all = [.. ending];
-        return all.SelectMany(KeptBy).Distinct().Where(it => it.Readers.All(reader => all.Contains(new(reader))));
-    }
+    /// <summary>The segments that were taken from a session after a log index.</summary>
+    public SegmentId[] RevokedAfter(SessionId session, ulong decree) =>
+        _sessions.TryGetValue(session.Value, out SessionRecord? record) && record.Revoked.Count > 0
+            ? [.. from it in record.Revoked where it.Value > decree select new SegmentId(it.Key)]
+            : [];
 
     /// <summary>Enters a session under the next number.</summary>
     public SessionRecord Add(OpenSession open, int leaseMsMax = LeaseMsMax)
@@ -176,6 +175,30 @@ internal sealed class SessionTable(DecreeCounter decrees, SegmentTable segments)
                     return false;
             }
             if (!_sessions.TryAdd(session.Id.Value, session) || !_byNonce.TryAdd(session.Nonce, session))
+                return false;
+        }
+        return !from.Failed;
+    }
+
+    public void WriteRevoked(ref SpanWriter to)
+    {
+        to.U32((uint)Values.Sum(static it => it.Revoked.Count));
+        foreach (SessionRecord session in Values)
+        {
+            foreach ((ulong segment, ulong decree) in session.Revoked)
+            {
+                to.U64(session.Id.Value);
+                to.U64(segment);
+                to.U64(decree);
+            }
+        }
+    }
+
+    public bool ReadRevoked(ref SpanReader from)
+    {
+        for (int left = from.Count(3 * sizeof(ulong)); left > 0; left--)
+        {
+            if (!TryGetValue(from.U64(), out SessionRecord? session) || !session.Revoked.TryAdd(from.U64(), from.U64()))
                 return false;
         }
         return !from.Failed;

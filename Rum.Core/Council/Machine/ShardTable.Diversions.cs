@@ -83,6 +83,26 @@ internal sealed partial class ShardTable
         return !from.Failed;
     }
 
+    // The ring would replace a failed silo with one that offers nothing, and no allocation would fit. So while too few
+    // silos with memory are up, a shard belongs on all of them. It keeps the copies that an emptied silo still has.
+    private SiloSet RemainingTarget(int index)
+    {
+        int copies = _blocks[index / RingShards].Copies;
+        if (
+            _census is not { Remaining: { Count: > 0 } remaining }
+            || remaining.Count >= copies
+            || _census.Offering - _census.Emptied < copies
+        )
+            return default;
+        IEnumerable<SiloId> holders =
+            from it in _shards[index] is { State: ShardState.Served, Held: > 0 } shard ? shard.Replicas : []
+            where it.State == ReplicaState.InSync && IsOnRing(it.Silo)
+            select it.Silo;
+        return SiloSet.Of([
+            .. Enumerable.Range(0, remaining.Count).Select(i => remaining[i]).Union(holders).Take(copies),
+        ]);
+    }
+
     private bool IsOnRing(SiloId id) =>
         silos.TryGetValue(id.Value, out SiloRecord? silo) && silo is { Takes: true, Member.Capacity: > 0 };
 

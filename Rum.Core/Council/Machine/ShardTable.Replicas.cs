@@ -74,6 +74,13 @@ internal sealed partial class ShardTable
     /// <summary>Makes requests with the shard's present epoch fail; its replicas stay.</summary>
     public void RaiseEpoch(int index) => Replace(index, _shards[index].Replicas);
 
+    /// <summary>The same for all served shards in which these segments have extents, once each.</summary>
+    public void RaiseEpochs(IEnumerable<SegmentRecord> some)
+    {
+        foreach (int index in some.SelectMany(ShardsOf).Distinct().Where(it => _shards[it].State == ShardState.Served))
+            RaiseEpoch(index);
+    }
+
     /// <summary>A lost shard is served again, by the silo that has loaded it.</summary>
     public void Revive(int index, SiloRecord loader)
     {

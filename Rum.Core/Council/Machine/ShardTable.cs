@@ -21,6 +21,9 @@ internal sealed partial class ShardTable(
     private readonly SortedSet<int> _waiting = [];
     private readonly Dictionary<SiloSet, SortedSet<int>> _pinned = [];
 
+    // The census that the targets were made with, from feature level 4 on.
+    private SiloCensus? _census;
+
     /// <summary>Shards that the ring spreads.</summary>
     public int RingShards { get; } = ringShards;
 
@@ -45,6 +48,18 @@ internal sealed partial class ShardTable(
     public ShardId ShardOf(SegmentRecord segment, long extent) =>
         SegmentLayout.ShardOf(segment.FirstShard, segment.Flags, extent, RingShards);
 
+    /// <summary>The shards of a segment's held extents, some of them repeatedly.</summary>
+    public IEnumerable<int> ShardsOf(SegmentRecord segment)
+    {
+        for (int run = 0; run < segment.Held.Runs.Count; run++)
+        {
+            // A run of extents meets no new shard after one turn around the ring.
+            (long first, long end) = segment.Held.Runs[run];
+            for (long extent = first; extent < Math.Min(end, first + RingShards); extent++)
+                yield return ShardOf(segment, extent).Value;
+        }
+    }
+
     public int CopiesOf(int index) =>
         _blocks[index / RingShards] is { Pinned: false } block ? block.Copies : _shards[index].PinnedTo.Count;
 
@@ -62,8 +77,10 @@ internal sealed partial class ShardTable(
 
     public void MembersChanged()
     {
-        silos.MembersChanged();
-        int[] affected = [.. _targets.Update(_blocks).Union(_waiting).Union(_shards.OffRing).Order()];
+        bool wasShort = _census is { Remaining.Count: > 0 };
+        TakeCensus();
+        IEnumerable<int> all = Enumerable.Range(0, wasShort || _census is { Remaining.Count: > 0 } ? Count : 0);
+        int[] affected = [.. _targets.Update(_blocks).Union(_waiting).Union(_shards.OffRing).Union(all).Order()];
         _targets.KeepIfLarge();
         foreach (int index in affected)
             Settle(index);
@@ -79,13 +96,15 @@ internal sealed partial class ShardTable(
 
     public void RecomputeTargets()
     {
-        silos.MembersChanged();
+        TakeCensus();
         _targets.Update(_blocks);
     }
 
     /// <summary>The silos that a shard belongs on now: those of them that are there.</summary>
     public SiloSet TargetOf(int index)
     {
+        if (RemainingTarget(index) is { Count: > 0 } remaining)
+            return remaining;
         if (!_blocks[index / RingShards].Pinned)
             return CanReplaceRing(index, _shards[index].DivertedTo) ? _shards[index].DivertedTo : _targets[index];
         SiloSet wanted = _shards[index].PinnedTo;
@@ -179,6 +198,12 @@ internal sealed partial class ShardTable(
             shard.Replicas.Select(replica => $"silo {silos[replica.Silo.Value].Member.Name}")
         );
         return $"{id} is Lost: its last replica ({names}) left or restarted, so its pages are gone.";
+    }
+
+    private void TakeCensus()
+    {
+        silos.MembersChanged();
+        _census = policy.Level >= FeatureLevel.V05 ? silos.Census : null;
     }
 
     /// <summary>Has a shard where it belongs: an empty one at once, another by steps.</summary>

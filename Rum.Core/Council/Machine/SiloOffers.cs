@@ -4,7 +4,7 @@ using Rum.Core.Wire;
 namespace Rum.Core.Council.Machine;
 
 /// <summary>Changes what silos offer. A silo that then holds too much asks for <see cref="SiloRelief"/>.</summary>
-internal sealed class SiloOffers(DecreeCounter decrees, SiloTable silos, ShardTable shards)
+internal sealed class SiloOffers(DecreeCounter decrees, ClusterPolicy policy, SiloTable silos, ShardTable shards)
 {
     public (SiloId Silo, SiloOffer Offer)[] Reduced =>
         [.. from silo in silos.Values where silo.Offer != SiloOffer.Full select (silo.Member.Id, silo.Offer)];
@@ -46,8 +46,12 @@ internal sealed class SiloOffers(DecreeCounter decrees, SiloTable silos, ShardTa
 
     private Result Set(SiloRecord silo, SiloOffer offer)
     {
+        bool wasEmptied = silo.Offered == 0;
         silo.Offer = offer;
-        shards.SettleWaiting();
+        if (policy.Level >= FeatureLevel.V05 && wasEmptied != (silo.Offered == 0))
+            shards.MembersChanged();
+        else
+            shards.SettleWaiting();
         return decrees.Done();
     }
 }

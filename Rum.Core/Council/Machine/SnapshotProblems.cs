@@ -16,14 +16,14 @@ internal sealed class SnapshotProblems(
         foreach (string disk in Disks().Take(DisksMax))
             yield return disk;
         if (snapshots.LastFailure.Length > 0)
-            yield return $"{snapshots.LastFailure.TrimEnd('.')}. Fix the cause, and try rum snapshot create.";
+            yield return $"{snapshots.LastFailure.TrimEnd('.')}. Fix the cause, and run: {Advice.CreateSnapshot}";
         if (snapshots.Complete.Count() >= SnapshotTable.SnapshotsMax)
             yield return $"no snapshot can be taken: the limit of {SnapshotTable.SnapshotsMax} is reached. "
-                + "Remove some with rum snapshot delete.";
+                + $"Delete those that you no longer need; {Advice.ListSnapshots} shows them.";
         if (copies.Listed.Where(static it => it.IsIncomplete).ToArray() is [.. var earlier, var last])
             yield return $"snapshot {last.Name} is incomplete"
                 + $": it {last.Reason}. Bring that disk back, or take a new snapshot and delete this one."
-                + (earlier.Length > 0 ? $" rum snapshot list shows {earlier.Length} more." : "");
+                + (earlier.Length > 0 ? $" {Advice.ListSnapshots} shows {earlier.Length} more." : "");
         if (BadCopies().FirstOrDefault() is { } bad)
             yield return bad;
         ILookup<bool?, string> voters = silos

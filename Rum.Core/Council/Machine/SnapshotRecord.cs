@@ -44,19 +44,17 @@ internal sealed class SnapshotRecord
 
     public bool UnderWay => Info.State is SnapshotState.Cutting or SnapshotState.Saving;
 
-    private ILookup<(KeyOwner, UInt128), SnapshotSegment?> Published =>
-        field ??= Segments
-            .Where(static it => (it.Flags & VersionFlags.Published) != 0)
-            .ToLookup(static it => (KeyOwner.Of(it.Id.Value), it.Key), static it => (SnapshotSegment?)it);
+    private ILookup<(KeyOwner, UInt128), SnapshotSegment?> ByName =>
+        field ??= Segments.ToLookup(static it => (KeyOwner.Of(it.Id.Value), it.Key), static it => (SnapshotSegment?)it);
 
     /// <summary>The index of a segment, or the complement of where it would be.</summary>
     public int IndexOf(SegmentId id) => Segments.BinarySearch(default(SnapshotSegment) with { Id = id }, s_byPlace);
 
     public SnapshotSegment? Find(SegmentId id) => IndexOf(id) is >= 0 and int index ? Segments[index] : null;
 
-    /// <summary>The published version that it has of a segment's name. Only after the snapshot point.</summary>
+    /// <summary>What it has under a segment's name and owner. Only after the snapshot point.</summary>
     public SnapshotSegment? VersionOf(SegmentRecord segment) =>
-        Published[(KeyOwner.Of(segment.Id.Value), segment.Key)].FirstOrDefault();
+        ByName[(KeyOwner.Of(segment.Id.Value), segment.Key)].FirstOrDefault();
 
     /// <summary>The segments of which it lacks pages. Only after the snapshot point.</summary>
     public IReadOnlySet<ulong> Missing(int ringShards) =>

@@ -22,7 +22,7 @@ internal sealed class TenantQuotas(
     /// <summary>
     /// Whether a command is refused because its tenant has what it may have, and not for want of room.
     /// </summary>
-    public bool IsOverQuota(Command command) => Check(command, default) is not null;
+    public bool IsOverQuota(Command command) => Check(command) is not null;
 
     /// <summary>By whose quota a command is judged.</summary>
     public static KeyOwner PayerOf(Command command) =>
@@ -54,27 +54,27 @@ internal sealed class TenantQuotas(
                 .Select(static tenant => new TenantStatus(tenant.Name, tenant.Limits, tenant.Used)),
         ];
 
-    /// <summary>Why a tenant doesn't get what it asks for, if it gives back <paramref name="spare"/> before.</summary>
-    public Refusal? Check(Command command, Quota spare)
+    /// <summary>Why a tenant doesn't get what it asks for.</summary>
+    public Refusal? Check(Command command)
     {
         if (!_tenants.TryGetValue(PayerOf(command).Value, out TenantRecord? tenant) || tenant.Limits == Quota.Unlimited)
             return null;
         Quota more = GrowthBy(command),
             used = tenant.Used,
             limits = tenant.Limits;
-        if (more.Sessions > 0 && used.Sessions - spare.Sessions + more.Sessions > limits.Sessions)
+        if (more.Sessions > 0 && used.Sessions + more.Sessions > limits.Sessions)
             return new Refusal(
                 RumError.OutOfMemory,
                 $"tenant {tenant.Name} has {used.Sessions} sessions, and its quota is {limits.Sessions}. "
                     + "End one, or have an operator raise the quota (rum tenant quota)."
             );
-        if (more.Segments > 0 && used.Segments - spare.Segments + more.Segments > limits.Segments)
+        if (more.Segments > 0 && used.Segments + more.Segments > limits.Segments)
             return new Refusal(
                 RumError.OutOfMemory,
                 $"tenant {tenant.Name} has {used.Segments} segments, and its quota is {limits.Segments}. "
                     + "Free one, or have an operator raise the quota (rum tenant quota)."
             );
-        if (more.Bytes <= 0 || limits.Bytes == Quota.None || used.Bytes - spare.Bytes + more.Bytes <= limits.Bytes)
+        if (more.Bytes <= 0 || limits.Bytes == Quota.None || used.Bytes + more.Bytes <= limits.Bytes)
             return null;
         return new Refusal(
             RumError.OutOfMemory,
@@ -115,16 +115,6 @@ internal sealed class TenantQuotas(
         tenant.Used = tenant.Used with { Sessions = tenant.Used.Sessions + change };
         if (change < 0)
             ForgetIfIdle(owner);
-    }
-
-    /// <summary>What the ends of sessions give back to their tenant.</summary>
-    public Quota SpareOf(KeyOwner owner, IEnumerable<SessionId> ending)
-    {
-        SessionId[] own = [.. ending.Where(session => KeyOwner.Of(session.Value) == owner)];
-        var spare = new Quota(0, own.Length, 0);
-        foreach (SegmentRecord segment in sessions.FreedBy(own).Where(it => KeyOwner.Of(it.Id.Value) == owner))
-            spare = spare with { Bytes = spare.Bytes + (segment.Booked ?? 0), Segments = spare.Segments + 1 };
-        return spare;
     }
 
     /// <summary>Books sessions and segments that were just read.</summary>

@@ -18,6 +18,22 @@ internal sealed class VersionLifecycle(
         : current is null ? decrees.Done()
         : segmentLifecycle.Opened(current, BaseOf(current).Token);
 
+    public Result Execute(OpenToClone open)
+    {
+        if (CheckName(open, out SegmentRecord? source) is { } wrong)
+            return decrees.Refuse(wrong);
+        ulong unchangedSince =
+            source is null ? 0
+            : source.UnchangedSince is > 0 and var since ? since
+            : source.Token;
+        Result opened = segmentLifecycle.Execute(
+            new Open(open.Session, open.Key, OpenMode.WriteElseRead) { Tag = open.Tag }
+        );
+        if (opened is SegmentResult { Token: not 0 })
+            source!.UnchangedSince = unchangedSince;
+        return opened;
+    }
+
     public Result Execute(PublishDraft publish)
     {
         KeyOwner tenant = KeyOwner.Of(publish.Session.Value);
@@ -49,6 +65,14 @@ internal sealed class VersionLifecycle(
     private static DraftBase BaseOf(SegmentRecord? segment) =>
         segment is null ? default : new(segment.Id, segment.IsPublished ? 0 : segment.Token);
 
+    private static bool IsAt(SegmentRecord? segment, DraftBase earlier) =>
+        BaseOf(segment) == earlier
+        || (
+            segment is { UnchangedSince: > 0 }
+            && segment.Id == earlier.Segment
+            && earlier.Token >= segment.UnchangedSince
+        );
+
     private static string TitleOf(VersionCommand command) =>
         command.Tag?.Title ?? $"the segment with key {new SegmentKey(command.TaggedKey)}";
 
@@ -71,6 +95,8 @@ internal sealed class VersionLifecycle(
                 RumError.InvalidArgument,
                 $"{TitleOf(command)} is a {tag.KindText}, which has no versions. Use another name."
             );
+        if (current is { Writer.Value: not 0, UnchangedSince: not 0 })
+            return new Refusal(RumError.Pending, $"{ReleasedWording.ClonePrefix}{TitleOf(command)}");
         return current.Writer.Value == 0
             ? null
             : new Refusal(
@@ -82,7 +108,7 @@ internal sealed class VersionLifecycle(
 
     private Refusal? CheckDraft(PublishDraft publish, SegmentRecord draft, SegmentRecord? current)
     {
-        if (BaseOf(current) != publish.Base)
+        if (!IsAt(current, publish.Base))
         {
             string change =
                 current is null ? "deleted"

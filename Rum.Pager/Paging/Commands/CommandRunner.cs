@@ -58,7 +58,10 @@ internal sealed partial class CommandRunner(
     {
         if (command.Kind == PagerCommandKind.Revoke)
         {
-            Revoke(command.Why);
+            if (command.Address == 0)
+                Revoke(command.Why);
+            else if (regions.StartingAt(command.Address) is { } region)
+                Abandon(region, command.Why);
             return RumError.None;
         }
 

@@ -133,10 +133,10 @@ internal sealed partial class PagerThread : IDisposable
         _commands.Call(command, out address, out silent);
 
     /// <inheritdoc cref="IPager.Revoke"/>
-    internal void Revoke(RumError why)
+    internal void Revoke(RumError why, nint address)
     {
         PagerCommand command = _commands.ClaimReserved(PagerCommandKind.Revoke);
-        command.Why = why;
+        (command.Why, command.Address) = (why, address);
         Call(command);
     }
 

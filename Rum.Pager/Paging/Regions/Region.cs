@@ -39,7 +39,7 @@ internal sealed unsafe class Region : ILeafIndex
     /// <summary>Accessible pages.</summary>
     internal long Pages { get; set; }
 
-    internal SegmentHandle Segment { get; }
+    internal SegmentHandle Segment { get; set; }
 
     internal bool ReadOnly { get; }
 

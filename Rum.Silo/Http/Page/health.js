@@ -4,7 +4,9 @@
 const RumHealth = (() => {
   const { make, update, bar, badge, clock } = RumParts;
   const capital = (/** @type {string} */ text) => text.replace(/^./, first => first.toUpperCase());
-  const COMMAND = /\b(rum (?:status|silo [a-z]+ \S+(?= --)|(?:segment|snapshot) [a-z]+)(?: SEGMENT| --[a-z-]+)*)/;
+  const COMMAND = new RegExp(
+    String.raw`\b(rum (?:status|cluster security require|silo [a-z]+ [\w.:-]*\w(?: max)?|`
+    + String.raw`(?:segment|session|snapshot) [a-z]+)(?: FILE| \d+| --[a-z-]+)*)`);
   const withCommands = (/** @type {string} */ text) =>
     text.split(COMMAND).map((part, i) => i % 2 ? make('code', '', part) : part);
 

@@ -117,7 +117,7 @@ internal static partial class SiloMemberCommands
                     silo.Alone == 0
                         ? ""
                         : $"; {silo.Alone} shards have their only copy there and wait for it. "
-                            + SnapshotText.GiveUp(silo.Member.Name);
+                            + SnapshotText.GiveUp(silo.Member.Name, silo.Member.Id.Value);
                 PrintOutcome(
                     "remove",
                     $"silo {silo.Member.Name} is marked dead; if it responds again, it rejoins as a "

@@ -8,15 +8,14 @@ namespace Rum.Cli.Demo;
 /// <summary>Kills a program, and prints what the silos report about its memory.</summary>
 internal sealed class CrashDemo(DemoOptions options, string machines, string siloHttp)
 {
-    /// <summary>The demo's --lease-grace.</summary>
-    public const string Grace = "2s";
-
     private const string Lease = "2s";
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(30);
 
     public async Task RunAsync(CancellationToken stop)
     {
-        Console.WriteLine($"\nNow a crash, with a lease of {Lease} and a grace of {Grace} (by default 10s and 1h).");
+        Console.WriteLine(
+            $"\nNow a crash, with a lease of {Lease} (by default 10s). A paused program would get another hour."
+        );
         using Process victim = Start("hold");
         using OrphanReaper reaper = OrphanReaper.Of(victim);
         try
@@ -30,13 +29,11 @@ internal sealed class CrashDemo(DemoOptions options, string machines, string sil
             victim.Kill();
         }
         var since = Stopwatch.StartNew();
-        UsageReport usage = await WaitAsync(static it => it.Programs is not [{ State: "active" }], "the crash", stop);
-        if (usage.Programs is [var program])
-        {
-            string host = program.WatchedBy == "grain" ? $"its session grain on {program.GrainSilo}" : "the leader";
-            Console.WriteLine($"After {since.Elapsed.TotalSeconds:0.0} s, {host} has marked it unresponsive.");
-        }
-        usage = await WaitAsync(static it => it is { Programs: [], Memory.OtherBytes: 0 }, "the expiry", stop);
+        UsageReport usage = await WaitAsync(
+            static it => it is { Programs: [], Memory.OtherBytes: 0 },
+            "the expiry",
+            stop
+        );
         Console.WriteLine(
             $"After {since.Elapsed.TotalSeconds:0.0} s, it has expired. The silos hold {MemoryOf(usage)}."
         );

@@ -95,8 +95,6 @@ internal sealed class DemoRun(DemoOptions options)
                 "warn",
                 "--plane",
                 options.Plane,
-                "--lease-grace",
-                CrashDemo.Grace,
                 .. security,
             ];
             if (i == 0)

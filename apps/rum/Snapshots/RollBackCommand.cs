@@ -15,7 +15,7 @@ internal sealed class RollBackCommand(CommandCouncil council, string? name, Canc
 
     private readonly ByteProgress _progress = new();
     private readonly List<string> _lines = [];
-    private readonly Dictionary<(KeyOwner, UInt128), SegmentId> _published = [];
+    private readonly Dictionary<(KeyOwner, UInt128), SegmentId> _byName = [];
 
     public static ExampleCommand Build()
     {
@@ -89,8 +89,7 @@ internal sealed class RollBackCommand(CommandCouncil council, string? name, Canc
         foreach (SegmentId id in segments)
         {
             SegmentInfo info = (await council.AskAsync<SegmentAnswer>(new ShowSegment(default, id))).Details!.Info;
-            if ((info.Flags & VersionFlags.Published) != 0)
-                _published[(KeyOwner.Of(id.Value), info.Key)] = id;
+            _byName[(KeyOwner.Of(id.Value), info.Key)] = id;
         }
         Dictionary<SegmentId, ulong> chosen = await ChooseAsync(segments);
         ulong before = (await StatusAsync()).Recovered is [.., { } last] ? last.Number : 0;
@@ -129,9 +128,8 @@ internal sealed class RollBackCommand(CommandCouncil council, string? name, Canc
         }
     }
 
-    // A published name may return to an earlier version, and then gets yet another number.
-    private SegmentId Asked(SegmentId id, UInt128 key) =>
-        _published.GetValueOrDefault((KeyOwner.Of(id.Value), key), id);
+    // A name may return to an earlier segment, and then gets yet another number.
+    private SegmentId Asked(SegmentId id, UInt128 key) => _byName.GetValueOrDefault((KeyOwner.Of(id.Value), key), id);
 
     // Pages that survived are overwritten in place, so the snapshot must be known to be intact first.
     private async Task<Dictionary<SegmentId, ulong>> ChooseAsync(SegmentId[] segments)
@@ -147,9 +145,7 @@ internal sealed class RollBackCommand(CommandCouncil council, string? name, Canc
                 using StoredSnapshot snapshot = await cluster.OpenAsync(info, stop);
                 foreach (
                     SnapshotSegment saved in snapshot.Header.Segments.Where(it =>
-                        segments
-                            .Except(chosen.Keys)
-                            .Contains((it.Flags & VersionFlags.Published) != 0 ? Asked(it.Id, it.Key) : it.Id)
+                        segments.Except(chosen.Keys).Contains(Asked(it.Id, it.Key))
                     )
                 )
                 {
@@ -171,9 +167,7 @@ internal sealed class RollBackCommand(CommandCouncil council, string? name, Canc
         }
         SegmentId missing = segments.Except(chosen.Keys).First();
         await RefuseIfHealthyAsync(missing);
-        string nextStep = name is null
-            ? "Import a backup with rum snapshot import --free-first, or delete the segment"
-            : "Leave out --name to try the other snapshots";
+        string nextStep = name is null ? Advice.ImportOrDelete : "Leave out --name to try the other snapshots";
         throw new IOException(
             $"no snapshot {(name is null ? "" : $"'{name}' ")}on the silos' disks "
                 + $"holds {(why.Length > 0 ? "an intact copy" : "all")} of "

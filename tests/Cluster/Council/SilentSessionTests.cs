@@ -4,7 +4,7 @@ using Rum.Core.Council;
 namespace Rum.Cluster.Tests.Council;
 
 /// <summary>
-/// Programs that say nothing for longer than their lease: they lose what others ask for, and nothing before.
+/// Programs that say nothing for longer than their lease keep all but the named segments that others ask for.
 /// </summary>
 public sealed class SilentSessionTests : SeatTests
 {
@@ -37,35 +37,78 @@ public sealed class SilentSessionTests : SeatTests
         Assert.Equal(RumError.SessionExpired, Ask(place, new Heartbeat(stopped)).Error);
     }
 
-    [Theory]
-    [InlineData(0)]
-    [InlineData(1)]
-    public void Room_is_taken_from_the_longest_silence_first_and_only_where_it_helps(int grainHours)
+    [Fact]
+    public void Neither_an_allocation_nor_their_number_ends_unresponsive_sessions()
     {
-        ExpiryGrace = TimeSpan.FromHours(grainHours);
         Place place = Found();
         SessionId first = Open(place, 1);
-        Assert.Equal(RumError.None, Allocate(place, first, 20 << 20).Error);
-        Pass(Second);
-        SessionId second = Open(place, 2);
-        Assert.Equal(RumError.None, Allocate(place, second, 20 << 20).Error);
+        Assert.Equal(RumError.None, Allocate(place, first, Most).Error);
+        int opened = 0;
+        for (int number = 2; number <= 1100; number++)
+        {
+            Assert.True(place.Seat.TryAsk(Opening(number), _ => opened++));
+            if (number % 100 == 0)
+                Until(() => opened == number - 1, "the sessions are open");
+        }
         Pass(3 * Lease);
-        SessionId living = Open(place, 3);
 
-        // The silo has 64 MiB: that is never enough, and nobody loses anything for it.
-        Assert.Equal(RumError.OutOfMemory, Allocate(place, living, 100 << 20).Error);
-        Assert.Equal(2, Assert.IsType<SilentAnswer>(Ask(place, new ListSilent())).Sessions.Count);
-
-        Assert.Equal(RumError.Pending, Allocate(place, living, Most).Error);
+        Result refused = Allocate(place, Open(place, 2000), Most);
+        Assert.Equal(RumError.OutOfMemory, refused.Error);
+        Assert.Contains("Unresponsive programs hold 40", refused.Message);
         Pass(Second);
-        CouncilAnswer told = Ask(place, new Heartbeat(first));
-        Assert.Equal(RumError.SessionExpired, told.Error);
-        Assert.Contains("its capacity was needed by", told.Message);
-        Assert.Equal(RumError.None, Ask(place, new Heartbeat(second)).Error);
+        Assert.Equal(1101, Report(place).Sessions);
+        Assert.Equal(RumError.None, Ask(place, new Heartbeat(first)).Error);
+    }
+
+    [Theory]
+    [InlineData(0, false)]
+    [InlineData(3, false)]
+    [InlineData(0, true)]
+    public void An_exit_ends_a_session_after_its_lease_unless_a_heartbeat_follows(int leasesBefore, bool beats)
+    {
+        Place place = Found();
+        SessionId session = Open(place, 1);
+        Pass(leasesBefore * Lease);
+        ulong counter = Review(SessionStep.None, 0).Counter;
+        Review(SessionStep.Exit, counter);
+        if (leasesBefore == 0)
+        {
+            Pass(Lease / 2);
+            Assert.Equal(SessionPhase.Active, Review(SessionStep.None, 0).Phase);
+        }
+        if (beats)
+            Ask(place, new Heartbeat(session));
+        Pass(Lease + Second);
+
+        Assert.Equal(beats ? SessionPhase.Unresponsive : SessionPhase.Expired, Review(SessionStep.None, 0).Phase);
+
+        SessionStanding Review(SessionStep step, ulong counter) =>
+            Assert.IsType<StandingsAnswer>(Ask(place, new ReviewSessions([new(session, step, counter)]))).Standings[0];
     }
 
     [Fact]
-    public void A_segment_that_a_silent_program_writes_is_handed_over_when_it_is_asked_for()
+    public void A_takeover_leaves_a_session_that_can_lose_one_segment_open()
+    {
+        Facts = SiloFacts.OfThisBuild;
+        Place place = Found();
+        Until(
+            () =>
+                Assert.IsType<StatusAnswer>(Ask(place, new Describe())).Status.Details!.Level == FeatureLevel.Supported,
+            "the level is raised"
+        );
+        SessionId stopped = ((SessionResult)Decide(new OpenSession(SessionNonce.Revocable(1), "", "test", 0))).Session;
+        var taken = (SegmentResult)Allocate(place, stopped, 1 << 20, key: 7);
+        Pass(Lease + Second);
+        SessionId successor = Open(place, 2);
+
+        Assert.Equal(RumError.None, Command(place, successor, new Open(successor, 7, OpenMode.Write)).Error);
+
+        Assert.Equal(RumError.None, Ask(place, new Heartbeat(stopped)).Error);
+        Assert.Equal([taken.Segment], Assert.IsType<RevokedAnswer>(Ask(place, new GetView(0, stopped))).Segments);
+    }
+
+    [Fact]
+    public void A_takeover_ends_a_session_that_cannot_lose_one_segment()
     {
         Place place = Found();
         SessionId stopped = Open(place, 1),

@@ -48,8 +48,8 @@ public sealed class CouncilCodecTests
             Assert.False(RequestCodec.TryDecode(buffer.AsSpan(0, length + 1), out _));
             Assert.Equal(-1, RequestCodec.Encode(buffer.AsSpan(0, length - 1), request));
         }
-        // 51 commands that travel, 18 queries.
-        Assert.Equal(69, seen.Count);
+        // 52 commands that travel, 19 queries.
+        Assert.Equal(71, seen.Count);
     }
 
     [Fact]
@@ -108,7 +108,13 @@ public sealed class CouncilCodecTests
     public void The_leaders_own_commands_are_in_the_log_but_not_on_the_wire()
     {
         byte[] buffer = new byte[64];
-        Command[] own = [new Expire(new SessionId(1), 2), new RaiseLevel(1), new ExpireStop(new SiloId(3), 4)];
+        Command[] own =
+        [
+            new Expire(new SessionId(1), 2),
+            new RaiseLevel(1),
+            new ExpireStop(new SiloId(3), 4),
+            new RevokeSegment(new(5), new(6)),
+        ];
         foreach (Command command in own)
         {
             int length = RequestCodec.Encode(buffer, new CommandRequest(default, command));

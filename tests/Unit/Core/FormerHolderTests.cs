@@ -15,7 +15,11 @@ public sealed class FormerHolderTests
 
     [Fact]
     public void An_expired_program_never_reads_zeros_by_any_view() =>
-        Assert.Equal(["data", "gone", "stale epoch", "stale epoch, never notified"], Outcomes());
+        Assert.Equal(["data", "stale epoch", "stale epoch, never notified"], Outcomes());
+
+    [Fact]
+    public void Below_level_4_it_relies_on_silos_that_remember_the_free() =>
+        Assert.Equal(["data", "gone", "stale epoch", "stale epoch, never notified"], Outcomes(level: FeatureLevel.V04));
 
     [Fact]
     public void A_silo_that_drops_a_shard_before_it_has_the_view_is_caught() =>
@@ -25,13 +29,17 @@ public sealed class FormerHolderTests
     public void A_council_that_gives_views_to_expired_programs_is_caught() =>
         Assert.Contains(Zeros, Outcomes(givesViews: true));
 
-    private static string[] Outcomes(bool dropsFirst = false, bool givesViews = false)
+    private static string[] Outcomes(
+        bool dropsFirst = false,
+        bool givesViews = false,
+        int level = FeatureLevel.Supported
+    )
     {
         var outcomes = new SortedSet<string>(StringComparer.Ordinal);
         for (int seed = 1; seed <= 40 && !outcomes.Contains(Zeros); seed++)
         {
             using var run = new Run(seed, dropsFirst, givesViews);
-            outcomes.UnionWith(run.Reads());
+            outcomes.UnionWith(run.Reads(level));
         }
         return [.. outcomes];
     }
@@ -49,9 +57,9 @@ public sealed class FormerHolderTests
 
         private ShardView Shard => _council.View.Shards[_segment.FirstShard.Value];
 
-        public IEnumerable<string> Reads()
+        public IEnumerable<string> Reads(int level)
         {
-            _council.Say(new RaiseLevel(FeatureLevel.Supported));
+            _council.Say(new RaiseLevel(level));
             var options = new PagePoolOptions
             {
                 CapacityBytes = 1 << 20,

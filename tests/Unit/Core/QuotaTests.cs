@@ -87,10 +87,6 @@ public sealed class QuotaTests
         _council.Machine.Verify();
     }
 
-    /// <summary>
-    /// A program that has crashed stays for an hour; its successor must not be refused for it, nor end what is another
-    /// tenant's.
-    /// </summary>
     [Fact]
     public void Ends_of_its_own_sessions_make_room_and_those_of_others_do_not()
     {
@@ -103,14 +99,8 @@ public sealed class QuotaTests
         var allocate = new Allocate(now, default, Extent, 1, default, default);
         var open = new OpenSession(99, "web", "next", 0) { Owner = Web };
         Assert.True(_council.Machine.IsOverQuota(allocate) && _council.Machine.IsOverQuota(open));
-        Assert.Equal(
-            (0, 1),
-            (_council.Machine.EndsForRoom(allocate, [shop]), _council.Machine.EndsForRoom(allocate, [crashed]))
-        );
-        Assert.Equal(
-            (0, 1),
-            (_council.Machine.EndsForRoom(open, [shop]), _council.Machine.EndsForRoom(open, [crashed]))
-        );
+        _council.Say(new CloseSession(shop));
+        Assert.True(_council.Machine.IsOverQuota(allocate) && _council.Machine.IsOverQuota(open));
         _council.Say(new CloseSession(crashed));
         Assert.False(_council.Machine.IsOverQuota(allocate) || _council.Machine.IsOverQuota(open));
     }

@@ -12,7 +12,7 @@ internal sealed partial class RandomCouncil(int seed)
     public CouncilRequest Request() =>
         _random.Next(34) switch
         {
-            0 => new GetView(U64(), Session()) { Changes = Bool() },
+            0 => new GetView(U64(), Session()) { Changes = Bool(), RevokedUpTo = U64() },
             1 => new GetDrops(Silo(), Life(), U64()),
             2 => new Heartbeat(Session()),
             3 => new SiloHeartbeat(Silo(), Life(), U64()) { Facts = Bool() ? Facts() : null },
@@ -32,7 +32,8 @@ internal sealed partial class RandomCouncil(int seed)
             13 => Bool() ? new ListTenants() : new GetSiloFacts(),
             14 => Bool() ? new ReadMembership() : new ListGateways(),
             15 => new ListNames(Session(), U128()),
-            < 20 => new CommandRequest(default, LevelOneCommand()),
+            16 => new WatchExit(Session(), (ushort)U64()),
+            < 21 => new CommandRequest(default, LevelOneCommand()),
             _ => new CommandRequest(new RequestId(Session(), (uint)U64(), (uint)U64()), Command()),
         };
 
@@ -43,7 +44,7 @@ internal sealed partial class RandomCouncil(int seed)
             1 => new Leave(Silo(), Life()),
             2 => new Dropped(Silo(), Life(), U64()),
             3 => new OpenSession(U128(), Text(), Text(), (int)U64()) { Owner = Tenant() },
-            4 => new CloseSession(Session()),
+            4 => new CloseSession(Session()) { IsForced = Bool() },
             5 => new Allocate(Session(), U128(), (long)U64(), (byte)U64(), (SegmentFlags)U64(), Silos()),
             6 => new Open(Session(), U128(), (OpenMode)_random.Next(3)),
             7 => new Close(Session(), Segment()),
@@ -73,7 +74,7 @@ internal sealed partial class RandomCouncil(int seed)
             26 => new Secure((SecurityRule)_random.Next(4)),
             27 => new BeginClone(Session(), Segment(), U128()),
             28 => new CommitClone(Session(), Segment(), U128()),
-            29 => new BeginDraft(Session(), U128()),
+            29 => Bool() ? new BeginDraft(Session(), U128()) : new OpenToClone(Session(), U128()),
             30 => new PublishDraft(Session(), Segment(), U128(), new DraftBase(Segment(), U64())),
             31 => new DiscardDraft(Session(), Segment()),
             _ => new Free(Session(), Segment(), U128()),
@@ -85,8 +86,9 @@ internal sealed partial class RandomCouncil(int seed)
         string message = Text();
         ulong decree = U64(),
             view = U64();
-        return _random.Next(15) switch
+        return _random.Next(16) switch
         {
+            15 => new RevokedAnswer(decree, view, Many(4, Segment)),
             14 => new GatewaysAnswer(decree, view, Many(4, () => Row().Gateway)),
             13 => new MembershipAnswer(decree, view, (int)U64(), Many(4, Row)),
             12 => new SiloFactsAnswer(error, message, decree, view, Facts()),

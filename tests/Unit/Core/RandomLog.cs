@@ -10,7 +10,12 @@ namespace Rum.Tests.Unit.Core;
 internal static class RandomLog
 {
     /// <summary>A hash of the checkpoints after every command of some logs.</summary>
-    public static string Digest(Command first, Func<CouncilMachine, CouncilMachine> afterEach)
+    /// <param name="extra">Gets a silo, and may return a command that comes in place of the next one.</param>
+    public static string Digest(
+        Command first,
+        Func<CouncilMachine, CouncilMachine> afterEach,
+        Func<Member, Random, Command?>? extra = null
+    )
     {
         using var hash = IncrementalHash.CreateHash(HashAlgorithmName.SHA256);
         for (int seed = 1; seed <= 10; seed++)
@@ -20,7 +25,10 @@ internal static class RandomLog
             Command[] start = [first, new OpenSession(1, "", "program", 0), Joining(random)];
             for (uint index = 1; index <= 500; index++)
             {
-                Command command = index <= start.Length ? start[index - 1] : Next(machine, random);
+                Command command =
+                    index <= start.Length
+                        ? start[index - 1]
+                        : extra?.Invoke(AnySilo(machine, random), random) ?? Next(machine, random);
                 machine.Apply(index, new RequestId(command.Speaker, 0, index), command);
                 hash.AppendData(CouncilSnapshot.Encode(machine));
                 machine = afterEach(machine);
@@ -28,6 +36,9 @@ internal static class RandomLog
         }
         return Convert.ToHexString(hash.GetHashAndReset())[..16];
     }
+
+    private static Member AnySilo(CouncilMachine machine, Random random) =>
+        machine.View.Members[random.Next(machine.View.Members.Count)];
 
     private static Join Joining(Random random)
     {
@@ -42,7 +53,7 @@ internal static class RandomLog
     private static Command Next(CouncilMachine machine, Random random)
     {
         var session = new SessionId(1);
-        Member silo = machine.View.Members[random.Next(machine.View.Members.Count)];
+        Member silo = AnySilo(machine, random);
         IReadOnlyList<SegmentInfo> all = ((SegmentsAnswer)machine.Query(new ListSegments(default, 99))).Segments;
         SegmentId segment = all.Count == 0 ? default : all[random.Next(all.Count)].Id;
         long size = random.NextInt64(1, 6 * Layout.ExtentSize);

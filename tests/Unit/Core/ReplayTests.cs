@@ -1,3 +1,4 @@
+using Rum.Core;
 using Rum.Core.Council;
 
 namespace Rum.Tests.Unit.Core;
@@ -12,12 +13,30 @@ public sealed class ReplayTests
     public void A_log_gives_the_states_that_the_release_computed(int level, string digest) =>
         Assert.Equal(digest, RandomLog.Digest(new RaiseLevel(level), Verified));
 
+    // The digest comes from Rum.Core of release f305667e.
+    [Fact]
+    public void Offers_and_expiries_at_level_3_give_the_states_that_the_release_computed() =>
+        Assert.Equal("4FB9BF1B807206AA", RandomLog.Digest(new RaiseLevel(FeatureLevel.V04), Verified, OfferOrExpiry));
+
     [Fact]
     public void The_indexes_that_are_rebuilt_from_a_checkpoint_change_no_result()
     {
         var newest = new RaiseLevel(FeatureLevel.Supported);
         Assert.Equal(RandomLog.Digest(newest, Verified), RandomLog.Digest(newest, Reread));
+        Assert.Equal(
+            RandomLog.Digest(newest, Verified, OfferOrExpiry),
+            RandomLog.Digest(newest, Reread, OfferOrExpiry)
+        );
     }
+
+    private static Command? OfferOrExpiry(Member silo, Random random) =>
+        random.Next(500) switch
+        {
+            < 40 => new LimitSilo(silo.Id, random.Next(2) * silo.Capacity),
+            < 60 => new OfferMemory(new(silo.Id, silo.Incarnation), random.Next(2) * silo.Capacity, false),
+            60 => new Expire(new SessionId(1), 0),
+            _ => null,
+        };
 
     private static CouncilMachine Verified(CouncilMachine machine)
     {

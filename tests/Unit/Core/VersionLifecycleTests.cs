@@ -38,6 +38,32 @@ public sealed class VersionLifecycleTests
         Assert.Equal(RumError.InvalidArgument, _council.TryAllocate(_writer, 1, out _, "x", VersionFlags.Published));
     }
 
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void Of_two_clones_of_an_ordinary_segment_the_first_to_be_published_wins(bool isWrittenMeanwhile)
+    {
+        _council.Say(new RaiseLevel(FeatureLevel.V05));
+        SessionId other = _council.SessionOf("web");
+        _council.Must(new Close(_writer, _council.Allocate(_writer, 1, "x").Segment));
+        PublishDraft first = Clone(_writer),
+            second = Clone(other);
+        if (isWrittenMeanwhile)
+            _council.Must(new Close(other, ((SegmentResult)_council.Open(other, "x", OpenMode.Write)).Segment));
+        _council.Reload();
+
+        Assert.Equal(isWrittenMeanwhile ? RumError.SegmentChanged : RumError.None, _council.Say(first).Error);
+        Assert.Equal(RumError.SegmentChanged, _council.Say(second).Error);
+
+        PublishDraft Clone(SessionId session)
+        {
+            var source = (SegmentResult)_council.Must(new OpenToClone(session, KeyOf("x")));
+            Assert.Equal(RumError.Pending, _council.Say(new BeginDraft(session, KeyOf("x"))).Error);
+            _council.Must(new Close(session, source.Segment));
+            return new(session, _council.Allocate(session, 1).Segment, KeyOf("x"), new(source.Segment, source.Token));
+        }
+    }
+
     [Fact]
     public void A_repeated_publication_changes_nothing_whatever_has_happened_since()
     {
@@ -65,8 +91,6 @@ public sealed class VersionLifecycleTests
         _council.Publish(_writer, "x", Extent);
         var third = new Allocate(_writer, 0, Extent, 1, 0, default);
         Assert.Equal(RumError.SegmentBusy, _council.Say(new Free(default, first, 0)).Error);
-        Assert.Equal(0, _council.Machine.EndsForRoom(third, readers[..1]));
-        Assert.Equal(2, _council.Machine.EndsForRoom(third, readers));
 
         _council.Must(new Close(readers[0], first));
         Assert.Contains("tenant web has a quota", _council.Say(third).Message);

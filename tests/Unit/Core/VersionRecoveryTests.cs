@@ -1,10 +1,11 @@
 using Rum.Core;
 using Rum.Core.Council;
+using Rum.Core.Council.Codec;
 using static Rum.Tests.Unit.Core.VersionBench;
 
 namespace Rum.Tests.Unit.Core;
 
-/// <summary>A published name whose version is lost returns to the newest one that a snapshot has.</summary>
+/// <summary>A name whose segment is lost returns to the newest one that a snapshot has under it.</summary>
 public sealed class VersionRecoveryTests
 {
     private const long Capacity = 1L << 40;
@@ -76,6 +77,33 @@ public sealed class VersionRecoveryTests
         Assert.Equal(0, _council.Charged);
     }
 
+    [Theory]
+    [MemberData(nameof(Seeds))]
+    public void A_name_returns_whatever_has_replaced_it(int seed)
+    {
+        _council.Say(new RaiseLevel(FeatureLevel.V05));
+        var random = new Random(seed);
+        Publish(1);
+        for (int round = 0; round < 10; round++)
+        {
+            Replace(random);
+            _council.Snapshot();
+            var saved = (Content, Current.Flags);
+            for (int left = random.Next(1, 4); left > 0; left--)
+                Replace(random);
+            do
+            {
+                CutPower();
+                _council.Must(new BeginRecovery(Rules));
+                DeleteUnneededSnapshots();
+            } while (random.Next(3) == 0);
+            Recover();
+            Assert.Empty(Losses);
+            Assert.Equal(saved, (Content, Current.Flags));
+            Array.ForEach([.. _council.Machine.Sessions], it => _council.Must(new CloseSession(it)));
+        }
+    }
+
     [Fact]
     public void An_unreadable_version_is_passed_over_and_a_deleted_one_does_not_return()
     {
@@ -118,6 +146,23 @@ public sealed class VersionRecoveryTests
 
     private void Publish(long size) => _council.Publish(_council.SessionOf("web"), "x", size);
 
+    // With a version, or with an ordinary segment whose writer may still have it open.
+    private void Replace(Random random)
+    {
+        if (Current.Writer.Value != 0)
+            _council.Must(new CloseSession(Current.Writer));
+        if (random.Next(2) == 0)
+        {
+            Publish(random.Next(1, 400 << 20));
+            return;
+        }
+        _council.Must(new Free(default, Current.Id, 0));
+        SessionId writer = _council.SessionOf("web");
+        SegmentId made = _council.Allocate(writer, random.Next(1, 400 << 20), "x").Segment;
+        if (random.Next(2) == 0)
+            _council.Must(new Close(writer, made));
+    }
+
     private void CutPower() => Array.ForEach(["a", "b"], name => _council.Join(name, Capacity));
 
     private void DeleteUnneededSnapshots()
@@ -155,6 +200,12 @@ public sealed class VersionRecoveryTests
     private void Work(SiloLife silo, ulong newestReadable)
     {
         var duty = (RecoveryDutyAnswer)_council.Machine.Query(new GetRecoveryDuty(silo, default));
+        byte[] sent = new byte[1 << 16];
+        Assert.True(AnswerCodec.TryDecode(sent.AsSpan(0, AnswerCodec.Encode(sent, duty)), out CouncilAnswer? received));
+        Assert.Equal(
+            duty.Segments.Select(static it => it.SavedId),
+            ((RecoveryDutyAnswer)received).Segments.Select(static it => it.SavedId)
+        );
         foreach (DutySegment work in duty.Segments.Where(static it => it.Snapshot != 0))
         {
             var listed = (SnapshotDutyAnswer)

@@ -13,7 +13,7 @@ public sealed class RemoteCopierTests
         var pages = new AbsentPages(static length =>
             length > Layout.PageSize ? RumError.PinBudgetExceeded : RumError.None
         );
-        new RemoteCopier(pages).Copy(remote: 4000, local: 0, length: 5000, write: false);
+        new RemoteCopier(pages, new()).Copy(remote: 4000, local: 0, length: 5000, write: false);
         Assert.Equal([(4000, 96), (4096, 4096), (8192, 808)], pages.Copied);
         Assert.False(pages.Held);
     }
@@ -22,7 +22,9 @@ public sealed class RemoteCopierTests
     public void A_page_that_is_lost_is_an_error_and_is_not_touched()
     {
         var pages = new AbsentPages(static _ => RumError.ShardLost);
-        CallException failure = Assert.Throws<CallException>(() => new RemoteCopier(pages).Copy(0, 0, 1, write: true));
+        CallException failure = Assert.Throws<CallException>(() =>
+            new RemoteCopier(pages, new()).Copy(0, 0, 1, write: true)
+        );
         Assert.Equal(RumError.ShardLost, failure.Error);
         Assert.Empty(pages.Copied);
     }

@@ -35,6 +35,12 @@ internal sealed class ClusterOptions
         return this;
     }
 
+    /// <summary>The options that selected the cluster, as another command in a shell needs them.</summary>
+    public string Repeat(ParseResult parsed) =>
+        parsed.GetValue(Silo) is { } silo ? $"--silo {ShellWord(silo)}"
+        : parsed.GetValue(Machines) is { } machines ? $"--machines {ShellWord(machines)}"
+        : "";
+
     /// <summary>The addresses to ask, in their order.</summary>
     public SiloAddresses Addresses(ParseResult parsed)
     {
@@ -73,6 +79,11 @@ internal sealed class ClusterOptions
                 : parsed.GetValue(Machines) ?? Environment.GetEnvironmentVariable("RUM_MACHINES"),
             cancellation
         );
+
+    private static string ShellWord(string text) =>
+        text.All(static it => char.IsAsciiLetterOrDigit(it) || "_./:-".Contains(it))
+            ? text
+            : $"'{text.Replace("'", @"'\''")}'";
 
     private static void UseKeys(IReadOnlyList<IPEndPoint> silos)
     {

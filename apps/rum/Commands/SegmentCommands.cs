@@ -89,47 +89,33 @@ internal static class SegmentCommands
 
     private static ExampleCommand BuildDelete()
     {
-        var which = new Argument<string>("segment") { Description = WhichHelp };
+        var which = new Argument<string?>("segment") { Description = WhichHelp, Arity = ArgumentArity.ZeroOrOne };
+        var damaged = new Option<bool>("--damaged")
+        {
+            Description = "Delete the segments that have lost pages and that no snapshot on the silos can bring back",
+        };
         var command = new ExampleCommand(
             "delete",
             "Delete a named segment and its data",
-            "rum segment delete table-of-users"
+            "rum segment delete table-of-users",
+            Advice.DeleteDamaged
         )
         {
             which,
+            damaged,
         };
         ClusterOptions options = new ClusterOptions().AddTo(command);
         command.SetAction(
             async (parsed, cancellation) =>
             {
+                if (parsed.GetValue(which) is null != parsed.GetValue(damaged))
+                    throw new CommandFailedException(ExitCode.Usage, "give either a segment or --damaged");
                 using CommandCouncil council = options.OpenCouncil(parsed, cancellation);
-                SegmentInfo info = (await FindAsync(council, parsed.GetRequiredValue(which))).Info;
-                if (info.Key == UInt128.Zero)
-                {
-                    throw new CommandFailedException(
-                        ExitCode.Failed,
-                        $"{info.Id} is anonymous memory of {info.Owner}; it is freed when its program "
-                            + $"frees it or exits"
-                    );
-                }
-                if (info.Owner.Value != 0)
-                    throw new CommandFailedException(
-                        ExitCode.Failed,
-                        $"{info.Tag?.Title ?? $"{info.Id}"} is being restored by {info.Owner}; "
-                            + "it is freed if that restore is cancelled"
-                    );
-                // A published version that has readers stays as a superseded one.
-                bool isCurrentVersion =
-                    (info.Flags & VersionFlags.Published) != 0 && (info.Flags & VersionFlags.Superseded) == 0;
-                await council.DecideAsync(
-                    new Free(default, info.Id, default),
-                    accepted: isCurrentVersion ? [RumError.NotFound, RumError.SegmentBusy] : [RumError.NotFound]
-                );
-                string name = $"segment {info.Id.Value}";
-                if (parsed.GetValue(options.Json))
-                    Report.Json(new DoneReport("delete", name), ReportJson.Default.DoneReport);
+                var deletion = new SegmentDeletion(council, parsed.GetValue(options.Json));
+                if (parsed.GetValue(which) is { } one)
+                    await deletion.DeleteAsync((await FindAsync(council, one)).Info);
                 else
-                    Console.WriteLine($"Deleted {info.Tag?.Title ?? name} ({ByteSize.Format(info.Size)}).");
+                    await deletion.DeleteDamagedAsync();
             }
         );
         return command;

@@ -17,39 +17,72 @@ internal static class SessionCommands
 
     private static ExampleCommand BuildClose()
     {
-        var id = new Argument<ulong>("id") { Description = "The session's id, from rum session list" };
+        var id = new Argument<ulong?>("id")
+        {
+            Description = "The session's id, from rum session list",
+            Arity = ArgumentArity.ZeroOrOne,
+        };
+        var damaged = new Option<bool>("--damaged")
+        {
+            Description = "Close the sessions whose anonymous memory has lost pages, and no others",
+        };
         var command = new ExampleCommand(
             "close",
             "Close a session and free its anonymous memory; a program that still uses it fails",
-            "rum session close 42"
+            "rum session close 42",
+            Advice.CloseDamaged
         )
         {
             id,
+            damaged,
         };
         ClusterOptions options = new ClusterOptions().AddTo(command);
         command.SetAction(
             async (parsed, cancellation) =>
             {
+                if (parsed.GetValue(id) is null != parsed.GetValue(damaged))
+                    throw new CommandFailedException(ExitCode.Usage, "give either a session's id or --damaged");
                 using CommandCouncil council = options.OpenCouncil(parsed, cancellation);
-                ulong number = parsed.GetValue(id);
-                SessionsAnswer next = await council.AskAsync<SessionsAnswer>(
-                    new ListSessions(new SessionId(Math.Max(number, 1) - 1), 1)
-                );
-                if (next.Sessions is not [var found] || found.Id.Value != number)
-                    throw new CommandFailedException(
-                        ExitCode.Failed,
-                        $"there is no session {number}; see rum session list"
+                List<string> done = [];
+                if (parsed.GetValue(id) is { } number)
+                {
+                    done.Add(
+                        await TryCloseAsync(council, new SessionId(number))
+                            ?? throw new CommandFailedException(
+                                ExitCode.Failed,
+                                $"there is no session {number}; see {Advice.ListSessions}"
+                            )
                     );
-                await council.DecideAsync(new CloseSession(found.Id));
+                }
+                else
+                {
+                    foreach (SessionId session in await new DamagedData(council).FindSessionsAsync())
+                        done.Add(await TryCloseAsync(council, session) ?? $"{session} had already ended");
+                }
                 SiloMemberCommands.PrintOutcome(
                     "close",
-                    $"{UserText.Printable(found.ClientName)}: session {number} is closed, which frees "
-                        + ByteSize.Format(ReportMapper.Report(found).AnonymousBytes),
+                    done.Count > 0
+                        ? string.Join('\n', done)
+                        : "no program's memory has lost pages; nothing was changed",
                     parsed.GetValue(options.Json)
                 );
             }
         );
         return command;
+    }
+
+    /// <summary>Returns what was done; null if there is no such session.</summary>
+    internal static async Task<string?> TryCloseAsync(CommandCouncil council, SessionId session)
+    {
+        SessionsAnswer next = await council.AskAsync<SessionsAnswer>(
+            new ListSessions(new SessionId(Math.Max(session.Value, 1) - 1), 1)
+        );
+        if (next.Sessions is not [var found] || found.Id != session)
+            return null;
+        int level = (await council.AskAsync<StatusAnswer>(new Describe())).Status.Details?.Level ?? 0;
+        await council.DecideAsync(new CloseSession(session) { IsForced = level >= FeatureLevel.V05 });
+        return $"{UserText.Printable(found.ClientName)}: session {session.Value} is closed, which frees "
+            + ByteSize.Format(ReportMapper.Report(found).AnonymousBytes);
     }
 
     private static ExampleCommand BuildList()

@@ -37,7 +37,14 @@ internal static class StatusCommands
                     int max = lines.Max(parsed, json: false);
                     var silent = (await council.SilentAsync()).Values;
                     Report.Write(
-                        StatusText.Lines(report, silent, Report.Width, max, await AffectedAsync(council, report))
+                        StatusText.Lines(
+                            report,
+                            silent,
+                            Report.Width,
+                            max,
+                            await AffectedAsync(council, report),
+                            options.Repeat(parsed)
+                        )
                     );
                     Lines.SayRest(max, report.Silos.Count, "silos");
                 }

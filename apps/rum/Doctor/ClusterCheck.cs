@@ -50,7 +50,7 @@ internal static class ClusterCheck
         foreach (string warning in Problems.OpenToLocalUsers(SiloUse.AddTo(cluster)))
             results.Add(new CheckResult("security", CheckState.Note, warning));
         results.AddRange(OffloadCheck.Run(cluster.Silos));
-        results.AddRange(Compare(await AskAsync(cluster, cancellation)));
+        results.AddRange(Compare(await AskAsync(cluster, cancellation), cluster.Silos));
         return (results, cluster);
     }
 
@@ -73,14 +73,18 @@ internal static class ClusterCheck
                 "silos",
                 CheckState.Bad,
                 $"{states}: {string.Join(", ", silent.Take(8))}{(silent.Length > 8 ? ", ..." : "")}",
-                "if the process has exited, restart it on its machine: sudo systemctl start rum, or rum silo run",
+                "if the process has exited, start it on its machine; with the package: sudo systemctl start rum",
                 "if it is running, check its log and the firewall rules for its UDP port"
             );
     }
 
     /// <summary>What silos say of themselves beside what is so here.</summary>
     /// <param name="said">Each silo's words, and this machine's time when they came.</param>
-    internal static IEnumerable<CheckResult> Compare(IReadOnlyList<(LocalReport Silo, long HereMs)> said)
+    /// <param name="silos">The cluster's members.</param>
+    internal static IEnumerable<CheckResult> Compare(
+        IReadOnlyList<(LocalReport Silo, long HereMs)> said,
+        IReadOnlyList<SiloReport> silos
+    )
     {
         if (said.Count == 0)
             yield break;
@@ -115,7 +119,15 @@ internal static class ClusterCheck
                 "versions",
                 CheckState.Note,
                 $"this machine has {Version}, {string.Join(", ", others)}",
-                "upgrade one silo at a time: rum silo wait NAME && systemctl restart rum"
+                [
+                    .. silos
+                        .Where(silo => said.Any(one => one.Silo.Silo == silo.Name && one.Silo.Version != Version))
+                        .Take(1)
+                        .Select(static silo =>
+                            $"upgrade one silo at a time, starting on the machine of {silo.Name}: "
+                            + $"{Advice.AwaitStop(silo.Name, silo.Id)} && sudo systemctl restart rum"
+                        ),
+                ]
             );
     }
 

@@ -51,7 +51,7 @@ internal static class DoctorCommand
                     ),
                     .. MachineCheck.Here().Run(silos),
                     Dpdk(),
-                    .. ofCluster,
+                    .. ofCluster.Select(it => WithOptions(it, options.Repeat(parsed))),
                 ];
                 bool good = true;
                 if (parsed.GetValue(options.Json))
@@ -99,4 +99,12 @@ internal static class DoctorCommand
                 File.Exists(rebuild) ? [$"install DPDK with its headers, then: sudo {rebuild}"] : library.Fixes
             );
     }
+
+    private static CheckResult WithOptions(CheckResult result, string options) =>
+        new(
+            result.Point,
+            result.State,
+            Core.Council.Advice.WithOptions(result.Found, options),
+            [.. result.Fixes.Select(fix => Core.Council.Advice.WithOptions(fix, options))]
+        );
 }

@@ -18,12 +18,13 @@ internal static class StatusText
         IReadOnlyCollection<SilentSession> silent,
         int width,
         int silosMax,
-        IEnumerable<string>? affected = null
+        IEnumerable<string>? affected = null,
+        string options = ""
     ) =>
         [
-            .. Facts.Lines(Of(cluster, ClusterHealth.Of(cluster), silent), width),
+            .. Facts.Lines(Of(cluster, ClusterHealth.Of(cluster), silent), width, options),
             .. Facts
-                .Lines(Problems.Of(cluster).Select(static problem => ("problem", problem)), width)
+                .Lines(Problems.Of(cluster).Select(static problem => ("problem", problem)), width, options)
                 .Select(Report.Red),
             .. Facts.Lines((affected ?? []).Select(static text => ("affects", text)), width),
             "",
@@ -78,8 +79,8 @@ internal static class StatusText
                         silent.Count == 0
                             ? ""
                             : $"; {silent.Count} silent, whose "
-                                + $"{ByteSize.Format(silent.Sum(static one => one.Bytes))} are kept until "
-                                + $"the capacity is needed"
+                                + $"{ByteSize.Format(silent.Sum(static one => one.Bytes))} are kept because "
+                                + "they may only be paused"
                     )
             ),
             ("council", Council(cluster)),

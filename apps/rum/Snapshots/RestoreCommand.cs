@@ -35,6 +35,12 @@ internal sealed class RestoreCommand
     {
         Description = "Go on although some pages are intact in no file. They come back as lost",
     };
+    private readonly Option<bool> _damaged = new("--damaged")
+    {
+        Description =
+            "Restore only the segments that have lost pages and that no snapshot on the silos can bring back. "
+            + "They are freed first, as with --free-first",
+    };
     private readonly ScopeOptions _scope = new();
     private readonly ClusterOptions _options = new();
 
@@ -77,6 +83,7 @@ internal sealed class RestoreCommand
             "Restore an exported snapshot into any cluster. Either all segments appear or none. "
                 + "Exits with 4 if some pages came back as lost.",
             "rum snapshot import backup.rumsnap",
+            "rum snapshot import backup.rumsnap --damaged",
             "rum snapshot import backup.rumsnap --tenant shop --replace",
             "rum snapshot import backup.rumsnap --segment orders --as orders-monday",
             "aws s3 cp s3://backups/rum.rumsnap - | rum snapshot import -"
@@ -108,13 +115,22 @@ internal sealed class RestoreCommand
         _scope.AddTo(command);
         command.Options.Add(_replace);
         command.Options.Add(_freeFirst);
+        command.Options.Add(_damaged);
         command.Options.Add(_acceptLoss);
         _options.AddTo(command);
         command.SetAction(
             async (parsed, _) =>
             {
                 RestoreScope scope = _scope.Read(parsed);
+                bool damaged = parsed.GetValue(_damaged);
+                if (damaged && (scope.Segments.Count > 0 || scope.NewName is not null || parsed.GetValue(_replace)))
+                    throw new CommandFailedException(
+                        ExitCode.Usage,
+                        "--damaged cannot be combined with --segment, --as or --replace"
+                    );
                 IRestoreSource source = open(parsed);
+                if (damaged)
+                    scope = await NarrowToDamagedAsync(parsed, scope, source.Header);
                 using var council = new RemoteCouncil(_options.Addresses(parsed), Patience);
                 var restorer = new Restorer(source, council, SnapshotWork.Warn)
                 {
@@ -123,7 +139,7 @@ internal sealed class RestoreCommand
                 };
                 using var stop = new StopSignals();
                 Replacing replacing =
-                    parsed.GetValue(_freeFirst) ? Replacing.First
+                    damaged || parsed.GetValue(_freeFirst) ? Replacing.First
                     : parsed.GetValue(_replace) ? Replacing.WhenWhole
                     : Replacing.Nothing;
                 await RunAsync(restorer, replacing, stop.Token);
@@ -139,6 +155,29 @@ internal sealed class RestoreCommand
                 return report.Lost.Count == 0 ? ExitCode.Ok : ExitCode.RestoredInPart;
             }
         );
+    }
+
+    private async Task<RestoreScope> NarrowToDamagedAsync(ParseResult parsed, RestoreScope scope, SnapshotHeader header)
+    {
+        using CommandCouncil council = _options.OpenCouncil(parsed, CancellationToken.None);
+        List<SegmentInfo> damaged = await new DamagedData(council).FindNamedAsync();
+        damaged.RemoveAll(it => scope.Tenant is not null && it.Tenant != scope.Tenant);
+        if (damaged.Count == 0)
+            throw new CommandFailedException(
+                ExitCode.Failed,
+                $"no segment needs a backup; see {Advice.Status}. Nothing was changed"
+            );
+        RestoreScope narrowed = scope.Covering(damaged, header, out SegmentInfo[] absent);
+        foreach (SegmentInfo segment in absent.Take(ListedMax))
+            SnapshotWork.Warn(
+                $"snapshot {header.Name} does not have the damaged {segment.Tag?.Title ?? $"{segment.Id}"}"
+            );
+        return narrowed.Segments.Count > 0
+            ? narrowed
+            : throw new CommandFailedException(
+                ExitCode.Failed,
+                $"Nothing was changed. Use another export, or delete what lost pages: {Advice.DeleteDamaged}"
+            );
     }
 
     private static FileRestoreSource FromFiles(string[] places, string? name)

@@ -162,16 +162,17 @@ public sealed class DoctorTests
             new(name, ms, false, new Dictionary<string, long>(), [], []) { Version = version };
         Assert.Equal(
             CheckState.Good,
-            Assert.Single(ClusterCheck.Compare([(Silo("a", 10_000, ClusterCheck.Version), 10_400)])).State
+            Assert.Single(ClusterCheck.Compare([(Silo("a", 10_000, ClusterCheck.Version), 10_400)], [])).State
         );
         CheckResult[] results =
         [
-            .. ClusterCheck.Compare([
-                (Silo("a", 13_500, ClusterCheck.Version), 10_000),
-                (Silo("b", 10_000, "0.0.9"), 10_000),
-            ]),
+            .. ClusterCheck.Compare(
+                [(Silo("a", 13_500, ClusterCheck.Version), 10_000), (Silo("b", 10_000, "0.0.9"), 10_000)],
+                [new(2, "b", "up", "", "", "", "", "", "", "", false, 0, 0, 0, 0, 0, 0, 0, 0)]
+            ),
         ];
         Assert.Contains("a by +3.5 s", results[0].Found);
         Assert.Contains("b has 0.0.9", results[1].Found);
+        Assert.Contains("rum silo wait b &&", results[1].Fixes[0]);
     }
 }

@@ -353,7 +353,13 @@ internal sealed unsafe partial class ClientSession : IMessageConsumer
 
     private void Run(CommandEntry? entry, CommandFrame command)
     {
-        if (entry is null || entry.FaultOf(command) is not null)
+        // A web page can make a browser send a request whose body holds commands. Each has one of these lines first.
+        if (entry is null && command[0].IsAny("POST", "Host:"))
+        {
+            Server.WarnOfHttp();
+            EndAfter(_reply);
+        }
+        else if (entry is null || entry.FaultOf(command) is not null)
         {
             RefuseForm(entry, entry?.FaultOf(command) ?? Unknown(command));
         }

@@ -18,6 +18,8 @@ namespace Rum.KeyValue.Sessions;
 /// <summary>What all connections of a server share.</summary>
 internal sealed class ServerContext(CommandTable table, SiloStore? silos, string password, ILogger logger) : IDisposable
 {
+    private long _httpWarningDueMs;
+
     /// <summary>The commands.</summary>
     public CommandTable Table => table;
 
@@ -125,6 +127,16 @@ internal sealed class ServerContext(CommandTable table, SiloStore? silos, string
             Engine.Return(session, 0);
         }
         Password = password;
+    }
+
+    /// <summary>Logs that a client sent an HTTP request, at most once a minute.</summary>
+    public void WarnOfHttp()
+    {
+        const int EveryMs = 60_000;
+        if (Environment.TickCount64 < _httpWarningDueMs)
+            return;
+        _httpWarningDueMs = Environment.TickCount64 + EveryMs;
+        SessionLog.HttpRequest(logger);
     }
 
     /// <inheritdoc/>

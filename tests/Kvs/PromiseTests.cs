@@ -72,6 +72,19 @@ public sealed class PromiseTests(SharedServer server) : IClassFixture<SharedServ
         Assert.Equal("*-1\n", client.Ask("EXEC"));
     }
 
+    [Theory]
+    [InlineData("POST / HTTP/1.1"), InlineData("PUT / HTTP/1.1\r\nhost: localhost")]
+    public async Task The_body_of_an_http_request_is_not_run(string head)
+    {
+        using RespConnection client = new(server.Port),
+            browser = new(server.Port);
+        browser.Write($"{head}\r\n\r\nSET payroll 0\r\nQUIT\r\n");
+        while (browser.Read() is var reply && reply != "(closed)")
+            Assert.StartsWith("-ERR unknown command 'PUT'", reply);
+        Assert.Equal(":0\n", client.Ask("EXISTS", "payroll"));
+        await server.Process.SaysAsync("sent an HTTP request");
+    }
+
     [Fact]
     public Task A_client_may_send_a_long_pipeline_before_it_reads() => SendLongPipelineAsync(() => new(server.Port));
 

@@ -14,47 +14,30 @@ internal enum KeyUse
     Both = Read | Write,
 }
 
-/// <summary>
-/// The key and channel patterns of a user, in the syntax of Redis 7. A user who was never given a pattern of one kind
-/// may use all keys or all channels, as in the releases that had no patterns.
-/// </summary>
+/// <summary>The key and channel patterns of a user, in the syntax of Redis 7.</summary>
 internal sealed record KeyRules
 {
-    // Null: no rule was given.
-    private ImmutableList<(byte[] Glob, KeyUse Use)>? _keys;
-    private ImmutableList<byte[]>? _channels;
+    private ImmutableList<(byte[] Glob, KeyUse Use)> _keys = [];
+    private ImmutableList<byte[]> _channels = [];
 
-    public static KeyRules Unrestricted { get; } = new();
+    /// <summary>Those of a new user: no key and no channel.</summary>
+    public static KeyRules None { get; } = new();
+
+    /// <summary>Those of the default user.</summary>
+    public static KeyRules Unrestricted { get; } = None.Apply([.. "~*"u8])!.Apply([.. "&*"u8])!;
 
     /// <summary>Whether every channel is allowed.</summary>
-    public bool HasAllChannels => _channels?.Exists(static glob => glob is [(byte)'*']) != false;
+    public bool HasAllChannels => _channels.Exists(static glob => glob is [(byte)'*']);
 
     /// <summary>The key patterns as rules, in Latin-1; empty when no key is allowed.</summary>
     public string Keys =>
-        _keys is null
-            ? "~*"
-            : string.Join(' ', _keys.Select(static one => $"{Prefix(one.Use)}~{Encoding.Latin1.GetString(one.Glob)}"));
+        string.Join(' ', _keys.Select(static one => $"{Prefix(one.Use)}~{Encoding.Latin1.GetString(one.Glob)}"));
 
     /// <summary>The same for channels.</summary>
-    public string Channels =>
-        _channels is null
-            ? "&*"
-            : string.Join(' ', _channels.Select(static one => $"&{Encoding.Latin1.GetString(one)}"));
+    public string Channels => string.Join(' ', _channels.Select(static one => $"&{Encoding.Latin1.GetString(one)}"));
 
     /// <summary>The rules that make a new user's patterns these, in Latin-1.</summary>
-    public string Text =>
-        (Keys.Length > 0 ? Keys : "resetkeys")
-        + (
-            _channels is null ? ""
-            : _channels.IsEmpty ? " resetchannels"
-            : $" {Channels}"
-        );
-
-    /// <summary>
-    /// Call it once a user is created. Redis saves a user without keys with a channel rule and no key rule. Earlier
-    /// releases refused channel rules, so such a user is meant as Redis means it.
-    /// </summary>
-    public KeyRules AsCreated() => _keys is null && _channels is not null ? this with { _keys = [] } : this;
+    public string Text => $"{(_keys.IsEmpty ? "resetkeys" : Keys)} {(_channels.IsEmpty ? "resetchannels" : Channels)}";
 
     /// <summary>The result of one rule; null when the rule is not about keys or channels.</summary>
     /// <exception cref="FormatException">The rule is malformed.</exception>
@@ -80,13 +63,10 @@ internal sealed record KeyRules
         };
 
     /// <summary>Whether every key may be used in this way.</summary>
-    public bool HasAllKeys(KeyUse use) =>
-        _keys?.Exists(one => one.Glob is [(byte)'*'] && one.Use.HasFlag(use)) != false;
+    public bool HasAllKeys(KeyUse use) => _keys.Exists(one => one.Glob is [(byte)'*'] && one.Use.HasFlag(use));
 
     public bool AllowsKey(ReadOnlySpan<byte> key, KeyUse use)
     {
-        if (_keys is null)
-            return true;
         foreach ((byte[] glob, KeyUse allowed) in _keys)
             if ((allowed & use) == use && Matches(glob, key))
                 return true;
@@ -96,8 +76,6 @@ internal sealed record KeyRules
     /// <summary>As in Redis, a subscription by pattern needs that very pattern.</summary>
     public bool AllowsChannel(ReadOnlySpan<byte> name, bool isPattern)
     {
-        if (_channels is null)
-            return true;
         foreach (byte[] glob in _channels)
             if (isPattern ? glob is [(byte)'*'] || name.SequenceEqual(glob) : Matches(glob, name))
                 return true;
@@ -132,12 +110,12 @@ internal sealed record KeyRules
     private KeyRules WithKeys(byte[] glob, KeyUse use) =>
         this with
         {
-            _keys = (_keys ?? []).Add((Checked(glob, _keys is not null && HasAllKeys(KeyUse.Both), "resetkeys"), use)),
+            _keys = _keys.Add((Checked(glob, HasAllKeys(KeyUse.Both), "resetkeys"), use)),
         };
 
     private KeyRules WithChannel(byte[] glob) =>
         this with
         {
-            _channels = (_channels ?? []).Add(Checked(glob, _channels is not null && HasAllChannels, "resetchannels")),
+            _channels = _channels.Add(Checked(glob, HasAllChannels, "resetchannels")),
         };
 }

@@ -29,7 +29,7 @@ internal sealed class ScopedUser(User user, KeyRules rules) : User(user)
     public static ScopedUser From(User? before, string name, IEnumerable<byte[]> rules, Encoding encoding)
     {
         User user = before is null ? new User(name) : new User(before);
-        KeyRules patterns = RulesOf(before ?? user);
+        KeyRules patterns = before is null ? KeyRules.None : RulesOf(before);
         foreach (byte[] rule in rules)
         {
             string text = encoding.GetString(rule);
@@ -43,7 +43,7 @@ internal sealed class ScopedUser(User user, KeyRules rules) : User(user)
                 throw new FormatException($"Error in ACL SETUSER modifier '{shown}': {e.Message}", e);
             }
         }
-        return new ScopedUser(user, before is null ? patterns.AsCreated() : patterns);
+        return new ScopedUser(user, patterns);
     }
 
     private static KeyRules ApplyOther(ref User user, string rule, KeyRules patterns)
@@ -68,6 +68,6 @@ internal sealed class ScopedUser(User user, KeyRules rules) : User(user)
                     : known is "NOCOMMANDS" ? "-@all"
                     : rule
             );
-        return known is "RESET" ? KeyRules.Unrestricted.Apply([.. "resetkeys"u8])! : patterns;
+        return known is "RESET" ? KeyRules.None : patterns;
     }
 }

@@ -81,7 +81,7 @@ internal sealed class UserList(AccessControlList users, string file)
     public void Load(string password)
     {
         Dictionary<string, ScopedUser> read = Read(file);
-        string[] rules = ["on", "+@all", password.Length > 0 ? $">{password}" : "nopass"];
+        string[] rules = ["on", "~*", "&*", "+@all", password.Length > 0 ? $">{password}" : "nopass"];
         read.TryAdd(Default, ScopedUser.From(null, Default, rules.Select(Encoding.UTF8.GetBytes), Encoding.UTF8));
         lock (_gate)
         {

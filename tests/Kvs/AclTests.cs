@@ -46,7 +46,8 @@ public sealed class AclTests(SharedServer server, SharedSilo silo) : IClassFixtu
     [Fact]
     public void Every_command_on_data_is_refused_to_a_user_without_keys()
     {
-        using RespConnection user = LogIn("resetkeys");
+        using RespConnection user = LogIn();
+        Assert.StartsWith("-NOPERM", user.Ask("PUBLISH", "news", "text"));
         string[] withoutKeys = ["flushall", "flushdb", "swapdb", "bgsave", "save", "commitaof"];
         var table = KeyValue.Commands.Catalog.Build();
         var writes = table.Entries.Where(one => one.Writes && !withoutKeys.Contains(one.Name)).ToArray();
@@ -122,7 +123,8 @@ public sealed class AclTests(SharedServer server, SharedSilo silo) : IClassFixtu
             user default on nopass sanitize-payload ~* &* +@all
             user app on >pw ~app:* resetchannels +@all
             user keyless on >pw resetchannels +@all
-            user released on >pw +@all
+            user bare on >pw +@all
+            user wide on >pw ~* +@all
             """
         );
         using KvsProcess process = await silo.ServeAsync("acl", "--acl", file);
@@ -131,7 +133,7 @@ public sealed class AclTests(SharedServer server, SharedSilo silo) : IClassFixtu
         {
             foreach (
                 (string name, bool inside, bool outside) in ((string, bool, bool)[])
-                    [("app", true, false), ("keyless", false, false), ("released", true, true)]
+                    [("app", true, false), ("keyless", false, false), ("bare", false, false), ("wide", true, true)]
             )
             {
                 Assert.Equal("+OK\n", client.Ask("AUTH", name, "pw"));

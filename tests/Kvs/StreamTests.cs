@@ -64,7 +64,7 @@ public sealed class StreamTests(SharedServer server, SharedSilo silo) : IClassFi
     public void Categories_of_rights_cover_them(string rules, string toAppend, string toRead)
     {
         using var client = new RespConnection(server.Port);
-        Assert.Equal("+OK\n", client.Ask(["ACL", "SETUSER", rules[7..], "on", ">secret", .. rules.Split(' ')]));
+        Assert.Equal("+OK\n", client.Ask(["ACL", "SETUSER", rules[7..], "on", ">secret", "~*", .. rules.Split(' ')]));
         Assert.Equal("+OK\n", client.Ask("AUTH", rules[7..], "secret"));
         Assert.StartsWith(toAppend, client.Ask("XADD", "guarded", "NOMKSTREAM", "*", "a", "1"));
         Assert.StartsWith(toRead, client.Ask("XLEN", "guarded"));

@@ -73,8 +73,8 @@ public sealed class ScriptTests(SharedServer server, SharedSilo silo) : IClassFi
         using RespConnection owner = new(server.Port),
             reader = new(server.Port),
             stranger = new(server.Port);
-        Assert.Equal("+OK\n", owner.Ask("ACL", "SETUSER", "reader", "on", ">secret", "+@read", "+eval"));
-        Assert.Equal("+OK\n", owner.Ask("ACL", "SETUSER", "stranger", "on", ">secret", "+@read"));
+        Assert.Equal("+OK\n", owner.Ask("ACL", "SETUSER", "reader", "on", ">secret", "~*", "+@read", "+eval"));
+        Assert.Equal("+OK\n", owner.Ask("ACL", "SETUSER", "stranger", "on", ">secret", "~*", "+@read"));
         Assert.Equal("+OK\n", reader.Ask("AUTH", "reader", "secret"));
         Assert.Equal("+OK\n", stranger.Ask("AUTH", "stranger", "secret"));
         Assert.Equal(":1\n", owner.Ask("EVAL", "return redis.call('INCR', 'owned')", "0"));

@@ -6,7 +6,8 @@ namespace Rum.KeyValue.Commands;
 /// <summary>
 /// Commands that make a string longer. Garnet 2.2.13 keeps the length of a large one when it copies it to the log's
 /// tail, and then writes beyond its end; so a large one is written anew. Where it lengthens one in place, SETRANGE
-/// leaves old bytes in the gap, and SETBIT and BITFIELD take the expiry away; so the zeros are appended first.
+/// leaves old bytes in the gap, and SETBIT and BITFIELD take the expiry away; so the zeros are appended first, in
+/// the same transaction.
 /// </summary>
 internal static class GrowCommands
 {
@@ -18,7 +19,7 @@ internal static class GrowCommands
 
     public static IEnumerable<CommandEntry> All =>
         [
-            new("append", 3, Grow, NeedsRoom: true) { OnlyCold = true, LastKey = 1 },
+            new("append", 3, Append, NeedsRoom: true) { OnlyCold = true, LastKey = 1 },
             new("setrange", 4, SetRange, NeedsRoom: true) { LastKey = 1 },
             new("setbit", 4, Grow, NeedsRoom: true) { LastKey = 1 },
         ];
@@ -36,24 +37,44 @@ internal static class GrowCommands
             Grow(session, command, reply);
     }
 
-    private static void Grow(ClientSession session, CommandFrame command, ReplyWriter reply)
+    private static void Append(ClientSession session, CommandFrame command, ReplyWriter reply)
     {
         if (!session.MayRun(command[0], reply))
             return;
 
         // Not in the client's own session, whose watched keys a transaction would forget.
         EngineSession engine = session.Server.Engine.Borrow(session.Database);
-        ReadOnlySpan<byte> key = command[1];
-        long? appended = null;
-        if (command[0].Is("append"))
-            appended = AppendToLarge(session, engine, key, command[2]);
-        else if (LengthFor(command) is > 0 and long length)
-            Lengthen(session, engine, key, length);
+        long? appended = AppendToLarge(session, engine, command[1], command[2]);
         session.Server.Engine.Return(engine, session.Database);
         if (appended is long bytes)
             reply.Integer(bytes);
         else
             reply.Raw(session.Engine.Ask(command).Bytes);
+    }
+
+    private static void Grow(ClientSession session, CommandFrame command, ReplyWriter reply)
+    {
+        if (!session.MayRun(command[0], reply))
+            return;
+        EngineSession engine = session.Server.Engine.Borrow(session.Database);
+        long length = LengthFor(command);
+        Reply result;
+        Changes changes;
+        do
+        {
+            session.Server.Engine.Watch(engine, session.Database, command[1]);
+            changes = engine.BeginChanges();
+            // A string that expires meanwhile adds nothing, and the engine creates it rightly.
+            if (LengthOf(engine, command[1]) is long has && has < length)
+                AddZeros(engine, changes, command[1], has, length - has);
+            changes.Add(command);
+            result = changes.Execute(engine);
+        } while (result.IsNull);
+        ReadOnlySpan<byte> replies = result.IsError ? result.Bytes : result.Elements;
+        for (int i = 1; i < changes.Count && !result.IsError; i++)
+            Reply.Take(ref replies);
+        reply.Raw(replies);
+        session.Server.Engine.Return(engine, session.Database);
     }
 
     // The new length; null: the engine does it rightly, or refuses it.
@@ -68,13 +89,6 @@ internal static class GrowCommands
             if (TryAppend(session, engine, key, has, end))
                 return has + end.Length;
         return null;
-    }
-
-    private static void Lengthen(ClientSession session, EngineSession engine, ReadOnlySpan<byte> key, long length)
-    {
-        while (LengthOf(engine, key) is long has && has < length)
-            if (TryAppend(session, engine, key, has, new byte[length - has]))
-                return;
     }
 
     // False: the string hasn't that length any more, or changed meanwhile.

@@ -31,11 +31,34 @@ internal static class StringCommands
                 Keys = static words => words[1..3],
             }.For("lcs", -3),
             new Planner(RoundExpiry).For("expiretime", 2),
+            new("mset", -3, SetAll, NeedsRoom: true)
+            {
+                OnlyIf = static command => command.Count > 3,
+                After = static (answer, reply) => reply.Raw(answer.Bytes),
+            },
             CommandEntry.Amended("mget", -2, WithNulls) with
             {
                 OnlyResp3 = true,
             },
         ];
+
+    // Outside of a transaction the engine sets one key after the other.
+    private static void SetAll(ClientSession session, CommandFrame command, ReplyWriter reply)
+    {
+        using Loan loan = session.Borrow();
+        if (
+            !session.MayRun(command[0], reply)
+            || (
+                session.Server.Engine.IsCluster
+                && !loan.HasKeys([.. command.ToArrays().Where(static (_, i) => i % 2 == 1)], reply)
+            )
+        )
+            return;
+        Changes changes = loan.Engine.BeginChanges();
+        changes.Add(command);
+        Reply result = changes.Execute(loan.Engine);
+        reply.Raw(result.IsError ? result.Bytes : result.Elements);
+    }
 
     private static bool IsNoCollection(EngineSession engine, CommandFrame command) =>
         !engine.Ask("STRLEN"u8, command[1]).IsError;

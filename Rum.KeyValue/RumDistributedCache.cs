@@ -50,10 +50,9 @@ public sealed class RumDistributedCache : IDistributedCache
         ArgumentNullException.ThrowIfNull(value);
         ArgumentNullException.ThrowIfNull(options);
         // 0 stands for none, so nothing is rounded down to it.
-        long end =
-            options.AbsoluteExpirationRelativeToNow is { } after ? NowMs + Milliseconds(after)
-            : options.AbsoluteExpiration is { } at ? Math.Max(1, at.ToUnixTimeMilliseconds())
-            : 0;
+        long end = options.AbsoluteExpiration is { } at ? Math.Max(1, at.ToUnixTimeMilliseconds()) : 0;
+        if (options.AbsoluteExpirationRelativeToNow is { } after)
+            end = Math.Min(end == 0 ? long.MaxValue : end, NowMs + Milliseconds(after));
         byte[] stored = new byte[Header + value.Length];
         BinaryPrimitives.WriteInt64LittleEndian(stored, end);
         BinaryPrimitives.WriteInt64LittleEndian(stored.AsSpan(8), Milliseconds(options.SlidingExpiration ?? default));
@@ -109,8 +108,9 @@ public sealed class RumDistributedCache : IDistributedCache
             return null;
         if (BinaryPrimitives.ReadInt64LittleEndian(stored) is not 0 and var end && end <= NowMs)
             return null;
+        // An entry that has replaced it meanwhile keeps its own expiry.
         if (BinaryPrimitives.ReadInt64LittleEndian(stored.AsSpan(8)) > 0 && Left(stored) is { } left)
-            await store.ExpireAsync(name, left).ConfigureAwait(false);
+            await store.ExpireIfAsync(name, stored, left).ConfigureAwait(false);
         return stored[Header..];
     }
 

@@ -136,34 +136,15 @@ public sealed class RumKeyValueStore : IAsyncDisposable
         ReadOnlyMemory<byte>? expected,
         ReadOnlyMemory<byte> value
     ) =>
-        expected is null
-            ? AddAsync(key, value)
-            : Run(session =>
-            {
-                while (true)
-                {
-                    _engine.Watch(session, key.Span);
-                    Reply now = session.Ask(session.Question(2).Add("GET"u8).Add(key.Span));
-                    if (now.IsNull || !now.Text.SequenceEqual(expected.Value.Span))
-                    {
-                        session.Ask(session.Question(1).Add("UNWATCH"u8));
-                        return false;
-                    }
-                    CommandWriter change = session
-                        .Question(1)
-                        .Add("MULTI"u8)
-                        .Begin(4)
-                        .Add("SET"u8)
-                        .Add(key.Span)
-                        .Add(value.Span)
-                        .Add("KEEPTTL"u8)
-                        .Begin(1)
-                        .Add("EXEC"u8);
-                    // A transaction can fail although the key still has the expected value.
-                    if (session.TryExecute(change))
-                        return true;
-                }
-            });
+        expected is { } old
+            ? ChangeIfAsync(key, old, change => change.Begin(4).Add("SET"u8).Add(key.Span).Add(value.Span).Add("KEEPTTL"u8))
+            : AddAsync(key, value);
+
+    /// <summary>
+    /// The same for what <see cref="GetAsync"/> returned. C# would convert a null array to an empty value.
+    /// </summary>
+    public ValueTask<bool> CompareExchangeAsync(ReadOnlyMemory<byte> key, byte[]? expected, ReadOnlyMemory<byte> value) =>
+        expected is null ? AddAsync(key, value) : CompareExchangeAsync(key, expected.AsMemory(), value);
 
     /// <summary>Deletes a key. False: there was none.</summary>
     public ValueTask<bool> DeleteAsync(ReadOnlyMemory<byte> key) =>
@@ -171,13 +152,11 @@ public sealed class RumKeyValueStore : IAsyncDisposable
 
     /// <summary>Lets a key be forgotten after a time from now. False: there is no such key.</summary>
     public ValueTask<bool> ExpireAsync(ReadOnlyMemory<byte> key, TimeSpan expires) =>
-        Run(session =>
-            session
-                .Ask(
-                    session.Question(3).Add("PEXPIRE"u8).Add(key.Span).Add(Math.Max(1, (long)expires.TotalMilliseconds))
-                )
-                .Integer == 1
-        );
+        Run(session => Checked(session.Ask(Expire(session.Question(3), key, expires))).Integer == 1);
+
+    /// <summary>The same if the key has the expected value. False: it has another, or none.</summary>
+    internal ValueTask<bool> ExpireIfAsync(ReadOnlyMemory<byte> key, ReadOnlyMemory<byte> expected, TimeSpan expires) =>
+        ChangeIfAsync(key, expected, change => Expire(change.Begin(3), key, expires));
 
     /// <summary>All keys that are there from its beginning to its end, in no order; one may come twice.</summary>
     public async IAsyncEnumerable<byte[]> GetKeysAsync(
@@ -241,10 +220,13 @@ public sealed class RumKeyValueStore : IAsyncDisposable
         }
     }
 
-    private static byte[]? Bytes(Reply reply) =>
-        reply.IsError ? throw new InvalidOperationException(reply.ToString())
-        : reply.IsNull ? null
-        : reply.Text.ToArray();
+    private static Reply Checked(Reply reply) =>
+        reply.IsError ? throw new InvalidOperationException(reply.ToString()) : reply;
+
+    private static byte[]? Bytes(Reply reply) => Checked(reply).IsNull ? null : reply.Text.ToArray();
+
+    private static CommandWriter Expire(CommandWriter begun, ReadOnlyMemory<byte> key, TimeSpan expires) =>
+        begun.Add("PEXPIRE"u8).Add(key.Span).Add(Math.Max(1, (long)expires.TotalMilliseconds));
 
     private static bool Set(
         EngineSession session,
@@ -263,9 +245,30 @@ public sealed class RumKeyValueStore : IAsyncDisposable
             command.Add("PX"u8).Add(Math.Max(1, (long)time.TotalMilliseconds));
         if (onlyNew)
             command.Add("NX"u8);
-        Reply reply = session.Ask(command);
-        return reply.IsError ? throw new InvalidOperationException(reply.ToString()) : !reply.IsNull;
+        return !Checked(session.Ask(command)).IsNull;
     }
+
+    private ValueTask<bool> ChangeIfAsync(
+        ReadOnlyMemory<byte> key,
+        ReadOnlyMemory<byte> expected,
+        Func<CommandWriter, CommandWriter> change
+    ) =>
+        Run(session =>
+        {
+            while (true)
+            {
+                _engine.Watch(session, key.Span);
+                Reply now = session.Ask("GET"u8, key.Span);
+                if (now.IsNull || !now.Text.SequenceEqual(expected.Span))
+                {
+                    session.Ask(session.Question(1).Add("UNWATCH"u8));
+                    return false;
+                }
+                // A transaction can fail although the key still has the expected value.
+                if (session.TryExecute(change(session.Question(1).Add("MULTI"u8)).Begin(1).Add("EXEC"u8)))
+                    return true;
+            }
+        });
 
     private ValueTask<T> Run<T>(Func<EngineSession, T> call)
     {

@@ -56,6 +56,45 @@ public sealed class EmbeddedTests(SharedSilo silo)
     }
 
     [Fact]
+    public async Task A_null_array_expects_no_key_and_an_empty_one_an_empty_value()
+    {
+        await using RumClient client = await ConnectAsync();
+        await using RumKeyValueStore store = await OpenAsync(client, "exchange");
+        byte[] key = [1],
+            empty = [];
+        byte[]? none = await store.GetAsync(key);
+        Assert.False(await store.CompareExchangeAsync(key, empty, key));
+        Assert.True(await store.CompareExchangeAsync(key, none, empty));
+        Assert.False(await store.CompareExchangeAsync(key, none, key));
+        Assert.False(await store.CompareExchangeAsync(key, null, key));
+        Assert.True(await store.CompareExchangeAsync(key, empty, key));
+    }
+
+    [Fact]
+    public async Task A_read_gives_its_sliding_expiry_to_no_other_entry()
+    {
+        await using RumClient client = await ConnectAsync();
+        await using RumKeyValueStore store = await OpenAsync(client, "sliding");
+        var cache = new RumDistributedCache(() => store);
+        var brief = new DistributedCacheEntryOptions { SlidingExpiration = TimeSpan.FromMilliseconds(200) };
+        string[] keys = [.. Enumerable.Range(0, 200).Select(static i => $"{i}")];
+        foreach (string key in keys)
+        {
+            await cache.SetAsync(key, new byte[100_000], brief);
+            Task reading = Task.Run(async () =>
+            {
+                while (await cache.GetAsync(key) is { Length: > 1 }) { }
+            });
+            await cache.GetAsync(key);
+            await cache.SetAsync(key, [1], new());
+            await reading;
+        }
+        await store.SetAsync("clock"u8.ToArray(), Array.Empty<byte>(), brief.SlidingExpiration);
+        await Eventually.Async(async () => await store.GetAsync("clock"u8.ToArray()) is null, "the time has passed");
+        Assert.All(keys, key => Assert.Equal([1], cache.Get(key)));
+    }
+
+    [Fact]
     public async Task A_host_has_its_cache_in_the_silos()
     {
         HostApplicationBuilder builder = Host.CreateApplicationBuilder();
@@ -81,6 +120,12 @@ public sealed class EmbeddedTests(SharedSilo silo)
         Assert.Null(await cache.GetAsync("\ud801"));
         await cache.SetAsync("past", [1], new() { AbsoluteExpiration = DateTimeOffset.UnixEpoch });
         Assert.Null(await cache.GetAsync("past"));
+        await cache.SetAsync(
+            "past",
+            [1],
+            new() { AbsoluteExpiration = DateTimeOffset.UnixEpoch, AbsoluteExpirationRelativeToNow = TimeSpan.MaxValue }
+        );
+        Assert.Null(await cache.GetAsync("past"));
         await cache.SetAsync("brief", [1], new() { SlidingExpiration = TimeSpan.FromTicks(1) });
         await Eventually.Async(async () => await cache.GetAsync("brief") is null, "the brief entry has expired");
         await cache.SetAsync(
@@ -93,4 +138,10 @@ public sealed class EmbeddedTests(SharedSilo silo)
         await Assert.ThrowsAsync<ArgumentNullException>("key", () => cache.GetAsync(null!));
         await host.StopAsync();
     }
+
+    private static ValueTask<RumKeyValueStore> OpenAsync(RumClient client, string name) =>
+        RumKeyValueStore.OpenAsync(client, new RumKeyValueStoreOptions { Name = name, Memory = 32 << 20 });
+
+    private ValueTask<RumClient> ConnectAsync() =>
+        RumClient.ConnectAsync(new RumClientOptions { Machines = silo.Machines, Faults = RumFaults.Inline });
 }

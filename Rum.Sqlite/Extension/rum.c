@@ -155,6 +155,12 @@ static int file_set_length(void *opened, int64_t length)
     return failed(file->name, SQLITE_IOERR_TRUNCATE);
 }
 
+static void refuse(void *host, const char *reason)
+{
+    (void)host;
+    sqlite3_log(SQLITE_CANTOPEN, "%s", reason);
+}
+
 static const struct storage Directories = {
     .open = file_open,
     .remove = file_remove,
@@ -165,6 +171,7 @@ static const struct storage Directories = {
     .length = file_length,
     .flush = file_flush,
     .set_length = file_set_length,
+    .refuse = refuse,
 };
 
 __attribute__((visibility("default")))

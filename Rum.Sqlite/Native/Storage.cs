@@ -90,6 +90,10 @@ internal sealed unsafe class Storage(IStoredFiles files)
     private static Code SetLength(nint handle, long length) =>
         OnFile(handle, Code.Truncate, length, static (file, length) => file.SetLength(length));
 
+    [UnmanagedCallersOnly]
+    private static void Refuse(nint host, nint reason) =>
+        ByName(host, reason, Code.CannotOpen, static (it, text) => it.Fail(new IOException(text), Code.CannotOpen));
+
     private static Code ByName(nint host, nint name, Code failure, Func<Storage, string, Code> operation)
     {
         var storage = (Storage)GCHandle.FromIntPtr(host).Target!;
@@ -138,6 +142,7 @@ internal sealed unsafe class Storage(IStoredFiles files)
         public readonly delegate* unmanaged<nint, nint, Code> Length = &Storage.Length;
         public readonly delegate* unmanaged<nint, Code> Flush = &Storage.Flush;
         public readonly delegate* unmanaged<nint, long, Code> SetLength = &Storage.SetLength;
+        public readonly delegate* unmanaged<nint, nint, void> Refuse = &Storage.Refuse;
     }
 
     private sealed record OpenFile(Storage Storage, IStoredFile File);

@@ -3,6 +3,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <unistd.h>
 
 #include "handle.h"
 
@@ -12,10 +13,46 @@ struct vfs {
     char name[];
 };
 
+/* A database's name is followed by the keys and values of its URI, and then by an empty string. */
+static bool names_vfs(const char *name)
+{
+    for (const char *key = strchr(name, 0) + 1; *key != 0; key = strchr(strchr(key, 0) + 1, 0) + 1)
+        if (strcmp(key, "vfs") == 0) return true;
+    return false;
+}
+
+/* A relative name counts if it would be a new file, and this machine has its directory. */
+static bool is_local_path(const struct open_files *files, const char *name)
+{
+    if (name[0] == '/' || strncmp(name, "./", 2) == 0 || strncmp(name, "../", 3) == 0 || strncmp(name, "~/", 2) == 0)
+        return true;
+    const char *slash = strrchr(name, '/');
+    if (slash == NULL) return false;
+    char directory[NAME_BYTES_MAX + 1];
+    snprintf(directory, sizeof directory, "%.*s/", (int)(slash - name), name);
+    int found = 0;
+    return access(directory, F_OK) == 0 && files->storage.exists(files->host, name, &found) == SQLITE_OK && !found;
+}
+
+/* ATTACH and VACUUM INTO inherit the connection's VFS, so a backup to a local path would end up in the silos. */
+static bool refuses(const struct open_files *files, const char *name)
+{
+    if (names_vfs(name) || !is_local_path(files, name)) return false;
+    char reason[3 * NAME_BYTES_MAX];
+    snprintf(reason, sizeof reason,
+             "'%s' is a path of this machine, but the connection uses the silos. Write 'file:%s?vfs=unix' for a local "
+             "file, or give that URI the name of RUM's VFS for a file in the silos",
+             name, name);
+    files->storage.refuse(files->host, reason);
+    return true;
+}
+
 static int vfs_open(sqlite3_vfs *base, const char *name, sqlite3_file *file, int flags, int *opened)
 {
     struct vfs *vfs = (struct vfs *)base;
     if (name == NULL) return vfs->local->xOpen(vfs->local, name, file, flags, opened);
+    file->pMethods = NULL;
+    if ((flags & SQLITE_OPEN_MAIN_DB) && refuses(&vfs->files, name)) return SQLITE_CANTOPEN;
     if (opened != NULL) *opened = flags;
     return handle_open((struct handle *)file, &vfs->files, name, flags);
 }

@@ -38,6 +38,9 @@ struct storage {
     /* Stores the length. */
     int (*flush)(void *file);
     int (*set_length)(void *file, int64_t length);
+
+    /* Reports why a database is not opened. */
+    void (*refuse)(void *host, const char *reason);
 };
 
 /* `local` supplies time, randomness and temporary files. The caller registers the result. NULL: there is no memory. */

@@ -11,6 +11,13 @@ public sealed class SqliteTests(NativePrograms programs)
     }
 
     [Fact]
+    public void A_backup_to_a_local_path_lands_there_or_fails()
+    {
+        (_, string output) = programs.RunScript("sqlite-backup", programs.CompileSqlite());
+        Assert.Equal("is a path of this machine\nis a path of this machine\n7\n7\n", output);
+    }
+
+    [Fact]
     public void A_killed_program_loses_no_commit_whatever_synchronous_is()
     {
         (_, string output) = programs.RunScript("sqlite-killed", programs.CompileSqlite());

@@ -48,6 +48,31 @@ public sealed class SiloDatabaseTests(SharedSilo silo)
     }
 
     [Fact]
+    public async Task A_backup_to_a_local_path_lands_there_or_fails()
+    {
+        using var local = new TemporaryDirectory();
+        await using RumClient client = await RumClient.ConnectAsync(
+            new RumClientOptions { Machines = silo.Machines, CacheBytes = RumClientOptions.MinCacheBytes }
+        );
+        await using RumDirectory directory = await client.OpenDirectoryAsync("backups");
+        using RumSqlite sqlite = RumSqlite.Register(directory);
+        await using SqliteConnection connection = Open();
+        Ask(connection, "CREATE TABLE t (a); INSERT INTO t VALUES (7)");
+        string path = local.File("backup.db");
+        foreach (string name in (string[])[path, $"file:{path}?mode=rwc", "./backup.db"])
+        {
+            Assert.Throws<SqliteException>(() => Ask(connection, $"VACUUM INTO '{name}'"));
+            Assert.Throws<SqliteException>(() => Ask(connection, $"ATTACH '{name}' AS backup"));
+        }
+        Assert.Contains("file:./backup.db?vfs=unix", sqlite.LastFailure!.Message);
+        Assert.Empty(directory.ListFiles("/"));
+
+        Ask(connection, $"VACUUM INTO 'file:{path}?vfs=unix'; VACUUM INTO 'file:/named.db?mode=rwc&vfs=rum'");
+        Assert.True(new FileInfo(path).Length > 0);
+        Assert.Equal(7L, Ask(connection, "ATTACH 'file:/named.db?vfs=rum' AS named; SELECT a FROM named.t"));
+    }
+
+    [Fact]
     public async Task A_read_only_directory_is_busy_for_a_transaction_that_meets_a_writer()
     {
         const int Busy = 5;

@@ -54,6 +54,7 @@ internal static class Catalog
                     .. StringCommands.All,
                     .. Counters.All,
                     .. CollectionCommands.All,
+                    .. FieldExpiries.All,
                     .. HyperLogLogCommands.All,
                     .. BitCommands.All,
                     .. DumpCommands.All,

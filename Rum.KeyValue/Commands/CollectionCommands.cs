@@ -1,3 +1,5 @@
+using System.Globalization;
+using System.Text;
 using Rum.KeyValue.Protocol;
 using Rum.KeyValue.Sessions;
 using Rum.KeyValue.Syntax;
@@ -9,7 +11,7 @@ internal static class CollectionCommands
 {
     public static IEnumerable<CommandEntry> All =>
         [
-            new Planner(AddInteger, HasInteger, "hincrby") { ReadsField = true }.For("hincrby", 4, needsRoom: true),
+            new Planner(AddInteger, HasLastingInteger, "hincrby") { ReadsField = true }.For("hincrby", 4, needsRoom: true),
             new Planner(AddFloat) { ReadsField = true }.For("hincrbyfloat", 4, needsRoom: true),
             CommandEntry.Amended("hgetall", 2, AsMap) with
             {
@@ -26,15 +28,29 @@ internal static class CollectionCommands
         engine.Ask(engine.Question(3).Add("HGET"u8).Add(command[1]).Add(command[2]));
 
     // The engine also counts on from "007" and "+5".
-    private static bool HasInteger(EngineSession engine, CommandFrame command) =>
-        FieldOf(engine, command) is var old && (old.IsNull || old.IsError || Numbers.TryRead(old.Text, out _));
+    private static bool HasLastingInteger(EngineSession engine, CommandFrame command) =>
+        FieldOf(engine, command) is var old
+        && (old.IsNull || old.IsError || (Numbers.TryRead(old.Text, out _) && FieldExpiries.IsLasting(engine, command)));
 
     private static void AddInteger(EngineSession engine, CommandFrame command, Changes changes, ReplyWriter reply)
     {
-        if (HasInteger(engine, command))
+        if (HasLastingInteger(engine, command))
+        {
             changes.Add(command);
-        else
+            return;
+        }
+        Reply old = FieldOf(engine, command);
+        Numbers.TryRead(command[3], out long step);
+        if (!Numbers.TryRead(old.IsNull ? "0"u8 : old.Text, out long number))
             reply.Error("ERR hash value is not an integer");
+        else if ((Int128)number + step != unchecked(number + step))
+            reply.Error(ErrorTexts.Overflow);
+        else
+        {
+            byte[] sum = Encoding.ASCII.GetBytes((number + step).ToString(CultureInfo.InvariantCulture));
+            FieldExpiries.SetValue(engine, command[1], command[2], sum, changes);
+            reply.Integer(number + step);
+        }
     }
 
     private static void AddFloat(EngineSession engine, CommandFrame command, Changes changes, ReplyWriter reply)
@@ -49,26 +65,9 @@ internal static class CollectionCommands
             reply.Error(ErrorTexts.NotFinite);
         else
         {
-            SetField(engine, command[1], command[2], sum, changes);
+            FieldExpiries.SetValue(engine, command[1], command[2], sum, changes);
             reply.Bulk(sum);
         }
-    }
-
-    // HSET alone would end the field's expiry.
-    private static void SetField(
-        EngineSession engine,
-        ReadOnlySpan<byte> key,
-        ReadOnlySpan<byte> field,
-        byte[] value,
-        Changes changes
-    )
-    {
-        changes.Begin(4).Add("HSET"u8).Add(key).Add(field).Add(value);
-        ReadOnlySpan<byte> times = engine
-            .Ask(engine.Question(5).Add("HPEXPIRETIME"u8).Add(key).Add("FIELDS"u8).Add(1).Add(field))
-            .Elements;
-        if (!times.IsEmpty && Reply.Take(ref times).Integer is >= 0 and long ms)
-            changes.Begin(6).Add("HPEXPIREAT"u8).Add(key).Add(ms).Add("FIELDS"u8).Add(1).Add(field);
     }
 
     // For a missing key the engine writes an array.

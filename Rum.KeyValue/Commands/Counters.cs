@@ -21,7 +21,7 @@ internal static class Counters
     public static void Answer(Reply answer, Reply look, ReplyWriter reply)
     {
         if (MayBeOverflow(answer.Bytes) && Numbers.TryRead(look.Text, out _))
-            reply.Error("ERR increment or decrement would overflow");
+            reply.Error(ErrorTexts.Overflow);
         else
             reply.Raw(answer.Bytes);
     }

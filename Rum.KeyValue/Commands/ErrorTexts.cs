@@ -15,6 +15,7 @@ internal static class ErrorTexts
         NoInteger = "ERR value is not an integer or out of range",
         NoFloat = "ERR value is not a valid float",
         NotFinite = "ERR increment would produce NaN or Infinity",
+        Overflow = "ERR increment or decrement would overflow",
         Negative = "ERR value is out of range, must be positive",
         WrongPassword = "WRONGPASS invalid username-password pair or user is disabled.",
         EmptyKey = "ERR empty key names are not supported by this command",

@@ -18,6 +18,7 @@ internal sealed class TransactionRunner(ClientSession session, LookupCounter loo
         RespCommand.SETRANGE,
         RespCommand.APPEND,
         RespCommand.HSET,
+        RespCommand.HDEL,
         RespCommand.PEXPIREAT,
         RespCommand.HPEXPIREAT,
     ];

@@ -1,0 +1,159 @@
+using System.Globalization;
+using Garnet.server;
+using Rum.KeyValue.Protocol;
+using Rum.KeyValue.Sessions;
+using Rum.KeyValue.Syntax;
+
+namespace Rum.KeyValue.Commands;
+
+/// <summary>
+/// Commands whose effect depends on a hash field that expires. A start repeats the logged commands by the clock of
+/// the start, when that field may be gone. So they are logged as their effect: the field's value and its new expiry.
+/// </summary>
+internal static class FieldExpiries
+{
+    // What the engine replies for a field.
+    private const long Missing = -2,
+        Never = -1,
+        Unchanged = 0,
+        Changed = 1,
+        Deleted = 2;
+
+    public static IEnumerable<CommandEntry> All =>
+        [
+            .. from name in (string[])["hexpire", "hpexpire", "hexpireat", "hpexpireat"]
+            select new Planner(Expire).For(name, -6),
+            new Planner(Persist).For("hpersist", -5),
+            new Planner(SetIfMissing, IsLasting, "hset", "hsetnx") { ReadsField = true }.For("hsetnx", 4, needsRoom: true),
+        ];
+
+    /// <summary>Whether the field that follows a command's key has no expiry.</summary>
+    public static bool IsLasting(EngineSession engine, CommandFrame command) =>
+        ExpiryOf(engine, command[1], command[2]) < 0;
+
+    /// <summary>Adds what changes a field's value and keeps its expiry, which HSET alone would end.</summary>
+    public static void SetValue(
+        EngineSession engine,
+        ReadOnlySpan<byte> key,
+        ReadOnlySpan<byte> field,
+        byte[] value,
+        Changes changes
+    )
+    {
+        changes.Begin(4).Add("HSET"u8).Add(key).Add(field).Add(value);
+        if (ExpiryOf(engine, key, field) is not (>= 0 and long ms))
+            return;
+        AddExpiry(key, field, ms, changes);
+        KeepKeyExpiry(engine, key, changes);
+    }
+
+    private static void SetIfMissing(EngineSession engine, CommandFrame command, Changes changes, ReplyWriter reply)
+    {
+        if (IsLasting(engine, command))
+            changes.Add(command);
+        else
+            reply.Integer(0);
+    }
+
+    private static void Persist(EngineSession engine, CommandFrame command, Changes changes, ReplyWriter reply) =>
+        Change(engine, command, 2, Never, static old => old == Never ? Never : Changed, changes, reply);
+
+    // The engine would also take the field away where XX or GT finds no expiry.
+    private static void Expire(EngineSession engine, CommandFrame command, Changes changes, ReplyWriter reply)
+    {
+        long now = DateTimeOffset.UtcNow.ToUnixTimeMilliseconds(),
+            unit = command[0].IsAny("hexpire", "hexpireat") ? 1000 : 1,
+            from = command[0].IsAny("hexpire", "hpexpire") ? now : 0;
+        if (!TryRead(command[2], out long time) || time < 0 || time > (ExpirySyntax.LatestMs - from) / unit)
+        {
+            changes.Add(command);
+            return;
+        }
+        long ms = from + (time * unit);
+        string option = command[3].IsAny("NX", "XX", "GT", "LT") ? command[3].Shown().ToUpperInvariant() : "";
+        Change(engine, command, option.Length > 0 ? 4 : 3, ms, Outcome, changes, reply);
+
+        long Outcome(long old) =>
+            option switch
+            {
+                "NX" when old != Never => Unchanged,
+                "XX" when old == Never => Unchanged,
+                "GT" when old == Never || ms <= old => Unchanged,
+                "LT" when old != Never && ms >= old => Unchanged,
+                _ => ms <= now ? Deleted : Changed,
+            };
+    }
+
+    // 'outcome' gets the expiry of each field that exists, among those after the word FIELDS.
+    private static void Change(
+        EngineSession engine,
+        CommandFrame command,
+        int fieldsAt,
+        long ms,
+        Func<long, long> outcome,
+        Changes changes,
+        ReplyWriter reply
+    )
+    {
+        byte[][] words = command.ToArrays();
+        byte[] key = words[1];
+        if (
+            !words[fieldsAt].Is("FIELDS")
+            || !TryRead(words[fieldsAt + 1], out long count)
+            || count != words.Length - fieldsAt - 2
+            || engine.Ask(engine.Question(3).Add("HEXISTS"u8).Add(key).Add(key)).IsError
+        )
+        {
+            // The engine has the error's text.
+            changes.Add(command);
+            return;
+        }
+        var planned = new Dictionary<byte[], long>(ByteArrayComparer.Instance);
+        int before = changes.Count;
+        reply.Array((int)count);
+        foreach (byte[] field in words.AsSpan(fieldsAt + 2))
+        {
+            long old = planned.TryGetValue(field, out long earlier) ? earlier : ExpiryOf(engine, key, field),
+                result = old == Missing ? Missing : outcome(old);
+            if (result == Changed && old != Never && !TryAddValue(engine, key, field, changes))
+                result = Missing;
+            if (result == Deleted)
+                changes.Begin(3).Add("HDEL"u8).Add(key).Add(field);
+            else if (result == Changed && ms != Never)
+                AddExpiry(key, field, ms, changes);
+            if (result is Changed or Deleted)
+                planned[field] = result == Changed ? ms : Missing;
+            reply.Integer(result);
+        }
+        if (changes.Count > before)
+            KeepKeyExpiry(engine, key, changes);
+    }
+
+    // False: it has just expired.
+    private static bool TryAddValue(EngineSession engine, byte[] key, byte[] field, Changes changes)
+    {
+        Reply value = engine.Ask(engine.Question(3).Add("HGET"u8).Add(key).Add(field));
+        if (value.IsNull || value.IsError)
+            return false;
+        changes.Begin(4).Add("HSET"u8).Add(key).Add(field).Add(value.Text);
+        return true;
+    }
+
+    private static void AddExpiry(ReadOnlySpan<byte> key, ReadOnlySpan<byte> field, long ms, Changes changes) =>
+        changes.Begin(6).Add("HPEXPIREAT"u8).Add(key).Add(ms).Add("FIELDS"u8).Add(1).Add(field);
+
+    // A start that finds all fields expired deletes the key, and its expiry with it.
+    private static void KeepKeyExpiry(EngineSession engine, ReadOnlySpan<byte> key, Changes changes) =>
+        changes.KeepExpiry(key, engine.Ask("PEXPIRETIME"u8, key).Integer);
+
+    private static long ExpiryOf(EngineSession engine, ReadOnlySpan<byte> key, ReadOnlySpan<byte> field)
+    {
+        Reply times = engine.Ask(engine.Question(5).Add("HPEXPIRETIME"u8).Add(key).Add("FIELDS"u8).Add(1).Add(field));
+        ReadOnlySpan<byte> elements = times.Elements;
+        return times.IsError || elements.IsEmpty ? Missing : Reply.Take(ref elements).Integer;
+    }
+
+    // As leniently as the engine, so that it gets only what it refuses.
+    private static bool TryRead(ReadOnlySpan<byte> text, out long number) =>
+        long.TryParse(text, NumberStyles.AllowLeadingSign, CultureInfo.InvariantCulture, out number);
+}

@@ -29,22 +29,20 @@ internal sealed class KeyValueServer : IAsyncDisposable
         Internals.Verify();
         loggers = new EngineLoggers(loggers);
         var devices = new DatabaseDevices(options.Devices, _folders.Root);
-        var plan = MemoryPlan.For(options.Memory);
-        if (options.Devices is SiloStore silos)
-            plan = MemoryPlan.For(options.Memory, silos.Keep(plan.Pages));
+        var plan = MemoryPlan.For(options.Memory, options.Devices.Keep(MemoryPlan.For(options.Memory).Pages));
         ILogger ofEngine = loggers.CreateLogger("Garnet");
         GarnetServerOptions engine = EngineOptions.From(options, plan, devices, ofEngine);
         _context = new ServerContext(
             Catalog.Build(),
-            options.Devices as SiloStore,
+            options.Devices,
             options.Password,
             loggers.CreateLogger("Rum.KeyValue")
         )
         {
             Stop = options.Stop,
             RedisVersion = options.RedisVersion,
-            CommitsEach = options.Commit == TimeSpan.Zero,
         };
+        _context.Commits = new Commits(_context.Gate, options.Devices, options.Commit);
         _listeners =
         [
             .. options.Addresses.Select(address => new Listener(
@@ -78,7 +76,8 @@ internal sealed class KeyValueServer : IAsyncDisposable
         // A server that took over says where it is now, and the others of the cluster believe the newer word.
         if (_engine.IsCluster)
             _engine.BumpEpoch();
-        _engine.RecoverAndListen(_housekeeper.Add);
+        _engine.RecoverAndListen(Commits.Aborted, (Action<GarnetDatabase>)Commits.Add + _housekeeper.Add);
+        Commits.Start();
         _context.Index = new IndexBuckets(Database);
         _folders.Dispose();
         _housekeeper.Start();
@@ -105,22 +104,25 @@ internal sealed class KeyValueServer : IAsyncDisposable
         return _engine.ScanOf(0).Step(cursor, count, visitor);
     }
 
-    /// <summary>Returns when all that was written so far is stored.</summary>
-    public void Commit()
+    /// <summary>Stores the writes.</summary>
+    public Commits Commits => _context.Commits;
+
+    /// <summary>Completes when all that was written so far is stored, or the store is lost.</summary>
+    public Task CommitAsync()
     {
         using Call entered = new(_calls);
-        _engine.Commit();
+        return Commits.WaitAsync(Commits.Needed);
     }
 
-    /// <summary>Asks the engine for this process itself, on database 0.</summary>
-    public T Run<T>(Func<EngineSession, T> call)
+    /// <summary>Asks the engine for this process itself, on database 0. The result may be shown after a commit.</summary>
+    public (T Result, long Commit) Run<T>(Func<EngineSession, T> call)
     {
         using Call entered = new(_calls);
         _context.Silos?.WaitUnlessLost();
         EngineSession session = _engine.Borrow(0);
         T result = call(session);
         _engine.Return(session, 0);
-        return result;
+        return (result, Commits.HoldsReplies ? Commits.Needed : 0);
     }
 
     /// <summary>Has a session of <see cref="Run"/> watch a key.</summary>
@@ -143,9 +145,10 @@ internal sealed class KeyValueServer : IAsyncDisposable
         await _calls.Drained.ConfigureAwait(false);
         await _engine.StopCountingAsync().ConfigureAwait(false);
         await _housekeeper.DisposeAsync().ConfigureAwait(false);
+        // The last commit waits for a script that has written, which would otherwise be stored half applied.
+        _context.Scripts.Kill();
+        await Commits.DisposeAsync().ConfigureAwait(false);
         _context.Dispose();
-        if (_context.Silos is not { Lost.IsCancellationRequested: true })
-            _engine.Commit();
         await OutwaitWritesAsync().ConfigureAwait(false);
         _engine.Dispose();
     }

@@ -1,7 +1,7 @@
 using System.Net;
 using System.Security.Cryptography.X509Certificates;
+using Rum.KeyValue.Devices;
 using Rum.KeyValue.Engine;
-using Tsavorite.core;
 
 namespace Rum.KeyValue;
 
@@ -25,8 +25,8 @@ internal sealed record KeyValueServerOptions
     /// <summary>Bytes of this machine's memory for data.</summary>
     public long Memory { get; init; } = 1L << 30;
 
-    /// <summary>How often what was written goes to the silos; zero: before each reply.</summary>
-    public TimeSpan Commit { get; init; } = TimeSpan.FromMilliseconds(100);
+    /// <summary>How often what was written goes to the silos; zero: before it is acknowledged.</summary>
+    public TimeSpan Commit { get; init; }
 
     /// <summary>How often a checkpoint is made, at whole seconds.</summary>
     public TimeSpan Checkpoint { get; init; } = TimeSpan.FromMinutes(10);
@@ -54,5 +54,5 @@ internal sealed record KeyValueServerOptions
     public Action Stop { get; init; } = static () => { };
 
     /// <summary>Where the data goes.</summary>
-    public required INamedDeviceFactoryCreator Devices { get; init; }
+    public required SiloStore Devices { get; init; }
 }

@@ -11,9 +11,9 @@ namespace Rum;
 
 /// <summary>
 /// Keys and values within a program, larger than its memory and there again when it starts anew: the store of
-/// <c>rum-kvs</c> without a server. One process at a time has a store. All members may be called from any thread. What
-/// is in memory is answered at once; a value that is in the silos alone holds the calling thread up for some 40
-/// microseconds.
+/// <c>rum-kvs</c> without a server. One process at a time has a store. All members may be called from any thread. By
+/// default a call completes when what it wrote or read is stored. A value that is in the silos alone holds the calling
+/// thread up for some 40 microseconds.
 /// </summary>
 public sealed class RumKeyValueStore : IAsyncDisposable
 {
@@ -93,7 +93,7 @@ public sealed class RumKeyValueStore : IAsyncDisposable
 
     /// <summary>A key's value, or null.</summary>
     public ValueTask<byte[]?> GetAsync(ReadOnlyMemory<byte> key) =>
-        Run(session => Bytes(session.Ask(session.Question(2).Add("GET"u8).Add(key.Span))));
+        Run(session => Bytes(session.Ask(session.Question(2).Add("GET"u8).Add(key.Span))), writes: false);
 
     /// <summary>Stores a value; it is forgotten after <paramref name="expires"/>, when that is given.</summary>
     public ValueTask SetAsync(ReadOnlyMemory<byte> key, ReadOnlyMemory<byte> value, TimeSpan? expires = null)
@@ -186,14 +186,11 @@ public sealed class RumKeyValueStore : IAsyncDisposable
     }
 
     /// <summary>Returns when all that was written so far is in the silos.</summary>
-    public ValueTask FlushAsync() =>
-        new(
-            Task.Run(() =>
-            {
-                _engine.Commit();
-                _files.ThrowIfLost();
-            })
-        );
+    public async ValueTask FlushAsync()
+    {
+        await _engine.CommitAsync().ConfigureAwait(false);
+        _files.ThrowIfLost();
+    }
 
     /// <summary>Stores what was written, and lets others have the store.</summary>
     public async ValueTask DisposeAsync()
@@ -270,16 +267,24 @@ public sealed class RumKeyValueStore : IAsyncDisposable
             }
         });
 
-    private ValueTask<T> Run<T>(Func<EngineSession, T> call)
+    private ValueTask<T> Run<T>(Func<EngineSession, T> call, bool writes = true)
     {
         _files.ThrowIfLost();
         try
         {
-            return ValueTask.FromResult(_engine.Run(call));
+            (T result, long commit) = _engine.Run(call);
+            return _engine.Commits.MayReply(commit, writes) ? new(result) : AfterAsync(commit, writes, result);
         }
         finally
         {
             _files.ThrowIfLost();
         }
+    }
+
+    private async ValueTask<T> AfterAsync<T>(long commit, bool writes, T result)
+    {
+        await _engine.Commits.WaitAsync(commit, writes).ConfigureAwait(false);
+        _files.ThrowIfLost();
+        return result;
     }
 }

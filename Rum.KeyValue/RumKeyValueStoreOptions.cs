@@ -14,8 +14,11 @@ public sealed record RumKeyValueStoreOptions
     /// <summary>In how many silos each page is, where the store is new; 0: as the cluster is configured.</summary>
     public int Copies { get; set; }
 
-    /// <summary>How often what was written goes to the silos; zero: before each call returns. Default 100 ms.</summary>
-    public TimeSpan Commit { get; set; } = TimeSpan.FromMilliseconds(100);
+    /// <summary>
+    /// Zero, the default: a call completes when its write is in the silos, and concurrent calls share a commit.
+    /// Otherwise calls do not wait, and writes are committed at this interval; a crash loses those not yet committed.
+    /// </summary>
+    public TimeSpan Commit { get; set; }
 
     /// <summary>How long to wait for another process that has the store; default 10 s.</summary>
     public TimeSpan Wait { get; set; } = TimeSpan.FromSeconds(10);

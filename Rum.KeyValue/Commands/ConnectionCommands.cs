@@ -13,6 +13,7 @@ internal static class ConnectionCommands
             new("reset", 1, Reset, Immediate: true),
             new("hello", -1, Hello),
             new("wait", 3, Wait) { Waits = true },
+            new("commitaof", -1, Commit) { Waits = true },
             new("select", 2, Select),
             new("asking", 1, OnlyInCluster),
             new("readonly", 1, OnlyInCluster),
@@ -95,9 +96,18 @@ internal static class ConnectionCommands
             reply.Error("ERR timeout is negative");
         else
         {
-            session.Server.Engine.Commit();
+            session.CommitBeforeReply();
             reply.Integer(0);
         }
+    }
+
+    // The engine's own would wait within its call, where it can keep the commit from beginning.
+    private static void Commit(ClientSession session, CommandFrame command, ReplyWriter reply)
+    {
+        if (!session.IsAllowed(command, reply))
+            return;
+        session.CommitBeforeReply();
+        reply.Simple("AOF file committed");
     }
 
     // The engine takes no SELECT within a transaction, and must not create a database by itself.

@@ -49,7 +49,7 @@ internal static class KeyspaceCommands
         else if (session.MayRun("RENAME"u8, reply))
             reply.Integer(
                 ValueCopy.Run(
-                    session.Server.Engine,
+                    session.Server,
                     session.Database,
                     words[1],
                     database,
@@ -71,7 +71,7 @@ internal static class KeyspaceCommands
             reply.Error("ERR source and destination objects are the same");
         else if (session.MayRun("RENAME"u8, reply))
             reply.Integer(
-                ValueCopy.Run(session.Server.Engine, session.Database, key, database, key, replace: false, delete: true)
+                ValueCopy.Run(session.Server, session.Database, key, database, key, replace: false, delete: true)
                     ? 1
                     : 0
             );
@@ -109,7 +109,7 @@ internal static class KeyspaceCommands
         (byte[] from, byte[] to) = (command[1].ToArray(), command[2].ToArray());
         bool replace = command[0].Is("rename");
         bool isSame = from.AsSpan().SequenceEqual(to),
-            renamed = !isSame && ValueCopy.Run(engine, session.Database, from, session.Database, to, replace, true);
+            renamed = !isSame && ValueCopy.Run(session.Server, session.Database, from, session.Database, to, replace, true);
         if (!renamed && ((replace && !isSame) || !engine.HasKey(session.Database, from)))
             reply.Error("ERR no such key");
         else if (replace)

@@ -5,14 +5,14 @@ using Rum.KeyValue.Sessions;
 namespace Rum.KeyValue.Commands;
 
 /// <summary>
-/// Copies a key with its value and its time to live, within a database as one transaction. To another one the copy is
-/// made first, and then the original deleted: a crash between leaves both.
+/// Copies a key with its value and its time to live, within a database as one transaction. A move to another one is two,
+/// in an exclusive section.
 /// </summary>
 internal static class ValueCopy
 {
     /// <summary>False: there is no such key, or there is one in its place already.</summary>
     public static bool Run(
-        GarnetEngine engine,
+        ServerContext server,
         int fromDatabase,
         byte[] fromKey,
         int toDatabase,
@@ -21,6 +21,8 @@ internal static class ValueCopy
         bool delete
     )
     {
+        GarnetEngine engine = server.Engine;
+        using EngineGate.Alone alone = delete && fromDatabase != toDatabase ? server.Gate.EnterAlone() : default;
         EngineSession from = engine.Borrow(fromDatabase);
         EngineSession to = fromDatabase == toDatabase ? from : engine.Borrow(toDatabase);
         try

@@ -140,6 +140,9 @@ internal sealed unsafe class DeviceRequest
             store.Lose(error);
         else
             store.Report(_writes, _device.File.Name, _offset, _length, error);
+        // No later write could be acknowledged.
+        if (_writes && _device.IsAppendLog)
+            store.Lose(error);
         if (_writes && store.IsEmbedded)
             End(0, (uint)_length, null);
         else

@@ -35,6 +35,12 @@ internal sealed class Room : IDisposable
     /// <summary>Whether there is none, so that clients' writes are to be refused.</summary>
     public bool IsFull => _refused || _low;
 
+    /// <summary>Whether writes wait because a silo has refused them.</summary>
+    public bool IsRefusing => _refused;
+
+    /// <summary>Called when that begins.</summary>
+    public Action? Refused { get; set; }
+
     /// <summary>Tells how much is free at the silo that decides, and how much a checkpoint may need there.</summary>
     public void Look(long free, long needed)
     {
@@ -61,6 +67,7 @@ internal sealed class Room : IDisposable
             _refused = true;
         }
         DeviceLog.Full(_logger, full.Message);
+        Refused?.Invoke();
     }
 
     /// <inheritdoc/>

@@ -129,7 +129,7 @@ internal sealed class SiloStore : INamedDeviceFactoryCreator, IAsyncDisposable
     public void Lose(RumException error)
     {
         LostBecause ??= error;
-        if (!_lost.IsCancellationRequested && error is not ShardLostException)
+        if (!_lost.IsCancellationRequested && error.Error is RumError.SessionExpired or RumError.Fenced)
             DeviceLog.Lost(_logger, error.Message);
         _lost.Cancel();
     }

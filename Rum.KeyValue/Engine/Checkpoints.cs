@@ -33,6 +33,7 @@ internal sealed class Checkpoints : IStateMachineCallback
     private long _begin,
         _indexedUntil,
         _tail = -1;
+    private int _sections;
     private bool _isDisturbed;
 
     /// <summary>Before anything is read from the database.</summary>
@@ -78,11 +79,13 @@ internal sealed class Checkpoints : IStateMachineCallback
         }
         else if (next.Phase == Phase.IN_PROGRESS)
         {
-            _tail = _database.Store.Log.TailAddress;
+            (_tail, _sections) = (_database.Store.Log.TailAddress, _gate.Sections);
         }
         else if (next.Phase == Phase.WAIT_FLUSH && _tail >= 0)
         {
             _isDisturbed = _tail != _database.Store.Log.TailAddress || _begin != _database.Store.Log.BeginAddress;
+            // The gate opens early for a slow beginning, and the checkpoint must not hold half of a script.
+            _isDisturbed |= _gate.HasSection || _sections != _gate.Sections;
             _gate.Open();
             // The engine gives it up, and keeps the one before.
             if (_isDisturbed)

@@ -33,9 +33,25 @@ internal sealed class EngineGate : IDisposable
     // The thread that is alone, or 0.
     private volatile int _alone;
     private int _heldUp;
+    private volatile int _sections;
 
     /// <summary>Whether the calling thread is alone in the engine.</summary>
     public bool IsAlone => _alone == Environment.CurrentManagedThreadId;
+
+    /// <summary>Whether the calling thread is within a call, or alone.</summary>
+    public bool IsInside => t_current == this || IsAlone;
+
+    /// <summary>Counts the beginnings and the ends of exclusive sections, in which a thread is alone.</summary>
+    public int Sections => _sections;
+
+    /// <summary>Whether any thread is in one.</summary>
+    public bool HasSection => (_sections & 1) != 0;
+
+    /// <summary>Called by a thread as soon as it is alone.</summary>
+    public Action? SectionBegins { get; set; }
+
+    /// <summary>Called by that thread before it lets others in again.</summary>
+    public Action? SectionEnds { get; set; }
 
     private static int Counter => (1 + (Environment.CurrentManagedThreadId % Counters)) * Stride;
 
@@ -75,7 +91,11 @@ internal sealed class EngineGate : IDisposable
             _shared.Reset();
             _alone = Environment.CurrentManagedThreadId;
             if (TryDrain(AlonePatience, Counter))
+            {
+                _sections++;
+                SectionBegins?.Invoke();
                 return new Alone(this);
+            }
             Share();
             Thread.Sleep(AlonePatience);
         }
@@ -198,13 +218,23 @@ internal sealed class EngineGate : IDisposable
         Exit();
     }
 
+    private void EndSection()
+    {
+        try
+        {
+            SectionEnds?.Invoke();
+        }
+        finally
+        {
+            _sections++;
+            Share();
+            _one.Exit();
+        }
+    }
+
     /// <summary>The time that a thread is alone.</summary>
     public readonly ref struct Alone(EngineGate? gate)
     {
-        public void Dispose()
-        {
-            gate?.Share();
-            gate?._one.Exit();
-        }
+        public void Dispose() => gate?.EndSection();
     }
 }

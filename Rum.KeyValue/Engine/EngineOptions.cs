@@ -26,7 +26,6 @@ internal static class EngineOptions
     {
         // Tombstones are kept (below), but no record is used again.
         RevivificationSettings.InChainOnly.RevivifiableFraction = double.Epsilon;
-        bool each = options.Commit == TimeSpan.Zero;
         return new GarnetServerOptions(logger)
         {
             EndPoints = [.. options.Addresses],
@@ -57,8 +56,10 @@ internal static class EngineOptions
             EnableAOF = true,
             AofMemorySize = Size(plan.AppendLog),
             AofPageSize = Size(plan.AppendPage),
-            CommitFrequencyMs = each ? 0 : (int)options.Commit.TotalMilliseconds,
-            WaitForCommit = each,
+            // See Commits.
+            CommitFrequencyMs = -1,
+            // A start finds commits in the log, so they need a file of their own only when the log is cut off.
+            FastCommitThrottleFreq = int.MaxValue,
             // A checkpoint that folds over writes to the log itself: the silos hold nothing twice.
             UseFoldOverCheckpoints = true,
             // The index is written again only when the log has grown by a multiple of it.

@@ -91,7 +91,7 @@ internal sealed class GarnetEngine : GarnetServer
     /// Recovers the databases, then listens. <paramref name="adopted"/> is told of each, now or later, before anything
     /// is written to it or read from it.
     /// </summary>
-    public void RecoverAndListen(Action<GarnetDatabase> adopted)
+    public void RecoverAndListen(AbortedWrites aborted, Action<GarnetDatabase> adopted)
     {
         ColdStart[] starts = [.. storeWrapper.GetDatabasesSnapshot().Select(static one => new ColdStart(one))];
         _devices.BeforeReplay = () =>
@@ -103,7 +103,7 @@ internal sealed class GarnetEngine : GarnetServer
                 Adopt(database);
         };
         if (!IsCluster)
-            Recovery.RunAsync(storeWrapper, _logger).GetAwaiter().GetResult();
+            Recovery.RunAsync(storeWrapper, aborted, _logger).GetAwaiter().GetResult();
         _options.Recover = IsCluster;
         Start();
         _options.Recover = true;
@@ -253,9 +253,6 @@ internal sealed class GarnetEngine : GarnetServer
         storeWrapper.TryGetDatabase(database, out GarnetDatabase found)
             ? (found.Store.Log.BeginAddress, found.Store.Log.TailAddress)
             : (0, 0);
-
-    /// <summary>Returns when all that was written so far is stored.</summary>
-    public void Commit() => Store.CommitAOFAsync(CancellationToken.None).AsTask().GetAwaiter().GetResult();
 
     /// <summary>Deletes all keys of a database, for good when it returns as far as writes are.</summary>
     public void Flush(int database)

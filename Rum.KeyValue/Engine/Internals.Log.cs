@@ -52,6 +52,17 @@ internal static partial class Internals
     public static void OnSaved(GarnetDatabase database, Action<CommitInfo> saved) =>
         Log.Saved.SetValue(PagesOf(database), saved);
 
+    /// <summary>The same for an append-only log, after what the engine does then.</summary>
+    public static void OnSaved(TsavoriteLog log, Action<CommitInfo> saved)
+    {
+        object pages = Log.AppendPages.GetValue(log)!;
+        Log.AppendSaved.SetValue(pages, (Action<CommitInfo>)Log.AppendSaved.GetValue(pages)! + saved);
+    }
+
+    /// <summary>What admits the commits of an append-only log.</summary>
+    [UnsafeAccessor(UnsafeAccessorKind.Field, Name = "commitPolicy")]
+    public static extern ref LogCommitPolicy PolicyOf(TsavoriteLog log);
+
     /// <summary>Whether the pages between two addresses in memory have ever held an object.</summary>
     public static bool HasObjects(GarnetDatabase database, long from, long until)
     {
@@ -119,6 +130,8 @@ internal static partial class Internals
             Epoch = FieldOf(typeof(EnginePages), "epoch", typeof(LightEpoch)),
             Observer = FieldOf(typeof(EnginePages), "onReadOnlyObserver"),
             Saved = FieldOf(typeof(EnginePages), "FlushCallback", typeof(Action<CommitInfo>)),
+            AppendPages = FieldOf(typeof(TsavoriteLog), "allocator"),
+            AppendSaved = FieldOf(AppendPages.FieldType.BaseType!, "FlushCallback", typeof(Action<CommitInfo>)),
             Evict = FieldOf(typeof(EnginePages), "EvictCallback", typeof(Action<long, long>)),
             Mutable = FieldOf(typeof(EnginePages), "logMutableFraction", typeof(double)),
             Objects = FieldOf(s_withObjects, "objectLogDevice", typeof(IDevice)),

@@ -36,7 +36,7 @@ internal sealed class Listener(
     /// <inheritdoc/>
     public override void Start()
     {
-        _threads = new ServingThreads();
+        _threads = new ServingThreads(server.Commits);
         _acceptor = new Acceptor(EndPoint, Take, server.Logger);
     }
 
@@ -72,7 +72,7 @@ internal sealed class Listener(
             socket.Dispose();
             return;
         }
-        var connection = new ClientConnection(socket, tls, this, _threads!, server.Traffic, server.Logger);
+        var connection = new ClientConnection(socket, tls, this, _threads!, server.Commits, server.Traffic, server.Logger);
         // Below zero when the server has ended.
         if (Interlocked.Increment(ref activeHandlerCount) <= 0)
         {

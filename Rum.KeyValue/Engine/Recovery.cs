@@ -1,3 +1,4 @@
+using System.Buffers;
 using Garnet.server;
 using Microsoft.Extensions.Logging;
 
@@ -10,11 +11,12 @@ namespace Rum.KeyValue.Engine;
 /// </summary>
 internal static class Recovery
 {
-    public static async Task RunAsync(StoreWrapper databases, ILogger logger)
+    public static async Task RunAsync(StoreWrapper databases, AbortedWrites aborted, ILogger logger)
     {
         await databases.RecoverCheckpointAsync().ConfigureAwait(false);
         await databases.RecoverAOFAsync().ConfigureAwait(false);
         Internals.ManagerOf(databases).VerifyRecoveryIsComplete();
+        LogRange[] skipped = aborted.Recover(databases.GetDatabasesSnapshot());
         long ofFirst = databases.store.CurrentVersion;
         foreach (GarnetDatabase database in databases.GetDatabasesSnapshot())
         {
@@ -23,7 +25,7 @@ internal static class Recovery
             try
             {
                 databases.store.SetVersion(database.Store.CurrentVersion);
-                replay.Recover(database, database.AppendOnlyFile.InvalidAofAddress);
+                Replay(replay, database, Array.FindAll(skipped, range => range.Database == database.Id));
                 database.LastSaveTime = DateTimeOffset.UtcNow;
             }
             finally
@@ -31,6 +33,23 @@ internal static class Recovery
                 databases.store.SetVersion(ofFirst);
                 replay.Dispose();
             }
+        }
+    }
+
+    private static unsafe void Replay(AofProcessor replay, GarnetDatabase database, LogRange[] skipped)
+    {
+        var log = database.AppendOnlyFile.Log;
+        // With ranges to skip, this only selects the database.
+        replay.Recover(database, skipped is [] ? database.AppendOnlyFile.InvalidAofAddress : log.BeginAddress);
+        if (skipped is [])
+            return;
+        using var entries = log.Scan(0, log.BeginAddress[0], log.TailAddress[0]);
+        while (entries.GetNext(MemoryPool<byte>.Shared, out IMemoryOwner<byte> entry, out int length, out long at))
+        {
+            using (entry)
+                fixed (byte* start = entry.Memory.Span)
+                    if (!Array.Exists(skipped, range => at >= range.From && at < range.Until))
+                        replay.ProcessAofRecordInternal(0, start, length, asReplica: false, out _);
         }
     }
 }

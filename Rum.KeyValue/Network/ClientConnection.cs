@@ -7,6 +7,7 @@ using System.Security.Authentication;
 using Garnet.networking;
 using Microsoft.Extensions.Logging;
 using Rum.FastPath.Linux;
+using Rum.KeyValue.Engine;
 
 namespace Rum.KeyValue.Network;
 
@@ -40,6 +41,8 @@ internal sealed unsafe class ClientConnection : INetworkHandler, INetworkSender
     private readonly Traffic _traffic;
     private readonly IServerHook _server;
     private readonly ServingThreads _threads;
+    private readonly Commits _commits;
+    private readonly HeldReplies _held = new();
     private readonly ILogger _logger;
     private readonly Lock _sending = new();
     private readonly bool _isLocal;
@@ -52,6 +55,7 @@ internal sealed unsafe class ClientConnection : INetworkHandler, INetworkSender
     private int _state,
         _servedBy,
         _ended;
+    private bool _isMore;
     private volatile bool _isOver,
         _hungUp,
         _isClosed;
@@ -62,11 +66,13 @@ internal sealed unsafe class ClientConnection : INetworkHandler, INetworkSender
         SslServerAuthenticationOptions? tls,
         IServerHook server,
         ServingThreads threads,
+        Commits commits,
         Traffic traffic,
         ILogger logger
     )
     {
         (_socket, _server, _threads, _traffic, _logger) = (socket, server, threads, traffic, logger);
+        _commits = commits;
         Descriptor = (int)socket.SafeHandle.DangerousGetHandle();
         _bytes = new ClientSocket(Descriptor);
         _tls = tls is null ? null : new TlsChannel(_bytes, tls);
@@ -96,6 +102,9 @@ internal sealed unsafe class ClientConnection : INetworkHandler, INetworkSender
     /// <inheritdoc/>
     public string LocalEndpointName { get; }
 
+    /// <summary>Whether the replies that it holds may be sent.</summary>
+    public bool MayReply => _commits.MayReply(_held.Commit, _held.Wrote);
+
     /// <inheritdoc/>
     public bool IsLocalConnection() => _isLocal;
 
@@ -117,11 +126,10 @@ internal sealed unsafe class ClientConnection : INetworkHandler, INetworkSender
 
     /// <summary>
     /// Receives once, into <see cref="ServingThread.BufferSize"/> bytes of the thread's, and carries out what came.
-    /// True: something may be left, and the caller has it served again.
+    /// After <see cref="AfterTurn.Held"/> it only sends the replies.
     /// </summary>
-    public bool Serve(byte* buffer)
+    public AfterTurn Serve(byte* buffer)
     {
-        bool isMore = false;
         _servedBy = Environment.CurrentManagedThreadId;
         try
         {
@@ -129,7 +137,16 @@ internal sealed unsafe class ClientConnection : INetworkHandler, INetworkSender
                 lock (_sending)
                     if (!_bytes.Flush())
                         _isOver = true;
-            isMore = Receive(buffer);
+            if (_held.IsEmpty)
+            {
+                _held.Wrote = false;
+                _isMore = Receive(buffer);
+            }
+            else
+            {
+                lock (_sending)
+                    ReleaseHeld();
+            }
         }
         catch (Exception e) when (_tls is not null && e is AuthenticationException or IOException)
         {
@@ -145,16 +162,32 @@ internal sealed unsafe class ClientConnection : INetworkHandler, INetworkSender
             _isOver = true;
         }
         _servedBy = 0;
+        if (!_held.IsEmpty)
+            return AfterTurn.Held;
         if (_isOver)
         {
             Close();
-            return false;
+            return AfterTurn.Idle;
         }
-        if (!isMore && Interlocked.CompareExchange(ref _state, Idle, Served) == Served)
-            return false;
+        if (!_isMore && Interlocked.CompareExchange(ref _state, Idle, Served) == Served)
+            return AfterTurn.Idle;
         // What came until now is received from now on.
         Volatile.Write(ref _state, Served);
-        return true;
+        return AfterTurn.Ready;
+    }
+
+    /// <summary>During a turn: a command may write.</summary>
+    public void NoteWrite() => _held.Wrote = true;
+
+    /// <summary>During a turn, between calls of the engine: waits for the commit of the replies, and sends them.</summary>
+    public void SendHeld(bool onlyIfLarge)
+    {
+        if (onlyIfLarge ? !_held.IsLarge : _held.IsEmpty)
+            return;
+        // Without the lock: a script that publishes to this client keeps the commit from beginning.
+        _commits.Wait(_held.Commit, _held.Wrote);
+        lock (_sending)
+            ReleaseHeld();
     }
 
     /// <summary>Closes it. Nobody serves it, or the caller does.</summary>
@@ -210,7 +243,9 @@ internal sealed unsafe class ClientConnection : INetworkHandler, INetworkSender
     public void DisposeNetworkSender(bool waitForSendCompletion)
     {
         _isOver = true;
-        TryClose();
+        // Otherwise the turn that sends the replies closes it.
+        if (!waitForSendCompletion || _held.IsEmpty)
+            TryClose();
     }
 
     /// <inheritdoc/>
@@ -264,8 +299,13 @@ internal sealed unsafe class ClientConnection : INetworkHandler, INetworkSender
         bool isReply = _servedBy == Environment.CurrentManagedThreadId;
         var bytes = new ReadOnlySpan<byte>(block.Start + offset, size);
         _traffic.Send(size);
-        if (!_isClosed && !(_tls?.Send(bytes, isReply) ?? _bytes.Send(bytes, isReply)))
-            Fail(_bytes.Excess);
+        long commit = isReply && _commits.HoldsReplies ? _commits.Needed : 0;
+        if (_held.IsEmpty && _commits.MayReply(commit, _held.Wrote))
+            Send(bytes, isReply);
+        else if (isReply)
+            Hold(bytes, commit);
+        else if (!_held.TryAddMessage(bytes))
+            Fail($"{ClientSocket.MessageBytesMax >> 20} MiB of messages");
         return true;
     }
 
@@ -279,6 +319,33 @@ internal sealed unsafe class ClientConnection : INetworkHandler, INetworkSender
     public void Throttle()
     {
         // Each send waits for itself.
+    }
+
+    private void Send(ReadOnlySpan<byte> bytes, bool isReply)
+    {
+        if (!_isClosed && !(_tls?.Send(bytes, isReply) ?? _bytes.Send(bytes, isReply)))
+            Fail(_bytes.Excess);
+    }
+
+    private void Hold(ReadOnlySpan<byte> replies, long commit)
+    {
+        _held.AddReply(replies, commit);
+        if (!_held.IsLarge || !_commits.MayWaitInCall)
+            return;
+        _commits.Wait(commit, _held.Wrote);
+        ReleaseHeld();
+    }
+
+    private void ReleaseHeld()
+    {
+        try
+        {
+            Send(_held.Bytes, isReply: true);
+        }
+        finally
+        {
+            _held.Clear();
+        }
     }
 
     // Whether something may be left. Less than there was room for was all: what comes later is told again.

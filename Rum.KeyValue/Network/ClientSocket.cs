@@ -11,8 +11,10 @@ namespace Rum.KeyValue.Network;
 /// </summary>
 internal sealed unsafe class ClientSocket(int descriptor)
 {
-    private const long MessageBytesMax = 32 << 20,
-        CommandBytesMax = 256 << 20;
+    /// <summary>How far a subscriber may fall behind.</summary>
+    public const long MessageBytesMax = 32 << 20;
+
+    private const long CommandBytesMax = 256 << 20;
 
     private readonly ByteQueue _unsent = new(),
         _received = new();

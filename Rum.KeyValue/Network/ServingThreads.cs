@@ -3,6 +3,7 @@ using System.Diagnostics;
 using System.Runtime.CompilerServices;
 using Rum.FastPath.Linux;
 using Rum.FastPath.Memory;
+using Rum.KeyValue.Engine;
 
 namespace Rum.KeyValue.Network;
 
@@ -26,6 +27,9 @@ internal sealed unsafe class ServingThreads : IDisposable
     private const int MoreAt = 8,
         LessAt = -200;
 
+    // Among the ids of connections.
+    private const ulong HeldId = ulong.MaxValue;
+
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(30),
         EndMax = TimeSpan.FromSeconds(2);
 
@@ -39,6 +43,8 @@ internal sealed unsafe class ServingThreads : IDisposable
     // Those that one thread has learned of at once and that wait for their turn. No thread sleeps while it has put any
     // there.
     private readonly ConcurrentQueue<ClientConnection> _ready = [];
+    private readonly Commits _commits;
+    private readonly HeldConnections _held;
     private readonly ManualResetEventSlim _work = new(false, spinCount: 0);
     private readonly Lock _gate = new();
 
@@ -53,8 +59,10 @@ internal sealed unsafe class ServingThreads : IDisposable
         _isQuiet;
 
     /// <summary>Begins.</summary>
-    public ServingThreads()
+    public ServingThreads(Commits commits)
     {
+        (_commits, _held) = (commits, new HeldConnections(commits, _ready));
+        Control(Polling.EPOLL_CTL_ADD, _held.Descriptor, Polling.EPOLLIN | Polling.EPOLLET, HeldId);
         // Without EPOLLET, so that all threads learn of the end.
         Control(Polling.EPOLL_CTL_ADD, _end.Descriptor, Polling.EPOLLIN, 0);
         lock (_gate)
@@ -129,6 +137,7 @@ internal sealed unsafe class ServingThreads : IDisposable
             return;
         foreach (ClientConnection connection in _connections.Values)
             connection.Close();
+        _held.Dispose();
         _epoll.Dispose();
         _end.Dispose();
     }
@@ -164,20 +173,41 @@ internal sealed unsafe class ServingThreads : IDisposable
             ClientConnection? connection = null;
             if (turns >= TurnsMax || !_ready.TryDequeue(out connection))
             {
+                // All that was written since the last look shares a commit. Its beginning may wait, as a turn may.
+                _held.Release();
+                if (_held.NeedCommit)
+                {
+                    me.BeginTurn();
+                    _commits.Begin();
+                    if (!GoesOn(me))
+                        break;
+                }
                 connection = Find(events);
                 turns = 0;
             }
             if (connection is null)
                 continue;
             me.BeginTurn();
-            if (connection.Serve(me.Buffer))
+            AfterTurn next = connection.Serve(me.Buffer);
+            if (next == AfterTurn.Ready)
                 _ready.Enqueue(connection);
-            if (!HasPlace(me.EndTurn()) && !Sleep(me))
+            else if (next == AfterTurn.Held)
+                _held.Add(connection);
+            if (!GoesOn(me))
                 break;
         }
         lock (_gate)
             _all = [.. _all.Where(one => one != me)];
         me.Dispose();
+    }
+
+    // Ends a turn. False: the thread isn't needed any more.
+    private bool GoesOn(ServingThread me)
+    {
+        if (HasPlace(me.EndTurn()))
+            return true;
+        _held.Wake();
+        return Sleep(me);
     }
 
     // Whether connections wait that a thread has learned of.
@@ -191,6 +221,8 @@ internal sealed unsafe class ServingThreads : IDisposable
         int count = Polling.epoll_wait(_epoll.Value, events, _wanted > 1 ? 2 : EventsMax, HasReady ? 0 : -1);
         for (int i = 0; i < count; i++)
         {
+            if (events[i].data == HeldId)
+                _held.Release();
             if (
                 !_connections.TryGetValue(events[i].data, out ClientConnection? connection)
                 || !connection.Wants(events[i].events)

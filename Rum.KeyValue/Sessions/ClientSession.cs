@@ -19,6 +19,7 @@ namespace Rum.KeyValue.Sessions;
 internal sealed unsafe partial class ClientSession : IMessageConsumer
 {
     private readonly ReplySender _sender;
+    private readonly ClientConnection? _connection;
     private readonly Func<INetworkSender, IMessageConsumer> _open;
     private readonly ReplyWriter _reply;
     private readonly CommandFigures.Batch _batch;
@@ -29,14 +30,15 @@ internal sealed unsafe partial class ClientSession : IMessageConsumer
     private BatchKind _batchKind;
     private bool _ended,
         _feeds,
-        _commits;
+        _awaitsCommit;
 
     /// <summary>A connection; <paramref name="open"/> makes the engine's session for it.</summary>
     public ClientSession(INetworkSender network, Func<INetworkSender, IMessageConsumer> open, ServerContext server)
     {
         _open = open;
         _reply = new ReplyWriter { HasLongScores = server.HasLongScores };
-        _socket = (network as ClientConnection)?.Socket;
+        _connection = network as ClientConnection;
+        _socket = _connection?.Socket;
         _batch = new CommandFigures.Batch(server.Commands);
         _lookups = new LookupCounter(server.Lookups, server.Engine);
         _sender = new ReplySender(network, _lookups);
@@ -185,6 +187,9 @@ internal sealed unsafe partial class ClientSession : IMessageConsumer
         Close();
     }
 
+    /// <summary>Has all writes stored before the reply to this command, or to its transaction, is sent.</summary>
+    public void CommitBeforeReply() => _awaitsCommit = true;
+
     /// <summary>Forgets the client's state as if it had just connected.</summary>
     public void StartOver()
     {
@@ -205,8 +210,10 @@ internal sealed unsafe partial class ClientSession : IMessageConsumer
             return;
         }
         int before = reply.Written.Length;
-        if (entry.Waits || Server.CommitsEach)
+        if (entry.Waits)
             ServingThread.MayBlock();
+        if (entry.Writes || entry.Name is "exec" or "eval" or "evalsha")
+            _connection?.NoteWrite();
         try
         {
             if (!entry.IsUsual(command) && !TryRespell(ref entry, ref command, reply))
@@ -290,7 +297,8 @@ internal sealed unsafe partial class ClientSession : IMessageConsumer
     {
         _lookups.Expect(entry.Lookup, command);
         _feeds |= entry.FedKey != 0;
-        _commits |= entry.Writes && Server.CommitsEach;
+        if (entry.Writes)
+            _connection?.NoteWrite();
     }
 
     // What was replied here goes out before what the engine replies.
@@ -301,8 +309,6 @@ internal sealed unsafe partial class ClientSession : IMessageConsumer
         collects |= _batchKind != BatchKind.Plain;
         if (!collects || _reply.Written.Length > ServingThread.BufferSize)
             SendReplies();
-        if (_commits)
-            ServingThread.MayBlock();
         ReadAhead.Run(Engine.Engine, Database, new(commands, length));
         if (_batchKind == BatchKind.Counters)
             RunCounters(new(commands, length), _reply);
@@ -321,7 +327,7 @@ internal sealed unsafe partial class ClientSession : IMessageConsumer
         _lookups.EndBatch(new(commands, length), Database);
         if (_feeds)
             ServeLateWaiters(commands, length);
-        _feeds = _commits = false;
+        _feeds = false;
     }
 
     // More replies follow, so those of a few commands are not worth a packet of their own.
@@ -331,10 +337,11 @@ internal sealed unsafe partial class ClientSession : IMessageConsumer
         Pass(commands, length, collects: length <= FewBytes);
     }
 
-    private void SendReplies()
+    private void SendReplies(bool beforeWaiting = false)
     {
         _sender.Send(_reply.Written);
         _reply.Clear();
+        _connection?.SendHeld(onlyIfLarge: !beforeWaiting);
     }
 
     private void Refuse(string fault)
@@ -404,9 +411,12 @@ internal sealed unsafe partial class ClientSession : IMessageConsumer
         {
             // Earlier replies must not wait with it, nor pile up.
             if (entry.Waits || _reply.Written.Length > ServingThread.BufferSize)
-                SendReplies();
+                SendReplies(beforeWaiting: entry.Waits);
             RunOwn(entry, command, _reply);
             ServeWaiters();
+            if (_awaitsCommit)
+                Server.Commits.Wait(Server.Commits.Needed);
+            _awaitsCommit = false;
         }
     }
 

@@ -81,7 +81,7 @@ internal sealed unsafe class EngineSession(ReplySender sender, IMessageConsumer 
     public bool TryExecute(CommandWriter transaction) => !Execute(transaction).IsNull;
 
     /// <summary>
-    /// The same for one that has <see cref="StreamFunctions"/>. Nobody sees a part of it, but a crash may leave one.
+    /// The same for one that has <see cref="StreamFunctions"/>, which the engine takes only outside of one.
     /// </summary>
     public bool TryExecuteAlone(CommandWriter transaction)
     {

@@ -95,8 +95,8 @@ internal sealed class ServerContext(CommandTable table, SiloStore? silos, string
     /// <summary>Makes checkpoints; there before the first connection.</summary>
     public Housekeeper Housekeeper { get; set; } = null!;
 
-    /// <summary>Whether writes are in the silos before their replies are sent.</summary>
-    public bool CommitsEach { get; init; }
+    /// <summary>Stores the writes; there before the first connection.</summary>
+    public Commits Commits { get; set; } = null!;
 
     /// <inheritdoc cref="KeyValueServerOptions.RedisVersion"/>
     public Version? RedisVersion { get; init; }

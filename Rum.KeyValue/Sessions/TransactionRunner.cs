@@ -32,7 +32,7 @@ internal sealed class TransactionRunner(ClientSession session, LookupCounter loo
         }
 
         // The engine can't have commands of this server within its transaction, so it gets what stands between them.
-        // Nobody sees those parts alone, but a crash may leave them.
+        // In an exclusive section nobody sees those parts alone, and they are committed together.
         using (session.Server.Gate.EnterAlone())
             RunParts(transaction, reply);
     }

@@ -24,8 +24,8 @@ internal static class KvsSetting
                 (
                     "commit",
                     "time|each",
-                    "How often writes are flushed to the silos, which bounds what a crash can lose. "
-                        + "'each' flushes before every reply (default 100ms)"
+                    "'each' stores a write before it is acknowledged. With a time, replies do not wait, writes are "
+                        + "stored at that interval, and a crash loses the latest (default each)"
                 ),
                 ("checkpoint", "time", "How often to write a checkpoint, which shortens the next start (default 10m)"),
                 (

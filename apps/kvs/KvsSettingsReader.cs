@@ -105,7 +105,7 @@ internal sealed class KvsSettingsReader(IReadOnlyDictionary<string, SettingValue
     }
 
     private TimeSpan Commit() =>
-        Values.TryGetValue("commit", out SettingValue said) && said.Text == "each"
+        !Values.TryGetValue("commit", out SettingValue said) || said.Text == "each"
             ? TimeSpan.Zero
-            : Time("commit", TimeSpan.FromMilliseconds(100), TimeSpan.FromMilliseconds(1), "from 1ms to 1h, or each");
+            : Time("commit", TimeSpan.Zero, TimeSpan.FromMilliseconds(1), "from 1ms to 1h, or each");
 }

@@ -9,7 +9,7 @@ var command = new ServerCommand<KvsSettings>(
     KvsProgram.RunAsync,
     "rum-kvs                                                    # uses the development silo",
     "rum-kvs --machines machines.csv --memory 4G --copies 2",
-    "rum-kvs --machines machines.csv --name sessions --port 6380 --commit each",
+    "rum-kvs --machines machines.csv --name sessions --port 6380 --memory 4G",
     "rum-kvs --machines machines.csv --standby                  # takes over when the active server exits",
     "RUM_KVS_PASSWORD=secret rum-kvs --machines machines.csv --bind 0.0.0.0"
 );

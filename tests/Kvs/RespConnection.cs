@@ -32,6 +32,9 @@ internal sealed class RespConnection : IDisposable
         _input = new BufferedStream(_stream, 1 << 16);
     }
 
+    /// <summary>Whether bytes have arrived that no read has begun with.</summary>
+    public bool HasReply => _client.Available > 0;
+
     /// <summary>Sends a command and returns its reply, one string for all of it.</summary>
     public string Ask(params ReadOnlySpan<string> command)
     {

@@ -85,6 +85,8 @@ internal static partial class ServerDirectory
             why is ShardLostException
                 ? $"{program}: the silos have lost pages of its store. Restart it: it then waits for the store's "
                     + "recovery from a snapshot, which rum status reports"
+            : why is { Error: not (RumError.SessionExpired or RumError.Fenced) }
+                ? $"{program}: it cannot store writes: {why.Message} Check rum status, and restart it"
                 : $"{program}: its session has ended for the reason above, so the store may have changed or belong to "
                     + "another server. Restart it, or run one with --standby"
         );

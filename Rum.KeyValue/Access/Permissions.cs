@@ -53,6 +53,8 @@ internal static class Permissions
                 return command.Count < 3 || rules.AllowsKey(command[2], KeyUse.Read);
             case "sort" or "sort_ro":
                 return !SortOptions.TryRead(command, out SortOptions sort, out _) || AllowsSort(rules, sort);
+            case "rum.export":
+                return rules.HasAllKeys(KeyUse.Read);
             // Their arguments do not show which keys they use.
             case "migrate" or "runtxp" or "debug" or "module" or "registercs":
                 return rules.HasAllKeys(KeyUse.Both);

@@ -58,6 +58,7 @@ internal static class Catalog
                     .. HyperLogLogCommands.All,
                     .. BitCommands.All,
                     .. DumpCommands.All,
+                    .. Export.All,
                     .. MigrateCommand.All,
                     .. ScriptCommands.All,
                 ]

@@ -13,12 +13,12 @@ internal static class DumpCommands
         [new("dump", 2, Dump) { LastKey = 1 }, new("restore", -4, Restore, NeedsRoom: true) { LastKey = 1 }];
 
     /// <summary>A key's payload and when it expires; null: there is no such key.</summary>
-    public static byte[]? PayloadOf(ClientSession session, ReadOnlySpan<byte> key, out long expiresMs)
+    public static byte[]? PayloadOf(GarnetEngine owner, int database, ReadOnlySpan<byte> key, out long expiresMs)
     {
-        EngineSession engine = session.Server.Engine.Borrow(session.Database);
+        EngineSession engine = owner.Borrow(database);
         StoredValue? value = KeyValues.Read(engine, key, out expiresMs);
         bool losesExpiries = value is { Kind: ValueKind.Hash } && HasExpiringFields(engine, key, value.Strings);
-        session.Server.Engine.Return(engine, session.Database);
+        owner.Return(engine, database);
         return losesExpiries ? throw new NotSupportedException("hashes with expiring fields cannot be dumped")
             : value is null ? null
             : DumpPayload.Of(value);
@@ -43,7 +43,7 @@ internal static class DumpCommands
     {
         if (!session.MayRun(command[0], reply))
             return;
-        if (PayloadOf(session, command[1], out _) is { } payload)
+        if (PayloadOf(session.Server.Engine, session.Database, command[1], out _) is { } payload)
             reply.Bulk(payload);
         else
             reply.Null();

@@ -107,7 +107,7 @@ internal sealed class MigrateCommand
 
     private string? Send(ClientSession session, byte[] key, RespClient target)
     {
-        if (DumpCommands.PayloadOf(session, key, out long expiresMs) is not { } payload)
+        if (DumpCommands.PayloadOf(session.Server.Engine, session.Database, key, out long expiresMs) is not { } payload)
             return null;
         long leftMs =
             expiresMs == RdbEntry.Never ? 0 : Math.Max(1, expiresMs - DateTimeOffset.UtcNow.ToUnixTimeMilliseconds());

@@ -35,6 +35,9 @@ internal sealed class EngineGate : IDisposable
     private int _heldUp;
     private volatile int _sections;
 
+    /// <summary>One that is added in an exclusive section sees all commands that run after it.</summary>
+    public event CommandObserver? BeforeCommands;
+
     /// <summary>Whether the calling thread is alone in the engine.</summary>
     public bool IsAlone => _alone == Environment.CurrentManagedThreadId;
 
@@ -63,6 +66,18 @@ internal sealed class EngineGate : IDisposable
         if (_isClosed || _alone != 0)
             WaitOutside(counter);
         t_current = this;
+    }
+
+    /// <summary>The same for a call with commands, which <see cref="BeforeCommands"/> is shown first.</summary>
+    public unsafe void Enter(object session, byte* commands, int length)
+    {
+        Enter();
+        for (CommandObserver? shown = null; BeforeCommands is { } observers && observers != shown; shown = observers)
+        {
+            Exit();
+            observers(session, commands, length);
+            Enter();
+        }
     }
 
     /// <summary>Ends it, on the same thread.</summary>

@@ -32,6 +32,10 @@ internal static class SessionState
     [UnsafeAccessor(UnsafeAccessorKind.Method, Name = "CheckACLPermissions")]
     public static extern bool MayRun([UnsafeAccessorType(Session)] object session, RespCommand command);
 
+    /// <summary>The database that is selected.</summary>
+    [UnsafeAccessor(UnsafeAccessorKind.Field, Name = "activeDbId")]
+    public static extern ref int DatabaseOf([UnsafeAccessorType(Session)] object session);
+
     /// <summary>What CLIENT ID says.</summary>
     [UnsafeAccessor(UnsafeAccessorKind.Method, Name = "get_Id")]
     public static extern long IdOf([UnsafeAccessorType(Session)] object session);

@@ -59,6 +59,9 @@ internal sealed unsafe partial class ClientSession : IMessageConsumer
     /// <summary>The client's subscriptions.</summary>
     public Subscriber Subscriber => _subscriber ??= new Subscriber(_sender, Server.Broker, _reply);
 
+    /// <summary>The export that the client has begun, which ends with the connection.</summary>
+    public Export? Export { get; set; }
+
     /// <summary>The database that is selected.</summary>
     public int Database { get; set; }
 
@@ -158,6 +161,7 @@ internal sealed unsafe partial class ClientSession : IMessageConsumer
     public void Dispose()
     {
         _subscriber?.Dispose();
+        Export?.Dispose();
         Engine.Dispose();
     }
 

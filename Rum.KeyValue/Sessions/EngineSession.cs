@@ -111,7 +111,7 @@ internal sealed unsafe class EngineSession(ReplySender sender, IMessageConsumer 
     {
         if (length == 0)
             return;
-        gate.Enter();
+        gate.Enter(engine, commands, length);
         try
         {
             engine.TryConsumeMessages(commands, length);

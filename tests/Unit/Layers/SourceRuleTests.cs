@@ -28,11 +28,11 @@ public sealed partial class SourceRuleTests
             )
         );
 
-    /// <summary>The other two read the messages of .NET and of Redis, which give no code.</summary>
+    /// <summary>The others read the messages of .NET and of Redis, which give no code.</summary>
     [Fact]
     public void Only_one_file_decides_by_the_words_of_our_messages() =>
         Assert.Equal(
-            ["ReleasedWording.cs", "ResourceLimits.cs", "TransferCommands.cs"],
+            ["RdbExport.cs", "ReleasedWording.cs", "ResourceLimits.cs", "TransferCommands.cs"],
             Files("*.cs")
                 .Where(static file =>
                     Path.GetRelativePath(Repository.Root, file).Split('/')[0] is not ("tests" or "bench")

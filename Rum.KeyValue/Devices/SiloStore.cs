@@ -1,5 +1,6 @@
 using System.Buffers.Binary;
 using Microsoft.Extensions.Logging;
+using Rum.Core;
 using Rum.KeyValue.Engine;
 using Rum.Servers;
 using Tsavorite.core;

@@ -116,7 +116,7 @@ public sealed class DeviceTests(SharedSilo silo)
         string value = new('1', 400_000);
         for (int key = 0; key < 300; key++)
             Assert.Equal("+OK\n", client.Ask("SET", $"{key}", value));
-        hosted.Server.Commit();
+        await hosted.Server.CommitAsync();
         var log = hosted.Server.Database.Store.Log;
         log.Flush(wait: false);
         await hosted.DisposeAsync();

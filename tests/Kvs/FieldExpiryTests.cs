@@ -70,7 +70,7 @@ public sealed class FieldExpiryTests(SharedSilo silo, SharedServer server) : ICl
 
     [Theory]
     [InlineData("HEXPIRE hash soon FIELDS 1 f", "-ERR"), InlineData("HEXPIRE hash -1 FIELDS 1 f", "-ERR")]
-    [InlineData("HEXPIRE hash 1 FIELDS 2 f", "-ERR"), InlineData("HPERSIST hash FIELD 1 f", "-ERR")]
+    [InlineData("HEXPIRE hash 1 FIELDS 2 f", "-The `numFields`"), InlineData("HPERSIST hash FIELD 1 f", "-Mandatory")]
     [InlineData("HEXPIRE text 1 FIELDS 1 f", "-WRONGTYPE"), InlineData("HSETNX text f v", "-WRONGTYPE")]
     public void A_wrong_command_is_refused(string command, string error)
     {

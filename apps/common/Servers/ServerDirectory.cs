@@ -1,5 +1,6 @@
 using Microsoft.Extensions.Logging;
 using Rum.Cli;
+using Rum.Core;
 using Rum.FastPath.Linux;
 
 namespace Rum.Servers;

@@ -5,7 +5,7 @@ namespace Rum.Bench;
 
 /// <summary>
 /// rum-kvs, by turns with Debian's redis-server; with eight times the data of its memory, by turns with one that has
-/// room for all; and how long it takes to start again.
+/// room for all; by turns with one whose replies do not wait for commits; and how long it takes to start again.
 /// </summary>
 internal static class KvsSteps
 {
@@ -20,6 +20,10 @@ internal static class KvsSteps
     private const string Eighth = "kvs.zipf.eighth";
 
     private const string Whole = "kvs.zipf.whole";
+
+    private const string Each = "kvs.commit.each.";
+
+    private const string Delayed = "kvs.commit.100ms.";
 
     // Values of 1,000 bytes: eight times the memory of the small one, and half of the large one's.
     private const int KvsKeys = 500_000;
@@ -60,6 +64,11 @@ internal static class KvsSteps
             {
                 Of = static name => name == Cold ? Warm : null,
                 Missing = WithoutRedis,
+            },
+            new([Delayed + 50, Each + 50, Delayed + 1, Each + 1], FreeOnly, 1, RunCommits)
+            {
+                Of = static name => name.StartsWith(Each, StringComparison.Ordinal) ? Delayed + name[Each.Length..] : null,
+                RatioOfRates = true,
             },
             new(["kvs.recovery"], FreeOnly, 1, RunRecovery),
         ];
@@ -138,6 +147,23 @@ internal static class KvsSteps
         return turns.Samples;
     }
 
+    private static Dictionary<string, Sample> RunCommits(BenchContext context, BenchLayout layout)
+    {
+        using BenchCluster silo = BenchCluster.Start(1, "auto", layout.ServerCpu(), memory: "4G");
+        using BenchServer delayed = KvsOn(context, silo, "delayed", "1G", commit: "100ms"),
+            each = KvsOn(context, silo, "each", "1G");
+        string peers = $"{delayed.ProcessId},{each.ProcessId},{silo.ProcessIds}";
+        return ((int[])[50, 1])
+            .SelectMany(clients =>
+            {
+                var turns = new KvsTurns(context, peers) { Connections = clients };
+                string[] load = ["--op", "set", "--keys", Text(KvsKeys / 5), "--bytes", "100"];
+                turns.Take((Delayed + clients, delayed), (Each + clients, each), [.. load, "--ops", Text(clients == 1 ? 10_000 : 150_000)]);
+                return turns.Samples;
+            })
+            .ToDictionary();
+    }
+
     // From the start of a server whose predecessor was killed until it takes clients: 1 GiB of values, and the dead
     // one's lease.
     private static Dictionary<string, Sample> RunRecovery(BenchContext context, BenchLayout layout)
@@ -153,7 +179,7 @@ internal static class KvsSteps
         return new() { ["kvs.recovery"] = new Sample(Stopwatch.GetElapsedTime(begun).TotalMicroseconds, 0, 0, 0, 0) };
     }
 
-    private static BenchServer KvsOn(BenchContext context, BenchCluster silo, string name, string memory) =>
+    private static BenchServer KvsOn(BenchContext context, BenchCluster silo, string name, string memory, string commit = "each") =>
         context.StartServer(
             Kvs,
             "--machines",
@@ -162,6 +188,8 @@ internal static class KvsSteps
             name,
             "--memory",
             memory,
+            "--commit",
+            commit,
             "--http",
             "off",
             "--log-level",

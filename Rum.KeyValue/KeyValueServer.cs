@@ -33,7 +33,7 @@ internal sealed class KeyValueServer : IAsyncDisposable
         ILogger ofEngine = loggers.CreateLogger("Garnet");
         GarnetServerOptions engine = EngineOptions.From(options, plan, devices, ofEngine);
         _context = new ServerContext(
-            Catalog.Build(),
+            Catalog.Build(options.Devices),
             options.Devices,
             options.Password,
             loggers.CreateLogger("Rum.KeyValue")

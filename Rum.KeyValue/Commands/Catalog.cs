@@ -1,4 +1,5 @@
 using Garnet.server;
+using Rum.KeyValue.Devices;
 using Rum.KeyValue.Engine;
 using Rum.KeyValue.Events;
 using Rum.KeyValue.Scripts;
@@ -9,9 +10,10 @@ namespace Rum.KeyValue.Commands;
 /// <summary>All commands: the engine's, and those that this server carries out itself.</summary>
 internal static class Catalog
 {
-    /// <summary>Makes the table.</summary>
-    public static CommandTable Build()
+    /// <summary>Makes the table for a store, or one that only describes the commands.</summary>
+    public static CommandTable Build(SiloStore? store = null)
     {
+        var expiries = new FieldExpiries(store);
         Dictionary<string, CommandEntry> all = [];
         foreach (RespCommandsInfo info in AddedCommands.OfEngine)
             all[info.Name.ToLowerInvariant()] = new CommandEntry(
@@ -53,8 +55,8 @@ internal static class Catalog
                     .. CollectionScans.All,
                     .. StringCommands.All,
                     .. Counters.All,
-                    .. CollectionCommands.All,
-                    .. FieldExpiries.All,
+                    .. CollectionCommands.All(expiries),
+                    .. expiries.All,
                     .. HyperLogLogCommands.All,
                     .. BitCommands.All,
                     .. DumpCommands.All,

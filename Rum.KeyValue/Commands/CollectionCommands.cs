@@ -9,9 +9,9 @@ namespace Rum.KeyValue.Commands;
 /// <summary>Commands for hashes and sets that the engine carries out differently from Redis.</summary>
 internal static class CollectionCommands
 {
-    public static IEnumerable<CommandEntry> All =>
+    public static IEnumerable<CommandEntry> All(FieldExpiries expiries) =>
         [
-            new Planner(AddInteger, HasLastingInteger, "hincrby") { ReadsField = true }.For("hincrby", 4, needsRoom: true),
+            new Planner(AddInteger, (engine, command) => !expiries.AreUsed && HasLastingInteger(engine, command), "hincrby") { ReadsField = true }.For("hincrby", 4, needsRoom: true),
             new Planner(AddFloat) { ReadsField = true }.For("hincrbyfloat", 4, needsRoom: true),
             CommandEntry.Amended("hgetall", 2, AsMap) with
             {
@@ -36,7 +36,7 @@ internal static class CollectionCommands
     {
         if (HasLastingInteger(engine, command))
         {
-            changes.Add(command);
+            FieldExpiries.AddWrite(engine, command, changes, reply);
             return;
         }
         Reply old = FieldOf(engine, command);

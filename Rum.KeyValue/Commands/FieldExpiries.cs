@@ -1,5 +1,6 @@
 using System.Globalization;
 using Garnet.server;
+using Rum.KeyValue.Devices;
 using Rum.KeyValue.Protocol;
 using Rum.KeyValue.Sessions;
 using Rum.KeyValue.Syntax;
@@ -9,8 +10,10 @@ namespace Rum.KeyValue.Commands;
 /// <summary>
 /// Commands whose effect depends on a hash field that expires. A start repeats the logged commands by the clock of
 /// the start, when that field may be gone. So they are logged as their effect: the field's value and its new expiry.
+/// A start that finds all fields expired also deletes the key with its own expiry. So in a store that has ever had such
+/// a field, each write of a field logs the key's expiry again.
 /// </summary>
-internal static class FieldExpiries
+internal sealed class FieldExpiries(SiloStore? store)
 {
     // What the engine replies for a field.
     private const long Missing = -2,
@@ -19,13 +22,28 @@ internal static class FieldExpiries
         Changed = 1,
         Deleted = 2;
 
-    public static IEnumerable<CommandEntry> All =>
+    public IEnumerable<CommandEntry> All =>
         [
             .. from name in (string[])["hexpire", "hpexpire", "hexpireat", "hpexpireat"]
             select new Planner(Expire).For(name, -6),
             new Planner(Persist).For("hpersist", -5),
-            new Planner(SetIfMissing, IsLasting, "hset", "hsetnx") { ReadsField = true }.For("hsetnx", 4, needsRoom: true),
+            .. from name in (string[])["hset", "hmset"]
+            select new Planner(AddWrite).For(name, -4, needsRoom: true) with
+            {
+                OnlyIf = _ => AreUsed,
+            },
+            new Planner(SetIfMissing, (engine, command) => !AreUsed && IsLasting(engine, command), "hset", "hsetnx") { ReadsField = true }.For("hsetnx", 4, needsRoom: true),
         ];
+
+    /// <summary>Whether a field has ever been given an expiry, as far as the store has noted it.</summary>
+    public bool AreUsed => store is { HasFieldExpiries: true };
+
+    /// <summary>Adds a command that writes fields, whichever of them have expired.</summary>
+    public static void AddWrite(EngineSession engine, CommandFrame command, Changes changes, ReplyWriter reply)
+    {
+        changes.Add(command);
+        KeepKeyExpiry(engine, command[1], changes);
+    }
 
     /// <summary>Whether the field that follows a command's key has no expiry.</summary>
     public static bool IsLasting(EngineSession engine, CommandFrame command) =>
@@ -41,16 +59,15 @@ internal static class FieldExpiries
     )
     {
         changes.Begin(4).Add("HSET"u8).Add(key).Add(field).Add(value);
-        if (ExpiryOf(engine, key, field) is not (>= 0 and long ms))
-            return;
-        AddExpiry(key, field, ms, changes);
+        if (ExpiryOf(engine, key, field) is >= 0 and long ms)
+            AddExpiry(key, field, ms, changes);
         KeepKeyExpiry(engine, key, changes);
     }
 
     private static void SetIfMissing(EngineSession engine, CommandFrame command, Changes changes, ReplyWriter reply)
     {
         if (IsLasting(engine, command))
-            changes.Add(command);
+            AddWrite(engine, command, changes, reply);
         else
             reply.Integer(0);
     }
@@ -59,7 +76,7 @@ internal static class FieldExpiries
         Change(engine, command, 2, Never, static old => old == Never ? Never : Changed, changes, reply);
 
     // The engine would also take the field away where XX or GT finds no expiry.
-    private static void Expire(EngineSession engine, CommandFrame command, Changes changes, ReplyWriter reply)
+    private void Expire(EngineSession engine, CommandFrame command, Changes changes, ReplyWriter reply)
     {
         long now = DateTimeOffset.UtcNow.ToUnixTimeMilliseconds(),
             unit = command[0].IsAny("hexpire", "hexpireat") ? 1000 : 1,
@@ -69,6 +86,7 @@ internal static class FieldExpiries
             changes.Add(command);
             return;
         }
+        store?.NoteFieldExpiries();
         long ms = from + (time * unit);
         string option = command[3].IsAny("NX", "XX", "GT", "LT") ? command[3].Shown().ToUpperInvariant() : "";
         Change(engine, command, option.Length > 0 ? 4 : 3, ms, Outcome, changes, reply);
@@ -142,7 +160,6 @@ internal static class FieldExpiries
     private static void AddExpiry(ReadOnlySpan<byte> key, ReadOnlySpan<byte> field, long ms, Changes changes) =>
         changes.Begin(6).Add("HPEXPIREAT"u8).Add(key).Add(ms).Add("FIELDS"u8).Add(1).Add(field);
 
-    // A start that finds all fields expired deletes the key, and its expiry with it.
     private static void KeepKeyExpiry(EngineSession engine, ReadOnlySpan<byte> key, Changes changes) =>
         changes.KeepExpiry(key, engine.Ask("PEXPIRETIME"u8, key).Integer);
 

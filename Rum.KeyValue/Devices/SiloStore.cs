@@ -12,11 +12,14 @@ namespace Rum.KeyValue.Devices;
 /// </summary>
 internal sealed class SiloStore : INamedDeviceFactoryCreator, IAsyncDisposable
 {
-    private const string PagesFile = "pages";
+    private const string PagesFile = "pages",
+        FieldExpiriesFile = "field-expiries";
 
     private readonly RumDirectory _directory;
     private readonly ILogger _logger;
     private readonly CancellationTokenSource _lost = new();
+    private volatile bool _hasFieldExpiries,
+        _hasNotedFieldExpiries;
     private long _reads,
         _writes,
         _bytesRead,
@@ -27,6 +30,7 @@ internal sealed class SiloStore : INamedDeviceFactoryCreator, IAsyncDisposable
         _directory = directory;
         _logger = logger;
         Room = new Room(logger);
+        _hasFieldExpiries = _hasNotedFieldExpiries = directory.ListFiles(FieldExpiriesFile).Any();
     }
 
     /// <summary>Proves that the files are still this server's.</summary>
@@ -53,6 +57,9 @@ internal sealed class SiloStore : INamedDeviceFactoryCreator, IAsyncDisposable
 
     /// <summary>Whether <see cref="Keep"/> has found a store whose positions have the scores of Redis.</summary>
     public bool HasRedisPositions { get; private set; }
+
+    /// <summary>Whether <see cref="NoteFieldExpiries"/> was ever called for this store.</summary>
+    public bool HasFieldExpiries => _hasFieldExpiries;
 
     /// <summary>Whether the silos have room.</summary>
     public Room Room { get; }
@@ -111,6 +118,25 @@ internal sealed class SiloStore : INamedDeviceFactoryCreator, IAsyncDisposable
         await file.WriteAsync(0, noted).ConfigureAwait(false);
         await file.FlushAsync().ConfigureAwait(false);
         return given;
+    }
+
+    /// <summary>Before a hash field gets an expiry: notes that by an empty file.</summary>
+    public void NoteFieldExpiries()
+    {
+        if (_hasNotedFieldExpiries)
+            return;
+        _hasFieldExpiries = true;
+        try
+        {
+            RumFile file = _directory.OpenFileAsync(FieldExpiriesFile).AsTask().GetAwaiter().GetResult();
+            file.DisposeAsync().AsTask().GetAwaiter().GetResult();
+            _hasNotedFieldExpiries = true;
+        }
+        catch (RumException e)
+        {
+            // The next call tries again.
+            Report(writes: true, FieldExpiriesFile, 0, 0, e);
+        }
     }
 
     /// <inheritdoc/>

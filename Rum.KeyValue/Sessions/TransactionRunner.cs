@@ -62,8 +62,10 @@ internal sealed class TransactionRunner(ClientSession session, LookupCounter loo
             : transaction.Review(at) is not null ? Role.Wrong
             : entry.NotAfterIf?.Invoke(command) == true ? Role.Own
             : entry is not { Before: null, After: null } || !session.NeedsOwn(entry, command) ? Role.Engine
-            : entry.Planner is not null ? Role.Planned
-            : Role.Own;
+            : entry.Planner is null ? Role.Own
+            // Without a planner, it needed no plan yet when it was queued.
+            : transaction.HasPlanner ? Role.Planned
+            : Role.Engine;
     }
 
     private bool IsSuited(Planner planner, CommandFrame command, EarlierWrites earlier)

@@ -11,20 +11,21 @@ public sealed class FieldExpiryTests(SharedSilo silo, SharedServer server) : ICl
     public async Task A_start_after_an_earlier_expiry_has_what_was_acknowledged(bool checkpoints)
     {
         string name = $"fields {checkpoints}";
-        string[] keys = ["extended", "persisted", "counted", "taken"];
+        string[] keys = ["extended", "persisted", "counted", "taken", "joined"];
         await using (HostedServer first = await HostedServer.StartAsync(silo, name, 32 << 20))
         {
             using var client = new RespConnection(first.Port);
             // Under load the fields may expire before the last command.
             for (int ms = 500; !TryWrite(client, ms); ms *= 2) { }
-            await Eventually.Async(() => client.Ask("HLEN", "taken") == ":0\n", "the first expiry has passed");
+            await Eventually.Async(() => client.Ask("HGET", "joined", "f") == "$-1\n", "the first expiry has passed");
         }
         await using HostedServer second = await HostedServer.StartAsync(silo, name, 32 << 20);
         using var after = new RespConnection(second.Port);
         Assert.Equal($"*1\n:{Late}\n", after.Ask("HPEXPIRETIME", "extended", "FIELDS", "1", "f"));
         Assert.Equal("*1\n:-1\n", after.Ask("HPEXPIRETIME", "persisted", "FIELDS", "1", "f"));
-        Assert.Equal(["$1\n7\n", "$1\n7\n", "$-1\n", "$-1\n"], keys.Select(key => after.Ask("HGET", key, "f")));
-        Assert.Equal($":{Late}\n", after.Ask("PEXPIRETIME", "extended"));
+        Assert.Equal(["$1\n7\n", "$1\n7\n", "$-1\n", "$-1\n", "$-1\n"], keys.Select(key => after.Ask("HGET", key, "f")));
+        Assert.Equal($":{Late}\n:{Late}\n", after.Ask("PEXPIRETIME", "extended") + after.Ask("PEXPIRETIME", "joined"));
+        Assert.True(second.Store.HasFieldExpiries);
 
         bool TryWrite(RespConnection client, int ms)
         {
@@ -36,6 +37,8 @@ public sealed class FieldExpiryTests(SharedSilo silo, SharedServer server) : ICl
             }
             if (checkpoints)
                 Assert.Equal("+OK\n", client.Ask("SAVE"));
+            client.Ask("HDEL", "joined", "other");
+            client.Ask("HSET", "joined", "other", "1");
             return client.Ask("HPEXPIREAT", "extended", Late, "GT", "FIELDS", "1", "f")
                     + client.Ask("HPERSIST", "persisted", "FIELDS", "1", "f")
                     + client.Ask("HINCRBY", "counted", "f", "1")

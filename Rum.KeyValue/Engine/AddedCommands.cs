@@ -29,6 +29,7 @@ internal static class AddedCommands
         Of("WAIT", 3, Connection | Slow),
         OfScript("EVAL_RO"),
         OfScript("EVALSHA_RO"),
+        Of("RUM.EXPORT", 2, KeySpace | Read | Slow),
     ];
 
     /// <summary>The engine's own.</summary>

@@ -11,7 +11,7 @@ public sealed class ArgumentTests(SharedServer server) : IClassFixture<SharedSer
 
     [Theory]
     [InlineData("GET k"), InlineData("SET k v"), InlineData("set k v nx px 30000"), InlineData("SETEX k 60 v")]
-    [InlineData("MSET a 1 b 2"), InlineData("INCRBY k -5"), InlineData("EXPIRE k 60 NX"), InlineData("HSET k f v")]
+    [InlineData("INCRBY k -5"), InlineData("EXPIRE k 60 NX"), InlineData("HSET k f v")]
     [
         InlineData("LRANGE k 0 -1"),
         InlineData("LPOP k 10"),

@@ -17,26 +17,11 @@ internal static class DumpCommands
     {
         EngineSession engine = owner.Borrow(database);
         StoredValue? value = KeyValues.Read(engine, key, out expiresMs);
-        bool losesExpiries = value is { Kind: ValueKind.Hash } && HasExpiringFields(engine, key, value.Strings);
+        bool losesExpiries = value is { Kind: ValueKind.Hash } && FieldExpiries.ReadAll(engine, key, value.Strings).Exists(static ms => ms >= 0);
         owner.Return(engine, database);
         return losesExpiries ? throw new NotSupportedException("hashes with expiring fields cannot be dumped")
             : value is null ? null
             : DumpPayload.Of(value);
-    }
-
-    private static bool HasExpiringFields(EngineSession engine, ReadOnlySpan<byte> key, List<byte[]> pairs)
-    {
-        foreach (byte[][] some in pairs.Chunk(2000))
-        {
-            int count = some.Length / 2;
-            CommandWriter question = engine.Question(4 + count).Add("HPTTL"u8).Add(key).Add("FIELDS"u8).Add(count);
-            for (int i = 0; i < some.Length; i += 2)
-                question.Add(some[i]);
-            for (ReadOnlySpan<byte> times = engine.Ask(question).Elements; !times.IsEmpty; )
-                if (Reply.Take(ref times).Integer >= 0)
-                    return true;
-        }
-        return false;
     }
 
     private static void Dump(ClientSession session, CommandFrame command, ReplyWriter reply)

@@ -60,8 +60,32 @@ internal sealed class FieldExpiries(SiloStore? store)
     {
         changes.Begin(4).Add("HSET"u8).Add(key).Add(field).Add(value);
         if (ExpiryOf(engine, key, field) is >= 0 and long ms)
-            AddExpiry(key, field, ms, changes);
+            AddExpiry(key, field, ms, changes.Begin(6));
         KeepKeyExpiry(engine, key, changes);
+    }
+
+    /// <summary>The expiry of each field among pairs of fields and values: -1 for none, -2 if the field is gone.</summary>
+    public static List<long> ReadAll(EngineSession engine, ReadOnlySpan<byte> key, List<byte[]> pairs)
+    {
+        List<long> all = [];
+        foreach (byte[][] some in pairs.Chunk(2000))
+        {
+            int count = some.Length / 2;
+            CommandWriter question = engine.Question(4 + count).Add("HPEXPIRETIME"u8).Add(key).Add("FIELDS"u8).Add(count);
+            for (int i = 0; i < some.Length; i += 2)
+                question.Add(some[i]);
+            for (ReadOnlySpan<byte> times = engine.Ask(question).Elements; !times.IsEmpty; )
+                all.Add(Reply.Take(ref times).Integer);
+        }
+        return all;
+    }
+
+    /// <summary>Adds what gives the copy of a hash the expiries that <see cref="ReadAll"/> found.</summary>
+    public static void Describe(List<long> expiries, List<byte[]> pairs, ReadOnlySpan<byte> key, CommandWriter to)
+    {
+        for (int i = 0; i < expiries.Count; i++)
+            if (expiries[i] != Never)
+                AddExpiry(key, pairs[2 * i], Math.Max(0, expiries[i]), to.Begin(6));
     }
 
     private static void SetIfMissing(EngineSession engine, CommandFrame command, Changes changes, ReplyWriter reply)
@@ -138,7 +162,7 @@ internal sealed class FieldExpiries(SiloStore? store)
             if (result == Deleted)
                 changes.Begin(3).Add("HDEL"u8).Add(key).Add(field);
             else if (result == Changed && ms != Never)
-                AddExpiry(key, field, ms, changes);
+                AddExpiry(key, field, ms, changes.Begin(6));
             if (result is Changed or Deleted)
                 planned[field] = result == Changed ? ms : Missing;
             reply.Integer(result);
@@ -157,8 +181,8 @@ internal sealed class FieldExpiries(SiloStore? store)
         return true;
     }
 
-    private static void AddExpiry(ReadOnlySpan<byte> key, ReadOnlySpan<byte> field, long ms, Changes changes) =>
-        changes.Begin(6).Add("HPEXPIREAT"u8).Add(key).Add(ms).Add("FIELDS"u8).Add(1).Add(field);
+    private static void AddExpiry(ReadOnlySpan<byte> key, ReadOnlySpan<byte> field, long ms, CommandWriter begun) =>
+        begun.Add("HPEXPIREAT"u8).Add(key).Add(ms).Add("FIELDS"u8).Add(1).Add(field);
 
     private static void KeepKeyExpiry(EngineSession engine, ReadOnlySpan<byte> key, Changes changes) =>
         changes.KeepExpiry(key, engine.Ask("PEXPIRETIME"u8, key).Integer);

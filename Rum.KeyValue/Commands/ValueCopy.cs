@@ -1,3 +1,4 @@
+using Rum.KeyValue.Dumps;
 using Rum.KeyValue.Engine;
 using Rum.KeyValue.Protocol;
 using Rum.KeyValue.Sessions;
@@ -5,7 +6,7 @@ using Rum.KeyValue.Sessions;
 namespace Rum.KeyValue.Commands;
 
 /// <summary>
-/// Copies a key with its value and its time to live, within a database as one transaction. A move to another one is two,
+/// Copies a key with its value and its expiries, within a database as one transaction. A move to another one is two,
 /// in an exclusive section.
 /// </summary>
 internal static class ValueCopy
@@ -43,6 +44,8 @@ internal static class ValueCopy
                 if (!isFree)
                     commands.Begin(2).Add("DEL"u8).Add(toKey);
                 KeyValues.Describe(value, expiresMs, toKey, commands);
+                if (value.Kind == ValueKind.Hash)
+                    FieldExpiries.Describe(FieldExpiries.ReadAll(from, fromKey, value.Strings), value.Strings, toKey, commands);
                 if (delete && to == from)
                     commands.Begin(2).Add("DEL"u8).Add(fromKey);
                 commands.Begin(1).Add("EXEC"u8);

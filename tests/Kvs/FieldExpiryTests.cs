@@ -82,5 +82,18 @@ public sealed class FieldExpiryTests(SharedSilo silo, SharedServer server) : ICl
         Assert.StartsWith(error, client.Ask(command.Split(' ')));
     }
 
+    [Theory]
+    [InlineData("RENAME original copy", "0", "copy"), InlineData("COPY original copy REPLACE", "0", "copy")]
+    [InlineData("MOVE original 1", "1", "original")]
+    public void A_copy_keeps_the_expiries_of_its_fields(string command, string database, string key)
+    {
+        using var client = new RespConnection(server.Port);
+        client.Ask("HSET", "original", "lasting", "1", "expiring", "2");
+        client.Ask("HPEXPIREAT", "original", Late, "FIELDS", "1", "expiring");
+        client.Ask(command.Split(' '));
+        client.Ask("SELECT", database);
+        Assert.Equal($"*2\n:-1\n:{Late}\n", client.Ask("HPEXPIRETIME", key, "FIELDS", "2", "lasting", "expiring"));
+    }
+
     private static string Integers(string numbers) => $"*3\n:{numbers.Replace(" ", "\n:")}\n";
 }

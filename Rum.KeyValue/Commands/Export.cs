@@ -80,8 +80,13 @@ internal sealed unsafe class Export : IDisposable
         }
     }
 
-    private void SetAside(object session, byte* commands, int length)
+    private void SetAside(object? session, byte* commands, int length)
     {
+        if (session is null)
+        {
+            Fail("it began within the pipeline of a slow client, which may have written since. Export again");
+            return;
+        }
         FrameReader reader = default;
         for (int at = 0, size; at < length && reader.Read(commands + at, length - at, out size) == FrameState.Complete; at += size)
             SetAside(SessionState.DatabaseOf(session), new CommandFrame(new(commands + at, size), reader.Count));

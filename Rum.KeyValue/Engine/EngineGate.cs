@@ -24,6 +24,10 @@ internal sealed class EngineGate : IDisposable
     [ThreadStatic]
     private static EngineGate? t_current;
 
+    // Those who were shown the commands of its call.
+    [ThreadStatic]
+    private static CommandObserver? t_shown;
+
     private readonly long[] _inside = new long[(Counters + 1) * Stride];
     private readonly ManualResetEventSlim _open = new(true);
     private readonly ManualResetEventSlim _shared = new(true);
@@ -78,6 +82,7 @@ internal sealed class EngineGate : IDisposable
             observers(session, commands, length);
             Enter();
         }
+        t_shown = BeforeCommands;
     }
 
     /// <summary>Ends it, on the same thread.</summary>
@@ -127,18 +132,21 @@ internal sealed class EngineGate : IDisposable
     /// Called when it goes on. It may be what a checkpoint waits for, or one who is alone and has a message for its
     /// client: so it isn't held up for the first, and not long for the other.
     /// </summary>
-    public static void StepIn()
+    public static unsafe void StepIn()
     {
         if (t_current is not { } gate)
             return;
         Interlocked.Increment(ref gate._inside[Counter]);
-        if (gate._alone == 0 || gate.IsAlone)
-            return;
-        Interlocked.Increment(ref gate._heldUp);
-        Interlocked.Decrement(ref gate._inside[Counter]);
-        gate._shared.Wait(BriefPatience);
-        Interlocked.Increment(ref gate._inside[Counter]);
-        Interlocked.Decrement(ref gate._heldUp);
+        if (gate._alone != 0 && !gate.IsAlone)
+        {
+            Interlocked.Increment(ref gate._heldUp);
+            Interlocked.Decrement(ref gate._inside[Counter]);
+            gate._shared.Wait(BriefPatience);
+            Interlocked.Increment(ref gate._inside[Counter]);
+            Interlocked.Decrement(ref gate._heldUp);
+        }
+        if (gate.BeforeCommands is { } observers && observers != t_shown)
+            observers(session: null, commands: null, length: 0);
     }
 
     /// <summary>

@@ -52,6 +52,20 @@ public sealed class ExportTests(SharedServer server) : IClassFixture<SharedServe
         Assert.Contains("flushed a database", exporter.Ask("RUM.EXPORT", "TAKE"));
     }
 
+    [Fact]
+    public async Task A_pipeline_that_waited_for_its_client_changes_no_key_unnoticed()
+    {
+        using RespConnection slow = new(server.Port),
+            exporter = new(server.Port);
+        slow.Ask("MSET", "large", new('x', 400_000), "last", "before");
+        string gets = string.Concat(Enumerable.Repeat(RespConnection.Form("GET", "large"), 100));
+        slow.Write(gets + RespConnection.Form("SET", "last", "after"));
+        await Eventually.Async(() => slow.HasReply, "the pipeline has begun");
+        exporter.Ask("RUM.EXPORT", "BEGIN");
+        while (slow.Read() is ['$', ..]) { }
+        Assert.Matches("before|slow client", exporter.Ask("RUM.EXPORT", "TAKE"));
+    }
+
     private async Task RunAsync(params string[] command)
     {
         using KvsProcess process = KvsProcess.StartClient(server.Port, command);

@@ -154,9 +154,9 @@ public sealed class RumKeyValueStore : IAsyncDisposable
     public ValueTask<bool> ExpireAsync(ReadOnlyMemory<byte> key, TimeSpan expires) =>
         Run(session => Checked(session.Ask(Expire(session.Question(3), key, expires))).Integer == 1);
 
-    /// <summary>The same if the key has the expected value. False: it has another, or none.</summary>
+    /// <summary>The same if the key has the expected value. Like a read, it does not wait for full silos.</summary>
     internal ValueTask<bool> ExpireIfAsync(ReadOnlyMemory<byte> key, ReadOnlyMemory<byte> expected, TimeSpan expires) =>
-        ChangeIfAsync(key, expected, change => Expire(change.Begin(3), key, expires));
+        ChangeIfAsync(key, expected, change => Expire(change.Begin(3), key, expires), writes: false);
 
     /// <summary>All keys that are there from its beginning to its end, in no order; one may come twice.</summary>
     public async IAsyncEnumerable<byte[]> GetKeysAsync(
@@ -248,7 +248,8 @@ public sealed class RumKeyValueStore : IAsyncDisposable
     private ValueTask<bool> ChangeIfAsync(
         ReadOnlyMemory<byte> key,
         ReadOnlyMemory<byte> expected,
-        Func<CommandWriter, CommandWriter> change
+        Func<CommandWriter, CommandWriter> change,
+        bool writes = true
     ) =>
         Run(session =>
         {
@@ -265,7 +266,7 @@ public sealed class RumKeyValueStore : IAsyncDisposable
                 if (session.TryExecute(change(session.Question(1).Add("MULTI"u8)).Begin(1).Add("EXEC"u8)))
                     return true;
             }
-        });
+        }, writes);
 
     private ValueTask<T> Run<T>(Func<EngineSession, T> call, bool writes = true)
     {

@@ -71,6 +71,29 @@ public sealed class EmbeddedTests(SharedSilo silo)
     }
 
     [Fact]
+    public async Task A_call_completes_when_its_write_is_stored_and_calls_share_commits()
+    {
+        await using RumClient client = await ConnectAsync();
+        await using RumKeyValueStore store = await OpenAsync(client, "stored");
+        var server = (KeyValue.KeyValueServer)Reflected.Field(store, "_engine");
+        var log = server.Database.AppendOnlyFile.Log.SingleLog;
+        byte[] key = [1];
+        long before = server.Commits.Stored;
+        Task first;
+        Task[] others;
+        using (new HeldCommit(server))
+        {
+            first = Task.Run(() => store.SetAsync(key, key).AsTask());
+            await Eventually.Async(() => !server.Commits.IsIdle, "the first commit has begun");
+            others = [.. Enumerable.Range(0, 50).Select(_ => store.SetAsync(key, key).AsTask())];
+            Assert.DoesNotContain(others.Append(first), static call => call.IsCompleted);
+        }
+        await Task.WhenAll([first, .. others]).WaitAsync(Eventually.Patience);
+        Assert.Equal(log.TailAddress, log.FlushedUntilAddress);
+        Assert.InRange(server.Commits.Stored - before, 2, 4);
+    }
+
+    [Fact]
     public async Task A_read_gives_its_sliding_expiry_to_no_other_entry()
     {
         await using RumClient client = await ConnectAsync();

@@ -1,7 +1,5 @@
-using Garnet.server;
 using Rum.KeyValue;
 using Rum.KeyValue.Devices;
-using Tsavorite.core;
 
 namespace Rum.Tests;
 
@@ -12,9 +10,7 @@ internal sealed class HeldCommit : IDisposable
 
     public HeldCommit(KeyValueServer server)
     {
-        GarnetDatabase database = server.Database;
-        TsavoriteLog log = database.AppendOnlyFile.Log.SingleLog;
-        object pages = typeof(TsavoriteLog).GetField("allocator", Reflected.Members)!.GetValue(log)!;
+        object pages = Reflected.Field(server.Database.AppendOnlyFile.Log.SingleLog, "allocator");
         var device = (SiloDevice)pages.GetType().BaseType!.GetField("device", Reflected.Members)!.GetValue(pages)!;
         device.BeforeWrite = (_, _, _) => _released.Wait();
     }

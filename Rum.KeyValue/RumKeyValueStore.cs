@@ -137,14 +137,19 @@ public sealed class RumKeyValueStore : IAsyncDisposable
         ReadOnlyMemory<byte> value
     ) =>
         expected is { } old
-            ? ChangeIfAsync(key, old, change => change.Begin(4).Add("SET"u8).Add(key.Span).Add(value.Span).Add("KEEPTTL"u8))
+            ? ChangeIfAsync(key, old, change =>
+                change.Begin(4).Add("SET"u8).Add(key.Span).Add(value.Span).Add("KEEPTTL"u8)
+            )
             : AddAsync(key, value);
 
     /// <summary>
     /// The same for what <see cref="GetAsync"/> returned. C# would convert a null array to an empty value.
     /// </summary>
-    public ValueTask<bool> CompareExchangeAsync(ReadOnlyMemory<byte> key, byte[]? expected, ReadOnlyMemory<byte> value) =>
-        expected is null ? AddAsync(key, value) : CompareExchangeAsync(key, expected.AsMemory(), value);
+    public ValueTask<bool> CompareExchangeAsync(
+        ReadOnlyMemory<byte> key,
+        byte[]? expected,
+        ReadOnlyMemory<byte> value
+    ) => expected is null ? AddAsync(key, value) : CompareExchangeAsync(key, expected.AsMemory(), value);
 
     /// <summary>Deletes a key. False: there was none.</summary>
     public ValueTask<bool> DeleteAsync(ReadOnlyMemory<byte> key) =>
@@ -251,22 +256,25 @@ public sealed class RumKeyValueStore : IAsyncDisposable
         Func<CommandWriter, CommandWriter> change,
         bool writes = true
     ) =>
-        Run(session =>
-        {
-            while (true)
+        Run(
+            session =>
             {
-                _engine.Watch(session, key.Span);
-                Reply now = session.Ask("GET"u8, key.Span);
-                if (now.IsNull || !now.Text.SequenceEqual(expected.Span))
+                while (true)
                 {
-                    session.Ask(session.Question(1).Add("UNWATCH"u8));
-                    return false;
+                    _engine.Watch(session, key.Span);
+                    Reply now = session.Ask("GET"u8, key.Span);
+                    if (now.IsNull || !now.Text.SequenceEqual(expected.Span))
+                    {
+                        session.Ask(session.Question(1).Add("UNWATCH"u8));
+                        return false;
+                    }
+                    // A transaction can fail although the key still has the expected value.
+                    if (session.TryExecute(change(session.Question(1).Add("MULTI"u8)).Begin(1).Add("EXEC"u8)))
+                        return true;
                 }
-                // A transaction can fail although the key still has the expected value.
-                if (session.TryExecute(change(session.Question(1).Add("MULTI"u8)).Begin(1).Add("EXEC"u8)))
-                    return true;
-            }
-        }, writes);
+            },
+            writes
+        );
 
     private ValueTask<T> Run<T>(Func<EngineSession, T> call, bool writes = true)
     {

@@ -11,7 +11,14 @@ internal static class CollectionCommands
 {
     public static IEnumerable<CommandEntry> All(FieldExpiries expiries) =>
         [
-            new Planner(AddInteger, (engine, command) => !expiries.AreUsed && HasLastingInteger(engine, command), "hincrby") { ReadsField = true }.For("hincrby", 4, needsRoom: true),
+            new Planner(
+                AddInteger,
+                (engine, command) => !expiries.AreUsed && HasLastingInteger(engine, command),
+                "hincrby"
+            )
+            {
+                ReadsField = true,
+            }.For("hincrby", 4, needsRoom: true),
             new Planner(AddFloat) { ReadsField = true }.For("hincrbyfloat", 4, needsRoom: true),
             CommandEntry.Amended("hgetall", 2, AsMap) with
             {
@@ -30,7 +37,9 @@ internal static class CollectionCommands
     // The engine also counts on from "007" and "+5".
     private static bool HasLastingInteger(EngineSession engine, CommandFrame command) =>
         FieldOf(engine, command) is var old
-        && (old.IsNull || old.IsError || (Numbers.TryRead(old.Text, out _) && FieldExpiries.IsLasting(engine, command)));
+        && (
+            old.IsNull || old.IsError || (Numbers.TryRead(old.Text, out _) && FieldExpiries.IsLasting(engine, command))
+        );
 
     private static void AddInteger(EngineSession engine, CommandFrame command, Changes changes, ReplyWriter reply)
     {

@@ -17,7 +17,9 @@ internal static class DumpCommands
     {
         EngineSession engine = owner.Borrow(database);
         StoredValue? value = KeyValues.Read(engine, key, out expiresMs);
-        bool losesExpiries = value is { Kind: ValueKind.Hash } && FieldExpiries.ReadAll(engine, key, value.Strings).Exists(static ms => ms >= 0);
+        bool losesExpiries =
+            value is { Kind: ValueKind.Hash }
+            && FieldExpiries.ReadAll(engine, key, value.Strings).Exists(static ms => ms >= 0);
         owner.Return(engine, database);
         return losesExpiries ? throw new NotSupportedException("hashes with expiring fields cannot be dumped")
             : value is null ? null

@@ -88,7 +88,11 @@ internal sealed unsafe class Export : IDisposable
             return;
         }
         FrameReader reader = default;
-        for (int at = 0, size; at < length && reader.Read(commands + at, length - at, out size) == FrameState.Complete; at += size)
+        for (
+            int at = 0, size;
+            at < length && reader.Read(commands + at, length - at, out size) == FrameState.Complete;
+            at += size
+        )
             SetAside(SessionState.DatabaseOf(session), new CommandFrame(new(commands + at, size), reader.Count));
     }
 
@@ -103,7 +107,9 @@ internal sealed unsafe class Export : IDisposable
         else if (_server.Table.Find(command[0]) is { Writes: true } entry)
         {
             // Of a command with several keys, every argument is taken for one.
-            bool hasOne = AddedCommands.WithEngines.GetValueOrDefault(entry.Name) is { FirstKey: 1, LastKey: 1, KeySpecifications.Length: 1 };
+            bool hasOne =
+                AddedCommands.WithEngines.GetValueOrDefault(entry.Name) is
+                { FirstKey: 1, LastKey: 1, KeySpecifications.Length: 1 };
             int at = 0;
             foreach (ReadOnlySpan<byte> word in command)
                 if (at++ > 0 && (at == 2 || !hasOne))

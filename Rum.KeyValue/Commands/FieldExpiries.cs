@@ -32,7 +32,10 @@ internal sealed class FieldExpiries(SiloStore? store)
             {
                 OnlyIf = _ => AreUsed,
             },
-            new Planner(SetIfMissing, (engine, command) => !AreUsed && IsLasting(engine, command), "hset", "hsetnx") { ReadsField = true }.For("hsetnx", 4, needsRoom: true),
+            new Planner(SetIfMissing, (engine, command) => !AreUsed && IsLasting(engine, command), "hset", "hsetnx")
+            {
+                ReadsField = true,
+            }.For("hsetnx", 4, needsRoom: true),
         ];
 
     /// <summary>Whether a field has ever been given an expiry, as far as the store has noted it.</summary>
@@ -71,7 +74,12 @@ internal sealed class FieldExpiries(SiloStore? store)
         foreach (byte[][] some in pairs.Chunk(2000))
         {
             int count = some.Length / 2;
-            CommandWriter question = engine.Question(4 + count).Add("HPEXPIRETIME"u8).Add(key).Add("FIELDS"u8).Add(count);
+            CommandWriter question = engine
+                .Question(4 + count)
+                .Add("HPEXPIRETIME"u8)
+                .Add(key)
+                .Add("FIELDS"u8)
+                .Add(count);
             for (int i = 0; i < some.Length; i += 2)
                 question.Add(some[i]);
             for (ReadOnlySpan<byte> times = engine.Ask(question).Elements; !times.IsEmpty; )

@@ -48,15 +48,7 @@ internal static class KeyspaceCommands
             reply.Error("ERR source and destination objects are the same");
         else if (session.MayRun("RENAME"u8, reply))
             reply.Integer(
-                ValueCopy.Run(
-                    session.Server,
-                    session.Database,
-                    words[1],
-                    database,
-                    words[2],
-                    replace,
-                    delete: false
-                )
+                ValueCopy.Run(session.Server, session.Database, words[1], database, words[2], replace, delete: false)
                     ? 1
                     : 0
             );
@@ -109,7 +101,8 @@ internal static class KeyspaceCommands
         (byte[] from, byte[] to) = (command[1].ToArray(), command[2].ToArray());
         bool replace = command[0].Is("rename");
         bool isSame = from.AsSpan().SequenceEqual(to),
-            renamed = !isSame && ValueCopy.Run(session.Server, session.Database, from, session.Database, to, replace, true);
+            renamed =
+                !isSame && ValueCopy.Run(session.Server, session.Database, from, session.Database, to, replace, true);
         if (!renamed && ((replace && !isSame) || !engine.HasKey(session.Database, from)))
             reply.Error("ERR no such key");
         else if (replace)

@@ -45,7 +45,12 @@ internal static class ValueCopy
                     commands.Begin(2).Add("DEL"u8).Add(toKey);
                 KeyValues.Describe(value, expiresMs, toKey, commands);
                 if (value.Kind == ValueKind.Hash)
-                    FieldExpiries.Describe(FieldExpiries.ReadAll(from, fromKey, value.Strings), value.Strings, toKey, commands);
+                    FieldExpiries.Describe(
+                        FieldExpiries.ReadAll(from, fromKey, value.Strings),
+                        value.Strings,
+                        toKey,
+                        commands
+                    );
                 if (delete && to == from)
                     commands.Begin(2).Add("DEL"u8).Add(fromKey);
                 commands.Begin(1).Add("EXEC"u8);

@@ -82,7 +82,14 @@ internal sealed unsafe class AbortedWrites(SiloStore silos) : IDisposable
         fixed (LogRange* start = pages)
         {
             uint bytes = (uint)(pages.Length * sizeof(LogRange));
-            _device.WriteAsync((nint)start, 0, (ulong)offset, bytes, (_, _, _, error) => written.SetResult(error), this);
+            _device.WriteAsync(
+                (nint)start,
+                0,
+                (ulong)offset,
+                bytes,
+                (_, _, _, error) => written.SetResult(error),
+                this
+            );
             if (written.Task.GetAwaiter().GetResult() is not { } failure)
                 return;
             // What is in memory can no longer be stored atomically.

@@ -72,7 +72,15 @@ internal sealed class Listener(
             socket.Dispose();
             return;
         }
-        var connection = new ClientConnection(socket, tls, this, _threads!, server.Commits, server.Traffic, server.Logger);
+        var connection = new ClientConnection(
+            socket,
+            tls,
+            this,
+            _threads!,
+            server.Commits,
+            server.Traffic,
+            server.Logger
+        );
         // Below zero when the server has ended.
         if (Interlocked.Increment(ref activeHandlerCount) <= 0)
         {

@@ -55,7 +55,8 @@ internal sealed class HeldReplies
         if (length > _bytes.Length)
         {
             int size = (int)Math.Clamp(2L * _bytes.Length, length, Array.MaxLength);
-            byte[] larger = size <= SmallMax ? ArrayPool<byte>.Shared.Rent(size) : GC.AllocateUninitializedArray<byte>(size);
+            byte[] larger =
+                size <= SmallMax ? ArrayPool<byte>.Shared.Rent(size) : GC.AllocateUninitializedArray<byte>(size);
             Bytes.CopyTo(larger);
             Replace(larger);
         }

@@ -48,7 +48,9 @@ public sealed class CommitTests(SharedSilo silo)
         Array.ForEach(clients, static client => client.Dispose());
 
         static int Count(HostedServer host) =>
-            host.Server.Run(static it => it.Ask("GET"u8, "count"u8) is { IsNull: false } n ? int.Parse(n.Text) : 0).Result;
+            host
+                .Server.Run(static it => it.Ask("GET"u8, "count"u8) is { IsNull: false } n ? int.Parse(n.Text) : 0)
+                .Result;
     }
 
     [Fact]
@@ -86,7 +88,15 @@ public sealed class CommitTests(SharedSilo silo)
         string[][] transaction =
         [
             ["MULTI"],
-            .. Enumerable.Range(0, 3).SelectMany(static db => (string[][])[["SELECT", $"{db}"], ["INCR", "count"]]),
+            .. Enumerable
+                .Range(0, 3)
+                .SelectMany(static db =>
+                    (string[][])
+                        [
+                            ["SELECT", $"{db}"],
+                            ["INCR", "count"],
+                        ]
+                ),
             ["EXEC"],
         ];
         long acknowledged = 0;
@@ -99,15 +109,37 @@ public sealed class CommitTests(SharedSilo silo)
             acknowledged = counts[0];
             Task writing = Task.Run(() =>
             {
-                while (client.AskAll(acknowledged % 2 == 0 ? [["EVAL", Script, "0"]] : transaction).Last()[0] is ':' or '*')
+                while (
+                    client
+                        .AskAll(
+                            acknowledged % 2 == 0
+                                ?
+                                [
+                                    ["EVAL", Script, "0"],
+                                ]
+                                : transaction
+                        )
+                        .Last()[0]
+                        is ':'
+                            or '*'
+                )
                     Interlocked.Increment(ref acknowledged);
             });
             await Eventually.Async(() => Interlocked.Read(ref acknowledged) > counts[0] + 20, "it writes");
             await server.KillAsync();
-            await writing.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ContinueOnCapturedContext);
+            await writing.ConfigureAwait(
+                ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ContinueOnCapturedContext
+            );
         }
 
         static long CountIn(RespConnection client, int database) =>
-            long.Parse(client.AskAll([["SELECT", $"{database}"], ["INCRBY", "count", "0"]]).Last()[1..]);
+            long.Parse(
+                client
+                    .AskAll([
+                        ["SELECT", $"{database}"],
+                        ["INCRBY", "count", "0"],
+                    ])
+                    .Last()[1..]
+            );
     }
 }

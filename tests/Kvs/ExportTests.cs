@@ -30,8 +30,18 @@ public sealed class ExportTests(SharedServer server) : IClassFixture<SharedServe
 
         client.Ask("FLUSHALL");
         await RunAsync("import", file);
-        string[] keys = string.Concat(client.AskAll([["KEYS", "*"], ["SELECT", "1"], ["KEYS", "*"]])).Split('\n');
-        Assert.Equal(all, keys.Where(static key => key.Contains(':')).Select(static key => int.Parse(key[5..])).Order());
+        string[] keys = string.Concat(
+                client.AskAll([
+                    ["KEYS", "*"],
+                    ["SELECT", "1"],
+                    ["KEYS", "*"],
+                ])
+            )
+            .Split('\n');
+        Assert.Equal(
+            all,
+            keys.Where(static key => key.Contains(':')).Select(static key => int.Parse(key[5..])).Order()
+        );
     }
 
     [Theory]

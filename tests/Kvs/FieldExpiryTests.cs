@@ -23,7 +23,10 @@ public sealed class FieldExpiryTests(SharedSilo silo, SharedServer server) : ICl
         using var after = new RespConnection(second.Port);
         Assert.Equal($"*1\n:{Late}\n", after.Ask("HPEXPIRETIME", "extended", "FIELDS", "1", "f"));
         Assert.Equal("*1\n:-1\n", after.Ask("HPEXPIRETIME", "persisted", "FIELDS", "1", "f"));
-        Assert.Equal(["$1\n7\n", "$1\n7\n", "$-1\n", "$-1\n", "$-1\n"], keys.Select(key => after.Ask("HGET", key, "f")));
+        Assert.Equal(
+            ["$1\n7\n", "$1\n7\n", "$-1\n", "$-1\n", "$-1\n"],
+            keys.Select(key => after.Ask("HGET", key, "f"))
+        );
         Assert.Equal($":{Late}\n:{Late}\n", after.Ask("PEXPIRETIME", "extended") + after.Ask("PEXPIRETIME", "joined"));
         Assert.True(second.Store.HasFieldExpiries);
 
@@ -62,7 +65,17 @@ public sealed class FieldExpiryTests(SharedSilo silo, SharedServer server) : ICl
         using var client = new RespConnection(server.Port);
         string[] fields = ["FIELDS", "3", "lasting", "expiring", "missing"],
             command = [.. form.Replace("@", "hash").Split(' '), .. fields];
-        foreach (string[][] commands in (string[][][])[[command], [["MULTI"], command, ["EXEC"]]])
+        foreach (
+            string[][] commands in (string[][][])
+                [
+                    [command],
+                    [
+                        ["MULTI"],
+                        command,
+                        ["EXEC"],
+                    ],
+                ]
+        )
         {
             client.Ask("HSET", "hash", "lasting", "1", "expiring", "2");
             client.Ask("HEXPIREAT", "hash", "3000000000", "FIELDS", "1", "expiring");

@@ -88,8 +88,8 @@ internal static partial class ServerDirectory
                     + "recovery from a snapshot, which rum status reports"
             : why is { Error: not (RumError.SessionExpired or RumError.Fenced) }
                 ? $"{program}: it cannot store writes: {why.Message} Check rum status, and restart it"
-                : $"{program}: its session has ended for the reason above, so the store may have changed or belong to "
-                    + "another server. Restart it, or run one with --standby"
+            : $"{program}: its session has ended for the reason above, so the store may have changed or belong to "
+                + "another server. Restart it, or run one with --standby"
         );
         Environment.Exit(ExitCode.Failed);
     }

@@ -67,7 +67,8 @@ internal static class KvsSteps
             },
             new([Delayed + 50, Each + 50, Delayed + 1, Each + 1], FreeOnly, 1, RunCommits)
             {
-                Of = static name => name.StartsWith(Each, StringComparison.Ordinal) ? Delayed + name[Each.Length..] : null,
+                Of = static name =>
+                    name.StartsWith(Each, StringComparison.Ordinal) ? Delayed + name[Each.Length..] : null,
                 RatioOfRates = true,
             },
             new(["kvs.recovery"], FreeOnly, 1, RunRecovery),
@@ -158,7 +159,11 @@ internal static class KvsSteps
             {
                 var turns = new KvsTurns(context, peers) { Connections = clients };
                 string[] load = ["--op", "set", "--keys", Text(KvsKeys / 5), "--bytes", "100"];
-                turns.Take((Delayed + clients, delayed), (Each + clients, each), [.. load, "--ops", Text(clients == 1 ? 10_000 : 150_000)]);
+                turns.Take(
+                    (Delayed + clients, delayed),
+                    (Each + clients, each),
+                    [.. load, "--ops", Text(clients == 1 ? 10_000 : 150_000)]
+                );
                 return turns.Samples;
             })
             .ToDictionary();
@@ -179,7 +184,13 @@ internal static class KvsSteps
         return new() { ["kvs.recovery"] = new Sample(Stopwatch.GetElapsedTime(begun).TotalMicroseconds, 0, 0, 0, 0) };
     }
 
-    private static BenchServer KvsOn(BenchContext context, BenchCluster silo, string name, string memory, string commit = "each") =>
+    private static BenchServer KvsOn(
+        BenchContext context,
+        BenchCluster silo,
+        string name,
+        string memory,
+        string commit = "each"
+    ) =>
         context.StartServer(
             Kvs,
             "--machines",

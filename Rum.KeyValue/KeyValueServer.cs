@@ -114,7 +114,7 @@ internal sealed class KeyValueServer : IAsyncDisposable
         return Commits.WaitAsync(Commits.Needed);
     }
 
-    /// <summary>Asks the engine for this process itself, on database 0. The result may be shown after a commit.</summary>
+    /// <summary>Asks the engine for this process itself, on database 0. The result waits for the commit.</summary>
     public (T Result, long Commit) Run<T>(Func<EngineSession, T> call)
     {
         using Call entered = new(_calls);

@@ -67,7 +67,7 @@ internal sealed class FieldExpiries(SiloStore? store)
         KeepKeyExpiry(engine, key, changes);
     }
 
-    /// <summary>The expiry of each field among pairs of fields and values: -1 for none, -2 if the field is gone.</summary>
+    /// <summary>For pairs of fields and values, each expiry: -1 for none, -2 if the field is gone.</summary>
     public static List<long> ReadAll(EngineSession engine, ReadOnlySpan<byte> key, List<byte[]> pairs)
     {
         List<long> all = [];

@@ -1,4 +1,4 @@
 namespace Rum.KeyValue.Engine;
 
-/// <summary>Addresses of a database's append-only log, without <paramref name="Until"/>. It is stored as it is.</summary>
+/// <summary>A half-open range of addresses in a database's append-only log. Its layout is stored.</summary>
 internal readonly record struct LogRange(long Database, long From, long Until, long Reserved = 0);

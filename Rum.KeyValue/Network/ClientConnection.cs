@@ -179,7 +179,7 @@ internal sealed unsafe class ClientConnection : INetworkHandler, INetworkSender
     /// <summary>During a turn: a command may write.</summary>
     public void NoteWrite() => _held.Wrote = true;
 
-    /// <summary>During a turn, between calls of the engine: waits for the commit of the replies, and sends them.</summary>
+    /// <summary>During a turn, between calls of the engine: sends the replies once they are committed.</summary>
     public void SendHeld(bool onlyIfLarge)
     {
         if (onlyIfLarge ? !_held.IsLarge : _held.IsEmpty)

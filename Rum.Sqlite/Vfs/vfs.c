@@ -37,12 +37,20 @@ static bool is_local_path(const struct open_files *files, const char *name)
 /* ATTACH and VACUUM INTO inherit the connection's VFS, so a backup to a local path would end up in the silos. */
 static bool refuses(const struct open_files *files, const char *name)
 {
-    if (names_vfs(name) || !is_local_path(files, name)) return false;
     char reason[3 * NAME_BYTES_MAX];
-    snprintf(reason, sizeof reason,
-             "'%s' is a path of this machine, but the connection uses the silos. Write 'file:%s?vfs=unix' for a local "
-             "file, or give that URI the name of RUM's VFS for a file in the silos",
-             name, name);
+    if (names_vfs(name)) return false;
+    if (strncmp(name, "file:", 5) == 0)
+        snprintf(reason, sizeof reason,
+                 "'%s' would be the name of a file in the silos, because the connection does not read URIs. Open the "
+                 "connection by a URI, such as 'file:app.db'",
+                 name);
+    else if (is_local_path(files, name))
+        snprintf(reason, sizeof reason,
+                 "'%s' is a path of this machine, but the connection uses the silos. Write 'file:%s?vfs=unix' for a "
+                 "local file, or give that URI the name of RUM's VFS for a file in the silos",
+                 name, name);
+    else
+        return false;
     files->storage.refuse(files->host, reason);
     return true;
 }

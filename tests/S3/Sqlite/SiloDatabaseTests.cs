@@ -56,15 +56,18 @@ public sealed class SiloDatabaseTests(SharedSilo silo)
         );
         await using RumDirectory directory = await client.OpenDirectoryAsync("backups");
         using RumSqlite sqlite = RumSqlite.Register(directory);
-        await using SqliteConnection connection = Open();
+        await using SqliteConnection connection = Open("file:app.db"),
+            withoutUris = Open();
         Ask(connection, "CREATE TABLE t (a); INSERT INTO t VALUES (7)");
         string path = local.File("backup.db");
+        Assert.Throws<SqliteException>(() => Ask(withoutUris, $"VACUUM INTO 'file:{path}?vfs=unix'"));
+        Assert.Contains("does not read URIs", sqlite.LastFailure!.Message);
         foreach (string name in (string[])[path, $"file:{path}?mode=rwc", "./backup.db"])
         {
             Assert.Throws<SqliteException>(() => Ask(connection, $"VACUUM INTO '{name}'"));
             Assert.Throws<SqliteException>(() => Ask(connection, $"ATTACH '{name}' AS backup"));
         }
-        Assert.Contains("file:./backup.db?vfs=unix", sqlite.LastFailure!.Message);
+        Assert.Contains("file:./backup.db?vfs=unix", sqlite.LastFailure.Message);
         Assert.Empty(directory.ListFiles("/"));
 
         Ask(connection, $"VACUUM INTO 'file:{path}?vfs=unix'; VACUUM INTO 'file:/named.db?mode=rwc&vfs=rum'");
@@ -134,9 +137,9 @@ public sealed class SiloDatabaseTests(SharedSilo silo)
         return reads;
     }
 
-    private static SqliteConnection Open()
+    private static SqliteConnection Open(string name = "app.db")
     {
-        var connection = new SqliteConnection("Data Source=app.db;Vfs=rum;Pooling=False");
+        var connection = new SqliteConnection($"Data Source={name};Vfs=rum;Pooling=False");
         connection.Open();
         return connection;
     }

@@ -2,6 +2,7 @@ using System.Net;
 using System.Text;
 using Rum.Core.Configuration;
 using Rum.Core.Council;
+using Rum.Core.Council.Machine;
 using Rum.Hosting;
 
 namespace Rum;
@@ -62,7 +63,8 @@ public sealed record RumClientOptions
     public TimeSpan? FaultTimeout { get; set; }
 
     /// <summary>
-    /// Without heartbeats for so long the silos end the session (<c>RUM_LEASE</c>); default 10 s, at least 1 s.
+    /// Without heartbeats for so long the silos end the session (<c>RUM_LEASE</c>); from 100 ms to 24 h. The
+    /// default is the silos' <c>--lease</c>.
     /// </summary>
     public TimeSpan? Lease { get; set; }
 
@@ -141,8 +143,8 @@ public sealed record RumClientOptions
             && (timeout < TimeSpan.FromMilliseconds(1) || timeout > TimeSpan.FromDays(1))
         )
             yield return $"FaultTimeout is {timeout}: it must be from a millisecond to a day, or infinite.";
-        if (Lease is { } lease && (lease < TimeSpan.FromSeconds(1) || lease > TimeSpan.FromHours(1)))
-            yield return $"Lease is {lease}: it must be from 1 s to 1 h.";
+        if (Lease is { TotalMilliseconds: < SessionTable.LeaseMsMin or > SessionTable.LongLeaseMsMax })
+            yield return $"Lease is {Lease}: it must be from 100 ms to 24 h.";
         if (Label is not null && !ProgramIdentity.IsValid(Label))
             yield return $"Label is invalid: it must have {ProgramIdentity.ExpectedLabel}.";
         if (WaitThreads is < 1 or > 1024)

@@ -1,4 +1,5 @@
 using System.Runtime.InteropServices;
+using Rum.Native;
 
 namespace Rum.Servers;
 
@@ -44,10 +45,15 @@ internal sealed class Pulse : IAsyncDisposable
         TimeSpan.FromMilliseconds(Math.Max(0, Environment.TickCount64 - Volatile.Read(ref _provenMs) - _validMs));
 
     /// <summary>
-    /// Begins; <paramref name="lost"/> hears, once, that the files are lost, or that another may have them.
+    /// Begins; <paramref name="lost"/> hears, once, that the files are lost, or that another may have them. It relies
+    /// on no more of <paramref name="lease"/> than the council has granted.
     /// </summary>
-    public static async Task<Pulse> StartAsync(RumDirectory directory, TimeSpan lease, Action<RumException> lost) =>
-        new(await directory.OpenFileAsync(Name).ConfigureAwait(false), lease, lost);
+    public static async Task<Pulse> StartAsync(RumDirectory directory, TimeSpan lease, Action<RumException> lost)
+    {
+        RumFile file = await directory.OpenFileAsync(Name).ConfigureAwait(false);
+        var granted = TimeSpan.FromMilliseconds(LibRum.rum_client_lease_ms());
+        return new(file, granted < lease ? granted : lease, lost);
+    }
 
     /// <summary>Returns when it is fresh. Where the files are lost it doesn't: the process ends.</summary>
     public void Wait() => Wait(CancellationToken.None);

@@ -39,6 +39,10 @@ internal static unsafe partial class LibRum
     [LibraryImport(Library)]
     internal static partial int rum_client_probe(int patienceMs, out int serving, out int dead);
 
+    /// <summary>The lease that the council has granted; 0 without a session.</summary>
+    [LibraryImport(Library)]
+    internal static partial int rum_client_lease_ms();
+
     /// <summary>1 if a range is remote memory of which a page is not pinned, else 0.</summary>
     [LibraryImport(Library)]
     internal static partial int rum_client_may_fault(nint address, long length);

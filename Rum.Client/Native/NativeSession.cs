@@ -12,8 +12,7 @@ namespace Rum.Native;
 /// </summary>
 internal sealed class NativeSession
 {
-    // A lost session is noticed by the next call at once; this is for programs that only wait. A quarter of the
-    // shortest lease.
+    // A lost session is noticed by the next call at once; this is for programs that only wait.
     private const int WatchMs = 250;
 
     private static readonly Lock Gate = new();

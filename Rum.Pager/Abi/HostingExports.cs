@@ -32,6 +32,9 @@ internal static unsafe class HostingExports
         }
     }
 
+    [UnmanagedCallersOnly(EntryPoint = "rum_client_lease_ms")]
+    private static int LeaseMs() => ProcessRuntime.IfStarted?.Council.LeaseMs ?? 0;
+
     [UnmanagedCallersOnly(EntryPoint = "rum_client_flush_progress")]
     private static long FlushProgress() => ProcessRuntime.FlushProgress;
 

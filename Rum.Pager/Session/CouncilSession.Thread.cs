@@ -28,6 +28,9 @@ internal sealed partial class CouncilSession
     private int _probeWanted;
     private bool _wasAnswered;
 
+    /// <summary>The lease that the council has granted. Any thread.</summary>
+    public int LeaseMs => _leaseMs;
+
     /// <summary>Whether the council renewed the lease less than a lease ago. Any thread.</summary>
     public bool IsFresh => MonotonicClock.NowNs - Volatile.Read(ref _renewedNs) < _leaseMs * 1_000_000L;
 

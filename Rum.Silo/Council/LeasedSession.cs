@@ -40,7 +40,7 @@ internal sealed class LeasedSession(Func<CouncilRequest, CancellationToken, Task
         if (result is SessionResult { Error: RumError.None } opened)
         {
             Id = opened.Session;
-            _renewals = RenewAsync();
+            _renewals = RenewAsync(opened.LeaseMs);
         }
         return result;
     }
@@ -73,18 +73,18 @@ internal sealed class LeasedSession(Func<CouncilRequest, CancellationToken, Task
     }
 
     // It goes on through an election, because the next leader gives every session a full lease.
-    private async Task RenewAsync()
+    private async Task RenewAsync(int grantedMs)
     {
         while (true)
         {
             // A tenth allows for clocks that run at different rates.
-            long trustedUntilMs = Environment.TickCount64 + (leaseMs * 9 / 10);
+            long trustedUntilMs = Environment.TickCount64 + (grantedMs * 9L / 10);
             RumError error = (await TryAskAsync(new Heartbeat(Id), Ended).ConfigureAwait(false)).Error;
             if (error == RumError.None)
                 Volatile.Write(ref _leasedUntilMs, trustedUntilMs);
             else if (error == RumError.SessionExpired)
                 await _ended.CancelAsync().ConfigureAwait(false);
-            await Task.Delay(leaseMs / 4, Ended).ConfigureAwait(false);
+            await Task.Delay(grantedMs / 4, Ended).ConfigureAwait(false);
         }
     }
 }

@@ -15,7 +15,7 @@ public sealed class OptionsTests(Silo silo)
             Paging = (RumPaging)9,
             Faults = (RumFaults)9,
             FaultTimeout = TimeSpan.Zero,
-            Lease = TimeSpan.FromDays(1),
+            Lease = TimeSpan.FromHours(25),
             WaitThreads = 0,
         };
         RumConfigurationException e = await Assert.ThrowsAsync<RumConfigurationException>(async () =>

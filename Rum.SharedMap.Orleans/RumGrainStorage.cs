@@ -6,6 +6,7 @@ using Orleans.Runtime;
 using Orleans.Serialization.Serializers;
 using Orleans.Storage;
 using Rum.Core.Serialization;
+using Rum.SharedMap.Wire;
 
 namespace Rum;
 
@@ -17,7 +18,7 @@ internal sealed class RumGrainStorage(
     IActivatorProvider activators
 ) : IGrainStorage, IDisposable
 {
-    // An interrupted write is safe to make again: at most one attempt finds the expected version.
+    // All attempts are the same request, so one that finds its own version stored has succeeded.
     private const int AttemptsMax = 3;
 
     private readonly RumSharedMap _map = new(options.Map);
@@ -37,38 +38,49 @@ internal sealed class RumGrainStorage(
     {
         string key = KeyOf(stateName, grainId);
         ReadOnlyMemory<byte> value = Serialize(stateName, grainId, grainState.State).ToMemory();
-        long expected = VersionOf(grainState.ETag);
-        long? stored = await RepeatAsync(() => _map.CompareAndSwapAsync(key, expected, value)).ConfigureAwait(false);
-        if (stored is not { } version)
-            throw Conflict(stateName, grainId, grainState.ETag, await _map.GetAsync(key).ConfigureAwait(false));
-        (grainState.ETag, grainState.RecordExists) = (ETagOf(version), true);
+        MapRequest set = RumSharedMap.SetRequest(key, value, default);
+        if (await SendAsync(set, grainState.ETag).ConfigureAwait(false) is { } stored)
+            throw Conflict(stateName, grainId, grainState.ETag, stored);
+        (grainState.ETag, grainState.RecordExists) = (ETagOf(set.Version), true);
     }
 
     public async Task ClearStateAsync<T>(string stateName, GrainId grainId, IGrainState<T> grainState)
     {
-        string key = KeyOf(stateName, grainId);
-        long expected = VersionOf(grainState.ETag);
-        if (
-            !await RepeatAsync(() => _map.CompareAndRemoveAsync(key, expected)).ConfigureAwait(false)
-            && await _map.GetAsync(key).ConfigureAwait(false) is { } other
-        )
-            throw Conflict(stateName, grainId, grainState.ETag, other);
+        MapRequest remove = RumSharedMap.Request(MapOperation.Remove, KeyOf(stateName, grainId));
+        if (await SendAsync(remove, grainState.ETag).ConfigureAwait(false) is { } stored)
+            throw Conflict(stateName, grainId, grainState.ETag, stored);
         Reset(grainState);
     }
 
     public void Dispose() => _map.Dispose();
 
-    private static async ValueTask<T> RepeatAsync<T>(Func<ValueTask<T>> write)
+    // Null if the write holds; otherwise the version that it conflicts with. Once an attempt has been interrupted,
+    // neither a conflict nor a refusal shows that nothing was written.
+    private async Task<long?> SendAsync(MapRequest write, string? etag)
     {
-        for (int attempt = 1; ; attempt++)
+        write = RumSharedMap.If(write, VersionOf(etag));
+        RumSharedMapException? interrupted = null;
+        for (int attempt = 0; attempt < AttemptsMax; attempt++)
         {
             try
             {
-                return await write().ConfigureAwait(false);
+                MapReply reply = await _map.Client.SendAsync(write, default).ConfigureAwait(false);
+                if (reply.Status != MapStatus.Conflict || (!write.Stores && reply.Version == 0))
+                    return null;
+                if (interrupted is null)
+                    return reply.Version;
+                break;
             }
-            catch (RumSharedMapException e) when (e.Error == RumSharedMapError.OutcomeUnknown && attempt < AttemptsMax)
-            { }
+            catch (RumSharedMapException e) when (e.Error == RumSharedMapError.OutcomeUnknown)
+            {
+                interrupted = e;
+            }
+            catch (RumSharedMapException) when (interrupted is not null)
+            {
+                break;
+            }
         }
+        throw interrupted!;
     }
 
     private static string ETagOf(long version) => version.ToString("x", CultureInfo.InvariantCulture);
@@ -79,15 +91,10 @@ internal sealed class RumGrainStorage(
         : long.TryParse(etag, NumberStyles.AllowHexSpecifier, CultureInfo.InvariantCulture, out long version) ? version
         : -1;
 
-    private static InconsistentStateException Conflict(
-        string state,
-        GrainId grain,
-        string? etag,
-        RumMapEntry? stored
-    ) =>
+    private static InconsistentStateException Conflict(string state, GrainId grain, string? etag, long stored) =>
         new(
-            $"Another writer has changed state {state} of grain {grain}; read it again.",
-            stored is { } entry ? ETagOf(entry.Version) : "",
+            $"State {state} of grain {grain} has changed since it was read, so nothing was written; read it again.",
+            stored == 0 ? "" : ETagOf(stored),
             etag ?? ""
         );
 

@@ -127,7 +127,7 @@ public sealed partial class RumSharedMap : IDisposable
     /// <summary>Closes the connection. The map and its entries stay.</summary>
     public void Dispose() => _client.Dispose();
 
-    private static MapRequest If(MapRequest request, long expectedVersion) =>
+    internal static MapRequest If(MapRequest request, long expectedVersion) =>
         request with
         {
             Flags = MapFlags.Conditional,

@@ -9,8 +9,8 @@ namespace Microsoft.Extensions.DependencyInjection;
 public static class RumSharedMapHealthCheckExtensions
 {
     /// <summary>
-    /// Adds a health check of the host's shared map and shared cache. It fails unless each of their partitions can be
-    /// opened and answers within the timeout, by default five seconds.
+    /// Adds a health check of the host's shared maps and caches, keyed or not. It fails unless each of their partitions
+    /// can be opened and answers within the timeout, by default five seconds.
     /// </summary>
     public static IHealthChecksBuilder AddRumSharedMap(
         this IHealthChecksBuilder builder,
@@ -32,8 +32,8 @@ public static class RumSharedMapHealthCheckExtensions
         {
             RumSharedMap[] maps =
             [
-                .. services.GetServices<RumSharedMap>(),
-                .. services.GetServices<IBufferDistributedCache>().OfType<SharedCache>().Select(static it => it.Map),
+                .. All<RumSharedMap>(),
+                .. All<IBufferDistributedCache>().OfType<SharedCache>().Select(static it => it.Map),
             ];
             HealthStatus failure = context.Registration.FailureStatus;
             if (maps.Length == 0)
@@ -48,5 +48,8 @@ public static class RumSharedMapHealthCheckExtensions
                 return new(failure, unusable.Message);
             }
         }
+
+        private IEnumerable<T> All<T>() =>
+            services.GetServices<T>().Concat(services.GetKeyedServices<T>(KeyedService.AnyKey));
     }
 }

@@ -40,4 +40,9 @@ public sealed class RumSharedMapOptions
     /// limit a write evicts cache entries, or else fails with <see cref="RumSharedMapError.OutOfMemory"/>.
     /// </summary>
     public long? SizeLimit { get; set; }
+
+    internal bool IsSameAs(RumSharedMapOptions other) =>
+        (Name, Endpoints, KeyFile, Timeout) == (other.Name, other.Endpoints, other.KeyFile, other.Timeout)
+        && (ConnectTimeout, DiscardLostData, SizeLimit)
+            == (other.ConnectTimeout, other.DiscardLostData, other.SizeLimit);
 }

@@ -9,7 +9,8 @@ namespace Rum.SharedMap.Caching;
 /// <summary>Turns any string into a key of the map, a stored format.</summary>
 internal static class CacheKey
 {
-    private const string HashPrefix = "rum-sha256:";
+    /// <summary>Begins hashes, and the cache's own keys.</summary>
+    public const string ReservedPrefix = "rum-sha256:";
 
     /// <summary>The key itself, or its hash if it is too long, is not valid Unicode, or looks like a hash.</summary>
     public static string Of(string key)
@@ -22,8 +23,8 @@ internal static class CacheKey
             out _,
             replaceInvalidSequences: false
         );
-        return encoded == OperationStatus.Done && !key.StartsWith(HashPrefix, StringComparison.Ordinal)
+        return encoded == OperationStatus.Done && !key.StartsWith(ReservedPrefix, StringComparison.Ordinal)
             ? key
-            : HashPrefix + Convert.ToHexString(SHA256.HashData(MemoryMarshal.AsBytes(key.AsSpan())));
+            : ReservedPrefix + Convert.ToHexString(SHA256.HashData(MemoryMarshal.AsBytes(key.AsSpan())));
     }
 }

@@ -52,7 +52,7 @@ internal sealed class CacheWriter
     private async Task<bool> TryReleaseAsync(MapClient client, MapRequest set, long deadlineMs, CancellationToken token)
     {
         // Silos of 0.2.0 neither evict nor remove the old value.
-        if (!client.HasProtocol2)
+        if (!client.HasProtocol2 && set.Flags.HasFlag(MapFlags.Evictable))
             await client
                 .SendAsync(new MapRequest(MapOperation.Remove, set.Key), deadlineMs, token)
                 .ConfigureAwait(false);

@@ -1,4 +1,5 @@
 using Rum.Core;
+using Rum.SharedMap.Wire;
 
 namespace Rum.Grains.Maps.Store;
 

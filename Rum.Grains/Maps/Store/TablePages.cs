@@ -1,5 +1,6 @@
 using Rum.Core;
 using Rum.FastPath.Client;
+using Rum.SharedMap.Wire;
 
 namespace Rum.Grains.Maps.Store;
 

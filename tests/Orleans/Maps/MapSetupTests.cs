@@ -2,7 +2,7 @@ using Microsoft.Extensions.Caching.Distributed;
 using Microsoft.Extensions.Caching.Hybrid;
 using Microsoft.Extensions.DependencyInjection;
 using Rum.FastPath.Keys;
-using Rum.Grains.Maps.Store;
+using Rum.SharedMap.Wire;
 
 namespace Rum.Grains.Tests.Maps;
 

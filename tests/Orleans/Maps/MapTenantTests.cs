@@ -1,6 +1,7 @@
 using Rum.Core;
 using Rum.Core.Council;
 using Rum.FastPath.Keys;
+using Rum.SharedMap.Wire;
 using Rum.Silo.Council;
 
 namespace Rum.Grains.Tests.Maps;
@@ -22,7 +23,7 @@ public sealed class MapTenantTests(MapCluster cluster) : IDisposable
         await other.DeleteAsync();
         Assert.NotNull(await own.GetAsync("secret"));
 
-        UInt128 name = SegmentKey.FromName($"map/web/shared/{Grains.Maps.Store.KeyHash.Of("secret"u8) >> 60}").Value;
+        UInt128 name = SegmentKey.FromName($"map/web/shared/{KeyHash.Of("secret"u8) >> 60}").Value;
         var opened = Assert.IsType<SegmentResult>(
             await DecideAsync("web", session => new Open(session, name, OpenMode.Read))
         );

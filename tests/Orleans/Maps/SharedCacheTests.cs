@@ -34,6 +34,28 @@ public sealed class SharedCacheTests(MapCluster cluster)
     }
 
     [Fact]
+    public async Task The_earlier_of_two_expiries_holds_and_a_refused_value_removes_the_old_one()
+    {
+        await using ServiceProvider instance = Instance(0);
+        IDistributedCache cache = instance.GetRequiredService<IDistributedCache>();
+        using RumSharedMap map = cluster.Open("cache");
+        foreach ((int absolute, int relative) in new[] { (1, 5), (5, 1) })
+        {
+            DateTimeOffset now = DateTimeOffset.UtcNow;
+            DistributedCacheEntryOptions both = new DistributedCacheEntryOptions()
+                .SetAbsoluteExpiration(now.AddHours(absolute))
+                .SetAbsoluteExpiration(TimeSpan.FromHours(relative));
+            await cache.SetAsync("both", [1], both);
+            long deadlineMs = (await map.PeekAsync("both", default))!.Terms.DeadlineMs;
+            Assert.Equal(1, (DateTimeOffset.FromUnixTimeMilliseconds(deadlineMs) - now).TotalHours, tolerance: 0.1);
+        }
+        await Assert.ThrowsAsync<ArgumentException>(() =>
+            cache.SetAsync("both", new byte[RumSharedMap.MaxValueBytes + 1])
+        );
+        Assert.Null(await cache.GetAsync("both"));
+    }
+
+    [Fact]
     public async Task Any_string_is_a_key()
     {
         await using ServiceProvider instance = Instance(0);

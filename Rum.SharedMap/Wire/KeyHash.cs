@@ -1,8 +1,7 @@
 using System.Buffers.Binary;
-using Rum.SharedMap.Wire;
 using StableHash = Rum.Core.Ring.StableHash;
 
-namespace Rum.Grains.Maps.Store;
+namespace Rum.SharedMap.Wire;
 
 /// <summary>The hash of a key, a stored format. High bits select the partition, and low bits the bucket.</summary>
 internal static class KeyHash

@@ -11,12 +11,14 @@ internal sealed class HashTable<TKey, TValue> : Table<TKey, TValue>
 
     // A bucket holds at least six entries. Larger ones are stored apart.
     private const int SlotEntryBytesMax = 504;
-    private const int SparePages = 8,
-        KeysChecked = 8;
+    private const int SparePages = 8;
 
     private readonly HashStore _store;
     private readonly KeyRule<TKey> _keys;
     private readonly ValueCodec<TValue> _values;
+
+    // Why its keys would not be found. It can then only be enumerated.
+    private readonly string? _refusal;
 
     /// <summary>Throws if the store is not one of these types and this comparer.</summary>
     internal HashTable(HashStore store, RumDictionaryOptions<TKey> options, RumSegment segment)
@@ -51,15 +53,10 @@ internal sealed class HashTable<TKey, TValue> : Table<TKey, TValue>
                     }
                     + ". Open it with the same."
             );
-        KeyRule<TKey>.Require(options);
-        if (
-            comparison == KeyComparison.Comparer
-            && !Tagged().Take(KeysChecked).All(it => TagOf(it.Entry.Key) == it.Tag)
-        )
-            throw new InvalidDataException(
-                $"The comparer's hash codes are not those with which the dictionary in {segment.Title} was written. "
-                    + "They must be the same in every process, which those of string and HashCode are not."
-            );
+        KeyRule<TKey>.Require(options, header.KeyShape);
+        _refusal = StoredKeys<TKey>.FindProblem(store, _keys, options, segment.Title);
+        if (_refusal is not null && !options.AllowChangedKeys)
+            throw new InvalidDataException(_refusal);
     }
 
     internal override Lock Lock => _store.Lock;
@@ -71,7 +68,8 @@ internal sealed class HashTable<TKey, TValue> : Table<TKey, TValue>
     /// <summary>The header of a new dictionary with room for so many entries.</summary>
     internal static DictionaryHeader NewHeader(RumDictionaryOptions<TKey> options, long capacity, int firstRoot = 1)
     {
-        KeyRule<TKey>.Require(options);
+        uint shape = KeyShape.Of(options);
+        KeyRule<TKey>.Require(options, shape);
         (int keyBytes, int valueBytes) = (ValueCodec<TKey>.FixedBytes, ValueCodec<TValue>.FixedBytes);
         if (keyBytes == 0 || valueBytes == 0 || keyBytes + valueBytes > SlotEntryBytesMax)
             (keyBytes, valueBytes) = (0, 0);
@@ -91,6 +89,7 @@ internal sealed class HashTable<TKey, TValue> : Table<TKey, TValue>
         {
             KeyLayout = StructLayoutId.Of<TKey>(),
             ValueLayout = StructLayoutId.Of<TValue>(),
+            KeyShape = shape,
         };
     }
 
@@ -102,7 +101,7 @@ internal sealed class HashTable<TKey, TValue> : Table<TKey, TValue>
 
     internal override bool? TryGet(TKey key, out TValue value, ref Fetch fetch)
     {
-        ReadOnlySpan<byte> bytes = _keys.Encode(ref key);
+        ReadOnlySpan<byte> bytes = Encode(ref key);
         var finder = new Finder(this, key, bytes, Wanted.Value);
         bool? found = _store.Find(_keys.TagOf(key, bytes), ref finder, ref fetch);
         value = finder.Value;
@@ -114,7 +113,7 @@ internal sealed class HashTable<TKey, TValue> : Table<TKey, TValue>
 
     internal override bool Set(TKey key, TValue value, bool replaces)
     {
-        ReadOnlySpan<byte> keyBytes = Limited(_keys.Encode(ref key), KeyBytesMax, nameof(key)),
+        ReadOnlySpan<byte> keyBytes = Limited(Encode(ref key), KeyBytesMax, nameof(key)),
             valueBytes = Limited(_values.Encode(ref value), ValueBytesMax, nameof(value));
         uint tag = _keys.TagOf(key, keyBytes);
         _keys.RequireFindable(keyBytes, tag);
@@ -132,7 +131,7 @@ internal sealed class HashTable<TKey, TValue> : Table<TKey, TValue>
     /// <summary>Finds the stored key that equals one.</summary>
     internal bool TryGetKey(TKey key, out TKey stored)
     {
-        ReadOnlySpan<byte> bytes = _keys.Encode(ref key);
+        ReadOnlySpan<byte> bytes = Encode(ref key);
         var finder = new Finder(this, key, bytes, Wanted.Key);
         var fetch = new Fetch(waits: true);
         bool found = _store.Find(_keys.TagOf(key, bytes), ref finder, ref fetch) == true;
@@ -143,7 +142,7 @@ internal sealed class HashTable<TKey, TValue> : Table<TKey, TValue>
     /// <summary>The stored form of a key's value; null if there is none.</summary>
     internal byte[]? GetStored(TKey key)
     {
-        ReadOnlySpan<byte> bytes = _keys.Encode(ref key);
+        ReadOnlySpan<byte> bytes = Encode(ref key);
         var finder = new Finder(this, key, bytes, Wanted.Stored);
         var fetch = new Fetch(waits: true);
         return _store.Find(_keys.TagOf(key, bytes), ref finder, ref fetch) == true ? finder.Stored : null;
@@ -151,7 +150,7 @@ internal sealed class HashTable<TKey, TValue> : Table<TKey, TValue>
 
     internal override bool Remove(TKey key)
     {
-        ReadOnlySpan<byte> bytes = _keys.Encode(ref key);
+        ReadOnlySpan<byte> bytes = Encode(ref key);
         var finder = new Finder(this, key, bytes, Wanted.Nothing);
         return _store.Remove(_keys.TagOf(key, bytes), ref finder);
     }
@@ -161,10 +160,16 @@ internal sealed class HashTable<TKey, TValue> : Table<TKey, TValue>
     internal override IEnumerable<KeyValuePair<TKey, TValue>> Entries()
     {
         object generation = _store.Generation;
-        foreach ((_, KeyValuePair<TKey, TValue> entry) in Tagged())
+        var collector = new Collector(this, []);
+        foreach (uint tag in _store.Tags())
         {
-            CheckGeneration(generation);
-            yield return entry;
+            var fetch = new Fetch(waits: true);
+            _store.Find(tag, ref collector, ref fetch);
+            foreach (KeyValuePair<TKey, TValue> entry in collector.Entries)
+            {
+                CheckGeneration(generation);
+                yield return entry;
+            }
         }
         CheckGeneration(generation);
     }
@@ -185,19 +190,8 @@ internal sealed class HashTable<TKey, TValue> : Table<TKey, TValue>
             );
     }
 
-    private uint TagOf(TKey key) => _keys.TagOf(key, _keys.Encode(ref key));
-
-    private IEnumerable<(uint Tag, KeyValuePair<TKey, TValue> Entry)> Tagged()
-    {
-        var collector = new Collector(this, []);
-        foreach (uint tag in _store.Tags())
-        {
-            var fetch = new Fetch(waits: true);
-            _store.Find(tag, ref collector, ref fetch);
-            foreach (KeyValuePair<TKey, TValue> entry in collector.Entries)
-                yield return (tag, entry);
-        }
-    }
+    private ReadOnlySpan<byte> Encode(ref TKey key) =>
+        _refusal is null ? _keys.Encode(ref key) : throw new InvalidDataException(_refusal);
 
     private enum Wanted
     {

@@ -25,12 +25,16 @@ internal static class KeyPlan
         DateTime,
     }
 
+    /// <summary>Whether a plan can tell the parts of a type apart.</summary>
+    internal static bool Sees<T>() =>
+        !RuntimeHelpers.IsReferenceOrContainsReferences<T>()
+        && Unsafe.SizeOf<T>() <= BytesMax
+        && !HidesBytes(typeof(T));
+
     /// <summary>Empty if every byte counts as it is.</summary>
     internal static byte[] Of<T>()
     {
-        if (RuntimeHelpers.IsReferenceOrContainsReferences<T>() || Unsafe.SizeOf<T>() > BytesMax)
-            return [];
-        if (HidesBytes(typeof(T)))
+        if (!Sees<T>())
             return [];
         byte[] plan = new byte[Unsafe.SizeOf<T>()];
         for (int i = 0; i < plan.Length; i++)

@@ -1,5 +1,6 @@
 using System.IO.Hashing;
 using System.Runtime.InteropServices;
+using System.Text.Json;
 using Rum.Core.Ring;
 
 namespace Rum.Collections;
@@ -38,10 +39,15 @@ internal sealed class KeyRule<TKey>(DictionaryHeader header, RumDictionaryOption
         JsonOf(options) is null ? ComparisonOf(options.Comparer) : KeyComparison.JsonState;
 
     /// <summary>Throws unless equal keys can be recognized.</summary>
-    internal static void Require(RumDictionaryOptions<TKey> options)
+    internal static void Require(RumDictionaryOptions<TKey> options, uint shape)
     {
-        if (ValueCodec<TKey>.IsSerialized && ComparisonOf(options.Comparer) == KeyComparison.Default)
+        if (ComparisonOf(options.Comparer) != KeyComparison.Default)
+            return;
+        if (ValueCodec<TKey>.IsSerialized)
             KeyEquality.Require(typeof(TKey), JsonOf(options) is not null);
+        // Dictionaries from before 0.5 were made to ignore a struct's Equals.
+        else if (ValueCodec<TKey>.FixedBytes > 0 && shape != KeyShape.Unrecorded)
+            KeyEquality.Require(typeof(TKey), KeyPlan.Sees<TKey>());
     }
 
     /// <summary>The stored form. Throws if a key with an equality differs from what that yields.</summary>
@@ -84,12 +90,25 @@ internal sealed class KeyRule<TKey>(DictionaryHeader header, RumDictionaryOption
     {
         if (!ValueCodec<TKey>.IsSerialized || _comparison == KeyComparison.Comparer)
             return;
-        TKey copy = Codec.Decode(bytes);
-        if (TagOf(copy, _json is null ? Codec.Encode(ref copy) : bytes) != tag)
+        if (!Finds(bytes, tag))
             throw new ArgumentException(
                 $"A key of {typeof(TKey).Name} is serialized differently each time, so it could not be found again. "
                     + "Create the dictionary with RumDictionaryOptions.Comparer."
             );
+    }
+
+    /// <summary>Whether the key with this stored form still has this tag.</summary>
+    internal bool Finds(ReadOnlySpan<byte> stored, uint tag)
+    {
+        try
+        {
+            TKey key = Codec.Decode(stored);
+            return TagOf(key, _json is null ? Codec.Encode(ref key) : stored) == tag;
+        }
+        catch (JsonException)
+        {
+            return false;
+        }
     }
 
     // Null unless keys are compared by their canonical JSON.

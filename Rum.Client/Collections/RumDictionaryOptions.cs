@@ -16,4 +16,10 @@ public sealed record RumDictionaryOptions<TKey>
 
     /// <summary>Opens a dictionary although its object types or struct fields were renamed.</summary>
     public bool AllowRenamedTypes { get; init; }
+
+    /// <summary>
+    /// Opens a dictionary although a changed key type or comparer would not find its keys, so that its entries can be
+    /// enumerated and copied. Lookups and changes then throw <see cref="InvalidDataException"/>.
+    /// </summary>
+    public bool AllowChangedKeys { get; init; }
 }

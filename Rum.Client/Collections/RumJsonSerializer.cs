@@ -34,6 +34,8 @@ public sealed class RumJsonSerializer(JsonSerializerOptions options) : IRumSeria
     /// <inheritdoc/>
     public T Deserialize<T>(ReadOnlySpan<byte> bytes) => JsonSerializer.Deserialize(bytes, InfoOf<T>(options))!;
 
+    internal JsonTypeInfo InfoOf<T>() => InfoOf<T>(options);
+
     /// <summary>The same bytes for all keys whose members are equal.</summary>
     internal byte[] Canonical<T>(T key) => JsonSerializer.SerializeToUtf8Bytes(key, InfoOf<T>(CanonicalOptions));
 

@@ -40,6 +40,9 @@ internal sealed record DictionaryHeader(HeaderFields Fields, string KeyType, str
     /// <inheritdoc cref="KeyLayout"/>
     internal StructLayoutId ValueLayout { get; init; }
 
+    /// <summary>See <see cref="Collections.KeyShape"/>.</summary>
+    internal uint KeyShape { get; init; }
+
     /// <summary>Bytes of a slot: with the entry if it has a fixed size, else with a <see cref="BlobSlot"/>.</summary>
     internal int SlotBytes => SlotBytesOf(Fields.KeyBytes, Fields.ValueBytes);
 
@@ -61,6 +64,7 @@ internal sealed record DictionaryHeader(HeaderFields Fields, string KeyType, str
         {
             KeyLayout = new(reader.ReadUInt32(), reader.ReadUInt32()),
             ValueLayout = new(reader.ReadUInt32(), reader.ReadUInt32()),
+            KeyShape = reader.ReadUInt32(),
         };
     }
 
@@ -75,6 +79,7 @@ internal sealed record DictionaryHeader(HeaderFields Fields, string KeyType, str
         writer.Write(KeyPlan.Length);
         writer.Write(KeyPlan);
         writer.Write(MemoryMarshal.AsBytes([KeyLayout, ValueLayout]));
+        writer.Write(KeyShape);
         segment.Write(FieldsOffset, bytes.ToArray().AsSpan());
         segment.Write(0, Magic);
         if (!segment.Key.IsAnonymous)

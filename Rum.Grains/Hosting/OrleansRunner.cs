@@ -7,6 +7,7 @@ using Microsoft.Extensions.Logging;
 using Orleans.Configuration;
 using Rum.Silo;
 using Rum.Silo.Configuration;
+using Rum.Silo.Logging;
 
 namespace Rum.Grains.Hosting;
 
@@ -27,6 +28,7 @@ public sealed partial class OrleansRunner(SiloNode node, GrainGateway gateway, I
 
     private readonly ILogger _log = loggers.CreateLogger("Rum.Grains");
     private readonly GrainCallCounters _counters = new();
+    private readonly RepeatLimiter _repeats = new(TimeProvider.System);
     private bool _published;
     private string _failure = "";
 
@@ -56,6 +58,7 @@ public sealed partial class OrleansRunner(SiloNode node, GrainGateway gateway, I
             await Task.Delay(pause, stop).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             pause = pause * 2 > PauseMax ? PauseMax : pause * 2;
         }
+        _repeats.Flush();
     }
 
     // False: the host did not start.
@@ -159,7 +162,7 @@ public sealed partial class OrleansRunner(SiloNode node, GrainGateway gateway, I
         HostApplicationBuilder builder = Host.CreateEmptyApplicationBuilder(
             new HostApplicationBuilderSettings { ApplicationName = "rum", DisableDefaults = true }
         );
-        builder.Services.AddSingleton<ILoggerFactory>(new QuietLoggers(loggers));
+        builder.Services.AddSingleton<ILoggerFactory>(new QuietLoggers(loggers, _repeats));
         // Signals are the silo's business.
         builder.Services.Replace(ServiceDescriptor.Singleton<IHostLifetime, NoLifetime>());
         RejoinOnFatalError handler = new(new Logger<RejoinOnFatalError>(loggers));

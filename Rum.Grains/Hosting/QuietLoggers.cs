@@ -1,13 +1,14 @@
 using Microsoft.Extensions.Logging;
+using Rum.Silo.Logging;
 
 namespace Rum.Grains.Hosting;
 
 /// <summary>
 /// A silo's loggers for what Orleans and its libraries have to say: errors only, because each join and each silo that
 /// leaves is pages of warnings to them, and none of those who only pass on why a host doesn't start, which
-/// <see cref="OrleansRunner"/> says. At the level debug everything is let through.
+/// <see cref="OrleansRunner"/> says. Repeats are counted. At the level debug everything is let through.
 /// </summary>
-internal sealed class QuietLoggers(ILoggerFactory inner) : ILoggerFactory
+internal sealed class QuietLoggers(ILoggerFactory inner, RepeatLimiter repeats) : ILoggerFactory
 {
     private static readonly string[] Repeating =
     [
@@ -25,7 +26,12 @@ internal sealed class QuietLoggers(ILoggerFactory inner) : ILoggerFactory
             categoryName.StartsWith("Rum.", StringComparison.Ordinal)
             && categoryName != typeof(Sessions.SessionCensus).FullName
             ? logger
-            : new Quiet(logger, Repeating.Contains(categoryName) ? LogLevel.None : LogLevel.Error);
+            : new Quiet(
+                logger,
+                categoryName,
+                repeats,
+                Repeating.Contains(categoryName) ? LogLevel.None : LogLevel.Error
+            );
     }
 
     /// <inheritdoc/>
@@ -41,7 +47,7 @@ internal sealed class QuietLoggers(ILoggerFactory inner) : ILoggerFactory
         // The silo's loggers outlive an Orleans host.
     }
 
-    private sealed class Quiet(ILogger inner, LogLevel from) : ILogger
+    private sealed class Quiet(ILogger inner, string category, RepeatLimiter repeats, LogLevel from) : ILogger
     {
         public IDisposable? BeginScope<TState>(TState state)
             where TState : notnull => inner.BeginScope(state);
@@ -57,8 +63,10 @@ internal sealed class QuietLoggers(ILoggerFactory inner) : ILoggerFactory
             Func<TState, Exception?, string> formatter
         )
         {
-            if (IsEnabled(logLevel))
+            if (inner.IsEnabled(LogLevel.Debug))
                 inner.Log(logLevel, eventId, state, exception, formatter);
+            else if (IsEnabled(logLevel))
+                repeats.Log(inner, category, logLevel, eventId, state, exception, formatter);
         }
     }
 }

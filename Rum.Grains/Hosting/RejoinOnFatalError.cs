@@ -20,7 +20,8 @@ internal sealed partial class RejoinOnFatalError(ILogger<RejoinOnFatalError> log
     /// <inheritdoc/>
     public void OnFatalException(object? sender = null, string? context = null, Exception? exception = null)
     {
-        string cause = exception?.Message ?? context ?? "no cause was given";
+        // Orleans appends its whole table, which would make each repeat look like a new cause.
+        string cause = (exception?.Message ?? context ?? "no cause was given").Split(". Membership: ")[0];
         if (_fatal.TrySetResult(cause))
             LogFatal(cause);
     }

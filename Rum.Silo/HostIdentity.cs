@@ -10,16 +10,6 @@ public static class HostIdentity
     /// <summary>The user that this process runs as.</summary>
     public static uint UserId { get; } = geteuid();
 
-    /// <summary>When this process started, in Unix milliseconds.</summary>
-    internal static long ProcessStartedMs
-    {
-        get
-        {
-            using var process = System.Diagnostics.Process.GetCurrentProcess();
-            return new DateTimeOffset(process.StartTime).ToUnixTimeMilliseconds();
-        }
-    }
-
     /// <summary>The addresses of this machine's interfaces, loopback included.</summary>
     public static IReadOnlyCollection<IPAddress> LocalAddresses() =>
         [

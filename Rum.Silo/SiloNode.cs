@@ -112,6 +112,7 @@ public sealed partial class SiloNode : IAsyncDisposable
             Usage = _usage,
             Generation = () => _membership?.Map?.FrameGeneration ?? 0,
             View = () => _membership?.Map?.View,
+            Clock = new ClusterClock(TimeProvider.System, () => ClockPeers.Of(_membership)),
             Watchers = Watchers,
             Exits = _exits,
             ReadFile = request => _snapshots?.ReadFile(request) ?? SnapshotKeeper.NotReady,
@@ -162,7 +163,7 @@ public sealed partial class SiloNode : IAsyncDisposable
             Secured = Obey,
             Plane = Plane,
             Pause = new WritePauseFeed(_council, _server, _log),
-            StartedMs = HostIdentity.ProcessStartedMs,
+            StartedMs = new StartTime(TimeProvider.System).EarliestMs,
             Keys = Security is null ? null : new KeyFeed(Security, () => _membership?.News()),
             Viewed = view =>
             {
@@ -234,6 +235,8 @@ public sealed partial class SiloNode : IAsyncDisposable
 
     /// <summary>Its place in the cluster: number and view.</summary>
     public Membership Membership => _membership;
+
+    internal ClusterClock Clock => _control.Clock!;
 
     /// <summary>What answers below /dashboard, null for nothing.</summary>
     public Microsoft.AspNetCore.Http.RequestDelegate? Dashboard { get; set; }

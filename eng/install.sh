@@ -35,7 +35,7 @@ for group in "$@"; do
         lint) OPTIONAL+=(shellcheck clang-tidy flake8 jq liblua5.4-dev) ;;
         lua) OPTIONAL+=(lua5.4 liblua5.4-dev) ;;
         monitoring) OPTIONAL+=(prometheus jq curl) ;;
-        tests) OPTIONAL+=(default-jdk-headless golang-go fp-compiler musl-tools sqlite3 lua5.4 liblua5.4-dev xz-utils python3 s3cmd awscli python3-boto3 chromium-headless-shell redis-server postgresql libdpdk-dev dpdk iproute2 ethtool nftables python3-redis redis-tools prometheus-redis-exporter curl libnbd-bin qemu-utils fio git python3-cryptography-vectors) ;;
+        tests) OPTIONAL+=(default-jdk-headless golang-go fp-compiler musl-tools sqlite3 lua5.4 liblua5.4-dev xz-utils python3 s3cmd awscli python3-boto3 chromium-headless-shell redis-server postgresql libdpdk-dev dpdk iproute2 ethtool nftables python3-redis redis-tools prometheus-redis-exporter curl libnbd-bin qemu-utils fio git python3-cryptography-vectors faketime) ;;
         *) echo "eng/install.sh: unknown group \"$group\"; the groups are bench, deb, disk, helm, image, jobs, kubernetes, kvs, lint, lua, monitoring, network, packages, pci, power-cut, programs, queues, real-programs, s3, s3-peer, systems, tests" >&2; exit 2 ;;
     esac
 done

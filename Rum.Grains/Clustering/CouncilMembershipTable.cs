@@ -60,6 +60,16 @@ internal sealed class CouncilMembershipTable(ICouncil council) : IMembershipTabl
     public Task DeleteMembershipTableEntriesAsync(string clusterId, CancellationToken cancellationToken) =>
         RemoveAsync(static _ => true, cancellationToken);
 
+    public async Task RemoveAsync(Func<MembershipEntry, bool> unwanted, CancellationToken cancellation)
+    {
+        MembershipAnswer table = await ReadAsync(cancellation);
+        IEnumerable<ulong> tags = table
+            .Rows.Where(row => unwanted(MembershipEntryCodec.Decode(row)))
+            .Select(static row => row.Tag);
+        foreach (ulong[] batch in tags.Chunk(RemoveMembershipRows.BatchMax))
+            await DecideAsync(new RemoveMembershipRows(batch), cancellation);
+    }
+
     Task IMembershipTable.InitializeMembershipTable(bool tryInitTableVersion) =>
         InitializeMembershipTableAsync(tryInitTableVersion, default);
 
@@ -109,16 +119,6 @@ internal sealed class CouncilMembershipTable(ICouncil council) : IMembershipTabl
             return false;
         MembershipRow row = MembershipEntryCodec.Encode(entry, (ulong)Random.Shared.NextInt64(1, long.MaxValue));
         return await DecideAsync(new PutMembershipRow(row, replacedTag, present), cancellation);
-    }
-
-    private async Task RemoveAsync(Func<MembershipEntry, bool> unwanted, CancellationToken cancellation)
-    {
-        MembershipAnswer table = await ReadAsync(cancellation);
-        IEnumerable<ulong> tags = table
-            .Rows.Where(row => unwanted(MembershipEntryCodec.Decode(row)))
-            .Select(static row => row.Tag);
-        foreach (ulong[] batch in tags.Chunk(RemoveMembershipRows.BatchMax))
-            await DecideAsync(new RemoveMembershipRows(batch), cancellation);
     }
 
     private async Task<MembershipAnswer> ReadAsync(CancellationToken cancellation)

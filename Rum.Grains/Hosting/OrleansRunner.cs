@@ -29,6 +29,7 @@ public sealed partial class OrleansRunner(SiloNode node, GrainGateway gateway, I
     private readonly ILogger _log = loggers.CreateLogger("Rum.Grains");
     private readonly GrainCallCounters _counters = new();
     private readonly RepeatLimiter _repeats = new(TimeProvider.System);
+    private readonly SiloGeneration _generation = new();
     private bool _published;
     private string _failure = "";
 
@@ -81,7 +82,9 @@ public sealed partial class OrleansRunner(SiloNode node, GrainGateway gateway, I
         // tried again.
         catch (Exception e)
         {
-            if (!patience.IsCancellationRequested)
+            if (host is not null && _generation.LearnFrom(host.Services))
+                LogClockSetBack();
+            else if (!patience.IsCancellationRequested)
                 Fail(Explain(e.GetBaseException()));
             await patience.CancelAsync();
             if (host is not null)
@@ -89,6 +92,7 @@ public sealed partial class OrleansRunner(SiloNode node, GrainGateway gateway, I
             return false;
         }
         patience.CancelAfter(Timeout.InfiniteTimeSpan);
+        _generation.LearnFrom(host.Services);
         await ServeAsync(host, started, stop);
         await EndAsync(host, stop);
         node.Plane.ActiveSilos = _counters.ActiveSilos = 0;
@@ -168,13 +172,16 @@ public sealed partial class OrleansRunner(SiloNode node, GrainGateway gateway, I
         RejoinOnFatalError handler = new(new Logger<RejoinOnFatalError>(loggers));
         builder.Services.AddSingleton<IFatalErrorHandler>(handler);
         builder.Services.AddSingleton(_counters);
+        builder.Services.AddSingleton<TimeProvider, SteadyTime>();
         builder.UseOrleans(silo =>
             silo.AddRum(node, gateway)
                 .Configure<ClusterOptions>(options => (options.ClusterId, options.ServiceId) = ("rum", "rum"))
                 .Configure<SiloMessagingOptions>(options => options.ResponseTimeout = TimeSpan.FromSeconds(10))
                 .Configure<GrainDirectoryOptions>(options => options.CacheSize = DirectoryCacheSize)
+                .Configure<ClusterMembershipOptions>(ClockTolerance.Apply)
         );
         configure(builder);
+        _generation.AddTo(builder.Services);
         return new OrleansHost(builder.Build(), handler.Fatal);
     }
 
@@ -190,6 +197,13 @@ public sealed partial class OrleansRunner(SiloNode node, GrainGateway gateway, I
 
     [LoggerMessage(342, LogLevel.Debug, "the Orleans host did not stop in time: {Reason}")]
     private partial void LogNotStopped(string reason);
+
+    [LoggerMessage(
+        349,
+        LogLevel.Warning,
+        "an earlier run of this silo had a later clock; joining Orleans again as its successor. Check: rum doctor"
+    )]
+    private partial void LogClockSetBack();
 
     private sealed class NoLifetime : IHostLifetime
     {

@@ -1,6 +1,8 @@
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.DependencyInjection.Extensions;
+using Orleans.Configuration;
 using Rum.Grains.Clustering;
+using Rum.Grains.Hosting;
 using Rum.Silo;
 
 namespace Orleans.Hosting;
@@ -20,6 +22,6 @@ public static class RumClusteringExtensions
                     ?? throw new OrleansConfigurationException("UseRumClustering needs AddRum in the same silo.")
             ))
         );
-        return builder;
+        return builder.Configure<ClusterMembershipOptions>(ClockTolerance.Apply);
     }
 }

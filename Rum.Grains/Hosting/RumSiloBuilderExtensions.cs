@@ -42,6 +42,7 @@ public static class RumSiloBuilderExtensions
             )
         );
         builder.Services.AddSingleton<ILifecycleParticipant<ISiloLifecycle>, CohostedSilo>();
+        builder.Services.AddSingleton<ILifecycleParticipant<ISiloLifecycle>, EarlierRuns>();
         CohostedDashboard.AddTo(builder.Services, settings);
         return AddGrains(builder, settings.Name, isEmbedded: true);
     }

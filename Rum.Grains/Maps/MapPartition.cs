@@ -15,7 +15,7 @@ internal sealed class MapPartition
     // A partition that no client uses opens its table after this time, so that its entries expire.
     private const long ReopenMs = 20_000;
 
-    private readonly BucketCache _cache;
+    private readonly MapStorage _storage;
     private readonly PartitionSegment _segment;
     private readonly UpkeepTimer _upkeep;
     private readonly Queue<Call> _waiting = new();
@@ -30,7 +30,7 @@ internal sealed class MapPartition
 
     public MapPartition(MapStorage storage, PartitionId id, MapCounters counters)
     {
-        (Id, Counters, _cache, _segment) = (id, counters, storage.Cache, new PartitionSegment(storage, id));
+        (Id, Counters, _storage, _segment) = (id, counters, storage, new PartitionSegment(storage, id));
         _upkeep = new UpkeepTimer(Wake);
         _upkeep.Set(ReopenMs);
     }
@@ -189,9 +189,11 @@ internal sealed class MapPartition
         _table = null;
         _upkeep.Set(ReopenMs);
         await _segment.CloseAsync().ConfigureAwait(false);
+        if (!await _storage.Clock.TrySetAsync().ConfigureAwait(false))
+            throw new MapFailure(MapStatus.Unavailable, "its silo cannot compare clocks with others; see rum status");
         if (await _segment.OpenAsync(creates).ConfigureAwait(false) is { } reason)
             return reason;
-        _table = await MapTable.OpenAsync(_segment, _cache, TimeProvider.System, Counters).ConfigureAwait(false);
+        _table = await MapTable.OpenAsync(_segment, _storage.Cache, _storage.Clock, Counters).ConfigureAwait(false);
         return null;
     }
 

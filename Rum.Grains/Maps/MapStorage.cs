@@ -3,6 +3,7 @@ using Rum.FastPath.Client;
 using Rum.Grains.Maps.Store;
 using Rum.SharedMap.Wire;
 using Rum.Silo;
+using Rum.Silo.Control;
 
 namespace Rum.Grains.Maps;
 
@@ -24,6 +25,9 @@ internal sealed class MapStorage(SiloNode node, GrainCouncil council, MapFeature
     private bool _disposed;
 
     public MapFeatures Features => features;
+
+    /// <summary>The time of expiries, which must not change when a partition moves to another silo.</summary>
+    public ClusterClock Clock => node.Clock;
 
     public BucketCache Cache { get; } = new(CachedPagesMax);
 

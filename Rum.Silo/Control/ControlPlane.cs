@@ -76,6 +76,9 @@ public sealed partial class ControlPlane : IControlSink, ISeatHolder, IDisposabl
     /// <summary>The view in force here, null before the first.</summary>
     public Func<ClusterView?>? View { get; init; }
 
+    /// <summary>Null in simulations.</summary>
+    internal ClusterClock? Clock { get; init; }
+
     /// <summary>Answers requests for this silo's snapshot files. It blocks on the disk.</summary>
     internal Func<ReadSnapshotFile, CouncilAnswer>? ReadFile { get; init; }
 
@@ -203,6 +206,10 @@ public sealed partial class ControlPlane : IControlSink, ISeatHolder, IDisposabl
         if (decoded is GetSiloFacts)
         {
             Answer(request, new SiloFactsAnswer(RumError.None, "", 0, 0, SiloFacts.OfThisBuild));
+        }
+        else if (decoded is GetClock && Clock is not null)
+        {
+            Answer(request, new ClockAnswer(Clock.Reading));
         }
         else if (decoded is GetServedView)
         {

@@ -122,7 +122,7 @@ public sealed partial class Membership
     internal PlaneState? Plane { get; init; }
 
     /// <summary>When the silo's process started, in Unix milliseconds.</summary>
-    internal long StartedMs { get; init; }
+    internal Func<long> StartedMs { get; init; } = static () => 0;
 
     /// <summary>The newest log index that the council has reported. Any thread.</summary>
     internal ulong Decree => Volatile.Read(ref _chargesAsOf);
@@ -132,7 +132,7 @@ public sealed partial class Membership
         (Keys?.AddTo(SiloFacts.OfThisBuild) ?? SiloFacts.OfThisBuild) with
         {
             Stopping = _stopping,
-            StartedMs = StartedMs,
+            StartedMs = StartedMs(),
             Plane = Plane?.Facts,
             DpdkLinksDown = (byte)DpdkLinksDown(),
             DpdkFallbacks = (ushort)_server.CountFallbacks(FastPath.Linux.MonotonicClock.NowNs),

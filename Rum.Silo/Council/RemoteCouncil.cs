@@ -88,7 +88,7 @@ public sealed class RemoteCouncil : ICouncil, IDisposable
     internal CouncilAnswer Ask(CouncilRequest request, CancellationToken cancellation)
     {
         CouncilAnswer answer = AskOnce(request, cancellation);
-        if (!answer.IsUnreadable || request is GetSiloFacts)
+        if (!answer.IsUnreadable || request is GetSiloFacts or GetClock)
             return answer;
         if (request is Describe { WithFleet: true } newest)
             return Ask(newest with { OmitsFleet = true }, cancellation);

@@ -69,6 +69,9 @@ internal sealed class TestCluster : IDisposable
     /// <summary>What each silo offers, if they all differ.</summary>
     public string[]? Sizes { get; init; }
 
+    /// <summary>Variables for the silos that start from now on, each in a new process.</summary>
+    public IReadOnlyDictionary<string, string>? Environment { get; set; }
+
     public void Start(int silo, params string[] own)
     {
         string memory =
@@ -107,9 +110,9 @@ internal sealed class TestCluster : IDisposable
         if (silo == 0 && Disk is not null)
             Directory.CreateDirectory(Data);
         _silos[silo] =
-            silo == 0 && Disk is not null
-                ? RumProcess.StartOnDisk(Data, Disk, arguments)
-                : RumProcess.StartSilo(isRestart, arguments);
+            silo == 0 && Disk is not null ? RumProcess.StartOnDisk(Data, Disk, arguments)
+            : Environment is not null ? RumProcess.Start(Environment, arguments)
+            : RumProcess.StartSilo(isRestart, arguments);
     }
 
     public async Task StartAllAsync()

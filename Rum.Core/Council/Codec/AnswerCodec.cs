@@ -31,6 +31,7 @@ public static partial class AnswerCodec
         SiloHeartbeatWithNews = 23,
         Tenants = 24,
         SiloFacts = 25,
+        Clock = 171,
         Membership = 26,
         Gateways = 27,
         Standings = 70,
@@ -70,6 +71,9 @@ public static partial class AnswerCodec
                 foreach (Drop drop in it.Drops)
                     WriteDrop(ref to, drop);
                 to.Bool(it.More);
+                break;
+            case ClockAnswer it:
+                it.Reading.Write(ref to);
                 break;
             case SiloFactsAnswer it:
                 DetailsCodec.Write(ref to, it.Facts);
@@ -180,6 +184,7 @@ public static partial class AnswerCodec
             GatewaysAnswer => Kind.Gateways,
             UsageAnswer => Kind.Usage,
             SiloFactsAnswer => Kind.SiloFacts,
+            ClockAnswer => Kind.Clock,
             StatusAnswer it => it.Status.Details is null ? Kind.Status : Kind.StatusWithDetails,
             SegmentsAnswer => Kind.Segments,
             SegmentAnswer => Kind.Segment,
@@ -229,6 +234,8 @@ public static partial class AnswerCodec
                 for (int i = 0; i < drops.Length; i++)
                     drops[i] = ReadDrop(ref from);
                 return new DropsAnswer(error, message, decree, view, drops, from.Bool());
+            case Kind.Clock:
+                return new ClockAnswer(ClockReading.Read(ref from));
             case Kind.SiloFacts:
                 return new SiloFactsAnswer(error, message, decree, view, DetailsCodec.ReadFacts(ref from));
             case Kind.Membership:

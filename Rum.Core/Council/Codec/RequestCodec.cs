@@ -35,6 +35,7 @@ public static class RequestCodec
         DescribeWithDetails = 23,
         ListTenants = 24,
         GetSiloFacts = 25,
+        GetClock = 171,
         ReadMembership = 26,
         ListGateways = 27,
         DescribeWithProblems = 28,
@@ -126,6 +127,9 @@ public static class RequestCodec
                 break;
             case ListTenants:
                 to.U8((byte)Kind.ListTenants);
+                break;
+            case GetClock:
+                to.U8((byte)Kind.GetClock);
                 break;
             case GetSiloFacts:
                 to.U8((byte)Kind.GetSiloFacts);
@@ -272,6 +276,9 @@ public static class RequestCodec
                 break;
             case Kind.ListTenants:
                 request = new ListTenants();
+                break;
+            case Kind.GetClock:
+                request = new GetClock();
                 break;
             case Kind.GetSiloFacts:
                 request = new GetSiloFacts();

@@ -99,12 +99,13 @@ internal static class ClusterCheck
                 ),
         ];
         yield return apart.Length == 0
-            ? new CheckResult("clocks", CheckState.Good, "the silos' clocks agree with this machine's")
+            ? new CheckResult("clocks", CheckState.Good, "the silos that answered agree with this machine's clock")
             : new CheckResult(
                 "clocks",
                 CheckState.Note,
-                $"differ from this machine's: {string.Join(", ", apart)}; this affects logs and "
-                    + $"snapshot names, but not leases",
+                $"differ from this machine's: {string.Join(", ", apart)}; this affects the times of logs and "
+                    + "snapshots, and expiry in rum-kvs and rum-s3. Leases do not depend on clocks, and shared maps "
+                    + "use the time of the majority of silos",
                 "on each machine: sudo timedatectl set-ntp true"
             );
         string[] others =

@@ -5,8 +5,10 @@ using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
 using Orleans.Configuration;
 using Rum.Core;
+using Rum.Grains.Clustering;
 using Rum.Silo;
 using Rum.Silo.Configuration;
+using Rum.Silo.Council;
 using Rum.Silo.Reporting;
 
 namespace Rum.Grains.Tests.Processes;
@@ -153,6 +155,36 @@ public sealed class CohostTests(ThreeSilos shared)
         Assert.Equal(lost, status.Shards.Lost);
         Assert.Equal("up", status.Silos.Single(s => s.Endpoint == silos.Cluster.Address(1).ToString()).State);
         Assert.Equal(0, await worker.EndAsync());
+        await cohost.StopAsync();
+        await Eventually.Async(async () => await silos.ActiveAsync(0) == 3, "the co-hosted silo has left");
+    }
+
+    [Fact]
+    [Trait("kind", "long")]
+    public async Task An_embedded_silo_joins_although_its_last_run_had_a_later_clock()
+    {
+        OrleansProcesses silos = shared.Processes;
+        var fatal = new Fatal();
+        using IHost cohost = Cohost(silos.Cluster.Address(0), fatal);
+        SiloAddress own = cohost.Services.GetRequiredService<ILocalSiloDetails>().SiloAddress;
+        var earlier = new MembershipEntry
+        {
+            SiloAddress = SiloAddress.New(own.Endpoint, own.Generation + 7200),
+            SiloName = "cohosted",
+            Status = SiloStatus.Active,
+            StartTime = DateTime.UtcNow.AddHours(2),
+            IAmAliveTime = DateTime.UtcNow.AddHours(2),
+        };
+        using RemoteCouncil council = silos.Cluster.Council();
+        var table = new CouncilMembershipTable(council);
+        await Eventually.Async(
+            async () =>
+                await table.InsertRowAsync(earlier, (await table.ReadAllAsync(default)).Version.Next(), default),
+            "the row is stored"
+        );
+        await cohost.StartAsync().WaitAsync(Eventually.Patience);
+        await Eventually.Async(async () => await silos.ActiveAsync(0) == 4, "the co-hosted silo has joined");
+        Assert.Null(fatal.Cause);
         await cohost.StopAsync();
         await Eventually.Async(async () => await silos.ActiveAsync(0) == 3, "the co-hosted silo has left");
     }

@@ -102,6 +102,7 @@
 
   const currentRoute = () => decodeURIComponent(location.hash.slice(1));
   const holder = make('div', '');
+  const banner = Object.assign(make('div', '', health.element), { id: 'rum-banner' });
   const link = make('li', 'nav-item', Object.assign(make('a', 'nav-link', make('i', 'fa fa-memory nav-icon'), make('p', '', 'RUM status')), { href: '../rum', id: 'rum-link' }));
   const asked = new URLSearchParams(location.search);
   let wanted = asked.has('segment') ? [SEGMENT, asked.get('segment')] : asked.has('session') ? [SESSION, asked.get('session')] : null;
@@ -116,7 +117,7 @@
   // The dashboard replaces its content with each page.
   function attach() {
     if (!link.isConnected) document.querySelector('#menu li:last-child')?.before(link);
-    if (!health.element.isConnected) document.querySelector('#content')?.before(health.element);
+    if (!banner.isConnected) document.querySelector('#content')?.before(banner);
     const content = document.querySelector('#content .app-content > .container-fluid');
     if (content && holder !== (above ? content.firstChild : content.lastChild)) content[above ? 'prepend' : 'append'](holder);
     // Orleans shows no page while its own grains do not answer.
@@ -148,6 +149,13 @@
     // Under Grain Details the button is wider than its column, and the state touches its frame.
     document.head.append(make('style', '',
       '@media (min-width: 1200px) { #content .row:has(input[type=button]) > div { flex: 1 1 0; } }',
+      // Without a row of its own, the banner takes the menu's column on a narrow screen. That leaves the content no
+      // width, and Orleans' charts then measure themselves without end.
+      '.app-wrapper { grid-template: "lte-app-sidebar lte-app-header" min-content "lte-app-sidebar rum-banner"',
+      ' min-content "lte-app-sidebar lte-app-main" 1fr / auto minmax(0, 1fr) !important; }',
+      '#rum-banner { grid-area: rum-banner; }',
+      '#content .card-body:has(table.table) { overflow-x: auto; }',
+      '#content h1, #content .card-title { overflow-wrap: anywhere; }',
       '#rum-health, #rum-health + div:has(> .card) { margin: 1rem 1.25rem 0; }',
       // Orleans' error rate says nothing about the memory.
       '.info-box:has(.fa-bug, .fa-bugs) .info-box-text::after { content: " of grain calls"; }',

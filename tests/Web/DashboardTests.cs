@@ -156,6 +156,32 @@ public sealed class DashboardTests
         }
     }
 
+    [Fact]
+    [Trait("kind", "long")]
+    public async Task FitsNarrowScreens()
+    {
+        Browser.Require();
+        using var silo = new TestCluster(1, "--plane", "orleans");
+        await silo.StartAllAsync();
+        var dashboard = new Uri($"http://127.0.0.1:{silo.Address(0).Port + 80}/dashboard/");
+        foreach (int width in (int[])[390, 960, 1400])
+        {
+            await using Browser browser = await Browser.OpenAsync(dashboard, width, ready: "#rum-health");
+            IPage page = browser.Page;
+            foreach ((string route, string own) in new[] { ("", "TOTAL ACTIVATIONS"), ("silos", "Silo Health") })
+            {
+                await page.GotoAsync($"{dashboard}#/{route}");
+                await browser.UntilAsync("#content", text => text.Contains(own), $"Orleans shows {own} at {width} px");
+                Assert.Equal(width, await page.EvaluateAsync<int>("document.documentElement.scrollWidth"));
+                await Shoot(page, $"dashboard-{width}-{route}.png");
+            }
+            if (width < 1400)
+                await page.ClickAsync("#sidebar-toggle");
+            await page.ClickAsync("#menu a:has-text('Grain Details')");
+            Assert.Empty(browser.Complaints);
+        }
+    }
+
     private static string Basic(string login) => $"Basic {Convert.ToBase64String(Encoding.UTF8.GetBytes(login))}";
 
     private static async Task<HttpStatusCode> GetAsync(Uri page, string login)

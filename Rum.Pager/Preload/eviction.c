@@ -21,7 +21,7 @@ static int check_for_io(const struct batch_tools *tools, int pager)
     control->batch = BATCH_PROTECTED;
     turns_report(pager, control);
     while (control->batch == BATCH_PROTECTED)
-        if (!turns_await(pager, &control->batch, BATCH_PROTECTED)) return 0;
+        if (!turns_await(pager, &control->batch, BATCH_PROTECTED, SECOND_MS)) return 0;
     if (control->batch != BATCH_UNPINNED) end_pending(control, PAGE_KEPT);
     control->checks_moves = 0;
     return 1;

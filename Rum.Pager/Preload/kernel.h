@@ -45,12 +45,16 @@ static inline long with_errno(long result)
 
 static inline size_t whole_pages(size_t bytes) { return (bytes + PAGE - 1) & -(size_t)PAGE; }
 
-/* Sleeps while a word has a value, for a second at most. The word may be shared with another process. */
-static inline long futex_wait(_Atomic uint32_t *word, uint32_t value)
+enum { SECOND_MS = 1000 };
+
+/* Sleeps while a word has a value, for some milliseconds at most. The word may be shared with another process. */
+static inline long futex_wait_ms(_Atomic uint32_t *word, uint32_t value, long ms)
 {
-    struct timespec second = {1, 0};
-    return KERNEL(futex, word, FUTEX_WAIT, value, &second);
+    struct timespec time = {ms / SECOND_MS, ms % SECOND_MS * 1000000};
+    return KERNEL(futex, word, FUTEX_WAIT, value, &time);
 }
+
+static inline long futex_wait(_Atomic uint32_t *word, uint32_t value) { return futex_wait_ms(word, value, SECOND_MS); }
 
 static inline void futex_wake(_Atomic uint32_t *word) { KERNEL(futex, word, FUTEX_WAKE, INT_MAX); }
 

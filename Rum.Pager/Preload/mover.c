@@ -15,18 +15,19 @@
 #include "eviction.h"
 #include "faults.h"
 #include "kernel.h"
+#include "last_thread.h"
 #include "report.h"
 #include "settings.h"
 #include "turns.h"
 #include "witness.h"
 
 enum { STACK_BYTES = 64 << 10, OWN_BYTES = STACK_BYTES + BATCH_PAGES * PAGE };
-enum { JOIN_TRIES = 3, WAKES_PER_CHECK = 16 };
+enum { JOIN_TRIES = 3, WAKES_PER_CHECK = 16, FIRST_PAUSE_MS = 4 };
 enum { STOPPED, STARTING, RUNNING };
 
 static _Atomic uint32_t state, io;
 static struct batch_tools tools;
-static int pager, process, inherits_remote;
+static int pager, process, process_stat, inherits_remote;
 static long thread, owner;
 static const char *failure;
 static struct reply reply;
@@ -112,13 +113,14 @@ static const char *join(void)
     };
     tools.memory = (int)KERNEL(open, "/proc/thread-self/mem", O_RDONLY);
     process = (int)KERNEL(pidfd_open, KERNEL(getpid, 0), 0);
+    process_stat = (int)KERNEL(open, "/proc/self/stat", O_RDONLY);
     tools.pagemap = (int)KERNEL(dup, files[FILE_PAGEMAP]);
     /* After a change of user, pagemap and mem belong to root. */
     uint64_t flags = files[FILE_PAGEMAP] == -EACCES ? JOIN_NO_PAGEMAP : 0;
     if (flags != 0) files[FILE_PAGEMAP] = (int)KERNEL(dup, files[FILE_STATM]);
     tools.filtered = is_filtered();
     for (int i = 0; i < FILES; i++)
-        if (files[i] < 0 || (tools.memory < 0 && !tools.moves))
+        if (files[i] < 0 || process_stat < 0 || (tools.memory < 0 && !tools.moves))
             return "/proc/self is not readable (as after a change of user), or the limit on open files is too low "
                    "(ulimit -n)";
     tools.control->moves = (uint32_t)tools.moves;
@@ -140,7 +142,8 @@ static void say(const char *what, const char *why)
 /* Returns 0 if the pager is gone, and 1 if the process leaves it. */
 static int serve(struct control *control)
 {
-    for (uint32_t wakes = 0;;) {
+    /* The kernel does not report the end of the other threads. A young process is checked sooner, for its parent. */
+    for (uint32_t wakes = 0, pause_ms = FIRST_PAUSE_MS;;) {
         uint32_t bell = control->bell, request = control->request;
         if (request == REQUEST_STOP && !control->evicted) return 1;
         if (request == REQUEST_WATCH || request == REQUEST_STOP) {
@@ -154,10 +157,13 @@ static int serve(struct control *control)
             continue;
         }
         control->mover_sleeps = 1;
-        if (control->bell == bell && !turns_await(pager, &control->bell, bell)) return 0;
+        if (control->bell == bell && !turns_await(pager, &control->bell, bell, pause_ms)) return 0;
         control->mover_sleeps = 0;
-        int checks = control->bell == bell || ++wakes % WAKES_PER_CHECK == 0;
-        if (checks && witness_saw_fork()) say(WITNESS_WHAT, WITNESS_WHY);
+        int is_idle = control->bell == bell;
+        if ((is_idle || ++wakes % WAKES_PER_CHECK == 0) && witness_saw_fork()) say(WITNESS_WHAT, WITNESS_WHY);
+        if (!is_idle) continue;
+        last_thread_exit_if_alone(process_stat);
+        pause_ms = pause_ms < SECOND_MS / 2 ? 2 * pause_ms : SECOND_MS;
     }
 }
 

@@ -1,7 +1,7 @@
 /*
  * The mover: RUM's only thread in a program. The pager is another process and cannot take pages out of this one, so
- * the mover does that for it. The C library does not know the thread, so the process exits when its own threads have.
- * It blocks all signals, no tracer follows it, and its file descriptors are in a table of its own.
+ * the mover does that for it. The C library does not know the thread, and it ends the process when the program's own
+ * threads have ended. It blocks all signals, no tracer follows it, and its file descriptors are in a table of its own.
  */
 #ifndef RUM_PRELOAD_MOVER_H
 #define RUM_PRELOAD_MOVER_H

@@ -18,11 +18,11 @@ static inline void turns_report(int pager, struct control *control)
     if (atomic_exchange(&control->pager_sleeps, 0)) turns_notify(pager);
 }
 
-/* Sleeps while a word has a value. Returns 0 if the pager is gone. */
-static inline int turns_await(int pager, _Atomic uint32_t *word, uint32_t value)
+/* Sleeps while a word has a value, for some milliseconds at most. Returns 0 if the pager is gone. */
+static inline int turns_await(int pager, _Atomic uint32_t *word, uint32_t value, long ms)
 {
     struct pollfd hangup = {.fd = pager};
-    return futex_wait(word, value) != -ETIMEDOUT || KERNEL(poll, &hangup, 1, 0) != 1;
+    return futex_wait_ms(word, value, ms) != -ETIMEDOUT || KERNEL(poll, &hangup, 1, 0) != 1;
 }
 
 #endif

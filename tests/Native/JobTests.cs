@@ -152,6 +152,10 @@ public sealed partial class JobTests(ProgramsWithOwnSilo programs) : IClassFixtu
     }
 
     [Fact]
+    public void A_process_whose_only_thread_ends_exits_with_that_status() =>
+        Assert.Equal((8, ""), Run([TinyCache], null, "job", "ends_only_its_thread"));
+
+    [Fact]
     public void A_server_that_gives_up_root_keeps_remote_memory()
     {
         Assert.SkipUnless(Environment.IsPrivilegedProcess, "changing the user needs root");

@@ -5,11 +5,13 @@
 #include <dlfcn.h>
 #include <errno.h>
 #include <pthread.h>
+#include <sched.h>
 #include <sys/mman.h>
 #include <sys/prctl.h>
 #include <sys/socket.h>
 #include <sys/syscall.h>
 
+#include "direct.h"
 #include "pager.h"
 
 enum { MIB = 1 << 20, LARGE = 96 * MIB, RW = PROT_READ | PROT_WRITE, ANONYMOUS = MAP_PRIVATE | MAP_ANONYMOUS };
@@ -90,6 +92,18 @@ static void ends_with_its_last_thread(void)
     pthread_t worker;
     CHECK(pthread_create(&worker, NULL, work_and_end, NULL) == 0, "pthread_create");
     pthread_exit(NULL);
+}
+
+static int return_seven(void *unused) { return unused == NULL ? 7 : 0; }
+
+/* Neither this process nor its child calls exit_group. */
+static void ends_only_its_thread(void)
+{
+    static _Alignas(16) char stack[1 << 16];
+    int status = 0;
+    verify(filled(LARGE / 16, 1), LARGE / 16, 1);
+    CHECK(clone(return_seven, stack + sizeof stack, SIGCHLD, NULL) > 0 && wait(&status) > 0, "clone");
+    DIRECTLY(exit, WEXITSTATUS(status) + 1);
 }
 
 static void changes_its_user(void)
@@ -367,6 +381,7 @@ static const struct test tests[] = {
     {"uses_memory_of_every_kind", uses_memory_of_every_kind},
     {"leaves_its_memory_to_a_child", leaves_its_memory_to_a_child},
     {"ends_with_its_last_thread", ends_with_its_last_thread},
+    {"ends_only_its_thread", ends_only_its_thread},
     {"changes_its_user", changes_its_user},
     {"adopts_orphans_and_finds_no_child", adopts_orphans_and_finds_no_child},
     {"fills_shared_memory", fills_shared_memory},
